@@ -62,6 +62,18 @@ bench: $(raftplay) bin/bench bin/bench.wasm bin/bench-live bin/bench-etcd ## mea
 lint: need-go $(modules) ## run all linters: buf, gofmt, vet, staticcheck, svelte-check
 	@.ci/lint
 
+.PHONY: promises
+promises: $(raftplay) $(modules) ## fail if a Go name, schema or make target of a release is gone or incompatible
+	@.ci/promises
+
+.PHONY: baseline
+baseline: need-go $(modules) ## record what a release offers and writes, for the tests of later versions: make baseline REV=v0.3.0
+	@.ci/baseline "$(REV)"
+
+.PHONY: browsers
+browsers: $(raftplay) $(modules) ## play the page's main flows in Firefox and WebKit
+	@.ci/browsers
+
 .PHONY: proto
 proto: need-go $(modules) ## generate Go and TypeScript code from the schema
 	cd core/pb && ../../ui/node_modules/.bin/buf generate && ../../ui/node_modules/.bin/buf generate --template buf.gen.rpc.yaml

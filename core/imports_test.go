@@ -103,6 +103,8 @@ var importRules = []importRule{
 	// Random situations for the claims checker in ui/src/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},
 	{folder: "server/swarm", own: []string{"core"}, others: []string{protobuf}},
+	// Only for tests: what releases have offered and written.
+	{folder: "server/internal/promises", own: []string{"core", "server", "static"}, others: []string{"github.com", "golang.org", "google.golang.org", "go.etcd.io"}},
 	// Contains only tests.
 	{folder: "server/torture"},
 	// Measures core natively and in wasm, and compares it with bare raft.
