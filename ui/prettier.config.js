@@ -1,0 +1,14 @@
+// This is not TypeScript, because Prettier cannot load that on Node.js 20.
+import { createJiti } from "jiti";
+
+/** @type {typeof import("./src/lint/oldFiles")} */
+const { filesToLint } = await createJiti(import.meta.url).import("./src/lint/oldFiles.ts");
+
+/** @type {import("prettier").Config} */
+export default {
+  printWidth: 140,
+  plugins: ["prettier-plugin-svelte"],
+  // No file has the pragma, so an editor formats only the new ones.
+  requirePragma: true,
+  overrides: [{ files: filesToLint().map((path) => `./${path}`), options: { requirePragma: false } }],
+};
