@@ -30,6 +30,8 @@ const (
 	grpc       = "google.golang.org/grpc"
 	prometheus = "github.com/prometheus/client_golang"
 	timeRate   = "golang.org/x/time"
+	oserr      = "server/internal/oserr"
+	platform   = "server/internal/platform"
 )
 
 // importRules is the import table. The first rule for a folder applies, and there must be one. A folder may always import what is
@@ -58,10 +60,22 @@ var importRules = []importRule{
 	{folder: "wasm/store", own: []string{"core", "server/classroom/device", "server/rpc"}, others: []string{protobuf}},
 	{folder: "wasm/tools", own: []string{"core"}, others: []string{protobuf}},
 	{folder: "wasm", own: []string{"core"}},
-	{folder: "server/raftplay", own: []string{"core", "server", "static"}, others: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "github.com/goccy/go-yaml", protobuf, prometheus}},
+	{folder: "server/raftplay", own: []string{"core", "server", "static"}, others: []string{
+		"github.com/spf13/cobra", "github.com/spf13/pflag", "github.com/goccy/go-yaml", "github.com/pkg/browser",
+		"github.com/inconshreveable/mousetrap", "golang.org/x/term", protobuf, prometheus,
+	}},
+	// What differs between Unix and Windows.
+	{folder: oserr, others: []string{"golang.org/x/sys"}},
+	{folder: platform, others: []string{"golang.org/x/sys"}},
+	// The folder of --lessons.
+	{folder: "server/internal/lessons"},
+	// The page as static files.
+	{folder: "server/internal/site", own: []string{"server/internal/lessons"}, others: []string{"golang.org/x/text"}},
+	// Contains only tests.
+	{folder: "server/internal/disttest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
-	{folder: "server/rpc", own: []string{"core/pb"}, others: []string{protobuf, grpc}},
-	{folder: "server/disk", own: []string{"core/engine", "core/pb"}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
+	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
+	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
 	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload"}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
@@ -79,7 +93,7 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth"}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc"}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc"}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region"}},
 	// The file that `raftplay ctl export` writes.
@@ -93,18 +107,16 @@ var importRules = []importRule{
 	// Only for tests: real etcd members.
 	{folder: "server/etcd/etcdtest", own: []string{"server/loopback"}, others: []string{grpc, "go.etcd.io/etcd/api/v3"}},
 	// Shows a running etcd cluster through the gateway.
-	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc"}, others: []string{
+	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc", oserr, platform}, others: []string{
 		protobuf, grpc, "go.etcd.io/etcd/api/v3", "github.com/prometheus/client_model", "github.com/prometheus/common",
 	}},
 	// Assembles live stores: one or several in a process.
 	{folder: "server/cluster", own: []string{
-		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit",
+		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/src/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},
 	{folder: "server/swarm", own: []string{"core"}, others: []string{protobuf}},
-	// Only for tests: what releases have offered and written.
-	{folder: "server/internal/promises", own: []string{"core", "server", "static"}, others: []string{"github.com", "golang.org", "google.golang.org", "go.etcd.io"}},
 	// Contains only tests.
 	{folder: "server/torture"},
 	// Measures core natively and in wasm, and compares it with bare raft.
@@ -112,14 +124,14 @@ var importRules = []importRule{
 	{folder: "server/bench/runhash", own: []string{"core"}},
 	{folder: "server/bench", own: []string{"core/pb", "server/client"}, others: []string{protobuf, "github.com/gorilla/websocket"}},
 	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli"}},
-	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static"}, others: []string{
+	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr}, others: []string{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,
 	}},
 	// One store of a class's cluster, on a student's device.
 	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc"}, others: []string{protobuf}},
 	// Relays what a teacher's page shows to those of a class, and connects the stores of its clusters.
 	{folder: "server/classroom", own: []string{
-		"core", "server/api", "server/auth", "server/client", "server/gateway", "server/rpc",
+		"core", "server/api", "server/auth", "server/client", "server/gateway", "server/rpc", platform,
 	}, others: []string{protobuf, grpc, "github.com/gorilla/websocket", "github.com/nats-io/nats.go", "golang.org/x/sync", timeRate}},
 	{folder: "static"},
 }
@@ -237,6 +249,8 @@ var uiMayImport = map[string][]string{
 	"view":   {"pb", "source", "model", "lesson"},
 	// Not part of the page: it checks what the page says.
 	"claims": {"pb", "model", "view"},
+	// Not part of the page: it runs the linters.
+	"lint": {},
 }
 
 func TestUIFilesFollowImportRules(t *testing.T) {

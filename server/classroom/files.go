@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"raftplay/server/internal/platform"
 )
 
 // A teacher's page uploads the recording or lesson that it has opened from a file. The room keeps the last one, which its devices fetch. It is on the
@@ -37,30 +39,23 @@ var (
 	errFileBroken = errors.New("the file has not arrived")
 )
 
-// file has no name, so the disk has room again as soon as it is closed, or when the server ends. Devices that are still being sent it then have to
+// file is temporary, so the disk has room again as soon as it is closed, or when the server ends. Devices that are still being sent it then have to
 // fetch what the room has instead.
 type file struct {
 	id   string
 	disk *os.File
 	size int64
-	// hasName: on Windows, a file keeps its name until it is closed.
-	hasName bool
 }
 
 func newFile(id string) (*file, error) {
-	disk, err := os.CreateTemp("", "raftplay-class-*")
+	disk, err := platform.TempFile("")
 	if err != nil {
 		return nil, err
 	}
-	return &file{id: id, disk: disk, hasName: os.Remove(disk.Name()) != nil}, nil
+	return &file{id: id, disk: disk}, nil
 }
 
-func (f *file) close() {
-	_ = f.disk.Close()
-	if f.hasName {
-		_ = os.Remove(f.disk.Name())
-	}
-}
+func (f *file) close() { _ = f.disk.Close() }
 
 // serveFile serves requests for files. It returns false for other paths.
 func (s *Rooms) serveFile(w http.ResponseWriter, r *http.Request) bool {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
+	"raftplay/server/internal/oserr"
 	"raftplay/server/rpc"
 )
 
@@ -71,7 +72,7 @@ func describeRPCError(address string, err error) error {
 	if !is {
 		return fmt.Errorf("%s: %w", address, err)
 	}
-	switch has := func(part string) bool { return strings.Contains(s.Message(), part) }; {
+	switch has := func(part string) bool { return strings.Contains(oserr.InUnixWords(s.Message()), part) }; {
 	case s.Code() == codes.Unimplemented:
 		return &rpcError{s.Code(), address + " is not a raftplay store: it does not support this call"}
 	case s.Code() == codes.DeadlineExceeded, has("server preface") && has("use of closed network connection"): // closed after ConnectTimeout

@@ -9,7 +9,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -23,6 +22,7 @@ import (
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/oserr"
 	"raftplay/server/node"
 	"raftplay/server/transport"
 )
@@ -247,7 +247,7 @@ func (s *Store) listen() error {
 		s.address = cmp.Or(s.address, cfg.Listen)
 		listener, err := net.Listen("tcp", cfg.Listen)
 		switch {
-		case errors.Is(err, syscall.EADDRINUSE):
+		case oserr.IsAddressInUse(err):
 			return configErrorf(ErrPortTaken, "%s is taken by another program: stop that one, or give store %d another address", cfg.Listen, cfg.StoreID)
 		case err != nil:
 			return configErrorf(ErrConfig, "store %d cannot listen on %s: %v", cfg.StoreID, cfg.Listen, err)

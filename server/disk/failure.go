@@ -12,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftplay/server/internal/oserr"
 )
 
 // Errors of a disk, for errors.Is.
@@ -32,7 +34,7 @@ func classify(err error) error {
 		}
 	}
 	switch {
-	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+	case oserr.IsDiskFull(err):
 		return fmt.Errorf("%w: %w", ErrFull, err)
 	case pebble.IsCorruptionError(err):
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)

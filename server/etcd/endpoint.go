@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -24,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/oserr"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -240,11 +240,11 @@ func isUnreachable(err error) bool {
 // describeError returns the part of an error that helps an operator.
 func describeError(err error) error {
 	var network net.Error
-	text := status.Convert(err).Message()
+	text := oserr.InUnixWords(status.Convert(err).Message())
 	switch {
 	case errors.Is(err, context.Canceled):
 		return err
-	case errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(text, "connection refused"):
+	case strings.Contains(text, "connection refused"):
 		return errRefused
 	case errors.As(err, &network) && network.Timeout(), status.Code(err) == codes.DeadlineExceeded:
 		return errSilent

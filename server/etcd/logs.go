@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os/exec"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -16,6 +16,7 @@ import (
 	"raftplay/core/etcdlog"
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/platform"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -25,15 +26,14 @@ const (
 	// An election is read when no line of raft has come for quietMin, or after busyMax.
 	quietMin = 100 * time.Millisecond
 	busyMax  = 400 * time.Millisecond
-	// recentBytesMax is how much of each log is kept, and recentLines how much of it is read at first.
+	// recentBytesMax is how much of each log is kept, and read at first.
 	recentBytesMax = 2 << 20
-	recentLines    = "20000"
 	// outputBytesMax is how much of a command's output a warning includes, and sentMax how many messages are remembered.
 	outputBytesMax = 300
 	sentMax        = 10_000
 	// historyWait is how long it takes until what the logs already have is read. It is not shown.
 	historyWait = 3 * time.Second
-	// restartWait is the pause before a command that has ended is started again.
+	// restartWait is the pause before a log that has ended is opened again.
 	restartWait = 2 * time.Second
 )
 
@@ -68,7 +68,7 @@ func followLogs(c *Cluster, sources []string, log *slog.Logger) *logs {
 	l := &logs{c: c, log: log, cancel: cancel, changed: make(chan struct{}, 1), opened: time.Now(), sent: map[string]uint64{}}
 	for i, command := range sources {
 		s := &logSource{name: fmt.Sprintf("log %d", i+1), command: command} // A command may contain secrets.
-		if !strings.ContainsAny(command, " \t") {
+		if isLogFile(command) {
 			s.name, s.command = filepath.Base(command), ""
 		}
 		l.sources = append(l.sources, s)
@@ -78,6 +78,12 @@ func followLogs(c *Cluster, sources []string, log *slog.Logger) *logs {
 	return l
 }
 
+// isLogFile reports whether a source of a log is a file, which need not exist yet, and not a command.
+func isLogFile(source string) bool {
+	_, err := os.Stat(source)
+	return err == nil || !strings.ContainsAny(source, " \t")
+}
+
 func (l *logs) close() {
 	l.cancel()
 	l.work.Wait()
@@ -85,22 +91,13 @@ func (l *logs) close() {
 
 // run reads a source until ctx ends.
 func (l *logs) run(ctx context.Context, s *logSource, source string) {
-	for ctx.Err() == nil {
-		command := exec.CommandContext(ctx, "tail", "-n", recentLines, "-F", source)
+	for warned := ""; ctx.Err() == nil; {
 		if s.command != "" {
-			command = exec.CommandContext(ctx, "sh", "-c", s.command)
+			l.runCommand(ctx, s)
+		} else if err := followFile(ctx, source, recentBytesMax, writer{l, s}); ctx.Err() == nil && err.Error() != warned {
+			warned = err.Error()
+			l.log.Warn("a log cannot be read, and is tried again until it can", "log", s.name, "error", err)
 		}
-		// `docker logs` writes to both.
-		command.Stdout, command.Stderr, command.WaitDelay = writer{l, s}, writer{l, s}, time.Second
-		err := command.Run()
-		if ctx.Err() != nil {
-			return
-		}
-		// `kubectl logs -f` ends when a container does.
-		l.mu.Lock()
-		end := string(s.recent[max(len(s.recent)-outputBytesMax, 0):])
-		l.mu.Unlock()
-		l.log.Warn("a log has ended and is opened again", "log", s.name, "error", err, "end", strings.TrimSpace(end))
 		select {
 		case <-time.After(restartWait):
 		case <-ctx.Done():
@@ -108,7 +105,22 @@ func (l *logs) run(ctx context.Context, s *logSource, source string) {
 	}
 }
 
-// writer adds the output of a command to its source.
+func (l *logs) runCommand(ctx context.Context, s *logSource) {
+	command := platform.Shell(ctx, s.command)
+	// `docker logs` writes to both.
+	command.Stdout, command.Stderr, command.WaitDelay = writer{l, s}, writer{l, s}, time.Second
+	err := command.Run()
+	if ctx.Err() != nil {
+		return
+	}
+	// `kubectl logs -f` ends when a container does.
+	l.mu.Lock()
+	end := string(s.recent[max(len(s.recent)-outputBytesMax, 0):])
+	l.mu.Unlock()
+	l.log.Warn("a log has ended and is opened again", "log", s.name, "error", err, "end", strings.TrimSpace(end))
+}
+
+// writer adds what was read to its source.
 type writer struct {
 	l *logs
 	s *logSource

@@ -16,6 +16,7 @@ import (
 	"raftplay/core"
 	"raftplay/server/backup"
 	"raftplay/server/client"
+	"raftplay/server/internal/platform"
 )
 
 func (p *Program) ctlExport(o *ctl) *cobra.Command {
@@ -179,12 +180,9 @@ func (p *Program) openImport(ctx context.Context, name string) (*os.File, error)
 	return file, nil
 }
 
-// temporaryFile returns a file without a name, which disappears with the process. Without a folder, it is in $TMPDIR.
+// temporaryFile returns a file that disappears with the process. Without a folder, it is in $TMPDIR.
 func temporaryFile(folder string) (*os.File, error) {
-	file, err := os.CreateTemp(folder, ".raftplay-*")
-	if err == nil {
-		err = os.Remove(file.Name())
-	}
+	file, err := platform.TempFile(folder)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a temporary file: %w", err)
 	}
@@ -227,11 +225,7 @@ func (f *newFile) commit() error {
 		return err
 	}
 	f.done = true
-	folder, err := os.Open(filepath.Dir(f.name))
-	if err != nil {
-		return err
-	}
-	return errors.Join(folder.Sync(), folder.Close())
+	return platform.SyncFolder(filepath.Dir(f.name))
 }
 
 // discard removes the file unless it is complete.

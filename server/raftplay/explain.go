@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -35,12 +37,24 @@ func (p *Program) explainCommand() *cobra.Command {
 			"  raftplay explain --json m*.log | jq -r '.causes[0]' | sort | uniq -c",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			p.job = func(ctx context.Context) error { return p.explain(ctx, args, asJSON) }
+			p.job = func(ctx context.Context) error { return p.explain(ctx, expandWildcards(args), asJSON) }
 			return nil
 		},
 	}
 	command.Flags().BoolVar(&asJSON, "json", false, "print JSON objects, one per line")
 	return command
+}
+
+// expandWildcards replaces patterns such as m*.log by the files that match, which the shells of Windows leave to programs.
+func expandWildcards(args []string) (names []string) {
+	for _, arg := range args {
+		matches, _ := filepath.Glob(arg) // An invalid pattern is a name.
+		if _, err := os.Stat(arg); err == nil || len(matches) == 0 {
+			matches = []string{arg}
+		}
+		names = append(names, matches...)
+	}
+	return names
 }
 
 func (p *Program) explain(ctx context.Context, names []string, asJSON bool) error {

@@ -34,6 +34,16 @@ func TestExplainSaysWhyTheLeaderChanged(t *testing.T) {
 	}
 }
 
+func TestExplainExpandsWildcardsThatTheShellHasLeft(t *testing.T) {
+	_, want, _ := runProgram(t, "explain", incident("leader-frozen", "m1"), incident("leader-frozen", "m2"), incident("leader-frozen", "m3"))
+	if code, got, stderr := runProgram(t, "explain", incident("leader-frozen", "m*")); code != exitFine || got != want {
+		t.Errorf("code %d, %s%s", code, got, stderr)
+	}
+	if code, _, stderr := runProgram(t, "explain", "none*.log"); code != exitUsage || !strings.Contains(stderr, "none*.log") {
+		t.Errorf("no match: code %d, %s", code, stderr)
+	}
+}
+
 func TestExplainPrintsJSONLines(t *testing.T) {
 	args := []string{"explain", "--json"}
 	for _, m := range []string{"m1", "m2", "m3", "m4", "m5"} {

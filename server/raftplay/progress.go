@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"golang.org/x/term"
 )
 
 // progress shows a progress bar on a terminal once a command has taken longer than a second.
@@ -13,6 +15,7 @@ type progress struct {
 	out   io.Writer // nil if standard error is no terminal
 	began time.Time
 	shown time.Time
+	width int // of the line that is shown
 }
 
 func newProgress(stderr io.Writer) *progress {
@@ -26,17 +29,7 @@ func newProgress(stderr io.Writer) *progress {
 // isTerminal reports whether an input or output of the program is a terminal.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0 && !isNull(info)
-}
-
-// isNull reports whether a file is the null device, which is a character device too.
-func isNull(info os.FileInfo) bool {
-	null, err := os.Stat(os.DevNull)
-	return err == nil && os.SameFile(info, null)
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // show updates the bar with the virtual time of a run, or with the time of a measurement.
@@ -57,7 +50,7 @@ func (p *progress) count(done, total uint64, what string) {
 // note updates a line of text, for work of unknown size.
 func (p *progress) note(text string) {
 	if p.due() {
-		fmt.Fprintf(p.out, "\r\x1b[K%s ", text)
+		p.replaceLine(text + " ")
 	}
 }
 
@@ -73,11 +66,17 @@ func (p *progress) due() bool {
 func (p *progress) bar(done, total uint64, print string) {
 	const width = 30
 	full := min(int(width*done/total), width)
-	fmt.Fprintf(p.out, "\r\x1b[K[%-*s] %s ", width, bytes.Repeat([]byte("#"), full), print)
+	p.replaceLine(fmt.Sprintf("[%-*s] %s ", width, bytes.Repeat([]byte("#"), full), print))
 }
 
 func (p *progress) clear() {
 	if !p.shown.IsZero() {
-		fmt.Fprint(p.out, "\r\x1b[K")
+		p.replaceLine("")
 	}
+}
+
+// replaceLine erases with spaces, because the console of Windows prints escape sequences as text.
+func (p *progress) replaceLine(text string) {
+	fmt.Fprintf(p.out, "\r%*s\r%s", p.width, "", text)
+	p.width = len(text)
 }

@@ -3,6 +3,8 @@ package rpc
 import (
 	"strconv"
 	"strings"
+
+	"raftplay/server/internal/oserr"
 )
 
 // UnwrapMessage returns the cause in gRPC's message about a failed connection, such as `connection error: desc = "transport:
@@ -16,5 +18,5 @@ func UnwrapMessage(text string) string {
 	for _, wrapping := range []string{"transport: ", "Error while dialing: ", "authentication handshake failed: "} {
 		text = strings.TrimPrefix(text, wrapping)
 	}
-	return text
+	return oserr.InUnixWords(text)
 }

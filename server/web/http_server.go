@@ -11,12 +11,12 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"raftplay/server/connlimit"
+	"raftplay/server/internal/oserr"
 )
 
 // Limits of one connection. The largest response is the page's wasm file with a few megabytes. Websockets have their own
@@ -114,9 +114,9 @@ func Serve(listener net.Listener, handler http.Handler, options ServerOptions) *
 
 func describeListenError(address string, err error) error {
 	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
+	case oserr.IsAddressInUse(err):
 		return fmt.Errorf("%s is in use by another program: stop that, or choose another port", address)
-	case errors.Is(err, syscall.EACCES):
+	case oserr.IsAddressDenied(err):
 		return fmt.Errorf("this user is not allowed to listen on %s: choose a port above 1023", address)
 	}
 	return fmt.Errorf("cannot listen on %s: %w", address, err)

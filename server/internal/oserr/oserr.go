@@ -1,0 +1,33 @@
+// Package oserr recognises errors of the operating system. Windows has other numbers and words for them than Unix: package syscall
+// defines names such as EADDRINUSE there too, but no call returns them.
+package oserr
+
+import (
+	"errors"
+	"strings"
+)
+
+// IsAddressInUse reports whether listening failed because another socket has the address.
+func IsAddressInUse(err error) bool { return errors.Is(err, addressInUse) }
+
+// IsAddressDenied reports whether listening failed because this user may not use the address.
+func IsAddressDenied(err error) bool { return errors.Is(err, addressDenied) }
+
+// IsDiskFull reports whether the disk or the user's quota is full.
+func IsDiskFull(err error) bool {
+	for _, full := range diskFull {
+		if errors.Is(err, full) {
+			return true
+		}
+	}
+	return false
+}
+
+// InUnixWords returns the text of a network error with the words that Unix has for its cause: "connect: connection refused" and
+// "write: broken pipe". It is for errors of which gRPC keeps only the text.
+func InUnixWords(text string) string {
+	for own, unix := range unixWords() {
+		text = strings.ReplaceAll(text, own, unix)
+	}
+	return text
+}
