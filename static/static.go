@@ -1,5 +1,6 @@
-// Package static holds the built page, embedded in the binary. `make ui` builds it into dist; until then dist holds
-// nothing but .gitkeep and the binary has no page. The same folder can be served by any static host.
+// Package static holds the built page, embedded in the binary. `make ui` builds it into dist, which any static host can serve, and
+// puts its compressed files into packed. Only these are embedded. Until then, packed holds nothing but .gitkeep and the binary has no
+// page.
 package static
 
 import (
@@ -7,14 +8,15 @@ import (
 	"io/fs"
 )
 
-//go:embed all:dist
-var dist embed.FS
+//go:embed all:packed
+var packed embed.FS
 
-// FS returns the built page, its root being the page's root.
+// FS returns the built page, its root being the page's root. Beside a file, it may have variants that are compressed with brotli (.br)
+// and gzip (.gz).
 func FS() fs.FS {
-	site, err := fs.Sub(dist, "dist")
+	site, err := fs.Sub(packed, "packed")
 	if err != nil {
-		panic(err) // "dist" is a valid path
+		panic(err) // "packed" is a valid path
 	}
-	return site
+	return unpackingFS{site}
 }

@@ -10,6 +10,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // ErrNotBuilt is returned if the binary was built without the page.
@@ -34,15 +35,21 @@ type file struct {
 
 type variant struct {
 	encoding string
-	etag     string
-	body     []byte
+	// read returns the content, which it reads only once.
+	read func() (content, error)
+}
+
+type content struct {
+	etag string
+	body []byte
 }
 
 // encodings lists the compressed variants that the build writes, in the order of preference.
 var encodings = []struct{ name, suffix string }{{"br", ".br"}, {"gzip", ".gz"}}
 
-// loadSite reads the page into memory. Files named like another one plus ".br" or ".gz" are its compressed variants. Hidden
-// files are ignored. If there is no page, it returns ErrNotBuilt.
+// loadSite reads the page into memory. Files named like another one plus ".br" or ".gz" are its compressed variants; the plain
+// form of such a file is read when it is first requested, which browsers never do. Hidden files are ignored.
+// If there is no page, it returns ErrNotBuilt.
 func loadSite(files fs.FS) (site, error) {
 	if _, err := fs.Stat(files, indexFile); err != nil {
 		return nil, ErrNotBuilt
@@ -87,26 +94,27 @@ func loadFile(files fs.FS, name string) (*file, error) {
 		f.cacheControl = "public, max-age=31536000, immutable"
 	}
 	for _, e := range encodings {
-		body, err := fs.ReadFile(files, name+e.suffix)
+		v := newVariant(files, name+e.suffix, e.name)
+		_, err := v.read()
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		f.variants = append(f.variants, newVariant(e.name, body))
+		f.variants = append(f.variants, v)
 	}
-	body, err := fs.ReadFile(files, name)
-	if err != nil {
-		return nil, err
-	}
-	f.variants = append(f.variants, newVariant(identity, body))
-	return f, nil
+	f.variants = append(f.variants, newVariant(files, name, identity))
+	_, err := f.variants[0].read()
+	return f, err
 }
 
-func newVariant(encoding string, body []byte) variant {
-	sum := sha256.Sum256(body)
-	return variant{encoding: encoding, etag: `"` + hex.EncodeToString(sum[:12]) + `"`, body: body}
+func newVariant(files fs.FS, name, encoding string) variant {
+	return variant{encoding: encoding, read: sync.OnceValues(func() (content, error) {
+		body, err := fs.ReadFile(files, name)
+		sum := sha256.Sum256(body)
+		return content{etag: `"` + hex.EncodeToString(sum[:12]) + `"`, body: body}, err
+	})}
 }
 
 // contentTypes replaces the tables of the operating system, which differ between machines.
@@ -146,23 +154,28 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v := negotiateEncoding(f.variants, strings.Join(r.Header.Values("Accept-Encoding"), ","))
+	c, err := v.read()
+	if err != nil {
+		writeText(w, http.StatusInternalServerError, "This file of the page cannot be read.\n")
+		return
+	}
 	header := w.Header()
 	header.Set("Cache-Control", f.cacheControl)
-	header.Set("ETag", v.etag)
+	header.Set("ETag", c.etag)
 	if len(f.variants) > 1 {
 		header.Set("Vary", "Accept-Encoding")
 	}
-	if matchesETag(r.Header.Get("If-None-Match"), v.etag) {
+	if matchesETag(r.Header.Get("If-None-Match"), c.etag) {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
 	header.Set("Content-Type", f.contentType)
-	header.Set("Content-Length", strconv.Itoa(len(v.body)))
+	header.Set("Content-Length", strconv.Itoa(len(c.body)))
 	if v.encoding != identity {
 		header.Set("Content-Encoding", v.encoding)
 	}
 	// net/http omits the body for HEAD.
-	_, _ = w.Write(v.body)
+	_, _ = w.Write(c.body)
 }
 
 // matchesETag reports whether an If-None-Match header contains etag, by weak comparison (RFC 9110, 13.1.2).

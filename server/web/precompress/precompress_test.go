@@ -80,6 +80,21 @@ func TestUnchangedFilesAreNotCompressedAgain(t *testing.T) {
 	}
 }
 
+func TestPackingLeavesOutWhatGzipRestores(t *testing.T) {
+	site := build(t, map[string]string{"assets/a.js": "", "assets/a.js.gz": "", "assets/a.js.br": "", "b.txt": "", "b.txt.br": ""})
+	packed := build(t, map[string]string{"assets/old.js.gz": ""})
+	if err := pack(site, packed); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{
+		"assets/a.js": false, "assets/a.js.gz": true, "assets/a.js.br": true, "b.txt": true, "b.txt.br": true, "assets/old.js.gz": false,
+	} {
+		if _, err := os.Stat(filepath.Join(packed, name)); (err == nil) != want {
+			t.Errorf("%s is packed: %v, want %v", name, err == nil, want)
+		}
+	}
+}
+
 func TestAPageThatExceedsItsBudgetFails(t *testing.T) {
 	for _, c := range []struct {
 		files map[string]string
