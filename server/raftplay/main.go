@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/inconshreveable/mousetrap"
 	"github.com/spf13/cobra"
 
 	"raftplay/core"
@@ -34,12 +35,19 @@ const (
 
 func main() { os.Exit(untilSignal(static.FS())) }
 
+// commit is the one that this program was built from. The Makefile sets it.
+var commit = "unknown"
+
 // untilSignal runs the program with the arguments and output of the process, until it is done or gets a signal.
 func untilSignal(page fs.FS) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // so that a second signal ends the program at once
-	return execute(ctx, &Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Site: page}, os.Args[1:])
+	p := &Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Site: page}
+	if mousetrap.StartedByExplorer() {
+		return executeInOwnWindow(ctx, p, os.Args[1:])
+	}
+	return execute(ctx, p, os.Args[1:])
 }
 
 // execute runs the program until it is done or ctx is canceled, and returns the exit code.
@@ -185,16 +193,16 @@ func (p *Program) command() *cobra.Command {
 		Long: "raftplay runs clusters of real Raft stores, either simulated on virtual time or live with disks and sockets.\n\n" +
 			"`raftplay serve` shows both kinds in a browser. `raftplay store` runs one store of a live cluster, and `raftplay ctl`\n" +
 			"reads and writes the data of a cluster. `raftplay sim run` runs a simulated cluster and prints what happened.",
-		Example:       "  raftplay serve\n  raftplay ctl put city Oslo\n  raftplay sim run --seed 7 --for 60s",
+		Example:       "  raftplay serve --open\n  raftplay ctl put city Oslo\n  raftplay sim run --seed 7 --for 60s",
 		Version:       core.Version,
 		Args:          cobra.NoArgs,
 		RunE:          showHelp,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
-	root.SetVersionTemplate("raftplay {{.Version}}\n")
+	root.SetVersionTemplate("raftplay {{.Version}}\ncommit " + commit + "\n")
 	root.AddCommand(
 		p.serveCommand(), p.storeCommand(&storeOptions{}), p.ctlCommand(), p.benchCommand(), p.traceCommand(), p.explainCommand(), p.certCommand(), p.simCommand(),
-		p.recoverCommand())
+		p.recoverCommand(), p.siteCommand())
 	return root
 }

@@ -44,6 +44,7 @@ const etcdWait = 3 * time.Second
 // serveOptions holds the flags of `raftplay serve`.
 type serveOptions struct {
 	listen       string
+	open         bool
 	stores       int
 	dataDir      string
 	storeListen  string
@@ -78,7 +79,7 @@ func (p *Program) serveCommand() *cobra.Command {
 			"show one live cluster: by default one with three stores in this process, which `raftplay ctl` on the same machine finds\n" +
 			"by itself; with --attach a cluster that is already running; with --etcd a cluster of etcd, which it only reads; with\n" +
 			"--stores 0 none.",
-		Example: "  raftplay serve\n" +
+		Example: "  raftplay serve --open                         # and show the page in your browser\n" +
 			"  raftplay serve --data-dir ~/raftplay          # keep the cluster's data\n" +
 			"  raftplay serve --attach 10.0.0.1:7000,10.0.0.2:7000 --tls-ca ca.pem --tls-cert me.pem --tls-key me.key\n" +
 			"  raftplay serve --etcd https://10.0.0.1:2379 --etcd-cacert ca.crt --etcd-cert client.crt --etcd-key client.key\n" +
@@ -98,6 +99,7 @@ func (p *Program) serveCommand() *cobra.Command {
 	}
 	flags := command.Flags()
 	flags.StringVar(&o.listen, "listen", listenDefault, "`host:port` of the page; with port 0, a free port is used")
+	flags.BoolVar(&o.open, "open", false, "open the page in the default browser")
 	flags.IntVar(&o.stores, "stores", 3, "`number` of stores of the cluster in this process; 0 for no cluster")
 	flags.StringVar(&o.dataDir, "data-dir", "", "`folder` for the cluster's data (default a temporary one, removed at the end)")
 	flags.StringVar(&o.storeListen, "store-listen", "", "`host:port` of the first store; the others use the following ports (default free ports)")
@@ -197,10 +199,9 @@ func (p *Program) serve(ctx context.Context, o *serveOptions) error {
 		options.Metrics = nil
 	}
 	if o.lessons != "" {
-		if info, err := os.Stat(o.lessons); err != nil || !info.IsDir() {
-			return &usageError{fmt.Errorf("--lessons %s is not a folder", o.lessons)}
+		if options.Lessons, err = openLessons(o.lessons); err != nil {
+			return err
 		}
-		options.Lessons = os.DirFS(o.lessons)
 	}
 	stores := o.stores
 	if o.observes() {
@@ -258,9 +259,13 @@ func (p *Program) serve(ctx context.Context, o *serveOptions) error {
 	}
 	url := p.server.URL()
 	if o.observes() {
-		p.notes = fmt.Sprintf("the cluster that it watches is at %s#live\n%s", url, p.notes)
+		url += "#live"
+		p.notes = fmt.Sprintf("the cluster that it watches is at %s\n%s", url, p.notes)
 	}
-	_, err = fmt.Fprintf(p.Stdout, "raftplay is at %s\n%s", url, p.notes)
+	_, err = fmt.Fprintf(p.Stdout, "raftplay is at %s\n%s", p.server.URL(), p.notes)
+	if o.open && err == nil {
+		go p.openBrowser(url)
+	}
 	return err
 }
 

@@ -112,7 +112,7 @@ func TestWrongUsageIsReportedInOneSentence(t *testing.T) {
 func TestHelpVersionAndCompletion(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"", "Available Commands"}, {"--help", "Examples"}, {"serve --help", "--listen"}, {"sim", "Usage"},
-		{"--version", "raftplay " + core.Version + "\n"}, {"completion bash", "bash completion"}, {"completion fish", "fish completion"},
+		{"--version", "raftplay " + core.Version + "\ncommit unknown\n"}, {"completion bash", "bash completion"}, {"completion fish", "fish completion"},
 	} {
 		code, stdout, stderr := runProgram(t, strings.Fields(c.args)...)
 		if code != exitFine || !strings.Contains(stdout, c.want) || stderr != "" {

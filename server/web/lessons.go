@@ -2,18 +2,16 @@ package web
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/http"
 	"path"
 	"strings"
+
+	"raftplay/server/internal/lessons"
 )
 
 // lessonsPath is where the page finds its lessons.
-const lessonsPath = "/lessons/en/"
-
-// lessonIndex is the list of lessons.
-const lessonIndex = "README.md"
+const lessonsPath = "/" + lessons.Folder
 
 // lessonFolder serves the lessons that somebody is writing. The page's own lessons remain available.
 type lessonFolder struct {
@@ -25,8 +23,8 @@ func (f *lessonFolder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(path.Clean(r.URL.Path), lessonsPath)
 	info, err := fs.Stat(f.files, name)
 	switch {
-	case name == lessonIndex && errors.Is(err, fs.ErrNotExist):
-		f.serveIndex(w)
+	case name == lessons.Index && errors.Is(err, fs.ErrNotExist):
+		writeText(w, http.StatusOK, "# Lessons\n\n"+lessons.List(f.read()))
 	case err != nil || info.IsDir() || path.Ext(name) != ".md":
 		f.site.ServeHTTP(w, r)
 	default:
@@ -37,25 +35,17 @@ func (f *lessonFolder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveIndex lists the files with their titles.
-func (f *lessonFolder) serveIndex(w http.ResponseWriter) {
+// read returns the texts of the files that can be read, by name.
+func (f *lessonFolder) read() map[string]string {
 	names, err := fs.Glob(f.files, "*.md")
 	if err != nil {
 		panic(err) // the pattern is valid
 	}
-	text := strings.Builder{}
-	text.WriteString("# Lessons\n\n## Your lessons\n\n")
+	texts := map[string]string{}
 	for _, name := range names {
-		content, err := fs.ReadFile(f.files, name)
-		if err != nil {
-			continue
+		if content, err := fs.ReadFile(f.files, name); err == nil {
+			texts[name] = string(content)
 		}
-		title, _, _ := strings.Cut(string(content), "\n")
-		title = strings.TrimSpace(strings.TrimLeft(title, "# "))
-		if title == "" {
-			title = name
-		}
-		fmt.Fprintf(&text, "- [%s](%s)\n", title, name)
 	}
-	writeText(w, http.StatusOK, text.String())
+	return texts
 }

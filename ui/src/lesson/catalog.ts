@@ -16,7 +16,7 @@ export interface Chapter {
 }
 
 export interface CatalogItem {
-  /** The name of the lesson's file, without .md. */
+  /** The name of the lesson's file as it stands in a URL, without .md. */
   readonly name: string;
   readonly title: string;
   /** Of a lesson: how long it takes. Of a scene: what happens. */
@@ -30,14 +30,14 @@ export function parseCatalog(source: string): Catalog {
   for (const block of splitMarkdown(source)) {
     if (block.kind === "heading" && block.level === 2) sections.push({ title: block.text, lessons: [] });
     if (block.kind !== "item") continue;
-    const link = /^\[(.+)\]\((?:\.\/)?([\w-]+)\.md(?:#(\d+))?\)\s*(?:·\s*)?(.*)$/.exec(`${block.text} ${block.body}`.trim());
+    const link = /^\[(.+)\]\((?:\.\/)?([\w%.~-]+)\.md(?:#(\d+))?\)\s*(?:·\s*)?(.*)$/.exec(`${block.text} ${block.body}`.trim());
     if (link) sections[sections.length - 1]?.lessons.push({ name: link[2], title: link[1], note: link[4], step: Number(link[3] ?? 0) });
   }
   const isChallenge = (s: Chapter) => s.lessons.some((l) => l.name.startsWith("challenge-") && l.step === 0);
   const isScenes = (s: Chapter) => s.lessons.some((l) => l.step > 0);
   return {
     chapters: sections.filter((s) => s.lessons.length > 0 && !isChallenge(s) && !isScenes(s)),
-    challenges: sections.find(isChallenge)?.lessons ?? [],
-    scenes: sections.find(isScenes)?.lessons ?? [],
+    challenges: sections.filter(isChallenge).flatMap((s) => s.lessons),
+    scenes: sections.filter(isScenes).flatMap((s) => s.lessons),
   };
 }

@@ -1,5 +1,6 @@
 /** Fetches and compiles the Go core once for all workers. */
 import wasmUrl from "../../build/raftplay.wasm?url";
+import { isStaticSite } from "./staticSite";
 
 let compiled: Promise<WebAssembly.Module> | null = null;
 
@@ -13,11 +14,18 @@ export function loadWasm(): Promise<WebAssembly.Module> {
 }
 
 export async function compileModule(url: string): Promise<WebAssembly.Module> {
-  const response = await fetch(url);
+  const response = await fetch(isStaticSite ? `${url}.gz` : url);
   if (!response.ok) throw new Error(`the server responded with status ${response.status}`);
+  if (isStaticSite) return WebAssembly.compile(await unpacked(await response.blob()));
   if (response.headers.get("content-type")?.startsWith("application/wasm")) {
     return WebAssembly.compileStreaming(Promise.resolve(response));
   }
   // Some hosts do not know the type of .wasm files.
   return WebAssembly.compile(await response.arrayBuffer());
+}
+
+/** Some hosts declare .gz files as encoded, and the browser has then unpacked them already. */
+async function unpacked(file: Blob): Promise<ArrayBuffer> {
+  const [first] = new Uint8Array(await file.slice(0, 1).arrayBuffer());
+  return new Response(first === 0x1f ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file).arrayBuffer();
 }

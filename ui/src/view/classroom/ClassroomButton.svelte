@@ -1,6 +1,7 @@
 <!-- The way into a class, if the server allows classes. Everything else is loaded when it is needed. -->
 <script lang="ts">
   import { onMount } from "svelte";
+  import { isStaticSite } from "../../source/staticSite";
   import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
   import { session } from "../session/session.svelte";
 
@@ -9,6 +10,10 @@
 
   onMount(async () => {
     if (new URLSearchParams(location.search).has("embed")) return;
+    if (isStaticSite) {
+      if (location.hash.startsWith("#class=")) session.notice = { tone: "info", sentence: "This site has no classes. Ask your teacher for the address of the class." };
+      return;
+    }
     const server: { rooms?: number } = await fetch("./classroom.json")
       .then((response) => response.json())
       .catch(() => ({}));

@@ -32,7 +32,7 @@
   {#if learn.catalog}
     <section aria-label="Lessons">
       <div class="chapters" role="list" aria-label="Lessons">
-        {#each learn.catalog.chapters as chapter (chapter.title)}
+        {#each learn.catalog.chapters as chapter (chapter)}
           <div role="listitem" class="chapter">
             <h3>{chapter.title}</h3>
             <ol aria-label={chapter.title}>{#each chapter.lessons as item (item.name)}{@render lesson(item)}{/each}</ol>

@@ -5,6 +5,7 @@ import { parseLesson } from "../../lesson/parseLesson";
 import { isClientRequest } from "../../lesson/script";
 import type { PanelName } from "../../lesson/lesson";
 import { Simulation } from "../../source/simulation";
+import { isStaticSite } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison.svelte";
 import { announcer } from "../session/announcer.svelte";
 import { lessonFocus } from "../session/lessonFocus.svelte";
@@ -62,7 +63,7 @@ class Learn {
 
   /** Opens "#learn", "#learn/03-network-splits" or "#learn/03-network-splits/4". */
   async openLink(link: string): Promise<void> {
-    const [, name = "", step = "1"] = /^#learn(?:\/([\w-]+)(?:\/(\d{1,3}))?)?$/.exec(link) ?? [];
+    const [, name = "", step = "1"] = /^#learn(?:\/([\w%.~-]+)(?:\/(\d{1,3}))?)?$/.exec(link) ?? [];
     if (session.mode !== "learn" || name !== this.name || name === "") await this.open(name, Math.max(0, Number(step) - 1));
   }
 
@@ -150,7 +151,7 @@ class Learn {
     if (name !== this.name) return;
     if (text === null) this.name = "";
     else await this.#play(text, step);
-    if (this.#changedAt) this.#reloadWhenChanged(name);
+    if (this.#changedAt && !isStaticSite) this.#reloadWhenChanged(name);
   }
 
   /** Opens a lesson from a file of the user. */

@@ -1,5 +1,6 @@
 /** Switches between the simulation, a live cluster and a recording. The code for the latter two is loaded on first use. */
 import type { Component } from "svelte";
+import { isStaticSite } from "../../source/staticSite";
 import type { Mode } from "../session/activeSource";
 import { session } from "../session/session.svelte";
 
@@ -31,6 +32,10 @@ class SourceSwitcher {
       return;
     }
     if (mode === session.mode) return;
+    if (mode === "live" && isStaticSite) {
+      session.notice = { tone: "info", sentence: "This site cannot show a live cluster. For that, run “raftplay serve” on your own computer." };
+      return;
+    }
     this.learn?.close();
     if (mode === "simulation") {
       session.showSimulation();

@@ -1,5 +1,6 @@
 <!-- Chooses what the page shows: lessons, a simulation, a live cluster or a recording. -->
 <script lang="ts">
+  import { isStaticSite } from "../../source/staticSite";
   import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
   import type { Mode } from "../session/activeSource";
   import { session } from "../session/session.svelte";
@@ -13,7 +14,7 @@
 </script>
 
 <div class="modes" role="group" aria-label="Source">
-  {#each modes as { mode, name, short } (mode)}
+  {#each modes.filter(({ mode }) => mode !== "live" || !isStaticSite) as { mode, name, short } (mode)}
     <button type="button" aria-pressed={session.mode === mode} aria-label={name} onclick={() => void sourceSwitcher.switchTo(mode)}>
       <span class="long" aria-hidden="true">{name}</span><span class="short" aria-hidden="true">{short}</span>
     </button>

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftplay/server/internal/site"
+	"raftplay/server/web"
+)
+
+func (p *Program) siteCommand() *cobra.Command {
+	var lessons string
+	command := &cobra.Command{
+		Use:   "site DIR",
+		Short: "Write the page as static files, for any web space",
+		Long: "site writes the playground, the course and the reader of logs to a folder that you can upload to GitHub Pages or any other\n" +
+			"web space, at any path. The host needs no settings. Live clusters and classes need `raftplay serve`, and are left out.\n\n" +
+			"DIR must be new, empty, or a site that this command has written, which it then updates. If DIR has any other file, or one\n" +
+			"that was edited, nothing is changed. A .git folder may stay.",
+		Example: "  raftplay site public\n  raftplay site public --lessons my-lessons",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if args[0] == "" {
+				return errors.New("the name of the folder is empty")
+			}
+			p.job = func(context.Context) error { return p.writeSite(args[0], lessons) }
+			return nil
+		},
+	}
+	command.Flags().StringVar(&lessons, "lessons", "", "`folder` with lessons of your own, which are listed after the course")
+	return command
+}
+
+func (p *Program) writeSite(folder, lessons string) error {
+	files, err := site.FromPage(p.Site)
+	if errors.Is(err, fs.ErrNotExist) {
+		return web.ErrNotBuilt
+	} else if err != nil {
+		return err
+	}
+	own := ""
+	if lessons != "" {
+		lessonFiles, err := openLessons(lessons)
+		if err != nil {
+			return err
+		}
+		added, unlisted, err := files.AddLessons(lessonFiles)
+		if err != nil {
+			return &usageError{fmt.Errorf("--lessons %s: %w", lessons, err)}
+		}
+		if len(unlisted) > 0 {
+			fmt.Fprintf(p.Stderr, "raftplay: left out, because README.md in %s does not list them: %s\n", lessons, strings.Join(unlisted, ", "))
+		}
+		own = fmt.Sprintf(", with %s of your own", count(uint64(added), "lesson"))
+	}
+	target, err := site.Open(folder)
+	if err != nil {
+		return &usageError{fmt.Errorf("nothing was written: %w", err)}
+	}
+	if err := target.Write(files); err != nil {
+		return fmt.Errorf("the site is incomplete, and the command can be repeated: %w", err)
+	}
+	_, err = fmt.Fprintf(p.Stdout, "wrote the site to %s%s\nupload the whole folder to a web server; browsers do not run it from a disk\n", folder, own)
+	return err
+}
+
+// openLessons opens the folder of --lessons.
+func openLessons(folder string) (fs.FS, error) {
+	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
+		return nil, &usageError{fmt.Errorf("--lessons %s is not a folder", folder)}
+	}
+	return os.DirFS(folder), nil
+}

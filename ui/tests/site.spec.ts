@@ -1,0 +1,86 @@
+/** The files of `raftplay site`, in a sub-folder of a host that does nothing but send them. */
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { extname, join } from "node:path";
+import { drop, etcdLogs, expect, test as base } from "./playground";
+
+interface Host {
+  readonly url: string;
+  readonly requests: { readonly method: string; readonly path: string; readonly bytes: number }[];
+  /** Headers for .gz files. */
+  gzipHeaders: Record<string, string>;
+  stop(): void;
+}
+
+const types: Record<string, string> = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml" };
+
+const test = base.extend<{ host: Host }>({
+  host: async ({ page }, use, { outputDir }) => {
+    const lessons = join(outputDir, "lessons");
+    mkdirSync(lessons, { recursive: true });
+    writeFileSync(
+      join(lessons, "Week 3 第一课.md"),
+      "# Who leads?\n\nYou find out.\n\n```scene\nseed 68\nuntil S1 leads\n```\n\nS1 leads this class.\n",
+    );
+    execFileSync("../bin/raftplay", ["site", join(outputDir, "course", "raft"), "--lessons", lessons]);
+    const server = createServer(({ method = "", url = "" }, response) => {
+      const path = decodeURIComponent(new URL(url, "http://host").pathname).replace(/\/$/, "/index.html");
+      try {
+        const body = readFileSync(join(outputDir, path));
+        host.requests.push({ method, path, bytes: body.length });
+        const headers = { "Content-Type": types[extname(path)] ?? "application/octet-stream", "Last-Modified": new Date().toUTCString() };
+        response.writeHead(200, { ...headers, ...(path.endsWith(".gz") ? host.gzipHeaders : {}) }).end(body);
+      } catch {
+        response.writeHead(404).end();
+      }
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/course/raft/`;
+    const host: Host = { url, requests: [], gzipHeaders: {}, stop: () => server.close().closeAllConnections() };
+    await use(host);
+    await page.close();
+    host.stop();
+  },
+});
+
+test.use({ calm: true });
+
+test("runs after at most 4 MB, offers nothing that needs a server, and plays lessons", async ({ playground, page, host }) => {
+  await page.goto(`${host.url}#live`);
+  await playground.pause();
+  expect(host.requests.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(4_000_000);
+  await expect(page.getByText("This site cannot show a live cluster.")).toBeVisible();
+  await expect(page.getByRole("group", { name: "Source" }).getByRole("button")).toHaveText([/Learn/, /Simulation/, /Recording/]);
+
+  await page.clock.install();
+  await playground.button("Learn").click();
+  const lesson = page.getByRole("region", { name: "Lesson" });
+  await page.getByRole("list", { name: "Your lessons" }).getByRole("button", { name: "Who leads?" }).click();
+  await expect(lesson).toContainText("S1 leads this class.");
+  await expect(page.getByRole("button", { name: /^S1 on the stage.*leader/ })).toBeVisible();
+  // With `raftplay serve --lessons`, the page would now ask whether the file has changed.
+  await page.clock.fastForward(2000);
+  await page.goto(`${host.url}#learn/12-figure-8`);
+  await expect(lesson).toContainText("Lesson 12 of 23");
+  expect(host.requests.filter(({ method }) => method !== "GET")).toEqual([]);
+});
+
+test.describe(() => {
+  test.use({ serviceWorkers: "allow" });
+
+  test("works on a host that unpacks .gz files, and then reads logs without a network", async ({ playground, page, host }) => {
+    host.gzipHeaders = { "Content-Encoding": "gzip" };
+    await page.goto(`${host.url}#class=ABCDE`);
+    await playground.pause();
+    await expect(page.getByText("This site has no classes.")).toBeVisible();
+    await page.evaluate(async () => void (await navigator.serviceWorker.ready));
+    host.stop();
+    await page.reload();
+    await playground.button("Play").waitFor();
+    await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
+    await expect(page.getByRole("region", { name: "Why the leader changed" })).toContainText("m2 took over from m1", { timeout: 60_000 });
+  });
+});
