@@ -13,9 +13,9 @@ LISTEN ?= 127.0.0.1:8080
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 # Includes folders, so that deleting a file also triggers a build, except for wasm, which is also the name of a target.
-go_files   := $(lists) $(filter-out wasm,$(shell find core server wasm static -path static/dist -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
+go_files   := $(lists) $(filter-out wasm,$(shell find core server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/%,$(go_files))
-store_files := $(filter $(foreach folder,classroom/device node rpc health latency,server/$(folder)/%) wasm/store/%,$(go_files))
+store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/oserr,server/$(folder)/%) wasm/store/%,$(go_files))
 ui_files   := $(shell find ui/src ui/public ! -name '*.test.ts') $(wildcard ui/*.html ui/*.ts ui/*.js) $(lists)
 
 wasm     := ui/build/raftplay.wasm
@@ -27,11 +27,15 @@ site     := static/dist/index.html
 raftplay := bin/raftplay
 checker  := ui/build/claims/main.js
 lessons  := ui/build/lessons/main.js
+commit   := bin/commit
 go_build := go build -ldflags='-s -w'
+build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"
 
 # With the same flags everywhere, tests and linters included, Go compiles each package only once. with_tla lets raft report its
 # transitions to `raftplay sim run --tla`.
 export GOFLAGS := -trimpath -buildvcs=false -tags=with_tla
+# Without C, the program runs on any Linux, and can be built for other systems.
+export CGO_ENABLED := 0
 
 .PHONY: help
 help: ## list the targets
@@ -47,6 +51,19 @@ test: ## set up everything and run all tests
 
 .PHONY: build
 build: $(raftplay) ## build bin/raftplay, which contains the page
+
+.PHONY: install
+install: $(raftplay) ## install raftplay in ~/.local, or as root in /usr/local: make install [PREFIX=/opt/raftplay] [DESTDIR=…]
+	@.ci/install "$${PREFIX:-}" "$${DESTDIR:-}"
+
+.PHONY: dist
+dist: $(raftplay) ## build archives for all systems, deb and rpm packages, the static site and checksums into dist
+	@.ci/dist $(build_raftplay)
+
+.PHONY: dist-test
+dist-test: dist ## install and run the archives, the packages and `make install`, and build them again elsewhere
+	@.ci/need qemu rpm
+	@go test -count=1 -timeout 0 -v ./server/internal/disttest -dist
 
 .PHONY: wasm
 wasm: $(wasm) $(wasm_js) $(tools) $(store) ## build what runs in the browser: simulation, exporters, reader of logs, live store
@@ -114,27 +131,39 @@ mutate: need-go ## break one line of the store at a time and check that a test f
 
 .PHONY: clean
 clean: ## delete everything that was built or installed
-	rm -rf bin ui/build ui/node_modules ui/test-results ui/playwright-report
-	find static/dist -mindepth 1 ! -name .gitkeep -delete
+	rm -rf bin dist ui/build ui/node_modules ui/test-results ui/playwright-report
+	find static/dist static/packed -mindepth 1 ! -name .gitkeep -delete
 
 .PHONY: need-go need-node
 need-go need-node: need-%:
 	@.ci/need $*
 
-$(raftplay): $(go_files) go.mod go.sum $(site) | need-go
-	$(go_build) -o $@ ./server/raftplay
+# The file changes only when the commit does.
+$(commit): FORCE
+	@mkdir -p $(@D)
+	@.ci/version commit | cmp -s - $@ || .ci/version commit >$@
+.PHONY: FORCE
 
-$(wasm): $(core_files) $(wildcard wasm/*.go wasm/exportglobals/*.go) go.mod go.sum | need-go
+# What `make install` needs looks for Go and Node only when there is something to build, because sudo has another PATH.
+$(raftplay): $(go_files) go.mod go.sum $(site) $(commit)
+	@.ci/need go
+	$(build_raftplay) -o $@ ./server/raftplay
+	@touch $@
+
+$(wasm): $(core_files) $(wildcard wasm/*.go wasm/exportglobals/*.go) go.mod go.sum
+	@.ci/need go
 	@mkdir -p $(@D)
 	@rm -f $@ # Go would leave it as it is if it already had the right content, and the exports would be added twice
 	.ci/wasm $(go_build) -o $@ ./wasm
 	go run ./wasm/exportglobals $@
 
-$(tools): $(core_files) $(wildcard wasm/tools/*.go) go.mod go.sum | need-go
+$(tools): $(core_files) $(wildcard wasm/tools/*.go) go.mod go.sum
+	@.ci/need go
 	@mkdir -p $(@D)
 	.ci/wasm $(go_build) -o $@ ./wasm/tools
 
-$(store): $(core_files) $(store_files) go.mod go.sum | need-go
+$(store): $(core_files) $(store_files) go.mod go.sum
+	@.ci/need go
 	@mkdir -p $(@D)
 	.ci/wasm $(go_build) -o $@ ./wasm/store
 
@@ -144,14 +173,17 @@ $(wasm_js): $(wasm)
 	@touch $@
 
 # No package needs its install scripts.
-$(modules): ui/package.json ui/package-lock.json | need-node
+$(modules): ui/package.json ui/package-lock.json
+	@.ci/need node
 	cd ui && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 	@touch $@
 
-bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum | need-go
+bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum
+	@.ci/need go
 	$(go_build) -o $@ ./server/web/precompress
 
 $(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(modules) bin/precompress
+	@.ci/need go node
 	cd ui && node_modules/.bin/vite build --logLevel warn
 	bin/precompress
 	@touch $@

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import type { Plugin } from "vite";
 import { defineConfig } from "vitest/config";
+import { licenses } from "./licenses.ts";
 
 /** Preloads the simulation, which is the largest file, so that its download does not wait for the script. */
 function preloadWasm(): Plugin {
@@ -49,10 +50,12 @@ function serviceWorker(): Plugin {
 /** These tests call vi.mock. */
 const replaceModules = ["src/source/linearizabilityCheck.test.ts", "src/source/timeTravel.test.ts"];
 
+const { page: pageLicenses, workers: workerLicenses } = licenses();
+
 export default defineConfig({
   // Relative URLs work under any path of a static host.
   base: "./",
-  plugins: [svelte(), preloadWasm(), serviceWorker()],
+  plugins: [svelte(), preloadWasm(), serviceWorker(), pageLicenses],
   build: {
     outDir: "../static/dist",
     emptyOutDir: true,
@@ -64,7 +67,7 @@ export default defineConfig({
     // server/web/precompress enforces a budget for the compressed page, wasm included.
     chunkSizeWarningLimit: 600,
   },
-  worker: { format: "es" },
+  worker: { format: "es", plugins: () => [workerLicenses] },
   // For `npm run dev`, with the live cluster of a running server.
   server: {
     // ui/src/source imports text files from core/pb.
