@@ -98,11 +98,15 @@ func (v *testViewer) makeLeader(storeID uint64) {
 	})
 }
 
-// essence returns a reply without what differs between two clusters: terms, indexes, and the ids of new regions.
+// essence returns a reply without what differs between two clusters: terms, indexes, and the ids of operations, clients and
+// new regions.
 func essence(r *sessionpb.Reply) *sessionpb.Reply {
 	r = proto.CloneOf(r)
 	if h := r.GetAct().GetResponse().GetHeader(); h != nil {
-		h.Term, h.Index = 0, 0
+		h.Term, h.Index, h.Client, h.Sequence = 0, 0, 0, 0
+	}
+	if act := r.GetAct(); act != nil {
+		act.OperationId = 0
 	}
 	if split := r.GetAct().GetResponse().GetAdmin().GetSplit(); split != nil {
 		split.Right = nil

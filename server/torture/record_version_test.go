@@ -23,7 +23,10 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-var recordFlag = flag.String("record", "", "`program` of an earlier version, for TestRecordAnEarlierVersion; see testdata/README.md")
+var (
+	recordFlag   = flag.String("record", "", "`program` of an earlier version, for TestRecordAnEarlierVersion; see testdata/README.md")
+	recordFolder = flag.String("record-to", "", "`folder` for what -record writes")
+)
 
 // stopClock are arguments of a store that only reacts to messages and commands.
 var stopClock = []string{"--tick", "10s"}
@@ -34,9 +37,7 @@ func TestRecordAnEarlierVersion(t *testing.T) {
 		t.Skip("this writes test data; see testdata/README.md")
 	}
 	r := &callRecorder{}
-	version, err := exec.Command(*recordFlag, "--version").Output()
-	must(t, err)
-	dir := filepath.Join("testdata", "version-"+strings.TrimSuffix(strings.Fields(string(version))[1], "-dev"))
+	dir := *recordFolder
 	must(t, os.MkdirAll(dir, 0o755))
 	g := newProcessCluster(t, 3)
 	g.program = *recordFlag
