@@ -1,0 +1,139 @@
+package main
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftplay/core"
+)
+
+// recordData fills the cluster of `raftplay serve`, and saves its backup, its data directory and its pairs. The page has already
+// written its runs and its recording to dir; their results and events are added.
+func recordData(t *testing.T, dir string) {
+	data := t.TempDir()
+	p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--data-dir", data)
+	for _, command := range [][]string{
+		{"put", "city", "Oslo"}, {"put", "empty", ""}, {"put", "gone", "soon"}, {"put", "--hex", "ff00", "00ff0a"},
+		{"split", "m"}, {"put", "town", "京都"}, {"put", "city", "Kyoto"}, {"delete", "gone"}, {"export", filepath.Join(dir, "backup.gz")},
+	} {
+		mustCtl(t, p.endpoints, command...)
+	}
+	writeLines(t, filepath.Join(dir, "pairs.txt"), allPairs(t, p))
+	noError(t, p.Close())
+	file, err := os.Create(filepath.Join(dir, "data.zip"))
+	noError(t, err)
+	archive := zip.NewWriter(file)
+	noError(t, errors.Join(archive.AddFS(os.DirFS(data)), archive.Close(), file.Close()))
+
+	for _, name := range []string{"run", "lesson-run"} {
+		writeLines(t, filepath.Join(dir, name+".result"), []string{replayRun(t, filepath.Join(dir, name+".json"))})
+	}
+	writeLines(t, filepath.Join(dir, "recording.events"), recordedEvents(t, filepath.Join(dir, "recording.raftplay")))
+}
+
+func mustCtl(t *testing.T, endpoints string, args ...string) string {
+	t.Helper()
+	code, stdout, stderr := runProgram(t, append([]string{"ctl", "--endpoints", endpoints, "--timeout", "1m"}, args...)...)
+	if code != exitFine {
+		t.Fatalf("ctl %q: exit code %d, %s", args, code, stderr)
+	}
+	return stdout
+}
+
+// allPairs returns the keys and values of a cluster, in hexadecimal.
+func allPairs(t *testing.T, p *Program) (pairs []string) {
+	var scan struct{ Pairs []struct{ Key, Value string } }
+	noError(t, json.Unmarshal([]byte(mustCtl(t, p.endpoints, "scan", "--hex", "--json")), &scan))
+	for _, pair := range scan.Pairs {
+		pairs = append(pairs, pair.Key+"="+pair.Value)
+	}
+	return pairs
+}
+
+// checkPairs compares a cluster with the pairs of the baseline that has the file.
+func checkPairs(t *testing.T, p *Program, file string) {
+	if got, want := allPairs(t, p), readLines(t, filepath.Join(filepath.Dir(file), "pairs.txt")); !slices.Equal(got, want) {
+		t.Errorf("%s gives the pairs %q, want %q", file, got, want)
+	}
+}
+
+// server/torture has the folders of single stores, in more difficult states.
+func TestServeContinuesWithTheDataDirectoriesOfReleases(t *testing.T) {
+	forEachRelease(t, "data.zip", func(t *testing.T, file string) {
+		archive, err := zip.OpenReader(file)
+		noError(t, err)
+		defer archive.Close()
+		data := t.TempDir()
+		noError(t, os.CopyFS(data, archive))
+		p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--tick", "20ms", "--data-dir", data)
+		checkPairs(t, p, file)
+		mustCtl(t, p.endpoints, "put", "version", "this one")
+	})
+}
+
+func TestBackupsOfReleasesAreImportedWhole(t *testing.T) {
+	forEachRelease(t, "backup.gz", func(t *testing.T, file string) {
+		p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "1", "--tick", "20ms")
+		mustCtl(t, p.endpoints, "import", file)
+		checkPairs(t, p, file)
+	})
+}
+
+func replayRun(t *testing.T, file string) string {
+	code, stdout, stderr := runProgram(t, "sim", "run", "--actions", file, "--json")
+	if code != exitFine {
+		t.Fatalf("%s: exit code %d, %s", file, code, stderr)
+	}
+	return strings.TrimSpace(stdout)
+}
+
+// A run repeats exactly within one version. Another version may correct what happens, but still plays all actions to the end.
+func TestRunsOfReleasesRepeat(t *testing.T) {
+	forEachRelease(t, "*.result", func(t *testing.T, file string) {
+		var got, want struct {
+			Seed, Stores, TimeMicros, Actions, ActionsRefused uint64
+			Hash                                              string
+		}
+		var run struct{ Version string }
+		name := strings.TrimSuffix(file, ".result") + ".json"
+		noError(t, json.Unmarshal([]byte(strings.Join(readLines(t, name), "")), &run))
+		noError(t, json.Unmarshal([]byte(readLines(t, file)[0]), &want))
+		noError(t, json.Unmarshal([]byte(replayRun(t, name)), &got))
+		if run.Version != core.Version {
+			got.Hash, want.Hash = "", ""
+		}
+		if got != want {
+			t.Errorf("%s ends with %+v, want %+v", name, got, want)
+		}
+	})
+}
+
+// recordedEvents returns the number, time, store and type of each event in a recording.
+func recordedEvents(t *testing.T, file string) (events []string) {
+	code, stdout, stderr := runProgram(t, "trace", file)
+	if code != exitFine {
+		t.Fatalf("%s: exit code %d, %s", file, code, stderr)
+	}
+	for line := range strings.Lines(stdout) {
+		var e map[string]json.RawMessage
+		noError(t, json.Unmarshal([]byte(line), &e))
+		events = append(events, fmt.Sprintf("%s %s %s %s", e["seq"], e["time_micros"], e["store"], e["event"]))
+	}
+	return events
+}
+
+func TestRecordingsOfReleasesKeepAllTheirEvents(t *testing.T) {
+	forEachRelease(t, "recording.events", func(t *testing.T, file string) {
+		recording := strings.TrimSuffix(file, ".events") + ".raftplay"
+		if gone := missing(readLines(t, file), recordedEvents(t, recording)); len(gone) > 0 {
+			t.Errorf("%s has lost %d events, first: %s", recording, len(gone), gone[0])
+		}
+	})
+}

@@ -1,0 +1,244 @@
+package main
+
+import (
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gorilla/websocket"
+
+	"raftplay/core/export"
+	"raftplay/server/loopback"
+)
+
+// A prober runs a command or sends a request. It returns the facts on which a program can rely, such as the exit code and the JSON
+// fields, and a text that explains a failure. A baseline has each probe on a line, and its facts indented below it. Tests repeat the
+// baseline's probes, so the lists in this file only matter for the next release.
+type prober func(probe string) (facts []string, text string)
+
+func recordProbes(t *testing.T, file string, probes []string, observe prober) {
+	var lines []string
+	for _, probe := range probes {
+		facts, _ := observe(probe)
+		lines = append(lines, probe)
+		for _, fact := range facts {
+			lines = append(lines, "\t"+fact)
+		}
+	}
+	writeLines(t, file, lines)
+}
+
+// repeatProbes fails the test if a fact of a baseline no longer holds. Until the deadline, it tries again.
+func repeatProbes(t *testing.T, file string, observe prober, deadline time.Time) {
+	for lines := readLines(t, file); len(lines) > 0; {
+		probe, released := lines[0], []string{}
+		for lines = lines[1:]; len(lines) > 0 && strings.HasPrefix(lines[0], "\t"); lines = lines[1:] {
+			released = append(released, lines[0][1:])
+		}
+		facts, text := observe(probe)
+		for len(missing(released, facts)) > 0 && time.Now().Before(deadline) {
+			time.Sleep(100 * time.Millisecond)
+			facts, text = observe(probe)
+		}
+		if gone := missing(released, facts); len(gone) > 0 {
+			t.Errorf("%s no longer has %q: %s", probe, gone, text)
+		}
+	}
+}
+
+func TestReleasedCommandLinesKeepTheirExitCodesAndJSONFields(t *testing.T) {
+	forEachRelease(t, "commands.txt", func(t *testing.T, file string) {
+		repeatProbes(t, file, commandProber(t, filepath.Dir(file)), time.Time{})
+	})
+}
+
+// commandLines are run one after the other. commandProber defines the variables.
+func commandLines(t *testing.T) []string {
+	lines := []string{
+		"--version", "--help", "no-such-command", "serve --no-such-flag", "store", "recover --data-dir $TMP/none",
+		"cert authority $TMP/secrets", "cert issue $TMP/secrets store1 --store 1 --host 127.0.0.1", "cert issue $TMP/none admin",
+		"ctl put city Oslo --json", "ctl put city Kyoto --if Oslo --json", "ctl put city Lima --if Oslo --json",
+		"ctl put city Lima --if-absent", "ctl put --hex ff00 ff --json", "ctl put city",
+		"ctl get city --json", "ctl get city --read log", "ctl get city --read lease", "ctl get --base64 /wA= --json",
+		"ctl get nothing --read stale", "ctl get nothing --json", "ctl seek c --json", "ctl scan --json", "ctl scan a z --reverse --limit 1",
+		"ctl export $TMP/backup.gz --json", "ctl delete city --json", "ctl import $TMP/backup.gz --json", "ctl import $RELEASE/run.json",
+		"ctl status --json", "ctl health --json", "ctl health --endpoints $NOBODY --timeout 10ms --json",
+		"ctl compact --json", "ctl transfer 1 --json", "ctl peer remove 4 --json", "ctl peer add-learner 4 --json", "ctl peer add 4 --json",
+		"ctl split m --json", "bench --clients 1 --for 100ms --json",
+		"sim run --for 3s --events --json", "sim run --for 3s --workload registers,sets,counters,bank:2 --recover --json",
+		`sim run --until "a store leads" --json`, `sim run --for 1s --until "two stores lead"`, "sim run --actions $TMP/none",
+		"sim swarm --seeds 1 --json", "sim swarm --seeds 1 --bug wrong-quorum --json",
+		"explain --json $LOG1 $LOG2 $LOG3", "explain $RELEASE/run.json",
+		"trace $RELEASE/recording.raftplay", "trace $RELEASE/run.json", "trace $RELEASE/lesson-run.json", "trace $LOG1",
+	}
+	for _, format := range export.Formats() {
+		lines = append(lines, "trace $RELEASE/run.json --output $TMP/"+format+" --format "+format)
+	}
+	for _, bug := range bugNames() {
+		lines = append(lines, "sim run --for 1ms --bug "+bug)
+	}
+	// Lessons have the same conditions.
+	for _, line := range readLines(t, "../../core/condition/phrases.txt") {
+		if examples, _, _ := strings.Cut(line, ": "); line != "" && line[0] != '#' {
+			for example := range strings.SplitSeq(examples, " | ") {
+				lines = append(lines, `sim run --for 1ms --until "`+example+`"`)
+			}
+		}
+	}
+	return lines
+}
+
+// commandProber starts a cluster for `ctl` and `bench`. release is the folder of a baseline.
+func commandProber(t *testing.T, release string) prober {
+	endpoints := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "4").endpoints
+	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // so that only the variable names the cluster
+	t.Setenv("RAFTPLAY_ENDPOINTS", endpoints)
+	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t)}
+	for _, n := range []string{"1", "2", "3"} {
+		variables["LOG"+n] = incident("leader-frozen", "m"+n)
+	}
+	return func(probe string) ([]string, string) {
+		words := csv.NewReader(strings.NewReader(probe))
+		words.Comma = ' '
+		args, err := words.Read()
+		noError(t, err)
+		for i := range args {
+			args[i] = os.Expand(args[i], func(name string) string { return variables[name] })
+		}
+		if (args[0] == "ctl" || args[0] == "bench") && !slices.Contains(args, "--timeout") {
+			args = append(args, "--timeout", "1m") // for a busy machine
+		}
+		code, stdout, stderr := runProgram(t, args...)
+		exit := fmt.Sprint("exit code ", code)
+		if strings.Contains(probe, "--for 1ms") && code != exitUsage { // Only the syntax matters.
+			exit = "understood"
+		}
+		return append([]string{exit}, jsonFacts(stdout)...), exit + "; " + stderr
+	}
+}
+
+func freeAddress(t *testing.T) string {
+	listener, err := net.Listen("tcp", net.JoinHostPort(loopback.Host(), "0"))
+	noError(t, err)
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+// enumFields are the JSON fields whose values are names.
+var enumFields = regexp.MustCompile(`\.(type|role|encoding|linearizable|op|causes\[\])$`)
+
+// jsonFacts returns the path and the type of each field in a stream of JSON objects. The paths in a trace begin with the event.
+func jsonFacts(text string) (facts []string) {
+	var visit func(path string, value any)
+	visit = func(path string, value any) {
+		switch value := value.(type) {
+		case map[string]any:
+			for name, field := range value {
+				visit(path+"."+name, field)
+			}
+		case []any:
+			facts = append(facts, path+" array")
+			for _, item := range value {
+				visit(path+"[]", item)
+			}
+		case float64:
+			facts = append(facts, path+" number")
+		case bool:
+			facts = append(facts, path+" boolean")
+		case string:
+			if enumFields.MatchString(path) {
+				facts = append(facts, path+" = "+value)
+			} else {
+				facts = append(facts, path+" string")
+			}
+		}
+	}
+	for decoder := json.NewDecoder(strings.NewReader(text)); ; {
+		var object map[string]any
+		if decoder.Decode(&object) != nil {
+			return sortedSet(facts)
+		}
+		event, _ := object["event"].(string)
+		visit(event, object)
+	}
+}
+
+func TestReleasedRoutesAndMetricsAreStillServed(t *testing.T) {
+	observe := routeProber(t)
+	forEachRelease(t, "routes.txt", func(t *testing.T, file string) {
+		repeatProbes(t, file, observe, time.Now().Add(30*time.Second)) // A busy store is not ready for a moment.
+	})
+}
+
+// routes name the command that serves them. ui/tests/promises.spec.ts uses those that need an open class.
+var routes = []string{
+	"serve GET /", "serve GET /healthz", "serve GET /readyz", "serve GET /metrics", "serve GET /debug/pprof/", "serve GET /debug/pprof/cmdline",
+	"serve GET /lessons/en/README.md", "serve GET /lessons/en/mine.md", "serve GET /classroom.json", "serve GET /api/classroom",
+	"serve WEBSOCKET /api/live", "serve WEBSOCKET /api/classroom", "serve WEBSOCKET /api/classroom/store",
+	"serve PUT /api/classroom/file/ABCDE/1",
+	"store GET /healthz", "store GET /readyz", "store GET /metrics", "store GET /debug/pprof/",
+}
+
+var (
+	metricLine  = regexp.MustCompile(`(?m)^(raftplay_\w+)(\{.*\})?`)
+	metricLabel = regexp.MustCompile(`(\w+)="`)
+)
+
+// routeProber starts `raftplay serve` and `raftplay store`.
+func routeProber(t *testing.T) prober {
+	lessons, store := filepath.Dir(writeFile(t, "mine.md", "# Mine")), freeAddress(t)
+	servers := map[string]*Program{
+		"serve": startServer(t, "serve", "--listen", "127.0.0.1:0", "--classroom", "--stores", "3", "--pprof", "--lessons", lessons),
+		"store": startServer(t, "store", "--id", "1", "--peers", "1="+store, "--data-dir", t.TempDir(), "--http", "127.0.0.1:0", "--pprof"),
+	}
+	observe := func(probe string) ([]string, string) {
+		words := strings.Fields(probe)
+		method, url := words[1], servers[words[0]].server.URL()+words[2][1:]
+		if method == "WEBSOCKET" {
+			dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
+			conn, _, err := dialer.Dial(strings.Replace(url, "http", "ws", 1), nil)
+			if err != nil {
+				return nil, err.Error()
+			}
+			defer conn.Close()
+			return []string{strings.TrimSpace("websocket " + conn.Subprotocol())}, ""
+		}
+		request, err := http.NewRequestWithContext(t.Context(), method, url, nil)
+		noError(t, err)
+		response, err := http.DefaultClient.Do(request)
+		noError(t, err)
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
+		noError(t, err)
+		mediaType, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
+		facts := append(jsonFacts(string(body)), fmt.Sprint("status ", response.StatusCode), "type "+mediaType)
+		for _, metric := range metricLine.FindAllStringSubmatch(string(body), -1) {
+			facts = append(facts, metric[1])
+			for _, label := range metricLabel.FindAllStringSubmatch(metric[2], -1) {
+				facts = append(facts, metric[1]+"{"+label[1]+"}")
+			}
+		}
+		return sortedSet(facts), response.Status
+	}
+	deadline := time.Now().Add(time.Minute)
+	for name := range servers {
+		for ; ; time.Sleep(20 * time.Millisecond) {
+			if _, status := observe(name + " GET /readyz"); status == "200 OK" {
+				break
+			} else if time.Now().After(deadline) {
+				t.Fatalf("/readyz of `raftplay %s` responds with %s", name, status)
+			}
+		}
+	}
+	return observe
+}

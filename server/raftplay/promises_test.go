@@ -1,0 +1,82 @@
+package main
+
+// The files promises*_test.go compare this version with what releases have offered and written; see docs/compatibility.md.
+// `make baseline` copies them into the release, where TestRecordARelease writes the baseline.
+
+import (
+	"flag"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var recordFolder = flag.String("record", "", "`folder` for the baseline of this version; see docs/compatibility.md")
+
+func TestRecordARelease(t *testing.T) {
+	dir := *recordFolder
+	if dir == "" {
+		t.Skip("this writes test data; see docs/compatibility.md")
+	}
+	recordData(t, dir)
+	writeLines(t, filepath.Join(dir, "flags.txt"), commandsAndFlags(t))
+	writeLines(t, filepath.Join(dir, "objects.txt"), jsonObjects(t))
+	recordProbes(t, filepath.Join(dir, "commands.txt"), commandLines(t), commandProber(t, dir))
+	recordProbes(t, filepath.Join(dir, "routes.txt"), routes, routeProber(t))
+}
+
+// forEachRelease runs a test with each baseline that has a file of this name.
+func forEachRelease(t *testing.T, name string, test func(t *testing.T, file string)) {
+	files, err := filepath.Glob(filepath.Join("testdata", "version-*", name))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no baseline has %s: %v", name, err)
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { test(t, file) })
+	}
+}
+
+// startServer runs a command that serves HTTP, until the test ends.
+func startServer(t *testing.T, args ...string) *Program {
+	t.Helper()
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	p := &Program{Stdout: io.Discard, Stderr: io.Discard, Site: onePage}
+	noError(t, p.ParseFlags(args))
+	t.Cleanup(func() { noError(t, p.Close()) })
+	noError(t, p.Run(t.Context()))
+	return p
+}
+
+// missing returns the released lines that are not among the current ones.
+func missing(released, current []string) []string {
+	return slices.DeleteFunc(slices.Clone(released), func(line string) bool { return slices.Contains(current, line) })
+}
+
+func sortedSet(lines []string) []string {
+	slices.Sort(lines)
+	return slices.Compact(lines)
+}
+
+func readLines(t *testing.T, file string) []string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	noError(t, err)
+	if len(text) == 0 {
+		t.Fatalf("%s is empty", file)
+	}
+	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+}
+
+func writeLines(t *testing.T, file string, lines []string) {
+	t.Helper()
+	noError(t, os.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,77 @@
+/** The syntax of lessons is promised; see docs/compatibility.md. .ci/promises also plays the lesson of each release. */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { commandManual } from "../model/command/help";
+import { bugDescriptions } from "../model/describe/plantedBugs";
+import { panelNames, storeParts, type Part, type ScriptLine } from "./lesson";
+import { parseLesson } from "./parseLesson";
+
+const testdata = "../server/raftplay/testdata";
+const read = (...path: string[]): string => readFileSync(join(testdata, ...path), "utf8");
+const releases = readdirSync(testdata).filter((name) => existsSync(join(testdata, name, "lesson.md")));
+
+test.each(releases)("the lesson of %s is read as that release read it", (release) => {
+  const lesson = parseLesson(read(release, "lesson.md"));
+  expect(lesson.mistakes).toEqual([]);
+  expect(lesson).toMatchObject(JSON.parse(read(release, "lesson-parsed.json")) as object);
+});
+
+/** The fields that are empty in all of the objects. */
+function unused(objects: readonly (object | null | undefined)[]): string[] {
+  const fields = objects.flatMap((object): [string, unknown][] => Object.entries(object ?? {}));
+  if (fields.length === 0) return ["all fields"];
+  const used = fields.filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value)).map(([name]) => name);
+  return [...new Set(fields.map(([name]) => name))].filter((name) => !used.includes(name));
+}
+
+test("every-directive.md, which the next release will record, uses all of the syntax", () => {
+  const source = read("every-directive.md");
+  const { steps, mistakes } = parseLesson(source);
+  expect(mistakes).toEqual([]);
+  const parts = steps.flatMap((step) => step.pointsAt);
+  const script = steps.flatMap((step) => step.script);
+  const scenes = steps.map((step) => step.scene);
+  const tasks = steps.map((step) => step.task);
+  const groups = [steps, parts, script, scenes, scenes.map((s) => s?.repeats), tasks, tasks.map((t) => t?.rules)];
+  expect(groups.flatMap(unused)).toEqual([]);
+
+  // The compiler checks that these have every kind.
+  const partKinds: Record<Part["kind"], 0> = { store: 0, entry: 0, link: 0, messages: 0, answer: 0, panel: 0 };
+  const lineKinds: Record<ScriptLine["kind"], 0> = { command: 0, until: 0, wait: 0, back: 0 };
+  const firstWord = (text: string): string => text.split(" ")[0].replace(/\d+/, "");
+  const documented = /^## Scenes$.*?```\n(.*?)```/ms.exec(readFileSync("../docs/lessons.md", "utf8"))![1].trim().split("\n");
+  const commands = commandManual(() => true).groups.flatMap((group) => group.commands.map(({ usage }) => firstWord(usage)));
+  // These need a dialog, or the number of a message.
+  const interactive = ["replace", "recover", "deliver"];
+  const expectAll = (all: readonly string[], used: readonly unknown[]): void =>
+    expect(
+      all.filter((name) => !used.includes(name)),
+      "what every-directive.md lacks",
+    ).toEqual([]);
+  expectAll(
+    Object.keys(partKinds),
+    parts.map((part) => part.kind),
+  );
+  expectAll(
+    Object.keys(lineKinds),
+    script.map((line) => line.kind),
+  );
+  expectAll(
+    storeParts,
+    parts.map((part) => part.kind === "store" && part.part),
+  );
+  expectAll(
+    panelNames,
+    steps.flatMap((step) => step.shows.map((panel) => panel.name)),
+  );
+  expectAll(
+    documented.map(firstWord),
+    scenes.flatMap((scene) => scene?.settings.map(({ text }) => firstWord(text))),
+  );
+  expectAll(
+    Object.values(bugDescriptions).map(({ name }) => `bug ${name}`.toLowerCase()),
+    source.toLowerCase().split("\n"),
+  );
+  expectAll(commands, [...script.map(({ text }) => firstWord(text)), ...interactive]);
+});

@@ -1,0 +1,58 @@
+/** What record.ts, which writes the page's part of a baseline, shares with promises.spec.ts, which reads it. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import type { Page } from "@playwright/test";
+import { expect, test as base, Playground } from "../playground";
+import type { Stored } from "./storage";
+
+/** The content of visit.json.gz: a browser that has shared a run and begun the course. */
+export interface Visit {
+  readonly stored: Stored;
+  readonly version: string;
+  /** Of the run, which is also in run.json and link.txt. */
+  readonly hash: string;
+  /** The names of all lessons and challenges. */
+  readonly lessons: readonly string[];
+}
+
+/** The content of class.json.gz: a class whose cluster has committed `put city Kyoto`. The student's device has a store. */
+export interface Class {
+  readonly code: string;
+  readonly teacher: Stored;
+  readonly student: Stored;
+}
+
+/** Every test has a server of its own, with classes and a live cluster. */
+export const test = base.extend<{ program: string; server: { url: string; endpoints: string } }>({
+  program: ["../bin/raftplay", { option: true }],
+  server: async ({ program }, use) => {
+    const args = ["serve", "--classroom", "--stores", "3", "--listen", "127.0.0.1:0"];
+    const process = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
+    const ended = once(process, "exit");
+    let url = "";
+    let endpoints = "";
+    for await (const line of createInterface({ input: process.stdout })) {
+      url ||= /http:\S+/.exec(line)?.[0] ?? "";
+      endpoints ||= /^endpoints (\S+)/.exec(line)?.[1] ?? "";
+      if (url && endpoints) break;
+    }
+    await use({ url, endpoints });
+    process.kill();
+    await ended;
+  },
+  baseURL: ({ server }, use) => use(server.url),
+});
+
+/** Changes the address of the open page, as a user does. */
+export async function enterAddress(page: Page, hash: string): Promise<void> {
+  await page.evaluate((to) => void (location.hash = to), hash);
+}
+
+/** Opens the dialog for sharing, and returns the hash of the run. */
+export async function shareRun(page: Page): Promise<string> {
+  await new Playground(page).button("Share").click();
+  const hash = page.getByTestId("run-hash");
+  await expect(hash).toHaveText(/^[0-9a-f]{64}$/, { timeout: 60_000 });
+  return hash.innerText();
+}

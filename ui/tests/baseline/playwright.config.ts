@@ -1,0 +1,14 @@
+/** For .ci/baseline. */
+import { defineConfig } from "@playwright/test";
+import config from "../../playwright.config";
+
+export default defineConfig({
+  ...config,
+  testDir: ".",
+  testMatch: "record.ts",
+  outputDir: "../../test-results",
+  workers: 1,
+  retries: 0,
+  expect: { timeout: 60_000 },
+  webServer: undefined,
+});

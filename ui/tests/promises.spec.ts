@@ -1,0 +1,120 @@
+/** The page keeps the addresses of releases, and opens what they have written; see docs/compatibility.md. */
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import type { Page } from "@playwright/test";
+import { enterAddress, shareRun, test, type Class, type Visit } from "./baseline/baseline";
+import { writeStorage } from "./baseline/storage";
+import { expect, Playground } from "./playground";
+
+const testdata = "../server/raftplay/testdata";
+const eventually = expect.configure({ timeout: 60_000 });
+
+/** The baselines that have a file. */
+function releasesWith(file: string): string[] {
+  const releases = readdirSync(testdata).filter((name) => name.startsWith("version-") && existsSync(join(testdata, name, file)));
+  if (releases.length === 0) throw new Error(`no baseline has ${file}`);
+  return releases;
+}
+
+function load(release: string, file: string): unknown {
+  return JSON.parse(gunzipSync(readFileSync(join(testdata, release, file))).toString());
+}
+
+/** A run repeats exactly within one version. Another one still shows what the user has done. */
+async function expectRun(page: Page, visit: Visit, what: string): Promise<void> {
+  const playground = new Playground(page);
+  await eventually(playground.store(/^S5, down/), what).toBeVisible();
+  await expect(playground.answers, what).toContainText(/put city Kyoto\s*ok/);
+  const version = execFileSync("../bin/raftplay", ["--version"], { encoding: "utf8" }).split(/\s/)[1];
+  if (version !== visit.version) return;
+  expect(await shareRun(page), `the hash of ${what}`).toBe(visit.hash);
+  await page.keyboard.press("Escape");
+}
+
+for (const release of releasesWith("visit.json.gz")) {
+  const visit = load(release, "visit.json.gz") as Visit;
+
+  test(`a tab of ${release} keeps its run, its preferences and its lessons`, async ({ page, playground }) => {
+    await writeStorage(page, visit.stored);
+    await page.goto("./");
+    await expectRun(page, visit, "the saved run");
+    await expect(playground.button("Dark theme"), "the saved theme").toBeVisible();
+    await expect(playground.button("Text size: larger"), "the saved text size").toBeVisible();
+    await expect(playground.button("Charts"), "the saved panels").toHaveAttribute("aria-expanded", "true");
+    await playground.button("Keyboard shortcuts and help").click();
+    await expect(page.getByLabel("Enable single-key shortcuts"), "the saved choice of shortcuts").not.toBeChecked();
+    await page.keyboard.press("Escape");
+
+    await enterAddress(page, "#learn");
+    const lessons = page.getByRole("list", { name: "Lessons" });
+    await eventually(lessons, "#learn").toBeVisible();
+    await expect(lessons.getByRole("button").first().getByLabel("Finished"), "the finished lesson").toBeVisible();
+    await page.getByRole("button", { name: /^Continue: / }).click();
+    await expect(page, "the lesson that was begun").toHaveURL(/#learn\/03-network-splits\/2$/);
+  });
+
+  test(`the run of a closed tab of ${release} can be continued`, async ({ page, playground }) => {
+    await writeStorage(page, { ...visit.stored, session: {} });
+    await playground.openPaused();
+    await eventually(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
+    await playground.button("Continue it").click();
+    await expectRun(page, visit, "the run of the closed tab");
+  });
+
+  test(`the link and the addresses of ${release} still work`, async ({ page, playground, request }) => {
+    await page.goto(`./${readFileSync(join(testdata, release, "link.txt"), "utf8").trim()}`);
+    await eventually(page.getByText("Look at S5"), "the note in #run=").toBeVisible();
+    await expectRun(page, visit, "#run=");
+    for (const file of ["sw.js", "manifest.webmanifest", "lessons/en/README.md"]) await expect(await request.get(file), file).toBeOK();
+
+    await page.goto("./?embed#learn/03-network-splits/2");
+    await eventually(page.getByRole("list", { name: /^Step 2 of/ }), "#learn/NAME/STEP").toBeVisible();
+    await expect(playground.button("Learn"), "?embed hides the top bar").toBeHidden();
+    // A name that the page does not know leads to the list of lessons.
+    const title = page.getByRole("region", { name: "Lesson" }).getByRole("heading", { level: 2 });
+    for (const name of visit.lessons) {
+      const before = await title.innerText();
+      await enterAddress(page, `#learn/${name}`);
+      const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
+      if (name !== "first-minute") await eventually(title, `#learn/${name}`).not.toHaveText(before);
+      await eventually(first, `#learn/${name}`).toBeVisible();
+    }
+  });
+}
+
+test("#live shows the live cluster, and the recordings of all releases open", async ({ page, playground }) => {
+  await page.goto("./#live");
+  await eventually(page.getByRole("region", { name: "Live cluster" }), "#live").toBeVisible();
+  for (const [i, release] of releasesWith("recording.events").entries()) {
+    await playground.button(i === 0 ? "Recording" : "Open…").click();
+    const buffer = readFileSync(join(testdata, release, "recording.raftplay"));
+    await page.getByRole("dialog").getByLabel("Files").setInputFiles({ name: release, mimeType: "", buffer });
+    const lines = readFileSync(join(testdata, release, "recording.events"), "utf8")
+      .trim()
+      .split("\n");
+    const events = lines.filter((line) => !line.endsWith('"keyframe"')).length.toLocaleString("en");
+    const bar = page.getByRole("region", { name: "Recording" });
+    await eventually(bar, `the recording of ${release}`).toContainText(new RegExp(`${release}.* ${events} events`, "s"));
+    await playground.button("Newest event").click();
+    await playground.stores.getByRole("button", { name: /^S1, / }).click();
+    await expect(page.getByRole("region", { name: "Keys on S1" }), `the recording of ${release}`).toContainText(/kept\s*here/);
+  }
+});
+
+for (const release of releasesWith("class.json.gz")) {
+  test(`a class of ${release} continues on a new server, and a student's store has its log`, async ({ page, playground, browser }) => {
+    const { code, teacher, student } = load(release, "class.json.gz") as Class;
+    await writeStorage(page, teacher);
+    await page.goto("./");
+    await playground.button("Classroom").click();
+    await eventually(playground.button("End the cluster"), "the teacher's saved class").toBeVisible();
+    // The other stores ran on the former server, so the entry can only come from this disk.
+    const device = await browser.newPage();
+    await writeStorage(device, student);
+    await device.goto(`./#class=${code}`);
+    await eventually(device.getByRole("row", { name: /put city Kyoto/ }), "#class= and the student's saved store").toBeVisible();
+    await device.close();
+  });
+}
