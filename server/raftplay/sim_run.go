@@ -70,7 +70,7 @@ func (p *Program) simRunCommand() *cobra.Command {
 			"With --until, the run ends as soon as a condition is true; docs/lessons.md lists all conditions.\n\n" +
 			"The exit code is 1 if an invariant was violated or the condition was never true, and 2 if the input is invalid.",
 		Example: "  raftplay sim run --seed 7 --for 60s\n" +
-			"  raftplay sim run --seed 7 --until \"S1 leads\" # or: two stores lead, entry 3 is committed, …\n" +
+			"  raftplay sim run --seed 7 --until \"S2 leads\" # or: two stores lead, entry 3 is committed, …\n" +
 			"  raftplay sim run --seed 7 --events --json    # one JSON object per line, the last one is the summary\n" +
 			"  raftplay sim run --exercise --seed 7         # crashes, message losses, elections and traffic\n" +
 			"  raftplay sim run --regions --seed 7          # splits, membership changes, snapshots\n" +
