@@ -106,6 +106,10 @@
   let element: HTMLDivElement | undefined = $state();
   let clientWidth = $state(0);
   let clientHeight = $state(0);
+  // Later sizes come from the observer's entry. Measuring again while a style sheet loads makes WebKit report a ResizeObserver loop.
+  $effect(() => {
+    if (element) ({ clientWidth, clientHeight } = element);
+  });
   $effect(() => canvasTheme.watch());
   const zoom = $derived(canvasTheme.zoom);
   const width = $derived((clientWidth || 852) / zoom);
@@ -249,8 +253,7 @@
   aria-label="Cluster"
   tabindex="-1"
   bind:this={element}
-  bind:clientWidth
-  bind:clientHeight
+  bind:contentRect={null, (box: DOMRectReadOnly) => ([clientWidth, clientHeight] = [Math.round(box.width), Math.round(box.height)])}
   onpointerdowncapture={onpointerdown}
 >
   <svg viewBox="0 0 {width} {height}" role="group" aria-label="Stores and links">

@@ -72,7 +72,10 @@
     color: inherit;
     font: inherit;
     text-align: left;
-    text-decoration: underline dotted var(--edge);
+    /* WebKit does not know the shorthand for these. */
+    text-decoration-line: underline;
+    text-decoration-style: dotted;
+    text-decoration-color: var(--edge);
     text-underline-offset: 0.2em;
     cursor: help;
   }
