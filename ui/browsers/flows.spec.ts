@@ -1,0 +1,131 @@
+/** The page's main flows. The tests in ../tests cover the details, in Chromium. */
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { expect } from "@playwright/test";
+import { test } from "./fixtures";
+import type { Tab } from "./tab";
+
+const raftplay = fileURLToPath(new URL("../../bin/raftplay", import.meta.url));
+
+test("the first minute is played to its end", async ({ served, tab }) => {
+  await tab.open(served);
+  await tab.click("button", "Crash S1");
+  await tab.find("heading", "Which store will take over?");
+  await tab.click("button", /^S3 on the stage/);
+  await tab.shows(/Yes, S3/);
+  await tab.click("button", "Next");
+  await expect.poll(() => tab.text("textbox", "Command")).toBe("get city");
+  await tab.enter("");
+  await tab.find("heading", /nothing was lost/);
+  await tab.click("button", "Next");
+  await expect.poll(() => tab.text("textbox", "Command")).toBe("put city ");
+  await tab.enter("Oslo");
+  await tab.find("button", "Why does that work?");
+});
+
+/** Plays the open lesson to its end. The reader answers no question, and solves the task with this command. */
+async function finishLesson(tab: Tab, solution: string): Promise<void> {
+  await tab.find("list", /^Step 1 of/);
+  for (;;) {
+    await tab.find("button", /^(Next|Next lesson|I don’t know|Skip the task)$/);
+    const has = async (button: string): Promise<boolean> => (await tab.all("button", button)).length > 0;
+    if (await has("Next lesson")) return;
+    if (await has("I don’t know")) await tab.click("button", "I don’t know");
+    if (await has("Skip the task")) {
+      await tab.send(solution);
+      await tab.shows(/Solved with/);
+    }
+    // The page ignores a click that comes just after the end of a step; then the loop repeats it.
+    if (await has("Next")) await tab.click("button", "Next");
+  }
+}
+
+test("a lesson is played to its end", async ({ served, tab }) => {
+  await tab.open(`${served}#learn/21-new-member`);
+  await finishLesson(tab, "restart S2");
+});
+
+test("lesson 12 is played from the static site", async ({ staticHost, tab }) => {
+  await tab.open(`${staticHost}course/#learn/12-figure-8`);
+  await finishLesson(tab, "repair");
+});
+
+async function openSimulation(tab: Tab, url: string): Promise<void> {
+  await tab.open(url);
+  await tab.click("button", "Skip");
+  await tab.find("listitem", /^S1, leader/);
+}
+
+test("a glossary word is underlined, and explained under the mouse", async ({ served, tab }) => {
+  await openSimulation(tab, served);
+  const word = await tab.find("button", "Region 1");
+  expect(await tab.evaluate((element) => getComputedStyle(element).textDecorationLine, word)).toBe("underline");
+  await tab.click("button", "Region 1");
+  await tab.find("tooltip", /keys/);
+});
+
+/** Pauses when the leader has crashed after a write. */
+async function writeAndCrash(tab: Tab, url: string): Promise<void> {
+  await openSimulation(tab, url);
+  await tab.send("put city Oslo");
+  await tab.shows(/put city Oslo\s*ok/);
+  await tab.send("crash S1");
+  await tab.find("listitem", /^S1, down/);
+  await tab.click("button", "Pause");
+  await tab.find("button", "Play");
+}
+
+const position = /event [\d,]+ of/;
+const runHash = /\b[0-9a-f]{64}\b/;
+
+test("a share link opens the same run in another browser", async ({ served, tab, otherTab }) => {
+  await writeAndCrash(tab, served);
+  await tab.click("button", "Share");
+  const hash = await tab.shows(runHash);
+  const stores = await tab.text("list", "Stores");
+  await expect.poll(() => tab.text("textbox", "Link")).toContain("#run=");
+
+  await otherTab.open(await tab.text("textbox", "Link"));
+  await otherTab.shows(new RegExp(await tab.shows(position)));
+  await expect.poll(() => otherTab.text("list", "Stores")).toBe(stores);
+  await otherTab.click("button", "Share");
+  expect(await otherTab.shows(runHash)).toBe(hash);
+});
+
+test("a run, its events and a picture are exported", async ({ served, tab }, info) => {
+  await writeAndCrash(tab, served);
+  await tab.click("button", "Share");
+  const hash = await tab.shows(runHash);
+  const run = info.outputPath("run.json");
+  writeFileSync(run, (await tab.download("Export run")).content);
+  const native = (...args: string[]): string => execFileSync(raftplay, args, { encoding: "utf8", maxBuffer: 1 << 26 });
+  expect(JSON.parse(native("sim", "run", "--actions", run, "--json")).hash).toBe(hash);
+
+  await tab.click("radio", "Data");
+  const events = (await tab.download("Download data")).content.toString();
+  expect(events).toContain("Oslo");
+  // The command line also exports the rest of the last step.
+  expect(native("trace", run, "--format", "json").slice(0, events.length)).toBe(events);
+
+  await tab.click("radio", "Picture");
+  const picture = await tab.download("Download picture");
+  writeFileSync(info.outputPath(picture.name), picture.content);
+  expect(picture.name).toMatch(/\.png$/);
+  expect(picture.content.toString("latin1", 1, 4)).toBe("PNG");
+  expect(picture.content.length, "more than an empty picture").toBeGreaterThan(50_000);
+});
+
+test("the live cluster takes a put, and shows its metrics", async ({ served, tab }, info) => {
+  await openSimulation(tab, served);
+  await tab.click("button", "Live cluster");
+  await tab.shows(/Live · operator/);
+  await tab.find("listitem", /, leader, /);
+  const key = info.project.name;
+  await tab.send(`put ${key} Oslo`);
+  await expect.poll(() => tab.text("list", "Responses")).toMatch(new RegExp(`put ${key} Oslo\\s*ok`));
+  await tab.send(`get ${key}`);
+  await expect.poll(() => tab.text("list", "Responses")).toMatch(new RegExp(`get ${key}\\W*Oslo`));
+  await tab.click("tab", "Metrics");
+  await tab.find("figure", /Commands/);
+});
