@@ -62,7 +62,7 @@ dist: $(raftplay) ## build archives for all systems, deb and rpm packages, the s
 
 .PHONY: dist-test
 dist-test: dist ## install and run the archives, the packages and `make install`, and build them again elsewhere
-	@.ci/need qemu rpm
+	@.ci/need qemu rpm unzip
 	@go test -count=1 -timeout 0 -v ./server/internal/disttest -dist
 
 .PHONY: wasm
@@ -76,7 +76,7 @@ bench: $(raftplay) bin/bench bin/bench.wasm bin/bench-live bin/bench-etcd ## mea
 	@.ci/bench
 
 .PHONY: lint
-lint: need-go $(modules) ## run all linters: buf, gofmt, vet, staticcheck, svelte-check
+lint: need-go $(modules) ## run all linters: buf, gofmt, vet, staticcheck, svelte-check, ESLint, Prettier
 	@.ci/lint
 
 .PHONY: promises
