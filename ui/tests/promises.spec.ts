@@ -75,7 +75,7 @@ for (const release of releasesWith("visit.json.gz")) {
     // A name that the page does not know leads to the list of lessons.
     const title = page.getByRole("region", { name: "Lesson" }).getByRole("heading", { level: 2 });
     for (const name of visit.lessons) {
-      const before = await title.innerText();
+      const before = (await title.allInnerTexts()).join();
       await enterAddress(page, `#learn/${name}`);
       const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
       if (name !== "first-minute") await eventually(title, `#learn/${name}`).not.toHaveText(before);
@@ -112,7 +112,7 @@ for (const release of releasesWith("class.json.gz")) {
     await eventually(playground.button("End the cluster"), "the teacher's saved class").toBeVisible();
     // The other stores ran on the former server, so the entry can only come from this disk.
     const device = await browser.newPage();
-    await writeStorage(device, student);
+    await writeStorage(device, { ...student, session: {} }); // In a new tab, only the address names the class.
     await device.goto(`./#class=${code}`);
     await eventually(device.getByRole("row", { name: /put city Kyoto/ }), "#class= and the student's saved store").toBeVisible();
     await device.close();
