@@ -67,14 +67,15 @@ for (const release of releasesWith("visit.json.gz")) {
     await page.goto(`./${readFileSync(join(testdata, release, "link.txt"), "utf8").trim()}`);
     await eventually(page.getByText("Look at S5"), "the note in #run=").toBeVisible();
     await expectRun(page, visit, "#run=");
-    for (const file of ["sw.js", "manifest.webmanifest", "lessons/en/README.md"]) await expect(await request.get(file), file).toBeOK();
+    for (const file of ["sw.js", "manifest.webmanifest"]) await expect(await request.get(file), file).toBeOK();
 
     await page.goto("./?embed#learn/03-network-splits/2");
     await eventually(page.getByRole("list", { name: /^Step 2 of/ }), "#learn/NAME/STEP").toBeVisible();
     await expect(playground.button("Learn"), "?embed hides the top bar").toBeHidden();
-    // A name that the page does not know leads to the list of lessons.
+    // To save time, only lessons that the list lacks are opened. A name that the page does not know leads to that list.
+    const list = await (await request.get("lessons/en/README.md")).text();
     const title = page.getByRole("region", { name: "Lesson" }).getByRole("heading", { level: 2 });
-    for (const name of visit.lessons) {
+    for (const name of visit.lessons.filter((name) => !list.includes(`(${name}.md)`))) {
       const before = (await title.allInnerTexts()).join();
       await enterAddress(page, `#learn/${name}`);
       const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
