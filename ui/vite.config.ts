@@ -15,7 +15,7 @@ function preloadWasm(): Plugin {
       handler(_html, { bundle }) {
         const wasm = Object.keys(bundle ?? {}).find((name) => /\braftplay-.*\.wasm$/.test(name));
         if (!wasm) return [];
-        const attrs = { rel: "preload", as: "fetch", type: "application/wasm", crossorigin: true, href: `./${wasm}` };
+        const attrs = { rel: "preload", as: "fetch", type: "application/wasm", href: `./${wasm}` };
         return [{ tag: "link", attrs, injectTo: "head-prepend" }];
       },
     },

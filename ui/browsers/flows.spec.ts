@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect } from "@playwright/test";
 import { test } from "./fixtures";
+import { responses } from "./probe";
 import type { Tab } from "./tab";
 
 const raftplay = fileURLToPath(new URL("../../bin/raftplay", import.meta.url));
@@ -22,6 +23,19 @@ test("the first minute is played to its end", async ({ served, tab }) => {
   await expect.poll(() => tab.text("textbox", "Command")).toBe("put city ");
   await tab.enter("Oslo");
   await tab.find("button", "Why does that work?");
+});
+
+test("the core runs after at most 4 MB, from the server and from the static site", async ({ served, staticHost, tab }) => {
+  for (const url of [served, `${staticHost}course/`]) {
+    responses.length = 0;
+    await tab.open(url);
+    // The page asks for its service worker when the core runs.
+    const worker = (): number => responses.findIndex(({ path }) => path.endsWith("/sw.js"));
+    await expect.poll(worker).toBeGreaterThan(0);
+    const before = responses.slice(0, worker());
+    expect(before.filter(({ path }) => path.includes(".wasm"))).toHaveLength(1);
+    expect(before.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(4_000_000);
+  }
 });
 
 /** Plays the open lesson to its end. The reader answers no question, and solves the task with this command. */

@@ -34,6 +34,9 @@ const scriptPath = "/probe.js";
 /** WebKit lays out a page differently while a style sheet loads. With this delay, the faults of that state show in every run. */
 const styleSheetDelayMillis = 500;
 
+/** What the proxies of this process have passed on. */
+export const responses: { path: string; bytes: number }[] = [];
+
 /** Calls use with the proxy's URL for the server on this port. */
 export async function withProbe(port: number, use: (url: string) => Promise<void>): Promise<void> {
   const host = "127.0.0.1";
@@ -43,6 +46,7 @@ export async function withProbe(port: number, use: (url: string) => Promise<void
     const isPage = /(\/|\.html)(\?|$)/.test(path);
     if (isPage) delete headers["accept-encoding"];
     const forwarded = request({ host, port, method, path, headers }, async (response) => {
+      responses.push({ path, bytes: Number(response.headers["content-length"] ?? 0) });
       if (path.endsWith(".css")) await setTimeout(styleSheetDelayMillis);
       if (isPage) delete response.headers["content-length"];
       outgoing.writeHead(response.statusCode!, response.headers);

@@ -14,9 +14,10 @@ export function loadWasm(): Promise<WebAssembly.Module> {
 }
 
 export async function compileModule(url: string): Promise<WebAssembly.Module> {
-  const response = await fetch(isStaticSite ? `${url}.gz` : url);
+  // Only with these options do all browsers use what index.html has preloaded. WebKit would download the file twice.
+  const response = await fetch(isStaticSite ? `${url}.gz` : url, { mode: "no-cors", credentials: "include" });
   if (!response.ok) throw new Error(`the server responded with status ${response.status}`);
-  if (isStaticSite) return WebAssembly.compile(await unpacked(await response.blob()));
+  if (isStaticSite) return WebAssembly.compile(await unpacked(await response.arrayBuffer()));
   if (response.headers.get("content-type")?.startsWith("application/wasm")) {
     return WebAssembly.compileStreaming(Promise.resolve(response));
   }
@@ -25,7 +26,7 @@ export async function compileModule(url: string): Promise<WebAssembly.Module> {
 }
 
 /** Some hosts declare .gz files as encoded, and the browser has then unpacked them already. */
-async function unpacked(file: Blob): Promise<ArrayBuffer> {
-  const [first] = new Uint8Array(await file.slice(0, 1).arrayBuffer());
-  return new Response(first === 0x1f ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file).arrayBuffer();
+async function unpacked(file: ArrayBuffer): Promise<ArrayBuffer> {
+  if (new Uint8Array(file)[0] !== 0x1f) return file;
+  return new Response(new Response(file).body!.pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
 }
