@@ -23,6 +23,7 @@ import (
 // page keeps the state that a page would show.
 type page struct {
 	t       *testing.T
+	source  *etcd.Cluster
 	session *gateway.Session
 	hello   *sessionpb.Hello
 	cluster event.Cluster
@@ -51,7 +52,7 @@ func open(t *testing.T, cfg etcd.Config) *page {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &page{t: t, session: session, sent: map[uint64]*sessionpb.Message{}}
+	return &page{t: t, source: c, session: session, sent: map[uint64]*sessionpb.Message{}}
 }
 
 // await requests frames until a condition is true.
@@ -164,7 +165,8 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 		return len(p.metrics.GetMembers()) == 3 && p.metrics.Members[0].GetDatabaseBytes() > 0 && p.metrics.Members[0].GetSyncP99Micros() > 0
 	})
 
-	// A leader that hands over its leadership keeps running.
+	// A leader that hands over its leadership keeps running. On a busy machine, the measurement after that may come too late to tell.
+	p.awaitNamed("the leader has been measured twice", first, func(name string) bool { return p.source.Measurements(name) >= 2 })
 	second := c.Members[(slices.Index(c.Members, first)+1)%3]
 	c.MoveLeader(first, second)
 	p.awaitLeader(second)
