@@ -175,7 +175,7 @@ $(wasm_js): $(wasm)
 # No package needs its install scripts.
 $(modules): ui/package.json ui/package-lock.json
 	@.ci/need node
-	cd ui && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+	cd ui && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error
 	@touch $@
 
 bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum

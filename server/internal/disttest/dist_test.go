@@ -159,6 +159,9 @@ func sourceFolder(t *testing.T) (source, folder string) {
 	if strings.Contains(run(t, source, ".ci/version", "commit"), " ") {
 		t.Fatal("commit your changes first: this test builds the last commit")
 	}
+	// The page is compressed again. Go's cache is keyed by all inputs, and saves a quarter of an hour.
+	t.Setenv("GOCACHE", run(t, source, "go", "env", "GOCACHE"))
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	return source, t.TempDir()
 }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -65,6 +66,7 @@ func compressAll(site, kept string) error {
 		}
 	}
 	group.Wait()
+	trimCache(kept)
 	return errors.Join(errs...)
 }
 
@@ -92,7 +94,7 @@ func compressOne(file, kept string, encoding int, later bool) error {
 	if later {
 		keptFile += "-later"
 	}
-	small, err := os.ReadFile(keptFile)
+	small, err := readCached(keptFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		if small, err = compress(body, encoding, later); err == nil {
 			err = writeWhole(keptFile, small)
@@ -136,8 +138,9 @@ func compress(body []byte, encoding int, later bool) ([]byte, error) {
 
 // writeWhole writes a file so that it is complete or missing, even if the program is interrupted.
 func writeWhole(name string, body []byte) error {
-	if err := os.WriteFile(name+".part", body, 0o644); err != nil {
+	part := fmt.Sprintf("%s.%d", name, rand.Uint64()) // Another build may write the same file.
+	if err := os.WriteFile(part, body, 0o644); err != nil {
 		return err
 	}
-	return os.Rename(name+".part", name)
+	return os.Rename(part, name)
 }

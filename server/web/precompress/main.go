@@ -11,7 +11,7 @@ import (
 
 func main() {
 	site := flag.String("site", "static/dist", "folder of the built page")
-	kept := flag.String("kept", "ui/build/compressed", "folder with the cache of compressed files")
+	kept := flag.String("kept", cacheFolder(), "folder with the cache of compressed files")
 	packed := flag.String("packed", "static/packed", "folder that is replaced by the files to embed")
 	only := flag.Bool("sizes", false, "only print the sizes of the files")
 	flag.Parse()

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/andybalholm/brotli"
 )
@@ -77,6 +78,28 @@ func TestUnchangedFilesAreNotCompressedAgain(t *testing.T) {
 	}
 	if got, _ := os.ReadFile(filepath.Join(site, "index.html.br")); string(got) != "kept" {
 		t.Errorf("compressed again: %q", got)
+	}
+}
+
+func TestTheCacheForgetsOnlyWhatIsNoLongerUsed(t *testing.T) {
+	kept, long := t.TempDir(), time.Now().Add(-2*unusedMax)
+	old, current := build(t, map[string]string{"index.html": "old"}), build(t, map[string]string{"index.html": "current"})
+	for _, site := range []string{old, current} {
+		if err := compressAll(site, kept); err != nil {
+			t.Fatal(err)
+		}
+	}
+	before, _ := filepath.Glob(filepath.Join(kept, "*"))
+	for _, file := range before {
+		if err := os.Chtimes(file, long, long); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := compressAll(current, kept); err != nil {
+		t.Fatal(err)
+	}
+	if after, _ := filepath.Glob(filepath.Join(kept, "*")); len(before) != 4 || len(after) != 2 {
+		t.Errorf("the cache had %v, and has %v", before, after)
 	}
 }
 
