@@ -37,6 +37,8 @@ export default defineConfig({
         "--disable-background-networking",
         "--disable-component-update",
         "--disable-sync",
+        // The host name of classroom.spec.ts.
+        "--host-resolver-rules=MAP class.test 127.0.0.1",
         // The core and the page compile once for each test. To optimise them would take longer than it saves.
         "--js-flags=--liftoff-only --no-maglev --no-turbofan",
       ],

@@ -2,7 +2,6 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { BrowserContextOptions, Page } from "@playwright/test";
-import { executablePath } from "../chromium.js";
 import { drop, etcdLogs, expect, test as base, violations } from "./playground";
 
 /** Opens the page on a device of its own. */
@@ -56,8 +55,6 @@ const test = base.extend<{ stores: number; server: Server; device: Device }>({
     expect(messages, "the consoles").toEqual([]);
   },
 });
-
-test.use({ launchOptions: { executablePath, args: ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP class.test 127.0.0.1"] } });
 
 const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
 const bar = (page: Page) => page.getByRole("region", { name: "Class", exact: true });

@@ -6,7 +6,7 @@ import type { Page } from "@playwright/test";
 import { preview } from "vite";
 import { expect, test, type Playground } from "./playground";
 
-test.use({ serviceWorkers: "allow", calm: true });
+test.use({ serviceWorkers: "allow", preloads: true, calm: true });
 
 let server: ChildProcess;
 let url: string;

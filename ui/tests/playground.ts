@@ -166,13 +166,15 @@ export async function drop(page: Page, files: readonly TextFile[]): Promise<void
 
 /**
  * Every test fails if the console has an error or a warning. firstVisit: the page opens with the first minute. calm: panels are folded, as on
- * a second visit.
+ * a second visit. preloads: the page loads all of its parts when it is idle, which takes dozens of requests, and not only those that it needs.
  */
-export const test = base.extend<{ playground: Playground; firstVisit: boolean; calm: boolean; quiet: void }>({
+export const test = base.extend<{ playground: Playground; firstVisit: boolean; calm: boolean; preloads: boolean; quiet: void }>({
   firstVisit: [false, { option: true }],
   calm: [false, { option: true }],
+  preloads: [false, { option: true }],
   quiet: [
-    async ({ page, firstVisit, calm }, use) => {
+    async ({ page, firstVisit, calm, preloads }, use) => {
+      if (!preloads) await page.addInitScript(() => (window.requestIdleCallback = () => 0));
       const preferences = JSON.stringify(calm ? {} : everythingOpen);
       if (!firstVisit) await page.addInitScript((chosen) => localStorage.getItem("raftplay") ?? localStorage.setItem("raftplay", chosen), preferences);
       const messages: string[] = [];

@@ -69,7 +69,7 @@ test("runs after at most 4 MB, offers nothing that needs a server, and plays les
 });
 
 test.describe(() => {
-  test.use({ serviceWorkers: "allow" });
+  test.use({ serviceWorkers: "allow", preloads: true });
 
   test("works on a host that unpacks .gz files, and then reads logs without a network", async ({ playground, page, host }) => {
     host.gzipHeaders = { "Content-Encoding": "gzip" };
