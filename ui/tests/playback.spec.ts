@@ -128,8 +128,8 @@ test("bad input gets one sentence and changes nothing", async ({ playground, pag
 
 test("a follower's error names the leader, and the command can be sent there", async ({ playground }) => {
   await playground.open();
-  await playground.setSpeed(9);
-  const leader = await playground.leaderName();
+  const leader = await playground.elect();
+  await playground.button("Play").click();
   const follower = leader === "S1" ? "S2" : "S1";
   await playground.send(`@${follower} put city Oslo`);
   await expect(playground.newest()).toContainText(`not leader → ${leader}`);
