@@ -333,7 +333,7 @@ test.describe("lessons", () => {
   }
 });
 
-test("the README's screenshot can be taken from the page", async ({ playground, page }) => {
+test("the docs' screenshot can be taken from the page", async ({ playground, page }) => {
   await playground.open();
   await playground.setSpeed(8);
   const first = await playground.leaderName();
@@ -359,14 +359,14 @@ test("the README's screenshot can be taken from the page", async ({ playground, 
   await keepPicture(page, "screenshot");
 });
 
-test("the README's picture of a lesson can be taken from the page", async ({ page }) => {
+test("the docs' picture of a lesson can be taken from the page", async ({ page }) => {
   await page.goto("./#learn/03-network-splits/2");
   await expect(page.getByRole("heading", { name: "What will S1 do with the write?" })).toBeVisible();
   await settle(page);
   await keepPicture(page, "lesson");
 });
 
-/** Saves a picture for the README. Two are never identical, so the one in docs changes only on request. */
+/** Saves a picture for the docs. Two are never identical, so the one in docs changes only on request. */
 async function keepPicture(page: Page, name: string): Promise<void> {
   const kept = `../docs/${name}.png`;
   const path = process.env.RAFTPLAY_PICTURE || !existsSync(kept) ? kept : `test-results/look/${name}.png`;
