@@ -195,6 +195,7 @@ export class LessonPlayer {
   stop(): void {
     this.#turn++;
     this.#waiting?.(null);
+    this.#waiting = null;
   }
 
   async #enter(index: number, unseen = this.#instantly): Promise<void> {
@@ -333,6 +334,7 @@ export class LessonPlayer {
     // While a solution is shown, the task is watched, too.
     const { task } = this.step;
     const check = task && this.#attempting ? [{ ...this.#taskWatch(task.check.text), pause: false }] : [];
+    const turn = this.#turn;
     const ended = new Promise<WatchMet | null>((resolve) => (this.#waiting = resolve));
     const watch = { id: scriptWatch, condition, pause: true, microsMax: BigInt(microsMax) };
     const watching = this.#send(line, { case: "setWatches", value: { watches: [...check, watch] } });
@@ -340,9 +342,10 @@ export class LessonPlayer {
     const instantly = unseen || this.#hurried;
     if (instantly) void this.#playInstantly();
     const reply = await watching;
-    if (!reply || reply.failure) return;
+    if (!reply || reply.failure || turn !== this.#turn) return;
     if (!instantly) await (this.#hurried ? this.#playInstantly() : this.#cluster.play());
     const met = await ended;
+    if (turn !== this.#turn) return; // Another step may be waiting by now.
     this.#waiting = null;
     if (met?.expired) this.#report(line, `this did not happen within ${microsMax / 1e6} s: ${condition}`);
   }

@@ -1,0 +1,28 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, test, vi } from "vitest";
+import { noSessionState } from "../model/history/sessionState";
+import { ReplySchema, WatchMetSchema } from "../pb/sessionpb/v1/session_pb";
+import { LessonPlayer } from "./lessonPlayer";
+import { parseLesson } from "./parseLesson";
+
+const step = (script: string): string => `Something happens.\n\n\`\`\`\n${script}\n\`\`\`\n`;
+const lesson = parseLesson(`# Title\n\nSummary.\n\n\`\`\`scene\nseed 68\n\`\`\`\n\n${step("1 s")}\n---\n\n${step("2 s\n3 s")}`);
+
+test("a late reply to a step that was left does not stop the next one", async () => {
+  // The test decides in which order the cluster replies.
+  const playing: (() => void)[] = [];
+  const play = (): Promise<void> => new Promise((resolve) => playing.push(resolve));
+  const player = new LessonPlayer(lesson, { state: noSessionState, send: async () => create(ReplySchema), play }, () => {});
+  const begins = (count: number): Promise<void> => vi.waitFor(() => expect(playing).toHaveLength(count), { timeout: 10_000 });
+
+  const left = player.start();
+  await begins(1);
+  player.running = false;
+  void player.goTo(1);
+  await begins(2);
+  playing[0]();
+  await left;
+  playing[1]();
+  player.watchMet(create(WatchMetSchema, { id: 1 }));
+  await begins(3);
+});
