@@ -19,6 +19,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 
 	"raftplay/server/cluster"
+	"raftplay/server/internal/oserr"
 )
 
 // memoryStore is a store in this process with a crashable in-memory disk.
@@ -37,6 +38,11 @@ var quick = cluster.Timing{BaseTick: 5 * time.Millisecond, HeartbeatTicks: 3, El
 
 func (m *memoryStore) start() error {
 	listener, err := net.Listen("tcp", m.peers[m.id])
+	// A process that another test is starting has a copy of the last listener until its program runs.
+	for end := time.Now().Add(time.Minute); oserr.IsAddressInUse(err) && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+		listener, err = net.Listen("tcp", m.peers[m.id])
+	}
 	if err != nil {
 		return err
 	}
