@@ -1,4 +1,4 @@
-// Command wasm runs core in a browser's worker. It exchanges encoded messages with ui/src/source/worker.ts.
+// Command wasm runs core in a browser's worker. It exchanges encoded messages with ui/src/source/simulation/worker.ts.
 package main
 
 import (

@@ -108,7 +108,7 @@ func decodeRun(content *input.Content) (*sessionpb.Run, error) {
 }
 
 // withoutNote overwrites the sender's note in an exported run with spaces, so that errors keep their lines. Only the page shows it; see
-// ui/src/source/runNote.ts.
+// ui/src/source/runs/runNote.ts.
 func withoutNote(text []byte) []byte {
 	fields := json.NewDecoder(bytes.NewReader(text))
 	if first, _ := fields.Token(); first != json.Delim('{') || !bytes.Contains(text, []byte(`"note"`)) {

@@ -10,7 +10,7 @@ import (
 )
 
 // Browsers do not tell a page why its websocket was refused. So the page repeats the request without an upgrade, as a probe, and shows the
-// response (ui/src/source/connectionProblem.ts).
+// response (ui/src/source/live/connectionProblem.ts).
 const (
 	// originParameter takes the place of the header Origin, which browsers omit from a GET to the page's own server.
 	originParameter = "origin"

@@ -5,4 +5,4 @@ export { applyEvent } from "../src/model/reducer/clusterReducer";
 export { noCluster } from "../src/model/state";
 export { decodeFrame } from "../src/pb/sessionpb/v1/decoder_pb";
 export { Pace, RequestSchema } from "../src/pb/sessionpb/v1/session_pb";
-export { Simulation } from "../src/source/simulation";
+export { Simulation } from "../src/source/simulation/simulation";

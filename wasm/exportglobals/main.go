@@ -1,5 +1,5 @@
 // Command exportglobals adds an export for each global variable of a WebAssembly module: global0, global1 and so on. Go keeps its
-// stack pointer and the current goroutine there, so a snapshot of a running program needs them; see ui/src/source/snapshots.ts. Go's
+// stack pointer and the current goroutine there, so a snapshot of a running program needs them; see ui/src/source/simulation/snapshots.ts. Go's
 // linker has no option for that.
 package main
 

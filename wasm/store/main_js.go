@@ -1,5 +1,5 @@
 // Command store runs one store of a class's cluster in a browser's worker. It is a module of its own, which the page loads when a class
-// becomes a cluster; see ui/src/source/storeWorker.ts.
+// becomes a cluster; see ui/src/source/device/storeWorker.ts.
 package main
 
 import (

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// ui/src/source/savedFile.test.ts has the same test.
+// ui/src/source/files/savedFile.test.ts has the same test.
 func TestRunsAndRecordingsAreReadAsThePageReadsThem(t *testing.T) {
 	var all struct {
 		Run       string

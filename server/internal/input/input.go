@@ -1,7 +1,7 @@
 // Package input reads files as people save them: packed or not, in any encoding of Unicode, and with any line ends. It goes by
 // content, never by name, and it streams, so pipes and endless inputs are safe.
 //
-// unpack.go removes gzip, zip and tar, and text.go decodes what remains. ui/src/source/savedFile.ts does the same for the page.
+// unpack.go removes gzip, zip and tar, and text.go decodes what remains. ui/src/source/files/savedFile.ts does the same for the page.
 package input
 
 import (

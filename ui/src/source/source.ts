@@ -7,6 +7,8 @@ import type { Event } from "../pb/sessionpb/v1/event_pb";
 import type { Run } from "../pb/sessionpb/v1/run_pb";
 import type { CommandSchema, Frame, Reply } from "../pb/sessionpb/v1/session_pb";
 
+export const protocolVersion = 1;
+
 export type CommandInit = Exclude<MessageInitShape<typeof CommandSchema>["command"], undefined | { case: undefined }>;
 
 export type Condition =

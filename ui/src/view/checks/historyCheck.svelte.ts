@@ -4,7 +4,7 @@ import { formatCount, toSentence } from "../../model/format";
 import { operationFromProto } from "../../model/reducer/clusterReducer";
 import type { Operation } from "../../model/state";
 import { VerdictKind, type History, type Verdict } from "../../pb/sessionpb/v1/session_pb";
-import { checkHistory, type CheckRun } from "../../source/linearizabilityCheck";
+import { checkHistory, type CheckRun } from "../../source/simulation/linearizabilityCheck";
 import { announcer } from "../session/announcer.svelte";
 import { session } from "../session/session.svelte";
 

@@ -1,6 +1,6 @@
 /** The class that this page takes part in, as its teacher's or as a student's. What the server says is in server/classroom. */
 import { toSentence } from "../../model/format";
-import { watchForProblem } from "../../source/connectionProblem";
+import { watchForProblem } from "../../source/live/connectionProblem";
 
 /** What the teacher shows. A file is the name that the room has for it. */
 export type Shown =

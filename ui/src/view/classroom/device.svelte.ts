@@ -1,6 +1,6 @@
 /** What a student's device does while the class is a cluster: it runs a store, or it is a client. */
 import { untrack } from "svelte";
-import { noStore, OwnStore, type StoreStatus } from "../../source/ownStore";
+import { noStore, OwnStore, type StoreStatus } from "../../source/device/ownStore";
 import type { Source } from "../../source/source";
 import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
 import { lessonFocus } from "../session/lessonFocus.svelte";

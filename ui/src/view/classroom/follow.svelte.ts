@@ -1,8 +1,8 @@
 /** Shows what the teacher shows. Runs repeat exactly, so the page computes them itself and only needs actions and positions. */
 import { untrack } from "svelte";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
-import { followRun } from "../../source/followRun";
-import { decodeShareLink } from "../../source/shareLink";
+import { followRun } from "../../source/simulation/followRun";
+import { decodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
 import { session } from "../session/session.svelte";

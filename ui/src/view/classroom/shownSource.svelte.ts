@@ -4,8 +4,8 @@
  */
 import { untrack } from "svelte";
 import { learn } from "../learn/learn.svelte";
-import type { Excerpt } from "../../source/liveCluster";
-import type { PlaybackPosition } from "../../source/playback";
+import type { Excerpt } from "../../source/live/liveCluster";
+import type { PlaybackPosition } from "../../source/playback/playback";
 import { ownAddress, savedToken, websocketURL } from "../live/serverAddress";
 import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
 import { session } from "../session/session.svelte";

@@ -1,8 +1,8 @@
 /** Sends what the teacher's page shows to the class. */
 import { create } from "@bufbuild/protobuf";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { continues } from "../../source/followRun";
-import { encodeShareLink } from "../../source/shareLink";
+import { continues } from "../../source/simulation/followRun";
+import { encodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { session } from "../session/session.svelte";
 import { sourceSwitcher } from "../live/sourceSwitcher.svelte";

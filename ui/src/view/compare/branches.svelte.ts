@@ -1,5 +1,5 @@
 /** The branches of the run as the user knows them: with names, and without deleted ones. */
-import type { BranchLabel, KnownRun } from "../../source/knownRun";
+import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
 import { session } from "../session/session.svelte";
 import { Reading } from "./reading";
 

@@ -20,7 +20,7 @@
   import { formatDate, formatSeconds } from "../../model/format";
   import { LeaderChangeSchema, type Evidence, type LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { Role, type Event } from "../../pb/sessionpb/v1/event_pb";
-  import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logExcerpt";
+  import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logs/logExcerpt";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { spanMicrosDefault, spanMicrosMin } from "../timeline/chart/followPlayhead";

@@ -1,7 +1,7 @@
 <!-- What happened until now, for another tool. -->
 <script lang="ts">
   import { formatSeconds, toSentence } from "../../model/format";
-  import { exportData, type DataFormat } from "../../source/exportData";
+  import { exportData, type DataFormat } from "../../source/export/exportData";
   import { session } from "../session/session.svelte";
   import { download } from "./picture";
 

@@ -1,7 +1,7 @@
 /** Plays a stretch of known events: what an animation shows in each of its frames. */
 import { applyEvent } from "../../model/reducer/clusterReducer";
 import type { Cluster } from "../../model/state";
-import { flightTimeShare, storyPlaybackRate } from "../../source/playbackRate";
+import { flightTimeShare, storyPlaybackRate } from "../../source/playback/playbackRate";
 import type { KnownEvents } from "../../source/source";
 import type { Speed } from "../session/playbackSpeeds";
 

@@ -4,7 +4,7 @@ import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { parseLesson } from "../../lesson/parseLesson";
 import { isClientRequest } from "../../lesson/script";
 import type { PanelName } from "../../lesson/lesson";
-import { Simulation } from "../../source/simulation";
+import { Simulation } from "../../source/simulation/simulation";
 import { isStaticSite } from "../../source/staticSite";
 import { loadAdvice } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison.svelte";

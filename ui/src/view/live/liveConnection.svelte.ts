@@ -1,14 +1,14 @@
 /** The state of the connection to a live cluster, or of an open recording, beside the cluster itself. */
 import { formatCount, formatList, showClockTimes } from "../../model/format";
 import type { MetricsPoint, Recording } from "../../pb/sessionpb/v1/session_pb";
-import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/liveCluster";
-import type { PlaybackPosition } from "../../source/playback";
-import { withoutNames } from "../../source/anonymousRecording";
-import { readLogs, type ReadLogs } from "../../source/readLogs";
-import { RecordingError, RecordingSource, decodeRecording, encodeRecording, parseRecording } from "../../source/recording";
-import { readSavedFile } from "../../source/savedFile";
-import { binaryProblem } from "../../source/savedText";
-import type { ConnectionState } from "../../source/serverConnection";
+import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/live/liveCluster";
+import type { PlaybackPosition } from "../../source/playback/playback";
+import { withoutNames } from "../../source/recording/anonymousRecording";
+import { readLogs, type ReadLogs } from "../../source/logs/readLogs";
+import { RecordingError, RecordingSource, decodeRecording, encodeRecording, parseRecording } from "../../source/recording/recording";
+import { readSavedFile } from "../../source/files/savedFile";
+import { binaryProblem } from "../../source/files/savedText";
+import type { ConnectionState } from "../../source/live/serverConnection";
 import { announcer } from "../session/announcer.svelte";
 import { session } from "../session/session.svelte";
 import { showEverything, filterToProto, describeRefusal, describeLiveFilter, type LiveEventFilter } from "./liveEventFilter";

@@ -3,7 +3,7 @@ import { isHeartbeat, messageTypeLabel } from "../../model/describe/messages";
 import { storeName } from "../../model/describe/names";
 import { formatList } from "../../model/format";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import type { EventFilterInit } from "../../source/serverConnection";
+import type { EventFilterInit } from "../../source/live/serverConnection";
 
 export interface LiveEventFilter {
   /** null: all, including new ones. In ascending order. */

@@ -1,7 +1,7 @@
 /** Opens the file of a run, wherever it was chosen or dropped. */
-import { FileProblem } from "../../source/packedFile";
-import { parseRun } from "../../source/runFile";
-import { runText, type SavedFile } from "../../source/savedFile";
+import { FileProblem } from "../../source/files/packedFile";
+import { parseRun } from "../../source/runs/runFile";
+import { runText, type SavedFile } from "../../source/files/savedFile";
 import { session } from "../session/session.svelte";
 import { sourceSwitcher } from "./sourceSwitcher.svelte";
 

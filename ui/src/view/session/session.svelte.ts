@@ -10,11 +10,11 @@ import { describeKeyRange, listRegions, type RegionView } from "../../model/regi
 import type { Cluster } from "../../model/state";
 import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { Capability, StepUnit, type Frame, type Reply, type WatchMet } from "../../pb/sessionpb/v1/session_pb";
-import { loadWasm } from "../../source/loadWasm";
-import { describeNote, describeOtherVersion } from "../../source/runFile";
-import { hasStoredRun, saveRun, takeSavedRun } from "../../source/savedRun";
-import { ShareLinkError, decodeShareLink, isShareLink } from "../../source/shareLink";
-import { Simulation } from "../../source/simulation";
+import { loadWasm } from "../../source/simulation/loadWasm";
+import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
+import { hasStoredRun, saveRun, takeSavedRun } from "../../source/simulation/savedRun";
+import { ShareLinkError, decodeShareLink, isShareLink } from "../../source/runs/shareLink";
+import { Simulation } from "../../source/simulation/simulation";
 import type { CommandInit, Condition, KnownEvents, RunPosition, Source, Viewer } from "../../source/source";
 import { ActiveSource, type Mode } from "./activeSource";
 import { announcer, announcementText, eventImportance, findMostImportant } from "./announcer.svelte";
@@ -33,7 +33,7 @@ const storeAfterMillis = 3_000;
 const offerStopAfterMillis = 1_000;
 
 /** Without a network, runs are not stored. */
-const loadRunStore = () => import("../../source/runStore").catch(() => null);
+const loadRunStore = () => import("../../source/simulation/runStore").catch(() => null);
 
 class Session {
   #regionChosen = $state(0);

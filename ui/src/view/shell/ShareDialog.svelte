@@ -2,9 +2,9 @@
   import { untrack } from "svelte";
   import { toJson } from "@bufbuild/protobuf";
   import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-  import { noteCharactersMax, withNote } from "../../source/runNote";
-  import { readSavedFile } from "../../source/savedFile";
-  import { encodeShareLink } from "../../source/shareLink";
+  import { noteCharactersMax, withNote } from "../../source/runs/runNote";
+  import { readSavedFile } from "../../source/files/savedFile";
+  import { encodeShareLink } from "../../source/runs/shareLink";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import ExportAnimation from "../export/ExportAnimation.svelte";
   import ExportData from "../export/ExportData.svelte";

@@ -5,7 +5,7 @@ import { parseLesson } from "../../lesson/parseLesson";
 import { lessonUpTo } from "../../lesson/sceneLesson";
 import { applyFrame, noSessionState } from "../../model/history/sessionState";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
-import { Simulation } from "../../source/simulation";
+import { Simulation } from "../../source/simulation/simulation";
 
 export interface SceneRun {
   readonly run: Run;

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { eventAt, extendHistory, firstSeq, lastSeq, startHistory } from "../../../model/history/history";
 import { EventScript, keyframe } from "../../../model/testing/eventScript";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { EventBuffer } from "../../../source/eventBuffer";
+import { EventBuffer } from "../../../source/events/eventBuffer";
 import { WindowHistory } from "./windowHistory.svelte";
 
 beforeEach(() => void vi.useFakeTimers());

@@ -1,0 +1,136 @@
+/** Reads and writes recordings of live clusters, and plays one as a source without a server. */
+import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import {
+  Capability,
+  HelloSchema,
+  RecordingSchema,
+  ReplySchema,
+  SourceKind,
+  type Recording,
+  type Reply,
+} from "../../pb/sessionpb/v1/session_pb";
+import { countValues } from "../runs/countValues";
+import { EventBuffer } from "../events/eventBuffer";
+import { Playback, type PlaybackListener } from "../playback/playback";
+import { readSavedFile, recordingLargeTimes, type SavedFile } from "../files/savedFile";
+import { protocolVersion, type CommandInit, type KnownEvents, type Source, type Viewer } from "../source";
+
+/** Messages and repeated values. This limit and the following ones are those of the server (server/gateway). */
+const valuesMax = 2_000_000;
+/** A large recording may have more values, if it has this many bytes for each. */
+const valueBytesMin = 16;
+/** The state of a store at the beginning of a part counts as one, because the page makes an event of it. */
+const eventsMax = 250_000;
+const storesMax = 64;
+const replicasMax = 100_000;
+const messagesMax = 20_000;
+const operationsMax = 10_100;
+
+export class RecordingError extends Error {}
+
+/** Returns a gzipped recording. */
+export async function encodeRecording(recording: MessageInitShape<typeof RecordingSchema>): Promise<Blob> {
+  const bytes = toBinary(RecordingSchema, create(RecordingSchema, recording));
+  const stream = new Blob([bytes as BlobPart]).stream().pipeThrough(new CompressionStream("gzip"));
+  return new Blob([await new Response(stream).arrayBuffer()], { type: "application/gzip" });
+}
+
+/** Throws a RecordingError with a sentence if the file is not a recording. */
+export async function decodeRecording(file: Blob): Promise<Recording> {
+  return parseRecording("This file", await readSavedFile(file, ["recording", "unknown"]));
+}
+
+/** decodeRecording for a file that has been read. */
+export function parseRecording(name: string, { kind, problem, content }: SavedFile): Recording {
+  const damaged = new RecordingError(`${name} is not a recording, or it is damaged. Choose a file that was saved with “Save recording”.`);
+  if (problem) throw new RecordingError(`${name} ${problem}.`);
+  if (kind !== "recording") throw damaged;
+  let recording: Recording;
+  try {
+    const most = Math.min(Math.max(Math.floor(content.length / valueBytesMin), valuesMax), recordingLargeTimes * valuesMax);
+    if (countValues(content, RecordingSchema, most) > most) throw new RecordingError(tooLarge(most, "values"));
+    recording = fromBinary(RecordingSchema, content, { readUnknownFields: false });
+  } catch (error) {
+    throw error instanceof RecordingError ? error : damaged;
+  }
+  validateRecording(recording);
+  return recording;
+}
+
+const tooLarge = (most: number, what: string): string => `The recording is too large: it has more than ${most} ${what}.`;
+
+function validateRecording(recording: Recording): void {
+  const { hello, segments: segments, version } = recording;
+  if (!hello || segments.length === 0) throw new RecordingError("The recording is empty.");
+  if (hello.protocolVersion > protocolVersion) {
+    throw new RecordingError(`The recording was made with a newer version of raftplay (${version}), which this page cannot read.`);
+  }
+  let events = 0;
+  const stores = new Set<bigint>();
+  segments.forEach((segment, at) => {
+    for (const { id } of segment.keyframe?.stores ?? []) stores.add(id);
+    for (const { storeId } of segment.events) if (storeId !== 0n) stores.add(storeId);
+    events += (segment.keyframe?.stores.length ?? 0) + segment.events.length;
+    for (const [count, most, what] of [
+      [Math.max(stores.size, segment.keyframe?.stores.length ?? 0), storesMax, "stores"],
+      [segment.keyframe?.stores.reduce((sum, store) => sum + store.peers.length, 0) ?? 0, replicasMax, "replicas"],
+      [events, eventsMax, "events"],
+      [segment.keyframe?.messages.length ?? 0, messagesMax, "messages in flight"],
+      [segment.keyframe?.operations.length ?? 0, operationsMax, "operations"],
+    ] as const) {
+      if (count > most) throw new RecordingError(tooLarge(most, what));
+    }
+    let seq = segment.keyframe?.seq;
+    const complete = seq !== undefined && segment.events.every((event) => event.seq === ++seq!);
+    if (!complete) throw new RecordingError(`The recording is damaged: part ${at + 1} is incomplete.`);
+  });
+}
+
+const ownCapabilities = [Capability.PLAY, Capability.STEP, Capability.GO_BACK];
+
+export class RecordingSource implements Source {
+  readonly #viewer: Viewer;
+  readonly #recording: Recording;
+  readonly playback: Playback;
+  readonly knownPosition = null;
+
+  constructor(recording: Recording, viewer: Viewer, listener: PlaybackListener) {
+    this.#viewer = viewer;
+    this.#recording = recording;
+    // Large enough for every event of a recording, including those that are created for gaps.
+    const buffer = new EventBuffer(2 * eventsMax);
+    buffer.addSegments(recording.segments);
+    this.playback = new Playback(viewer, listener, false, buffer);
+  }
+
+  start(): void {
+    this.playback.hello(
+      create(HelloSchema, { ...this.#recording.hello!, sourceKind: SourceKind.RECORDING, capabilities: ownCapabilities }),
+    );
+    this.#viewer.condition({ kind: "running" });
+    this.playback.begin();
+  }
+
+  restart(): void {
+    this.start();
+  }
+
+  /** The recording as it can be saved again. */
+  get saved(): Recording {
+    const { version, hello, wallMicros, metrics, notes } = this.#recording;
+    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, segments: this.playback.buffer.segmentsFrom() });
+  }
+
+  get events(): KnownEvents | null {
+    return this.playback.buffer.empty ? null : this.playback.buffer;
+  }
+
+  stop(): void {
+    this.playback.stop();
+  }
+
+  send(command: CommandInit): Promise<Reply | null> {
+    const failure = "A recording can be looked at, and nothing can be done to it.";
+    return Promise.resolve(this.playback.handleCommand(command) ?? create(ReplySchema, { failure }));
+  }
+}

@@ -1,0 +1,34 @@
+import { readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import { expect, test } from "vitest";
+import { FilterAction } from "../../pb/sessionpb/v1/fault_pb";
+import { describeNote, describeOtherVersion, parseRun } from "./runFile";
+import { withNote } from "./runNote";
+import { decodeShareLink, encodeShareLink } from "./shareLink";
+
+test("a run with former names of fields and enum values opens", () => {
+  const run = parseRun(gunzipSync(readFileSync("../server/raftplay/testdata/run-old-names.json.gz")).toString());
+  expect(run.config?.filters[0].action).toBe(FilterAction.DELAY);
+  expect(run.actions).toHaveLength(5);
+});
+
+test("a run of another version is announced as such", () => {
+  const run = parseRun(readFileSync("../core/session/testdata/version-0.1.0/half.json").toString());
+  expect(describeOtherVersion(run, "0.2.0")).toBe(
+    "This run was made by version 0.1.0-dev of raftplay, and may go differently in this version.",
+  );
+  expect(describeOtherVersion(run, "0.1.0-dev")).toBe("");
+  expect(describeOtherVersion(parseRun("{}"), "0.2.0")).toBe("");
+});
+
+test("a note travels with a link and with a file, in quotation marks and at most 200 characters long", async () => {
+  const run = parseRun('{"config": {"stores": 3}}');
+  const fromLink = async (note: string) => describeNote((await decodeShareLink(await encodeShareLink(withNote(run, note))))!);
+  const fromFile = async (note: string) => describeNote(parseRun(JSON.stringify({ note })));
+  for (const opened of [fromLink, fromFile]) {
+    expect(await opened(" look at S3 → ")).toBe("Note from the sender: “look at S3 →”");
+    expect(await opened("x".repeat(300))).toBe(`Note from the sender: “${"x".repeat(200)}”`);
+    expect(await opened("")).toBe("");
+  }
+  expect(await encodeShareLink(withNote(withNote(run, "no"), ""))).toBe(await encodeShareLink(run));
+});

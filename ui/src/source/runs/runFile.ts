@@ -1,0 +1,23 @@
+import { fromJson } from "@bufbuild/protobuf";
+import renamed from "../../../../core/pb/sessionpb/v1/renamed_fields.txt?raw";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { noteOf, withNote } from "./runNote";
+
+/** Tells the user that another version made a run; empty if this one did. Then the run may go differently. */
+export function describeOtherVersion(run: Run, version: string): string {
+  if (run.version === "" || run.version === version) return "";
+  return `This run was made by version ${run.version} of raftplay, and may go differently in this version.`;
+}
+
+/** In quotation marks, because anybody can write anything there. */
+export function describeNote(run: Run): string {
+  const note = noteOf(run);
+  return note && `Note from the sender: “${note}”`;
+}
+
+/** Parses an exported run. Names that earlier versions wrote are replaced as UpgradeRunJSON does it in Go. */
+export function parseRun(text: string): Run {
+  for (const [, old, now] of renamed.matchAll(/(\S+) (\S+)/g)) text = text.replace(new RegExp(old, "g"), now);
+  const { note = "", ...run } = JSON.parse(text);
+  return withNote(fromJson(RunSchema, run), String(note));
+}

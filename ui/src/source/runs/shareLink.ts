@@ -1,0 +1,71 @@
+/** A share link is #run= followed by the run (seed, configuration and actions), deflated and in base64url. */
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { readStream, TooLargeError } from "../files/readStream";
+
+const prefix = "#run=";
+/** A run that packs into more is shared as a file. */
+const packedBytesMax = 4 << 20;
+/** These protect against links that would fill the memory. */
+const runBytesMax = 128 << 20;
+const linkValuesMax = 1_500_000;
+
+export class ShareLinkError extends Error {
+  /** What is wrong and what to do about it, without what the page does instead. */
+  readonly problem: string;
+  readonly advice: string;
+
+  constructor(problem: string, advice = "Ask for the complete link.") {
+    super(`${problem}, so the page starts the default run. ${advice}`);
+    this.problem = problem;
+    this.advice = advice;
+  }
+}
+
+export async function encodeShareLink(run: Run): Promise<string> {
+  const bytes = toBinary(RunSchema, run);
+  const packed = await readStream(new Blob([bytes as BlobPart]).stream().pipeThrough(new CompressionStream("deflate-raw")), packedBytesMax);
+  return prefix + base64url(packed);
+}
+
+export function isShareLink(hash: string): boolean {
+  return hash.startsWith(prefix);
+}
+
+/** Returns null if the hash has no run; throws a ShareLinkError with a sentence if the run is damaged. */
+export async function decodeShareLink(hash: string): Promise<Run | null> {
+  if (!isShareLink(hash)) return null;
+  let run: Run;
+  try {
+    const packed = fromBase64url(hash.slice(prefix.length));
+    const bytes = await readStream(
+      new Blob([packed as BlobPart]).stream().pipeThrough(new DecompressionStream("deflate-raw")),
+      runBytesMax,
+    );
+    // A value takes at least one byte, so most links need no counting.
+    if (bytes.length > linkValuesMax && (await import("./countValues")).countValues(bytes, RunSchema, linkValuesMax) > linkValuesMax) {
+      throw new ShareLinkError("The run in this link has more than the limit of 1,500,000 values", "Ask for a shorter run.");
+    }
+    run = fromBinary(RunSchema, bytes);
+  } catch (error) {
+    if (error instanceof ShareLinkError) throw error;
+    if (!(error instanceof TooLargeError)) throw new ShareLinkError("The link is incomplete or damaged");
+    throw new ShareLinkError(`The run in this link is larger than the limit of ${runBytesMax >> 20} MiB`, "Ask for a shorter run.");
+  }
+  if (!run.config || run.config.stores === 0) {
+    throw new ShareLinkError("The link contains no run");
+  }
+  return create(RunSchema, run);
+}
+
+export function base64url(bytes: Uint8Array): string {
+  let binary = "";
+  for (const byte of bytes) binary += String.fromCharCode(byte);
+  return btoa(binary).replace(/\+/g, "-").replace(/\//g, "_").replace(/=+$/, "");
+}
+
+export function fromBase64url(text: string): Uint8Array {
+  if (!/^[A-Za-z0-9_-]+$/.test(text)) throw new Error("not base64url");
+  const binary = atob(text.replace(/-/g, "+").replace(/_/g, "/"));
+  return Uint8Array.from(binary, (c) => c.charCodeAt(0));
+}

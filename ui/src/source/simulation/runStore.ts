@@ -1,0 +1,247 @@
+/**
+ * Keeps the simulated run of this tab with its events, so that it is there again after a reload, a crash or a closed browser. Each tab has
+ * a database of its own. It holds a lock as long as it is open, so that the others can tell which runs nobody uses any more.
+ */
+import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { clear, createStore, entries, get, set, setMany, type UseStore } from "idb-keyval";
+import type { CheckResults } from "../../model/history/violations";
+import type { SessionState } from "../../model/history/sessionState";
+import type { Cluster } from "../../model/state";
+import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
+import { readEvents } from "../events/encodedEvents";
+import { KnownRun } from "./knownRun";
+import { tabKey } from "./savedRun";
+import type { Simulation } from "./simulation";
+import type { RunPosition } from "../source";
+
+const prefix = "raftplay run ";
+const storeName = "run";
+/** The events of longer runs are not stored, so the simulation has to repeat them. */
+const bytesMax = 64 << 20;
+/** While a run plays, its state is saved after this many events. */
+const stateEvents = 5_000;
+
+/** The last instant that the page showed. */
+export interface Shown {
+  readonly branchId: number;
+  readonly seq: number;
+  readonly nowMicros: bigint;
+  readonly playing: boolean;
+}
+
+interface RunRecord {
+  readonly version: string;
+  /** Another tab has offered to continue the run. */
+  readonly offered?: boolean;
+  readonly savedMillis: number;
+  readonly shown: Shown;
+  /** A sessionpb.v1.BranchList. */
+  readonly branches: Uint8Array;
+  readonly actionSeqs: ReadonlyMap<number, readonly number[]>;
+  readonly labels?: KnownRun["labels"];
+}
+
+interface EventsRecord {
+  readonly branchId: number;
+  readonly seq: number;
+  readonly bytes: Uint8Array;
+}
+
+interface StateRecord {
+  readonly branchId: number;
+  readonly cluster: Cluster;
+  readonly checkResults: CheckResults;
+}
+
+export interface StoredRun {
+  readonly run: KnownRun;
+  readonly shown: Shown;
+  readonly checkResults: CheckResults;
+}
+
+export class RunStore {
+  readonly #store: UseStore;
+  #records = 0;
+  #bytes = 0;
+  #stateSeq = 0;
+  #lastSaved: SessionState | null = null;
+  #lastLabels: KnownRun["labels"] | null = null;
+  /** The number of the run whose events are stored; see KnownRun. */
+  #runs = 0;
+
+  constructor(name: string) {
+    this.#store = createStore(name, storeName);
+  }
+
+  /** Saves what has changed since the last call. */
+  async save(run: KnownRun, state: SessionState): Promise<void> {
+    const { status, hello, cluster, checkResults } = state;
+    if ((state === this.#lastSaved && run.labels === this.#lastLabels) || !status?.branchId || !hello) return;
+    this.#lastSaved = state;
+    this.#lastLabels = run.labels;
+    if (run.runs !== this.#runs) {
+      this.#runs = run.runs;
+      this.#records = this.#bytes = this.#stateSeq = 0;
+      await clear(this.#store);
+    }
+    const { branchId, seq, nowMicros, playing } = status;
+    const record: RunRecord = {
+      version: hello.version,
+      savedMillis: Date.now(),
+      shown: { branchId, seq: Number(seq), nowMicros, playing },
+      branches: toBinary(BranchListSchema, run.branchList(branchId)),
+      actionSeqs: new Map(run.known.map((b) => [b.id, b.actionSeqs])),
+      labels: run.labels,
+    };
+    const changed: [IDBValidKey, unknown][] = [["run", record]];
+    for (const { id, log } of run.known) {
+      for (const events of this.#bytes < bytesMax ? log.takeUnsaved() : []) {
+        changed.push([++this.#records, { branchId: id, seq: events.seq, bytes: events.bytes.slice() } satisfies EventsRecord]);
+        this.#bytes += events.bytes.length;
+      }
+    }
+    if (!playing || Math.abs(cluster.seq - this.#stateSeq) > stateEvents) {
+      this.#stateSeq = cluster.seq;
+      changed.push(["state", copy({ branchId, cluster, checkResults } satisfies StateRecord)]);
+    }
+    await setMany(changed, this.#store);
+  }
+
+  /** Returns null if nothing usable is stored. */
+  async load({ version }: Hello): Promise<StoredRun | null> {
+    const stored = new Map<IDBValidKey, unknown>(await entries(this.#store));
+    const record = stored.get("run") as RunRecord | undefined;
+    const state = stored.get("state") as StateRecord | undefined;
+    if (record?.version !== version || !state) return null;
+    const branchList = fromBinary(BranchListSchema, record.branches);
+    const run = new KnownRun(branchList);
+    run.labels = record.labels ?? run.labels;
+    const events = [...stored].filter(([key]) => typeof key === "number").sort(([a], [b]) => Number(a) - Number(b));
+    this.#records = Number(events.at(-1)?.[0] ?? 0);
+    for (const { id } of branchList.branches) {
+      const own = events.flatMap(([, value]) => ((value as EventsRecord).branchId === id ? [value as EventsRecord] : []));
+      run.restore(id, record.actionSeqs.get(id) ?? [], own.map(({ seq, bytes }) => readEvents(seq, bytes)));
+    }
+    run.branch(state.branchId)?.log.save(state.cluster);
+    return { run, shown: record.shown, checkResults: state.checkResults };
+  }
+}
+
+/** Copies a state. Without it, the browser would store the whole buffers that its byte strings are parts of. */
+function copy<T>(value: T): T {
+  if (value instanceof Uint8Array) return value.slice() as T;
+  if (Array.isArray(value)) return value.map(copy) as T;
+  if (value === null || typeof value !== "object" || value instanceof Map) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copy(part)])) as T;
+}
+
+/** Resolves with false if another tab holds the lock. */
+function claim(name: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    if (!navigator.locks) return resolve(true);
+    void navigator.locks.request(name, { ifAvailable: true }, (lock) => {
+      resolve(lock !== null);
+      // It is released when the tab is closed.
+      return lock && new Promise(() => {});
+    });
+  });
+}
+
+let own: Promise<RunStore> | null = null;
+
+/** The store of this tab. A duplicated tab gets a new one. */
+function openOwn(): Promise<RunStore> {
+  return (own ??= (async () => {
+    const name = sessionStorage.getItem(tabKey);
+    if (name && (await claim(name))) return new RunStore(name);
+    const fresh = prefix + crypto.randomUUID();
+    await claim(fresh);
+    sessionStorage.setItem(tabKey, fresh);
+    return new RunStore(fresh);
+  })());
+}
+
+/**
+ * Continues the run of this tab. saved: where it was, if the page could still save that. Resolves with null if its events are not stored.
+ */
+export async function continueRun(simulation: Simulation, hello: Hello, saved: RunPosition | null): Promise<{ run: Run; playing: boolean } | null> {
+  try {
+    const stored = await (await openOwn()).load(hello);
+    const run = stored?.run.run(stored.shown.branchId);
+    if (!stored || !run || (saved && !isSameRun(run, saved.run))) return null;
+    const { log } = stored.run.branch(stored.shown.branchId)!;
+    // The last events may not have been stored in time. Then the core repeats the run up to where it was.
+    if (saved && !log.has(Number(saved.seq))) return null;
+    const shown = saved ? { ...stored.shown, seq: Number(saved.seq), nowMicros: saved.run.nowMicros, playing: saved.playing } : stored.shown;
+    return (await simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
+  } catch {
+    // Storage is forbidden or damaged.
+    return null;
+  }
+}
+
+function isSameRun(a: Run, b: Run): boolean {
+  const parts = ({ config, actions }: Run) => create(RunSchema, { config, actions });
+  return equals(RunSchema, parts(a), parts(b));
+}
+
+/** The newest run of a tab that was closed; null if there is none. It is offered once, and deleted later. */
+export async function findAbandonedRun(hello: Hello): Promise<string | null> {
+  try {
+    const { held = [] } = await navigator.locks.query();
+    const used = new Set(held.map((lock) => lock.name));
+    const names = (await indexedDB.databases()).flatMap(({ name }) => (name?.startsWith(prefix) && !used.has(name) ? [name] : []));
+    let newest: { name: string; savedMillis: number } | null = null;
+    for (const name of names) {
+      const store = createStore(name, storeName);
+      const record = await get<RunRecord>("run", store);
+      const isWanted = record && !record.offered && record.version === hello.version && hasOwnSettings(record, hello);
+      if (!isWanted || (newest && newest.savedMillis > record.savedMillis)) {
+        indexedDB.deleteDatabase(name);
+        continue;
+      }
+      if (newest) indexedDB.deleteDatabase(newest.name);
+      newest = { name, savedMillis: record.savedMillis };
+      await set("run", { ...record, offered: true }, store);
+    }
+    return newest?.name ?? null;
+  } catch {
+    return null;
+  }
+}
+
+/** The page starts with the default run anyway. */
+function hasOwnSettings({ branches }: RunRecord, { configDefault }: Hello): boolean {
+  const { run } = fromBinary(BranchListSchema, branches).branches.at(-1)!;
+  return run!.actions.length > 0 || !equals(ConfigSchema, run!.config!, configDefault!);
+}
+
+/** Continues the run of a closed tab in this one. */
+export async function adoptRun(name: string, simulation: Simulation, hello: Hello): Promise<void> {
+  if (!(await claim(name))) return;
+  sessionStorage.setItem(tabKey, name);
+  own = Promise.resolve(new RunStore(name));
+  await continueRun(simulation, hello, null);
+}
+
+const saveMillis = 2_000;
+
+/** Stores the run from now on, until that fails. */
+export async function keepRun(simulation: Simulation): Promise<void> {
+  const save = async () => {
+    const known = simulation.known;
+    if (known) await (await openOwn()).save(known.run, known.state);
+  };
+  const onHide = () => document.hidden && void save().catch(() => {});
+  document.addEventListener("visibilitychange", onHide);
+  try {
+    for (;;) {
+      await save();
+      await new Promise((resolve) => setTimeout(resolve, saveMillis));
+    }
+  } catch {
+    // Storage is forbidden or full. The run is still there as long as the tab is.
+    document.removeEventListener("visibilitychange", onHide);
+  }
+}

@@ -1,0 +1,513 @@
+/**
+ * The simulated cluster, running in a worker. It sends one request at a time, usually in an animation frame, and waits for the
+ * response. A worker that hangs or dies is replaced, and the run is replayed to where it was. Instants that the page knows are shown
+ * at once, and the core follows; see timeTravel.ts.
+ */
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import {
+  CommandSchema,
+  FrameSchema,
+  ReplySchema,
+  RequestSchema,
+  StepUnit,
+  type Branch,
+  type Command,
+  type Hello,
+  type Reply,
+  type Status,
+} from "../../pb/sessionpb/v1/session_pb";
+import { loadWasm } from "./loadWasm";
+import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
+import type { CommandInit, KnownEvents, RunPosition, Source, Viewer } from "../source";
+import type { StoredRun } from "./runStore";
+import type { SnapshotCopy } from "./snapshots";
+import type { TimeTravel } from "./timeTravel";
+import type { FromWorker, ToWorker } from "./workerMessages";
+
+const responseMillisMax = 4000;
+const startMillisMax = 20_000;
+const watchdogMillis = 1000;
+const budgetMicros = 8000n;
+/** Prevents a jump after the tab was in the background. */
+const elapsedMillisMax = 400;
+/** Up to this speed, the core has little to do. At a higher one, it works in each frame, and the page shows several responses at once. */
+const calmSpeedPpmMax = 5_000_000n;
+/** The core follows once the user has stayed at an instant for this long. */
+const stayMillis = 150;
+/** Of all lists in a run together. The core could not decode many more before it would be taken for dead. */
+const listItemsMax = 500_000;
+
+export class Simulation implements Source {
+  readonly #viewer: Viewer;
+  #module: Promise<WebAssembly.Module> | null = null;
+  #worker: Worker | null = null;
+  #queued: Command[] = [];
+  /** The commands of the pending request. */
+  #sent: Command[] = [];
+  /** The callers waiting for replies, by command id. */
+  #waiting = new Map<bigint, (reply: Reply | null) => void>();
+  #commandId = 0n;
+  #requestPending = false;
+  /** Responses that are not shown yet. */
+  #unshownFrames: { readonly bytes: Uint8Array; readonly reset: boolean }[] = [];
+  #shownMillis = 0;
+  /** Loaded after the first frames, which it gets then. */
+  #travel: TimeTravel | null = null;
+  #firstFrames: Parameters<TimeTravel["record"]>[] = [];
+  /** What the core starts from, if not from an empty session. */
+  #snapshot: Promise<SnapshotCopy | null> | null = null;
+  #receiveCopy: (snapshot: SnapshotCopy | null) => void = () => {};
+  #staying = 0;
+  /** The user has stayed at an instant, so the core follows, whether it is needed there or not. */
+  #stays = false;
+  /** Cancels the next request; null if there is none. */
+  #scheduled: (() => void) | null = null;
+  /** The next request can wait for a few frames. */
+  #isWaiting = false;
+  /** One timer for all requests, because there is one in each frame. It counts how long the current one has waited. */
+  #watchdog = 0;
+  #waitedMillis = 0;
+  #waitMillisMax = Infinity;
+  #lastRequestMillis = 0;
+  /** What the page shows. */
+  #status: Status | null = null;
+  /** The core has not finished a command. */
+  #working = false;
+  #branches: readonly Branch[] = [];
+  /** The run of the last Reset, with its position, until the core has replied. */
+  #newRun: Run | null = null;
+  #resetId = 0n;
+  #replaying = false;
+  #playAfterReplay = false;
+  #helloReceived = false;
+  /** It moves in step with something else. */
+  #isMoving = false;
+  #lastPlay: CommandInit | null = null;
+
+  constructor(viewer: Viewer) {
+    this.#viewer = viewer;
+  }
+
+  /** Loads and starts the core. The first frame has its Hello. */
+  start(): void {
+    this.#viewer.condition({ kind: "loading" });
+    if (typeof WebAssembly !== "object" || typeof Worker !== "function") {
+      this.#fail("This browser has no WebAssembly, which the simulation needs. Open the page in a current browser.", false);
+      return;
+    }
+    this.#module ??= loadWasm();
+    // The worker's script loads in parallel with the core.
+    const worker = this.#startWorker();
+    Promise.all([this.#module, this.#snapshot]).then(
+      ([module, snapshot]) => {
+        if (worker !== this.#worker) return;
+        this.#startWatchdog(startMillisMax);
+        this.#post({ kind: "start", module, snapshot });
+        this.#snapshot = null;
+      },
+      (error: unknown) => {
+        this.#module = null;
+        this.#dropWorker();
+        this.#fail(`The simulation could not be loaded (${errorMessage(error)}). Nothing is lost: reload the page to try again.`, false);
+      },
+    );
+  }
+
+  /** Queues a command for the next animation frame. Resolves with its reply, or with null if the core was gone before. */
+  send(command: CommandInit): Promise<Reply | null> {
+    if (command.case === "reset" && countListItems(command.value) > listItemsMax) {
+      return Promise.resolve(create(ReplySchema, { failure: "a run can have at most 500,000 actions, requests and settings together" }));
+    }
+    if (this.#unshownFrames.length > 0 && !this.#requestPending && command.case !== "pause") this.#showFrames();
+    const queued = this.#command(command);
+    const { id } = queued;
+    const reply = new Promise<Reply | null>((resolve) => this.#waiting.set(id, resolve));
+    this.#queued.push(queued);
+    if (command.case === "play") this.#lastPlay = command;
+    this.#isMoving = command.case === "step" && command.value.unit === StepUnit.TIME;
+    if (command.case === "reset" && command.value.run) this.#beginRun(id, create(RunSchema, command.value.run));
+    this.#showInstants();
+    this.#schedule();
+    // Pause does not wait for the next animation frame, nor does a command for which the core has to go elsewhere first. Other queued
+    // commands are sent with them.
+    queueMicrotask(() => {
+      const free = this.#worker !== null && this.#helloReceived && !this.#requestPending && !this.#replaying;
+      if (free && (this.#pauseQueued() || (this.#travel?.away && this.#queued.length > 0))) this.#sendNext();
+    });
+    return reply;
+  }
+
+  get knownPosition(): RunPosition | null {
+    const status = this.#status;
+    if (this.#newRun) return { run: create(RunSchema, this.#newRun), seq: 0n, playing: false };
+    const known = this.#branches.find((b) => b.id === status?.branchId)?.run;
+    if (!status || !known) return null;
+    const { steps, nowMicros, actions, actionsAhead, seq, playing } = status;
+    return { run: create(RunSchema, { ...known, steps, nowMicros, actionsDone: actions - actionsAhead }), seq, playing };
+  }
+
+  /** Starts a new worker after a failure. The caller then sends Reset. */
+  restart(): void {
+    this.#travel?.stop();
+    this.#branches = [];
+    this.#newRun = this.#status = this.#travel = null;
+    this.#firstFrames = [];
+    this.#replaying = false;
+    this.#dropWorker();
+    this.#abandonCommands();
+    this.start();
+  }
+
+  stop(): void {
+    this.#travel?.stop();
+    this.#dropWorker();
+    this.#abandonCommands();
+  }
+
+  /** What is known of the run; null at the start. */
+  get known(): TimeTravel["known"] | null {
+    return this.#travel?.known ?? null;
+  }
+
+  /** Shows a stored run where it was, before the core has repeated it. Resolves with false if that is not possible. */
+  async resume(stored: StoredRun, hello?: Hello): Promise<boolean> {
+    const { TimeTravel } = await import("./timeTravel");
+    this.#travel?.stop();
+    this.#travel = new TimeTravel(this.#viewer);
+    this.#firstFrames = [];
+    if (!this.#travel.resume(stored, hello)) {
+      this.#travel = null;
+      return false;
+    }
+    this.#status = this.#travel.status;
+    this.#branches = this.#travel.branches;
+    this.#stays = true;
+    this.#schedule();
+    return true;
+  }
+
+  /**
+   * A second world at the instant that this one shows, in a worker of its own. From there, both can go different ways. Resolves with null
+   * if no run has begun.
+   */
+  async fork(viewer: Viewer): Promise<Simulation | null> {
+    const { run, state } = this.known ?? {};
+    if (!run || !state?.status || !state.hello) return null;
+    const { branchId, seq, nowMicros } = state.status;
+    const id = run.snapshotBefore(branchId, Number(seq))?.id ?? 0;
+    const fork = new Simulation(viewer);
+    this.#receiveCopy(null);
+    fork.#snapshot = new Promise((resolve) => (this.#receiveCopy = resolve));
+    this.#post({ kind: "copy", id });
+    fork.start();
+    const copy = run.copy(id);
+    if ((await fork.#snapshot) === null) copy.forgetSnapshots(() => true);
+    const shown = { branchId, seq: Number(seq), nowMicros, playing: false };
+    await fork.resume({ run: copy, shown, checkResults: state.checkResults }, state.hello);
+    return fork;
+  }
+
+  /**
+   * Keeps the future that another simulation has found for this run as a branch. Returns its id. known: its id, if it was kept before and has
+   * gone on since. Both must be idle.
+   */
+  adopt(other: Simulation, known = 0): number {
+    const id = this.#travel!.adopt(other.known!, known);
+    this.#informCore();
+    return id;
+  }
+
+  /** Adds actions to the end of the current branch, at positions that it has not reached. run: the branch with them. The core must be idle. */
+  schedule(run: Run): void {
+    this.#travel!.schedule(run);
+    this.#informCore();
+  }
+
+  /** The page has changed the branches. */
+  #informCore(): void {
+    this.#branches = this.#travel!.branches;
+    this.#stays = true;
+    this.#schedule();
+  }
+
+  get events(): KnownEvents | null {
+    return this.#travel?.events ?? null;
+  }
+
+  /** Shows the instants that queued commands ask for, if the page knows them. */
+  #showInstants(): void {
+    // The core must not be taken away from a command.
+    const isBusy = this.#waiting.size > this.#queued.length;
+    while (this.#travel && !isBusy && !this.#replaying) {
+      // To go elsewhere is to pause.
+      const at = this.#queued.findIndex((c) => c.command.case !== "pause");
+      const isDone = at < 0 ? null : this.#travel.show(this.#queued[at]);
+      if (isDone === null) return;
+      const done = this.#queued.splice(0, at + 1).slice(0, isDone ? at + 1 : at);
+      for (const { id } of done) this.#reply(create(ReplySchema, { commandId: id }));
+      this.#status = this.#travel.status;
+      clearTimeout(this.#staying);
+      this.#stays = false;
+      this.#staying = window.setTimeout(() => {
+        this.#stays = true;
+        this.#schedule();
+      }, stayMillis);
+    }
+  }
+
+  #beginRun(resetId: bigint, run: Run): void {
+    this.#resetId = resetId;
+    this.#newRun = run;
+  }
+
+  #reply(reply: Reply): void {
+    if (reply.commandId === this.#resetId) this.#newRun = null;
+    this.#waiting.get(reply.commandId)?.(reply);
+    this.#waiting.delete(reply.commandId);
+  }
+
+  #startWorker(): Worker {
+    const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "raftplay" });
+    this.#worker = worker;
+    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
+      if (worker === this.#worker) this.#receive(data);
+    };
+    worker.onerror = (event) => {
+      event.preventDefault();
+      if (worker === this.#worker) this.#onWorkerDeath(event.message || "its script could not run");
+    };
+    return worker;
+  }
+
+  #post(message: ToWorker): void {
+    const large = message.kind === "request" ? message.bytes : message.kind === "start" ? message.snapshot?.words : undefined;
+    this.#worker?.postMessage(message, large ? [large.buffer as ArrayBuffer] : []);
+  }
+
+  #receive(message: FromWorker): void {
+    switch (message.kind) {
+      case "ready":
+        this.#waitMillisMax = Infinity;
+        this.#lastRequestMillis = performance.now();
+        if (this.#replaying) this.#replay();
+        else this.#sendNext();
+        break;
+      case "frame":
+        this.#waitMillisMax = Infinity;
+        this.#requestPending = false;
+        this.#unshownFrames.push({ bytes: message.bytes, reset: this.#newRun !== null });
+        // Pause does not wait: the frame before it is drawn together with its response.
+        if (this.#pauseQueued() && !this.#replaying && !this.#travel?.away) this.#request(this.#queued.splice(0));
+        else if (this.#onlyPlays() && performance.now() - this.#shownMillis < millisPerUpdate()) this.#schedule();
+        else this.#showFrames();
+        break;
+      case "saved":
+        this.#waitMillisMax = Infinity;
+        this.#requestPending = false;
+        this.#travel?.snapshotSaved(message.dropped);
+        this.#schedule();
+        break;
+      case "copied":
+        this.#receiveCopy(message.snapshot);
+        break;
+      case "died":
+        this.#onWorkerDeath(message.reason);
+        break;
+    }
+  }
+
+  #pauseQueued(): boolean {
+    return this.#queued.some((c) => c.command.case === "pause");
+  }
+
+  #showFrames(): void {
+    const wasFollowing = this.#travel?.following;
+    const show = () => {
+      for (const { bytes, reset } of this.#unshownFrames.splice(0)) this.#showFrame(bytes, reset);
+    };
+    if (this.#onlyPlays()) showUpdate(show);
+    else show();
+    this.#shownMillis = performance.now();
+    this.#showInstants();
+    if (this.#requestPending) return;
+    const snapshot = (this.#waiting.size === 0 || this.#travel?.following) && this.#travel?.nextSnapshot(this.#isMoving);
+    if (snapshot) {
+      this.#requestPending = true;
+      this.#startWatchdog(responseMillisMax);
+      this.#post(snapshot);
+    } else if (wasFollowing && this.#needsRequest()) this.#sendNext();
+    else this.#schedule();
+  }
+
+  #showFrame(bytes: Uint8Array, reset: boolean): void {
+    const frame = this.#travel?.receive(bytes, reset, this.#waiting.size > 0, () => this.#requestPending || this.#sendNext()) ?? fromBinary(FrameSchema, bytes);
+    if (!this.#travel) this.#keepFirstFrame([bytes, reset, this.#viewer.frame(frame, reset)]);
+    this.#status = this.#travel?.status ?? frame.status ?? this.#status;
+    this.#working = frame.status?.work !== undefined;
+    this.#branches = this.#travel?.branches ?? frame.branchList?.branches ?? this.#branches;
+    if (this.#replaying && !this.#working) {
+      this.#replaying = false;
+      this.#viewer.condition({ kind: "running" });
+      this.#viewer.replayed();
+    } else if (!this.#helloReceived) {
+      this.#viewer.condition({ kind: "running" });
+    }
+    this.#helloReceived = true;
+    for (const reply of frame.replies) this.#reply(reply);
+  }
+
+  #keepFirstFrame(frame: Parameters<TimeTravel["record"]>): void {
+    if (this.#firstFrames.push(frame) > 1) return;
+    const frames = this.#firstFrames;
+    void import("./timeTravel").then(({ TimeTravel }) => {
+      // Another run has begun after a failure.
+      if (frames !== this.#firstFrames) return;
+      this.#travel = new TimeTravel(this.#viewer);
+      for (const first of frames.splice(0)) this.#travel.record(...first);
+    });
+  }
+
+  #needsRequest(): boolean {
+    if (this.#queued.length > 0 || this.#waiting.size > 0 || this.#travel?.following) return true;
+    return this.#travel?.away ? this.#stays : this.#working || this.#status?.playing === true;
+  }
+
+  /** Nobody waits for the core: the run only plays. */
+  #onlyPlays(): boolean {
+    const isCalled = this.#queued.length > 0 || this.#waiting.size > 0 || this.#working || this.#replaying || this.#travel?.following || this.#travel?.away;
+    return !isCalled && this.#status?.playing === true;
+  }
+
+  #schedule(): void {
+    if (!this.#needsRequest()) return;
+    const canWait = this.#onlyPlays() && this.#status!.speedPpm <= calmSpeedPpmMax;
+    if (this.#scheduled && (canWait || !this.#isWaiting)) return;
+    this.#scheduled?.();
+    this.#isWaiting = canWait;
+    const waitMillis = canWait ? this.#lastRequestMillis + millisPerUpdate() - performance.now() : 0;
+    this.#scheduled = whenVisible(() => {
+      this.#scheduled = null;
+      if (this.#requestPending || !this.#worker || !this.#helloReceived) return;
+      if (this.#replaying && !this.#working) return;
+      this.#sendNext();
+    }, waitMillis);
+  }
+
+  /** Before anything else, the core goes to where the page is. Only a new run does not need that. */
+  #sendNext(): void {
+    const isReset = this.#queued[0]?.command.case === "reset";
+    const way = isReset ? null : this.#travel?.follow(() => ++this.#commandId);
+    if (way) this.#request(way.commands, way.snapshot);
+    else this.#request(this.#travel?.following ? [] : this.#queued.splice(0));
+  }
+
+  #request(commands: Command[], snapshot = 0): void {
+    const now = performance.now();
+    const elapsedMillis = Math.min(now - this.#lastRequestMillis, elapsedMillisMax);
+    this.#lastRequestMillis = now;
+    this.#sent = commands;
+    const elapsedMicros = BigInt(Math.round(elapsedMillis * 1000));
+    const bytes = toBinary(RequestSchema, create(RequestSchema, { commands, elapsedMicros, budgetMicros }));
+    this.#requestPending = true;
+    this.#startWatchdog(responseMillisMax);
+    this.#post({ kind: "request", bytes, snapshot });
+  }
+
+  #startWatchdog(millisMax: number): void {
+    this.#waitedMillis = 0;
+    this.#waitMillisMax = millisMax;
+    this.#watchdog ||= window.setInterval(() => {
+      this.#waitedMillis += watchdogMillis;
+      if (this.#waitedMillis > this.#waitMillisMax) this.#onWorkerDeath(`no response for ${this.#waitMillisMax / 1000} s`);
+    }, watchdogMillis);
+  }
+
+  #dropWorker(): void {
+    this.#receiveCopy(null);
+    clearInterval(this.#watchdog);
+    this.#watchdog = 0;
+    this.#scheduled?.();
+    this.#scheduled = null;
+    this.#worker?.terminate();
+    this.#worker = null;
+    this.#requestPending = false;
+    clearTimeout(this.#staying);
+    this.#unshownFrames = [];
+    this.#helloReceived = false;
+    // Commands that were sent get no reply; those that are only queued go to the next worker.
+    const queued = new Set(this.#queued.map((c) => c.id));
+    for (const [id, resolve] of this.#waiting) {
+      if (queued.has(id)) continue;
+      this.#waiting.delete(id);
+      resolve(null);
+    }
+  }
+
+  #abandonCommands(): void {
+    for (const resolve of this.#waiting.values()) resolve(null);
+    this.#waiting.clear();
+    this.#queued = [];
+  }
+
+  #onWorkerDeath(reason: string): void {
+    const position = this.knownPosition;
+    const again = this.#replaying;
+    // Whether the new worker plays depends on the user's last request, answered or not.
+    const lastPlayOrPause = this.#requestPending ? this.#sent.findLast((c) => c.command.case === "play" || c.command.case === "pause") : undefined;
+    this.#dropWorker();
+    if (!position || again) {
+      this.#abandonCommands();
+      const config = position?.run.config;
+      const seed = config ? ` at seed ${config.seed}` : "";
+      const twice = again ? "stopped again while it was being replayed" : `stopped${seed}`;
+      this.#replaying = false;
+      this.#fail(`The simulation ${twice}${again ? seed : ""} (${reason}). To continue, restart the run.`, true);
+      return;
+    }
+    this.#replaying = true;
+    this.#playAfterReplay = lastPlayOrPause ? lastPlayOrPause.command.case === "play" : this.#status?.playing === true;
+    this.#viewer.condition({
+      kind: "replaying",
+      sentence: `The simulation stopped (${reason}). It is being replayed to the same event.`,
+    });
+    this.start();
+  }
+
+  /** Replays the run's actions in a new worker, up to the last event shown. */
+  #replay(): void {
+    if (this.#playAfterReplay && this.#lastPlay) this.#queued.unshift(this.#command(this.#lastPlay));
+    if (this.#travel && !this.#newRun) {
+      this.#travel.coreLost();
+      this.#sendNext();
+      return;
+    }
+    const { run, seq } = this.knownPosition!;
+    const commands = [this.#command({ case: "reset", value: { run, restorePosition: true } })];
+    if (seq > 0n) commands.push(this.#command({ case: "seek", value: { seq } }));
+    this.#beginRun(commands[0].id, run);
+    this.#request([...commands, ...this.#queued.splice(0)]);
+  }
+
+  #command(command: CommandInit): Command {
+    return create(CommandSchema, { id: ++this.#commandId, command });
+  }
+
+  #fail(sentence: string, canReset: boolean): void {
+    this.#viewer.condition({ kind: "failed", sentence, canReset });
+  }
+}
+
+function countListItems(value: unknown): number {
+  if (typeof value !== "object" || !value || value instanceof Uint8Array) return 0;
+  let count = Array.isArray(value) ? value.length : 0;
+  for (const part of Object.values(value)) {
+    if (count > listItemsMax) break;
+    count += countListItems(part);
+  }
+  return count;
+}
+
+function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

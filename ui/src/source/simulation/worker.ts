@@ -1,0 +1,110 @@
+/** The worker's side of simulation.ts and linearizabilityCheck.ts: runs the Go core and passes bytes through. */
+import "../../../build/wasm_exec.js";
+import type { Snapshots } from "./snapshots";
+import type { FromWorker, ToWorker } from "./workerMessages";
+
+/** What snapshots.ts needs from Go's wasm_exec.js. */
+export interface Go {
+  readonly importObject: WebAssembly.Imports;
+  run(instance: WebAssembly.Instance): Promise<void>;
+  _resume(): void;
+  mem: DataView;
+  _values: unknown[];
+  _ids: Map<unknown, number>;
+  _goRefCounts: number[];
+  _idPool: number[];
+  readonly _scheduledTimeouts: Map<number, ReturnType<typeof setTimeout>>;
+  _nextCallbackTimeoutID: number;
+}
+
+/** A running instance of the core. */
+export interface Program {
+  readonly go: Go;
+  readonly memory: WebAssembly.Memory;
+  readonly globals: readonly WebAssembly.Global[];
+  /** What Go holds for good. */
+  readonly ownValues: readonly unknown[];
+  readonly handle: (request: Uint8Array) => Uint8Array;
+  readonly checkHistory: (history: Uint8Array) => Uint8Array;
+}
+
+/** Globals set by Go's wasm_exec.js and wasm/main_js.go. */
+declare const globalThis: {
+  Go: new () => Go;
+  raftplayHandle?: Program["handle"];
+  raftplayCheckHistory?: Program["checkHistory"];
+};
+
+const scope = self as unknown as {
+  postMessage(message: FromWorker, transfer?: Transferable[]): void;
+  onmessage: (event: MessageEvent<ToWorker>) => void;
+};
+
+let start: () => Promise<Program>;
+let program: Program;
+let snapshots: Snapshots | undefined;
+
+function reportDeath(error: unknown): void {
+  const reason = error instanceof Error ? error.message : String(error);
+  scope.postMessage({ kind: "died", reason });
+}
+
+async function startProgram(module: WebAssembly.Module): Promise<Program> {
+  const go = new globalThis.Go();
+  const instance = await WebAssembly.instantiate(module, go.importObject);
+  // Runs until Go's main blocks; the promise settles when the runtime ends.
+  go.run(instance).then(() => reportDeath("the Go runtime ended"), reportDeath);
+  const { raftplayHandle: handle, raftplayCheckHistory: checkHistory } = globalThis;
+  if (!handle || !checkHistory) throw new Error("the core did not start");
+  const { mem, ...others } = instance.exports;
+  const globals = Object.values(others).filter((value) => value instanceof WebAssembly.Global);
+  return { go, memory: mem as WebAssembly.Memory, globals, ownValues: go._values.slice(), handle, checkHistory };
+}
+
+async function loadSnapshots(): Promise<Snapshots> {
+  return (snapshots ??= new (await import("./snapshots")).Snapshots(program, start));
+}
+
+async function receive(message: ToWorker): Promise<void> {
+  switch (message.kind) {
+    case "start":
+      start = () => startProgram(message.module);
+      // It loads while the program starts.
+      if (message.snapshot) void import("./snapshots");
+      program = await start();
+      if (message.snapshot) (await loadSnapshots()).add(message.snapshot);
+      scope.postMessage({ kind: "ready" });
+      break;
+    case "request": {
+      if (message.snapshot) program = await snapshots!.load(message.snapshot);
+      const bytes = program.handle(message.bytes);
+      scope.postMessage({ kind: "frame", bytes }, [bytes.buffer as ArrayBuffer]);
+      break;
+    }
+    case "save": {
+      const { id, branchId, seq, others } = message;
+      let dropped: readonly number[];
+      try {
+        await loadSnapshots();
+        snapshots!.keep(others);
+        dropped = snapshots!.save(id, branchId, seq);
+      } catch {
+        // There is no memory for it, or no network. Without it, the run is repeated.
+        dropped = [id];
+      }
+      scope.postMessage({ kind: "saved", dropped });
+      break;
+    }
+    case "copy": {
+      const snapshot = snapshots?.copy(message.id) ?? null;
+      scope.postMessage({ kind: "copied", snapshot }, snapshot ? [snapshot.words.buffer as ArrayBuffer] : []);
+      break;
+    }
+    case "checkHistory": {
+      const bytes = program.checkHistory(message.bytes);
+      scope.postMessage({ kind: "verdict", bytes }, [bytes.buffer as ArrayBuffer]);
+    }
+  }
+}
+
+scope.onmessage = ({ data }) => void receive(data).catch(reportDeath);
