@@ -242,6 +242,15 @@ type phone struct {
 	conn    *websocket.Conn
 	cluster string
 	n, last int
+	// answers is closed when the connection has ended.
+	answers chan phoneAnswer
+}
+
+type phoneAnswer struct {
+	ID      int
+	Value   *string
+	Failure string
+	Unknown bool
 }
 
 func (c *classroom) join(t *testing.T, h *clientHistory, n int, cluster string) *phone {
@@ -253,7 +262,21 @@ func (c *classroom) join(t *testing.T, h *clientHistory, n int, cluster string) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return &phone{h: h, conn: conn, cluster: cluster, n: n}
+	p := &phone{h: h, conn: conn, cluster: cluster, n: n, answers: make(chan phoneAnswer, 1)}
+	// Only a connection that is being read answers pings.
+	go func() {
+		defer close(p.answers)
+		for {
+			var told struct{ Answer *phoneAnswer }
+			if conn.ReadJSON(&told) != nil {
+				return
+			}
+			if told.Answer != nil {
+				p.answers <- *told.Answer
+			}
+		}
+	}()
+	return p
 }
 
 // do reads a key, or writes it if there is a value, and records that.
@@ -270,20 +293,10 @@ func (p *phone) do(key string, value *string) (served bool, err error) {
 	if err := p.conn.WriteJSON(map[string]any{"key": request}); err != nil {
 		return false, err
 	}
-	var told struct {
-		Answer struct {
-			ID      int
-			Value   *string
-			Failure string
-			Unknown bool
-		}
+	answer := <-p.answers
+	if answer.ID != p.last {
+		return false, fmt.Errorf("phone %d has lost its connection", p.n)
 	}
-	for told.Answer.ID != p.last {
-		if err := p.conn.ReadJSON(&told); err != nil {
-			return false, err
-		}
-	}
-	answer := told.Answer
 	response := &raftcmdpb.Response{Response: &raftcmdpb.Response_Put{Put: &raftcmdpb.PutResponse{}}}
 	if value == nil {
 		read := &raftcmdpb.GetResponse{Found: answer.Value != nil}
