@@ -149,7 +149,7 @@ func joinLists(root *cobra.Command, args []string) ([]string, error) {
 		word, isFlag := strings.CutPrefix(args[i], "--")
 		name, _, hasValue := strings.Cut(word, "=")
 		f := command.Flags().Lookup(name)
-		if !isFlag || f == nil || !isList(f) && name != "peers" && name != "join" {
+		if !isFlag || f == nil || !isList(f) && name != "peers" && name != "join" && name != "nats" {
 			continue
 		}
 		value := i

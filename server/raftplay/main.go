@@ -130,7 +130,7 @@ func (p *Program) ParseFlags(args []string) error {
 	}
 	root.SetArgs(args)
 	if command, err := root.ExecuteC(); err != nil {
-		return &usageError{fmt.Errorf("%w; see `%s --help`", err, command.CommandPath())}
+		return &usageError{fmt.Errorf("%w; see `%s --help`", withoutCredentials(err), command.CommandPath())}
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -88,7 +89,12 @@ func (p *Program) serveCommand() *cobra.Command {
 			"  raftplay serve --etcd https://10.0.0.1:2379 --etcd-cacert ca.crt --etcd-cert client.crt --etcd-key client.key\n" +
 			"  raftplay serve --classroom                    # a class on this network follows your page\n" +
 			"  raftplay serve --listen 0.0.0.0:8080 --viewer-token-file viewer.token --operator-token-file operator.token",
-		Args: cobra.NoArgs,
+		Args: func(command *cobra.Command, args []string) error {
+			if len(args) > 0 && o.nats != "" { // They may be the rest of a password.
+				return errors.New("serve takes no arguments: if --nats has a space in a password or token, write that as %20")
+			}
+			return cobra.NoArgs(command, args)
+		},
 		RunE: func(command *cobra.Command, _ []string) error {
 			if o.classroom {
 				o.openToClass(command.Flags())
@@ -211,14 +217,26 @@ func (o *serveOptions) checkPageOptions() error {
 	return nil
 }
 
+// credentials matches the password or token of a URL, and the value of a misspelled --nats.
+var credentials = regexp.MustCompile(`(://)\S*(@)|(nats=)\S+`)
+
+// withoutCredentials is for errors that may repeat any part of the command line or of the settings.
+func withoutCredentials(err error) error {
+	if text := credentials.ReplaceAllString(err.Error(), "$1$3…$2"); text != err.Error() {
+		return errors.New(text)
+	}
+	return err
+}
+
 // checkNATS reads URLs as the client of NATS does. Its error does not repeat them, because they may have a password.
 func checkNATS(urls string) error {
 	for text := range strings.SplitSeq(urls, ",") {
 		if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
 			text = "nats://" + text
 		}
-		if _, err := url.Parse(text); err != nil {
-			return errors.New("--nats is not a URL such as nats://10.0.0.5:4222; in a password, write % as %25, / as %2F and a space as %20")
+		// After / ? or #, the rest of a password would be ignored, and its beginning taken for the host.
+		if u, err := url.Parse(text); err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") {
+			return errors.New("--nats is not a URL such as nats://10.0.0.5:4222; in a password or token, write % as %25, / as %2F, ? as %3F, # as %23, a comma as %2C and a space as %20")
 		}
 	}
 	return nil
