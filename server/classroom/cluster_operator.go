@@ -42,6 +42,7 @@ func (c *cluster) Restart(storeID uint64) error {
 		if m.link != nil {
 			m.begin(m.link)
 		}
+		c.of.notify()
 		return nil
 	case m.connected():
 		return fmt.Errorf("S%d is running already", storeID)

@@ -100,6 +100,8 @@ type storeState struct {
 	Server bool `json:"server"`
 	// Joins means that the store is not yet a voter of all regions.
 	Joins bool `json:"joins,omitempty"`
+	// AwaitsDevice means that the store is not running, and that only its device can start it.
+	AwaitsDevice bool `json:"awaitsDevice,omitempty"`
 }
 
 // clusters are those of one room.
@@ -234,7 +236,10 @@ func (s *clusters) state() any {
 	for _, c := range s.all {
 		of := clusterState{ID: c.name(), LastStore: c.lastID}
 		for _, m := range c.sorted() {
-			of.Stores = append(of.Stores, storeState{ID: m.id, Name: m.name, Connected: m.connected(), Asleep: m.asleep, Server: m.lost || m.link != nil && m.link.onServer, Joins: m.joins})
+			of.Stores = append(of.Stores, storeState{
+				ID: m.id, Name: m.name, Connected: m.connected(), Asleep: m.asleep, Server: m.lost || m.link != nil && m.link.onServer, Joins: m.joins,
+				AwaitsDevice: m.link == nil || !m.connected() && !m.crashed,
+			})
 		}
 		state.Clusters = append(state.Clusters, of)
 	}

@@ -451,3 +451,26 @@ func TestAClusterHasALimitOfData(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTeacherIsToldWhichStoresOnlyTheirDevicesCanStart(t *testing.T) {
+	c := openClass(t)
+	d := newClassDevice(t, c.url, c.code)
+	c.divide(1)
+	id, cluster := d.awaitStore().StoreID, c.cluster()
+	c.awaitStore(id, "connected", true)
+	if err := cluster.Crash(id); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitStore(id, "connected", false)
+	c.awaitStore(id, "awaitsDevice", nil)
+	d.kill()
+	c.awaitStore(id, "awaitsDevice", true)
+	d.open()
+	c.awaitStore(id, "awaitsDevice", nil)
+	if err := cluster.Restart(id); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitStore(id, "connected", true)
+	d.kill()
+	c.awaitStore(id, "awaitsDevice", true)
+}

@@ -22,7 +22,6 @@ const (
 	studentPerSecond, studentBurst = 5, 20
 
 	firstTimeout      = 10 * time.Second
-	pingInterval      = 10 * time.Second
 	pongTimeout       = 30 * time.Second
 	closeTimeout      = time.Second
 	socketBufferBytes = 64 << 10
@@ -78,7 +77,8 @@ type connection struct {
 	conn    *websocket.Conn
 	address string
 	// wake has an element if there may be news.
-	wake chan struct{}
+	wake      chan struct{}
+	heartbeat heartbeat
 
 	// answers are those to keyRequests. keys has an element for each request without an answer.
 	answers chan []byte
@@ -122,7 +122,7 @@ var writeBuffers sync.Pool
 // ServeHTTP upgrades a request to a websocket and serves the page until the connection ends. The caller has checked the origin. Other
 // requests get the number of rooms, by which the page knows that there can be any.
 func (s *Rooms) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if s.serveClusters(w, r) || s.serveFile(w, r) {
+	if s.serveClusters(w, r) || s.serveFile(w, r) || s.serveVotes(w, r) {
 		return
 	}
 	if !websocket.IsWebSocketUpgrade(r) {
@@ -146,7 +146,7 @@ func (s *Rooms) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	c := &connection{
 		conn: conn, address: address, wake: make(chan struct{}, 1), ended: make(chan struct{}),
-		answers: make(chan []byte), keys: make(chan struct{}, keyRequestsMax),
+		answers: make(chan []byte), keys: make(chan struct{}, keyRequestsMax), heartbeat: startHeartbeat(conn, r),
 	}
 	s.mu.Lock()
 	if s.closed {
@@ -196,12 +196,7 @@ func (s *Rooms) read(c *connection) error {
 	if err != nil {
 		return err
 	}
-	alive := func(string) error {
-		_ = c.conn.SetReadDeadline(time.Now().Add(pongTimeout))
-		return nil
-	}
-	c.conn.SetPongHandler(alive)
-	_ = alive("")
+	c.heartbeat.expectPongs(c.conn, pongTimeout)
 	for {
 		m, err := c.next()
 		switch {
@@ -241,7 +236,7 @@ func (c *connection) next() (*request, error) {
 	return m, nil
 }
 
-// write sends news and pings, and finally the reason for the end.
+// write sends news, pings and heartbeats, and finally the reason for the end.
 func (s *Rooms) write(c *connection) {
 	defer c.conn.Close()
 	ping := time.NewTicker(pingInterval)
@@ -267,6 +262,8 @@ func (s *Rooms) write(c *connection) {
 			}
 		case answer := <-c.answers:
 			err = send(answer, s.limits.WriteTimeout)
+		case <-c.heartbeat:
+			err = send(nil, s.limits.WriteTimeout)
 		case <-ping.C:
 			err = c.conn.WriteControl(websocket.PingMessage, nil, time.Now().Add(s.limits.WriteTimeout))
 		}

@@ -14,8 +14,6 @@ type device struct {
 	name, own   string
 	address     string
 	connections []*connection
-	// vote is the answer to the question; -1: none.
-	vote int
 }
 
 // join makes c a connection of the device that a token belongs to, or else of a new one.
@@ -38,7 +36,7 @@ func (s *Rooms) join(c *connection, code, token string) error {
 	case d == nil && !r.makePlace(s.limits.DevicesMax, c.address):
 		return errFull
 	case d == nil:
-		d = &device{id: id, vote: r.voteElsewhere(id)}
+		d = &device{id: id}
 		d.name = friendlyName(id, r.hasName)
 		r.devices[id] = d
 	}
@@ -91,9 +89,9 @@ func (r *room) makePlace(devicesMax int, address string) bool {
 func (r *room) remove(d *device, reason error) {
 	delete(r.devices, d.id)
 	r.clusters.remove(d.id)
-	if len(d.connections) > 0 && d.vote >= 0 {
-		d.vote = -1
-		r.shareVote(d)
+	// With several servers, a device that has left may be connected to another one.
+	if p := r.poll; p != nil && p.Open && p.answerOf(d.id) >= 0 && (len(d.connections) > 0 || r.shared == nil) {
+		r.cast(d, -1)
 	}
 	for _, c := range d.connections {
 		c.end(reason)

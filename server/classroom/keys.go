@@ -130,15 +130,16 @@ func (c *cluster) execute(ctx context.Context, r *keyRequest) keyAnswer {
 	ctx, cancel := context.WithTimeout(ctx, keyTimeout)
 	defer cancel()
 	answer, key := keyAnswer{ID: r.ID}, []byte(r.Key)
-	var err error
+	request := &raftcmdpb.Request{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: key}}}
 	if r.Value != nil {
-		err = c.client.Put(ctx, key, []byte(*r.Value))
-	} else {
-		var value []byte
-		var found bool
-		if value, found, err = c.client.Get(ctx, key, raftcmdpb.ReadMode_READ_MODE_READ_INDEX); found {
-			text := strings.ToValidUTF8(string(raftcmdpb.Cut(value, keyBytesMax)), "?")
-			answer.Value = &text
+		request.Request = &raftcmdpb.Request_Put{Put: &raftcmdpb.PutRequest{Key: key, Value: []byte(*r.Value)}}
+	}
+	// Somebody has typed it, so the teacher's page shows it as a command and not as load.
+	header := &raftcmdpb.RequestHeader{ReadMode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX, Interactive: true}
+	response, err := c.client.Do(ctx, &raftcmdpb.RaftCommandRequest{Header: header, Requests: []*raftcmdpb.Request{request}})
+	for _, one := range response.GetResponses() {
+		if get := one.GetGet(); get.GetFound() {
+			answer.Value = new(strings.ToValidUTF8(string(raftcmdpb.Cut(get.GetValue(), keyBytesMax)), "?"))
 		}
 	}
 	if err != nil {

@@ -45,6 +45,7 @@ type link struct {
 	student, name string
 	frames        chan *rpcpb.ServerFrame
 	queued        atomic.Int64 // bytes of frames
+	heartbeat     heartbeat
 	ended         chan struct{}
 	once          sync.Once
 	reason        string // a sentence for the student, or ""; set before ended is closed
@@ -154,6 +155,8 @@ func (l *link) run(send func(frame []byte) error, ping <-chan time.Time, sendPin
 			if err == nil {
 				err = l.reportUnreachable(write)
 			}
+		case <-l.heartbeat:
+			err = send(nil)
 		case <-ping:
 			err = sendPing()
 		case <-l.ended:

@@ -1,6 +1,14 @@
 package classroom
 
-import "encoding/json"
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+)
 
 const (
 	// answersMax allows for a question about all stores of a large cluster.
@@ -9,7 +17,14 @@ const (
 
 	ownAnswersMax              = 5
 	questionRunes, answerRunes = 200, 100
-	questionIDBytes            = 100
+	// lessonRunes bounds each text of a lesson's question.
+	lessonRunes = 500
+	// questionIDBytes allows for the longest name of a file, and a step.
+	questionIDBytes = 300
+
+	// questionsMax and votesMax bound what a room keeps. Beyond that, it forgets the questions that were asked first.
+	questionsMax = 200
+	votesMax     = 100_000
 )
 
 // question is what the class votes on.
@@ -17,8 +32,9 @@ type question struct {
 	ID string `json:"id"`
 	// Answers is how many there are.
 	Answers int `json:"answers"`
-	// Own is a question of the teacher's. The pages know those of lessons.
-	Own *ownQuestion `json:"own,omitempty"`
+	// Own is a question of the teacher's. The pages know those of lessons, and Lesson is only for the table of votes.
+	Own    *ownQuestion    `json:"own,omitempty"`
+	Lesson *lessonQuestion `json:"lesson,omitempty"`
 	// Open says that votes are accepted.
 	Open bool `json:"open"`
 	// Results has the number of votes for each answer, in each round that the teacher has revealed.
@@ -31,51 +47,16 @@ type ownQuestion struct {
 	Answers []string `json:"answers"`
 }
 
-// counts are for the teacher.
-type counts struct {
-	Devices int `json:"devices"`
-	// Elsewhere is how many of them are connected to other servers.
-	Elsewhere int `json:"elsewhere,omitempty"`
-	Voted     int `json:"voted"`
-	// Crowd is how many devices probably belong to one person.
-	Crowd int `json:"crowd"`
+type lessonQuestion struct {
+	Title   string   `json:"title"`
+	Text    string   `json:"text"`
+	Answers []string `json:"answers"`
 }
 
-func (s *Rooms) counts(r *room) counts {
-	elsewhere := s.elsewhere(r).Devices
-	now := counts{Devices: r.connected() + elsewhere, Elsewhere: elsewhere}
-	for range r.votes() {
-		now.Voted++
-	}
-	_, now.Crowd = r.crowd()
-	return now
-}
-
-// ask carries out what a teacher requests about questions.
-func (r *room) ask(m *request) {
-	q := r.question
-	switch {
-	case m.Ask != nil && m.Ask.ID == "" && q != nil:
-		r.question = nil
-		r.forgetVotes()
-		r.set(partQuestion, json.RawMessage("null"))
-		return
-	case m.Ask != nil && (q == nil || q.ID != m.Ask.ID) && m.Ask.isValid():
-		r.question = &question{ID: m.Ask.ID, Answers: m.Ask.Answers, Own: m.Ask.Own, Open: true, Results: [][]int{}}
-		r.forgetVotes()
-	case m.Reveal && q != nil && q.Open:
-		result := make([]int, q.Answers)
-		for answer := range r.votes() {
-			result[answer]++
-		}
-		q.Open, q.Results = false, append(q.Results, result)
-	case m.Again && q != nil && !q.Open && len(q.Results) < roundsMax:
-		q.Open = true
-		r.forgetVotes()
-	default:
-		return
-	}
-	r.set(partQuestion, encode(r.question))
+// key is the same whenever the same question is asked. After a lesson was edited, its step may have another question with the same ID.
+func (q *question) key() string {
+	sum := sha256.Sum256(encode([]any{q.ID, q.Answers, q.Own, q.Lesson}))
+	return hex.EncodeToString(sum[:8])
 }
 
 // isValid also makes the texts harmless.
@@ -86,6 +67,15 @@ func (q *question) isValid() bool {
 			own.Answers[i] = plainText(answer, answerRunes)
 		}
 		if len(own.Answers) > ownAnswersMax || len(own.Answers) > 0 && len(own.Answers) != q.Answers {
+			return false
+		}
+	}
+	if lesson := q.Lesson; lesson != nil {
+		lesson.Title, lesson.Text = plainText(lesson.Title, lessonRunes), plainText(lesson.Text, lessonRunes)
+		for i, answer := range lesson.Answers {
+			lesson.Answers[i] = plainText(answer, lessonRunes)
+		}
+		if len(lesson.Answers) != q.Answers {
 			return false
 		}
 	}
@@ -100,26 +90,195 @@ func (q *question) round() int {
 	return len(q.Results) - 1
 }
 
-func (r *room) forgetVotes() {
-	for _, d := range r.devices {
-		d.vote = -1
+// poll is a question with its votes.
+type poll struct {
+	// question has no answers while only votes for it have arrived from other servers.
+	question
+	key string
+	// asked is when it was first asked, and changed when the teacher last did something with it; see sharedRoom.
+	asked, changed int64
+	// ballots has the last vote of each device in each round, at any server.
+	ballots [roundsMax]map[string]ballot
+}
+
+type ballot struct {
+	// answer is -1 if the device was removed.
+	answer  int
+	changed int64
+}
+
+// tally returns the number of votes for each answer in a round.
+func (p *poll) tally(round int) []int {
+	if round < len(p.Results) {
+		return p.Results[round]
 	}
-	if r.shared != nil {
-		clear(r.shared.votes)
-		clear(r.shared.untold)
+	tally := make([]int, p.Answers)
+	for _, b := range p.ballots[round] {
+		if b.answer >= 0 && b.answer < p.Answers {
+			tally[b.answer]++
+		}
+	}
+	return tally
+}
+
+// voted returns the number of votes in a round.
+func (p *poll) voted(round int) (votes int) {
+	for _, n := range p.tally(round) {
+		votes += n
+	}
+	return votes
+}
+
+// hasVotes is cheap, because the teacher is told about all polls after each vote.
+func (p *poll) hasVotes() bool { return p.Answers > 0 && p.size() > 0 }
+
+func (p *poll) size() (ballots int) {
+	for _, round := range p.ballots {
+		ballots += len(round)
+	}
+	return ballots
+}
+
+// answerOf returns what a device has answered in the last round; -1: nothing.
+func (p *poll) answerOf(device string) int {
+	if b, voted := p.ballots[p.round()][device]; voted {
+		return b.answer
+	}
+	return -1
+}
+
+// counts are for the teacher.
+type counts struct {
+	Devices int `json:"devices"`
+	// Elsewhere is how many of them are connected to other servers.
+	Elsewhere int `json:"elsewhere,omitempty"`
+	Voted     int `json:"voted"`
+	// Crowd is how many devices probably belong to one person.
+	Crowd int `json:"crowd"`
+	// Questions is how many questions have votes.
+	Questions int `json:"questions"`
+}
+
+func (s *Rooms) counts(r *room) counts {
+	elsewhere := s.elsewhere(r).Devices
+	now := counts{Devices: r.connected() + elsewhere, Elsewhere: elsewhere}
+	if p := r.poll; p != nil {
+		now.Voted = p.voted(p.round())
+	}
+	for _, p := range r.polls {
+		if p.hasVotes() {
+			now.Questions++
+		}
+	}
+	_, now.Crowd = r.crowd()
+	return now
+}
+
+// ask carries out what a teacher requests about questions.
+func (r *room) ask(m *request) {
+	p := r.poll
+	switch {
+	case m.Ask != nil && m.Ask.ID == "" && p != nil:
+		r.show(nil)
+		r.set(partQuestion, json.RawMessage("null"))
+		return
+	case m.Ask != nil && m.Ask.ID != "" && m.Ask.isValid() && (p == nil || p.key != m.Ask.key()):
+		// A question continues where it was left, unless nobody has voted.
+		if p = r.pollOf(m.Ask.key()); !p.hasVotes() {
+			p.question = *m.Ask
+			p.Open, p.Results = true, [][]int{}
+		}
+		r.show(p)
+	case m.Reveal && p != nil && p.Open:
+		p.Open, p.Results = false, append(p.Results, p.tally(p.round()))
+	case m.Again && p != nil && !p.Open && len(p.Results) < roundsMax:
+		p.Open = true
+	default:
+		return
+	}
+	p.changed = r.now()
+	r.sharePoll(p)
+	r.set(partQuestion, encode(p.question))
+	inform(r.teachers...)
+}
+
+// show makes a poll the one that is asked, and reminds devices of their votes. It may be nil.
+func (r *room) show(p *poll) {
+	r.poll = p
+	for id, d := range r.devices {
+		if p != nil && p.answerOf(id) >= 0 {
+			inform(d.connections...)
+		}
 	}
 	inform(r.teachers...)
+}
+
+// pollOf returns the poll with a key, which may be a new one.
+func (r *room) pollOf(key string) *poll {
+	p := r.polls[key]
+	if p == nil {
+		if len(r.polls) >= questionsMax {
+			r.forgetPoll(nil)
+		}
+		p = &poll{key: key, asked: r.now(), question: question{Open: true}}
+		r.polls[key] = p
+	}
+	return p
+}
+
+// forgetPoll forgets a poll without votes, or else the oldest, but neither keep nor the one that is asked. It reports whether there was one.
+func (r *room) forgetPoll(keep *poll) bool {
+	others := slices.DeleteFunc(slices.Collect(maps.Values(r.polls)), func(p *poll) bool { return p == keep || p == r.poll })
+	if len(others) == 0 {
+		return false
+	}
+	p := slices.MinFunc(others, func(a, b *poll) int {
+		return cmp.Or(cmp.Compare(min(a.size(), 1), min(b.size(), 1)), cmp.Compare(a.asked, b.asked))
+	})
+	delete(r.polls, p.key)
+	r.ballots -= p.size()
+	return true
+}
+
+// record replaces the vote of a device. It reports false if a single question has all the votes that a room can keep.
+func (r *room) record(p *poll, round int, device string, b ballot) bool {
+	if _, voted := p.ballots[round][device]; !voted {
+		for r.ballots >= votesMax {
+			if !r.forgetPoll(p) {
+				return false
+			}
+		}
+		r.ballots++
+	}
+	if p.ballots[round] == nil {
+		p.ballots[round] = map[string]ballot{}
+	}
+	p.ballots[round][device] = b
+	return true
+}
+
+// cast records what a device of this server answers to the question that is asked.
+func (r *room) cast(d *device, answer int) {
+	p := r.poll
+	if r.record(p, p.round(), d.id, ballot{answer: answer, changed: r.now()}) {
+		r.shareBallot(p, p.round(), d.id)
+		inform(r.teachers...)
+	}
 }
 
 // vote counts the last vote of each device.
 func (s *Rooms) vote(c *connection, v *vote) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q := c.room.question
-	if q == nil || !q.Open || q.ID != v.Question || v.Answer < 0 || v.Answer >= q.Answers {
+	p := c.room.poll
+	if p == nil || !p.Open || p.ID != v.Question || v.Answer < 0 || v.Answer >= p.Answers || c.room.devices[c.device.id] != c.device {
 		return // It crossed the teacher's request on its way.
 	}
-	c.device.vote = v.Answer
-	c.room.shareVote(c.device)
-	inform(c.room.teachers...)
+	c.room.cast(c.device, v.Answer)
+}
+
+// now returns a time in nanoseconds since 1970. It is later than all that the room has seen before, whatever the server's clock says.
+func (r *room) now() int64 {
+	r.latest = max(r.latest+1, time.Now().UnixNano())
+	return r.latest
 }

@@ -6,7 +6,8 @@
 // # Memory
 //
 // A room has at most 160 KB of state, and each connected device takes less than 100 KB, most of which is the kernel's buffer for its socket.
-// Devices that need the same message share it. So a full room takes less than 100 MB. Its file is on the disk (files.go).
+// Devices that need the same message share it. So a full room takes less than 100 MB, and up to 30 MB for its votes (questions.go).
+// Its file is on the disk (files.go).
 //
 // A device that runs a store takes about 150 KB more, and up to 256 KB for frames that it does not read (link.go).
 package classroom
@@ -117,7 +118,12 @@ type room struct {
 		from, to uint64
 		message  []byte
 	}
-	question  *question
+	// polls are the questions that have been asked, by key, with a total of ballots. poll is the one that is asked now, or nil.
+	polls   map[string]*poll
+	poll    *poll
+	ballots int
+	// latest is the latest time that the room has seen.
+	latest    int64
 	rules     rules
 	timerEnds time.Time
 	// single has the addresses that only one device may have.
@@ -221,10 +227,10 @@ func (s *Rooms) open(c *connection, code, secret string) error {
 }
 
 func (s *Rooms) add(code, secret string) *room {
-	r := &room{code: code, secret: secret, devices: map[string]*device{}, single: map[string]bool{}}
+	r := &room{code: code, secret: secret, devices: map[string]*device{}, single: map[string]bool{}, polls: map[string]*poll{}}
 	r.clusters = s.newClusters(r)
 	if s.servers != nil {
-		r.shared = newSharedRoom(s.servers.notify)
+		r.shared = newSharedRoom(s.servers.notify, r.now())
 	}
 	s.rooms[code] = r
 	return r
@@ -332,7 +338,10 @@ func (s *Rooms) teach(r *room, m *request) error {
 		r.set(partRules, encode(r.rules))
 	}
 	if m.TimerMillis != nil {
-		r.timerEnds = time.Now().Add(min(time.Duration(*m.TimerMillis)*time.Millisecond, timerMax))
+		r.timerEnds = time.Time{}
+		if *m.TimerMillis > 0 {
+			r.timerEnds = time.Now().Add(min(time.Duration(*m.TimerMillis)*time.Millisecond, timerMax))
+		}
 		r.share(sharedTimer)
 		r.informAll()
 	}
@@ -408,7 +417,11 @@ func (r *room) since(revision uint64, kindMin int) map[string]any {
 // about returns what concerns only this connection.
 func (s *Rooms) about(c *connection) map[string]any {
 	r := c.room
-	message := map[string]any{"code": r.code, "timerMillis": max(0, time.Until(r.timerEnds).Milliseconds())}
+	left := time.Until(r.timerEnds).Milliseconds()
+	message := map[string]any{"code": r.code, "timerMillis": max(0, left)}
+	if left <= 0 && !r.timerEnds.IsZero() {
+		message["timeUpMillis"] = -left
+	}
 	if c.teacher {
 		message["secret"], message["addresses"], message["counts"] = r.secret, s.addresses, s.counts(r)
 		message["file"] = ""
@@ -424,8 +437,8 @@ func (s *Rooms) about(c *connection) map[string]any {
 	if r.watching != nil {
 		message["live"] = r.watching
 	}
-	if r.question != nil {
-		message["vote"] = vote{Question: r.question.ID, Answer: c.device.vote}
+	if r.poll != nil {
+		message["vote"] = vote{Question: r.poll.ID, Answer: r.poll.answerOf(c.device.id)}
 	}
 	return message
 }

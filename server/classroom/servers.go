@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	subject       = "raftplay.classes"
-	reconnectWait = 500 * time.Millisecond
+	subject = "raftplay.classes"
 	// alivePerSilence is how often a server is heard in Limits.ServerSilentMax.
 	alivePerSilence = 4
 )
@@ -61,27 +60,9 @@ func (s *Rooms) Share(urls string, log *slog.Logger) error {
 	s.mu.Lock()
 	s.servers = o
 	s.mu.Unlock()
-	options := []nats.Option{
-		nats.Name("raftplay"), nats.NoEcho(), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort(), nats.ReconnectWait(reconnectWait),
-		nats.ReconnectBufSize(-1), nats.PingInterval(s.limits.ServerSilentMax),
-		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
-			if err != nil {
-				log.Warn("NATS cannot be reached: each server continues alone", "reason", err)
-			}
-		}),
-		nats.ReconnectHandler(func(*nats.Conn) {
-			log.Info("NATS can be reached, and the servers share their classes")
-			s.catchUp()
-		}),
-		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { log.Warn("NATS reports an error", "reason", err) }),
-	}
-	conn, err := nats.Connect(urls, options...)
+	conn, err := connectNATS(urls, s.limits.ServerSilentMax, log, s.catchUp)
 	if err != nil {
-		log.Warn("NATS cannot be reached yet: until then, classes are on this server alone", "reason", err)
-		conn, err = nats.Connect(urls, append(options, nats.RetryOnFailedConnect(true))...)
-	}
-	if err != nil {
-		return fmt.Errorf("NATS cannot be used: %w", err)
+		return err
 	}
 	o.conn = conn
 	subscription, err := conn.Subscribe(subject, func(m *nats.Msg) {
@@ -131,7 +112,7 @@ func (o *servers) send(u *serverUpdate) {
 	u.Server = o.id
 	// Without a connection, nothing has to be kept: everything is sent when there is one again.
 	if err := o.conn.Publish(subject, encode(u)); err != nil && !errors.Is(err, nats.ErrReconnectBufExceeded) {
-		o.log.Warn("the other servers were not told about a class", "reason", err)
+		o.log.Warn("the other servers were not told about a class", "reason", withoutAddresses(err))
 	}
 }
 
@@ -167,7 +148,7 @@ func (s *Rooms) catchUp() {
 
 func (s *Rooms) tellEverything() {
 	for _, r := range s.rooms {
-		r.shared.tellEverything()
+		r.tellEverything()
 	}
 	s.servers.notify()
 }
@@ -296,6 +277,7 @@ func (s *Rooms) haveEndedElsewhere(c *connection) bool {
 	for range 3 * alivePerSilence {
 		select {
 		case <-check.C:
+			c.heartbeat.beat() // Pongs are not read meanwhile.
 		case <-c.ended:
 			return true
 		}

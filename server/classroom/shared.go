@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"iter"
-	"maps"
-	"time"
 )
 
 // Servers that share their rooms all have every room. Each one serves its own devices and tells the others what has changed, so it can go
@@ -19,8 +16,6 @@ const (
 	// sharedTimer is shared like the parts of a room.
 	sharedTimer = partsTotal
 	sharedTotal = partsTotal + 1
-	// votesPerUpdate keeps updates below the 1 MB that NATS accepts.
-	votesPerUpdate = 3000
 )
 
 var sharedNames = append(partNames[:], "timer")
@@ -39,7 +34,10 @@ type roomUpdate struct {
 	// States has what has changed, by name, and More all that continues the run if that has changed.
 	States map[string]sharedState `json:"states,omitempty"`
 	More   []json.RawMessage      `json:"more,omitempty"`
-	Votes  map[string]sharedVote  `json:"votes,omitempty"`
+	Polls  []sharedPoll           `json:"polls,omitempty"`
+	// Votes are those in the present round, by device, and EarlierVotes all others, which servers of version 0.2 do not keep.
+	Votes        map[string]sharedVote `json:"votes,omitempty"`
+	EarlierVotes []sharedVote          `json:"earlierVotes,omitempty"`
 }
 
 // presence is what is connected to one server.
@@ -54,103 +52,45 @@ type sharedState struct {
 	Value   json.RawMessage `json:"value"`
 }
 
-// sharedVote is the last vote of a device.
-type sharedVote struct {
-	Question string `json:"question"`
-	Round    int    `json:"round"`
-	// Answer is -1 if the device was removed.
-	Answer  int   `json:"answer"`
-	Changed int64 `json:"changed"`
-}
-
-// sharedRoom is what a server remembers to share a room. Times are in nanoseconds since 1970. Each is later than all that the server has
-// seen before, whatever its clock says.
+// sharedRoom is what a server remembers to share a room. Its times are those of room.now.
 type sharedRoom struct {
-	notify         func()
-	opened, latest int64
+	notify func()
+	opened int64
 	// changed is when each kind of state has changed, and told the last change that the others know.
 	changed, told [sharedTotal]int64
-	// votes are those of the devices of all servers, and untold those that the others do not know.
-	votes, untold map[string]sharedVote
+	// untoldPolls and untoldBallots are those that the others do not know.
+	untoldPolls   map[*poll]bool
+	untoldBallots map[ballotName]bool
 	toldPresence  *presence
 	// elsewhere has the presence at each other server, even if that is gone.
 	elsewhere map[string]presence
 }
 
-func newSharedRoom(notify func()) *sharedRoom {
-	h := &sharedRoom{notify: notify, votes: map[string]sharedVote{}, untold: map[string]sharedVote{}, elsewhere: map[string]presence{}}
-	h.opened = h.now()
-	return h
-}
-
-func (h *sharedRoom) now() int64 {
-	h.latest = max(h.latest+1, time.Now().UnixNano())
-	return h.latest
+func newSharedRoom(notify func(), opened int64) *sharedRoom {
+	return &sharedRoom{
+		notify: notify, opened: opened, untoldPolls: map[*poll]bool{}, untoldBallots: map[ballotName]bool{}, elsewhere: map[string]presence{},
+	}
 }
 
 // share tells the other servers about a kind of state that has changed here.
 func (r *room) share(kind int) {
 	if r.shared != nil && kind != partClusters {
-		r.shared.changed[kind] = r.shared.now()
+		r.shared.changed[kind] = r.now()
 		r.shared.notify()
-	}
-}
-
-// shareVote tells the other servers the vote of a device.
-func (r *room) shareVote(d *device) {
-	if r.shared != nil && r.question != nil {
-		v := sharedVote{Question: r.question.ID, Round: r.question.round(), Answer: d.vote, Changed: r.shared.now()}
-		r.shared.votes[d.id], r.shared.untold[d.id] = v, v
-		r.shared.notify()
-	}
-}
-
-// isCurrent reports whether a vote answers the question that is asked.
-func (r *room) isCurrent(v sharedVote) bool {
-	q := r.question
-	return q != nil && v.Question == q.ID && v.Round == q.round() && v.Answer >= 0 && v.Answer < q.Answers
-}
-
-// voteElsewhere returns what a device has answered at any server; -1: nothing.
-func (r *room) voteElsewhere(id string) int {
-	if r.shared != nil {
-		if v, voted := r.shared.votes[id]; voted && r.isCurrent(v) {
-			return v.Answer
-		}
-	}
-	return -1
-}
-
-// votes yields one answer for each device that has voted, at any server.
-func (r *room) votes() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for _, d := range r.devices {
-			if d.vote >= 0 && !yield(d.vote) {
-				return
-			}
-		}
-		if r.shared == nil {
-			return
-		}
-		for id, v := range r.shared.votes {
-			if r.devices[id] == nil && r.isCurrent(v) && !yield(v.Answer) {
-				return
-			}
-		}
 	}
 }
 
 // tellEverything makes the next updates complete.
-func (h *sharedRoom) tellEverything() {
-	h.told, h.toldPresence, h.untold = [sharedTotal]int64{}, nil, maps.Clone(h.votes)
-	h.notify()
+func (r *room) tellEverything() {
+	r.shared.told, r.shared.toldPresence = [sharedTotal]int64{}, nil
+	r.shareAllPolls()
 }
 
 // nextUpdate returns what the other servers do not know, or nil if they know everything.
 func (r *room) nextUpdate() *roomUpdate {
 	h := r.shared
 	now := presence{Devices: r.connected(), Teacher: len(r.teachers) > 0, Clusters: r.hasClusters()}
-	if h.told == h.changed && len(h.untold) == 0 && h.toldPresence != nil && *h.toldPresence == now {
+	if h.told == h.changed && len(h.untoldPolls)+len(h.untoldBallots) == 0 && h.toldPresence != nil && *h.toldPresence == now {
 		return nil
 	}
 	u := &roomUpdate{
@@ -173,13 +113,7 @@ func (r *room) nextUpdate() *roomUpdate {
 			}
 		}
 	}
-	for id, v := range h.untold {
-		if len(u.Votes) == votesPerUpdate {
-			break
-		}
-		u.Votes[id] = v
-		delete(h.untold, id)
-	}
+	r.addUntoldPolls(u)
 	h.told, h.toldPresence = h.changed, &now
 	return u
 }
@@ -195,43 +129,34 @@ func (r *room) merge(u *roomUpdate) {
 	h.opened = min(h.opened, u.Opened)
 	for kind, name := range sharedNames {
 		state, told := u.States[name]
-		if !told || state.Changed <= h.changed[kind] || !r.take(kind, state.Value, u.More) {
+		if !told || state.Changed <= h.changed[kind] || !r.take(kind, state, u.More) {
 			continue
 		}
 		h.changed[kind], h.told[kind] = state.Changed, state.Changed
-		h.latest = max(h.latest, state.Changed)
-		if kind == partQuestion {
-			maps.DeleteFunc(h.votes, func(_ string, v sharedVote) bool { return v.Changed < state.Changed && !r.isCurrent(v) })
-			for id, d := range r.devices {
-				d.vote = r.voteElsewhere(id)
-			}
-		}
+		r.latest = max(r.latest, state.Changed)
 	}
-	for id, v := range u.Votes {
-		if v.Changed <= h.votes[id].Changed {
-			continue
-		}
-		h.votes[id] = v
-		h.latest = max(h.latest, v.Changed)
-		if d := r.devices[id]; d != nil {
-			d.vote = r.voteElsewhere(id)
-			inform(d.connections...)
-		}
-	}
+	r.mergePolls(u)
 }
 
 // take replaces a kind of state by what another server has sent. It returns false if that is not valid.
-func (r *room) take(kind int, value json.RawMessage, more []json.RawMessage) bool {
+func (r *room) take(kind int, state sharedState, more []json.RawMessage) bool {
+	value := state.Value
 	switch kind {
 	case partShown:
 		r.takeShown(value, more)
 		return true
 	case partQuestion:
 		var q *question
-		if json.Unmarshal(value, &q) != nil || q != nil && !q.isValid() {
+		if json.Unmarshal(value, &q) != nil {
 			return false
 		}
-		r.question = q
+		var p *poll
+		if q != nil {
+			if p = r.takeQuestion(q, state.Changed); p == nil {
+				return false
+			}
+		}
+		r.show(p)
 	case partRules:
 		if json.Unmarshal(value, &r.rules) != nil {
 			return false

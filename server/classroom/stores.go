@@ -30,7 +30,7 @@ const (
 	frameBytes                   = 4 << 10
 
 	// A device that sleeps is to be seen soon.
-	storePingInterval, storePongTimeout = 3 * time.Second, 10 * time.Second
+	storePongTimeout = 10 * time.Second
 )
 
 // storeDevice is what the device of a store makes of 16 random bytes.
@@ -116,10 +116,11 @@ func (s *Rooms) serveStore(w http.ResponseWriter, r *http.Request) {
 	s.mu.Unlock()
 	defer s.running.Done()
 	l, written := newLink(), make(chan struct{})
+	l.heartbeat = startHeartbeat(conn, r)
 	go func() {
 		defer close(written)
 		defer conn.Close()
-		ping := time.NewTicker(storePingInterval)
+		ping := time.NewTicker(pingInterval)
 		defer ping.Stop()
 		deadline := func() time.Time { return time.Now().Add(s.limits.WriteTimeout) }
 		l.run(func(frame []byte) error {
@@ -176,12 +177,7 @@ func (s *Rooms) readStore(conn *websocket.Conn, l *link, token string) error {
 		return err
 	}
 	defer r.clusters.disconnect(l)
-	alive := func(string) error {
-		_ = conn.SetReadDeadline(time.Now().Add(storePongTimeout))
-		return nil
-	}
-	conn.SetPongHandler(alive)
-	_ = alive("")
+	l.heartbeat.expectPongs(conn, storePongTimeout)
 	limiter := rate.NewLimiter(framesPerSecond, framesBurst)
 	for f := next(); f != nil; f = next() {
 		time.Sleep(limiter.ReserveN(time.Now(), 1+proto.Size(f)/frameBytes).Delay())

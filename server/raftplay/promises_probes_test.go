@@ -185,7 +185,7 @@ var routes = []string{
 	"serve GET /", "serve GET /healthz", "serve GET /readyz", "serve GET /metrics", "serve GET /debug/pprof/", "serve GET /debug/pprof/cmdline",
 	"serve GET /lessons/en/README.md", "serve GET /lessons/en/mine.md", "serve GET /classroom.json", "serve GET /api/classroom",
 	"serve WEBSOCKET /api/live", "serve WEBSOCKET /api/classroom", "serve WEBSOCKET /api/classroom/store",
-	"serve PUT /api/classroom/file/ABCDE/1",
+	"serve PUT /api/classroom/file/ABCDE/1", "serve GET /api/classroom/votes/ABCDE",
 	"store GET /healthz", "store GET /readyz", "store GET /metrics", "store GET /debug/pprof/",
 }
 

@@ -65,6 +65,15 @@ func TestAClassWatchesItsCluster(t *testing.T) {
 	})
 	teacher.until("messages that are sent and arrive", func() bool { return teacher.flights > 3 })
 
+	// What a phone writes is a command, and not load.
+	if err := conn.WriteJSON(map[string]any{"key": map[string]any{"cluster": room.Clusters.Clusters[0].ID, "key": "phone", "value": "Lima"}}); err != nil {
+		t.Fatal(err)
+	}
+	teacher.until("the phone's put", func() bool { _, started := teacher.workloadClients["phone"]; return started })
+	if client := teacher.workloadClients["phone"]; client != 0 {
+		t.Errorf("the phone is client %d of a workload", client)
+	}
+
 	leader := teacher.leader()
 	crash := &sessionpb.Action{Action: &sessionpb.Action_CrashStore{CrashStore: &sessionpb.CrashStore{StoreId: leader}}}
 	if r := teacher.act(crash); r.GetFailure() != "" {
@@ -162,5 +171,28 @@ func TestAClassBehindAProxyIsSentToThePublicAddress(t *testing.T) {
 	p := startServer(t, "serve", "--classroom", "--listen", "127.0.0.1:0", "--trusted-proxy", "127.0.0.1", "--allow-origin", "https://raft.example/")
 	if !strings.Contains(p.notes, "through your proxy, at https://raft.example\n") {
 		t.Error(p.notes)
+	}
+}
+
+func TestNoErrorHasThePasswordOfNATS(t *testing.T) {
+	for _, args := range [][]string{
+		{"--nats", "nats://u:se%cret@127.0.0.1:1"},
+		{"--nats", "secret%@127.0.0.1:1"},
+		{"--nats", "nats://secret/x@127.0.0.1:1"},
+		{"--nats", "nats://secret#x@127.0.0.1:1"},
+		{"--nats", "nats://127.0.0.1:1,tls://u:secret,x@127.0.0.1:2"},
+		{"--nats", "nats://127.0.0.1:1,", "ws://u:secret@127.0.0.1:2"},
+		{"--nats", "nats://u:se", "cret@127.0.0.1:1"},
+		{"-nats=u:secret@127.0.0.1:1"},
+		{"nats://u:secret@127.0.0.1:1"},
+		{"--stores", "nats://u:secret@127.0.0.1:1"},
+		{"--config", writeFile(t, "a.yaml", "nats: nats://u:se%cret@127.0.0.1:1")},
+		{"--config", writeFile(t, "b.yaml", "nats:nats://u:secret@127.0.0.1:1")},
+		{"--config", writeFile(t, "c.yaml", `nats: "nats://u:secret\q@127.0.0.1:1"`)},
+	} {
+		code, out, said := runProgram(t, append([]string{"serve", "--classroom", "--listen", "127.0.0.1:0"}, args...)...)
+		if checkOneSentence(t, strings.Join(args, " "), said); code != exitUsage || strings.Contains(out+said, "cret") {
+			t.Errorf("%v: code %d, %s%s", args, code, out, said)
+		}
 	}
 }

@@ -1,0 +1,146 @@
+package classroom
+
+import "cmp"
+
+// Polls are shared like the rest of a room (shared.go): of each question and of each vote, the newest state wins.
+
+const (
+	// votesPerUpdate and pollsPerUpdate keep updates below the 1 MB that NATS accepts.
+	votesPerUpdate = 1000
+	pollsPerUpdate = 5
+)
+
+type sharedPoll struct {
+	Question question `json:"question"`
+	Asked    int64    `json:"asked"`
+	Changed  int64    `json:"changed"`
+}
+
+// sharedVote is the last vote of a device in one round of a question.
+type sharedVote struct {
+	// Poll is the key of the question. Servers of version 0.2 only send its ID.
+	Poll     string `json:"poll,omitempty"`
+	Question string `json:"question"`
+	Round    int    `json:"round"`
+	// Device is only set in roomUpdate.EarlierVotes.
+	Device string `json:"device,omitempty"`
+	// Answer is -1 if the device was removed.
+	Answer  int   `json:"answer"`
+	Changed int64 `json:"changed"`
+}
+
+type ballotName struct {
+	poll   *poll
+	round  int
+	device string
+}
+
+// sharePoll tells the other servers about a question, and about its last round again: those of version 0.2 forget it when another one is asked.
+func (r *room) sharePoll(p *poll) {
+	if r.shared == nil {
+		return
+	}
+	r.shared.untoldPolls[p] = true
+	for device := range p.ballots[p.round()] {
+		r.shareBallot(p, p.round(), device)
+	}
+}
+
+func (r *room) shareBallot(p *poll, round int, device string) {
+	if r.shared != nil {
+		r.shared.untoldBallots[ballotName{p, round, device}] = true
+		r.shared.notify()
+	}
+}
+
+func (r *room) shareAllPolls() {
+	for _, p := range r.polls {
+		if p.Answers > 0 {
+			r.shared.untoldPolls[p] = true
+		}
+		for round, ballots := range p.ballots {
+			for device := range ballots {
+				r.shared.untoldBallots[ballotName{p, round, device}] = true
+			}
+		}
+	}
+}
+
+// addUntoldPolls adds some of the questions and votes that the other servers do not know to an update.
+func (r *room) addUntoldPolls(u *roomUpdate) {
+	h := r.shared
+	for p := range h.untoldPolls {
+		if len(u.Polls) == pollsPerUpdate {
+			return
+		}
+		u.Polls = append(u.Polls, sharedPoll{Question: p.question, Asked: p.asked, Changed: p.changed})
+		delete(h.untoldPolls, p)
+	}
+	for name := range h.untoldBallots {
+		if len(u.Votes)+len(u.EarlierVotes) == votesPerUpdate {
+			return
+		}
+		p := name.poll
+		b := p.ballots[name.round][name.device]
+		v := sharedVote{Poll: p.key, Round: name.round, Answer: b.answer, Changed: b.changed}
+		if p == r.poll && name.round == p.round() {
+			v.Question = p.ID
+			u.Votes[name.device] = v
+		} else {
+			v.Device = name.device
+			u.EarlierVotes = append(u.EarlierVotes, v)
+		}
+		delete(h.untoldBallots, name)
+	}
+}
+
+// takeQuestion takes over the state of a question if that is newer. It returns nil if the question is not valid.
+func (r *room) takeQuestion(q *question, changed int64) *poll {
+	if !q.isValid() || q.round() < 0 || q.round() >= roundsMax {
+		return nil
+	}
+	for _, result := range q.Results {
+		if len(result) != q.Answers {
+			return nil
+		}
+	}
+	p := r.pollOf(q.key())
+	if changed > p.changed {
+		p.question, p.changed = *q, changed
+		r.latest = max(r.latest, changed)
+	}
+	return p
+}
+
+// mergePolls takes over the questions and votes that another server knows better.
+func (r *room) mergePolls(u *roomUpdate) {
+	for _, told := range u.Polls {
+		if p := r.takeQuestion(&told.Question, told.Changed); p != nil {
+			p.asked = min(p.asked, told.Asked)
+		}
+	}
+	for device, v := range u.Votes {
+		v.Device = device
+		if r.poll != nil && r.poll.ID == v.Question {
+			v.Poll = cmp.Or(v.Poll, r.poll.key)
+		}
+		r.takeVote(v)
+	}
+	for _, v := range u.EarlierVotes {
+		r.takeVote(v)
+	}
+}
+
+func (r *room) takeVote(v sharedVote) {
+	if v.Poll == "" || v.Round < 0 || v.Round >= roundsMax {
+		return
+	}
+	p := r.pollOf(v.Poll)
+	if v.Changed <= p.ballots[v.Round][v.Device].changed || !r.record(p, v.Round, v.Device, ballot{answer: v.Answer, changed: v.Changed}) {
+		return
+	}
+	r.latest = max(r.latest, v.Changed)
+	if d := r.devices[v.Device]; d != nil && p == r.poll {
+		inform(d.connections...)
+	}
+}

@@ -1,0 +1,95 @@
+package classroom
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/subtle"
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// votesPath is followed by the room's code.
+const votesPath = "/api/classroom/votes/"
+
+// serveVotes gives a room's teacher its votes as CSV. It returns false for other paths.
+func (s *Rooms) serveVotes(w http.ResponseWriter, r *http.Request) bool {
+	code, is := strings.CutPrefix(r.URL.Path, votesPath)
+	if !is {
+		return false
+	}
+	secret := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+	var rows [][]string
+	s.mu.Lock()
+	if of := s.rooms[code]; of != nil && subtle.ConstantTimeCompare([]byte(of.secret), []byte(secret)) == 1 {
+		rows = of.votesTable()
+	}
+	s.mu.Unlock()
+	w.Header().Set("Cache-Control", "no-store")
+	if rows == nil {
+		http.Error(w, "only the teacher of a class gets its votes", http.StatusForbidden)
+		return true
+	}
+	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	_, _ = w.Write(spreadsheet(rows)) // An error only means that the client is gone.
+	return true
+}
+
+// votesTable has a row for each answer of each question with votes, in the order in which they were first asked.
+func (r *room) votesTable() [][]string {
+	rows := [][]string{{"Number", "Lesson", "Question", "Answer", "First vote", "Second vote"}}
+	polls := slices.DeleteFunc(slices.Collect(maps.Values(r.polls)), func(p *poll) bool { return !p.hasVotes() })
+	slices.SortFunc(polls, func(a, b *poll) int { return cmp.Compare(a.asked, b.asked) })
+	for n, p := range polls {
+		texts, first := p.texts(), len(rows)
+		for _, answer := range texts.Answers {
+			rows = append(rows, append([]string{strconv.Itoa(n + 1), texts.Title, texts.Text, answer}, make([]string, roundsMax)...))
+		}
+		for round := range p.round() + 1 {
+			for answer, votes := range p.tally(round) {
+				row := rows[first+answer]
+				row[len(row)-roundsMax+round] = strconv.Itoa(votes)
+			}
+		}
+	}
+	return rows
+}
+
+// texts returns a text for the question and for each answer. A page of version 0.2 has only sent the ID of a lesson's question.
+func (q *question) texts() lessonQuestion {
+	texts, format := lessonQuestion{Text: q.ID}, "Answer %d"
+	switch {
+	case q.Lesson != nil:
+		return *q.Lesson
+	case q.Own != nil:
+		texts, format = lessonQuestion{Text: q.Own.Text, Answers: q.Own.Answers}, "S%d"
+	}
+	for n := len(texts.Answers); n < q.Answers; n++ {
+		texts.Answers = append(texts.Answers, fmt.Sprintf(format, n+1))
+	}
+	return texts
+}
+
+// formula matches what a spreadsheet may compute.
+var formula = regexp.MustCompile(`^[\s\pZ\pC]*[\t\r=+\-@＝＋－＠]`)
+
+// spreadsheet returns CSV in which each cell stays text. Without the byte order mark, Excel would not read it as UTF-8.
+func spreadsheet(rows [][]string) []byte {
+	for _, row := range rows {
+		for i, cell := range row {
+			if formula.MatchString(cell) {
+				row[i] = "'" + cell
+			}
+		}
+	}
+	file := bytes.NewBufferString("\ufeff")
+	table := csv.NewWriter(file)
+	table.UseCRLF = true
+	_ = table.WriteAll(rows) // A buffer never fails.
+	return file.Bytes()
+}
