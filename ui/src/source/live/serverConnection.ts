@@ -6,12 +6,12 @@ import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { decodeFrame } from "../../pb/sessionpb/v1/decoder_pb";
 import { EventFilterSchema, RequestSchema, type Command, type Frame } from "../../pb/sessionpb/v1/session_pb";
 import { connectionProblem } from "./connectionProblem";
+import { steadyTimeout } from "./steadyTimer";
+import { WatchedSocket } from "./watchedSocket";
 import { protocolVersion } from "../source";
 
 const subprotocol = "raftplay.v1";
 const waitSecondsMax = 15;
-/** A server responds at least four times a second; after this much silence the connection counts as broken. */
-const silenceMillisMax = 10_000;
 
 export type ConnectionState =
   | { readonly kind: "connecting" }
@@ -39,13 +39,12 @@ export class ServerConnection {
   /** Sent with each attach. Whoever changes it while attached has to send it to the server. */
   eventFilter: EventFilterInit;
   #filterSent: EventFilterInit = {};
-  #socket: WebSocket | null = null;
+  #socket: WatchedSocket<ArrayBuffer> | null = null;
   #queued: Command[] = [];
   #awaitingFirstFrame = true;
   #attempts = 0;
   #closeReason = "";
-  #retryTimer = 0;
-  #silenceTimer = 0;
+  #cancelRetry = () => {};
   #ended = false;
   #wasAttached = false;
   /** The current socket has opened. */
@@ -61,32 +60,21 @@ export class ServerConnection {
   }
 
   open(): void {
-    clearTimeout(this.#retryTimer);
+    this.#cancelRetry();
     this.#closeReason = "";
     this.#awaitingFirstFrame = true;
     this.#opened = false;
     // An explanation stays while the page tries again.
     if (!this.#problem) this.#listener.stateChanged({ kind: "connecting" });
-    let socket: WebSocket;
     try {
-      socket = new WebSocket(this.#url, subprotocol);
+      this.#socket = new WatchedSocket<ArrayBuffer>(this.#url, {
+        opened: () => this.#attach(),
+        received: (data) => this.#receive(data),
+        closed: (code) => this.#onDisconnect(code),
+      }, subprotocol);
     } catch {
       this.#close("This is not a valid server address. Enter wss://host or ws://host:port.", false);
-      return;
     }
-    this.#socket = socket;
-    socket.binaryType = "arraybuffer";
-    const ifCurrent = (call: () => void) => () => {
-      if (socket === this.#socket) call();
-    };
-    socket.onopen = ifCurrent(() => this.#attach());
-    socket.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => {
-      if (socket === this.#socket) this.#receive(data);
-    };
-    socket.onclose = ({ code }) => {
-      if (socket === this.#socket) this.#onDisconnect(code);
-    };
-    this.#restartSilenceTimer();
   }
 
   /** Queues a command for the next request. */
@@ -129,7 +117,6 @@ export class ServerConnection {
   }
 
   #receive(data: ArrayBuffer): void {
-    this.#restartSilenceTimer();
     let frame: Frame;
     try {
       frame = decodeFrame(new Uint8Array(data));
@@ -160,11 +147,6 @@ export class ServerConnection {
     this.#request(toBinary(RequestSchema, create(RequestSchema, { commands: this.#queued.splice(0) })));
   }
 
-  #restartSilenceTimer(): void {
-    clearTimeout(this.#silenceTimer);
-    this.#silenceTimer = window.setTimeout(() => this.#onDisconnect(1006), silenceMillisMax);
-  }
-
   #onDisconnect(code: number): void {
     this.#dropSocket();
     if (this.#ended) return;
@@ -173,7 +155,7 @@ export class ServerConnection {
       return;
     }
     const seconds = Math.min(waitSecondsMax, 2 ** this.#attempts++);
-    this.#retryTimer = window.setTimeout(() => this.open(), seconds * 1000);
+    this.#cancelRetry = steadyTimeout(() => this.open(), seconds * 1000);
     const what = this.#closeReason
       ? `The server closed the connection: ${this.#closeReason}`
       : this.#wasAttached ? "The connection was lost" : "The server cannot be reached";
@@ -193,16 +175,11 @@ export class ServerConnection {
   }
 
   #dropSocket(): void {
-    clearTimeout(this.#retryTimer);
-    clearTimeout(this.#silenceTimer);
-    const socket = this.#socket;
+    this.#cancelRetry();
+    this.#socket?.close();
     this.#socket = null;
     // The caller has been told that the connection was lost, so these must not be sent later.
     this.#queued = [];
-    if (socket) {
-      socket.onopen = socket.onmessage = socket.onclose = null;
-      socket.close();
-    }
   }
 }
 
