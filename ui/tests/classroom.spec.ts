@@ -1,6 +1,7 @@
 /** A class in one room, over plain http at an address that browsers do not treat as secure, as on a school's network. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import type { BrowserContextOptions, Page } from "@playwright/test";
 import { drop, etcdLogs, expect, test as base, violations } from "./playground";
 
@@ -78,7 +79,7 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   await codeField.fill("wrong");
   await codeField.press("Enter");
   await expect(laptop.getByRole("alert")).toContainText("There is no class with this code");
-  await codeField.fill(code.toLowerCase());
+  await codeField.fill(` ${code.slice(0, 2)} ${code.slice(2)} `.toLowerCase());
   expect(await violations(laptop, { part: "dialog[open]" })).toEqual([]);
   await laptop.keyboard.press("Enter");
   const phone = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
@@ -123,7 +124,14 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   await button(phone, "Back to class").click();
   await expect(phone.getByRole("region", { name: "Prediction" })).toBeHidden();
 
+  await button(teacher, "Back").click();
+  for (const page of [teacher, phone]) await expect(answers(page).first()).toContainText("2 of 2 in the second vote");
+  await expect(answers(phone).first()).toHaveAttribute("aria-pressed", "true");
+
   await button(teacher, "End the class").click();
+  const [votes] = await Promise.all([teacher.waitForEvent("download"), button(teacher, "Download the votes").click()]);
+  expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2\r\n/);
+  await button(teacher, "End it").click();
   await expect(phone.getByRole("alert")).toContainText("The class has ended.");
 });
 
@@ -203,6 +211,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await expect(lesson).toContainText("Look at <img src=x> S1.");
   // The next class does not get the lesson without being shown it.
   await button(teacher, "End the class").click();
+  await button(teacher, "End it").click();
   await expect(student.getByText("The class has ended.")).toBeVisible();
   await button(teacher, "Classroom").click();
   await button(teacher, "Open a class").click();
@@ -299,14 +308,22 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await own.getByLabel("Let nobody else join").check();
   await own.getByLabel("Allow names of their own").check();
   const name = (await bar(student).getByTitle("Change your name").textContent())!;
-  await student.reload();
-  await button(student, name).click();
-  await student.getByLabel("Your name").fill("<i>Ada");
-  await student.keyboard.press("Enter");
-  await expect(button(student, "<i>Ada")).toBeVisible();
-  const late = await device();
+  await student.close();
+  const returned = await student.context().newPage();
+  await returned.goto(`./#class=${code}`);
+  await button(returned, name).click();
+  await returned.getByLabel("Your name").fill("<i>Ada");
+  await returned.keyboard.press("Enter");
+  await expect(button(returned, "<i>Ada")).toBeVisible();
+  const late = await student.context().newPage();
   await late.goto(`./#class=${code}`);
   await expect(late.getByRole("alert")).toContainText("Your teacher lets nobody else join", { timeout: 60_000 });
+
+  await teacher.close();
+  const again = await teacher.context().newPage();
+  await again.goto("./");
+  await button(again, `Continue your class ${code}`).click();
+  await expect(bar(again)).toContainText("1 device");
 });
 
 test("a class predicts, and becomes a cluster whose leader crashes when its tab is closed", async ({ device, server }) => {
@@ -371,5 +388,6 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await has(again, "put city Oslo");
 
   await button(teacher, "End the cluster").click();
+  await button(teacher, "End it").click();
   for (const page of [teacher, again, phone]) await eventually(page.getByRole("region", { name: "Prediction" })).toBeVisible();
 });

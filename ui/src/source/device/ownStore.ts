@@ -5,6 +5,7 @@ import wasmUrl from "../../../build/store.wasm?url";
 import { watchForProblem } from "../live/connectionProblem";
 import { compileModule } from "../simulation/loadWasm";
 import type { Source, Viewer } from "../source";
+import { storeDeviceKey } from "./tabClaims";
 
 export interface StoreStatus {
   readonly connected: boolean;
@@ -34,8 +35,6 @@ export type FromStoreWorker =
   /** Another tab has become this device. */
   | { readonly kind: "replaced" }
   | { readonly kind: "failed"; readonly reason: string };
-
-const deviceKey = "raftplay.store";
 
 export class OwnStore implements Source {
   readonly #viewer: Viewer;
@@ -77,7 +76,7 @@ export class OwnStore implements Source {
     void this.#keepScreenOn();
     const hello = create(HelloSchema, { sourceKind: SourceKind.LIVE });
     this.#viewer.frame(create(FrameSchema, { hello }), false);
-    this.#begin(sessionStorage.getItem(deviceKey) ?? "");
+    this.#begin(sessionStorage.getItem(storeDeviceKey) ?? "");
   }
 
   #begin(device: string | null): void {
@@ -113,7 +112,7 @@ export class OwnStore implements Source {
   #receive(message: FromStoreWorker): void {
     switch (message.kind) {
       case "device":
-        sessionStorage.setItem(deviceKey, message.device);
+        sessionStorage.setItem(storeDeviceKey, message.device);
         this.#database = message.database;
         break;
       case "status":

@@ -1,8 +1,10 @@
 /** The worker's side of ownStore.ts: runs a store, its disk and its connection to the server. The store itself is wasm/store. */
 import "../../../build/wasm_exec.js";
 import { deleteDB } from "idb";
+import { WatchedSocket } from "../live/watchedSocket";
 import type { FromStoreWorker, StoreStatus, ToStoreWorker } from "./ownStore";
 import { StoreDisk, type StoredPairs } from "./storeDisk";
+import { TabClaims } from "./tabClaims";
 
 interface StoreOptions {
   readonly room: string;
@@ -47,33 +49,9 @@ const keptMillis = 24 * 60 * 60 * 1000;
 const databasePrefix = "raftplay store";
 const databaseName = (room: string, device: string) => `${databasePrefix} ${room} ${device}`;
 
-/** A tab is a device, or wants to be one. Of several tabs that want the same, that with the lowest rank gets it. */
-interface Claim {
-  readonly device: string;
-  /** 0: it is this device. */
-  readonly rank: number;
-}
-
-const nobody: Claim = { device: "", rank: 0 };
-let claim = nobody;
-let lose = () => {};
-/** Connects the tabs of a browser. On plain http, they have no locks. */
-const tabs = new BroadcastChannel(databasePrefix);
-tabs.onmessage = ({ data: other }: MessageEvent<Claim>) => {
-  if (other.device !== claim.device) return;
-  if (other.rank < claim.rank) lose();
-  else if (other.rank > claim.rank) tabs.postMessage(claim);
-};
-
-/** Reports whether no other tab is this device or has a better claim. A frozen tab does not answer. */
-function isFree(device: string, rank: number, waitMillis = answerMillisMax): Promise<boolean> {
-  claim = { device, rank: rank + Math.random() };
-  tabs.postMessage(claim);
-  return new Promise((resolve) => {
-    lose = () => resolve(false);
-    setTimeout(resolve, waitMillis, true);
-  });
-}
+/** A tab that is a device has rank 0. */
+const claims = new TabClaims(databasePrefix);
+const isFree = (device: string, rank: number, waitMillis = answerMillisMax) => claims.isFree(device, rank, waitMillis);
 
 async function isOld(database: string): Promise<boolean> {
   const disk = await StoreDisk.open(database);
@@ -103,7 +81,7 @@ let ended = false;
 async function start({ module, room, device, url }: Extract<ToStoreWorker, { kind: "start" }>): Promise<void> {
   const own = await chooseDevice(room, device);
   const database = databaseName(room, own);
-  claim = { device: own, rank: 0 };
+  claims.claim(own, 0);
   scope.postMessage({ kind: "device", device: own, database });
   const disk = await StoreDisk.open(database);
   const pairs = await disk.read();
@@ -130,37 +108,31 @@ async function start({ module, room, device, url }: Extract<ToStoreWorker, { kin
 /** If another tab has become this device, because this one was frozen or too busy to answer it, this tab can be another one. */
 async function giveUp(device: string): Promise<void> {
   const isFreeNow = await isFree(device, 1, busyMillisMax);
-  claim = nobody;
+  claims.release();
   if (!isFreeNow) scope.postMessage({ kind: "replaced" });
 }
 
 function connect(url: string, store: StoreProgram): void {
-  const socket = new WebSocket(url);
-  socket.binaryType = "arraybuffer";
-  let open = true;
-  const close = () => {
-    if (!open) return;
-    open = false;
-    socket.close();
-    store.disconnect();
-    if (!ended) setTimeout(connect, retryMillis * (1 + Math.random()), url, store);
-  };
-  socket.onopen = () => {
-    const failure = store.connect((frame) => {
-      if (socket.readyState !== WebSocket.OPEN) return -1;
-      if (frame) socket.send(frame);
-      return socket.bufferedAmount;
-    });
-    if (failure) fail(failure);
-  };
-  socket.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => open && store.receive(new Uint8Array(data));
-  socket.onclose = close;
-  // Otherwise the browser would notice much later.
-  scope.onoffline = close;
+  const socket: WatchedSocket<ArrayBuffer> = new WatchedSocket(url, {
+    opened: () => {
+      const failure = store.connect((frame) => {
+        if (!socket.isOpen) return -1;
+        if (frame) socket.send(frame);
+        return socket.queuedBytes;
+      });
+      if (failure) fail(failure);
+    },
+    received: (data) => store.receive(new Uint8Array(data)),
+    closed: () => {
+      store.disconnect();
+      if (!ended) setTimeout(connect, retryMillis * (1 + Math.random()), url, store);
+    },
+  });
+  scope.onoffline = () => socket.drop();
 }
 
 function fail(error: unknown): void {
-  claim = nobody;
+  claims.release();
   scope.postMessage({ kind: "failed", reason: error instanceof Error ? error.message : String(error) });
 }
 

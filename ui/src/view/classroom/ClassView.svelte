@@ -10,16 +10,19 @@
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
   import ClusterControls from "./ClusterControls.svelte";
+  import ConfirmButton from "./ConfirmButton.svelte";
   import { device } from "./device.svelte";
+  import DownloadVotes from "./DownloadVotes.svelte";
   import { following } from "./follow.svelte";
   import Invitation from "./Invitation.svelte";
   import OwnQuestion from "./OwnQuestion.svelte";
-  import { sharedFile } from "./shownSource.svelte";
+  import { openShown, sharedFile } from "./shownSource.svelte";
   import StudentName from "./StudentName.svelte";
   import { teaching } from "./teach.svelte";
   import Timer from "./Timer.svelte";
   import Tools from "./Tools.svelte";
   import { openToolsWindow } from "./toolsWindow";
+  import { leaveEnterToInputMethod } from "./typing";
 
   let code = $state("");
   let toolsOpen = $state(false);
@@ -53,6 +56,17 @@
     // This button is about to disappear with the focus.
     currentTarget.closest("dialog")?.querySelector("button")?.focus();
     classroom.open();
+  }
+
+  $effect(() => {
+    if (classroom.dialogOpen && !classroom.role) void classroom.findClosedClass();
+  });
+
+  /** The lesson opens first, so that the class stays where it is. */
+  async function continueClass(): Promise<void> {
+    const saved = classroom.closedClass!;
+    if (saved.step) await openShown(saved.step);
+    classroom.resume(saved);
   }
 
   function join(event: SubmitEvent): void {
@@ -108,8 +122,19 @@
       {#if classroom.clusters || classroom.rules.ownNames}<StudentName />{/if}
     {/if}
     <div class="end">
-      {#if teaches}<button class="btn" type="button" aria-haspopup="dialog" onclick={() => (toolsOpen = true)}>Tools</button>{/if}
-      <button class="btn" type="button" onclick={() => classroom.leave()}>{teaches ? "End the class" : "Leave"}</button>
+      {#if teaches}
+        <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (toolsOpen = true)}>Tools</button>
+        <ConfirmButton label="End the class" yes="End it" onconfirm={() => classroom.leave()}>
+          <p>
+            {classroom.connected ? "Everybody leaves the class." : "The class cannot be reached, so it ends for your students in ten minutes."}
+            {#if classroom.clusters?.clusters.length}The stores on their devices are deleted.{/if}
+            {#if counts.questions}The votes on {counts.questions === 1 ? "1 question" : `${counts.questions} questions`} are deleted, unless you download them first.{/if}
+          </p>
+          {#if counts.questions}<DownloadVotes />{/if}
+        </ConfirmButton>
+      {:else}
+        <button class="btn" type="button" onclick={() => classroom.leave()}>Leave</button>
+      {/if}
     </div>
   </section>
   {#if question?.own}<OwnQuestion {question} own={question.own} />{/if}
@@ -129,13 +154,16 @@
       <label for="class-code">The code that your teacher shows</label>
       <div class="button-row">
         <!-- svelte-ignore a11y_autofocus -->
-        <input autofocus id="class-code" class="field" bind:value={code} maxlength="5" autocomplete="off" autocapitalize="characters" spellcheck="false" />
+        <input autofocus id="class-code" class="field" bind:value={code} onkeydown={leaveEnterToInputMethod} autocomplete="off" autocapitalize="characters" spellcheck="false" />
         <button class="btn primary" type="submit">Join</button>
       </div>
       {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}
     </form>
     <p class="muted">Do you teach? Your students see what you show, on their own devices, and vote on the questions of lessons.</p>
-    <div><button class="btn" type="button" onclick={open}>Open a class</button></div>
+    <div class="button-row">
+      <button class="btn" type="button" onclick={open}>Open a class</button>
+      {#if classroom.closedClass}<button class="btn" type="button" onclick={continueClass}>Continue your class {classroom.closedClass.code}</button>{/if}
+    </div>
   {/if}
 </Dialog>
 

@@ -11,6 +11,7 @@
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { classroom, clusterUrl } from "./classroom.svelte";
+  import ConfirmButton from "./ConfirmButton.svelte";
 
   /** The server makes larger clusters if the class does not divide evenly, and adds stores of its own if it is too small. */
   const storesPerCluster = 5;
@@ -72,7 +73,11 @@
 
 {#if clusters && classroom.connected}
   <!-- It must not move to where another button has just been pressed. -->
-  {#if isRunning}<button class="btn" type="button" onclick={end}>End the cluster</button>{/if}
+  {#if isRunning}
+    <ConfirmButton label="End the cluster" yes="End it" onconfirm={end}>
+      <p>The stores of {running.length > 1 ? `all ${running.length} clusters` : "the cluster"} are deleted, with their keys. Your class goes on.</p>
+    </ConfirmButton>
+  {/if}
   {#if running.length > 1}
     <select class="field" aria-label="Cluster" bind:value={() => shown, (id) => (chosen = id)}>
       {#each running as { id, stores }, i (id)}<option value={id}>Cluster {i + 1}: {stores.length} stores</option>{/each}
@@ -85,21 +90,22 @@
     </select>
   {/if}
   {#if isSelectedAway && !survivor}
-    <button class="btn" type="button" title="Its device is not expected back. If it returns, it joins as a new store." onclick={() => move("")}>
-      Remove {storeName(selected)}
-    </button>
+    <ConfirmButton label="Remove {storeName(selected)}" yes="Remove it" onconfirm={() => move("")}>
+      <p>{storeName(selected)} leaves the cluster for good. If its device returns, it can join as a new store.</p>
+    </ConfirmButton>
   {/if}
   {#if survivor}
     <span role="status">{connected.length} of {stores.length} stores can be reached, which is not a majority</span>
-    <button
-      class="btn"
-      type="button"
-      title="The cluster continues with the data of {storeName(survivor)}. What only the others have is lost."
-      onclick={() => {
+    <ConfirmButton
+      label="Go on without the others"
+      yes="Go on"
+      onconfirm={() => {
         chosen = shown;
         send({ recover: { cluster: shown, store: survivor } });
-      }}>Go on without the others</button
+      }}
     >
+      <p>The cluster continues with the data of {storeName(survivor)}. What only the others have is lost.</p>
+    </ConfirmButton>
   {/if}
   {#if needsStore}
     <button

@@ -2,15 +2,21 @@
 <script lang="ts">
   import { classroom } from "./classroom.svelte";
 
-  let nowMillis = $state(performance.now());
+  /** How long every page says that the time is up. */
+  const timeUpMillis = 30_000;
+
+  let nowMillis = $state(Date.now());
   const seconds = $derived(Math.max(0, Math.ceil((classroom.timerEnds - nowMillis) / 1000)));
   const text = $derived(`${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`);
 
   $effect(() => {
     if (classroom.timerEnds === 0) return;
-    nowMillis = performance.now();
-    const timer = setInterval(() => (nowMillis = performance.now()), 250);
+    nowMillis = Date.now();
+    const timer = setInterval(() => (nowMillis = Date.now()), 250);
     return () => clearInterval(timer);
+  });
+  $effect.pre(() => {
+    if (classroom.timerEnds > 0 && Math.max(nowMillis, Date.now()) > classroom.timerEnds + timeUpMillis) classroom.timerEnds = 0;
   });
 </script>
 

@@ -5,7 +5,10 @@
   import { session } from "../session/session.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
+  import ConfirmButton from "./ConfirmButton.svelte";
+  import DownloadVotes from "./DownloadVotes.svelte";
   import Plan from "./Plan.svelte";
+  import { leaveEnterToInputMethod } from "./typing";
 
   const minutes = [1, 2, 5, 10];
   const answersMax = 5;
@@ -42,7 +45,7 @@
       <div><button class="btn" type="button" onclick={() => classroom.ask(null, 0)}>End the question</button></div>
     {:else}
       <form onsubmit={ask}>
-        <input class="field" aria-label="Your question" placeholder="Who will lead next?" bind:value={text} maxlength="200" />
+        <input class="field" aria-label="Your question" placeholder="Who will lead next?" bind:value={text} maxlength="200" onkeydown={leaveEnterToInputMethod} />
         <textarea class="field" aria-label="Answers" placeholder={"One answer per line.\nWithout any, your class points at a store."} rows="3" bind:value={answers}></textarea>
         {#if mistake}<p class="bad" role="alert">{mistake}</p>{/if}
         <div><button class="btn" type="submit" disabled={!text.trim() || mistake !== ""}>Ask the class</button></div>
@@ -51,6 +54,7 @@
     {#if session.mode === "simulation"}
       <label><input type="checkbox" bind:checked={byHand.on} /> Ask the class whenever a store asks for a vote</label>
     {/if}
+    {#if counts.questions}<DownloadVotes />{/if}
   </section>
 
   <section>
@@ -65,7 +69,12 @@
   <section>
     <h2>{counts.devices} {counts.devices === 1 ? "device" : "devices"}</h2>
     {#if counts.crowd > 0}
-      <p>{counts.crowd} of them have the same address, and most others have their own. They may belong to one person. <button class="as-link" type="button" onclick={() => classroom.send({ removeCrowd: true })}>Allow only one</button></p>
+      <p>{counts.crowd} of them have the same address, and most others have their own. They may belong to one person.</p>
+      <div>
+        <ConfirmButton label="Allow only one" yes="Remove them" onconfirm={() => classroom.send({ removeCrowd: true })}>
+          <p>These {counts.crowd} devices are removed from the class. Until it ends, only one device with their address can join.</p>
+        </ConfirmButton>
+      </div>
     {/if}
     {#if !classroom.clusters}
       <div class="button-row">

@@ -1,126 +1,17 @@
 /** The class that this page takes part in, as its teacher's or as a student's. What the server says is in server/classroom. */
+import { untrack } from "svelte";
 import { toSentence } from "../../model/format";
 import { watchForProblem } from "../../source/live/connectionProblem";
+import { steadyTimeout } from "../../source/live/steadyTimer";
+import { WatchedSocket } from "../../source/live/watchedSocket";
+import { Memberships, type Membership } from "./membership";
+import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown } from "./news";
+import { codeIn } from "./typing";
 
-/** What the teacher shows. A file is the name that the room has for it. */
-export type Shown =
-  | { readonly lesson: string; readonly file?: string; readonly step: number; readonly running: boolean; readonly answered: boolean }
-  /** A recording. */
-  | { readonly lesson?: undefined; readonly file: string; readonly name: string }
-  /** The server's live cluster. */
-  | { readonly lesson?: undefined; readonly file?: undefined; readonly live: true }
-  /** A run as in a share link. */
-  | {
-      readonly lesson?: undefined;
-      readonly file?: undefined;
-      readonly run: string;
-      /** The actions that were added to the run since, as further runs without a configuration. */
-      readonly more?: readonly string[];
-    };
+export type { KeyAnswer, Position, Question, Shown };
 
-/** The teacher's position in the run. */
-export interface Position {
-  readonly micros: number;
-  readonly seq: number;
-  readonly playing: boolean;
-  readonly speed: number;
-  /** The page shows what happens now in a live cluster. */
-  readonly present?: boolean;
-  /** The room's file with the events around an earlier instant of a live cluster, for devices that have not received them. */
-  readonly past?: string;
-}
-
-export interface Question {
-  readonly id: string;
-  readonly answers: number;
-  /** A question of the teacher's own. Without answers, it asks for a store. */
-  readonly own?: { readonly text: string; readonly answers: readonly string[] | null };
-  /** Votes are accepted. */
-  readonly open: boolean;
-  /** The number of votes for each answer, in each round that the teacher has revealed. */
-  readonly results: readonly (readonly number[])[];
-}
-
-/** What the teacher has decided about all devices. */
-export interface Rules {
-  /** They cannot leave what the teacher shows. */
-  readonly locked: boolean;
-  /** No further device can join. */
-  readonly closed: boolean;
-  readonly ownNames: boolean;
-  /** Increases whenever everybody has to come back. */
-  readonly back: number;
-}
-
-/** The class's clusters, whose stores run on its devices. */
-export interface Clusters {
-  /** Devices that have no store yet. */
-  readonly ready: number;
-  readonly clusters: readonly { readonly id: string; readonly lastStore: number; readonly stores: readonly { readonly id: number; readonly name: string; readonly connected: boolean; readonly server: boolean; readonly joins?: boolean }[] }[];
-  /** Why the teacher's last request was refused, or "". */
-  readonly problem: string;
-}
-
-/** The answer to a request for a key. */
-export interface KeyAnswer {
-  readonly id: number;
-  /** null if there is no such key. */
-  readonly value: string | null;
-  readonly failure: string;
-  /** A write may have happened in spite of the failure. */
-  readonly unknown: boolean;
-}
-
-/** A message from the server has what is new. */
-interface News {
-  readonly code?: string;
-  /** Proves to the server which device this is. */
-  readonly device?: string;
-  readonly name?: string;
-  readonly secret?: string;
-  readonly addresses?: readonly string[];
-  readonly shown?: Shown;
-  readonly more?: readonly string[];
-  readonly position?: Position | null;
-  readonly question?: Question | null;
-  readonly rules?: Rules;
-  readonly timerMillis?: number;
-  readonly counts?: Counts;
-  readonly vote?: { readonly question: string; readonly answer: number };
-  readonly clusters?: Clusters | null;
-  readonly clustersElsewhere?: boolean;
-  readonly file?: string;
-  readonly live?: LiveAccess;
-  readonly answer?: KeyAnswer;
-  readonly failure?: string;
-}
-
-/** With this, a student's page can watch the server's live cluster while the teacher shows it. */
-interface LiveAccess {
-  readonly id: string;
-  readonly token: string;
-}
-
-interface Counts {
-  readonly devices: number;
-  /** How many of them are connected to other servers, and so cannot run stores. */
-  readonly elsewhere?: number;
-  readonly voted: number;
-  /** How many of the devices probably belong to one person. */
-  readonly crowd: number;
-}
-
-interface Membership {
-  readonly role: "" | "teacher" | "student";
-  readonly code: string;
-  readonly secret: string;
-  readonly device: string;
-  /** What only the teacher's page remembers if the server is restarted. */
-  readonly clusters?: Clusters | null;
-}
-
-const storageKey = "raftplay.class";
 const noRules: Rules = { locked: false, closed: false, ownNames: false, back: 0 };
+const noCounts: Counts = { devices: 0, voted: 0, crowd: 0 };
 const retryMillis = 1500;
 /** How often a class that has disappeared is looked for: its server may have been restarted. */
 const lostMax = 20;
@@ -141,9 +32,9 @@ class Classroom {
   shown = $state.raw<Shown | null>(null);
   position = $state.raw<Position | null>(null);
   question = $state.raw<Question | null>(null);
-  counts = $state.raw<Counts>({ devices: 0, voted: 0, crowd: 0 });
+  counts = $state.raw(noCounts);
   rules = $state.raw(noRules);
-  /** When the timer ends, in the time of performance.now(); 0: there is none. */
+  /** When the timer ends, in the time of Date.now(); 0: there is none. */
   timerEnds = $state(0);
   /** What this student is called. */
   name = $state("");
@@ -169,8 +60,18 @@ class Classroom {
   secret = "";
   /** What the room calls this tab; "" until it has told. */
   device = $state("");
-  #socket: WebSocket | null = null;
-  #retry = 0;
+  /** A class whose teacher has closed its tab in this browser. */
+  closedClass = $state.raw<Membership | null>(null);
+  readonly #memberships = new Memberships(() => {
+    if (this.role !== "student") return;
+    this.device = "";
+    this.join(this.code);
+  });
+  #step: Shown | null = null;
+  #ownName = "";
+  #socket: WatchedSocket<string> | null = null;
+  /** Ends the wait for the next connection. */
+  #cancelRetry = () => {};
   /** null unless the page tries to connect. */
   #stopWatching: (() => void) | null = null;
   #lost = 0;
@@ -180,29 +81,64 @@ class Classroom {
   enter(): void {
     const linked = /^#class=(\w+)$/.exec(location.hash)?.[1];
     if (linked) history.replaceState(null, "", location.pathname + location.search);
-    const saved = loadMembership();
+    const saved = this.#memberships.load();
     this.device ||= saved?.device ?? "";
     if (linked && linked !== this.code) this.join(linked);
-    else if (!this.role && saved?.role) {
-      this.secret = saved.secret;
-      this.#enter(saved.role, saved.code);
-      this.clusters = saved.clusters ?? null;
-    } else this.dialogOpen = true;
+    else if (!this.role && saved?.role) this.resume(saved);
+    else this.dialogOpen = true;
   }
 
-  join(code: string): void {
+  /** Continues as what this tab was before a reload, or as the teacher of closedClass. */
+  resume(saved: Membership): void {
+    this.#enter(saved.role, saved.code);
+    Object.assign(this, { secret: saved.secret, clusters: saved.clusters ?? null, dialogOpen: false });
+    this.#ownName = saved.ownName ?? "";
+    this.#memberships.continueAs(saved);
+    this.#connect();
+  }
+
+  async findClosedClass(): Promise<void> {
+    this.closedClass = await this.#memberships.closedClass();
+  }
+
+  /** Joins as the device that this browser was in the class before, unless another tab is that. */
+  join(typed: string): void {
+    const code = codeIn(typed);
     this.#lost = lostMax;
-    this.#enter("student", code.trim().toUpperCase());
+    this.#enter("student", code);
+    this.#memberships.release();
+    let wanted = true;
+    this.#cancelRetry = () => (wanted = false);
+    void this.#memberships.findStudent(code, this.device).then((before) => {
+      if (!wanted) return;
+      if (before) this.#memberships.continueAs(before);
+      this.device = before?.device ?? "";
+      this.#ownName = before?.ownName ?? "";
+      this.#connect();
+    });
   }
 
   open(): void {
     this.secret = "";
     this.#enter("teacher", "");
+    this.#connect();
   }
 
   /** Sends a request of the teacher or a student. Without a connection it is lost; the teacher's page sends everything again later. */
   send(request: object): void {
     if (this.connected) this.#socket?.send(JSON.stringify(request));
+  }
+
+  /** Shows something to the class. live is the teacher's token for the server's live cluster. */
+  show(shown: Shown, live?: string): void {
+    this.send({ shown, live });
+    this.#step = shown.lesson !== undefined && !shown.file ? shown : null;
+    untrack(() => this.connected && this.#save());
+  }
+
+  rename(name: string): void {
+    this.#ownName = name;
+    this.send({ name });
   }
 
   choose(answer: number): void {
@@ -226,20 +162,22 @@ class Classroom {
   }
 
   leave(): void {
-    if (this.teaches) this.send({ end: true });
+    if (this.teaches) {
+      this.send({ end: true });
+      this.#memberships.forget(this.code);
+    }
     this.#leave("");
   }
 
   #enter(role: Membership["role"], code: string): void {
     Object.assign(this, { role, code, failure: "", away: false, shown: null, position: null, question: null, vote: -1, rules: noRules, timerEnds: 0, name: "", clusters: null });
-    this.#connect();
+    Object.assign(this, { counts: noCounts, closedClass: null });
+    this.#disconnect();
   }
 
   #leave(failure: string): void {
-    Object.assign(this, { role: "", code: "", connected: false, failure, question: null, shown: null, clusters: null });
-    clearTimeout(this.#retry);
-    this.#socket?.close();
-    this.#socket = null;
+    Object.assign(this, { role: "", code: "", failure, question: null, shown: null, clusters: null });
+    this.#disconnect();
     this.#forgetProblem();
     this.#save();
     if (failure) this.dialogOpen = true;
@@ -251,37 +189,41 @@ class Classroom {
     this.#unreachable = false;
   }
 
-  #connect(): void {
-    clearTimeout(this.#retry);
+  #disconnect(): void {
+    this.connected = false;
+    this.#cancelRetry();
     this.#socket?.close();
+    this.#socket = null;
+  }
+
+  #connect(): void {
     const url = new URL("./api/classroom", location.href);
     url.protocol = url.protocol.replace("http", "ws");
-    const socket = new WebSocket(url);
-    this.#socket = socket;
     this.#first = true;
     this.#stopWatching ??= watchForProblem(url.href, (problem) => (this.#problem = problem));
     const { code } = this;
     const first = this.teaches ? { open: { code, secret: this.secret } } : { join: { code, device: this.device } };
-    socket.onopen = () => {
-      this.#forgetProblem();
-      socket.send(JSON.stringify(first));
-      if (this.teaches && this.clusters) socket.send(JSON.stringify({ clusters: { restore: listStores(this.clusters) } }));
-    };
-    socket.onmessage = ({ data }) => {
-      if (socket === this.#socket) this.#receive(JSON.parse(data) as News);
-    };
-    socket.onclose = () => {
-      if (socket !== this.#socket) return;
-      this.connected = false;
-      this.#unreachable = true;
-      this.#retry = window.setTimeout(() => this.#connect(), retryMillis);
-    };
+    const socket: WatchedSocket<string> = new WatchedSocket(url.href, {
+      opened: () => {
+        this.#forgetProblem();
+        socket.send(JSON.stringify(first));
+        if (this.teaches && this.clusters) socket.send(JSON.stringify({ clusters: { restore: listStores(this.clusters) } }));
+      },
+      received: (data) => this.#receive(JSON.parse(data) as News),
+      closed: () => {
+        this.connected = false;
+        this.#unreachable = true;
+        this.#cancelRetry = steadyTimeout(() => this.#connect(), retryMillis);
+      },
+    });
+    this.#socket = socket;
   }
 
   #receive(news: News): void {
     if (news.failure) {
       const ended = news.failure.includes("ended");
       this.clustersEnded = ended;
+      if (ended) this.#memberships.forget(this.code);
       if (ended || this.#lost++ >= lostMax) this.#leave(toSentence(news.failure));
       return;
     }
@@ -296,14 +238,16 @@ class Classroom {
       if (news.live?.id !== this.live?.id) this.live = news.live ?? null;
       this.#lost = 0;
       this.#save();
+      const isNew = !this.connected;
       this.connected = true;
+      if (isNew && this.#ownName && !this.teaches && this.#ownName !== news.name) this.send({ name: this.#ownName });
     }
     if (news.name) this.name = news.name;
-    if (news.timerMillis !== undefined) this.timerEnds = news.timerMillis > 0 ? performance.now() + news.timerMillis : 0;
+    if (news.timeUpMillis !== undefined) this.timerEnds = Date.now() - news.timeUpMillis;
+    else if (news.timerMillis !== undefined) this.timerEnds = news.timerMillis > 0 ? Date.now() + news.timerMillis : 0;
     if (news.rules) this.rules = news.rules;
     if (news.question !== undefined) {
-      const again = news.question?.id !== this.question?.id || (news.question?.open && !this.question?.open);
-      if (again) this.vote = -1;
+      if (roundOf(news.question) !== roundOf(this.question)) this.vote = -1;
       this.question = news.question;
       // Another server may not know the vote, or one that was restarted.
       if (this.question?.open && this.vote >= 0) this.#sendVote();
@@ -317,19 +261,15 @@ class Classroom {
     if ((this.#first && !this.teaches) || news.clusters !== undefined) {
       this.clustersEnded = !this.#first && !news.clusters;
       this.clusters = news.clusters ?? null;
-      if (this.teaches) this.#save();
+      if (this.connected || this.teaches) this.#save();
     }
     this.#first = false;
     if (news.answer) this.onAnswer(news.answer);
   }
 
   #save(): void {
-    const membership: Membership = { role: this.role, code: this.code, secret: this.secret, device: this.device, clusters: this.teaches ? this.clusters : null };
-    try {
-      sessionStorage.setItem(storageKey, JSON.stringify(membership));
-    } catch {
-      // After a reload, the student types the code again.
-    }
+    const { role, code, secret, device } = this;
+    this.#memberships.save({ role, code, secret, device, ...(this.teaches ? { clusters: this.clusters, step: this.#step } : { ownName: this.#ownName }) });
   }
 }
 
@@ -345,12 +285,9 @@ export function clusterUrl(id: string): string {
   return url.href;
 }
 
-function loadMembership(): Membership | null {
-  try {
-    return JSON.parse(sessionStorage.getItem(storageKey) ?? "null") as Membership | null;
-  } catch {
-    return null;
-  }
+/** Is another one for each question and each round. Coming back to a question does not change it. */
+function roundOf(question: Question | null): string {
+  return question ? JSON.stringify([question.id, question.lesson, question.results.length - Number(!question.open)]) : "";
 }
 
 export const classroom = new Classroom();

@@ -15,6 +15,8 @@ const pausedMillis = 50;
 /** The server accepts 64 KB in one message, and as much that continues a run, in up to 100 messages. */
 const runLengthMax = 60_000;
 const addedMax = 90;
+/** The server keeps no more of each text of a question. */
+const textLengthMax = 500;
 
 class Teaching {
   #tooLong = $state(false);
@@ -34,10 +36,13 @@ class Teaching {
   });
   readonly #question = $derived.by(() => {
     const { player, file } = learn;
-    const answers = player?.step.question?.answers.length ?? 0;
+    const question = player?.step.question;
     if (classroom.question?.own) return null;
     const isSeen = session.mode === "learn" && (!file || sharedFile.id !== "");
-    return isSeen && answers > 1 && !player?.running ? { id: `${learn.name}/${player?.stepIndex}`, answers } : { id: "", answers: 0 };
+    if (!isSeen || !question || question.answers.length < 2 || player.running) return { id: "", answers: 0 };
+    const cut = (text: string) => text.slice(0, textLengthMax);
+    const lesson = { title: cut(player.lesson.title), text: cut(question.text), answers: question.answers.map((a) => cut(a.text)) };
+    return { id: `${learn.name}/${player.stepIndex}`, answers: question.answers.length, lesson };
   });
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */
@@ -60,7 +65,7 @@ class Teaching {
       if (!classroom.connected || !this.#step) return;
       this.#sent = "";
       this.#known = null;
-      classroom.send({ shown: this.#step });
+      classroom.show(this.#step);
     });
     $effect(() => {
       // After a reload, the class still has its question.
@@ -84,7 +89,7 @@ class Teaching {
   async #sendRun(name: string): Promise<void> {
     this.#sent = "";
     if (this.#source) {
-      classroom.send({ shown: this.#source, live: clusterToken() });
+      classroom.show(this.#source, clusterToken());
       this.#known = null;
       this.#follow(name);
       return;
@@ -95,7 +100,8 @@ class Teaching {
     if (!link || name !== this.#run) return;
     this.#tooLong = link.length > runLengthMax;
     if (this.#tooLong) return;
-    if (added?.length !== 0) classroom.send(added ? { more: link } : { shown: { run: link } });
+    if (!added) classroom.show({ run: link });
+    else if (added.length > 0) classroom.send({ more: link });
     this.#added = added ? this.#added + 1 : 0;
     this.#addedLength = added ? this.#addedLength + link.length : 0;
     this.#known = run;

@@ -1,0 +1,126 @@
+/** What the server tells the pages of a class; see server/classroom. */
+
+/** What the teacher shows. A file is the name that the room has for it. */
+export type Shown =
+  | { readonly lesson: string; readonly file?: string; readonly step: number; readonly running: boolean; readonly answered: boolean }
+  /** A recording. */
+  | { readonly lesson?: undefined; readonly file: string; readonly name: string }
+  /** The server's live cluster. */
+  | { readonly lesson?: undefined; readonly file?: undefined; readonly live: true }
+  /** A run as in a share link. */
+  | {
+      readonly lesson?: undefined;
+      readonly file?: undefined;
+      readonly run: string;
+      /** The actions that were added to the run since, as further runs without a configuration. */
+      readonly more?: readonly string[];
+    };
+
+/** The teacher's position in the run. */
+export interface Position {
+  readonly micros: number;
+  readonly seq: number;
+  readonly playing: boolean;
+  readonly speed: number;
+  /** The page shows what happens now in a live cluster. */
+  readonly present?: boolean;
+  /** The room's file with the events around an earlier instant of a live cluster, for devices that have not received them. */
+  readonly past?: string;
+}
+
+export interface Question {
+  readonly id: string;
+  readonly answers: number;
+  /** A question of the teacher's own. Without answers, it asks for a store. */
+  readonly own?: { readonly text: string; readonly answers: readonly string[] | null };
+  /** The texts of a question of a lesson, for the table of votes. */
+  readonly lesson?: { readonly title: string; readonly text: string; readonly answers: readonly string[] };
+  /** Votes are accepted. */
+  readonly open: boolean;
+  /** The number of votes for each answer, in each round that the teacher has revealed. */
+  readonly results: readonly (readonly number[])[];
+}
+
+/** What the teacher has decided about all devices. */
+export interface Rules {
+  /** They cannot leave what the teacher shows. */
+  readonly locked: boolean;
+  /** No further device can join. */
+  readonly closed: boolean;
+  readonly ownNames: boolean;
+  /** Increases whenever everybody has to come back. */
+  readonly back: number;
+}
+
+/** The class's clusters, whose stores run on its devices. */
+export interface Clusters {
+  /** Devices that have no store yet. */
+  readonly ready: number;
+  readonly clusters: readonly {
+    readonly id: string;
+    readonly lastStore: number;
+    readonly stores: readonly {
+      readonly id: number;
+      readonly name: string;
+      readonly connected: boolean;
+      readonly server: boolean;
+      readonly joins?: boolean;
+      readonly awaitsDevice?: boolean;
+    }[];
+  }[];
+  /** Why the teacher's last request was refused, or "". */
+  readonly problem: string;
+}
+
+/** The answer to a request for a key. */
+export interface KeyAnswer {
+  readonly id: number;
+  /** null if there is no such key. */
+  readonly value: string | null;
+  readonly failure: string;
+  /** A write may have happened in spite of the failure. */
+  readonly unknown: boolean;
+}
+
+/** A message from the server has what is new. */
+export interface News {
+  readonly code?: string;
+  /** Proves to the server which device this is. */
+  readonly device?: string;
+  readonly name?: string;
+  readonly secret?: string;
+  readonly addresses?: readonly string[];
+  readonly shown?: Shown;
+  readonly more?: readonly string[];
+  readonly position?: Position | null;
+  readonly question?: Question | null;
+  readonly rules?: Rules;
+  readonly timerMillis?: number;
+  /** How long ago the timer has ended, unless the teacher has stopped it. */
+  readonly timeUpMillis?: number;
+  readonly counts?: Counts;
+  readonly vote?: { readonly question: string; readonly answer: number };
+  readonly clusters?: Clusters | null;
+  readonly clustersElsewhere?: boolean;
+  readonly file?: string;
+  readonly live?: LiveAccess;
+  readonly answer?: KeyAnswer;
+  readonly failure?: string;
+}
+
+/** With this, a student's page can watch the server's live cluster while the teacher shows it. */
+export interface LiveAccess {
+  readonly id: string;
+  readonly token: string;
+}
+
+export interface Counts {
+  readonly devices: number;
+  /** How many of them are connected to other servers, and so cannot run stores. */
+  readonly elsewhere?: number;
+  readonly voted: number;
+  /** How many of the devices probably belong to one person. */
+  readonly crowd: number;
+  /** How many questions have votes. A server of version 0.2 keeps none. */
+  readonly questions?: number;
+}
