@@ -1,13 +1,16 @@
 /** The list of lessons, challenges and scenes, as README.md in the lessons' folder has it. */
-import { splitMarkdown } from "./markdown";
+import { linkedLesson } from "./lessonAddress";
+import { visibleLines } from "./markdown";
+import { parseBlocks, plainText, type RichElement, type RichNode } from "./richText";
 
-/** Where the page has the lessons. */
-export const lessonsFolder = "lessons/en/";
+export { lessonsFolder } from "./lessonAddress";
 
 export interface Catalog {
   readonly chapters: readonly Chapter[];
   readonly challenges: readonly CatalogItem[];
   readonly scenes: readonly CatalogItem[];
+  /** Why `raftplay serve` could not read the teacher's own list, in a sentence; "" if it could. */
+  readonly problem: string;
 }
 
 export interface Chapter {
@@ -27,11 +30,13 @@ export interface CatalogItem {
 
 export function parseCatalog(source: string): Catalog {
   const sections: { title: string; lessons: CatalogItem[] }[] = [];
-  for (const block of splitMarkdown(source)) {
-    if (block.kind === "heading" && block.level === 2) sections.push({ title: block.text, lessons: [] });
-    if (block.kind !== "item") continue;
-    const link = /^\[(.+)\]\((?:\.\/)?([\w%.~-]+)\.md(?:#(\d+))?\)\s*(?:·\s*)?(.*)$/.exec(`${block.text} ${block.body}`.trim());
-    if (link) sections[sections.length - 1]?.lessons.push({ name: link[2], title: link[1], note: link[4], step: Number(link[3] ?? 0) });
+  for (const { tag, children } of elements(parseBlocks(visibleLines(source).join("\n")))) {
+    if (tag === "h2") sections.push({ title: plainText(children), lessons: [] });
+    if (tag !== "li") continue;
+    const [link] = elements(children).filter((element) => element.tag === "a");
+    const lesson = link && linkedLesson(link.attributes.href ?? "");
+    const [title, line] = [plainText(link?.children ?? []), plainText(children.filter((child) => typeof child === "string" || !/^[ou]l$/.test(child.tag)))];
+    if (lesson && line.startsWith(title)) sections.at(-1)?.lessons.push({ ...lesson, title, note: line.slice(title.length).replace(/^\s*·/, "").trim() });
   }
   const isChallenge = (s: Chapter) => s.lessons.some((l) => l.name.startsWith("challenge-") && l.step === 0);
   const isScenes = (s: Chapter) => s.lessons.some((l) => l.step > 0);
@@ -39,5 +44,11 @@ export function parseCatalog(source: string): Catalog {
     chapters: sections.filter((s) => s.lessons.length > 0 && !isChallenge(s) && !isScenes(s)),
     challenges: sections.filter(isChallenge).flatMap((s) => s.lessons),
     scenes: sections.filter(isScenes).flatMap((s) => s.lessons),
+    problem: /<!-- problem: (.*) -->\s*$/.exec(source)?.[1] ?? "",
   };
+}
+
+/** All elements of a tree, in the order of the text. */
+function elements(nodes: readonly RichNode[]): RichElement[] {
+  return nodes.flatMap((node) => (typeof node === "string" ? [] : [node, ...elements(node.children)]));
 }

@@ -1,11 +1,12 @@
 /** A lesson as its file describes it: see docs/lessons.md. */
-import type { MarkdownLine } from "./markdown";
+import type { MarkdownLine, References } from "./markdown";
 
 export interface Lesson {
   readonly title: string;
   /** What the reader will see, in a sentence. */
   readonly promise: string;
   readonly steps: readonly Step[];
+  readonly references: References;
   /** Mistakes in the file. What they concern is left out. */
   readonly mistakes: readonly Mistake[];
 }
@@ -17,7 +18,7 @@ export interface Mistake {
 
 export interface Step {
   readonly line: number;
-  /** Markdown: *emphasis* and `code`. */
+  /** Markdown, like all text that the reader sees. */
   readonly text: string;
   readonly notes: readonly Note[];
   /** The step begins with a new cluster. The first step always does. */

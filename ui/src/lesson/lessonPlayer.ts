@@ -55,6 +55,8 @@ export class LessonPlayer {
   wandered = false;
   /** What went wrong, in a sentence. The lesson goes on. */
   mistake: Mistake | null = null;
+  /** All that has gone wrong so far, in any step. */
+  readonly mistakes: Mistake[] = [];
   /** The number of actions since the task began. */
   actions = 0;
   /** Why the task did not allow a command of an attempt, which was therefore left out; "" if it allowed all of them. */
@@ -243,7 +245,7 @@ export class LessonPlayer {
       this.#report(repeats.line, `no step before this one is step ${repeats.step}`);
       return;
     }
-    const config = sceneConfig(scene.settings, from?.run.config ?? defaults, (mistake) => (this.mistake = mistake));
+    const config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
     this.#clusters++;
     const run = from ? repeatRun(from.run, config, repeats.without) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
@@ -290,6 +292,7 @@ export class LessonPlayer {
           await this.#runCommand(line);
           break;
         case "back":
+          if (!this.#ends[line.step - 1]) this.#report(line.line, `no step before this one is step ${line.step}`);
           await this.#restore(this.#ends[line.step - 1]);
           break;
         case "wait":
@@ -366,7 +369,9 @@ export class LessonPlayer {
   }
 
   #report(line: number, sentence: string): void {
-    this.mistake ??= { line, sentence: toSentence(sentence) };
+    const mistake = { line, sentence: toSentence(sentence) };
+    this.mistake ??= mistake;
+    if (!this.mistakes.some((m) => m.line === line && m.sentence === mistake.sentence)) this.mistakes.push(mistake);
   }
 }
 

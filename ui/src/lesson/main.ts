@@ -2,19 +2,19 @@
  * Plays lessons without a page, and checks them: every condition is reached, solutions solve their tasks, and wrong attempts do not. Prints
  * one line for each lesson, and the mistakes with their lines. README.md stands for its scenes. With --runs FOLDER, it saves each lesson's run with its hash.
  */
-import { readFile, writeFile } from "node:fs/promises";
+import { openAsBlob } from "node:fs";
+import { stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { toJsonString } from "@bufbuild/protobuf";
 import { RunSchema } from "../pb/sessionpb/v1/run_pb";
 import { parseCatalog } from "./catalog";
+import { checkLesson, checkMillisMax } from "./checkLesson";
+import { decodeName } from "./lessonAddress";
+import { readLessonFile } from "./lessonFile";
 import { LessonPlayer } from "./lessonPlayer";
 import { parseLesson } from "./parseLesson";
 import { lessonUpTo } from "./sceneLesson";
-import { parseScriptLine } from "./script";
 import { WasmCluster } from "./wasmCluster";
-
-/** What a learner sees who does nothing for a while. */
-const nothing = [parseScriptLine({ line: 0, text: "20 s" })];
 
 const files = process.argv.slice(2);
 const runsAt = files.indexOf("--runs");
@@ -22,41 +22,25 @@ const [, runsFolder] = runsAt < 0 ? [] : files.splice(runsAt, 2);
 const cluster = await WasmCluster.start(new URL("../", import.meta.url));
 let failed = 0;
 for (const file of files) {
-  const mistakes = await (basename(file) === "README.md" ? playScenes(file) : play(file));
+  cluster.deadlineMillis = performance.now() + checkMillisMax;
+  const mistakes = await (basename(file) === "README.md" ? playScenes(file) : play(file)).catch((error: Error) => [error.message]);
   for (const mistake of new Set(mistakes)) console.log(mistake);
   console.log(`${mistakes.length === 0 ? "ok" : "failed"} ${basename(file, ".md")}`);
   if (mistakes.length > 0) failed++;
 }
 process.exit(failed === 0 ? 0 : 1);
 
+async function read(file: string): Promise<string> {
+  if (!(await stat(file).catch(() => null))?.isFile()) throw new Error(`${file} is not a file.`);
+  return readLessonFile(await openAsBlob(file), file);
+}
+
 async function play(file: string): Promise<readonly string[]> {
-  const lesson = parseLesson(await readFile(file, "utf8"));
-  const mistakes = lesson.mistakes.map((m) => `${file}:${m.line}: ${m.sentence}`);
-  if (lesson.steps.length === 0) return mistakes;
-  const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
-  cluster.onWatchMet = (met) => player.watchMet(met);
-  const collect = () => player.mistake && mistakes.push(`${file}:${player.mistake.line}: ${player.mistake.sentence}`);
-  await player.start();
-  for (;;) {
-    collect();
-    const { step } = player;
-    if (step.question) player.choose(step.question.answers.findIndex((a) => a.right));
-    if (step.task) {
-      const { line } = step.task.check;
-      if (player.solved) mistakes.push(`${file}:${line}: the task is solved before the learner has done anything`);
-      for (const [i, attempt] of [nothing, ...step.task.wrong].entries()) {
-        await player.attempt(attempt);
-        collect();
-        if (player.solved) mistakes.push(`${file}:${line}: the task is solved by ${i === 0 ? "doing nothing for 20 s" : `wrong attempt ${i}`}`);
-      }
-      await player.showSolution();
-      collect();
-      if (player.refusal) mistakes.push(`${file}:${line}: the solution breaks the rules: ${player.refusal}`);
-      if (!player.solved) mistakes.push(`${file}:${line}: the solution does not solve the task`);
-    }
-    if (player.atEnd) break;
-    await player.next();
-  }
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), checkMillisMax);
+  const found = await checkLesson(parseLesson(await read(file)), cluster, late.signal);
+  clearTimeout(timer);
+  const mistakes = found.map((m) => `${file}:${m.line}: ${m.sentence}`);
   if (runsFolder) {
     const run = await cluster.send({ case: "exportRun", value: {} });
     const hash = await cluster.send({ case: "getHash", value: {} });
@@ -71,9 +55,10 @@ async function play(file: string): Promise<readonly string[]> {
 /** Opens every scene. */
 async function playScenes(file: string): Promise<readonly string[]> {
   const mistakes: string[] = [];
-  for (const { name, title, step } of parseCatalog(await readFile(file, "utf8")).scenes) {
-    const lesson = parseLesson(await readFile(join(dirname(file), `${name}.md`), "utf8"));
+  for (const { name, title, step } of parseCatalog(await read(file)).scenes) {
+    const lesson = parseLesson(await read(join(dirname(file), `${decodeName(name)}.md`)));
     if (lesson.steps.length < step) mistakes.push(`${file}: "${title}": ${name}.md has no step ${step}`);
+    if (lesson.steps.length < step) continue;
     const player = new LessonPlayer(lessonUpTo(lesson, step), cluster, () => {}, { instantly: true });
     cluster.onWatchMet = (met) => player.watchMet(met);
     await player.start(step - 1);

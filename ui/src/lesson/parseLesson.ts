@@ -1,28 +1,22 @@
 /** Reads a lesson from its file. docs/lessons.md describes the format. */
-import { panelNames, storeParts, type Answer, type Lesson, type Mistake, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
+import { panelNames, storeParts, type Answer, type Lesson, type Mistake, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
 import { isSetting } from "./scene";
 import { parseScriptLine } from "./script";
 
-const lessonCharactersMax = 1_000_000;
-
 export function parseLesson(source: string): Lesson {
   const parser = new Parser();
-  if (source.length > lessonCharactersMax) {
-    parser.report(1, "A lesson can have at most 1,000,000 characters");
-    return { title: "", promise: "", steps: [], mistakes: parser.mistakes };
-  }
-  const blocks = [...splitMarkdown(source)];
+  const { blocks, references } = splitMarkdown(source);
   const title = blocks[0]?.kind === "heading" && blocks[0].level === 1 ? blocks.shift()!.text : "";
   if (title === "") parser.report(1, "A lesson begins with its title, on a line such as: # Who leads?");
-  const promise = blocks[0]?.kind === "paragraph" ? blocks.shift()!.text : "";
+  const promise = blocks[0]?.kind === "text" ? blocks.shift()!.text : "";
   if (promise === "") parser.report(1, "Below the title, say in one sentence what the reader will see");
   const parts: MarkdownBlock[][] = [[]];
   for (const block of blocks) block.kind === "rule" ? parts.push([]) : parts[parts.length - 1].push(block);
   const steps = parts.filter((p) => p.length > 0).map((p) => parser.step(p));
   if (steps.length === 0) parser.report(1, "The lesson has no steps");
   else if (!steps[0].scene) parser.report(steps[0].line, "The first step needs a block that begins with ```scene and starts the cluster");
-  return { title, promise, steps, mistakes: parser.mistakes };
+  return { title, promise, steps, references, mistakes: parser.mistakes };
 }
 
 class Parser {
@@ -42,19 +36,24 @@ class Parser {
     let scene: Scene | null = null;
     let solution: readonly ScriptLine[] = [];
     let question: MarkdownLine | null = null;
-    for (const block of blocks) {
-      const note = block.kind === "paragraph" ? /^\*\*(.+?):?\*\*:?\s*(.*)$/.exec(block.text) : null;
-      if (note) notes.push({ label: note[1], text: note[2] });
-      else if (block.kind === "paragraph") text.push(block.text);
+    for (const [at, block] of blocks.entries()) {
+      const note = block.kind === "text" ? parseNote(block.text) : null;
+      const isAmongAnswers = block.kind === "text" && [blocks[at - 1], blocks[at + 1]].some((b) => b?.kind === "answer" && b.marker === block.marker);
+      if (note) notes.push(note);
+      else if (isAmongAnswers && question) this.report(block.line, "Begin each answer with - [ ], and the right one with - [x]");
+      else if (block.kind === "text") text.push(block.text);
       else if (block.kind === "quote") hints.push(block.text);
-      else if (block.kind === "heading" && block.level === 2) question = block;
-      else if (block.kind === "heading") this.report(block.line, "A question begins with ##");
-      else if (block.kind === "item") this.#answer(block, question, answers);
+      else if (block.kind === "heading" && block.level === 2) {
+        if (answers.some((a) => a.right)) this.report(block.line, "A step can have one question: begin a new step with --- above this one");
+        question = block;
+      } else if (block.kind === "heading") this.report(block.line, "A question begins with ##");
+      else if (block.kind === "answer" && question) answers.push({ text: block.text, right: block.right, feedback: block.feedback });
+      else if (block.kind === "answer") this.report(block.line, "An answer needs a question: put that above the answers, after ##");
       else if (block.kind === "code") {
         if (!block.closed) this.report(block.line, "The ``` that ends this block is missing");
         switch (block.info) {
           case "":
-            lines.push(...block.lines);
+            for (const line of block.lines) lines.push(line);
             break;
           case "scene":
             scene = this.#scene(block.lines);
@@ -71,13 +70,19 @@ class Parser {
       }
     }
     const line = blocks[0].line;
+    // What looks like a note is the text of a step that has no other.
+    const lead = blocks.find((b) => b.kind === "text");
+    if (text.length === 0 && lead && notes.length > 0 && !knownLabel.test(notes[0].label)) {
+      text.push(lead.text);
+      notes.shift();
+    }
     if (text.length === 0) this.report(line, "The step has no text");
     if (question && answers.filter((a) => a.right).length !== 1) this.report(question.line, "Mark one answer with [x] as the right one");
     const { task, ...directives } = this.#directives(lines, hints, solution, wrong);
     if (!task && (hints.length > 0 || solution.length > 0 || wrong.length > 0)) {
       this.report(line, "Hints and solutions belong to a task, which needs a line such as: check two stores lead");
     }
-    return { line, text: text.join("\n"), notes, scene, ...directives, question: question && { line: question.line, text: question.text, answers }, task };
+    return { line, text: text.join("\n\n"), notes, scene, ...directives, question: question && { line: question.line, text: question.text, answers }, task };
   }
 
   #scene(lines: readonly MarkdownLine[]): Scene {
@@ -85,12 +90,6 @@ class Parser {
     const repeats = step ? { line: lines[0].line, step: Number(step), without: splitList(commands.toLowerCase()) } : null;
     const rest = repeats ? lines.slice(1) : lines;
     return { repeats, settings: rest.filter((l) => isSetting(l.text)), script: this.#script(rest.filter((l) => !isSetting(l.text))) };
-  }
-
-  #answer(block: MarkdownBlock & { kind: "item" }, question: MarkdownLine | null, answers: Answer[]): void {
-    const box = /^\[( |x)\]\s+(.+)$/i.exec(block.text);
-    if (!question || !box) this.report(block.line, "A list holds the answers to a question: put the question above it, after ##, and begin each answer with - [ ]");
-    else answers.push({ text: box[2], right: box[1] !== " ", feedback: block.body });
   }
 
   /** Separates what the page does (point at, show, check) from what happens in the cluster. */
@@ -119,7 +118,7 @@ class Parser {
           button = rest;
           break;
         case "type":
-          typed = rest.replace(/\s*…$/, " ");
+          typed = rest.endsWith("…") ? `${rest.slice(0, -1).trimEnd()} ` : rest;
           break;
         case "without":
         case "only":
@@ -150,8 +149,17 @@ class Parser {
   }
 }
 
+const knownLabel = /teacher|^(read on|tip|note|hint|warning)$/i;
+
+/** "**Read on:** …" is a note. "**Raft** elects a leader" is a sentence that begins with a bold word. */
+function parseNote(paragraph: string): Note | null {
+  const [, , label, inner, outer, space, text] = /^(\*{2,3}|_{2,3})(.+?)([:：]?)\1([:：]?)(\s*)([^]*)$/.exec(paragraph) ?? [];
+  const isNote = label && (inner || outer || knownLabel.test(label) || (space && !/^\p{Ll}/u.test(text)));
+  return isNote ? { label, text } : null;
+}
+
 function splitList(text: string): string[] {
-  return text.split(/\s*,\s*|\s+and\s+/).filter((item) => item !== "");
+  return text.split(/,|\sand\s/).map((item) => item.trim()).filter((item) => item !== "");
 }
 
 /** "S1's log", "S1 S2", "entry 3 of S2", "the link S1 S2", "the messages", "the answer", "timeline". */

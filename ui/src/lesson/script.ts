@@ -9,8 +9,8 @@ const untilMicrosMax = 30_000_000;
 export function parseScriptLine({ line, text }: MarkdownLine): ScriptLine {
   const hidden = /^skip\s/i.test(text);
   const rest = hidden ? text.slice(4).trim() : text;
-  const until = /^until\s+(.+?)(?:\s+within\s+([\d.]+\s*\w+))?$/i.exec(rest);
-  if (until) return { kind: "until", line, text, condition: until[1], microsMax: until[2] ? duration(until[2]) : untilMicrosMax, hidden };
+  const until = /^until\s+(.*?\S)(?:\s+within\s+([\d.]+\s*\w+))?$/i.exec(rest);
+  if (until) return { kind: "until", line, text, condition: until[1], microsMax: duration(until[2] ?? "0") || untilMicrosMax, hidden };
   if (/^[\d.]+\s*(us|µs|ms|s|min)$/i.test(rest)) return { kind: "wait", line, text, micros: duration(rest), hidden };
   if (hidden) throw new Error(`After skip comes a time or a condition, for example: skip 8 s, not ${rest}`);
   const back = /^back to step (\d{1,3})$/i.exec(text);

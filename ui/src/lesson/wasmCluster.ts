@@ -17,6 +17,8 @@ const budgetMicros = 8000n;
 export class WasmCluster implements LessonCluster {
   state: SessionState = noSessionState;
   onWatchMet: (met: WatchMet) => void = () => {};
+  /** After this time, by performance.now(), commands get no reply. */
+  deadlineMillis = Infinity;
   #commandId = 0n;
 
   /** folder: the one with raftplay.wasm and wasm_exec.js. There can be one cluster in a process. */
@@ -37,6 +39,7 @@ export class WasmCluster implements LessonCluster {
     for (;;) {
       const reply = replies.find((r) => r.commandId === id);
       if (reply && !this.state.status?.work) return reply;
+      if (performance.now() > this.deadlineMillis) return null;
       replies = [...replies, ...this.#request([], isReset && this.state.cluster.seq === 0)];
     }
   }

@@ -20,7 +20,7 @@
 <div role="group" class:brief aria-label="Answers">
   {#each answers as { index, text }, at (index)}
     <button class="answer" type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
-      {#if !brief}<span class="letter" aria-hidden="true">{"ABCDE"[at]}</span>{/if}<span><LessonText {text} /></span>
+      {#if !brief}<span class="letter" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton /></span>
       {#each results as votes, round}
         {@const total = votes.reduce((sum, n) => sum + n, 0)}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">

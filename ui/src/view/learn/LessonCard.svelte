@@ -59,16 +59,16 @@
       <button class="as-link" type="button" onclick={() => void learn.open()}>All lessons</button>
       {#if number > 0}<span class="muted">Lesson {number} of {lessonsTotal}</span>{:else if learn.item}<span class="muted">Challenge</span>{/if}
     </nav>
-    <h2>{title}</h2>
+    <h2><LessonText text={title} inline /></h2>
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">The cluster is starting…</p>{/if}
     {:else}
       {#if learn.player.stepIndex === 0}<p class="promise"><LessonText text={learn.player.lesson.promise} /></p>{/if}
-      {#each step.text.split("\n") as paragraph}<p class="text"><LessonText text={paragraph} /></p>{/each}
+      <p class="text"><LessonText text={step.text} /></p>
 
       {#if step.question}
         <section class="question" aria-label="Prediction">
-          <h3><LessonText text={step.question.text} /></h3>
+          <h3><LessonText text={step.question.text} inline /></h3>
           <AnswerList
             answers={answers.map(({ answer, index }) => ({ index, text: answer.text }))}
             chosen={(follows ? classVote?.chosen : learn.player.answer) ?? -1}
@@ -110,7 +110,7 @@
         </section>
       {/if}
 
-      {#each step.notes as note (note.label)}
+      {#each step.notes as note}
         {#if !/teacher/i.test(note.label)}
           <p class="note"><b>{note.label}:</b> <LessonText text={note.text} /></p>
         {:else if !classVote}

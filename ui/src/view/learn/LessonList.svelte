@@ -27,7 +27,7 @@
     <h2>Learn Raft</h2>
     <p>Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.</p>
     {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? `Continue: ${next.title}` : "Start"}</button>{/if}
-    {#if learn.error}<p class="bad" role="alert">{learn.error}</p>{/if}
+    {#if learn.error || learn.catalog?.problem}<p class="bad" role="alert">{learn.error || learn.catalog?.problem}</p>{/if}
   </div>
   {#if learn.catalog}
     <section aria-label="Lessons">
@@ -35,7 +35,7 @@
         {#each learn.catalog.chapters as chapter (chapter)}
           <div role="listitem" class="chapter">
             <h3>{chapter.title}</h3>
-            <ol aria-label={chapter.title}>{#each chapter.lessons as item (item.name)}{@render lesson(item)}{/each}</ol>
+            <ol aria-label={chapter.title}>{#each chapter.lessons as item (item)}{@render lesson(item)}{/each}</ol>
           </div>
         {/each}
       </div>
@@ -43,7 +43,7 @@
     <section class="challenges">
       <h3 id="challenges">Challenges</h3>
       <p class="muted">Can you do it with fewer commands than the best known solution?</p>
-      <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item (item.name)}{@render lesson(item)}{/each}</ol>
+      <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item (item)}{@render lesson(item)}{/each}</ol>
     </section>
   {/if}
 </div>

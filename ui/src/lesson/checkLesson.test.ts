@@ -1,0 +1,63 @@
+import { beforeAll, expect, test } from "vitest";
+import { checkLesson } from "./checkLesson";
+import { parseLesson } from "./parseLesson";
+import { WasmCluster } from "./wasmCluster";
+
+let cluster: WasmCluster;
+beforeAll(async () => {
+  cluster = await WasmCluster.start(new URL("../../build/", import.meta.url));
+});
+
+const block = (lines: string, info = ""): string => `\`\`\`${info}\n${lines}\n\`\`\`\n`;
+const scene = block("seed 68\nuntil S1 leads", "scene");
+
+/** Each mistake, after the text of its line. */
+async function check(steps: string, signal = new AbortController().signal): Promise<string[]> {
+  const source = `# Title\n\nPromise.\n\nText\n${steps}`;
+  const mistakes = await checkLesson(parseLesson(source), cluster, signal);
+  return mistakes.map(({ line, sentence }) => `${source.split("\n")[line - 1]}: ${sentence}`);
+}
+
+test("a lesson with numbered answers and a task has no mistakes", async () => {
+  const task = block("check S2 is down") + block("crash S2", "solution") + block("crash S3", "wrong");
+  expect(await check(`${scene}## Who?\n1. [x] S3\n2. [ ] S1\n---\nText\n${task}`)).toEqual([]);
+});
+
+test("every mistake is listed with its line, also several in one step", async () => {
+  const first = block("seed x\npre-vote maybe\nuntil S1 leads or S2 leads or S3 leads or S4 leads or S5 leads", "scene");
+  const script = block("crash S9\npoint at nothing\nuntil S2 is down within 1 s\nuntil pigs fly\nback to step 7");
+  const task = block("check S2 is down") + block("crash S3", "solution") + block("crash S2", "wrong");
+  expect(await check(`${first}${script}## Who?\n- [ ] S1\n---\nText\n${task}`)).toEqual(
+    [
+      /^seed x: /,
+      /^pre-vote maybe: /,
+      /^crash S9: /,
+      /^point at nothing: /,
+      /^until S2 is down within 1 s: This did not happen/,
+      /^until pigs fly: /,
+      /^back to step 7: No step before/,
+      /^## Who\?: Mark one answer/,
+      /^check S2 is down: .* wrong attempt 1/,
+      /^check S2 is down: The solution does not solve/,
+    ].map((pattern): unknown => expect.stringMatching(pattern)),
+  );
+});
+
+test.each([
+  ["no scene", block("until S1 leads")],
+  ["a scene that cannot start", block("stores 3\nmembers 5\nuntil S1 leads", "scene") + block("1 s")],
+  ["a scene that repeats a later step", block("same as step 2\nuntil S1 leads", "scene") + block("1 s")],
+  ["a question without answers", `${scene}## Who?\n---\nText`],
+  ["a task that cannot be understood", scene + block("check pigs fly")],
+  ["a time of nothing", scene + block("0 s\nuntil S2 is down within 0 s")],
+  ["a time past the limit", scene + block("skip 9999999 min")],
+])("the check of a lesson with %s ends with a mistake", async (_, steps) => {
+  expect(await check(steps)).not.toEqual([]);
+});
+
+test("a check that is stopped says where it was", async () => {
+  const stop = new AbortController();
+  const checked = check(scene + block("1 s"), stop.signal);
+  stop.abort();
+  expect(await checked).toEqual([expect.stringMatching(/^Text: The check has stopped here/)]);
+});

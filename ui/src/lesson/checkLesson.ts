@@ -1,0 +1,60 @@
+/** Plays a lesson and lists its mistakes, for `make lessons` and for the page. */
+import { toSentence } from "../model/format";
+import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
+import type { Lesson, Mistake, ScriptLine, Task } from "./lesson";
+import { LessonPlayer, type LessonCluster } from "./lessonPlayer";
+import { parseScriptLine } from "./script";
+
+/** The longest lesson of the course takes a few seconds. */
+export const checkMillisMax = 120_000;
+
+/** A cluster that nobody looks at. */
+export interface UnseenCluster extends LessonCluster {
+  onWatchMet: (met: WatchMet) => void;
+}
+
+/**
+ * Checks that every condition is reached, that solutions solve their tasks, and that wrong attempts do not. Returns the mistakes in the
+ * order of their lines. The caller gives the signal after checkMillisMax.
+ */
+export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal: AbortSignal): Promise<Mistake[]> {
+  const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
+  cluster.onWatchMet = (met) => player.watchMet(met);
+  const found = [...lesson.mistakes];
+  const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
+  // Without a scene, there is no cluster to play on.
+  for (let at = 0; at < lesson.steps.length && lesson.steps[0].scene; at++) {
+    const { task, line } = lesson.steps[at];
+    const known = player.mistakes.length;
+    const play = async (): Promise<void> => {
+      await (at === 0 ? player.start() : player.goTo(at));
+      if (task && !player.running) found.push(...(await checkTask(player, task, signal)));
+    };
+    if (!signal.aborted) await Promise.race([play(), stopped]);
+    if (signal.aborted) found.push({ line, sentence: "The check has stopped here, because the lesson takes too long: wait for less time" });
+    // The scene has not started, and all that follows would only repeat that.
+    else if (player.running) player.mistakes.splice(known + 1);
+    if (signal.aborted || player.running) break;
+  }
+  player.stop();
+  const all = [...found, ...player.mistakes].map(({ line, sentence }) => ({ line, sentence: toSentence(sentence) }));
+  return all.sort((a, b) => a.line - b.line);
+}
+
+async function checkTask(player: LessonPlayer, { check: { line }, wrong, solution }: Task, signal: AbortSignal): Promise<Mistake[]> {
+  // The condition has a mistake, so nothing can be said about attempts.
+  if (player.mistakes.some((mistake) => mistake.line === line)) return [];
+  if (player.solved) return [{ line, sentence: "The task is solved before the learner has done anything" }];
+  const solves = async (attempt: readonly ScriptLine[]): Promise<boolean> => {
+    if (!signal.aborted) await player.attempt(attempt);
+    return player.solved;
+  };
+  const sentences: string[] = [];
+  if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push("The task is solved by doing nothing for 20 s");
+  for (const [i, attempt] of wrong.entries()) if (await solves(attempt)) sentences.push(`The task is solved by wrong attempt ${i + 1}`);
+  if (!(await solves(solution))) {
+    sentences.push(solution.length > 0 ? "The solution does not solve the task" : "The task needs a block that begins with ```solution");
+  }
+  if (player.refusal) sentences.push(`The solution breaks the rules: ${player.refusal}`);
+  return sentences.map((sentence) => ({ line, sentence }));
+}
