@@ -79,9 +79,9 @@ var importRules = []importRule{
 	{folder: "server/internal/output"},
 	{folder: "server/internal/tempdir"},
 	// The folder of --lessons.
-	{folder: "server/internal/lessons"},
+	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
 	// The page as static files.
-	{folder: "server/internal/site", own: []string{"server/internal/lessons", input}},
+	{folder: "server/internal/site", own: []string{"server/internal/lessons"}},
 	// Contains only tests.
 	{folder: "server/internal/disttest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.

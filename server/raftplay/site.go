@@ -50,14 +50,17 @@ func (p *Program) writeSite(folder, lessons string) error {
 		if err != nil {
 			return err
 		}
-		added, unlisted, err := files.AddLessons(lessonFiles)
+		added, err := files.AddLessons(lessonFiles)
 		if err != nil {
 			return &usageError{fmt.Errorf("--lessons %s: %w", lessons, err)}
 		}
-		if len(unlisted) > 0 {
-			fmt.Fprintf(p.Stderr, "raftplay: left out, because README.md in %s does not list them: %s\n", lessons, strings.Join(unlisted, ", "))
+		if len(added.Unlisted) > 0 {
+			fmt.Fprintf(p.Stderr, "raftplay: left out, because README.md in %s does not list them: %s\n", lessons, strings.Join(added.Unlisted, ", "))
 		}
-		own = fmt.Sprintf(", with %s of your own", count(uint64(added), "lesson"))
+		for _, err := range added.Images {
+			fmt.Fprintf(p.Stderr, "raftplay: left out %v\n", err)
+		}
+		own = fmt.Sprintf(", with %s of your own", count(uint64(added.Lessons), "lesson"))
 	}
 	target, err := site.Open(folder)
 	if err != nil {

@@ -175,7 +175,7 @@ func TestOwnLessonsFollowTheCourseHoweverTheyWereSaved(t *testing.T) {
 	maps.DeleteFunc(files, func(name, _ string) bool { return !strings.HasPrefix(name, "lessons/") })
 	want := map[string]string{
 		"lessons/en/01.md": "# One", "lessons/en/02.md": "# My two", "lessons/en/Week 3 (new).md": "\n# Wer führt?\n", "lessons/en/第一课.md": "# 第一课\n",
-		"lessons/en/README.md": string(builtPage("1")["lessons/en/README.md"].Data) +
+		"lessons/en/README.md": strings.Replace(string(builtPage("1")["lessons/en/README.md"].Data), "[Two]", "[My two]", 1) +
 			"\n## Your lessons\n\n- [Wer führt?](Week%203%20%28new%29.md)\n- [第一课](%E7%AC%AC%E4%B8%80%E8%AF%BE.md)\n",
 	}
 	if !maps.Equal(files, want) {
@@ -193,6 +193,25 @@ func TestAnOwnListDecidesWhatIsPublishedAndWhere(t *testing.T) {
 	want := "## Course\n\n- [One](01.md) · 3 min\n\n## Scenes\n\n- [A tie](02.md#2)\n\n## Your lessons\n\n" + list
 	if got := files["lessons/en/README.md"]; got != want || files["lessons/en/exam.md"] != "" || files["lessons/en/mine.md"] != "# Mine" {
 		t.Errorf("the site has %q", files)
+	}
+}
+
+func TestASiteHasTheImagesOfItsLessonsAndKeepsThemOffline(t *testing.T) {
+	folder := t.TempDir()
+	lessons := putFiles(t, t.TempDir(), map[string]string{
+		"README.md": "- [Mine](<mine (1).md>)", "mine (1).md": "# Mine\n\n![a](my%20images/a.png) ![b](gone.png)", "exam.md": "![](exam.png)",
+		"my images/a.png": "a", "exam.png": "secret", "holiday.jpg": "private",
+	})
+	code, stderr := runSite(t, builtPage("1"), folder, "--lessons", lessons)
+	if code != exitFine || !strings.Contains(stderr, "left out an image of mine (1).md: gone.png is not in the folder") {
+		t.Errorf("code %d, %s", code, stderr)
+	}
+	files := filesIn(t, folder)
+	if files["lessons/en/my images/a.png"] != "a" || files["lessons/en/exam.png"]+files["lessons/en/holiday.jpg"] != "" {
+		t.Errorf("the site has %q", files)
+	}
+	if !strings.Contains(files["sw.js"], `"lessons/en/mine%20(1).md","lessons/en/my%20images/a.png"`) {
+		t.Errorf("sw.js is %s", files["sw.js"])
 	}
 }
 

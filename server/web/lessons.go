@@ -1,11 +1,13 @@
 package web
 
 import (
-	"errors"
+	"bytes"
 	"io/fs"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
+	"time"
 
 	"raftplay/server/internal/lessons"
 )
@@ -13,39 +15,71 @@ import (
 // lessonsPath is where the page finds its lessons.
 const lessonsPath = "/" + lessons.Folder
 
-// lessonFolder serves the lessons that somebody is writing. The page's own lessons remain available.
+// imagePolicy keeps an SVG from running scripts when it is opened in a tab of its own.
+const imagePolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; font-src data:"
+
+// lessonFolder serves the lessons that somebody is writing, and their images. The page's own lessons remain available.
 type lessonFolder struct {
 	files fs.FS
 	site  site
 }
 
 func (f *lessonFolder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(path.Clean(r.URL.Path), lessonsPath)
-	info, err := fs.Stat(f.files, name)
-	switch {
-	case name == lessons.Index && errors.Is(err, fs.ErrNotExist):
-		writeText(w, http.StatusOK, "# Lessons\n\n"+lessons.List(f.read()))
-	case err != nil || info.IsDir() || path.Ext(name) != ".md":
-		f.site.ServeHTTP(w, r)
-	default:
-		// The page looks for a newer version of files that have a Last-Modified.
+	name := lessons.Composed(strings.TrimPrefix(path.Clean(r.URL.Path), lessonsPath))
+	found, _ := lessons.Find(f.files) // A folder that has gone has no lessons.
+	send := func(mediaType string, changed time.Time, content []byte) {
 		w.Header().Set("Cache-Control", "no-cache")
-		w.Header().Set("Content-Type", contentType(name))
-		http.ServeFileFS(w, r, f.files, name)
+		w.Header().Set("Content-Type", mediaType)
+		http.ServeContent(w, r, "", changed, bytes.NewReader(content))
+	}
+	switch {
+	case name == lessons.Index:
+		send(contentType(name), time.Time{}, []byte(f.catalog(found)))
+	case found[name] != "":
+		// The page looks for a newer version of files that have a Last-Modified.
+		var changed time.Time
+		if info, err := fs.Stat(f.files, found[name]); err == nil {
+			changed = info.ModTime()
+			w.Header().Set("Last-Modified", changed.UTC().Format(http.TimeFormat))
+		}
+		if text, err := lessons.Read(f.files, found[name]); err == nil {
+			send(contentType(name), changed, []byte(text))
+		} else {
+			writeText(w, http.StatusUnprocessableEntity, err.Error()+".")
+		}
+	case lessons.ImageType(name) != "" && f.showsImage(found, name):
+		if image, err := lessons.ReadImage(f.files, name); err == nil {
+			w.Header().Set("Content-Security-Policy", imagePolicy)
+			send(lessons.ImageType(name), time.Time{}, image)
+		} else {
+			writeText(w, http.StatusNotFound, err.Error()+".")
+		}
+	default:
+		f.site.ServeHTTP(w, r)
 	}
 }
 
-// read returns the texts of the files that can be read, by name.
-func (f *lessonFolder) read() map[string]string {
-	names, err := fs.Glob(f.files, "*.md")
-	if err != nil {
-		panic(err) // the pattern is valid
+func (f *lessonFolder) catalog(found map[string]string) string {
+	var course content
+	if index := f.site[lessons.Folder+lessons.Index]; index != nil {
+		course, _ = index.variants[len(index.variants)-1].read() // The teacher's lessons do not depend on it.
 	}
-	texts := map[string]string{}
-	for _, name := range names {
-		if content, err := fs.ReadFile(f.files, name); err == nil {
-			texts[name] = string(content)
+	texts, problem := map[string]string{}, ""
+	for name, file := range found {
+		// A lesson that cannot be read is listed by its name, and says why when it is opened.
+		text, err := lessons.Read(f.files, file)
+		if texts[name] = text; err != nil && name == lessons.Index {
+			problem = "\n<!-- problem: " + err.Error() + ". -->\n"
 		}
 	}
-	return texts
+	return lessons.NewCatalog(string(course.body), texts).Text + problem
+}
+
+func (f *lessonFolder) showsImage(found map[string]string, image string) bool {
+	for name, file := range found {
+		if text, _ := lessons.Read(f.files, file); name != lessons.Index && slices.Contains(lessons.Images(text), image) {
+			return true
+		}
+	}
+	return false
 }

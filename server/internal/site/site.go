@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net/url"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"raftplay/server/internal/lessons"
 )
 
 // Files holds the contents of a site's files by their names, which have slashes.
@@ -66,6 +65,9 @@ func belongsToSite(name string) bool {
 // offlineList matches the list of files in the service worker; see ui/vite.config.ts.
 var offlineList = regexp.MustCompile(`\[("[^"]*",)*"index\.html"(,"[^"]*")*\]`)
 
+// asInThePage turns an escaped path into what the page asks for, which is encodeURIComponent of each part.
+var asInThePage = strings.NewReplacer("+", "%20", "%2F", "/", "%21", "!", "%27", "'", "%28", "(", "%29", ")", "%2A", "*")
+
 // withOfflineList returns the files with a service worker that keeps exactly these for use without a network.
 func (f Files) withOfflineList() Files {
 	if f[workerFile] == nil {
@@ -74,8 +76,8 @@ func (f Files) withOfflineList() Files {
 	var urls []string
 	hash := sha256.New()
 	for _, name := range slices.Sorted(maps.Keys(f)) {
-		if folder, base := path.Split(name); name != workerFile && !strings.HasPrefix(base, ".") {
-			urls = append(urls, folder+lessons.Escape(base))
+		if name != workerFile && !strings.HasPrefix(path.Base(name), ".") {
+			urls = append(urls, asInThePage.Replace(url.QueryEscape(name)))
 			hash.Write(f[name])
 		}
 	}
