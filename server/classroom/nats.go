@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -60,6 +61,7 @@ func (o *outage) report(err error) {
 	reason := withoutAddresses(err).Error()
 	switch {
 	case o.reasons[reason]:
+	case len(o.reasons) > 0 && strings.Contains(reason, "refused"): // That nothing listens there adds nothing to the first reason.
 	case o.wasConnected:
 		o.log.Warn("NATS cannot be reached: each server continues alone", "reason", reason)
 	default:
