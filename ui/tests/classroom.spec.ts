@@ -364,9 +364,13 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   const browser = closed.context();
   await closed.close();
   await eventually(leaders.filter({ hasNotText: leader })).toHaveCount(1);
+  await stores.getByRole("button", { name: new RegExp(`^${leader}, down`) }).click();
+  await expect(button(teacher, `Remove ${leader}`)).toBeVisible();
+  await expect(button(teacher, /^Restart|^Heal all/)).toHaveCount(0);
   await phone.getByLabel("Value").fill("Oslo");
   await button(phone, "Write").click();
   await eventually(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");
+  await eventually(teacher.getByRole("list", { name: "Events" })).toContainText("put city Oslo");
   expect(await violations(phone, card)).toEqual([]);
 
   const again = await browser.newPage();

@@ -52,7 +52,8 @@
   // People look for their own store.
   $effect(() => {
     lessonFocus.owners = new Map(stores.map((s) => [s.id, s.server ? "the server" : s.name]));
-    return () => (lessonFocus.owners = new Map());
+    lessonFocus.awaitDevices = stores.filter((s) => s.awaitsDevice).map((s) => s.id);
+    return () => Object.assign(lessonFocus, { owners: new Map(), awaitDevices: [] });
   });
   /** With so many stores, the cluster would survive another crash. */
   const wanted = $derived(stores.length < 3 ? 3 : stores.length + 1);

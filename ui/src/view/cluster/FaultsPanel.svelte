@@ -4,6 +4,7 @@
   import { heal } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
@@ -33,6 +34,8 @@
   const faults = $derived(listActiveFaults(session.cluster, session.nowMicros));
   const healRefusal = $derived(refusalReason(heal(), can));
 
+  const canRepair = (fault: Fault) => !lessonFocus.awaitDevices.includes(fault.storeId);
+
   function repairRefusal(fault: Fault): string {
     return fault.actions.map((action) => refusalReason(action, can)).find((refusal) => refusal !== "") ?? "";
   }
@@ -47,7 +50,7 @@
    */
   async function healAll(): Promise<void> {
     if ((await session.act(heal())) === null) return;
-    for (const fault of listActiveFaults(session.cluster, session.nowMicros)) await repair(fault);
+    for (const fault of listActiveFaults(session.cluster, session.nowMicros).filter(canRepair)) await repair(fault);
   }
 </script>
 
@@ -65,6 +68,7 @@
         <span>{fault.description}</span>
         <button
           class="as-link"
+          hidden={!canRepair(fault)}
           type="button"
           disabled={refusal !== ""}
           title={refusal || undefined}
@@ -77,7 +81,9 @@
   {#if faults.length > shownMax}
     <p class="muted">and {faults.length - shownMax} more</p>
   {/if}
-  <button class="btn" type="button" disabled={healRefusal !== ""} title={healRefusal || undefined} onclick={() => void healAll()}>Heal all</button>
+  {#if faults.some(canRepair)}
+    <button class="btn" type="button" disabled={healRefusal !== ""} title={healRefusal || undefined} onclick={() => void healAll()}>Heal all</button>
+  {/if}
 {/if}
 
 <style>

@@ -5,6 +5,7 @@
   import { findPeer } from "../../model/regions";
   import type { Store } from "../../model/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { storeActions } from "../stage/menuActions";
@@ -81,7 +82,7 @@
       </li>
     {/each}
   </ul>
-  {#if session.capabilities.has(Capability.CRASH_STORES)}
+  {#if session.capabilities.has(Capability.CRASH_STORES) && !lessonFocus.awaitDevices.includes(chosen?.id ?? 0)}
     <div class="button-row">
       {#if session.capabilities.has(Capability.ADD_STORES)}
         <button class="btn" type="button" disabled={!canAdd} onclick={() => void session.act(addStore())}>Add store</button>

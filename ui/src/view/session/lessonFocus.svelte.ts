@@ -10,6 +10,8 @@ class LessonFocus {
   notes = $state.raw<ReadonlyMap<number, string>>(new Map());
   /** Whose device runs each store of a class's cluster; empty: none is shown. */
   owners = $state.raw<ReadonlyMap<number, string>>(new Map());
+  /** The stores of a class's cluster that only their devices can start again. */
+  awaitDevices = $state.raw<readonly number[]>([]);
 
   /** A command that is typed in for the reader. */
   typed = $state("");

@@ -10,6 +10,7 @@ import type { Selection } from "../../model/selection";
 import type { Cluster, Store, Write } from "../../model/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { lessonFocus } from "../session/lessonFocus.svelte";
 
 const storeFaults = [Capability.CRASH_STORES, Capability.PAUSE_STORES, Capability.CHANGE_DISK, Capability.FAIL_DISKS, Capability.CHANGE_CLOCKS];
 
@@ -36,6 +37,7 @@ export function menuActions(of: Selection, cluster: Cluster, regionId: number, c
 
 export function storeActions(cluster: Cluster, store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
   const members = can(Capability.CHANGE_REGIONS) ? memberActions(cluster, regionId, store.id) : [];
+  if (lessonFocus.awaitDevices.includes(store.id)) return members;
   const replace = can(Capability.REPLACE_STORES) ? [replaceAction(cluster, store.id, can(Capability.ADD_STORES) ? "add a store first" : "start a new store first, with raftplay store --join")] : [];
   // Where no store can be harmed, as in an etcd cluster, nothing of that is offered.
   const faults = storeFaults.some(can) ? storeFaultActions(cluster, store, can, nowMicros) : [];
