@@ -64,6 +64,20 @@ func TestUIFoldersHaveNoImportCycles(t *testing.T) {
 	}
 }
 
+// Imports of types count, and so do those that are loaded later.
+func TestUIFilesHaveNoImportCycles(t *testing.T) {
+	edges := map[string][]string{}
+	visit(t, os.DirFS(filepath.Join("..", "ui")), "src", []string{".ts", ".svelte"}, func(name string, source []byte) {
+		for _, m := range uiImport.FindAllSubmatch(source, -1) {
+			target := path.Join(path.Dir(name), string(m[1]))
+			edges[name] = append(edges[name], target, target+".ts", target+"/index.ts")
+		}
+	})
+	if cycle := findCycle(edges); cycle != nil {
+		t.Errorf("ui: files import each other: %s", strings.Join(cycle, " → "))
+	}
+}
+
 // findCycle returns the nodes along one cycle, or nil.
 func findCycle(edges map[string][]string) []string {
 	done := map[string]bool{}

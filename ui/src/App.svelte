@@ -1,223 +1,92 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
-  import { onMount } from "svelte";
-  import { crashStore, restartStore, type Action } from "./model/actions/builders";
+  import type { Action } from "./model/actions/builders";
   import { storeName } from "./model/describe";
   import { messagesOfRegion } from "./model/regions";
-  import type { Selection } from "./model/selection";
-  import { Capability } from "./pb/sessionpb/v1/session_pb";
-  import { recoveryCheck } from "./view/checks/recoveryCheck.svelte";
   import { violatingStores, shownViolation } from "./view/checks/shownViolation.svelte";
   import CommandPanel from "./view/clients/CommandPanel.svelte";
-  import { compared } from "./view/compare/openComparison.svelte";
   import ClusterPanels from "./view/cluster/ClusterPanels.svelte";
   import StoreList from "./view/cluster/StoreList.svelte";
   import EventList from "./view/inspector/EventList.svelte";
-  import { reference } from "./view/session/reference.svelte";
-  import { sourceSwitcher } from "./view/live/sourceSwitcher.svelte";
+  import { address } from "./view/navigation/address";
   import { announcer } from "./view/session/announcer.svelte";
+  import { dialogs } from "./view/session/dialogs.svelte";
   import { lessonFocus } from "./view/session/lessonFocus.svelte";
-  import { isFirstVisit, preferences } from "./view/session/preferences.svelte";
+  import { preferences } from "./view/session/preferences.svelte";
+  import { reference } from "./view/session/reference.svelte";
   import { session } from "./view/session/session.svelte";
   import { sharedSelection } from "./view/session/sharedSelection.svelte";
+  import { choose, closeDetails, controls, ondrop, onkeydown, selectOnStage } from "./view/shell/controls.svelte";
   import NoticeBar from "./view/shell/NoticeBar.svelte";
   import TopBar from "./view/shell/TopBar.svelte";
-  import { keyAction, lessonKey } from "./view/shell/keyboardShortcuts";
   import RegionBar from "./view/stage/RegionBar.svelte";
   import Stage from "./view/stage/Stage.svelte";
   import PlaybackControls from "./view/timeline/PlaybackControls.svelte";
   import TimelinePanel from "./view/timeline/TimelinePanel.svelte";
   import LazyComponent from "./view/widgets/LazyComponent.svelte";
-  import type { MenuItem } from "./view/widgets/Menu.svelte";
   import Panel from "./view/widgets/Panel.svelte";
-  import { whenIdle } from "./view/widgets/whenIdle";
 
-  let keysOpen = $state(false);
-  let shareOpen = $state(false);
-  let runOpen = $state(false);
-  let scenesOpen = $state(false);
-  let timeoutStoreId = $state(0);
-  let partitioning = $state(false);
-  let linkEdited = $state.raw<{ readonly from: number; readonly to: number } | null>(null);
-  let commandPanel: ReturnType<typeof CommandPanel> | undefined = $state();
+  const pageTitle = document.title;
+  const { activity } = $derived(session);
+  const { card, explanation: Explanation } = $derived(activity);
+  const Beside = $derived(session.contributed("beside"));
+  const listing = $derived(card?.layout === "alone");
+  const opening = $derived(card?.layout === "opening");
   /** On a small screen, details open above the playback controls. */
   let playbackHeight = $state(0);
   const detailsOpen = $derived(reference.shown !== "none" || sharedSelection.selected.kind !== "none");
-
-  const loadInspector = () => import("./view/inspector/Inspector.svelte");
-
-  /** The page is in an iframe of another one, which shows a lesson or a run and nothing else: ?embed#learn/03-network-splits */
-  const embedded = new URLSearchParams(location.search).has("embed");
-  const learning = $derived(session.mode === "learn");
-  /** What takes the place of the panels on the left. */
-  const Card = $derived(learning ? sourceSwitcher.learnView : sourceSwitcher.deviceView);
-  const hasCard = $derived(learning || Card !== null);
-  /** Logs explain why the leader changed. */
-  const explained = $derived(!session.simulated && sourceSwitcher.explained);
-  const showsInspector = $derived(lessonFocus.shows("details") || lessonFocus.shows("events") || (learning && reference.shown !== "none"));
+  const showsInspector = $derived(lessonFocus.shows("details") || lessonFocus.shows("events") || (activity.guided && reference.shown !== "none"));
   /** What cannot be seen of another program's cluster, which takes no commands. */
   const hidden = $derived(session.hello?.live?.hidden);
-  const lesson = $derived(learning ? sourceSwitcher.learn?.name : "");
-  /** There is only a card: the lesson's next steps, the list of lessons, or a device that waits for its store. */
-  const listing = $derived(learning ? !lesson : hasCard && session.cluster.stores.length === 0);
 
-  onMount(() => {
-    const welcome = isFirstVisit() && !embedded;
-    session.start(welcome || location.hash.startsWith("#learn"));
-    if (welcome) void sourceSwitcher.openLesson(null);
-    else openAddress();
-    if (import.meta.env.PROD && !embedded) void session.loaded().then(() => whenIdle(keepForOffline));
-  });
-
-  function keepForOffline(): void {
-    // Browsers have service workers only over https and on localhost.
-    navigator.serviceWorker?.register("sw.js").then((registration) => registration.update()).catch(() => {});
-  }
-
-  // Some steps of lessons have the command ready.
-  $effect(() => {
-    if (lessonFocus.typed) commandPanel?.beginCommand(lessonFocus.typed);
-  });
-
-  function selectOnStage(selection: Selection): void {
-    if (selection.kind !== "store" || !lessonFocus.pick(selection.id)) sharedSelection.select(selection);
-  }
-
-  /** Opens the lesson or the live cluster that the address names. Returns false if it names neither. */
-  function openAddress(): boolean {
-    if (location.hash.startsWith("#learn")) void sourceSwitcher.openLesson(location.hash);
-    else if (location.hash === "#live") void sourceSwitcher.switchTo("live");
-    else return false;
-    return true;
-  }
-
+  const loadInspector = () => import("./view/inspector/Inspector.svelte");
   /** Does something in the run on the stage, and not in one that it is compared with. */
-  function act(action: Action): void {
-    void session.act(action, true);
-  }
-
-  /** Does what the user has chosen in a menu. */
-  function choose({ run, action, opensDialog, commandPrefix }: MenuItem): void {
-    if (run) run();
-    else if (action) void session.act(action);
-    else if (opensDialog?.kind === "link") linkEdited = opensDialog;
-    else if (opensDialog) timeoutStoreId = opensDialog.storeId;
-    else if (commandPrefix) commandPanel?.beginCommand(session.regions.length > 1 ? `#${session.regionId} ${commandPrefix}` : commandPrefix);
-  }
-
-  /** Opens a lesson, a recording or logs that are dropped anywhere on the page. */
-  function ondrop(event: DragEvent): void {
-    const files = [...(event.dataTransfer?.files ?? [])];
-    if (files.length === 0) return;
-    event.preventDefault();
-    void (files[0].name.endsWith(".md") ? sourceSwitcher.openLesson(files[0]) : sourceSwitcher.openFiles(files));
-  }
+  const act = (action: Action) => void session.act(action, true);
 
   // On a small screen, scroll what was tapped out from behind the details.
   let tapped: EventTarget | null = null;
   $effect(() => {
     if (detailsOpen && tapped instanceof Element) tapped.closest("button, [tabindex]")?.scrollIntoView({ block: "nearest" });
   });
-
-  /** Closes the legend or the list of commands if one is open, or else the details of the selection. */
-  function closeDetails(): void {
-    if (reference.shown !== "none") reference.shown = "none";
-    else sharedSelection.select({ kind: "none" });
-  }
-
-  function onkeydown(event: KeyboardEvent): void {
-    if (lesson && lessonKey(event, preferences.keysOff, sourceSwitcher.learn)) {
-      event.preventDefault();
-      return;
-    }
-    if (event.key === "Escape" && !event.defaultPrevented) {
-      const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]:popover-open");
-      if (!typing) closeDetails();
-      return;
-    }
-    const action = keyAction(event, preferences.keysOff);
-    if (!action || (event.repeat && action.kind !== "next" && action.kind !== "previous")) return;
-    event.preventDefault();
-    const selected = sharedSelection.selected;
-    const storeId = selected.kind === "store" ? selected.id : 0;
-    switch (action.kind) {
-      case "play":
-        if (session.can(Capability.PLAY)) session.playing ? session.pause() : session.play();
-        break;
-      case "next":
-        if (session.can(Capability.STEP)) void session.nextEvent();
-        break;
-      case "previous":
-        if (session.can(Capability.GO_BACK)) void session.previousEvent();
-        break;
-      case "interesting":
-        if (session.can(Capability.STEP)) void session.nextInteresting();
-        break;
-      case "tick":
-        if (session.can(Capability.STEP)) void session.tick(storeId);
-        break;
-      case "message":
-        if (session.can(Capability.STEP)) void session.nextMessage();
-        break;
-      case "store":
-        if (session.cluster.stores.some((s) => s.id === action.id)) selectOnStage({ kind: "store", id: action.id });
-        break;
-      case "region":
-        session.showNextRegion();
-        break;
-      case "command":
-        commandPanel?.focus();
-        break;
-      case "crash": {
-        const store = session.cluster.stores.find((s) => s.id === storeId);
-        if (store && session.can(Capability.CRASH_STORES)) void session.act(store.up ? crashStore(store.id) : restartStore(store.id));
-        break;
-      }
-      case "partition":
-        if (session.can(Capability.CHANGE_LINKS)) partitioning = !partitioning;
-        break;
-      case "help":
-        keysOpen = true;
-        break;
-    }
-  }
 </script>
 
-<svelte:window
-  {onkeydown}
-  onclickcapture={(event) => (tapped = event.target)}
-  ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()}
-  {ondrop}
-  onhashchange={() => openAddress() || void session.openLink()}
-/>
+<svelte:head><title>{activity.title && `${activity.title} – `}{pageTitle}</title></svelte:head>
+<svelte:window {onkeydown} onclickcapture={(event) => (tapped = event.target)} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} />
 
-<div class="app" class:comparing={compared.isOpen()} class:embedded class:lesson={hasCard} class:listing class:opening={sourceSwitcher.learn?.opening} class:wide={showsInspector} style:--playback-height="{playbackHeight}px">
+<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:opening class:wide={showsInspector} style:--playback-height="{playbackHeight}px">
   <div class="bar">
-    <TopBar onscenes={() => (scenesOpen = true)} onrun={() => (runOpen = true)} onshare={() => (shareOpen = true)} onkeys={() => (keysOpen = true)} />
-    {#if sourceSwitcher.classView}<sourceSwitcher.classView />{/if}
-    {#if sourceSwitcher.liveView}<sourceSwitcher.liveView />{/if}
-    <NoticeBar />
-    <LazyComponent wanted={shownViolation.violations.length > 0 && lessonFocus.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
-      {#snippet children(ViolationBanner)}{#if lessonFocus.shows("checks")}<ViolationBanner />{/if}{/snippet}
-    </LazyComponent>
-  </div>
-  {#if hasCard}
-    <svelte:element this={listing ? "main" : "section"} class="card" aria-label={!learning ? "This device" : listing ? "Learn" : "Lesson"}>
-      {#if Card}<Card />{/if}
-    </svelte:element>
-  {:else}
-    <aside class="cluster" class:explained aria-label="Cluster">
-      <LazyComponent wanted={explained} load={() => import("./view/etcd/LeaderChanges.svelte")}>
-        {#snippet children(LeaderChanges)}{#if explained}<LeaderChanges />{/if}{/snippet}
+    <TopBar>
+      <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")}>
+        {#snippet children(ClassroomButton)}<ClassroomButton />{/snippet}
       </LazyComponent>
+    </TopBar>
+    {#each session.parts.filter((part) => part.bar).reverse() as part (part)}<part.bar />{/each}
+    <NoticeBar />
+    {#key activity}
+      <LazyComponent wanted={shownViolation.violations.length > 0 && lessonFocus.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
+        {#snippet children(ViolationBanner)}{#if lessonFocus.shows("checks")}<ViolationBanner />{/if}{/snippet}
+      </LazyComponent>
+    {/key}
+  </div>
+  {#if card}
+    <svelte:element this={listing ? "main" : "section"} class="card" aria-label={card.label}><card.component /></svelte:element>
+  {/if}
+  <!-- What these parts remember belongs to one place. -->
+  {#key activity}{@render panels()}{/key}
+</div>
+
+{#snippet panels()}
+  {#if !card}
+    <aside class="cluster" class:explained={Explanation} aria-label="Cluster">
+      <Explanation />
       <StoreList onchoose={choose} />
-      <ClusterPanels bind:partitioning />
+      <ClusterPanels bind:partitioning={dialogs.partition} />
     </aside>
   {/if}
   {#if !listing}
     <main class="stage" aria-label="Stage" data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
       {#if lessonFocus.shows("details")}<RegionBar onchoose={choose} />{/if}
-      <div class="stage-area" class:two={compared.isOpen()}>
+      <div class="stage-area" class:two={Beside}>
         <Stage
           cluster={session.cluster}
           regionId={session.regionId}
@@ -231,7 +100,7 @@
           violatingStores={lessonFocus.shows("checks") ? violatingStores() : []}
           reducedMotion={preferences.reducedMotion}
           can={(capability) => session.can(capability)}
-          bind:partitioning
+          bind:partitioning={dialogs.partition}
           onchoose={(item) => (item.action ? act(item.action) : choose(item))}
           onaction={act}
           playing={session.playing}
@@ -241,14 +110,14 @@
           trace={sharedSelection.trace}
           showsKeys={lessonFocus.panels?.has("keys")}
         />
-        {#if compared.component}<compared.component onchoose={choose} />{/if}
+        <Beside onchoose={choose} />
         {#if session.condition.kind === "loading"}
-          <p class="loading" role="status">{session.mode === "simulation" ? "The cluster is starting…" : "The cluster will appear here when the page is connected."}</p>
+          <p class="loading" role="status">{session.words.starting}</p>
         {/if}
       </div>
       {#if hidden}
         <p class="hidden-note muted">{hidden}.</p>
-      {:else if lessonFocus.shows("commands")}<CommandPanel bind:this={commandPanel} brief={sourceSwitcher.learn?.opening} />{/if}
+      {:else if lessonFocus.shows("commands")}<CommandPanel bind:this={controls.commandPanel} brief={opening} />{/if}
     </main>
     {#if lessonFocus.shows("timeline")}
       <section class="timeline" aria-label="Timeline">
@@ -257,7 +126,7 @@
       </section>
     {/if}
     {#if showsInspector}
-      <aside class="inspector" class:folded={!detailsOpen && !hasCard && !preferences.panels.leader} aria-label="Inspector and events">
+      <aside class="inspector" class:folded={!detailsOpen && !card && !preferences.panels.leader} aria-label="Inspector and events">
         <div class="details" class:open={detailsOpen}>
           {#if detailsOpen}
             <button class="btn icon close" class:wanted={reference.shown !== "none"} type="button" aria-label="Close details" onclick={closeDetails}><X aria-hidden="true" /></button>
@@ -267,7 +136,7 @@
           </LazyComponent>
           {#if reference.shown !== "none"}
             <!-- It takes the place of the details. -->
-          {:else if detailsOpen || hasCard}
+          {:else if detailsOpen || card}
             <LazyComponent wanted load={loadInspector}>
               {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
             </LazyComponent>
@@ -281,30 +150,33 @@
       </aside>
     {/if}
   {/if}
-</div>
+{/snippet}
 
 <div class="visually-hidden" aria-live="polite" role="status">{announcer.text}</div>
 
-<LazyComponent wanted={keysOpen} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")}>
-  {#snippet children(KeyboardShortcutsDialog)}<KeyboardShortcutsDialog bind:open={keysOpen} />{/snippet}
+<LazyComponent wanted={dialogs.keys} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")}>
+  {#snippet children(KeyboardShortcutsDialog)}<KeyboardShortcutsDialog bind:open={dialogs.keys} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={shareOpen} load={() => import("./view/shell/ShareDialog.svelte")}>
-  {#snippet children(ShareDialog)}<ShareDialog bind:open={shareOpen} {Stage} />{/snippet}
+<LazyComponent wanted={dialogs.share} load={() => import("./view/shell/ShareDialog.svelte")}>
+  {#snippet children(ShareDialog)}<ShareDialog bind:open={dialogs.share} {Stage} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={scenesOpen} load={() => import("./view/shell/ScenesDialog.svelte")}>
-  {#snippet children(ScenesDialog)}<ScenesDialog bind:open={scenesOpen} onrun={() => (runOpen = true)} />{/snippet}
+<LazyComponent wanted={dialogs.scenes} load={() => import("./view/shell/ScenesDialog.svelte")}>
+  {#snippet children(ScenesDialog)}<ScenesDialog />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={runOpen} load={() => import("./view/shell/NewRunDialog.svelte")}>
-  {#snippet children(NewRunDialog)}<NewRunDialog bind:open={runOpen} />{/snippet}
+<LazyComponent wanted={dialogs.run} load={() => import("./view/shell/NewRunDialog.svelte")}>
+  {#snippet children(NewRunDialog)}<NewRunDialog bind:open={dialogs.run} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={linkEdited !== null} load={() => import("./view/cluster/LinkDialog.svelte")}>
-  {#snippet children(LinkDialog)}<LinkDialog bind:link={linkEdited} />{/snippet}
+<LazyComponent wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")}>
+  {#snippet children(LinkDialog)}<LinkDialog bind:link={dialogs.link} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={recoveryCheck.open} load={() => import("./view/checks/RecoveryDialog.svelte")}>
+<LazyComponent wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")}>
   {#snippet children(RecoveryDialog)}<RecoveryDialog />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")}>
-  {#snippet children(ElectionTimeoutDialog)}<ElectionTimeoutDialog bind:storeId={timeoutStoreId} />{/snippet}
+<LazyComponent wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")}>
+  {#snippet children(ElectionTimeoutDialog)}<ElectionTimeoutDialog bind:storeId={dialogs.timeoutStoreId} />{/snippet}
+</LazyComponent>
+<LazyComponent wanted={dialogs.files} load={() => import("./view/live/OpenRecordingDialog.svelte")}>
+  {#snippet children(OpenRecordingDialog)}<OpenRecordingDialog />{/snippet}
 </LazyComponent>
 
 <style>

@@ -2,9 +2,18 @@ import { flushSync, mount } from "svelte";
 import "./theme.css";
 import "./elements.css";
 import App from "./App.svelte";
+import { openAddress } from "./places";
+import { loadWasm } from "./source/simulation/loadWasm";
+import { address } from "./view/navigation/address";
+import { whenIdle } from "./view/widgets/whenIdle";
 
+openAddress();
 const target = document.getElementById("app")!;
 mount(App, { target });
 flushSync();
 // Without this mark, startFailure.ts explains why the page has not started.
 target.dataset.started = "";
+
+// Browsers have service workers only over https and on localhost.
+const keepForOffline = () => navigator.serviceWorker?.register("sw.js").then((registration) => registration.update()).catch(() => {});
+loadWasm().then(() => import.meta.env.PROD && !address.embedded && whenIdle(keepForOffline), () => {});

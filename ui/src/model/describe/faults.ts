@@ -40,22 +40,6 @@ export function describeHold(m: Message | null, held: Body<"messageHeld">): stri
   }
 }
 
-/** Why a message is held, in a few words for labels and tooltips. */
-export function holdReasonLabel(m: Message): string {
-  switch (m.holdReason) {
-    case HoldReason.USER:
-      return "held manually";
-    case HoldReason.FILTER:
-      return "held by a filter";
-    case HoldReason.CLOGGED:
-      return "waits: the link is clogged";
-    case HoldReason.PAUSED:
-      return `waits: ${storeName(m.to)} is paused`;
-    default:
-      return "";
-  }
-}
-
 export function describeReschedule(m: Message | null, id: bigint, dueMicros: number, nowMicros: number): string {
   const what = m ? `The ${messageTitle(m)}` : `Message ${id}`;
   const arrives = `arrives in ${formatDuration(Math.max(0, dueMicros - nowMicros))}`;

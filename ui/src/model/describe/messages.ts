@@ -4,7 +4,6 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { formatDuration, formatList, formatSize } from "../format";
 import { messageFate } from "../messageFate";
 import type { Cluster, Message } from "../state";
-import { holdReasonLabel } from "./faults";
 import { storeName } from "./names";
 
 export function messageTypeLabel(type: MessageType): string {
@@ -194,4 +193,20 @@ function describeEntries(firstIndex: number, terms: readonly number[]): string {
   const termsSeen = [...new Set(terms)];
   const of = termsSeen.length === 1 ? `of term ${termsSeen[0]}` : `of terms ${formatList(termsSeen.map(String))}`;
   return terms.length === 1 ? `entry ${firstIndex} ${of}` : `entries ${firstIndex} to ${last} ${of}`;
+}
+
+/** Why a message is held, in a few words for labels and tooltips. */
+export function holdReasonLabel(m: Message): string {
+  switch (m.holdReason) {
+    case HoldReason.USER:
+      return "held manually";
+    case HoldReason.FILTER:
+      return "held by a filter";
+    case HoldReason.CLOGGED:
+      return "waits: the link is clogged";
+    case HoldReason.PAUSED:
+      return `waits: ${storeName(m.to)} is paused`;
+    default:
+      return "";
+  }
 }

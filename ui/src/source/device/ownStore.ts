@@ -86,7 +86,7 @@ export class OwnStore implements Source {
   async #start(device: string | null): Promise<void> {
     const module = await compileModule(wasmUrl);
     if (this.#stopped) return;
-    const url = new URL("./api/classroom/store", location.href);
+    const url = new URL("./api/classroom/store", document.baseURI);
     url.protocol = url.protocol.replace("http", "ws");
     url.searchParams.set("device", this.#student);
     this.#url = url.href;

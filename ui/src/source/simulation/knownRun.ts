@@ -1,5 +1,6 @@
 /** What the page knows of a simulated run: the events of all branches, and where actions were carried out. */
 import { create, equals } from "@bufbuild/protobuf";
+import type { CheckResults } from "../../model/history/violations";
 import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state";
 import { ActionSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
@@ -194,4 +195,18 @@ export class KnownRun {
       messagesInFlight: messages.length,
     });
   }
+}
+
+/** The last instant that the page showed. */
+export interface Shown {
+  readonly branchId: number;
+  readonly seq: number;
+  readonly nowMicros: bigint;
+  readonly playing: boolean;
+}
+
+export interface StoredRun {
+  readonly run: KnownRun;
+  readonly shown: Shown;
+  readonly checkResults: CheckResults;
 }

@@ -10,7 +10,7 @@ import type { Cluster } from "../../model/state";
 import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
 import { readEvents } from "../events/encodedEvents";
-import { KnownRun } from "./knownRun";
+import { KnownRun, type Shown, type StoredRun } from "./knownRun";
 import { tabKey } from "./savedRun";
 import type { Simulation } from "./simulation";
 import type { RunPosition } from "../source";
@@ -21,14 +21,6 @@ const storeName = "run";
 const bytesMax = 64 << 20;
 /** While a run plays, its state is saved after this many events. */
 const stateEvents = 5_000;
-
-/** The last instant that the page showed. */
-export interface Shown {
-  readonly branchId: number;
-  readonly seq: number;
-  readonly nowMicros: bigint;
-  readonly playing: boolean;
-}
 
 interface RunRecord {
   readonly version: string;
@@ -51,12 +43,6 @@ interface EventsRecord {
 interface StateRecord {
   readonly branchId: number;
   readonly cluster: Cluster;
-  readonly checkResults: CheckResults;
-}
-
-export interface StoredRun {
-  readonly run: KnownRun;
-  readonly shown: Shown;
   readonly checkResults: CheckResults;
 }
 
@@ -148,36 +134,92 @@ function claim(name: string): Promise<boolean> {
   });
 }
 
-let own: Promise<RunStore> | null = null;
+const saveMillis = 2_000;
+/** The names that this tab holds, by tabKey. */
+const names = new Map<string, Promise<string>>();
 
-/** The store of this tab. A duplicated tab gets a new one. */
-function openOwn(): Promise<RunStore> {
-  return (own ??= (async () => {
-    const name = sessionStorage.getItem(tabKey);
-    if (name && (await claim(name))) return new RunStore(name);
-    const fresh = prefix + crypto.randomUUID();
-    await claim(fresh);
-    sessionStorage.setItem(tabKey, fresh);
-    return new RunStore(fresh);
-  })());
+/** A duplicated tab gets a new name. */
+async function claimOwn(key: string): Promise<string> {
+  const name = sessionStorage.getItem(key);
+  if (name && (await claim(name))) return name;
+  const fresh = prefix + crypto.randomUUID();
+  await claim(fresh);
+  sessionStorage.setItem(key, fresh);
+  return fresh;
 }
 
-/**
- * Continues the run of this tab. saved: where it was, if the page could still save that. Resolves with null if its events are not stored.
- */
-export async function continueRun(simulation: Simulation, hello: Hello, saved: RunPosition | null): Promise<{ run: Run; playing: boolean } | null> {
-  try {
-    const stored = await (await openOwn()).load(hello);
-    const run = stored?.run.run(stored.shown.branchId);
-    if (!stored || !run || (saved && !isSameRun(run, saved.run))) return null;
-    const { log } = stored.run.branch(stored.shown.branchId)!;
-    // The last events may not have been stored in time. Then the core repeats the run up to where it was.
-    if (saved && !log.has(Number(saved.seq))) return null;
-    const shown = saved ? { ...stored.shown, seq: Number(saved.seq), nowMicros: saved.run.nowMicros, playing: saved.playing } : stored.shown;
-    return (await simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
-  } catch {
-    // Storage is forbidden or damaged.
-    return null;
+/** Keeps the run of one simulation. */
+export class RunKeeper {
+  readonly #simulation: Simulation;
+  readonly #hello: Hello;
+  readonly #link: string;
+  #store: Promise<RunStore> | null = null;
+  #stopped = false;
+
+  /** link: the share link that the run comes from, or "". */
+  constructor(simulation: Simulation, hello: Hello, link: string) {
+    this.#simulation = simulation;
+    this.#hello = hello;
+    this.#link = link;
+  }
+
+  #open(): Promise<RunStore> {
+    const key = tabKey(this.#link);
+    if (!names.has(key)) names.set(key, claimOwn(key));
+    return (this.#store ??= names.get(key)!.then((name) => new RunStore(name)));
+  }
+
+  /** Continues the stored run. saved: where it was, if the page could still save that. Resolves with null if its events are not stored. */
+  async continue(saved: RunPosition | null): Promise<{ run: Run; playing: boolean } | null> {
+    try {
+      // Only the saved position says which link the stored run belongs to.
+      const stored = saved || !this.#link ? await (await this.#open()).load(this.#hello) : null;
+      const run = stored?.run.run(stored.shown.branchId);
+      if (!stored || !run || (saved && !isSameRun(run, saved.run))) return null;
+      const { log } = stored.run.branch(stored.shown.branchId)!;
+      // The last events may not have been stored in time. Then the core repeats the run up to where it was.
+      if (saved && !log.has(Number(saved.seq))) return null;
+      const shown = saved ? { ...stored.shown, seq: Number(saved.seq), nowMicros: saved.run.nowMicros, playing: saved.playing } : stored.shown;
+      return (await this.#simulation.resume({ ...stored, shown })) ? { run, playing: shown.playing } : null;
+    } catch {
+      // Storage is forbidden or damaged.
+      return null;
+    }
+  }
+
+  /** If a closed tab has left a run, returns a function that continues it in this one. */
+  async findAbandoned(): Promise<(() => Promise<void>) | null> {
+    const name = await findAbandonedRun(this.#hello);
+    if (!name) return null;
+    return async () => {
+      if (!(await claim(name))) return;
+      sessionStorage.setItem(tabKey(""), name);
+      this.#store = Promise.resolve(new RunStore(name));
+      await this.continue(null);
+    };
+  }
+
+  /** Stores the run from now on, until that fails. */
+  async keep(): Promise<void> {
+    const save = async () => {
+      const { known } = this.#simulation;
+      if (known) await (await this.#open()).save(known.run, known.state);
+    };
+    const onHide = () => document.hidden && void save().catch(() => {});
+    document.addEventListener("visibilitychange", onHide);
+    try {
+      while (!this.#stopped) {
+        await save();
+        await new Promise((resolve) => setTimeout(resolve, saveMillis));
+      }
+    } catch {
+      // Storage is forbidden or full. The run is still there as long as the tab is.
+    }
+    document.removeEventListener("visibilitychange", onHide);
+  }
+
+  stop(): void {
+    this.#stopped = true;
   }
 }
 
@@ -187,7 +229,7 @@ function isSameRun(a: Run, b: Run): boolean {
 }
 
 /** The newest run of a tab that was closed; null if there is none. It is offered once, and deleted later. */
-export async function findAbandonedRun(hello: Hello): Promise<string | null> {
+async function findAbandonedRun(hello: Hello): Promise<string | null> {
   try {
     const { held = [] } = await navigator.locks.query();
     const used = new Set(held.map((lock) => lock.name));
@@ -215,33 +257,4 @@ export async function findAbandonedRun(hello: Hello): Promise<string | null> {
 function hasOwnSettings({ branches }: RunRecord, { configDefault }: Hello): boolean {
   const { run } = fromBinary(BranchListSchema, branches).branches.at(-1)!;
   return run!.actions.length > 0 || !equals(ConfigSchema, run!.config!, configDefault!);
-}
-
-/** Continues the run of a closed tab in this one. */
-export async function adoptRun(name: string, simulation: Simulation, hello: Hello): Promise<void> {
-  if (!(await claim(name))) return;
-  sessionStorage.setItem(tabKey, name);
-  own = Promise.resolve(new RunStore(name));
-  await continueRun(simulation, hello, null);
-}
-
-const saveMillis = 2_000;
-
-/** Stores the run from now on, until that fails. */
-export async function keepRun(simulation: Simulation): Promise<void> {
-  const save = async () => {
-    const known = simulation.known;
-    if (known) await (await openOwn()).save(known.run, known.state);
-  };
-  const onHide = () => document.hidden && void save().catch(() => {});
-  document.addEventListener("visibilitychange", onHide);
-  try {
-    for (;;) {
-      await save();
-      await new Promise((resolve) => setTimeout(resolve, saveMillis));
-    }
-  } catch {
-    // Storage is forbidden or full. The run is still there as long as the tab is.
-    document.removeEventListener("visibilitychange", onHide);
-  }
 }

@@ -5,18 +5,14 @@ import { saveRun, takeSavedRun } from "./savedRun";
 
 const position = { run: create(RunSchema, { version: "1", config: { seed: 7n, stores: 5 }, steps: 99n }), seq: 12n, playing: true };
 let stored: Map<string, string>;
-let navigation: string;
 
 beforeEach(() => {
   stored = new Map();
-  navigation = "reload";
-  vi.stubGlobal("location", { hash: "" });
   vi.stubGlobal("sessionStorage", {
     getItem: (key: string) => stored.get(key) ?? null,
     setItem: (key: string, value: string) => void stored.set(key, value),
     removeItem: (key: string) => void stored.delete(key),
   });
-  vi.spyOn(performance, "getEntriesByType").mockImplementation(() => [{ type: navigation } as unknown as PerformanceEntry]);
 });
 afterEach(() => {
   vi.unstubAllGlobals();
@@ -24,24 +20,24 @@ afterEach(() => {
 });
 
 test("a run is restored once", () => {
-  expect(takeSavedRun()).toBeNull();
-  expect(saveRun(position)).toBe(true);
-  expect(takeSavedRun()).toEqual(position);
-  expect(takeSavedRun()).toBeNull();
+  expect(takeSavedRun("")).toBeNull();
+  expect(saveRun(position, "")).toBe(true);
+  expect(takeSavedRun("")).toEqual(position);
+  expect(takeSavedRun("")).toBeNull();
 });
 
-test("a share link is opened, unless the page with that link is reloaded", () => {
-  location.hash = "#run=abc";
-  saveRun(position);
-  expect(takeSavedRun()).toEqual(position);
-  saveRun(position);
-  navigation = "navigate";
-  expect(takeSavedRun()).toBeNull();
-  location.hash = "";
-  saveRun(position);
-  navigation = "reload";
-  location.hash = "#run=other";
-  expect(takeSavedRun()).toBeNull();
+test("the user's own run and that of each link are kept apart", () => {
+  const links = ["", "#run=abc", "#run=other"];
+  for (const [i, link] of links.entries()) saveRun({ ...position, seq: BigInt(i) }, link);
+  expect(takeSavedRun("#run=new")).toBeNull();
+  expect(links.map((link) => takeSavedRun(link)?.seq)).toEqual([0n, 1n, 2n]);
+});
+
+test("what version 0.2 has saved at a link continues there", () => {
+  saveRun(position, "");
+  stored.set("raftplay.run", JSON.stringify({ ...JSON.parse(stored.get("raftplay.run")!), link: "#run=abc" }));
+  expect(takeSavedRun("#run=ab")).toBeNull();
+  expect(takeSavedRun("#run=abc")).toEqual(position);
 });
 
 test("without storage, the caller learns that the run is not saved", () => {
@@ -49,14 +45,14 @@ test("without storage, the caller learns that the run is not saved", () => {
     throw new Error("forbidden");
   };
   vi.stubGlobal("sessionStorage", { getItem: refuse, setItem: refuse, removeItem: refuse });
-  expect(saveRun(position)).toBe(false);
-  expect(takeSavedRun()).toBeNull();
+  expect(saveRun(position, "")).toBe(false);
+  expect(takeSavedRun("")).toBeNull();
 });
 
 test("a damaged entry is ignored and removed", () => {
   for (const damaged of ["{", "7", '{"run":"%","seq":"1"}', '{"run":"CgEx","seq":"x"}']) {
     stored.set("raftplay.run", damaged);
-    expect(takeSavedRun()).toBeNull();
-    expect(takeSavedRun()).toBeNull();
+    expect(takeSavedRun("")).toBeNull();
+    expect(takeSavedRun("")).toBeNull();
   }
 });

@@ -20,7 +20,7 @@ import {
 import { loadWasm } from "./loadWasm";
 import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
 import type { CommandInit, KnownEvents, RunPosition, Source, Viewer } from "../source";
-import type { StoredRun } from "./runStore";
+import type { StoredRun } from "./knownRun";
 import type { SnapshotCopy } from "./snapshots";
 import type { TimeTravel } from "./timeTravel";
 import type { FromWorker, ToWorker } from "./workerMessages";

@@ -2,7 +2,31 @@
  * Snapshots of the Go program in this worker. It can be taken back to one of them whenever it is idle, that is, between two calls.
  * docs/decisions/time-travel.md says why a snapshot needs more than the memory.
  */
-import type { Go, Program } from "./worker";
+
+/** What snapshots need from Go's wasm_exec.js. */
+export interface Go {
+  readonly importObject: WebAssembly.Imports;
+  run(instance: WebAssembly.Instance): Promise<void>;
+  _resume(): void;
+  mem: DataView;
+  _values: unknown[];
+  _ids: Map<unknown, number>;
+  _goRefCounts: number[];
+  _idPool: number[];
+  readonly _scheduledTimeouts: Map<number, ReturnType<typeof setTimeout>>;
+  _nextCallbackTimeoutID: number;
+}
+
+/** A running instance of the core. */
+export interface Program {
+  readonly go: Go;
+  readonly memory: WebAssembly.Memory;
+  readonly globals: readonly WebAssembly.Global[];
+  /** What Go holds for good. */
+  readonly ownValues: readonly unknown[];
+  readonly handle: (request: Uint8Array) => Uint8Array;
+  readonly checkHistory: (history: Uint8Array) => Uint8Array;
+}
 
 const pageWords = 1024;
 const slabPages = 1024;

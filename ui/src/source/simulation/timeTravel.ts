@@ -23,8 +23,7 @@ import {
 } from "../../pb/sessionpb/v1/session_pb";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { splitFrame, type EncodedEvents } from "../events/encodedEvents";
-import { KnownRun, type KnownBranch } from "./knownRun";
-import type { StoredRun } from "./runStore";
+import { KnownRun, type KnownBranch, type StoredRun } from "./knownRun";
 import type { CommandInit, KnownEvents, Viewer } from "../source";
 import { Summarizer } from "../events/summarizer";
 import type { ToWorker } from "./workerMessages";

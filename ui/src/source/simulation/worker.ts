@@ -1,32 +1,7 @@
 /** The worker's side of simulation.ts and linearizabilityCheck.ts: runs the Go core and passes bytes through. */
 import "../../../build/wasm_exec.js";
-import type { Snapshots } from "./snapshots";
+import type { Go, Program, Snapshots } from "./snapshots";
 import type { FromWorker, ToWorker } from "./workerMessages";
-
-/** What snapshots.ts needs from Go's wasm_exec.js. */
-export interface Go {
-  readonly importObject: WebAssembly.Imports;
-  run(instance: WebAssembly.Instance): Promise<void>;
-  _resume(): void;
-  mem: DataView;
-  _values: unknown[];
-  _ids: Map<unknown, number>;
-  _goRefCounts: number[];
-  _idPool: number[];
-  readonly _scheduledTimeouts: Map<number, ReturnType<typeof setTimeout>>;
-  _nextCallbackTimeoutID: number;
-}
-
-/** A running instance of the core. */
-export interface Program {
-  readonly go: Go;
-  readonly memory: WebAssembly.Memory;
-  readonly globals: readonly WebAssembly.Global[];
-  /** What Go holds for good. */
-  readonly ownValues: readonly unknown[];
-  readonly handle: (request: Uint8Array) => Uint8Array;
-  readonly checkHistory: (history: Uint8Array) => Uint8Array;
-}
 
 /** Globals set by Go's wasm_exec.js and wasm/main_js.go. */
 declare const globalThis: {

@@ -4,9 +4,9 @@
   import { recoveryTitle, describeRegionRecovery } from "../../model/describe/recovery";
   import { toSentence } from "../../model/format";
   import type { RecoveryResult } from "../../pb/sessionpb/v1/session_pb";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-  import { recoveryCheck } from "./recoveryCheck.svelte";
 
   let asThingsStand = $state.raw<RecoveryResult | null>(null);
   let repaired = $state.raw<RecoveryResult | null>(null);
@@ -19,7 +19,7 @@
   const percent = $derived(work && work.total > 0n ? Math.min(100, Math.floor(Number((work.done * 100n) / work.total))) : 0);
 
   $effect(() => {
-    if (recoveryCheck.open) untrack(() => void check());
+    if (dialogs.recovery) untrack(() => void check());
   });
 
   async function check(): Promise<void> {
@@ -50,7 +50,7 @@
   }
 </script>
 
-<Dialog bind:open={recoveryCheck.open} pauses title="Will it recover?">
+<Dialog bind:open={dialogs.recovery} pauses title="Will it recover?">
   <p class="muted">
     The cluster recovers if every region becomes available again. This is checked in a copy of the run. Your run does not change.
   </p>
@@ -87,7 +87,7 @@
         Check another quorum
       </button>
     {/if}
-    <button class="btn primary" type="button" onclick={() => (recoveryCheck.open = false)}>Close</button>
+    <button class="btn primary" type="button" onclick={() => (dialogs.recovery = false)}>Close</button>
   </div>
 </Dialog>
 

@@ -43,6 +43,8 @@
     session.showRegion(regionId);
     sharedSelection.select({ kind: "entry", storeId, regionId, index });
   }
+
+  $effect(() => () => shownViolation.reset());
 </script>
 
 {#if violation && shownViolation.open}

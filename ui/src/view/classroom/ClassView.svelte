@@ -5,13 +5,13 @@
 
 <script lang="ts">
   import { learn } from "../learn/learn.svelte";
-  import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
   import ClusterControls from "./ClusterControls.svelte";
   import ConfirmButton from "./ConfirmButton.svelte";
   import { device } from "./device.svelte";
+  import DeviceCard from "./DeviceCard.svelte";
   import DownloadVotes from "./DownloadVotes.svelte";
   import { following } from "./follow.svelte";
   import Invitation from "./Invitation.svelte";
@@ -40,7 +40,7 @@
 
   teaching.start();
   following.start();
-  device.start();
+  device.start(DeviceCard);
   byHand.start();
 
   // The lesson's card shows the votes next to the answers.
@@ -75,8 +75,6 @@
   }
 </script>
 
-<svelte:window onhashchange={() => location.hash.startsWith("#class=") && classroom.enter()} />
-
 {#if classroom.role}
   <section aria-label="Class">
     {#if !classroom.connected}
@@ -98,7 +96,7 @@
       {/if}
       <Timer />
       {#if sharedFile.needsConsent && !classroom.clusters}
-        <span role="status">Your class does not see this {session.mode === "learn" ? "lesson" : "recording"}</span>
+        <span role="status">Your class does not see this {learn.file ? "lesson" : "recording"}</span>
         <button class="btn" type="button" onclick={() => sharedFile.consent()}>Show it to the class</button>
       {:else if teaching.unseen}<span class="bad" role="status">{teaching.unseen}</span>
       {/if}

@@ -1,40 +1,45 @@
 <!-- The way into a class, if the server allows classes. Everything else is loaded when it is needed. -->
-<script lang="ts">
-  import { onMount } from "svelte";
+<script lang="ts" module>
   import { isStaticSite, loadAdvice } from "../../source/staticSite";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
   import { session } from "../session/session.svelte";
 
-  let allowed = $state(false);
   let classroom = $state.raw<typeof import("./ClassView.svelte").classroom | null>(null);
 
+  /** Joins the class with a code, or returns to that of this tab. asks: otherwise it offers to join one. Resolves with a sentence if it fails. */
+  export async function enterClass(code: string, asks = true): Promise<string> {
+    const part = await import("./ClassView.svelte").catch(() => null);
+    if (!part) return `The classroom could not be loaded. ${loadAdvice}`;
+    if (!classroom) session.use({ bar: part.default });
+    classroom = part.classroom;
+    classroom.enter(code, asks);
+    return "";
+  }
+</script>
+
+<script lang="ts">
+  import { onMount } from "svelte";
+  import { address } from "../navigation/address";
+  import { router } from "../navigation/router.svelte";
+
+  let allowed = $state(false);
+
   onMount(async () => {
-    if (new URLSearchParams(location.search).has("embed")) return;
-    if (isStaticSite) {
-      if (location.hash.startsWith("#class=")) session.notice = { tone: "info", sentence: "This site has no classes. Ask your teacher for the address of the class." };
-      return;
-    }
+    if (address.embedded || isStaticSite) return;
     const response = await fetch("./classroom.json").catch(() => null);
     const server: { rooms?: number } = (await response?.json().catch(() => null)) ?? {};
     // 421: the server has classes, but refuses the host name. Whoever tries to open or join one is told so.
     allowed = server.rooms !== undefined || response?.status === 421;
-    // Somebody who opens the page during a class probably wants to join it.
-    if (server.rooms || location.hash.startsWith("#class=")) void open();
+    // Somebody who opens the page during a class probably wants to join it, unless the address names something else.
+    if (server.rooms && !classroom) void open(!router.wasLinked);
   });
 
-  async function open(): Promise<void> {
-    try {
-      const part = await import("./ClassView.svelte");
-      sourceSwitcher.classView = part.default;
-      classroom = part.classroom;
-      classroom.enter();
-    } catch {
-      session.notice = { tone: "bad", sentence: `The classroom could not be loaded. ${loadAdvice}` };
-    }
+  async function open(asks: boolean): Promise<void> {
+    const sentence = await enterClass("", asks);
+    if (sentence) session.notice = { tone: "bad", sentence };
   }
 </script>
 
-{#if allowed && !classroom?.role}<button class="btn" type="button" aria-haspopup="dialog" onclick={open}>Classroom</button>{/if}
+{#if allowed && !classroom?.role}<button class="btn" type="button" aria-haspopup="dialog" onclick={() => open(true)}>Classroom</button>{/if}
 
 <style>
   /* It comes after the modes, which have a row of their own. */

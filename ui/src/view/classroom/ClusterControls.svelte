@@ -5,11 +5,11 @@
   import { toSentence } from "../../model/format";
   import { findPeer } from "../../model/regions";
   import type { Peer } from "../../model/state";
-  import { learn } from "../learn/learn.svelte";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+  import { liveActivity } from "../live/liveActivity";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { classPlace } from "./classPlace";
   import { classroom, clusterUrl } from "./classroom.svelte";
   import ConfirmButton from "./ConfirmButton.svelte";
 
@@ -31,13 +31,10 @@
   const shown = $derived(running.some((c) => c.id === chosen) ? chosen : (running.at(chosen ? -1 : 0)?.id ?? ""));
 
   // Afterwards, the page returns to what it showed before.
+  $effect(() => (isRunning ? () => classPlace.end() : undefined));
   $effect(() => {
-    if (!isRunning) return;
-    const place = untrack(() => (learn.player ? `#learn/${learn.name}/${learn.player.stepIndex + 1}` : ""));
-    return () => void (place ? sourceSwitcher.openLesson(place) : sourceSwitcher.switchTo("simulation"));
-  });
-  $effect(() => {
-    if (shown) untrack(() => void sourceSwitcher.watchClass(clusterUrl(shown), classroom.secret));
+    const url = shown && clusterUrl(shown);
+    if (url) untrack(() => void classPlace.show(() => liveActivity(url, classroom.secret)));
   });
 
   const send = (request: object) => classroom.send({ clusters: request });

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { storeName } from "../../model/describe";
   import { toSentence } from "../../model/format";
+  import { address } from "../navigation/address";
   import ClientForm from "./ClientForm.svelte";
   import { device, isPhone } from "./device.svelte";
   import StoreKnowledge from "./StoreKnowledge.svelte";
@@ -18,7 +19,7 @@
     <h2>{status.storeId ? `This device runs ${name}` : "This device can run a store"}</h2>
     {#if status.failure}
       <p class="bad" role="alert">{status.storeId ? `${name} has stopped` : "The store cannot start"}: {status.failure}.</p>
-      <button class="btn primary" type="button" onclick={() => location.reload()}>Start it again</button>
+      <button class="btn primary" type="button" onclick={address.reload}>Start it again</button>
     {:else if status.ended}
       <p class="bad" role="alert">{toSentence(status.ended)}</p>
     {:else if !status.storeId && status.problem}

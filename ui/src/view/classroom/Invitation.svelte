@@ -2,6 +2,7 @@
 <script lang="ts">
   import { generate } from "lean-qr";
   import { toSvgPath } from "lean-qr/extras/svg";
+  import { address } from "../navigation/address";
   import { invitationAddress } from "./invitationAddress";
 
   interface Props {
@@ -11,7 +12,7 @@
 
   const { code, addresses }: Props = $props();
 
-  const { url, typed, others, isLocal } = $derived(invitationAddress(location.href, addresses));
+  const { url, typed, others, isLocal } = $derived(invitationAddress(address.with(""), addresses));
   const qr = $derived(generate(`${url}#class=${code}`));
 </script>
 

@@ -1,8 +1,8 @@
 <!-- A question that the teacher has typed. Its answers are texts, or the stores on the stage. -->
 <script lang="ts">
   import AnswerList from "../learn/AnswerList.svelte";
-  import { learn } from "../learn/learn.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
+  import { session } from "../session/session.svelte";
   import { classroom, type Question } from "./classroom.svelte";
 
   interface Props {
@@ -27,18 +27,12 @@
     return () => (lessonFocus.notes = new Map());
   });
   $effect(() => {
-    // A lesson that opens has an own meaning for it.
-    void learn.name;
     if (!asksForStore || !canVote) return;
-    const { pick } = lessonFocus;
-    const vote = (storeId: number) => {
+    const pick = (storeId: number) => {
       classroom.choose(storeId - 1);
       return true;
     };
-    lessonFocus.pick = vote;
-    return () => {
-      if (lessonFocus.pick === vote) lessonFocus.pick = pick;
-    };
+    return session.use({ pick });
   });
 </script>
 

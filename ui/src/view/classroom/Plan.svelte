@@ -14,12 +14,14 @@
 </script>
 
 <script lang="ts">
+  import { parseRoute } from "../../model/route";
+  import { router } from "../navigation/router.svelte";
   import { classroom } from "./classroom.svelte";
 
   function begin(at: number): void {
     current = at;
     const { minutes, lesson } = steps[at];
-    if (lesson) location.hash = `#learn/${lesson}`;
+    if (lesson) void router.navigate(parseRoute(`#learn/${lesson}`));
     classroom.send({ timerMillis: minutes * 60_000 });
   }
 </script>

@@ -18,8 +18,8 @@
   const { rules, counts, question } = $derived(classroom);
   const lines = $derived(answers.split("\n").map((line) => line.trim()).filter(Boolean));
   const mistake = $derived(lines.length > answersMax ? `A question can have ${answersMax} answers.` : lines.length === 1 ? "A question needs at least two answers." : "");
-  const notes = $derived(session.mode === "learn" ? (learn.player?.step.notes.filter((n) => /teacher/i.test(n.label)) ?? []) : []);
-  const next = $derived(session.mode === "learn" ? learn.player?.lesson.steps[learn.player.stepIndex + 1] : undefined);
+  const notes = $derived(learn.player?.step.notes.filter((n) => /teacher/i.test(n.label)) ?? []);
+  const next = $derived(learn.player?.lesson.steps[learn.player.stepIndex + 1]);
 
   function ask(event: SubmitEvent): void {
     event.preventDefault();
@@ -51,7 +51,7 @@
         <div><button class="btn" type="submit" disabled={!text.trim() || mistake !== ""}>Ask the class</button></div>
       </form>
     {/if}
-    {#if session.mode === "simulation"}
+    {#if session.activity.ownsRun}
       <label><input type="checkbox" bind:checked={byHand.on} /> Ask the class whenever a store asks for a vote</label>
     {/if}
     {#if counts.questions}<DownloadVotes />{/if}

@@ -24,7 +24,7 @@ class ByHand {
   /** Must be called while a component is created. */
   start(): void {
     $effect(() => {
-      if (!this.on || session.mode !== "simulation" || classroom.question?.own || this.request) return;
+      if (!this.on || !session.activity.ownsRun || classroom.question?.own || this.request) return;
       const request = session.cluster.messages.find((m) => isRequest(m) && !m.willBeLost && !this.#asked.has(election(m)));
       if (request) untrack(() => void this.#ask(request));
     });

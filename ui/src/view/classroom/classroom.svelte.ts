@@ -77,15 +77,13 @@ class Classroom {
   #lost = 0;
   #first = true;
 
-  /** Returns to the class of this tab, joins that of the address (#class=CODE), or asks. */
-  enter(): void {
-    const linked = /^#class=(\w+)$/.exec(location.hash)?.[1];
-    if (linked) history.replaceState(null, "", location.pathname + location.search);
+  /** Joins the class that an address names, returns to the class of this tab, or asks. */
+  enter(linked: string, asks: boolean): void {
     const saved = this.#memberships.load();
     this.device ||= saved?.device ?? "";
-    if (linked && linked !== this.code) this.join(linked);
+    if (linked && codeIn(linked) !== this.code) this.join(linked);
     else if (!this.role && saved?.role) this.resume(saved);
-    else this.dialogOpen = true;
+    else this.dialogOpen ||= asks && !linked;
   }
 
   /** Continues as what this tab was before a reload, or as the teacher of closedClass. */
@@ -197,7 +195,7 @@ class Classroom {
   }
 
   #connect(): void {
-    const url = new URL("./api/classroom", location.href);
+    const url = new URL("./api/classroom", document.baseURI);
     url.protocol = url.protocol.replace("http", "ws");
     this.#first = true;
     this.#stopWatching ??= watchForProblem(url.href, (problem) => (this.#problem = problem));
@@ -280,7 +278,7 @@ function listStores({ clusters }: Clusters): object {
 
 /** The websocket at which the server shows a cluster to the class. */
 export function clusterUrl(id: string): string {
-  const url = new URL(`./api/classroom/live/${classroom.code}/${id}`, location.href);
+  const url = new URL(`./api/classroom/live/${classroom.code}/${id}`, document.baseURI);
   url.protocol = url.protocol.replace("http", "ws");
   return url.href;
 }

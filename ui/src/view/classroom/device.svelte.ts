@@ -1,12 +1,14 @@
 /** What a student's device does while the class is a cluster: it runs a store, or it is a client. */
-import { untrack } from "svelte";
+import { untrack, type Component } from "svelte";
 import { noStore, OwnStore, type StoreStatus } from "../../source/device/ownStore";
 import type { Source } from "../../source/source";
-import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+import { StateViewer } from "../../source/stateViewer";
+import { realCluster } from "../live/liveActivity";
+import type { Activity } from "../session/activity";
 import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";
+import { classPlace } from "./classPlace";
 import { classroom } from "./classroom.svelte";
-import DeviceCard from "./DeviceCard.svelte";
 import { following } from "./follow.svelte";
 
 /** Tablets are wider. */
@@ -30,29 +32,49 @@ class Device {
   });
   #store: OwnStore | null = null;
 
-  /** Must be called while a component is created. */
-  start(): void {
+  /** Must be called while a component is created. card: what the page shows beside the stage. */
+  start(card: Component): void {
     $effect(() => {
       if (!this.#takesPart) return;
       const { isStore } = this;
-      untrack(() => this.#begin(isStore));
+      untrack(() => void classPlace.show(() => this.#activity(isStore, card)));
       return () => {
         if (classroom.clustersEnded) this.#store?.delete();
         this.#store = null;
-        lessonFocus.panels = sourceSwitcher.deviceView = null;
-        session.showSimulation();
+        classPlace.end();
         void following.back();
       };
     });
   }
 
-  #begin(isStore: boolean): void {
-    sourceSwitcher.deviceView = DeviceCard;
-    sourceSwitcher.learn?.close();
-    lessonFocus.panels = new Set(["keys"]);
-    this.status = noStore;
+  #activity(isStore: boolean, card: Component): Activity {
+    const viewer = new StateViewer();
     const statusChanged = (status: Partial<StoreStatus>) => (this.status = { ...this.status, ...status });
-    session.show("live", (viewer) => (isStore ? (this.#store = new OwnStore(viewer, classroom.code, classroom.device, statusChanged)) : nothing));
+    const store = isStore ? new OwnStore(viewer, classroom.code, classroom.device, statusChanged) : null;
+    return {
+      title: "This device",
+      words: realCluster.words,
+      source: store ?? nothing,
+      viewer,
+      card: {
+        component: card,
+        label: "This device",
+        get layout() {
+          return session.cluster.stores.length === 0 ? "alone" : undefined;
+        },
+      },
+      holds: "This device is part of your class’s cluster. To go elsewhere, leave the class.",
+      enter: (signal) => {
+        this.#store = store;
+        this.status = noStore;
+        lessonFocus.panels = new Set(["keys"]);
+        signal.addEventListener("abort", () => {
+          store?.stop();
+          lessonFocus.panels = null;
+        });
+        store?.start();
+      },
+    };
   }
 
   setPaused(paused: boolean): void {

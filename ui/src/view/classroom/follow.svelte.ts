@@ -4,8 +4,10 @@ import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../source/simulation/followRun";
 import { decodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
-import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+import { liveConnection } from "../live/liveConnection.svelte";
+import { router } from "../navigation/router.svelte";
 import { session } from "../session/session.svelte";
+import { classPlace } from "./classPlace";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
 import { canOpen, goToInstant, isAtOtherInstant, isShownHere, openShown, placeOf } from "./shownSource.svelte";
 
@@ -22,10 +24,21 @@ class Following {
   #arrived: string | null = null;
   /** Increases whenever the page has to open it again. */
   #returns = $state(0);
-  readonly #begun = $derived((session.seq > 0 || !session.simulated) && session.condition.kind === "running");
+  readonly #mayWatch = $derived(classroom.role === "student" && classroom.live !== null);
+  readonly #begun = $derived((session.seq > 0 || !session.simulation) && session.condition.kind === "running");
 
   /** Must be called while a component is created. */
   start(): void {
+    $effect(() => {
+      if (!classroom.follows) return;
+      const holds = classroom.rules.locked && classroom.shown ? "Your teacher keeps everybody together at the moment." : "";
+      const userMoved = () => void (classroom.away = classroom.shown !== null);
+      const admit = () => {
+        if (!holds && session.activity.ownsRun) userMoved();
+        return holds;
+      };
+      return session.use({ follows: true, holds, userMoved, admit });
+    });
     $effect(() => {
       const { follows, shown } = classroom;
       void this.#returns;
@@ -36,19 +49,24 @@ class Following {
     });
     // Whoever acts tries something of their own.
     $effect(() => {
-      if (classroom.follows && session.mode === "learn" && learn.player?.wandered) untrack(() => this.#leave());
+      if (classroom.follows && learn.player?.wandered) untrack(() => this.#leave());
     });
     $effect(() => {
       if (classroom.rules.back > 0 || classroom.rules.locked) untrack(() => classroom.away && void this.back());
     });
     // The server's live cluster can only be watched while the teacher shows it.
     $effect(() => {
-      if (classroom.away && !classroom.live && session.mode === "live" && this.#arrived?.startsWith("live/")) untrack(() => void this.back());
+      if (!this.#mayWatch) return;
+      return () => {
+        if (classroom.clusters) return;
+        if (router.route.kind === "class") void this.back();
+        classPlace.end();
+      };
     });
     // Going to another instant is no way out of a locked class.
     $effect(() => {
       const { position, rules } = classroom;
-      const isMoved = session.mode === "live" ? isAtOtherInstant() : session.seq !== position?.seq || session.nowMicros !== position.micros;
+      const isMoved = router.route.kind === "class" ? isAtOtherInstant() : session.seq !== position?.seq || session.nowMicros !== position.micros;
       const isElsewhere = position && !position.playing && isMoved;
       if (!rules.locked || !isElsewhere || !this.#begun) return;
       untrack(() => {
@@ -76,22 +94,23 @@ class Following {
     const place = placeOf(shown);
     if (!canOpen(shown)) return undefined;
     if (!isShownHere(shown)) {
-      if (this.#arrived === place) untrack(() => this.#leave());
-      else if (this.#requested !== place) {
+      if (this.#requested !== place) {
         this.#requested = place;
+        this.#arrived = null;
         untrack(() => void openShown(shown));
       }
       return undefined;
     }
+    this.#requested = null;
     if (shown.lesson === undefined) {
       if (!("run" in shown) && this.#arrived !== place) {
-        this.#arrived = this.#requested = place;
+        this.#arrived = place;
         this.#reached = null;
       }
       if (this.#begun) untrack(() => void this.#catchUp());
       return undefined;
     }
-    this.#arrived = this.#requested = place;
+    this.#arrived = place;
     const { player } = learn;
     if (!player || learn.starting) return undefined;
     untrack(() => void player.goTo(shown.step));
@@ -139,23 +158,20 @@ class Following {
     if (!run || !this.#followed || !("run" in this.#followed)) return;
     for (const added of more) run.actions.push(...(added?.actions ?? []));
     const isFirst = this.#arrived !== "";
-    this.#arrived = this.#requested = "";
+    this.#arrived = "";
     this.#opened = shown;
     if (!isFirst && session.simulation && (await followRun(session.simulation, run))) {
       if (classroom.position?.playing) session.play();
       return;
     }
     this.#reached = null;
+    const { signal } = session;
     const own = isFirst ? await session.exportRun() : null;
     const { position } = classroom;
     if (position && classroom.shown === shown) Object.assign(run, { byTime: true, nowMicros: BigInt(position.micros) });
+    if (signal.aborted || !session.activity.ownsRun) return;
     await session.reset(run, { restorePosition: true });
-    session.admit = () => {
-      if (classroom.follows && classroom.rules.locked) return "Your teacher keeps everybody together at the moment.";
-      if (classroom.follows) classroom.away = true;
-      return "";
-    };
-    if (own?.actions.length) {
+    if (own?.actions.length && !signal.aborted) {
       const restore = () => {
         classroom.away = true;
         void session.reset(own, { restorePosition: true });
@@ -169,7 +185,7 @@ class Following {
     const pace = this.#reached?.playing ? Math.abs(position.micros - this.#reached.micros) : 0;
     this.#reached = position;
     if (position.present) {
-      sourceSwitcher.connection?.skipToPresent();
+      liveConnection.skipToPresent();
       return;
     }
     this.#paces = [...this.#paces.slice(-7), pace];
@@ -183,7 +199,7 @@ class Following {
 
   async #goTo(position: Position): Promise<void> {
     await session.paused();
-    if (session.mode === "live") {
+    if (router.route.kind === "class") {
       await goToInstant(position);
       return;
     }

@@ -3,12 +3,19 @@
  * server's live cluster.
  */
 import { untrack } from "svelte";
+import { fileOf, lessonRoute, ownRun } from "../../model/route";
+import { addFiles } from "../../source/files/keptFiles";
 import { learn } from "../learn/learn.svelte";
 import type { Excerpt } from "../../source/live/liveCluster";
 import type { PlaybackPosition } from "../../source/playback/playback";
+import { decodeRecording, encodeRecording } from "../../source/recording/recording";
+import { liveActivity } from "../live/liveActivity";
+import { liveConnection } from "../live/liveConnection.svelte";
+import { openedRecording } from "../live/openedRecording.svelte";
 import { ownAddress, savedToken, websocketURL } from "../live/serverAddress";
-import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+import { router } from "../navigation/router.svelte";
 import { session } from "../session/session.svelte";
+import { classPlace } from "./classPlace";
 import { classroom, clusterUrl, type Position, type Shown } from "./classroom.svelte";
 
 /** The server's limit. */
@@ -20,51 +27,50 @@ const eventsMillisMax = 2000;
 /** Pages that lack less than this of a live cluster do not fetch it. */
 const missingMicrosMax = 3_000_000;
 
-/** The ids of recordings and of lessons' files in the room. */
-const ids = new WeakMap<object, string>();
+const consentKey = "raftplay.consent";
 
-/** The recording or the lesson from a file that this page shows, or what it shows of a live cluster's past. */
-function openFile(): object | null {
-  if (session.mode === "learn") return learn.file;
-  if (session.mode === "live") return sharedFile.past?.file ?? null;
-  const { connection } = sourceSwitcher;
-  return session.mode === "recording" && connection ? (connection.file ?? connection.shown) : null;
+/** The room's name for the recording or the lesson from a file that this page shows, or for what it shows of a live cluster's past. */
+function openFile(): string {
+  const { route } = router;
+  if (route.kind === "live") return sharedFile.past?.id ?? "";
+  return fileOf(route) + ((route.kind === "recording" && route.cluster) || "");
+}
+
+async function readOpenFile(): Promise<Blob> {
+  const { opened, isFromLogs, saved } = openedRecording;
+  return learn.file ?? (!opened ? sharedFile.past!.file : isFromLogs ? encodeRecording(saved()) : opened.files[0]);
 }
 
 const fileUrl = (id: string) => `./api/classroom/file/${classroom.code}/${id}`;
 const authorization = (token: string) => ({ Authorization: `Bearer ${token}` });
 
 class SharedFile {
-  #failure = $state.raw({ of: null as object | null, sentence: "" });
+  #failure = $state.raw({ of: "", sentence: "" });
   /** Why the class does not get the file that this page shows, in a sentence; "" if it does. */
   readonly failure = $derived(this.#failure.of && this.#failure.of === openFile() ? this.#failure.sentence : "");
   /** The file that this page shows, once the room has it; "" before. */
-  readonly id = $derived.by(() => {
-    const file = openFile();
-    return file && ids.get(file) === classroom.file ? classroom.file : "";
-  });
-  #sending: object | null = null;
-  /** What was opened before the class. */
-  #openedBefore = $state.raw<readonly unknown[]>([]);
+  readonly id = $derived(openFile() === classroom.file ? classroom.file : "");
+  #sending = "";
+  /** The files that were opened during the class, or that the teacher has agreed to show. */
+  #agreed = $state("");
   /** Whether the teacher has to agree before the class gets the file that this page shows. */
-  readonly needsConsent = $derived(session.mode !== "live" && openFile() !== null && this.#openedBefore.includes(session.mode === "learn" ? learn.file : sourceSwitcher.connection?.clusters));
+  readonly needsConsent = $derived(fileOf(router.route) !== "" && !this.#agreed.includes(` ${classroom.code}/${fileOf(router.route)} `));
 
   /** Sends each file that the teacher opens to the room. Must be called while a component is created. */
   start(): void {
-    // This comes first, so that it runs before the page knows that it teaches.
-    $effect(() => {
-      if (sourceSwitcher.inClass !== "teaches") this.#openedBefore = [learn.file, sourceSwitcher.connection?.clusters];
-    });
-    $effect(() => {
-      sourceSwitcher.inClass = classroom.teaches ? "teaches" : classroom.follows ? "follows" : "";
-    });
+    try {
+      this.#agreed = sessionStorage.getItem(consentKey) ?? "";
+    } catch {
+      // The teacher is asked again.
+    }
+    $effect(() => (classroom.teaches ? session.use({ isWatched: true, filesOpened: (id) => this.consent(id) }) : undefined));
     $effect(() => {
       const file = openFile();
       if (classroom.teaches && classroom.connected && file && !this.id && !this.needsConsent) untrack(() => void this.#send(file));
     });
   }
 
-  past = $state.raw<Excerpt | null>(null);
+  past = $state.raw<(Excerpt & { readonly id: string }) | null>(null);
   #recording = false;
 
   /** Keeps the events around an earlier instant of the live cluster for devices that join now; null: the class sees the present. */
@@ -74,23 +80,27 @@ class SharedFile {
     if (!position) this.past = null;
     else if (!isKept && !this.#recording && (position.paused || position.behindMicros > missingMicrosMax)) {
       this.#recording = true;
-      this.past = (await sourceSwitcher.connection?.excerpt()) ?? null;
+      const excerpt = await liveConnection.excerpt();
+      this.past = excerpt && { ...excerpt, id: Math.random().toString(36).slice(2) };
       this.#recording = false;
     }
   }
 
-  consent(): void {
-    this.#openedBefore = [];
+  consent(id = fileOf(router.route)): void {
+    this.#agreed += ` ${classroom.code}/${id} `;
+    try {
+      sessionStorage.setItem(consentKey, this.#agreed);
+    } catch {
+      // The teacher is asked again after a reload.
+    }
   }
 
-  async #send(opened: object): Promise<void> {
-    if (opened === this.#sending) return;
-    this.#sending = opened;
-    const id = ids.get(opened) ?? Math.random().toString(36).slice(2);
-    ids.set(opened, id);
+  async #send(id: string): Promise<void> {
+    if (id === this.#sending) return;
+    this.#sending = id;
     let sentence = "";
     try {
-      const body = opened instanceof Blob ? opened : await sourceSwitcher.connection!.recordingFile();
+      const body = await readOpenFile();
       if (body.size > fileBytesMax) sentence = `This file is too large for your class: it has more than ${fileBytesMax >> 20} MB.`;
       else {
         const response = await fetch(fileUrl(id), { method: "PUT", headers: authorization(classroom.secret), body });
@@ -99,19 +109,19 @@ class SharedFile {
     } catch {
       sentence = "Your class does not get this file, because the server cannot be reached.";
     }
-    this.#failure = { of: opened, sentence };
-    if (this.#sending === opened) this.#sending = null;
+    this.#failure = { of: id, sentence };
+    if (this.#sending === id) this.#sending = "";
   }
 }
 
 export const sharedFile = new SharedFile();
 
 /** The live cluster that this page shows is that of its own server. */
-export const showsOwnCluster = (): boolean => session.mode === "live" && sourceSwitcher.connection?.url === websocketURL(ownAddress());
+export const showsOwnCluster = (): boolean => router.route.kind === "live" && liveConnection.url === websocketURL(ownAddress());
 
 /** What the teacher's page shows, if it is a recording or the server's live cluster. */
 export function shownSource(): Shown | null {
-  if (session.mode === "recording") return sharedFile.id ? { file: sharedFile.id, name: sourceSwitcher.connection?.recording?.fileName ?? "" } : null;
+  if (router.route.kind === "recording") return sharedFile.id ? { file: sharedFile.id, name: session.activity.title } : null;
   return showsOwnCluster() && session.condition.kind === "running" ? { live: true } : null;
 }
 
@@ -131,19 +141,16 @@ export function canOpen(shown: Shown): boolean {
 
 /** Whether this page shows the same as the teacher's, maybe at another instant. */
 export function isShownHere(shown: Shown): boolean {
-  if ("live" in shown) return session.mode === "live" && classroom.live !== null && sourceSwitcher.connection?.url === clusterUrl(classroom.live.id);
-  if (shown.file) {
-    const file = openFile();
-    return file !== null && ids.get(file) === shown.file;
-  }
-  return shown.lesson === undefined ? session.mode === "simulation" : session.mode === "learn" && learn.name === shown.lesson && !learn.file;
+  const { route } = router;
+  if ("live" in shown) return route.kind === "class" && classroom.live !== null && liveConnection.url === clusterUrl(classroom.live.id);
+  if (shown.file) return fileOf(route) === shown.file;
+  return shown.lesson === undefined ? route.kind === "playground" && !route.link : learn.name === shown.lesson && !learn.file;
 }
 
 export async function openShown(shown: Shown): Promise<void> {
   if ("live" in shown) await watchLive();
   else if (shown.file) await openSharedFile(shown.file, shown.lesson === undefined ? shown.name : `${shown.lesson}.md`, shown.lesson !== undefined);
-  else if (shown.lesson === undefined) await sourceSwitcher.switchTo("simulation");
-  else await sourceSwitcher.openLesson(`#learn/${shown.lesson}/${shown.step + 1}`);
+  else await router.navigate(shown.lesson === undefined ? ownRun : lessonRoute(shown.lesson, shown.step), { led: true });
 }
 
 async function fetchFile(id: string): Promise<Blob | null> {
@@ -159,9 +166,8 @@ async function openSharedFile(id: string, name: string, isLesson: boolean): Prom
     session.notice = { tone: "bad", sentence: "What your teacher shows has not arrived.", action: { label: "Try again", run: again } };
     return;
   }
-  const file = new File([body], name);
-  ids.set(file, id);
-  await (isLesson ? sourceSwitcher.openLesson(file) : sourceSwitcher.openFiles([file]));
+  const file = addFiles([new File([body], name)], id);
+  await router.navigate(isLesson ? { kind: "learn", name: "", step: 0, file } : { kind: "recording", file, cluster: 0 }, { led: true });
 }
 
 /** The file with the past of the live cluster that this page has opened. */
@@ -170,9 +176,11 @@ let openedPast = "";
 /** Shows the server's live cluster, and the part of its past that the teacher shows. */
 async function watchLive(): Promise<void> {
   const id = classroom.position?.past ?? "";
-  const past = id ? await fetchFile(id) : null;
-  openedPast = past ? id : "";
-  if (classroom.live && classroom.follows) await sourceSwitcher.watchClass(clusterUrl(classroom.live.id), classroom.live.token, past);
+  const file = id ? await fetchFile(id) : null;
+  const past = file && (await decodeRecording(file).catch(() => null));
+  openedPast = file ? id : "";
+  const { live, follows } = classroom;
+  if (live && follows) await classPlace.show(() => liveActivity(clusterUrl(live.id), live.token, past));
 }
 
 /** The event at the last instant that the teacher has shown; 0 if this page cannot show it. */
@@ -184,7 +192,7 @@ export const isAtOtherInstant = (): boolean => session.seq !== instantSeq && ins
 /** Goes to an instant of a live cluster, whose events have other numbers on each page. */
 export async function goToInstant({ micros, past }: Position): Promise<void> {
   instantSeq = 0;
-  if (past && past !== openedPast && sourceSwitcher.connection!.missingMicros(micros) > missingMicrosMax) await watchLive();
+  if (past && past !== openedPast && liveConnection.missingMicros(micros) > missingMicrosMax) await watchLive();
   const end = performance.now() + eventsMillisMax;
   const reaches = () => {
     const { knownEvents } = session;

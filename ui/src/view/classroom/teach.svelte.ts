@@ -1,11 +1,13 @@
 /** Sends what the teacher's page shows to the class. */
 import { create } from "@bufbuild/protobuf";
+import { formatRoute } from "../../model/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { continues } from "../../source/simulation/followRun";
 import { encodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
+import { liveConnection } from "../live/liveConnection.svelte";
+import { router } from "../navigation/router.svelte";
 import { session } from "../session/session.svelte";
-import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
 import { clusterToken, sharedFile, shownSource, showsOwnCluster } from "./shownSource.svelte";
 
@@ -23,7 +25,7 @@ class Teaching {
   /** Why the class does not see what the page shows, in a sentence; "" if it does. */
   readonly unseen = $derived.by(() => {
     if (classroom.clusters) return "";
-    if (session.mode === "live") return showsOwnCluster() ? "" : "Your class can only watch the live cluster of this page’s own server.";
+    if (router.route.kind === "live") return showsOwnCluster() ? "" : "Your class can only watch the live cluster of this page’s own server.";
     if (sharedFile.failure) return sharedFile.failure;
     return this.#run && this.#tooLong ? "This run has too many actions for your class to follow." : "";
   });
@@ -31,14 +33,14 @@ class Teaching {
   /** Of a lesson, until the teacher tries something else. */
   readonly #step = $derived.by<Shown | null>(() => {
     const { player, file } = learn;
-    if (session.mode !== "learn" || !player || player.wandered || (file && !sharedFile.id)) return null;
+    if (!player || player.wandered || (file && !sharedFile.id)) return null;
     return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: player.target, running: player.running, answered: player.answer >= 0 };
   });
   readonly #question = $derived.by(() => {
     const { player, file } = learn;
     const question = player?.step.question;
     if (classroom.question?.own) return null;
-    const isSeen = session.mode === "learn" && (!file || sharedFile.id !== "");
+    const isSeen = !file || sharedFile.id !== "";
     if (!isSeen || !question || question.answers.length < 2 || player.running) return { id: "", answers: 0 };
     const cut = (text: string) => text.slice(0, textLengthMax);
     const lesson = { title: cut(player.lesson.title), text: cut(question.text), answers: question.answers.map((a) => cut(a.text)) };
@@ -48,7 +50,7 @@ class Teaching {
   /** Changes with everything that makes it another run. */
   readonly #run = $derived.by(() => {
     if (this.#source) return JSON.stringify(this.#source);
-    const isRun = session.mode === "simulation" || (session.mode === "learn" && learn.player?.wandered && !sharedFile.needsConsent);
+    const isRun = session.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
     return isRun && session.status && session.seq > 0 ? `${session.runs} ${session.status.branchId} ${session.status.actions}` : "";
   });
   /** The run whose positions the class can follow. */
@@ -69,7 +71,7 @@ class Teaching {
     });
     $effect(() => {
       // After a reload, the class still has its question.
-      const loading = !learn.player && location.hash.startsWith("#learn/");
+      const loading = !learn.player && formatRoute(router.target).startsWith("#learn/");
       if (classroom.connected && !loading && this.#question) classroom.send({ ask: this.#question });
     });
     // Whoever says what is right has ended the vote.
@@ -127,7 +129,7 @@ class Teaching {
   #sendPosition(): void {
     if (!this.#sent || this.#sent !== this.#run) return;
     const { nowMicros: micros, seq, playing, speedIndex: speed } = session;
-    const live = session.mode === "live" ? sourceSwitcher.connection?.position : null;
+    const live = showsOwnCluster() ? liveConnection.position : null;
     // The present needs no positions.
     const present = live && !live.paused && !live.byHand;
     void sharedFile.keepPast(live && !present ? live : null);

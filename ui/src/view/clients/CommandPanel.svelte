@@ -12,7 +12,8 @@
   import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { loadAdvice } from "../../source/staticSite";
-  import { recoveryCheck } from "../checks/recoveryCheck.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
+  import { lessonFocus } from "../session/lessonFocus.svelte";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { session } from "../session/session.svelte";
   import { whenIdle } from "../widgets/whenIdle";
@@ -75,6 +76,11 @@
     return whenIdle(() => void import("../../model/command/parseCommand").catch(() => {}));
   });
 
+  // Some steps of lessons have the command ready.
+  $effect(() => {
+    if (lessonFocus.typed) beginCommand(lessonFocus.typed);
+  });
+
   export function focus(): void {
     input.focus();
     input.select();
@@ -114,7 +120,7 @@
   }
 
   const suggestion = $derived(
-    session.mode === "simulation" && session.playing && !error ? suggestCommand(session.cluster, session.history, session.regionId, session.nowMicros) : null,
+    session.activity.ownsRun && session.playing && !error ? suggestCommand(session.cluster, session.history, session.regionId, session.nowMicros) : null,
   );
 
   async function run(text: string): Promise<void> {
@@ -137,7 +143,7 @@
           error = toSentence(unsupportedReason(Capability.CHECK_RECOVERY));
           return;
         }
-        recoveryCheck.open = true;
+        dialogs.recovery = true;
         break;
       case "until":
         if (!session.can(Capability.WATCH)) {
@@ -185,7 +191,7 @@
       error = session.notice.sentence;
       session.notice = null;
     } else {
-      error = session.mode === "live" ? "The connection was lost before a response arrived. Check whether the command was applied before you send it again." : "The simulation did not respond, so nothing was sent. Try again.";
+      error = session.words.noResponse;
     }
     return false;
   }

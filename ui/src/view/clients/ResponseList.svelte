@@ -8,7 +8,6 @@
   import type { Operation } from "../../model/state";
   import { RequestHeaderSchema, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { liveRequests } from "../session/liveRequests.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
@@ -27,7 +26,8 @@
   /** The newest response is always visible, earlier ones only on request. */
   let allShown = $state(false);
   const severalRegions = $derived(session.regions.length > 1);
-  const ownOperations = $derived(session.simulated ? session.cluster.operations.filter((o) => o.workloadClient === 0) : liveRequests.operations);
+  const listed = $derived(session.contributed("operations"));
+  const ownOperations = $derived(listed ?? session.cluster.operations.filter((o) => o.workloadClient === 0));
   const operations = $derived(ownOperations.slice(-shownMax).reverse());
 
   /** The newest response, if it was there before the message; otherwise 0. */
@@ -53,7 +53,7 @@
 
   function describeTarget(operation: Operation): string {
     // A live cluster does not say where its client is.
-    const storeId = operation.toStore || (session.simulated ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
+    const storeId = operation.toStore || (session.simulation ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
     return storeId > 0 ? `→ ${storeName(storeId)}` : "waiting for a leader";
   }
 
@@ -76,10 +76,8 @@
   {#if !message}<p class="muted">
     {#if !session.lacks(Capability.READ) || session.condition.kind === "loading"}
       Type a command and press Enter.
-    {:else if session.mode === "recording"}
-      You cannot send commands to a recording.
     {:else}
-      You can only watch this cluster. To send commands, connect with an operator's token.
+      {session.words.noCommands}
     {/if}
   </p>{/if}
 {:else}
@@ -91,7 +89,7 @@
       {@const response = describeOutcome(operation)}
       {@const shown = allShown || (at === 0 && operation.id !== readId)}
       <li class:visually-hidden={!shown}>
-        {#if session.simulated}
+        {#if !listed}
           <button class="command" type="button" title="Follow this command" tabindex={shown ? 0 : -1} onclick={() => sharedSelection.select({ kind: "operation", id: operation.id })}><b>{formatCommand(operation)}</b></button>
         {:else}
           <b>{formatCommand(operation)}</b>
@@ -113,7 +111,7 @@
           {/if}
         {:else}
           <span class="wait">pending for {formatDuration(session.nowMicros - operation.startedMicros)}</span>
-          <span class="muted">{describeTarget(operation)}{session.playing || session.mode !== "simulation" ? "" : ". Press Play to continue."}</span>
+          <span class="muted">{describeTarget(operation)}{session.playing || !session.activity.ownsRun ? "" : ". Press Play to continue."}</span>
         {/if}
       </li>
     {/each}

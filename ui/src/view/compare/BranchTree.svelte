@@ -6,7 +6,7 @@
   import { onMount, tick } from "svelte";
   import { formatSeconds } from "../../model/format";
   import { session } from "../session/session.svelte";
-  import { openComparison } from "./openComparison.svelte";
+  import { openComparison } from "./openComparison";
   import { listBranches, setLabel, type ListedBranch } from "./branches.svelte";
 
   interface Props {

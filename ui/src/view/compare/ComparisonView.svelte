@@ -27,7 +27,7 @@
   const { cluster, history } = $derived(comparison.state);
   const region = $derived(listRegions(cluster).find((r) => r.id === session.regionId));
   const act = (action: Action) => void comparison.act(action);
-  const inLesson = $derived(session.mode === "learn");
+  const inLesson = session.activity.guided;
   const { difference } = $derived(comparison);
 </script>
 

@@ -10,6 +10,7 @@ import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { EventLog } from "../../source/events/eventLog";
 import { Simulation } from "../../source/simulation/simulation";
 import type { Viewer } from "../../source/source";
+import type { Extension } from "../session/activity";
 import { session } from "../session/session.svelte";
 import { Reading } from "./reading";
 
@@ -22,7 +23,10 @@ interface Difference {
 /** The other run is kept as a branch when nothing has moved for this long. */
 const restMillis = 400;
 
-class Comparison {
+export class Comparison {
+  /** The component that shows it. */
+  view: Extension["beside"];
+  #remove = () => {};
   /** What the other run shows. */
   state = $state.raw<SessionState>(noSessionState);
   /** What is special about the session's run and about the other one. */
@@ -54,6 +58,7 @@ class Comparison {
   #newViewer(): Viewer {
     const turn = this.#turn;
     const isCurrent = () => turn === this.#turn;
+    session.signal.addEventListener("abort", () => isCurrent() && this.#stop());
     const update = (state: SessionState) => (isCurrent() ? (this.state = state) : noSessionState);
     return {
       frame: (frame, reset, at) => update(applyFrame(this.state, frame, reset, at)),
@@ -191,7 +196,12 @@ class Comparison {
   #begin(): void {
     this.#run = session.runs;
     this.#branches = "";
-    session.alsoAct = (action) => void this.act(action);
+    this.#remove();
+    const act: Extension["act"] = (action, send) => {
+      void this.act(action);
+      return send();
+    };
+    this.#remove = session.use({ beside: this.view, act });
     this.follow(session.nowMicros);
   }
 
@@ -203,7 +213,7 @@ class Comparison {
     this.#other = null;
     this.state = noSessionState;
     this.difference = null;
-    session.alsoAct = () => {};
+    this.#remove();
   }
 
   /** Keeps the other run as a branch of this one, unless it is one already. Returns the branch, or 0 if it is another run. */

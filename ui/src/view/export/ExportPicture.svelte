@@ -1,6 +1,7 @@
 <!-- A picture of the stage or the timeline at the instant that the page shows. -->
 <script lang="ts">
   import { describeLeadership } from "../../model/describe/summary";
+  import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -10,7 +11,7 @@
 
   const { Stage }: { Stage: StageComponent } = $props();
   const { cluster, regionId, nowMicros } = session;
-  const when = session.simulated ? `, ${(nowMicros / 1e6).toFixed(2)} s after the start` : "";
+  const when = session.capabilities.has(Capability.EXPORT_RUN) ? `, ${(nowMicros / 1e6).toFixed(2)} s after the start` : "";
 
   let subject = $state<"stage" | "timeline">("stage");
   let theme = $state<Theme>(preferences.theme);

@@ -1,7 +1,7 @@
 /** An animation of the stage, drawn frame by frame next to the one on the page. */
 import { formatSeconds } from "../../model/format";
 import type { Theme } from "../session/preferences.svelte";
-import { drawPicture, paintPicture, type Picture } from "./picture";
+import { drawPicture, paintPicture, type AnimationEncoder, type Picture } from "./picture";
 import { StageFigure, type StageComponent } from "./stageFigure.svelte";
 import type { Instant } from "./stretch";
 
@@ -11,12 +11,6 @@ export type AnimationFormat = "gif" | "webm" | "mp4";
 export const frameMillis = 50;
 /** How long the last frame stays before the animation repeats. */
 const lastFrameMillis = 2000;
-
-export interface AnimationEncoder {
-  add(context: CanvasRenderingContext2D, millis: number): void | Promise<void>;
-  finish(): Promise<Blob>;
-  cancel?(): Promise<void>;
-}
 
 interface AnimationOptions {
   readonly format: AnimationFormat;

@@ -1,6 +1,6 @@
 /** Writes an animated GIF. */
 import { applyPalette, GIFEncoder, quantize } from "gifenc";
-import type { AnimationEncoder } from "./animation";
+import type { AnimationEncoder } from "./picture";
 
 const coloursMax = 255;
 /** GIF: the next frame is drawn over this one. */

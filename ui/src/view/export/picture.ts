@@ -87,3 +87,9 @@ export function download(content: BlobPart, type: string, name: string): void {
   a.click();
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
+
+export interface AnimationEncoder {
+  add(context: CanvasRenderingContext2D, millis: number): void | Promise<void>;
+  finish(): Promise<Blob>;
+  cancel?(): Promise<void>;
+}

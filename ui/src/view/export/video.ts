@@ -1,6 +1,6 @@
 /** Writes videos, as far as the browser can encode them. */
 import { BufferTarget, CanvasSource, getFirstEncodableVideoCodec, Mp4OutputFormat, Output, Quality, WebMOutputFormat, type VideoCodec } from "mediabunny";
-import type { AnimationEncoder } from "./animation";
+import type { AnimationEncoder } from "./picture";
 
 type VideoFormat = "webm" | "mp4";
 

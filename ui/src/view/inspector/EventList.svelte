@@ -3,7 +3,6 @@
   import { groupsInDetail } from "../../model/history/eventFilter";
   import { eventGroups, type EventGroup } from "../../model/history/history";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { pauseConditions } from "../session/pauseConditions.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -87,9 +86,9 @@
       <button class="toggle" type="button" aria-expanded={choosing} onclick={() => (choosing = !choosing)}>Filter</button>
     </div>
   </div>
-  {#if pauseConditions.list.length > 0}
+  {#if session.activity.pauseConditions?.list.length}
     <ul aria-label="Pauses">
-      {#each pauseConditions.list as { id, text, once } (id)}
+      {#each session.activity.pauseConditions.list as { id, text, once } (id)}
         <li>
           {once ? "Plays until" : "Pauses when"} {text}
           <button class="as-link" type="button" aria-label="Remove: {text}" onclick={() => session.removePauseCondition(id)}>Remove</button>

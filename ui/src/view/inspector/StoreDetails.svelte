@@ -7,7 +7,6 @@
   import type { Store } from "../../model/state";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -129,7 +128,7 @@
   {/if}
 </section>
 
-{#if sourceSwitcher.memberMetrics}<sourceSwitcher.memberMetrics storeId={store.id} />{/if}
+{#if session.activity.storeDetails}<session.activity.storeDetails storeId={store.id} />{/if}
 
 {#if peer && uncommitted}
   <CommitBlockerList regionId={peer.regionId} storeId={uncommitted.storeId} index={uncommitted.index} />

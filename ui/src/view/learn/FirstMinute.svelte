@@ -1,6 +1,7 @@
 <!-- What a first visit opens with: a cluster, one sentence and one thing to do. It is a lesson without a card. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { router } from "../navigation/router.svelte";
   import { session } from "../session/session.svelte";
   import LessonText from "./LessonText.svelte";
   import { learn } from "./learn.svelte";
@@ -27,10 +28,7 @@
     if (document.activeElement === document.body) wayOn?.focus();
   });
 
-  function openPlayground(): void {
-    learn.close();
-    session.showSimulation();
-  }
+  const openPlayground = () => void router.navigate(router.playground);
 
   function goOn(said: string): void {
     feedback = said;

@@ -4,10 +4,10 @@ import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { parseLesson } from "../../lesson/parseLesson";
 import { isClientRequest } from "../../lesson/script";
 import type { PanelName } from "../../lesson/lesson";
-import { Simulation } from "../../source/simulation/simulation";
-import { isStaticSite } from "../../source/staticSite";
-import { loadAdvice } from "../../source/staticSite";
-import { openComparison } from "../compare/openComparison.svelte";
+import { lessonRoute, type Route } from "../../model/route";
+import { isStaticSite, loadAdvice } from "../../source/staticSite";
+import { openComparison } from "../compare/openComparison";
+import { router } from "../navigation/router.svelte";
 import { announcer } from "../session/announcer.svelte";
 import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";
@@ -15,10 +15,28 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 import { loadProgress, saveProgress, type Progress } from "./progress";
 
 /** The lesson that a first visit opens with. */
-const firstMinute = "first-minute";
+export const firstMinute = "first-minute";
 
 const lateMillisMax = 300;
-const noLesson = (name: string) => `There is no lesson "${name}". Choose one from the list.`;
+
+export interface LoadedLesson {
+  readonly name: string;
+  readonly text: string;
+  /** The user's files, the lesson's first; none if the server has it. */
+  readonly files?: readonly File[];
+  /** When the server's file was changed, if somebody may be editing it: see `raftplay serve --lessons`. */
+  readonly changedAt?: string | null;
+}
+
+/** Resolves with a sentence if the server cannot be reached, and with "" if it has no such file. */
+export async function fetchLesson(name: string): Promise<LoadedLesson | string> {
+  try {
+    const response = await fetch(`${lessonsFolder}${name}.md`);
+    return response.ok ? { name, text: await response.text(), changedAt: response.headers.get("last-modified") } : "";
+  } catch {
+    return `The lesson could not be loaded. ${loadAdvice}`;
+  }
+}
 
 /** How a class takes part in the lesson's questions; see view/classroom. */
 interface ClassVote {
@@ -62,41 +80,22 @@ class Learn {
     return this.current?.player;
   }
 
-  /** Opens "#learn", "#learn/03-network-splits" or "#learn/03-network-splits/4". */
-  async openLink(link: string): Promise<void> {
-    const [, name = "", step = "1"] = /^#learn(?:\/([\w%.~-]+)(?:\/(\d{1,3}))?)?$/.exec(link) ?? [];
-    if (session.mode !== "learn" || name !== this.name || name === "") await this.open(name, Math.max(0, Number(step) - 1));
-  }
-
   /** Opens the list of lessons, or a lesson at a step, which counts from 0. */
   async open(name = "", step = 0): Promise<void> {
-    this.error = "";
-    if (session.mode !== "learn") session.show("learn", (viewer) => new Simulation(viewer));
-    session.admit = (action) => this.current?.player.admit(action) ?? "";
-    lessonFocus.pick = (storeId) => this.#pick(storeId);
-    session.onWatchMet = (met) => this.current?.player.watchMet(met);
-    // The first minute does not wait for the list.
-    if (name === firstMinute) void this.#loadCatalog();
-    else if (!this.catalog) await this.#loadCatalog();
-    this.current?.player.stop();
-    this.current = null;
-    this.name = name;
-    this.file = null;
-    this.#updateLink(step);
-    this.#updateFocus();
-    if (name) await this.#start(name, step);
+    await router.navigate(lessonRoute(name, step));
   }
 
-  /** Leaves the lessons. The open one can be continued later. */
-  close(): void {
-    this.current?.player.stop();
-    this.current = null;
-    this.name = "";
-    this.#remember({});
-    Object.assign(lessonFocus, { panels: null, pointsAt: [], typed: "", pick: () => false });
-    session.admit = () => "";
-    session.onWatchMet = () => {};
-    history.replaceState(null, "", location.pathname + location.search);
+  /** Shows a lesson until the signal ends it. It can be continued later. */
+  enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, signal: AbortSignal): void {
+    Object.assign(this, { name: lesson.name, file: lesson.files?.[0] ?? null, error: "" });
+    signal.addEventListener("abort", () => {
+      this.player?.stop();
+      Object.assign(this, { current: null, name: "", file: null });
+      Object.assign(lessonFocus, { panels: null, pointsAt: [] });
+      this.#remember({});
+    });
+    this.#updateFocus();
+    void this.#play(lesson, route.step, signal);
   }
 
   choose(answer: number): void {
@@ -123,63 +122,33 @@ class Learn {
     else session.play();
   }
 
-  /** Opens the first minute. */
-  async welcome(): Promise<void> {
-    await this.open(firstMinute);
+  /** Resolves with a sentence if there is no list of lessons. */
+  async loadCatalog(): Promise<string> {
+    if (this.catalog) return "";
+    const list = await fetchLesson("README");
+    if (typeof list === "string") return list || "This page has no lessons.";
+    this.catalog = parseCatalog(list.text);
+    return "";
   }
 
-  async #loadCatalog(): Promise<void> {
-    const text = await this.#fetch("README");
-    if (text !== null) this.catalog = parseCatalog(text);
-  }
-
-  async #fetch(name: string): Promise<string | null> {
-    try {
-      const response = await fetch(`${lessonsFolder}${name}.md`);
-      this.#changedAt = response.headers.get("last-modified");
-      if (response.ok) return await response.text();
-      this.error = name === "README" ? "This page has no lessons." : noLesson(name);
-    } catch {
-      this.error = `The lesson could not be loaded. ${loadAdvice}`;
-    }
-    return null;
-  }
-
-  async #start(name: string, step: number): Promise<void> {
-    const known = this.opening || !this.catalog || this.items.some((i) => i.name === name);
-    const text = known ? await this.#fetch(name) : null;
-    if (!known) this.error = noLesson(name);
-    if (name !== this.name) return;
-    if (text === null) this.name = "";
-    else await this.#play(text, step);
-    if (this.#changedAt && !isStaticSite) this.#reloadWhenChanged(name);
-  }
-
-  /** Opens a lesson from a file of the user. */
-  async openFile(file: File): Promise<void> {
-    await this.open();
-    this.file = file;
-    this.name = file.name.replace(/\.md$/, "");
-    await this.#play(await file.text(), 0);
-  }
-
-  async #play(text: string, step: number): Promise<void> {
-    const { name } = this;
-    const lesson = parseLesson(text);
+  async #play(loaded: LoadedLesson, step: number, signal: AbortSignal): Promise<void> {
+    const lesson = parseLesson(loaded.text);
+    if (loaded.changedAt && !isStaticSite) this.#reloadWhenChanged(loaded, signal);
     if (lesson.steps.length === 0) {
       this.error = `Line ${lesson.mistakes[0].line} of the lesson: ${lesson.mistakes[0].sentence}.`;
       return;
     }
     this.current?.player.stop();
+    const { viewer } = session.activity;
     const player: LessonPlayer = new LessonPlayer(
       lesson,
       {
         get state() {
-          return session.state;
+          return viewer.state;
         },
-        send: (command) => session.request(command),
-        play: async () => session.play(),
-        compare: async (...runs) => (await openComparison())?.withRun(...runs),
+        send: (command) => (signal.aborted ? Promise.resolve(null) : session.request(command)),
+        play: async () => void (signal.aborted || session.play()),
+        compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),
       },
       () => this.#onChange(player),
     );
@@ -188,7 +157,7 @@ class Learn {
     this.starting = !session.hello;
     if (!this.opening) this.current = { player };
     await session.loaded();
-    if (name !== this.name || (this.current && this.current.player !== player)) return;
+    if (signal.aborted || (this.current && this.current.player !== player)) return;
     this.starting = false;
     this.current = { player };
     await player.start(first);
@@ -200,20 +169,14 @@ class Learn {
   /** When a step has ended by itself. */
   #endedMillis = -Infinity;
 
-  /** When the server's file was changed, if somebody may be editing it: see `raftplay serve --lessons`. */
-  #changedAt: string | null = null;
-
   /** Shows a new version of the lesson at the same step. */
-  #reloadWhenChanged(name: string): void {
-    const shown = this.#changedAt;
-    setTimeout(async () => {
-      if (name !== this.name || shown !== this.#changedAt) return;
+  #reloadWhenChanged({ name, changedAt }: LoadedLesson, signal: AbortSignal): void {
+    const timer = setInterval(async () => {
       const response = await fetch(`${lessonsFolder}${name}.md`, { method: "HEAD" }).catch(() => null);
-      const changedAt = response?.headers.get("last-modified") ?? shown;
-      if (name !== this.name) return;
-      if (changedAt === shown) this.#reloadWhenChanged(name);
-      else await this.#start(name, this.current?.player.stepIndex ?? 0);
+      const isChanged = (response?.headers.get("last-modified") ?? changedAt) !== changedAt;
+      if (isChanged && !signal.aborted && router.target === router.route) void router.navigate(router.route, { led: true });
     }, 1000);
+    signal.addEventListener("abort", () => clearInterval(timer));
   }
 
   #onChange(player: LessonPlayer): void {
@@ -226,7 +189,7 @@ class Learn {
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;
     announcer.announce(player.step.text.replace(/[*`]/g, ""));
-    this.#updateLink(player.stepIndex);
+    if (!this.opening) router.update({ ...router.route, step: player.stepIndex } as Route);
     // Those who have crashed a leader in their first minute have done what the first lesson is about.
     const done = this.opening ? (this.items[0]?.name ?? "") : this.name;
     const finished = player.atEnd && done && !this.progress.finished.includes(done) ? [...this.progress.finished, done] : this.progress.finished;
@@ -240,7 +203,7 @@ class Learn {
   }
 
   /** Answers the question "which store?". */
-  #pick(storeId: number): boolean {
+  pick(storeId: number): boolean {
     const player = this.current?.player;
     const answer = player?.step.question?.answers.findIndex((a) => a.text === `S${storeId}`) ?? -1;
     if (!player || player.running || player.answer >= 0 || answer < 0) return false;
@@ -249,12 +212,6 @@ class Learn {
   }
 
   #shownStep: object | null = null;
-
-  #updateLink(step: number): void {
-    if (this.opening) return;
-    const link = ["#learn", this.name, step > 0 ? step + 1 : ""].filter((part) => part !== "").join("/");
-    if (location.hash !== link) history.replaceState(null, "", link);
-  }
 
   /** Shows the panels that the lesson has introduced so far. */
   #updateFocus(): void {

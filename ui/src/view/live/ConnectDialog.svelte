@@ -1,9 +1,9 @@
 <!-- Asks for the address and the token of a live cluster's server. -->
 <script lang="ts">
-  import { tick, untrack } from "svelte";
+  import { tick } from "svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { liveConnection } from "./liveConnection.svelte";
-  import { ownAddress, savedToken, websocketURL } from "./serverAddress";
+  import { ownAddress, savedAddress, savedToken, websocketURL } from "./serverAddress";
 
   const id = $props.id();
   let address = $state("");
@@ -17,8 +17,7 @@
 
   $effect(() => {
     if (!liveConnection.connectDialogOpen) return;
-    // Read without tracking: it would otherwise overwrite the user's input.
-    const known = untrack(() => liveConnection.address) || here;
+    const known = liveConnection.chosen?.address ?? savedAddress();
     address = known;
     token = savedToken(known);
     error = "";

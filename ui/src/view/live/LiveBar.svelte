@@ -9,8 +9,9 @@
   import { announcer } from "../session/announcer.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
+  import ConnectDialog from "./ConnectDialog.svelte";
+  import EventFilterDialog from "./EventFilterDialog.svelte";
   import { liveConnection } from "./liveConnection.svelte";
-  import { sourceSwitcher } from "./sourceSwitcher.svelte";
   import { describeLiveFilter, isUnfiltered } from "./liveEventFilter";
   import { formatDelay, describeReplacement, describeShownShare } from "./statusText";
 
@@ -57,7 +58,7 @@
 
 <section class="live" aria-label="Live cluster">
   <span class="chip state {connection.kind}" class:behind={behindOnPurpose}>{positionLabel}</span>
-  {#if behindOnPurpose && connection.kind === "attached" && sourceSwitcher.inClass !== "follows"}
+  {#if behindOnPurpose && connection.kind === "attached" && !session.contributed("follows")}
     <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>Back to live</button>
   {/if}
   {#if connection.kind === "waiting" || connection.kind === "closed"}
@@ -88,18 +89,18 @@
     {#each liveConnection.metrics.at(-1)?.members ?? [] as { storeId, problems } (storeId)}
       {#each problems as problem (problem)}<span class="notice bad">{storeName(Number(storeId))}: {problem}</span>{/each}
     {/each}
-    {#if leaderChanged && !sourceSwitcher.explained}
-      <button class="btn" type="button" onclick={() => (sourceSwitcher.explained = true)}>Why did the leader change?</button>
+    {#if leaderChanged && !liveConnection.explained}
+      <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>Why did the leader change?</button>
     {/if}
     {#if skippedNotice}<span class="notice" title="Playback was too far behind the cluster, so it skipped to the present">{skippedNotice}</span>{/if}
   {/if}
   {#if filtered}
     <button class="btn event-filter filtered" type="button" aria-haspopup="dialog" title="Choose which events are shown" onclick={() => (liveConnection.filterDialogOpen = true)}>Showing {describeLiveFilter(liveConnection.eventFilter)}</button>
     <button class="btn" type="button" onclick={() => void liveConnection.showEverything()}>Show everything</button>
-  {:else if session.can(Capability.FILTER_EVENTS) && sourceSwitcher.inClass !== "follows"}
+  {:else if session.can(Capability.FILTER_EVENTS) && !session.contributed("follows")}
     <button class="btn event-filter" type="button" aria-haspopup="dialog" title="Choose which events are shown" onclick={() => (liveConnection.filterDialogOpen = true)}>Showing: everything</button>
   {/if}
-  {#if sourceSwitcher.inClass !== "follows"}
+  {#if !session.contributed("follows")}
     <div class="button-row">
       {#if liveConnection.recordingStart}
         {@const { moment, when } = liveConnection.recordingStart}
@@ -113,6 +114,8 @@
     </div>
   {/if}
 </section>
+<ConnectDialog />
+<EventFilterDialog />
 
 <style>
   .live {

@@ -1,9 +1,9 @@
 <!-- The cluster's metrics over time: commands per second, latency and leader changes, as charts and as text. -->
 <script lang="ts">
-  import { session } from "../session/session.svelte";
   import MetricsChart from "./MetricsChart.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { buildCharts, describeMetrics, pointsMax } from "./metrics";
+  import { openedRecording } from "./openedRecording.svelte";
 
   const points = $derived(liveConnection.metrics.slice(-pointsMax));
   const charts = $derived(buildCharts(points));
@@ -13,7 +13,7 @@
 <div class="metrics">
   {#if points.length < 2}
     <p class="muted">
-      {session.mode === "recording" ? "The recording is too short for metrics." : "The first values will appear within two seconds."}
+      {openedRecording.shown ? "The recording is too short for metrics." : "The first values will appear within two seconds."}
     </p>
   {:else}
     {#each charts as chart (chart.title)}

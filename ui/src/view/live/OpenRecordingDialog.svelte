@@ -1,31 +1,37 @@
 <!-- Opens a recording, a run or the logs of an etcd cluster. -->
 <script lang="ts">
+  import { openFiles } from "../navigation/openFiles";
+  import { router } from "../navigation/router.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
+  import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-  import { liveConnection } from "./liveConnection.svelte";
-  import { sourceSwitcher } from "./sourceSwitcher.svelte";
+  import { openedRecording } from "./openedRecording.svelte";
 
   let error = $state("");
   const id = $props.id();
 
   $effect(() => {
-    if (!liveConnection.recordingDialogOpen) return;
-    error = "";
-    return () => liveConnection.stopReading();
+    if (dialogs.files) error = "";
   });
+
+  function close(): void {
+    if (dialogs.files && openedRecording.reading !== null) router.stay();
+    dialogs.files = false;
+  }
 
   async function open(files: FileList | null): Promise<void> {
     error = "";
-    if (files?.length) error = await liveConnection.open([...files]);
+    if (files?.length) error = await openFiles([...files], true);
   }
 </script>
 
-<Dialog bind:open={liveConnection.recordingDialogOpen} title="Open a recording or logs">
+<Dialog bind:open={() => dialogs.files, close} title="Open a recording or logs">
   <p>
     <b>Logs of etcd</b>, such as those of a Kubernetes cluster: the page shows why the leader changed, vote by vote. Take the logs of all members if
-    you can.{#if sourceSwitcher.inClass !== "teaches"}{" "}They do not leave this browser.{/if}
+    you can.{#if !session.contributed("isWatched")}{" "}They do not leave this browser.{/if}
   </p>
   <p><b>A recording</b> contains the events of a live cluster, and plays without a server. An exported run opens in the simulation.</p>
-  {#if sourceSwitcher.inClass === "teaches"}<p>Your class will see what you open, with names and addresses.</p>{/if}
+  {#if session.contributed("isWatched")}<p>Your class will see what you open, with names and addresses.</p>{/if}
   <div>
     <label for={id}>Files</label>
     <input
@@ -33,15 +39,15 @@
       class="field"
       type="file"
       multiple
-      disabled={liveConnection.reading !== null}
+      disabled={openedRecording.reading !== null}
       aria-describedby={error ? `${id}-wrong` : undefined}
       onchange={(e) => void open(e.currentTarget.files)}
     />
   </div>
-  {#if liveConnection.reading !== null}
+  {#if openedRecording.reading !== null}
     <div class="reading">
-      <progress aria-label="Reading the logs" value={liveConnection.reading}></progress>
-      <button class="btn" type="button" onclick={() => liveConnection.stopReading()}>Cancel</button>
+      <progress aria-label="Reading the logs" value={openedRecording.reading}></progress>
+      <button class="btn" type="button" onclick={() => router.stay()}>Cancel</button>
     </div>
   {/if}
   {#if error}<p id="{id}-wrong" class="bad" role="alert">{error}</p>{/if}

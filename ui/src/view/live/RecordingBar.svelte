@@ -2,43 +2,50 @@
 <script lang="ts">
   import { storeName } from "../../model/describe";
   import { formatCount, formatDuration } from "../../model/format";
+  import { withoutNames } from "../../source/recording/anonymousRecording";
+  import { encodeRecording } from "../../source/recording/recording";
+  import { router } from "../navigation/router.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-  import { liveConnection } from "./liveConnection.svelte";
-  import { sourceSwitcher } from "./sourceSwitcher.svelte";
+  import { downloadRecording } from "./liveConnection.svelte";
+  import { openedRecording } from "./openedRecording.svelte";
 
-  const recording = $derived(liveConnection.recording);
-  const isFromLogs = $derived((liveConnection.shown?.notes.length ?? 0) > 0);
+  const { opened, shown, saved, isFromLogs } = openedRecording;
+  const { segments, wallMicros } = shown!;
+  const first = segments[0].keyframe!.timeMicros;
+  const last = segments[segments.length - 1];
+  const end = last.events.at(-1)?.timeMicros ?? last.keyframe!.timeMicros;
+  const gapEvents = segments.reduce((sum, s) => sum + Number(s.gap?.events ?? 0n), 0);
+  const began = new Date(Number((wallMicros + first) / 1000n));
+  // Other times are as in the logs.
+  const when = isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString() : "unknown date";
   let saving = $state(false);
   let anonymous = $state(false);
 
   async function save(): Promise<void> {
-    await liveConnection.saveShown(anonymous);
+    downloadRecording(await encodeRecording(anonymous ? withoutNames(saved()) : saved()));
     saving = false;
   }
 </script>
 
 <section class="recording" aria-label="Recording">
   <span class="chip">{isFromLogs ? "From logs" : "Recording"}</span>
-  {#if recording}
-    <span class="name">{recording.fileName}</span>
-    {#if liveConnection.clusters.length > 1}
-      <select class="field" aria-label="Cluster" onchange={(e) => liveConnection.show(liveConnection.clusters[e.currentTarget.selectedIndex], recording.fileName)}>
-        {#each liveConnection.clusters as cluster, at (at)}
-          <option selected={cluster === liveConnection.shown}>{cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))).join(", ")}</option>
-        {/each}
-      </select>
-    {/if}
-    <span class="muted">
-      {recording.when}, {formatDuration(recording.micros)}, {formatCount(session.headSeq)} events{recording.gapEvents > 0
-        ? `; ${formatCount(recording.gapEvents)} more were not recorded`
-        : ""}
-    </span>
+  <span class="name">{session.activity.title}</span>
+  {#if opened!.clusters.length > 1}
+    <select class="field" aria-label="Cluster" onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
+      {#each opened!.clusters as cluster, at (at)}
+        <option selected={cluster === shown}>{cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))).join(", ")}</option>
+      {/each}
+    </select>
   {/if}
+  <span class="muted">
+    {when}, {formatDuration(Number(end - first))}, {formatCount(session.headSeq)} events{gapEvents > 0 ? `; ${formatCount(gapEvents)} more were not recorded` : ""}
+  </span>
   <span class="gap"></span>
-  {#if sourceSwitcher.inClass !== "follows"}
+  {#if !session.contributed("follows")}
     {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>Save recording…</button>{/if}
-    <button class="btn" type="button" onclick={() => (liveConnection.recordingDialogOpen = true)}>Open…</button>
+    <button class="btn" type="button" onclick={() => (dialogs.files = true)}>Open…</button>
   {/if}
 </section>
 

@@ -1,29 +1,17 @@
-/** The state of the connection to a live cluster, or of an open recording, beside the cluster itself. */
-import { formatCount, formatList, showClockTimes } from "../../model/format";
+/** The state of the connection to a live cluster, beside the cluster itself. */
+import { formatCount } from "../../model/format";
 import type { MetricsPoint, Recording } from "../../pb/sessionpb/v1/session_pb";
 import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/live/liveCluster";
 import type { PlaybackPosition } from "../../source/playback/playback";
-import { withoutNames } from "../../source/recording/anonymousRecording";
-import { readLogs, type ReadLogs } from "../../source/logs/readLogs";
-import { RecordingError, RecordingSource, decodeRecording, encodeRecording, parseRecording } from "../../source/recording/recording";
-import { readSavedFile } from "../../source/files/savedFile";
-import { binaryProblem } from "../../source/files/savedText";
 import type { ConnectionState } from "../../source/live/serverConnection";
+import type { Viewer } from "../../source/source";
+import { download } from "../export/picture";
+import { router } from "../navigation/router.svelte";
 import { announcer } from "../session/announcer.svelte";
 import { session } from "../session/session.svelte";
 import { showEverything, filterToProto, describeRefusal, describeLiveFilter, type LiveEventFilter } from "./liveEventFilter";
-import { openRun } from "./openRun";
-import { savedAddress, saveAddress, savedToken, websocketURL } from "./serverAddress";
-import { sourceSwitcher } from "./sourceSwitcher.svelte";
+import { saveAddress } from "./serverAddress";
 import { formatDelay } from "./statusText";
-
-interface RecordingInfo {
-  readonly fileName: string;
-  /** In the user's time zone. */
-  readonly when: string;
-  readonly micros: number;
-  readonly gapEvents: number;
-}
 
 const noticeMillis = 8000;
 
@@ -33,149 +21,52 @@ class LiveConnection {
   metrics = $state.raw<readonly MetricsPoint[]>([]);
   /** The last time that playback skipped events. */
   eventsSkipped = $state.raw<{ readonly events: number; readonly millis: number } | null>(null);
-  address = $state("");
+  /** The server that the user has named. */
+  chosen: { readonly address: string; readonly token: string } | null = null;
   /** That of the websocket. */
   url = $state("");
   connectDialogOpen = $state(false);
-  recordingDialogOpen = $state(false);
+  /** The page explains the changes of leader. */
+  explained = $state(false);
   /** The event filter of this and later connections to the same server. */
   eventFilter = $state.raw<LiveEventFilter>(showEverything);
   filterDialogOpen = $state(false);
-  recording = $state.raw<RecordingInfo | null>(null);
-  /** How much of the logs has been read, up to 1; null: none are being read. */
-  reading = $state<number | null>(null);
-  /** The recordings that were made from logs, one for each cluster, and the logs by name. */
-  clusters = $state.raw<readonly Recording[]>([]);
-  logs = $state.raw<ReadonlyMap<string, File>>(new Map());
-  /** The one of them that the page shows, or the recording that was opened. */
-  shown = $state.raw<Recording | null>(null);
-  /** Its file; null if it was made from logs. */
-  file = $state.raw<File | null>(null);
-  #stopReading: AbortController | null = null;
-  #shown: RecordingSource | null = null;
   /** Where the recording that the user started begins. */
   recordingStart = $state.raw<{ readonly moment: RecordingStart; readonly when: string } | null>(null);
   #live: LiveCluster | null = null;
   #lostMillis = 0;
 
-  connect(address = savedAddress(), token = savedToken(address)): void {
-    const url = websocketURL(address);
-    // Another server's cluster has other regions and stores.
-    if (address !== this.address) this.eventFilter = showEverything;
-    this.address = address;
-    if (!url) {
-      this.connectDialogOpen = true;
-      return;
-    }
+  connect(address: string, token: string): void {
+    this.chosen = { address, token };
     saveAddress(address, token);
-    this.attach(url, token);
+    void router.navigate({ kind: "live" });
   }
 
-  /** Shows the cluster that is served at the URL of a websocket, and before that the events of a recording. */
-  async watch(url: string, token: string, past: Blob | null): Promise<void> {
-    this.attach(url, token, past && (await decodeRecording(past).catch(() => null)));
-  }
-
-  attach(url: string, token: string, past: Recording | null = null): void {
-    this.#clear();
-    this.url = url;
-    session.show("live", (viewer) => (this.#live = new LiveCluster(url, token, viewer, {
+  createSource(url: string, token: string, viewer: Viewer, past: Recording | null): LiveCluster {
+    // Another server's cluster has other regions and stores.
+    if (url !== this.url) this.eventFilter = showEverything;
+    return new LiveCluster(url, token, viewer, {
       connectionChanged: (link) => this.#onConnectionChange(link),
       positionChanged: (position) => (this.position = position),
       eventsSkipped: (events) => (this.eventsSkipped = { events, millis: performance.now() }),
       metricsReceived: (points) => (this.metrics = points),
       reconnected: () => this.#onReconnect(),
-    }, filterToProto(this.eventFilter), past)));
+    }, filterToProto(this.eventFilter), past);
   }
 
-  /** Opens a recording, a run, or logs of etcd. Returns an error sentence if the files are none of them; the page then stays as it is. */
-  async open(files: readonly File[]): Promise<string> {
-    if (files.length !== 1) return this.#openLogs(files);
-    const mayBeLog = !files[0].name.endsWith(".raftplay");
-    const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
-    // Logs are read as far as possible, so the problem counts only if they are none.
-    if (saved.kind === "unknown" && mayBeLog) return this.#openLogs(files, saved.problem === binaryProblem ? "" : saved.problem);
-    if (saved.kind === "run" || saved.kind === "backup") {
-      const error = await openRun(files[0].name, saved);
-      if (!error) this.recordingDialogOpen = false;
-      return error;
-    }
-    let recording: Recording;
-    try {
-      recording = parseRecording(files[0].name, saved);
-    } catch (error) {
-      if (error instanceof RecordingError) return error.message;
-      throw error;
-    }
-    this.clusters = [recording];
-    this.logs = new Map();
-    this.show(recording, files[0].name, files[0]);
-    return "";
-  }
-
-  async #openLogs(files: readonly File[], problem = ""): Promise<string> {
-    this.#stopReading?.abort();
-    const stop = (this.#stopReading = new AbortController());
-    this.reading = 0;
-    // The dialog shows the progress of files that were dropped on the page, unless they are read at once.
-    const wasOpen = this.recordingDialogOpen;
-    const slow = setTimeout(() => (this.recordingDialogOpen = true), 400);
-    let result: ReadLogs;
-    try {
-      result = await readLogs(files, (share) => (this.reading = share), stop.signal);
-    } catch (error) {
-      if (problem && !stop.signal.aborted) return `${files[0].name} ${problem}.`;
-      if (error instanceof RangeError) return `${error.message}.`;
-      return stop.signal.aborted ? "" : `The logs could not be read (${error instanceof Error ? error.message : String(error)}). Try again.`;
-    } finally {
-      clearTimeout(slow);
-      if (this.#stopReading === stop) {
-        this.reading = this.#stopReading = null;
-        this.recordingDialogOpen = wasOpen;
-      }
-    }
-    const { recordings, unrecognized, damaged } = result;
-    if (recordings.length === 0) {
-      if (unrecognized.length < files.length) return "These logs have lines of etcd, but none that shows a member or a leader. Add logs from before the change.";
-      if (problem) return `${files[0].name} ${problem}.`;
-      return `${formatList(unrecognized)} ${unrecognized.length === 1 ? "is neither a recording nor a log" : "are neither recordings nor logs"} of etcd.`;
-    }
-    this.clusters = recordings;
-    this.logs = new Map(files.map((file) => [file.name, file]));
-    this.show(recordings[0], formatList(files.map((f) => f.name)));
-    const problems = [
-      ...(unrecognized.length > 0 ? [`There are no lines of etcd in ${formatList(unrecognized)}.`] : []),
-      ...(damaged.length > 0 ? [`${formatList(damaged)} could only be read in part.`] : []),
-    ];
-    if (problems.length > 0) session.notice = { tone: "info", sentence: problems.join(" ") };
-    return "";
-  }
-
-  stopReading(): void {
-    this.#stopReading?.abort();
-  }
-
-  /** Shows a recording. One that was made from logs begins with the newest change of leader. */
-  show(recording: Recording, fileName: string, file: File | null = null): void {
-    sourceSwitcher.learn?.close();
-    this.#clear();
-    this.file = file;
-    this.recording = recordingInfo(fileName, recording);
-    this.shown = recording;
-    this.metrics = recording.metrics;
-    session.show("recording", (viewer) => (this.#shown = new RecordingSource(recording, viewer, {
-      positionChanged: (position) => (this.position = position),
-      eventsSkipped: () => {},
-    })));
-    this.recordingDialogOpen = false;
-    sourceSwitcher.explained = recording.notes.length > 0;
-    if (recording.notes.length === 0) return;
-    showClockTimes(Number(recording.wallMicros));
-    const events = this.#shown!.events!;
-    const { lastSeq, startSeq } = events;
-    const last = events.eventsBetween(startSeq, lastSeq).findLast((e) => e.body.case === "foundInLog" && e.body.value.leaderChange.length > 0);
-    session.pause();
-    void session.seek(last ? Number(last.seq) : lastSeq);
+  enter(live: LiveCluster, url: string, signal: AbortSignal): void {
+    this.#live = live;
+    this.url = url;
+    signal.addEventListener("abort", () => {
+      live.stop();
+      this.#live = this.eventsSkipped = this.recordingStart = null;
+      this.explained = this.connectDialogOpen = this.filterDialogOpen = false;
+      this.metrics = [];
+      this.connection = { kind: "connecting" };
+    });
+    document.addEventListener("securitypolicyviolation", reportViolation, { signal });
+    if (url) live.start();
+    else this.connectDialogOpen = true;
   }
 
   retryNow(): void {
@@ -234,36 +125,7 @@ class LiveConnection {
     if (!this.#live) return;
     const blob = await this.#live.saveRecording(from);
     if (from) this.recordingStart = null;
-    this.#download(blob);
-  }
-
-  /** Saves the recording that is shown. anonymous: without names and addresses. */
-  async saveShown(anonymous: boolean): Promise<void> {
-    const recording = this.#shown?.saved;
-    if (recording) this.#download(await encodeRecording(anonymous ? withoutNames(recording) : recording));
-  }
-
-  /** The recording that is shown, as a file. */
-  async recordingFile(): Promise<Blob> {
-    return this.file ?? encodeRecording(this.#shown!.saved);
-  }
-
-  #download(blob: Blob): void {
-    const link = document.createElement("a");
-    link.href = URL.createObjectURL(blob);
-    link.download = `raftplay-${new Date().toISOString().slice(0, 19).replace(/[:T]/g, "-")}.raftplay`;
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
-    announcer.announce(`Saved as ${link.download}, ${formatCount(Math.ceil(blob.size / 1000))} kB.`);
-  }
-
-  #clear(): void {
-    this.#live = this.#shown = null;
-    sourceSwitcher.explained = false;
-    this.metrics = [];
-    this.eventsSkipped = null;
-    this.recordingStart = null;
-    this.connection = { kind: "connecting" };
+    downloadRecording(blob);
   }
 
   #onReconnect(): void {
@@ -286,15 +148,19 @@ class LiveConnection {
   }
 }
 
-function recordingInfo(fileName: string, { segments, wallMicros, notes }: Recording): RecordingInfo {
-  const first = segments[0].keyframe!.timeMicros;
-  const last = segments[segments.length - 1];
-  const end = last.events.at(-1)?.timeMicros ?? last.keyframe!.timeMicros;
-  const gapEvents = segments.reduce((sum, s) => sum + Number(s.gap?.events ?? 0n), 0);
-  const began = new Date(Number((wallMicros + first) / 1000n));
-  // Other times are as in the logs.
-  const when = notes.length > 0 ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString() : "unknown date";
-  return { fileName, when, micros: Number(end - first), gapEvents };
+/** A connection that the page's policy forbids neither opens nor closes; only this event gives the reason. */
+function reportViolation(event: SecurityPolicyViolationEvent): void {
+  if (event.effectiveDirective !== "connect-src" || session.notice?.tone === "bad") return;
+  const { origin, host } = new URL(event.blockedURI);
+  const sentence = `This page is not allowed to connect to ${host}. To allow it, start this page's server with --allow-connect ${origin}.`;
+  session.notice = { tone: "bad", sentence };
+  announcer.announce(sentence, 3);
+}
+
+export function downloadRecording(blob: Blob): void {
+  const name = `raftplay-${new Date().toISOString().slice(0, 19).replace(/[:T]/g, "-")}.raftplay`;
+  download(blob, blob.type, name);
+  announcer.announce(`Saved as ${name}, ${formatCount(Math.ceil(blob.size / 1000))} kB.`);
 }
 
 export const liveConnection = new LiveConnection();

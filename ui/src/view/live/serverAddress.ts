@@ -4,7 +4,7 @@ const tokenKey = "raftplay.live.token";
 
 /** The address of this page's own server. */
 export function ownAddress(): string {
-  return location.origin.startsWith("http") ? location.host : "";
+  return new URL(document.baseURI).host;
 }
 
 export function savedAddress(): string {
@@ -25,7 +25,7 @@ export function websocketURL(address: string): string {
   const text = address.trim();
   const given = /^(ws|http)s?:\/\//i.test(text);
   const own = text === ownAddress();
-  const secure = own ? location.protocol === "https:" : !/^(localhost|127\.|\[::1\])/i.test(text) && location.protocol === "https:";
+  const secure = document.baseURI.startsWith("https:") && (own || !/^(localhost|127\.|\[::1\])/i.test(text));
   try {
     const url = new URL(given ? text : `${secure ? "wss" : "ws"}://${text}`);
     url.protocol = /^(wss|https):/i.test(url.protocol) ? "wss:" : "ws:";

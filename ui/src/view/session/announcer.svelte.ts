@@ -27,6 +27,12 @@ class Announcer {
     if (wait <= 0) announceNow();
     else this.#timer = window.setTimeout(announceNow, wait);
   }
+
+  clear(): void {
+    clearTimeout(this.#timer);
+    this.#importanceWaiting = 0;
+    this.text = "";
+  }
 }
 
 /** How important it is to announce an event during playback: from 0, not at all, to 3. */

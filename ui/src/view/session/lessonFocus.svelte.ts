@@ -15,8 +15,6 @@ class LessonFocus {
 
   /** A command that is typed in for the reader. */
   typed = $state("");
-  /** What a press on a store does instead of selecting it. Reports whether it did anything. */
-  pick: (storeId: number) => boolean = () => false;
 
   /** Reports whether a store has left the class's cluster. It is only shown while it still runs. */
   hasLeft(storeId: number): boolean {

@@ -9,7 +9,7 @@ interface PauseCondition {
   readonly once: boolean;
 }
 
-class PauseConditions {
+export class PauseConditions {
   list = $state.raw<readonly PauseCondition[]>([]);
   /** The condition that was met last, and the event at that time. */
   lastMet = $state.raw({ text: "", seq: 0 });
@@ -37,5 +37,3 @@ class PauseConditions {
     return condition.text;
   }
 }
-
-export const pauseConditions = new PauseConditions();

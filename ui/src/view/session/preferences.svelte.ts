@@ -27,10 +27,10 @@ function loadPreferences(): SavedPreferences {
   }
 }
 
-/** Nobody has used the page in this browser before, and the address names nothing in particular. */
+/** Nobody has used the page in this browser before. */
 export function isFirstVisit(): boolean {
   try {
-    return location.hash === "" && Object.keys(localStorage).every((key) => !key.startsWith(storageKey));
+    return Object.keys(localStorage).every((key) => !key.startsWith(storageKey));
   } catch {
     // Without storage, every visit would be the first.
     return false;

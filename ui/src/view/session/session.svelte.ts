@@ -1,39 +1,37 @@
 /** The page's one session: its state, and everything that the user can request. Views read it and call its methods. */
-import { create, equals } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
+import { untrack } from "svelte";
 import { type Action } from "../../model/actions/builders";
 import { nameStores } from "../../model/describe/names";
-import { showClockTimes, toSentence } from "../../model/format";
+import { toSentence } from "../../model/format";
 import { matchesFilter, hasMessageEnded, filterEventsBefore, countFilteredEvents, groupsInDetail, type EventFilter } from "../../model/history/eventFilter";
 import { eventAt, lastSeq, type HistoryEvent } from "../../model/history/history";
-import { applyFrame, noSessionState, type SessionState } from "../../model/history/sessionState";
+import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { describeKeyRange, listRegions, type RegionView } from "../../model/regions";
-import type { Cluster } from "../../model/state";
-import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { Capability, StepUnit, type Frame, type Reply, type WatchMet } from "../../pb/sessionpb/v1/session_pb";
-import { loadWasm } from "../../source/simulation/loadWasm";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { Capability, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
-import { hasStoredRun, saveRun, takeSavedRun } from "../../source/simulation/savedRun";
-import { ShareLinkError, decodeShareLink, isShareLink } from "../../source/runs/shareLink";
 import { Simulation } from "../../source/simulation/simulation";
-import type { CommandInit, Condition, KnownEvents, RunPosition, Source, Viewer } from "../../source/source";
-import { ActiveSource, type Mode } from "./activeSource";
+import type { CommandInit, Condition, KnownEvents } from "../../source/source";
+import { StateViewer, type Change } from "../../source/stateViewer";
+import { simulatedWords, type Activity, type Extension } from "./activity";
 import { announcer, announcementText, eventImportance, findMostImportant } from "./announcer.svelte";
+import { closeDialogs } from "./dialogs.svelte";
 import { lessonFocus } from "./lessonFocus.svelte";
-import { liveRequests } from "./liveRequests.svelte";
 import type { Notice } from "./notice";
-import { pauseConditions } from "./pauseConditions.svelte";
 import { preferences } from "./preferences.svelte";
 import { speedIndexDefault, speedToProto, speeds } from "./playbackSpeeds";
+import { reference } from "./reference.svelte";
 import { sharedSelection } from "./sharedSelection.svelte";
 
 const stepsToListedMax = 2000;
 const listMillisMin = 250;
-const storeAfterMillis = 3_000;
 /** A run that takes longer than this to open can be stopped. */
 const offerStopAfterMillis = 1_000;
 
-/** Without a network, runs are not stored. */
-const loadRunStore = () => import("../../source/simulation/runStore").catch(() => null);
+const viewer = new StateViewer();
+/** Until the first place has loaded. */
+const nothingYet: Activity = { title: "", viewer, source: new Simulation(viewer), enter() {} };
 
 class Session {
   #regionChosen = $state(0);
@@ -97,60 +95,29 @@ class Session {
   });
   config = $derived(this.cluster.config);
 
-  mode = $state<Mode>("simulation");
-  simulated = $derived(this.mode === "simulation" || this.mode === "learn");
+  activity = $state.raw(nothingYet);
+  #extensions = $state.raw<readonly Extension[]>([]);
+  /** The activity, and what adds to it. */
+  parts = $derived<readonly Extension[]>([this.activity, ...this.#extensions]);
+  words = $derived(this.activity.words ?? simulatedWords);
+  holds = $derived(this.contributed("holds") ?? "");
 
-  /** Why an action is not allowed at present, in a sentence; "" if it is. Tasks of lessons have rules. */
-  admit: (action: Action) => string = () => "";
-  onWatchMet: (met: WatchMet) => void = () => {};
-  /** Another run is compared with this one, and the user acts in both. */
-  alsoAct: (action: Action) => void = () => {};
-
-  readonly #activeSource: ActiveSource;
-  #simulation!: Simulation;
-  #keepsRun = false;
-  #started = false;
-  /** The first run's beginning, which would interrupt others. */
-  #firstRun: Promise<void> = Promise.resolve();
-  /** The run to start as soon as the source is ready; null for the one in the share link, or else the default run. */
-  #runRequested: Run | null = null;
+  #leaving = new AbortController();
   /** Increases with each run that begins. A run that is replayed after a failure is still the same. */
   runNumber = $state(0);
   #runRequestedByUser = false;
   #listedMillis = -Infinity;
-  #playedBefore = false;
   /** The last action of the run that was skipped since the run was opened, in a sentence. */
   #skipped = "";
   #waitingForHello: (() => void)[] = [];
   /** Ends the replay of a run that is being opened, where it has got to. */
   #stopOpening: (() => void) | null = null;
 
-  constructor() {
-    this.#activeSource = new ActiveSource(
-      {
-        frame: (frame, reset, at) => {
-          this.#receive(frame, reset, at);
-          return this.state;
-        },
-        update: (known) => {
-          this.#updates++;
-          return (this.state = { ...this.state, ...known });
-        },
-        condition: (condition) => (this.condition = condition),
-        replayed: () => {
-          this.notice = { tone: "info", sentence: "The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost." };
-        },
-        sourceChanged: (mode, state, condition) => this.#onSourceChange(mode, state, condition),
-      },
-      (viewer) => (this.#simulation = new Simulation(viewer)),
-    );
-  }
-
   get state(): SessionState {
     return this.#state;
   }
 
-  set state(state: SessionState) {
+  #setState(state: SessionState): void {
     this.#state = state;
     const { history, checkResults, status, branches, hello, runs, headSteps } = state;
     let { cluster } = state;
@@ -166,60 +133,44 @@ class Session {
     this.inPast = Number(status?.steps ?? 0n) < headSteps || (status?.actionsAhead ?? 0) > 0;
   }
 
-  /** Resolves when the current source is ready. */
+  /** Resolves when the current source is ready, or the page has left it. */
   loaded(): Promise<void> {
     return this.state.hello ? Promise.resolve() : new Promise((resolve) => this.#waitingForHello.push(resolve));
   }
 
-  /** later: the simulation starts when it is first shown. */
-  start(later: boolean): void {
-    if (!later) this.#activeSource.startSimulation();
-    // A lesson has a simulation of its own, with the same code.
-    else void loadWasm().catch(() => {});
-    addEventListener("beforeunload", (event) => {
-      // The browser asks the user.
-      if (!this.#saveRun()) event.preventDefault();
-    });
-    // On a phone, a page in the background may end without further notice.
-    document.addEventListener("visibilitychange", () => document.hidden && this.#saveRun());
+  /** Ends with the current activity. */
+  get signal(): AbortSignal {
+    return this.#leaving.signal;
   }
 
-  /** Saves the simulated run for a reload. Returns false if the user's actions would be lost. */
-  #saveRun(): boolean {
-    const position = this.#activeSource.simulation.knownPosition;
-    return !position || this.condition.kind === "failed" || saveRun(position) || !this.state.status?.actions;
+  /** Leaves the current activity, and enters another one. Only the router calls it. */
+  show(activity: Activity): void {
+    this.activity.viewer.changed = () => {};
+    this.#leaving.abort();
+    this.#leaving = new AbortController();
+    for (const resolve of this.#waitingForHello.splice(0)) resolve();
+    this.activity = activity;
+    activity.viewer.changed = (change) => this.#receive(change);
+    this.#setState(activity.viewer.state);
+    this.condition = activity.viewer.lastCondition;
+    this.listSeq = this.seq;
+    this.notice = this.#stopOpening = null;
+    this.#skipped = lessonFocus.typed = "";
+    reference.shown = "none";
+    closeDialogs();
+    announcer.clear();
+    this.forgetRun();
+    activity.enter(this.signal);
   }
 
-  /** Shows another source. The simulation is paused meanwhile. */
-  show(mode: Exclude<Mode, "simulation">, make: (viewer: Viewer) => Source): void {
-    if (this.mode === "simulation") {
-      this.#playedBefore = this.playing;
-      if (this.playing) this.pause();
-    }
-    this.#activeSource.switchTo(mode, make, { state: this.state, condition: this.condition });
+  /** Adds to whatever the page shows, until the returned function is called. */
+  use(extension: Extension): () => void {
+    untrack(() => (this.#extensions = [...this.#extensions, extension]));
+    return () => (this.#extensions = this.#extensions.filter((e) => e !== extension));
   }
 
-  showSimulation(): void {
-    this.#activeSource.showSimulation();
-    if (this.#playedBefore && this.state.hello) this.play();
-  }
-
-  #onSourceChange(mode: Mode, state: SessionState, condition: Condition): void {
-    this.mode = mode;
-    showClockTimes(0);
-    this.state = state;
-    this.condition = condition;
-    this.notice = null;
-    this.#regionChosen = 0;
-    this.#started = mode !== "simulation" || state.cluster.seq > 0;
-    this.listSeq = state.cluster.seq;
-    liveRequests.clear();
-    sharedSelection.select({ kind: "none" });
-    sharedSelection.hover({ kind: "none" });
-    if (!this.#started && state.hello) {
-      this.#started = true;
-      this.#firstRun = this.#beginRun();
-    }
+  contributed<Key extends keyof Extension>(key: Key): Extension[Key] {
+    return this.parts.findLast((part) => part[key])?.[key];
   }
 
   /**
@@ -227,7 +178,7 @@ class Session {
    * lacks none.
    */
   lacks(capability: Capability): boolean {
-    return (this.mode !== "simulation" || this.capabilities.size > 0) && !this.capabilities.has(capability);
+    return (!this.activity.ownsRun || this.capabilities.size > 0) && !this.capabilities.has(capability);
   }
 
   can(capability: Capability): boolean {
@@ -236,7 +187,7 @@ class Session {
 
   /** The events that the page can show at once. */
   get knownEvents(): KnownEvents | null {
-    return this.#activeSource.source.events;
+    return this.activity.source.events;
   }
 
   // Time.
@@ -252,11 +203,12 @@ class Session {
 
   /** Plays until a condition is true, or pauses whenever it becomes true. Resolves with null if it was refused. */
   async pauseWhen(text: string, once: boolean): Promise<number | null> {
-    if (this.mode === "learn") {
+    const { pauseConditions } = this.activity;
+    if (!pauseConditions) {
       this.notice = { tone: "bad", sentence: "In a lesson, only the lesson pauses at conditions." };
       return null;
     }
-    const { playing } = this;
+    const { playing, signal } = this;
     const { list: before } = pauseConditions;
     const added = pauseConditions.add(text, once);
     const reply = await this.#send(pauseConditions.command);
@@ -265,17 +217,19 @@ class Session {
       return null;
     }
     // It may have been true already.
-    if (once && !playing && pauseConditions.list.includes(added)) void this.#send({ case: "play", value: speedToProto(speeds[this.speedIndex]) });
+    if (once && !playing && !signal.aborted && pauseConditions.list.includes(added)) void this.#send({ case: "play", value: speedToProto(speeds[this.speedIndex]) });
     return 0;
   }
 
   removePauseCondition(id: number): void {
+    const pauseConditions = this.activity.pauseConditions!;
     pauseConditions.list = pauseConditions.list.filter((c) => c.id !== id);
     void this.#send(pauseConditions.command);
   }
 
   #watches(): CommandInit[] {
-    return this.mode === "simulation" && pauseConditions.list.length > 0 ? [pauseConditions.command] : [];
+    const { pauseConditions } = this.activity;
+    return pauseConditions?.list.length ? [pauseConditions.command] : [];
   }
 
   /** Pauses, and waits until nothing moves any more. */
@@ -300,8 +254,8 @@ class Session {
 
   /** Continues until the list of events has one more. */
   async nextEvent(): Promise<void> {
-    const from = this.seq;
-    for (let i = 0; i < stepsToListedMax; i++) {
+    const { seq: from, signal } = this;
+    for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
       const before = this.seq;
       const unit = preferences.eventGroups?.has("ticks") ? StepUnit.EVENT : StepUnit.EVENT_EXCEPT_TICK;
       await this.#step(unit);
@@ -329,7 +283,8 @@ class Session {
 
   /** Continues until a message of the current region is delivered or lost. */
   async nextMessage(): Promise<void> {
-    for (let i = 0; i < stepsToListedMax; i++) {
+    const { signal } = this;
+    for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
       const before = this.seq;
       await this.#step(StepUnit.MESSAGE);
       if (this.seq === before || (this.regions.length < 2 || hasMessageEnded(this.history.events, before, this.regionId))) break;
@@ -387,7 +342,7 @@ class Session {
 
   /** The simulation that is shown; null for a live cluster or a recording. */
   get simulation(): Simulation | null {
-    const { source } = this.#activeSource;
+    const { source } = this.activity;
     return source instanceof Simulation ? source : null;
   }
 
@@ -417,38 +372,38 @@ class Session {
    * that is compared with this one.
    */
   async act(action: Action, onlyHere = false): Promise<number | null> {
-    const refusal = this.admit(action);
+    const refusal = this.parts.reduce((found, part) => found || (part.admit?.(action) ?? ""), "");
     if (refusal) {
       this.notice = { tone: "bad", sentence: refusal };
       return null;
     }
-    if (!onlyHere) this.alsoAct(action);
-    const before = this.seq;
+    const { seq: before, activity } = this;
     const send = () => this.#send({ case: "act", value: { action } });
-    const reply = this.mode === "live" ? await liveRequests.track(action, this.nowMicros, send) : await send();
-    if (reply?.failure || (!reply && this.mode === "live")) return null;
-    if (this.simulated && !this.playing && !this.#announceImportant(before)) this.#announceNow();
+    const reply = await ((onlyHere ? activity.act : this.contributed("act"))?.(action, send) ?? send());
+    if (!reply || reply.failure) return null;
+    if (this.simulation && !this.playing && !this.#announceImportant(before)) this.#announceNow();
     // In a lesson, the reader sees at once what comes of it.
-    if (this.mode === "learn" && !this.playing) this.play();
-    return reply?.result.case === "act" ? Number(reply.result.value.operationId) : 0;
+    if (activity.guided && !this.playing) this.play();
+    return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
   }
 
   // Runs.
 
   /** Starts a run. The previous one can be restored from the notice, which otherwise says what the new run shows. */
   async reset(run: Run, options: { restorePosition?: boolean; play?: boolean; keepPrevious?: boolean; sentence?: string } = {}): Promise<void> {
+    const { signal, activity } = this;
     this.#stopOpening?.();
-    await this.#firstRun;
-    const before = options.keepPrevious && this.headSeq > 0 ? await this.exportRun() : null;
     if (this.condition.kind === "failed") {
-      this.#runRequested = run;
-      this.#started = false;
-      this.state = noSessionState;
-      this.#activeSource.source.restart();
-      return;
+      this.#setState((activity.viewer.state = noSessionState));
+      activity.source.restart();
     }
+    await this.loaded();
+    await activity.begun;
+    const before = options.keepPrevious && this.headSeq > 0 ? await this.exportRun() : null;
+    if (signal.aborted) return;
     const { runs, status } = this.state;
-    const reply = await this.#reset(run, options.restorePosition === true, options.play === true);
+    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true);
+    if (signal.aborted) return;
     if (reply?.failure && status && this.runs !== runs) {
       // The new run had begun. The core is back at the previous one, but the page needs its events again.
       await this.request({ case: "seek", value: { seq: 1n } });
@@ -457,28 +412,17 @@ class Session {
     if (reply?.failure || (!before && !options.sentence)) return;
     this.notice = {
       tone: "info",
-      sentence: `${options.sentence ?? `A new run with seed ${run.config?.seed ?? 0n} has started.`} ${this.#describeOpened(run)}`.trim(),
+      sentence: `${options.sentence ?? `A new run with seed ${run.config?.seed ?? 0n} has started.`} ${this.describeOpened(run)}`.trim(),
       action: before ? { label: "Restore the previous run", run: () => void this.reset(before, { restorePosition: true }) } : undefined,
     };
   }
 
   /** Restarts the run with the same seed and configuration, without its actions. */
   async restartRun(): Promise<void> {
-    const play = this.playing;
+    const { playing: play, signal } = this;
     // The configuration from the run's start, without faults that were added later.
-    const run = (await this.exportRun()) ?? this.#activeSource.source.knownPosition?.run;
-    await this.reset(create(RunSchema, { config: run?.config ?? this.hello?.configDefault }), { keepPrevious: true, play });
-  }
-
-  /** Opens a share link entered into the address bar of the open page. */
-  async openLink(): Promise<void> {
-    try {
-      const run = await decodeShareLink(location.hash);
-      if (run) await this.reset(run, { restorePosition: true, keepPrevious: true });
-    } catch (error) {
-      if (!(error instanceof ShareLinkError)) throw error;
-      this.notice = { tone: "bad", sentence: `${error.problem}. Your current run continues. ${error.advice}` };
-    }
+    const run = (await this.exportRun()) ?? this.activity.source.knownPosition?.run;
+    if (!signal.aborted) await this.reset(create(RunSchema, { config: run?.config ?? this.hello?.configDefault }), { keepPrevious: true, play });
   }
 
   async exportRun(): Promise<Run | null> {
@@ -504,88 +448,22 @@ class Session {
 
   /** Sends a command; resolves with null if the source was gone before. The caller reports failures. */
   request(command: CommandInit): Promise<Reply | null> {
-    return this.#activeSource.source.send(command);
-  }
-
-  async #beginRun(): Promise<void> {
-    const defaults = create(RunSchema, { config: this.hello?.configDefault });
-    const last = this.#runRequested ? null : takeSavedRun();
-    const continues = (note: string) => {
-      const startNew = () => void this.reset(defaults, { play: true, keepPrevious: true });
-      this.notice = { tone: "info", sentence: `Your run continues after the reload. ${note}`.trim(), action: { label: "Start a new run", run: startNew } };
-    };
-    // Its events are loaded only if there are any.
-    const store = hasStoredRun() && !this.#runRequested ? await loadRunStore() : null;
-    const stored = await store?.continueRun(this.#simulation, this.hello!, last);
-    if (stored) {
-      continues(this.#describeOpened(stored.run));
-      if (stored.playing) this.play();
-      void this.#keepRun();
-      return;
-    }
-    const saved = this.#worthRestoring(last);
-    let run = this.#runRequested ?? saved?.run ?? null;
-    let restorePosition = saved !== null;
-    this.#runRequested = null;
-    if (!run) {
-      try {
-        run = await decodeShareLink(location.hash);
-        restorePosition = run !== null;
-      } catch (error) {
-        if (!(error instanceof ShareLinkError)) throw error;
-        this.notice = { tone: "bad", sentence: error.message };
-      }
-    }
-    // A shared moment starts paused.
-    const reply = await this.#reset(run ?? defaults, restorePosition, saved?.playing ?? run === null, saved?.seq);
-    const sentence = run && !reply?.failure ? this.#describeOpened(run) : "";
-    if (saved && !reply?.failure) continues(sentence);
-    else if (sentence) this.notice = { tone: "info", sentence };
-    if (reply?.failure && run) {
-      this.notice = { tone: "bad", sentence: `${toSentence(reply.failure)} The default run was started instead.` };
-      await this.#reset(defaults, false, true);
-    }
-    void this.#keepRun();
-  }
-
-  /** Stores the run from now on. If the user's last tab was closed with a run in it, that one can be continued. */
-  async #keepRun(): Promise<void> {
-    if (this.#keepsRun) return;
-    this.#keepsRun = true;
-    await new Promise((resolve) => setTimeout(resolve, storeAfterMillis));
-    const store = await loadRunStore();
-    const abandoned = await store?.findAbandonedRun(this.hello!);
-    if (abandoned && !this.notice) {
-      const run = () => {
-        this.#runRequestedByUser = true;
-        void store?.adoptRun(abandoned, this.#simulation, this.hello!);
-      };
-      this.notice = { tone: "info", sentence: "The run from your last visit is still there.", action: { label: "Continue it", run } };
-    }
-    void store?.keepRun(this.#simulation);
-  }
-
-  /** The run from before a reload, unless the page would start the same one anyway. */
-  #worthRestoring(saved: RunPosition | null): RunPosition | null {
-    if (!saved?.run.config || !this.hello?.configDefault) return null;
-    const isDefault = saved.run.actions.length === 0 && equals(ConfigSchema, saved.run.config, this.hello.configDefault);
-    if (isDefault && !isShareLink(location.hash)) return null;
-    // Another version may number the events differently.
-    return saved.run.version === this.hello.version ? saved : { ...saved, seq: 0n };
+    return this.activity.source.send(command);
   }
 
   /** What the user should know about a run that has been opened; usually nothing. */
-  #describeOpened(run: Run): string {
+  describeOpened(run: Run): string {
     return [describeOtherVersion(run, this.hello?.version ?? ""), this.#skipped, describeNote(run)].filter(Boolean).join(" ");
   }
 
   /** seq: the last event to show, if the run's position is in the middle of a step. */
-  async #reset(run: Run, restorePosition: boolean, play: boolean, seq = 0n): Promise<Reply | null> {
+  async replaceRun(run: Run, restorePosition: boolean, play: boolean, seq = 0n): Promise<Reply | null> {
     this.#skipped = "";
     this.#runRequestedByUser = true;
     const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition } }];
     if (seq > 0n) commands.push({ case: "seek", value: { seq } });
     if (play) commands.push(...this.#watches(), { case: "play", value: speedToProto(speeds[this.speedIndex]) });
+    const { signal } = this;
     let stopped = false;
     const stop = () => {
       stopped = true;
@@ -593,7 +471,7 @@ class Session {
     };
     const offer: Notice = { tone: "info", sentence: "This run is long, and is still being replayed.", action: { label: "Stop here", run: stop } };
     const timer = setTimeout(() => {
-      if (!restorePosition) return;
+      if (!restorePosition || signal.aborted) return;
       this.notice = offer;
       this.#stopOpening = stop;
     }, offerStopAfterMillis);
@@ -617,24 +495,30 @@ class Session {
     return this.playing ? this.#send({ case: "pause", value: {} }, command) : this.#send(command);
   }
 
-  /** Sends several commands in one request. Returns the first failed reply, or else the last one. */
+  /** Sends several commands in one request. Returns the first failed reply, or else the last one; null if the page has left meanwhile. */
   async #send(...commands: CommandInit[]): Promise<Reply | null> {
-    const replies = await Promise.all(commands.map((command) => this.#activeSource.source.send(command)));
+    const { signal } = this;
+    const replies = await Promise.all(commands.map((command) => this.activity.source.send(command)));
+    if (signal.aborted) return null;
     const failed = replies.find((r) => r?.failure);
     if (failed) this.notice = { tone: "bad", sentence: toSentence(failed.failure) };
     return failed ?? replies[replies.length - 1];
   }
 
-  #receive(frame: Frame, reset: boolean, at?: Cluster): void {
+  #receive({ frame, reset, replayed }: Change): void {
+    const { viewer, pauseConditions } = this.activity;
     const before = this.state;
-    this.state = applyFrame(before, frame, reset, at);
+    this.#setState(viewer.state);
+    this.condition = viewer.lastCondition;
+    if (replayed) this.notice = { tone: "info", sentence: "The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost." };
+    if (!frame) return void this.#updates++;
     for (const met of frame.watchesMet) {
-      const condition = this.mode === "simulation" ? pauseConditions.met(met) : "";
+      const condition = pauseConditions?.met(met);
       if (condition) announcer.announce(`Paused: ${condition}.`);
-      else this.onWatchMet(met);
+      else this.activity.watchMet?.(met);
     }
     if (this.state.hello) for (const resolve of this.#waitingForHello.splice(0)) resolve();
-    if (this.state.runs !== before.runs && this.#runRequestedByUser) this.#forgetPreviousRun();
+    if (this.state.runs !== before.runs && this.#runRequestedByUser) this.forgetRun();
     // A reply to no command: an action of the run is no longer possible.
     const skipped = frame.replies.findLast((r) => r.commandId === 0n && r.failure !== "");
     if (skipped) {
@@ -646,16 +530,11 @@ class Session {
       this.#listedMillis = now;
       this.listSeq = this.seq;
     }
-    if (!this.#started && this.state.hello) {
-      this.#started = true;
-      this.#firstRun = this.#beginRun();
-      return;
-    }
     if (this.playing && this.seq > before.cluster.seq) this.#announceImportant(lastSeq(before.history));
   }
 
   /** Nothing that was selected or shown in the previous run exists in this one. */
-  #forgetPreviousRun(): void {
+  forgetRun(): void {
     this.#runRequestedByUser = false;
     this.runNumber++;
     this.#steppedFrom = Infinity;

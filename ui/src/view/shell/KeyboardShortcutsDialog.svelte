@@ -47,11 +47,7 @@
     Enable single-key shortcuts
   </label>
   <p class="muted">
-    {#if session.simulated}
-      The cluster runs in your browser, with the real etcd/raft library and simulated disks, network and time.
-    {:else}
-      These are real stores with real disks and network connections. The page plays their events slowly enough to follow.
-    {/if}
+    {session.words.about}
     {#if session.hello}Version {session.hello.version}.{/if}
   </p>
 </Dialog>

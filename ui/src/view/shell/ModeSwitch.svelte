@@ -1,21 +1,24 @@
 <!-- Chooses what the page shows: lessons, a simulation, a live cluster or a recording. -->
 <script lang="ts">
+  import { formatRoute, lessonRoute, ownRun, type Route } from "../../model/route";
   import { isStaticSite } from "../../source/staticSite";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
-  import type { Mode } from "../session/activeSource";
-  import { session } from "../session/session.svelte";
+  import { router } from "../navigation/router.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
 
-  const modes: readonly { readonly mode: Mode; readonly name: string; readonly short: string }[] = [
-    { mode: "learn", name: "Learn", short: "Learn" },
-    { mode: "simulation", name: "Simulation", short: "Simulation" },
-    { mode: "live", name: "Live cluster", short: "Live" },
-    { mode: "recording", name: "Recording", short: "Recording" },
-  ];
+  const places = [
+    { kind: "learn", name: "Learn", short: "Learn", open: () => go(lessonRoute()) },
+    { kind: "playground", name: "Simulation", short: "Simulation", open: () => go(shown === "playground" ? ownRun : router.playground) },
+    { kind: "live", name: "Live cluster", short: "Live", open: () => shown !== "live" && go({ kind: "live" }) },
+    { kind: "recording", name: "Recording", short: "Recording", open: () => (dialogs.files = true) },
+  ].filter(({ kind }) => kind !== "live" || !isStaticSite);
+  const shown = $derived(router.route.kind === "class" ? "live" : router.route.kind);
+
+  const go = (route: Route) => (formatRoute(route) === formatRoute(router.route) ? router.stay() : void router.navigate(route));
 </script>
 
 <div class="modes" role="group" aria-label="Source">
-  {#each modes.filter(({ mode }) => mode !== "live" || !isStaticSite) as { mode, name, short } (mode)}
-    <button type="button" aria-pressed={session.mode === mode} aria-label={name} onclick={() => void sourceSwitcher.switchTo(mode)}>
+  {#each places as { kind, name, short, open } (kind)}
+    <button type="button" aria-pressed={shown === kind} aria-label={name} onclick={open}>
       <span class="long" aria-hidden="true">{name}</span><span class="short" aria-hidden="true">{short}</span>
     </button>
   {/each}

@@ -7,7 +7,7 @@
   import { ConfigSchema, RaftOptionsSchema, RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import WorkloadFields from "../clients/WorkloadFields.svelte";
-  import { openComparison } from "../compare/openComparison.svelte";
+  import { openComparison } from "../compare/openComparison";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import PlantedBugFields from "./PlantedBugFields.svelte";

@@ -2,30 +2,24 @@
 <script lang="ts">
   import { lessonsFolder, parseCatalog, type CatalogItem } from "../../lesson/catalog";
   import { loadAdvice } from "../../source/staticSite";
+  import { dialogs } from "../session/dialogs.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { playScene } from "./sceneRun";
 
-  interface Props {
-    open: boolean;
-    /** Opens the dialog for a new run. */
-    onrun: () => void;
-  }
-
-  let { open = $bindable(), onrun }: Props = $props();
   let scenes = $state.raw<readonly CatalogItem[]>([]);
   /** The scene that is being prepared. */
   let chosen = $state.raw<CatalogItem | null>(null);
   let error = $state("");
 
   $effect(() => {
-    if (open && scenes.length === 0) void attempt(async () => (scenes = parseCatalog(await load("README")).scenes));
+    if (dialogs.scenes && scenes.length === 0) void attempt(async () => (scenes = parseCatalog(await load("README")).scenes));
   });
 
   function startNew(): void {
-    open = false;
-    onrun();
+    dialogs.scenes = false;
+    dialogs.run = true;
   }
 
   async function load(name: string): Promise<string> {
@@ -45,18 +39,19 @@
 
   async function start(scene: CatalogItem): Promise<void> {
     chosen = scene;
+    const { signal } = session;
     await attempt(async () => {
-      const { run, typed } = await playScene(scene, await load(scene.name));
-      if (!open) return;
-      open = false;
+      const { run, typed } = await playScene(scene, await load(scene.name), signal);
+      if (!dialogs.scenes || signal.aborted) return;
+      dialogs.scenes = false;
       await session.reset(run, { restorePosition: true, keepPrevious: true, sentence: `${scene.note} ${typed ? "Send the command below, then press Play." : "Press Play."}` });
-      lessonFocus.typed = typed;
+      if (!signal.aborted) lessonFocus.typed = typed;
     });
     chosen = null;
   }
 </script>
 
-<Dialog bind:open title="Scenes">
+<Dialog bind:open={dialogs.scenes} title="Scenes">
   <p class="muted">Each scene is paused just before something happens. You can return to your current run afterwards.</p>
   {#if error}<p class="bad" role="alert">{error}</p>{/if}
   <!-- svelte-ignore a11y_no_redundant_roles -->

@@ -3,7 +3,6 @@
   import { toJson } from "@bufbuild/protobuf";
   import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
-  import { readSavedFile } from "../../source/files/savedFile";
   import { encodeShareLink } from "../../source/runs/shareLink";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import ExportAnimation from "../export/ExportAnimation.svelte";
@@ -11,8 +10,8 @@
   import ExportPicture from "../export/ExportPicture.svelte";
   import { download } from "../export/picture";
   import type { StageComponent } from "../export/stageFigure.svelte";
-  import { openRun } from "../live/openRun";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+  import { address } from "../navigation/address";
+  import { openFiles } from "../navigation/openFiles";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
 
@@ -56,7 +55,7 @@
     confirmation = "";
     const encoded = await encodeShareLink(shared).catch(() => "");
     if (run !== shared) return;
-    if (encoded) link = location.href.replace(/#.*$/, "") + encoded;
+    if (encoded) link = address.with(encoded);
     else error = "This run is too large for a link. Export it as a file instead.";
   }
 
@@ -80,15 +79,8 @@
     if (!file) return;
     // The same file can be chosen again once it is repaired.
     input.value = error = "";
-    const saved = await readSavedFile(file, ["run", "unknown"]);
-    if (saved.kind === "recording") {
-      open = false;
-      await sourceSwitcher.openFiles([file]);
-      return;
-    }
-    const refusal = await openRun(file.name, saved);
+    const refusal = await openFiles([file], true);
     if (refusal) error = `${refusal} Your current run continues.`;
-    else open = false;
   }
 </script>
 

@@ -1,22 +1,16 @@
 <script lang="ts">
   import Moon from "@lucide/svelte/icons/moon";
   import Sun from "@lucide/svelte/icons/sun";
+  import type { Snippet } from "svelte";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { shownViolation } from "../checks/shownViolation.svelte";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
   import { preferences, type TextSize } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import ModeSwitch from "./ModeSwitch.svelte";
 
-  interface Props {
-    onscenes: () => void;
-    onrun: () => void;
-    onshare: () => void;
-    onkeys: () => void;
-  }
-
-  const { onscenes, onrun, onshare, onkeys }: Props = $props();
+  const { children }: { children: Snippet } = $props();
 
   const sizes: readonly TextSize[] = ["normal", "larger", "largest"];
   const sizeLabels: Record<TextSize, string> = { normal: "A", larger: "A+", largest: "A++" };
@@ -32,24 +26,20 @@
 
 <header>
   <h1>raftplay</h1>
-  {#if !sourceSwitcher.deviceView}<ModeSwitch />{/if}
+  {#if !session.activity.holds}<ModeSwitch />{/if}
   <div class="special">
     <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")}>
       {#snippet children(RunBadges)}<RunBadges />{/snippet}
     </LazyComponent>
   </div>
-  {#if seed !== undefined && session.mode !== "learn"}
-    {#if !session.lacks(Capability.RESET)}
-      <button class="btn" type="button" title="Open a run just before something interesting happens" disabled={!session.can(Capability.RESET)} onclick={onscenes}>Scenes</button>
-      <button class="chip seed" type="button" title="Start a new run with another seed or other options" disabled={!session.can(Capability.RESET)} onclick={onrun}>seed {seed}</button>
-    {/if}
+  {#if seed !== undefined && session.activity.ownsRun}
+    <button class="btn" type="button" title="Open a run just before something interesting happens" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = true)}>Scenes</button>
+    <button class="chip seed" type="button" title="Start a new run with another seed or other options" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.run = true)}>seed {seed}</button>
   {/if}
-  {#if session.capabilities.size > 0 && session.mode !== "learn"}
-    <button class="btn" type="button" onclick={onshare}>{session.capabilities.has(Capability.EXPORT_RUN) ? "Share" : "Export"}</button>
+  {#if session.capabilities.size > 0 && !session.activity.guided}
+    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{session.capabilities.has(Capability.EXPORT_RUN) ? "Share" : "Export"}</button>
   {/if}
-  <LazyComponent wanted load={() => import("../classroom/ClassroomButton.svelte")}>
-    {#snippet children(ClassroomButton)}<ClassroomButton />{/snippet}
-  </LazyComponent>
+  {@render children()}
   <button class="btn icon" type="button" aria-label="Text size: {preferences.textSize}" title="Change the text size" onclick={nextSize}>{sizeLabels[preferences.textSize]}</button>
   <button
     class="btn icon"
@@ -60,7 +50,7 @@
   >
     {#if preferences.theme === "dark"}<Sun aria-hidden="true" />{:else}<Moon aria-hidden="true" />{/if}
   </button>
-  <button class="btn icon" type="button" aria-label="Keyboard shortcuts and help" title="Keyboard shortcuts and help (?)" onclick={onkeys}>?</button>
+  <button class="btn icon" type="button" aria-label="Keyboard shortcuts and help" title="Keyboard shortcuts and help (?)" onclick={() => (dialogs.keys = true)}>?</button>
 </header>
 
 <style>

@@ -3,9 +3,9 @@ import type { CatalogItem } from "../../lesson/catalog";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { parseLesson } from "../../lesson/parseLesson";
 import { lessonUpTo } from "../../lesson/sceneLesson";
-import { applyFrame, noSessionState } from "../../model/history/sessionState";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { Simulation } from "../../source/simulation/simulation";
+import { StateViewer } from "../../source/stateViewer";
 
 export interface SceneRun {
   readonly run: Run;
@@ -13,30 +13,26 @@ export interface SceneRun {
   readonly typed: string;
 }
 
-/** Rejects if the simulation fails. */
-export async function playScene({ step }: CatalogItem, source: string): Promise<SceneRun> {
-  let state = noSessionState;
+/** Rejects if the simulation fails, or the signal ends it. */
+export async function playScene({ step }: CatalogItem, source: string, signal: AbortSignal): Promise<SceneRun> {
   let player: LessonPlayer | null = null;
-  let onStart = () => {};
-  let onFailure = (_: Error) => {};
-  const started = new Promise<void>((resolve, reject) => ([onStart, onFailure] = [resolve, reject]));
-  const simulation = new Simulation({
-    frame: (frame, reset) => {
-      state = applyFrame(state, frame, reset);
-      for (const met of frame.watchesMet) player?.watchMet(met);
-      onStart();
-      return state;
-    },
-    update: (known) => (state = { ...state, ...known }),
-    condition: (condition) => condition.kind === "failed" && onFailure(new Error(condition.sentence)),
-    replayed: () => {},
+  const viewer = new StateViewer();
+  const simulation = new Simulation(viewer);
+  const started = new Promise<void>((resolve, reject) => {
+    viewer.changed = ({ frame }) => {
+      for (const met of frame?.watchesMet ?? []) player?.watchMet(met);
+      if (frame) resolve();
+      else if (viewer.lastCondition.kind === "failed") reject(new Error(viewer.lastCondition.sentence));
+    };
   });
+  signal.throwIfAborted();
+  signal.addEventListener("abort", () => simulation.stop());
   try {
     simulation.start();
     await started;
     const cluster = {
       get state() {
-        return state;
+        return viewer.state;
       },
       send: simulation.send.bind(simulation),
       play: () => Promise.resolve(),

@@ -50,7 +50,7 @@
     <button class="btn" type="button" title="Run to the next tick{tickStore ? ` of S${tickStore}` : ''} (T)" disabled={!canStep} onclick={() => void session.tick(tickStore)}>Tick</button>
     <button class="btn" type="button" title="Run until a message is delivered or lost (M)" disabled={!canStep} onclick={() => void session.nextMessage()}>Next message</button>
     {#if !session.lacks(Capability.RESET)}<button class="btn icon" type="button" aria-label="Reset" title="Reset: restart with the same seed" disabled={session.condition.kind === "loading" || session.condition.kind === "replaying"} onclick={() => void session.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
-    {#if session.simulated && session.mode !== "learn"}
+    {#if session.activity.ownsRun}
       <button
         class="btn icon"
         type="button"

@@ -2,7 +2,6 @@
 <script lang="ts">
   import { formatCount, formatSeconds } from "../../model/format";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
-  import { pauseConditions } from "../session/pauseConditions.svelte";
   import { session } from "../session/session.svelte";
 
   const atHead = $derived(session.seq >= session.headSeq);
@@ -10,12 +9,9 @@
   const note = $derived.by(() => {
     const work = session.status?.work;
     if (work) return work.total > 0n ? `${work.description}: ${Math.floor(Number((work.done * 100n) / work.total))}%` : work.description;
-    const { text, seq } = pauseConditions.lastMet;
+    const { text, seq } = session.activity.pauseConditions?.lastMet ?? {};
     if (!session.playing && text && seq === session.seq) return `paused: ${text}`;
-    if (session.inPast && !session.playing) {
-      if (session.simulated) return "in the past: actions start a branch";
-      return session.mode === "live" ? "in the past: actions affect the cluster now" : "paused in the past";
-    }
+    if (session.inPast && !session.playing) return session.words.inPast;
     if (!session.playing) return atHead ? "paused at the newest event" : "paused";
     if (speed.kind === "fixed") return `virtual time at ${speedLabel(speed)}`;
     return session.fastForward ? "fast: nothing is in flight" : "slow: messages are in flight";

@@ -6,9 +6,8 @@
   import { mergeOperations } from "../../model/history/knownOperations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
-  import { recoveryCheck } from "../checks/recoveryCheck.svelte";
   import { violatingStores } from "../checks/shownViolation.svelte";
-  import { sourceSwitcher } from "../live/sourceSwitcher.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -24,7 +23,7 @@
   const tabs = $derived.by((): readonly { readonly tab: TimelineTab; readonly name: string }[] => [
     { tab: "messages", name: "Messages" },
     { tab: "clients", name: "Clients" },
-    ...(sourceSwitcher.metricsPanel && !session.simulated ? [{ tab: "metrics", name: "Metrics" } as const] : []),
+    ...(session.activity.metrics ? [{ tab: "metrics", name: "Metrics" } as const] : []),
   ]);
   const shown = $derived(tabs.some((t) => t.tab === activeTab.shown) ? activeTab.shown : "messages");
 
@@ -57,7 +56,7 @@
   const run = $derived(`${session.runs}/${session.status?.branchId ?? 0}`);
   $effect(() => {
     void run;
-    untrack(() => historyCheck.clear());
+    return () => historyCheck.clear();
   });
 
   const id = $props.id();
@@ -84,7 +83,7 @@
 
 <div class="panel" class:with-verdict={shown === "clients" && historyCheck.state.kind !== "none"} class:tall={shown === "metrics"}>
   <div class="head" class:open>
-    {#if session.mode !== "learn"}
+    {#if !session.activity.guided}
       <button class="fold" type="button" aria-label="Charts" aria-expanded={open} onclick={() => preferences.setPanel("charts", !open)}><ChevronRight aria-hidden="true" /></button>
     {/if}
     <div class="tabs" role="tablist" aria-label="Charts">
@@ -122,7 +121,7 @@
       type="button"
       aria-disabled={!running}
       title={running ? "Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired" : notRunning}
-      onclick={() => running && (recoveryCheck.open = true)}>Will it recover?</button
+      onclick={() => running && (dialogs.recovery = true)}>Will it recover?</button
     >{/if}
   </div>
   <div class="chart" id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open}>
@@ -150,8 +149,8 @@
       </LazyComponent>
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
-    {:else if shown === "metrics" && sourceSwitcher.metricsPanel}
-      <sourceSwitcher.metricsPanel />
+    {:else if shown === "metrics" && session.activity.metrics}
+      <LazyComponent wanted load={session.activity.metrics}>{#snippet children(Metrics)}<Metrics />{/snippet}</LazyComponent>
     {:else}
       <div class="operations">
         <LazyComponent wanted load={() => import("./operations/OperationsChart.svelte")}>

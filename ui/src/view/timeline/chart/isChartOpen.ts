@@ -3,5 +3,5 @@ import { session } from "../../session/session.svelte";
 
 /** A lesson shows the charts that it is about. */
 export function isChartOpen(): boolean {
-  return session.mode === "learn" || preferences.panels.charts === true;
+  return session.activity.guided || preferences.panels.charts === true;
 }

@@ -8,7 +8,7 @@ import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 
 const requestsMax = 200;
 
-class LiveRequests {
+export class LiveRequests {
   operations = $state.raw<readonly Operation[]>([]);
   #id = 0;
 
@@ -40,10 +40,4 @@ class LiveRequests {
     this.operations = this.operations.map((o) => (o.id === id ? { ...o, response, endedMicros } : o));
     return reply;
   }
-
-  clear(): void {
-    this.operations = [];
-  }
 }
-
-export const liveRequests = new LiveRequests();

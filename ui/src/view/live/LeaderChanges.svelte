@@ -21,11 +21,12 @@
   import { LeaderChangeSchema, type Evidence, type LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { Role, type Event } from "../../pb/sessionpb/v1/event_pb";
   import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logs/logExcerpt";
+  import { router } from "../navigation/router.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { spanMicrosDefault, spanMicrosMin } from "../timeline/chart/followPlayhead";
   import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
-  import { liveConnection } from "../live/liveConnection.svelte";
+  import { openedRecording } from "./openedRecording.svelte";
 
   const changes = $derived(
     (session.run.events?.summary.marks ?? []).flatMap((mark) => {
@@ -35,14 +36,14 @@
   );
   let chosenSeq = $state(0);
   const chosen = $derived(changes.find((c) => c.seq === chosenSeq) ?? changes.at(-1));
-  const notes = $derived(liveConnection.shown?.notes ?? []);
+  const notes = $derived(openedRecording.shown?.notes ?? []);
   const severalDays = $derived(changes.length > 1 && formatDate(changes[0].timeMicros) !== formatDate(changes[changes.length - 1].timeMicros));
 
   const explainedAfterMicros = 4e6;
   const electionEventsMax = 200;
 
   // An election takes a few milliseconds. The diagram shows all of it, vote by vote.
-  const shownSeq = $derived(session.mode === "recording" ? chosen?.seq : undefined);
+  const shownSeq = $derived(openedRecording.shown ? chosen?.seq : undefined);
   $effect(() => {
     if (!shownSeq) return;
     const span = untrack(() => Math.max(spanMicrosMin, 1.8 * electionMicros(shownSeq, chosen!)));
@@ -72,7 +73,7 @@
       return;
     }
     opened = { line, excerpt: null };
-    const file = liveConnection.logs.get(line.file);
+    const file = openedRecording.opened?.files.find(({ name }) => name === line.file);
     const excerpt = file ? await readExcerpt(file, Number(line.line), Number(line.offset)).catch(() => null) : null;
     if (opened?.line === line) opened = { line, excerpt };
   }
@@ -104,8 +105,10 @@
     const change = chosen!;
     const logged = { raft: session.config?.raft, stores: session.cluster.stores.length };
     const names = session.cluster.stores.map((s) => `S${s.id} is ${storeName(s.id)}`);
-    session.showSimulation();
+    await router.navigate(router.playground);
+    const { signal, activity } = session;
     await session.loaded();
+    if (signal.aborted || !activity.ownsRun) return;
     const { configDefault, limits } = session.hello!;
     const run = incidentRun(change, configDefault!, logged, limits!.storesMax);
     if (!run) {

@@ -1,0 +1,36 @@
+/** Which activity a route leads to. All but the playground are loaded when they are first needed. */
+import { lessonRoute, ownRun } from "./model/route";
+import { isStaticSite, loadAdvice } from "./source/staticSite";
+import { router, type FindPlace } from "./view/navigation/router.svelte";
+import { findPlayground } from "./view/playground/playground";
+import { isFirstVisit } from "./view/session/preferences.svelte";
+import { address } from "./view/navigation/address";
+
+const findPlace: FindPlace = async (route, signal) => {
+  switch (route.kind) {
+    case "playground":
+      return findPlayground(route.link);
+    case "learn": {
+      const part = await import("./view/learn/lessonActivity").catch(() => null);
+      return part?.findLesson(route) ?? `The lessons could not be loaded. ${loadAdvice}`;
+    }
+    case "live":
+      if (isStaticSite) return "This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.";
+      return { route, activity: (await import("./view/live/liveActivity")).savedCluster() };
+    case "recording":
+      return (await import("./view/live/recordingActivity")).findRecording(route, signal);
+    case "class": {
+      const activity = (await import("./view/classroom/classPlace")).classPlace.activity?.();
+      return activity ? { route, activity } : findPlace(route.over, signal);
+    }
+    case "join":
+      if (isStaticSite) return "This site has no classes. Ask your teacher for the address of the class.";
+      return (await import("./view/classroom/ClassroomButton.svelte")).enterClass(route.code);
+    case "unknown":
+      return `This page has no place called “#${route.text.slice(0, 40)}”. Check the address, or choose a place at the top.`;
+  }
+};
+
+export function openAddress(): void {
+  router.start(findPlace, isFirstVisit() && !address.embedded ? lessonRoute("first-minute") : ownRun);
+}

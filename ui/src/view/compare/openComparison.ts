@@ -1,0 +1,14 @@
+/** Loads what shows two runs side by side when it is first needed. */
+import { loadAdvice } from "../../source/staticSite";
+import { session } from "../session/session.svelte";
+import type { Comparison } from "./comparison.svelte";
+
+/** Resolves with null if it could not be loaded, or if the user has moved on. */
+export async function openComparison(): Promise<Comparison | null> {
+  const { signal } = session;
+  const part = await import("./ComparisonView.svelte").catch(() => null);
+  if (signal.aborted) return null;
+  if (part) part.comparison.view = part.default;
+  else session.notice = { tone: "bad", sentence: `The comparison could not be loaded. ${loadAdvice}` };
+  return part?.comparison ?? null;
+}

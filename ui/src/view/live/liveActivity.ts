@@ -1,0 +1,51 @@
+/** A live cluster as an activity. */
+import type { Recording } from "../../pb/sessionpb/v1/session_pb";
+import { StateViewer } from "../../source/stateViewer";
+import type { Activity } from "../session/activity";
+import LeaderChanges from "./LeaderChanges.svelte";
+import LiveBar from "./LiveBar.svelte";
+import { liveConnection } from "./liveConnection.svelte";
+import { LiveRequests } from "./liveRequests.svelte";
+import MemberMetrics from "./MemberMetrics.svelte";
+import { savedAddress, savedToken, websocketURL } from "./serverAddress";
+
+/** What all clusters of real stores have, also in a recording. */
+export const realCluster = {
+  storeDetails: MemberMetrics,
+  metrics: () => import("./MetricsPanel.svelte"),
+  words: {
+    about: "These are real stores with real disks and network connections. The page plays their events slowly enough to follow.",
+    starting: "The cluster will appear here when the page is connected.",
+    inPast: "in the past: actions affect the cluster now",
+    noCommands: "You can only watch this cluster. To send commands, connect with an operator's token.",
+    noResponse: "The connection was lost before a response arrived. Check whether the command was applied before you send it again.",
+  },
+} satisfies Partial<Activity>;
+
+/** Shows the cluster that is served at the URL of a websocket, and before that the events of a recording. */
+export function liveActivity(url: string, token: string, past: Recording | null = null): Activity {
+  const viewer = new StateViewer();
+  const source = liveConnection.createSource(url, token, viewer, past);
+  const requests = new LiveRequests();
+  return {
+    ...realCluster,
+    title: "Live cluster",
+    source,
+    viewer,
+    bar: LiveBar,
+    get explanation() {
+      return liveConnection.explained ? LeaderChanges : undefined;
+    },
+    get operations() {
+      return requests.operations;
+    },
+    act: (action, send) => requests.track(action, Number(viewer.state.status?.nowMicros ?? 0n), send),
+    enter: (signal) => liveConnection.enter(source, url, signal),
+  };
+}
+
+/** The cluster that the user has connected to last, or else that of the page's server. */
+export function savedCluster(): Activity {
+  const { address = savedAddress(), token = savedToken(address) } = liveConnection.chosen ?? {};
+  return liveActivity(websocketURL(address), token);
+}

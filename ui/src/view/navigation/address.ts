@@ -1,0 +1,14 @@
+/** The page's address and the browser's history. No other file of the page touches them. */
+export const address = {
+  /** The page is in an iframe of another one, which shows a lesson or a run and nothing else: ?embed#learn/03-network-splits */
+  embedded: new URLSearchParams(location.search).has("embed"),
+  hash: (): string => location.hash,
+  /** The whole address of this page with another hash. */
+  with: (hash: string): string => location.href.replace(/#.*/, "") + hash,
+  reload: (): void => location.reload(),
+  /** The user has gone back or forward, or has changed the address. */
+  onChange: (call: () => void): void => addEventListener("popstate", call),
+  set(hash: string, how: "push" | "replace"): void {
+    if (hash !== location.hash) history[`${how}State`](null, "", address.with(hash));
+  },
+};

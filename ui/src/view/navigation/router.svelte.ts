@@ -1,0 +1,93 @@
+/** Takes the page from one place to another. The old one stays until the new one has loaded; then address and activity change together. */
+import { formatRoute, ownRun, parseRoute, type Route } from "../../model/route";
+import { loadAdvice } from "../../source/staticSite";
+import type { Activity } from "../session/activity";
+import { session } from "../session/session.svelte";
+import { address } from "./address";
+
+export interface Place {
+  /** It may differ from the route that led here. */
+  readonly route: Route;
+  readonly activity: Activity;
+  readonly arrived?: () => void;
+}
+
+/** Loads a place and starts nothing. A sentence says why there is none, and "" says nothing. signal: the user has moved on. */
+export type FindPlace = (route: Route, signal: AbortSignal) => Promise<Place | string>;
+
+interface Options {
+  /** It is not the user who moves: nothing holds the page, and its history gets no entry. */
+  readonly led?: boolean;
+  /** The caller shows the sentence. */
+  readonly quiet?: boolean;
+}
+
+class Router {
+  route = $state.raw<Route>(ownRun);
+  /** The route that is loading, or else the current one. */
+  target = $state.raw<Route>(ownRun);
+  /** The playground that was shown last. */
+  playground = ownRun;
+  /** The page was opened with an address that names something. */
+  readonly wasLinked = address.hash() !== "";
+  #find!: FindPlace;
+  #loading = new AbortController();
+  #hasPlace = false;
+
+  /** home: where an address without a hash leads at first. */
+  start(find: FindPlace, home: Route): void {
+    this.#find = find;
+    address.onChange(() => {
+      const route = parseRoute(address.hash());
+      if (!this.#hasPlace || formatRoute(route) !== formatRoute(this.route)) void this.#go(route, {}, "replace");
+      else this.stay();
+    });
+    void this.#go(this.wasLinked ? parseRoute(address.hash()) : home, { led: true }, this.wasLinked && "replace");
+  }
+
+  /** Resolves with the sentence that says why the page has stayed, if there is one. */
+  navigate(route: Route, options: Options = {}): Promise<string> {
+    // The first minute of a first visit had no address so far.
+    if (this.#hasPlace && this.target === this.route) this.stay();
+    return this.#go(route, options, options.led ? "replace" : "push");
+  }
+
+  /** Gives up the place that is loading. */
+  stay(): void {
+    this.#loading.abort();
+    this.target = this.route;
+    address.set(formatRoute(this.route), "replace");
+  }
+
+  /** The activity has come to another step. */
+  update(route: Route): void {
+    const isLeaving = this.target !== this.route;
+    this.route = route;
+    if (!isLeaving) this.stay();
+  }
+
+  async #go(route: Route, { led, quiet }: Options, how: "push" | "replace" | false): Promise<string> {
+    const held = led ? "" : session.holds;
+    this.#loading.abort();
+    const { signal } = (this.#loading = new AbortController());
+    this.target = { ...route };
+    const place = held || (await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice}`));
+    if (signal.aborted) return "";
+    if (typeof place === "string") {
+      if (this.#hasPlace) this.stay();
+      else await this.#go(ownRun, { led: true }, "replace");
+      if (place && !quiet) session.notice = { tone: held ? "info" : "bad", sentence: place };
+      return place;
+    }
+    if (!led) session.contributed("userMoved")?.();
+    if (how) address.set(formatRoute(place.route), how);
+    this.route = this.target = place.route;
+    if (place.route.kind === "playground") this.playground = place.route;
+    this.#hasPlace = true;
+    session.show(place.activity);
+    place.arrived?.();
+    return "";
+  }
+}
+
+export const router = new Router();

@@ -1,0 +1,166 @@
+/**
+ * The playground: the user's own run, or that of a share link. These runs belong to the tab. They wait, paused, while the page is
+ * elsewhere, and continue after a reload.
+ */
+import { create, equals } from "@bufbuild/protobuf";
+import { toSentence } from "../../model/format";
+import { ownRun } from "../../model/route";
+import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
+import type { RunKeeper } from "../../source/simulation/runStore";
+import { hasStoredRun, saveRun, takeSavedRun } from "../../source/simulation/savedRun";
+import { Simulation } from "../../source/simulation/simulation";
+import type { RunPosition } from "../../source/source";
+import { StateViewer } from "../../source/stateViewer";
+import { router, type Place } from "../navigation/router.svelte";
+import type { Activity } from "../session/activity";
+import { PauseConditions } from "../session/pauseConditions.svelte";
+import { session } from "../session/session.svelte";
+
+const storeAfterMillis = 3_000;
+
+class Playground implements Activity {
+  readonly ownsRun = true;
+  readonly viewer = new StateViewer();
+  readonly source = new Simulation(this.viewer);
+  readonly pauseConditions = new PauseConditions();
+  readonly title: string;
+  readonly link: string;
+  begun: Promise<void> | undefined;
+  readonly #sent: Run | null;
+  /** Where the run was before the reload, until it is there again. */
+  #saved: RunPosition | null = null;
+  #keeper: RunKeeper | undefined;
+  #played = false;
+  #ended = false;
+  #entered = (): void => {};
+
+  /** sent: the run in the link. */
+  constructor(link: string, sent: Run | null) {
+    this.link = link;
+    this.#sent = sent;
+    this.title = link && "Shared run";
+  }
+
+  enter(signal: AbortSignal): void {
+    if (this.link) keepLinked(this);
+    if (!this.begun) this.source.start();
+    this.begun ??= this.#begin();
+    this.#entered();
+    if (this.#played) session.play();
+    this.#played = false;
+    signal.addEventListener("abort", () => {
+      // A request to play may still be on its way.
+      this.viewer.changed = () => {
+        if (this.#played || !this.viewer.state.status?.playing) return;
+        this.#played = true;
+        void this.source.send({ case: "pause", value: {} });
+      };
+      this.viewer.changed({});
+    });
+  }
+
+  /** Saves the run for a reload. Returns false if the user's actions would be lost. */
+  save(): boolean {
+    const position = this.#saved ?? this.source.knownPosition;
+    if (!position || this.viewer.lastCondition.kind === "failed") return true;
+    return saveRun({ ...position, playing: position.playing || this.#played }, this.link) || !this.viewer.state.status?.actions;
+  }
+
+  end(): void {
+    this.save();
+    this.#ended = true;
+    this.#keeper?.stop();
+    this.source.stop();
+  }
+
+  /** Resolves when the page shows this playground, and its core is there. */
+  async #shown(): Promise<void> {
+    while (session.activity !== this || !session.hello) {
+      await (session.activity === this ? session.loaded() : new Promise<void>((resolve) => (this.#entered = resolve)));
+    }
+  }
+
+  /** Without a network, runs are not stored. */
+  async #loadKeeper(): Promise<RunKeeper | undefined> {
+    const part = await import("../../source/simulation/runStore").catch(() => null);
+    if (part && !this.#ended) this.#keeper ??= new part.RunKeeper(this.source, this.viewer.state.hello!, this.link);
+    return this.#keeper;
+  }
+
+  async #begin(): Promise<void> {
+    await this.#shown();
+    const { configDefault, version } = session.hello!;
+    const first = this.#sent ?? create(RunSchema, { config: configDefault });
+    const last = (this.#saved = takeSavedRun(this.link));
+    const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.continue(last) : null;
+    await this.#shown();
+    const isDefault = !this.link && last?.run.actions.length === 0 && equals(ConfigSchema, last.run.config!, configDefault!);
+    const continued = stored ?? (isDefault ? null : last);
+    const run = continued?.run ?? first;
+    // A shared moment starts paused.
+    const play = continued?.playing ?? !this.link;
+    // Another version may number the events differently.
+    const seq = continued && last?.run.version === version ? last.seq : 0n;
+    const reply = stored ? null : await session.replaceRun(run, run !== first || !play, play, seq);
+    this.#saved = null;
+    await this.#shown();
+    if (stored?.playing) session.play();
+    if (reply?.failure) {
+      await session.replaceRun(create(RunSchema, { config: configDefault }), false, true);
+      await this.#shown();
+      session.notice = { tone: "bad", sentence: `${toSentence(reply.failure)} The default run was started instead.` };
+    } else this.#greet(run, first);
+    setTimeout(() => void this.#keep(), storeAfterMillis);
+  }
+
+  #greet(run: Run, first: Run): void {
+    const { link } = this;
+    const say = (start: string, label = "", act = (): unknown => 0): void => {
+      const sentence = `${start} ${session.describeOpened(run)}`.trim();
+      if (sentence) session.notice = { tone: "info", sentence, action: label ? { label, run: act } : undefined };
+    };
+    const again = (): unknown => session.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
+    if (run !== first && link) say("This run continues where you left it.", "Open it as it was sent", again);
+    else if (run !== first) say("Your run continues after the reload.", "Start a new run", again);
+    else if (link && own.begun) say("This is the run from the link.", "Restore the previous run", () => router.navigate(ownRun));
+    else if (link) say("");
+  }
+
+  /** Stores the run from now on. If the user's last tab was closed with a run in it, that one can be continued. */
+  async #keep(): Promise<void> {
+    const keeper = await this.#loadKeeper();
+    void keeper?.keep();
+    if (this.link || session.notice) return;
+    const adopt = await keeper?.findAbandoned();
+    if (!adopt || session.notice || session.activity !== this) return;
+    const run = (): void => void adopt().then(() => session.forgetRun());
+    session.notice = { tone: "info", sentence: "The run from your last visit is still there.", action: { label: "Continue it", run } };
+  }
+}
+
+const own = new Playground("", null);
+/** That of the last link. */
+let linked: Playground | null = null;
+
+function keepLinked(playground: Playground): void {
+  if (linked !== playground) linked?.end();
+  linked = playground;
+}
+
+export async function findPlayground(link: string): Promise<Place | string> {
+  try {
+    const activity = !link ? own : linked?.link === link ? linked : new Playground(link, await decodeShareLink(link));
+    return { route: { kind: "playground", link }, activity };
+  } catch (error) {
+    if (!(error instanceof ShareLinkError)) throw error;
+    if (session.activity.ownsRun) return `${error.problem}. Your current run continues. ${error.advice}`;
+    return session.activity.title || hasStoredRun("") ? `${error.problem}. ${error.advice}` : error.message;
+  }
+}
+
+const saveRuns = (): boolean => [own, linked].every((playground) => playground?.save() ?? true);
+// The browser asks the user.
+addEventListener("beforeunload", (event) => saveRuns() || event.preventDefault());
+// On a phone, a page in the background may end without further notice.
+document.addEventListener("visibilitychange", () => document.hidden && saveRuns());

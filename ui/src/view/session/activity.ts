@@ -1,0 +1,64 @@
+/** The page shows one activity at a time: the playground, a lesson, a live cluster, a recording or a student's store. */
+import type { Component } from "svelte";
+import type { Action } from "../../model/actions/builders";
+import type { MenuAction } from "../../model/actions/membershipActions";
+import type { Operation } from "../../model/state";
+import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
+import type { Source } from "../../source/source";
+import type { StateViewer } from "../../source/stateViewer";
+import type { PauseConditions } from "./pauseConditions.svelte";
+
+/** What an activity, or something that adds to it, brings to the page. Of two that bring the same, the later one counts. */
+export interface Extension {
+  /** Below the top bar. All are shown. */
+  readonly bar?: Component;
+  /** A second stage. */
+  readonly beside?: Component<{ onchoose: (item: MenuAction) => void }>;
+  /** Why the user cannot go elsewhere, in a sentence. */
+  readonly holds?: string;
+  /** Somebody else decides what the page shows, or sees what it shows. */
+  readonly follows?: boolean;
+  readonly isWatched?: boolean;
+  /** The user's commands, if the cluster's own list does not have them. */
+  readonly operations?: readonly Operation[];
+  /** Why an action is not allowed at present, in a sentence; "" if it is. All are asked. */
+  admit?(action: Action): string;
+  /** Carries out an action. send: gives it to the activity's source. */
+  act?(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null>;
+  /** These report whether they have dealt with a key, or with a press on a store. */
+  key?(event: KeyboardEvent): boolean;
+  pick?(storeId: number): boolean;
+  watchMet?(met: WatchMet): void;
+  userMoved?(): void;
+  filesOpened?(id: string): void;
+}
+
+export interface Activity extends Extension {
+  readonly title: string;
+  readonly source: Source;
+  readonly viewer: StateViewer;
+  /** Starts it. All that it starts must end with the signal. */
+  enter(signal: AbortSignal): void;
+  /** Resolves when its first run has begun. */
+  readonly begun?: Promise<void>;
+  /** The user can replace the run, share it and branch it. */
+  readonly ownsRun?: boolean;
+  /** It decides by itself which panels and charts are shown, and when the run plays. */
+  readonly guided?: boolean;
+  readonly pauseConditions?: PauseConditions;
+  /** Takes the place of the panels on the left. layout: it is alone on the page, or alone with the stage. */
+  readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "opening" };
+  /** Above the list of stores. */
+  readonly explanation?: Component;
+  readonly storeDetails?: Component<{ storeId: number }>;
+  readonly metrics?: () => Promise<{ default: Component }>;
+  readonly words?: typeof simulatedWords;
+}
+
+export const simulatedWords = {
+  about: "The cluster runs in your browser, with the real etcd/raft library and simulated disks, network and time.",
+  starting: "The cluster is starting…",
+  inPast: "in the past: actions start a branch",
+  noCommands: "Type a command and press Enter.",
+  noResponse: "The simulation did not respond, so nothing was sent. Try again.",
+};

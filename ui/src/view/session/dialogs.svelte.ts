@@ -1,0 +1,16 @@
+/** The dialogs and tools that several parts of the page can open. They close when the page goes to another place. */
+const closed = {
+  keys: false,
+  share: false,
+  run: false,
+  scenes: false,
+  files: false,
+  recovery: false,
+  partition: false,
+  timeoutStoreId: 0,
+  link: null as { readonly from: number; readonly to: number } | null,
+};
+
+export const dialogs = $state({ ...closed });
+
+export const closeDialogs = (): void => void Object.assign(dialogs, closed);

@@ -1,0 +1,77 @@
+/** What keys, menus and dropped files do, wherever they come from. */
+import { crashStore, restartStore } from "../../model/actions/builders";
+import type { Selection } from "../../model/selection";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { loadAdvice } from "../../source/staticSite";
+import { preferences } from "../session/preferences.svelte";
+import { reference } from "../session/reference.svelte";
+import { session } from "../session/session.svelte";
+import { sharedSelection } from "../session/sharedSelection.svelte";
+import { dialogs } from "../session/dialogs.svelte";
+import type { MenuItem } from "../widgets/Menu.svelte";
+import { keyAction } from "./keyboardShortcuts";
+
+export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string): void } }>({});
+
+/** Does what the user has chosen in a menu. */
+export function choose({ run, action, opensDialog, commandPrefix }: MenuItem): void {
+  if (run) run();
+  else if (action) void session.act(action);
+  else if (opensDialog?.kind === "link") dialogs.link = opensDialog;
+  else if (opensDialog) dialogs.timeoutStoreId = opensDialog.storeId;
+  else if (commandPrefix)
+    controls.commandPanel?.beginCommand(session.regions.length > 1 ? `#${session.regionId} ${commandPrefix}` : commandPrefix);
+}
+
+export function selectOnStage(selection: Selection): void {
+  if (selection.kind !== "store" || !session.contributed("pick")?.(selection.id)) sharedSelection.select(selection);
+}
+
+/** Opens a lesson, a recording or logs that are dropped anywhere on the page. */
+export function ondrop(event: DragEvent): void {
+  const files = [...(event.dataTransfer?.files ?? [])];
+  if (files.length === 0) return;
+  event.preventDefault();
+  const { signal } = session;
+  import("../navigation/openFiles").then(
+    ({ openFiles }) => (signal.aborted ? "" : openFiles(files)),
+    () => (session.notice = { tone: "bad", sentence: `A part of the page could not be loaded. ${loadAdvice}` }),
+  );
+}
+
+/** Closes the legend or the list of commands if one is open, or else the details of the selection. */
+export function closeDetails(): void {
+  if (reference.shown !== "none") reference.shown = "none";
+  else sharedSelection.select({ kind: "none" });
+}
+
+export function onkeydown(event: KeyboardEvent): void {
+  if (session.contributed("key")?.(event)) return event.preventDefault();
+  if (event.key === "Escape" && !event.defaultPrevented) {
+    const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]:popover-open");
+    if (!typing) closeDetails();
+    return;
+  }
+  const action = keyAction(event, preferences.keysOff);
+  if (!action || (event.repeat && action.kind !== "next" && action.kind !== "previous")) return;
+  event.preventDefault();
+  const { selected } = sharedSelection;
+  const storeId = action.kind === "store" ? action.id : selected.kind === "store" ? selected.id : 0;
+  const store = session.cluster.stores.find((s) => s.id === storeId);
+  const steps = session.can(Capability.STEP);
+  const actions: Record<typeof action.kind, () => unknown> = {
+    play: () => session.can(Capability.PLAY) && (session.playing ? session.pause() : session.play()),
+    next: () => steps && session.nextEvent(),
+    previous: () => session.can(Capability.GO_BACK) && session.previousEvent(),
+    interesting: () => steps && session.nextInteresting(),
+    tick: () => steps && session.tick(storeId),
+    message: () => steps && session.nextMessage(),
+    store: () => store && selectOnStage({ kind: "store", id: storeId }),
+    region: () => session.showNextRegion(),
+    command: () => controls.commandPanel?.focus(),
+    crash: () => store && session.can(Capability.CRASH_STORES) && session.act((store.up ? crashStore : restartStore)(storeId)),
+    partition: () => session.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),
+    help: () => (dialogs.keys = true),
+  };
+  actions[action.kind]();
+}
