@@ -10,7 +10,7 @@ const escapedInText = new RegExp(`${unprintable}|['\\\\]`, "gu");
 const escapedInBytes = /[^ -~]|['\\]/g;
 const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\t": "\\t", "\r": "\\r", "\\": "\\\\", "'": "\\'" };
 /** Words that need quotes, because a command would take them for something else. */
-const ambiguous = /^$|[\s"';=]|^--|^(if|and|absent)$/i;
+const ambiguous = /^$|[\s"';=]|^--|^(if|and|absent)$|^-?[‐-―−ー]|^\$?\p{QMark}/iu;
 
 /**
  * Formats a key or value as it can be typed in a command: Kyoto, "New York", $'two\nlines'. The notation is described in
@@ -26,7 +26,7 @@ export function formatBytes(bytes: Uint8Array, lengthMax = 200): string {
     return `$'${shown.replace(text === null ? escapedInBytes : escapedInText, (c) => shortEscapes[c] ?? hex(c))}'${end}`;
   }
   // A cut text gets quotes, too, so that nobody takes the end for a part of it.
-  const quote = !cut && !ambiguous.test(text) ? "" : text.includes('"') ? "'" : '"';
+  const quote = !cut && !ambiguous.test(text.normalize("NFKC")) ? "" : text.includes('"') ? "'" : '"';
   return quote + shown + quote + end;
 }
 

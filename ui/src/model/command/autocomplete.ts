@@ -4,6 +4,7 @@ import { completeFaultCommand } from "./autocompleteFaults";
 import { readFlags } from "./keyCommands";
 import { nextStoreId, type CommandLimits } from "./limits";
 import { changeFlags } from "./regionCommands";
+import { plainText } from "./typedText";
 import { workloadNames } from "./workloadCommands";
 
 /** The words that a command can begin with. */
@@ -65,7 +66,7 @@ const forChanges = ["add", "promote", "demote", "remove", "change"];
 
 /** Completions for the last word of a line. After a space, a new word begins. */
 export function completeCommand(line: string, limits: CommandLimits): readonly string[] {
-  const words = line.trimStart().split(/\s+/);
+  const words = plainText(line).trimStart().split(/\s+/);
   const word = words[words.length - 1].toLowerCase();
   let before = words.slice(0, -1).map((w) => w.toLowerCase());
   while (before.length > 0 && /^[@#]/.test(before[0])) before = before.slice(1);

@@ -48,6 +48,7 @@ const helpSections: readonly HelpSection[] = [
     commands: [
       ["put city Kyoto", "writes a key"],
       ['put path "C:\\new dir"', "quotes hold text with spaces; everything between them is stored as it is"],
+      [`put quote '“Hi”'`, "stores the curly quotes; without other quotes around them, they work like straight ones"],
       ["put note $'two\\nlines'", "stores a line break; also: \\t, \\r, \\\\, \\', and \\xff for a byte"],
       ["get city", "reads a key, after the leader has confirmed with a quorum that it still leads", Capability.READ],
       ["get city --log", "reads through an entry in the log", Capability.READ],

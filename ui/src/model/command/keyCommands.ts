@@ -67,19 +67,20 @@ function parseRequest(words: readonly Token[], limits: CommandLimits, reverse: b
       takes(1, "one key", "delete city");
       return create(RequestSchema, { request: { case: "delete", value: { key: parseKey(args[0], limits) } } });
     case "scan":
-      return parseScan(args, limits, reverse);
+      return parseScan(args, limits, reverse, /^[ -~]+$/.test(words[0].typed ?? ""));
     default:
       if (ofSeveral) throw new CommandSyntaxError(`Only put, get, seek, scan and delete can be combined with “;”, not ${words[0].text}`);
       throw new CommandSyntaxError(`There is no command ${words[0].text}; type help for a list`);
   }
 }
 
-function parseScan(args: readonly Token[], limits: CommandLimits, reverse: boolean): Request {
+/** After a plain command word, full-width digits in the second place are the end key, as in scan １ ５. */
+function parseScan(args: readonly Token[], limits: CommandLimits, reverse: boolean, plain: boolean): Request {
   if (args.length > 3) throw new CommandSyntaxError("scan takes a first key, an end key and a limit, for example: scan a z 10");
   const isLimit = (t: Token | undefined) => t !== undefined && !t.quoted && /^\d+$/.test(t.text);
   let end = args[1];
   let limit = args[2];
-  if (args.length === 2 && isLimit(end)) [end, limit] = [{ text: "", quoted: true }, end];
+  if (args.length === 2 && isLimit(end) && (!plain || /^\d+$/.test(end.typed ?? ""))) [end, limit] = [{ text: "", quoted: true }, end];
   if (limit && (!isLimit(limit) || Number(limit.text) < 1 || Number(limit.text) > 1000)) {
     throw new CommandSyntaxError(`The limit of scan must be a whole number from 1 to 1,000, not ${limit.text}`);
   }

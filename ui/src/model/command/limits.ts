@@ -21,7 +21,7 @@ export interface CommandLimits {
 }
 
 export function parseKey(token: Token, limits: CommandLimits): Uint8Array {
-  if (token.text === "") throw new CommandSyntaxError("A key cannot be empty");
+  if ((token.typed ?? token.text) === "") throw new CommandSyntaxError("A key cannot be empty");
   return encodeWithin(token, limits.keyBytesMax, "key");
 }
 
@@ -30,7 +30,7 @@ export function parseValue(token: Token, limits: CommandLimits): Uint8Array {
 }
 
 export function encodeWithin(token: Token, sizeMax: number, what: string): Uint8Array {
-  const encoded = token.bytes ?? encodeText(token.text);
+  const encoded = token.bytes ?? encodeText(token.typed ?? token.text);
   if (encoded.length > sizeMax) {
     throw new CommandSyntaxError(`The ${what} is ${formatSize(encoded.length)} long; the limit is ${formatSize(sizeMax)}`);
   }

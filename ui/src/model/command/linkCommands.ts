@@ -29,9 +29,10 @@ interface LinkDirection {
 const arrow = /^(?:>|->|→)$/;
 const others = /^(?:…|\.{2,3}|others|all)$/i;
 
-/** Splits words at arrows and bars, too: "S1>S2" becomes three. */
+/** Splits words at arrows and bars, too: "S1>S2" becomes three. A number and its unit become one: "50 ms". */
 export function splitAtArrows(words: readonly Token[]): readonly string[] {
-  return words.flatMap((w) => w.text.split(/(->|→|>|\||,)/)).filter((w) => w !== "" && w !== ",");
+  const line = words.map((w) => w.text).join("\n").replace(/(?<=\d)\n(?=(?:%|[x×]|[uµm]?s|min|(?:[km]i?)?b(?:\/s)?)$)/gim, "");
+  return line.split(/(->|→|>|\||,)|\n/).filter((w) => w && w !== ",");
 }
 
 function currentConfig(limits: CommandLimits) {

@@ -24,9 +24,11 @@ import { addStore, timeOutStore, type Action } from "../actions/builders";
 import { parseKeyCommand } from "./keyCommands";
 import { nextStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
 import { parseLinkCommand } from "./linkCommands";
+import { plainCondition } from "./plainCondition";
 import { parseRegionCommand } from "./regionCommands";
 import { parseStoreCommand } from "./storeCommands";
 import { tokenize, CommandSyntaxError, type Token } from "./tokenizer";
+import { plainText } from "./typedText";
 import { parseWorkloadCommand, type WorkloadCommand } from "./workloadCommands";
 
 export { completeCommand } from "./autocomplete";
@@ -51,18 +53,30 @@ export type ParsedCommand =
   | { readonly kind: "help" }
   | { readonly kind: "invalid"; readonly sentence: string };
 
+const watchCommand = /^\s*(until|pause\s+when)\b\s*([^]*?)\s*$/i;
+
 export function parseCommand(line: string, limits: CommandLimits): ParsedCommand {
-  const [, name, condition] = /^\s*(until|pause when)\b\s*(.*?)\s*$/i.exec(line) ?? [];
-  if (name) {
-    const once = name.toLowerCase() === "until";
-    return condition ? { kind: "until", condition, once } : { kind: "invalid", sentence: `Type a condition, for example: ${name} two stores lead` };
-  }
+  if (watchCommand.test(plainText(line))) return orInvalid(() => parseWatch(plainCondition(line)));
+  const parsed = orInvalid(() => parse(tokenize(line), limits));
+  if (parsed.kind !== "invalid") return parsed;
+  // A key or value may look like a part of the language in another form: put word ｉｆ.
+  const literal = orInvalid(() => parse(tokenize(line, true), limits));
+  return literal.kind === "invalid" ? parsed : literal;
+}
+
+function orInvalid(parseLine: () => ParsedCommand): ParsedCommand {
   try {
-    return parse(tokenize(line), limits);
+    return parseLine();
   } catch (error) {
     if (error instanceof CommandSyntaxError) return { kind: "invalid", sentence: error.message };
     throw error;
   }
+}
+
+function parseWatch(line: string): ParsedCommand {
+  const [, name = "until", condition] = watchCommand.exec(line) ?? [];
+  if (!condition) throw new CommandSyntaxError(`Type a condition, for example: ${name} two stores lead`);
+  return { kind: "until", condition, once: name.toLowerCase() === "until" };
 }
 
 function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {

@@ -50,7 +50,7 @@ const messageFilterActions: Record<string, FilterAction | null> = {
 };
 
 export function parseStoreCommand(name: string, given: readonly Token[], limits: CommandLimits): FaultCommand | null {
-  if (name in messageFilterActions) return parseMessageCommand(name, splitAtArrows(given), limits);
+  if (Object.hasOwn(messageFilterActions, name)) return parseMessageCommand(name, splitAtArrows(given), limits);
   switch (name) {
     case "crash":
       return parseCrash(given, limits);

@@ -5,12 +5,17 @@
  *   "New York" · 'say "hi"'          so does everything between two quotes of the same kind
  *   $'two\nlines' · $'\xff'          only here does a backslash mean something: \n \t \r \\ \' and \x with two hex digits
  *
+ * Curly and other national quotes work like straight ones; typedText.ts lists them.
  * After the word if, = is a token of its own. formatBytes writes keys and values in the same notation.
  */
 import { encodeText } from "../format";
+import { plainText, readQuotation } from "./typedText";
 
 export interface Token {
+  /** In plain characters, unless it is quoted. */
   readonly text: string;
+  /** A word as it was typed, which is what it means as a key or value. */
+  readonly typed?: string;
   readonly quoted: boolean;
   /** What the token stands for if that need not be text. */
   readonly bytes?: Uint8Array;
@@ -19,41 +24,61 @@ export interface Token {
 /** A syntax error, described in one sentence. */
 export class CommandSyntaxError extends Error {}
 
-export function tokenize(line: string): Token[] {
+/** Zero-width characters and marks of direction, which come along when text is copied. */
+const invisible = /^[\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069]+(?=[\s\p{QMark}]|$)/u;
+
+/** With literally, only quotes are read in other forms than the plain one. */
+export function tokenize(line: string, literally = false): Token[] {
   const out: Token[] = [];
   let inConditions = false;
-  let at = 0;
-  while (at < line.length) {
-    const c = line[at];
-    if (/\s/.test(c)) {
-      at++;
-    } else if (c === '"' || c === "'" || line.startsWith("$'", at)) {
-      const escapes = c === "$";
-      const quote = escapes ? "'" : c;
-      const start = at + (escapes ? 2 : 1);
-      let end = start;
-      while (end < line.length && line[end] !== quote) end += escapes && line[end] === "\\" ? 2 : 1;
-      if (end >= line.length) throw new CommandSyntaxError(`The closing ${quote} is missing`);
-      at = end + 1;
-      if (at < line.length && !(inConditions ? /[\s;=]/ : /[\s;]/).test(line[at])) {
-        throw new CommandSyntaxError(`A space must follow the closing ${quote}. To store a ${quote}, use the other kind of quotes around it`);
-      }
-      const text = line.slice(start, end);
-      out.push(escapes ? { text, quoted: true, bytes: unescape(text) } : { text, quoted: true });
-    } else if (c === ";" || (inConditions && c === "=")) {
-      out.push({ text: c, quoted: false });
-      at++;
+  const endsWord = (rest: string): boolean => (inConditions ? /^(?:[\s;=]|[.!]?$)/ : /^(?:[\s;]|[.!]?$)/).test(plainText(rest.slice(0, 4)));
+  for (let rest = line.trim(); rest !== ""; rest = rest.trimStart()) {
+    const quoted = readQuoted(rest, endsWord);
+    const hidden = literally ? null : invisible.exec(rest);
+    if (quoted) {
+      out.push(quoted.token);
+      rest = rest.slice(quoted.end).replace(/^[.!。．！]$/, "").replace(/^；/, ";");
+    } else if (hidden) {
+      rest = rest.slice(hidden[0].length);
     } else {
-      const word: string = (inConditions ? /^[^\s;=]+/ : /^[^\s;]+/).exec(line.slice(at))![0];
-      out.push({ text: word, quoted: false });
-      inConditions ||= word.toLowerCase() === "if";
-      at += word.length;
+      let typed: string = (inConditions ? (literally ? /^[;=]|^[^\s;=]+/ : /^[;=＝]|^[^\s;=＝]+/) : /^;|^[^\s;]+/).exec(rest)![0];
+      if (!literally && typed.includes("；")) typed = beforeSemicolon(typed, rest, out.some((t) => t.text === ";" && !t.quoted));
+      const text = literally ? typed : plainText(typed);
+      out.push({ text, typed, quoted: false });
+      inConditions ||= text.toLowerCase() === "if";
+      rest = rest.slice(typed.length);
     }
   }
   return out;
 }
 
-const escapedBytes: Readonly<Record<string, number>> = { n: 10, t: 9, r: 13, "\\": 92, "'": 39 };
+/** Chinese and Japanese values may contain ；. It separates requests only before another one, or after the last of several. */
+function beforeSemicolon(word: string, rest: string, ofSeveral: boolean): string {
+  for (const { index } of word.matchAll(/；/g)) {
+    const next = plainText(rest.slice(index + 1, index + 20));
+    if (/^\s*(put|get|seek|scan|delete)\s/i.test(next) || (ofSeveral && next === "")) return word.slice(0, index || 1);
+  }
+  return word;
+}
+
+/** Reads the quoted key or value at the beginning of text; null if there is none. */
+export function readQuoted(text: string, endsWord: (rest: string) => boolean): { token: Token; end: number } | null {
+  const escapes = /^[$＄]['‘’＇]/.test(text);
+  const quote = text[escapes ? 1 : 0];
+  const quotation = readQuotation(text, escapes ? 1 : 0, endsWord, escapes);
+  if (!quotation) {
+    // Other quotes also begin ordinary words: ’90s, 「東京」は.
+    if (`"'`.includes(quote) || /^[“„][^\s”“"][^”“"]*$/.test(text)) throw new CommandSyntaxError(`The closing ${quote === "“" ? "”" : quote === "„" ? "“" : quote} is missing`);
+    return null;
+  }
+  if (!endsWord(text.slice(quotation.end))) {
+    throw new CommandSyntaxError(`A space must follow the closing ${quote}. To store a ${quote}, use the other kind of quotes around it`);
+  }
+  const token = { text: quotation.text, quoted: true, bytes: escapes ? unescape(quotation.text) : undefined };
+  return { token, end: quotation.end };
+}
+
+const escapedBytes: Readonly<Record<string, number>> = { n: 10, t: 9, r: 13, "\\": 92, "'": 39, "’": 39 };
 
 function unescape(text: string): Uint8Array {
   const bytes: number[] = [];
@@ -73,6 +98,8 @@ export function takeFlags(words: readonly Token[], known: readonly string[]): { 
     if (w.quoted || !w.text.startsWith("--")) return true;
     const flag = w.text.toLowerCase();
     if (!known.includes(flag)) {
+      // A value may begin with a dash.
+      if (w.typed?.startsWith("--") === false) return true;
       const offered = known.length > 0 ? `; possible here: ${known.join(", ")}` : "";
       throw new CommandSyntaxError(`This command has no option ${w.text}${offered}`);
     }

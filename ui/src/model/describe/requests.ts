@@ -118,7 +118,8 @@ function formatSingleRequest(request: Request): string {
     case "scan": {
       // A number would be the limit.
       const end = r.value.endKey.length > 0 ? ` ${quoteBytes(r.value.endKey).replace(/^\d+$/, '"$&"')}` : "";
-      return `scan ${quoteBytes(r.value.startKey)}${end}${r.value.reverse ? " --reverse" : ""}`;
+      const limit = r.value.limit > 0 && r.value.limit !== 10 ? ` ${r.value.limit}` : "";
+      return `scan ${quoteBytes(r.value.startKey)}${end}${limit}${r.value.reverse ? " --reverse" : ""}`;
     }
     case "put":
       return `put ${quoteBytes(r.value.key)} ${quoteBytes(r.value.value)}`;

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { tick } from "svelte";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { forRegion } from "../../model/actions/regionRequests";
@@ -31,9 +32,15 @@
   let history: string[] = [];
   let historyIndex = 0;
   let draft = "";
+  /** What the page has typed for the user to complete. */
+  let begun = "";
+  /** Increases whenever the line changes. */
+  let edits = 0;
+  /** The command that a refused line probably means. */
+  let offer = $state("");
   let input: HTMLInputElement;
   /** The command parser is loaded when the user is about to type. */
-  let parser = $state.raw<typeof import("../../model/command/parseCommand") | null>(null);
+  let parser = $state.raw<typeof import("../../model/command/commandLine") | null>(null);
 
   const enabled = $derived(session.can(Capability.READ));
   const stores = $derived(session.cluster.stores);
@@ -55,11 +62,11 @@
     const target = parsed?.kind === "propose" ? routeParsed(parsed) : routeToRegion(0);
     return parsed?.kind === "propose" && parsed.storeId > 0 ? { ...target, storeId: parsed.storeId } : target;
   });
-  const candidates = $derived(parser?.completeCommand(line, limits).slice(0, 8) ?? []);
+  const candidates = $derived(offer ? [] : parser?.completeCommand(line, limits).slice(0, 8) ?? []);
 
   async function loadParser(): Promise<typeof parser> {
     try {
-      parser ??= await import("../../model/command/parseCommand");
+      parser ??= await import("../../model/command/commandLine");
     } catch {
       error = `A part of the page could not be loaded, so nothing was sent. ${loadAdvice}`;
     }
@@ -68,12 +75,12 @@
 
   $effect(() => {
     void session.runNumber;
-    error = confirmation = "";
+    error = confirmation = offer = "";
   });
 
   $effect(() => {
     if (session.condition.kind !== "running") return;
-    return whenIdle(() => void import("../../model/command/parseCommand").catch(() => {}));
+    return whenIdle(() => void import("../../model/command/commandLine").catch(() => {}));
   });
 
   // Some steps of lessons have the command ready.
@@ -88,7 +95,7 @@
 
   /** Starts a command for the user to complete. */
   export function beginCommand(text: string): void {
-    line = text;
+    edit((begun = text));
     error = confirmation = "";
     input.focus();
   }
@@ -123,9 +130,26 @@
     session.activity.ownsRun && session.playing && !error ? suggestCommand(session.cluster, session.history, session.regionId, session.nowMicros) : null,
   );
 
+  /** The line stays until it is accepted, but is selected, so that whatever is typed next takes its place. */
+  async function submit(): Promise<void> {
+    const text = line.trim();
+    if (line !== begun) input.select();
+    const sent = edits;
+    addToHistory(text);
+    await run((await loadParser())?.withValue(text, limits, begun) || text);
+    if (sent !== edits) return;
+    if (error) offer = parser?.nearestCommand(text, limits, error, begun) ?? "";
+    else line = begun = "";
+  }
+
+  async function takeOffer(): Promise<void> {
+    edit(offer);
+    await tick();
+    await submit();
+  }
+
   async function run(text: string): Promise<void> {
-    error = "";
-    confirmation = "";
+    error = confirmation = offer = "";
     const parsed = (await loadParser())?.parseCommand(text, limits);
     if (!parsed) return;
     switch (parsed.kind) {
@@ -167,7 +191,6 @@
         if (!(await sendProposal(parsed))) return;
         break;
     }
-    addToHistory(text);
   }
 
   /** Changes the number of workload clients. */
@@ -197,20 +220,27 @@
   }
 
   function addToHistory(text: string): void {
-    if (history[history.length - 1] !== text) history.push(text);
+    if (text && history[history.length - 1] !== text) history.push(text);
     historyIndex = history.length;
-    if (line.trim() === text) line = "";
+  }
+
+  function edit(text: string): void {
+    line = text;
+    edits++;
+    offer = "";
   }
 
   function onkeydown(event: KeyboardEvent): void {
-    if (event.key === "ArrowUp" && historyIndex > 0) {
+    if (event.key === "Enter" && event.repeat) {
+      event.preventDefault();
+    } else if (event.key === "ArrowUp" && historyIndex > 0) {
       event.preventDefault();
       if (historyIndex === history.length) draft = line;
-      line = history[--historyIndex];
+      edit(history[--historyIndex]);
     } else if (event.key === "ArrowDown" && historyIndex < history.length) {
       event.preventDefault();
       historyIndex++;
-      line = historyIndex === history.length ? draft : history[historyIndex];
+      edit(historyIndex === history.length ? draft : history[historyIndex]);
     } else if (event.key === "ArrowRight" && candidates.length > 0 && input.selectionStart === line.length) {
       event.preventDefault();
       complete(candidates[0]);
@@ -221,7 +251,7 @@
   }
 
   function complete(name: string): void {
-    line = `${line.replace(/\S*$/, name)} `;
+    edit(`${line.replace(/\S*$/, name)} `);
     input.focus();
   }
 </script>
@@ -231,7 +261,7 @@
     <form
       onsubmit={(event) => {
         event.preventDefault();
-        void run(line.trim());
+        void (offer ? takeOffer() : submit());
       }}
     >
       <div class="line">
@@ -244,7 +274,7 @@
         {/if}
         <input
           bind:this={input}
-          bind:value={line}
+          bind:value={() => line, edit}
           class="field mono"
           type="text"
           aria-label="Command"
@@ -253,6 +283,7 @@
           placeholder="put city Kyoto"
           autocomplete="off"
           autocapitalize="off"
+          autocorrect="off"
           spellcheck="false"
           disabled={!enabled}
           onfocus={() => void loadParser()}
@@ -267,14 +298,17 @@
     <div class="answers">
       <div class="box">
         {#if error}
-          <p id="command-wrong" class="bad" role="alert">{error}</p>
+          <p id="command-wrong">
+            <span class="bad" role="alert">{error}</span>
+            <span class="muted offer" aria-live="polite">{#if offer}Press Enter to send <button class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/if}</span>
+          </p>
         {:else if confirmation}
           <p class="muted">{confirmation}</p>
         {/if}
         <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(session.act(propose(storeId, request)))} />
         {#if suggestion}
           {@const { sentence, command } = suggestion}
-          <p class="muted suggestion">Try this: <button class="as-link" type="button" title={command} onclick={() => void run(command)}>{sentence}</button></p>
+          <p class="muted suggestion">Try this: <button class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button></p>
         {/if}
       </div>
     </div>
@@ -348,6 +382,11 @@
     overflow: auto;
     border-radius: 0.55rem 0.55rem 0 0;
     background: var(--panel);
+  }
+
+  .offer {
+    display: block;
+    overflow-wrap: anywhere;
   }
 
   .suggestion {

@@ -1,0 +1,3 @@
+/** What the command line needs once somebody types. The page loads it later, as one file. */
+export { nearestCommand, withValue } from "./nearMiss";
+export { completeCommand, parseCommand } from "./parseCommand";
