@@ -321,6 +321,10 @@ export const commitForms: readonly Form<EntryContext>[] = [
     form: `{stores} ${verb} yet to finish an earlier write to disk.`,
     check: ([stores], c) => wrong(parseStores(stores).every((id) => c.truth.store(id).writes.length > 0), "a disk is idle"),
   })),
+  ...["has", "have"].map((verb): Form<EntryContext> => ({
+    form: `{stores} ${verb} no data of the region yet, and cannot take entries before that arrives.`,
+    check: ([stores], c) => wrong(parseStores(stores).every((id) => c.truth.peer(id, c.regionId)?.uninitialized ?? true), "a store has data"),
+  })),
   ...["needs", "need"].map((verb): Form<EntryContext> => ({
     form: `{stores} first ${verb} a snapshot, which is being sent.`,
     check: ([stores], c) => wrong(parseStores(stores).every((id) => findSnapshotTo(c.truth.now, c.regionId, id)), "none is being sent"),

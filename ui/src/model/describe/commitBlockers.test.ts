@@ -241,6 +241,20 @@ describe("obstacles come first, and only if they prevent a majority", () => {
     expect(sentencesAbout(script, 1, 1)).toEqual(["The link S1 → S2 is cut.", "The link S3 → S1 is cut.", "S4 is paused.", "Only S1 has it on disk; 3 of 5 voters must."]);
   });
 
+  test.each([
+    [[2], "S2 has"],
+    [[2, 3], "S2 and S3 have"],
+  ])("a store without data of the region does not get it from an append: %j", (empty, who) => {
+    const script = led();
+    if (empty.length === 1) script.add(3, { case: "storeCrashed", value: {} });
+    for (const id of empty) {
+      const peers = id === 2 ? [{ regionId: 1n, uninitialized: true }] : [];
+      script.add(id, { case: "storeStarted", value: { wiped: true, store: { id: BigInt(id), up: true, peers } } });
+      script.send(10 + id, 1, id, MessageType.APPEND, { entryTerms: [1n] });
+    }
+    expect(sentencesAbout(script, 1, 1).at(-1)).toBe(`${who} no data of the region yet, and cannot take entries before that arrives.`);
+  });
+
   test("a message that cannot arrive is not on its way", () => {
     const sent = () => {
       const script = led();

@@ -158,7 +158,7 @@ function explainReplication(cluster: Cluster, nowMicros: number, leader: Peer, e
 }
 
 /** What must happen before the leader counts a voter's copy, the last step first. */
-const progressKinds = ["response", "writing", "sent", "busy", "snapshot", "rejected", "next"] as const;
+const progressKinds = ["response", "writing", "sent", "busy", "snapshot", "rejected", "empty", "next"] as const;
 
 interface NextStep {
   readonly storeId: number;
@@ -192,11 +192,13 @@ function findNextStep(cluster: Cluster, leader: Peer, storeId: number, goal: Ent
   if (write) return step("writing", write.syncedDueMicros);
   // Raft ignores an append that begins before the commit index.
   const sent = arriving.find((m) => m.to === storeId && m.index >= (peer?.commit ?? 0));
-  if (sent) return step("sent", sent.dueMicros, { message: sent });
+  const isEmpty = !peer || peer.uninitialized;
+  if (sent && !isEmpty) return step("sent", sent.dueMicros, { message: sent });
   const snapshot = findSnapshotTo(cluster, leader.regionId, storeId);
   const there = findObstacle(cluster, leader.storeId, storeId, [snapshot ? MessageType.SNAPSHOT : MessageType.APPEND], leader.regionId);
   if (there) return step("blocked", 0, { obstacle: there });
   if (snapshot) return step("snapshot");
+  if (sent) return step("empty");
   if (store.writes.length > 0 && (progress?.next ?? 0) > goal.index) return step("busy");
   const rejection = cluster.messages.find((m) => m.regionId === leader.regionId && m.term === leader.term && rejects(m, storeId, leader) && messageFate(cluster, m) === "arrives");
   if (rejection) return step("rejected", rejection.dueMicros, { message: rejection });
@@ -247,6 +249,8 @@ function describeProgress(kind: (typeof progressKinds)[number], steps: readonly 
       return `${stores} ${one ? "has" : "have"} yet to finish an earlier write to disk.`;
     case "snapshot":
       return `${stores} first ${one ? "needs" : "need"} a snapshot, which is being sent.`;
+    case "empty":
+      return `${stores} ${one ? "has" : "have"} no data of the region yet, and cannot take entries before that arrives.`;
     case "rejected":
       return `${leader} learns in ${delay} where ${one ? `${stores}'s log differs` : `the logs of ${stores} differ`}, and then sends the right entries.`;
     default:
