@@ -8,7 +8,7 @@
   import { drawAnimation, frameMillis, type AnimationFormat } from "./animation";
   import { download } from "./picture";
   import type { StageComponent } from "./stageFigure.svelte";
-  import { playStretch } from "./stretch";
+  import { instantAt, playStretch } from "./stretch";
 
   const stretchMicros = 3_000_000;
   const framesMax = 60_000 / frameMillis;
@@ -27,14 +27,16 @@
   let speed = $state.raw(story);
   let theme = $state<Theme>(preferences.theme);
   let format = $state<AnimationFormat>("gif");
-  let caption = $state(describeLeadership(cluster, regionId));
+  let ownCaption = $state<string | null>(null);
   let working = $state.raw<AbortController | null>(null);
   let done = $state(0);
   let error = $state("");
   $effect(() => () => working?.abort());
 
   const isValid = $derived(from >= 0 && to > from);
-  const instants = $derived(isValid ? playStretch(events, from * 1e6, Math.min(to * 1e6, Math.max(nowMicros, events.clusterAt(events.lastSeq).timeMicros)), speed, frameMillis * 1000, framesMax + 1) : []);
+  const end = $derived(instantAt(events, isValid ? to * 1e6 : nowMicros, { cluster, nowMicros }));
+  const caption = $derived(ownCaption ?? describeLeadership(end.cluster, regionId));
+  const instants = $derived(isValid ? playStretch(events, from * 1e6, end, speed, frameMillis * 1000, framesMax + 1) : []);
   const problem = $derived(
     !isValid ? "The end must be later than the beginning." : instants.length > framesMax ? "This would take longer than a minute. Choose a shorter stretch or a higher speed." : "",
   );
@@ -59,7 +61,7 @@
 <fieldset class="fields" disabled={working !== null}>
   <label class="half">From (seconds) <input class="field" type="number" min="0" step="any" bind:value={from} /></label>
   <label class="half">To (seconds) <input class="field" type="number" min="0" step="any" bind:value={to} /></label>
-  <label class="wide">Caption <input class="field" bind:value={caption} /></label>
+  <label class="wide">Caption <input class="field" bind:value={() => caption, (text) => (ownCaption = text)} /></label>
   <label>
     Speed
     <select class="field" bind:value={speed} aria-describedby="{id}-length">

@@ -28,9 +28,11 @@ export async function drawAnimation(
   onprogress: (done: number) => void,
 ): Promise<Blob | null> {
   const stage = new StageFigure(Stage, theme, true);
+  // The last frame stays, so it is drawn as a picture is: nothing in it is half way through a transition.
+  const still = new StageFigure(Stage, theme);
   const canvas = document.createElement("canvas");
   const draw = (instant: Instant, millis: number): Picture => {
-    const figure = stage.draw({ ...instant, regionId }, millis);
+    const figure = (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
     return drawPicture(figure, caption, formatSeconds(instant.nowMicros));
   };
   // Text is small in a video, which has no problem with more pixels.
@@ -53,5 +55,6 @@ export async function drawAnimation(
     throw error;
   } finally {
     stage.remove();
+    still.remove();
   }
 }

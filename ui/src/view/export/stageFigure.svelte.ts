@@ -35,6 +35,7 @@ export class StageFigure {
     const host = this.#host;
     host.dataset.theme = theme;
     host.inert = true;
+    host.translate = false;
     host.ariaHidden = "true";
     const { width, height } = stageSize;
     Object.assign(host.style, { position: "fixed", left: "-9999px", top: "0", width: `${width * canvasTheme.zoom}px`, height: `${height * canvasTheme.zoom}px` });

@@ -6,7 +6,7 @@ import { RunSummary } from "../../model/history/runSummary";
 import { applyEvent } from "../../model/reducer/clusterReducer";
 import { noCluster } from "../../model/state";
 import type { KnownEvents } from "../../source/source";
-import { playStretch } from "./stretch";
+import { instantAt, playStretch } from "./stretch";
 
 /** Nothing happens for a second, then a message travels for 20 ms. */
 const message = create(MessageSchema, { id: 1n, fromStore: 1n, toStore: 2n, type: MessageType.VOTE, sentMicros: 1_000_000n, dueMicros: 1_020_000n });
@@ -25,9 +25,10 @@ const known: KnownEvents = {
   eventsBetween: (after, through) => events.slice(after, through),
   encodeThrough: () => null,
 };
+const end = { cluster: known.clusterAt(3), nowMicros: 1_020_000 };
 
 test("in story mode, quiet time passes quickly, and a message can be followed", () => {
-  const instants = playStretch(known, 0, 1_020_000, { kind: "story" }, 50_000, 1000);
+  const instants = playStretch(known, 0, end, { kind: "story" }, 50_000, 1000);
   expect(instants.at(-1)).toMatchObject({ nowMicros: 1_020_000, cluster: { seq: 3, messages: [] } });
   const flying = instants.filter((i) => i.cluster.messages.length > 0);
   // 500 ms of 50 ms each; at real time, the second before would take 20 frames.
@@ -37,7 +38,7 @@ test("in story mode, quiet time passes quickly, and a message can be followed", 
 });
 
 test("at a fixed speed, all frames are equally far apart", () => {
-  const instants = playStretch(known, 900_000, 1_020_000, { kind: "fixed", ppm: 500_000 }, 50_000, 1000);
+  const instants = playStretch(known, 900_000, end, { kind: "fixed", ppm: 500_000 }, 50_000, 1000);
   expect(instants.map((i) => [i.nowMicros, i.cluster.seq])).toEqual([
     [900_000, 1],
     [925_000, 1],
@@ -46,5 +47,26 @@ test("at a fixed speed, all frames are equally far apart", () => {
     [1_000_000, 2],
     [1_020_000, 3],
   ]);
-  expect(playStretch(known, 0, 1_020_000, { kind: "fixed", ppm: 10_000 }, 50_000, 20)).toHaveLength(20);
+  expect(playStretch(known, 0, end, { kind: "fixed", ppm: 10_000 }, 50_000, 20)).toHaveLength(20);
+});
+
+/** Three events at a time between two milliseconds, as when a store becomes leader and the user crashes another. */
+const burst: readonly Event[] = [events[0], ...[2n, 3n, 4n].map((seq) => create(EventSchema, { seq, timeMicros: 1_000_400n, body: { case: "ticked", value: {} } }))];
+const knownBurst: KnownEvents = {
+  ...known,
+  lastSeq: 4,
+  seqAt: (micros) => burst.filter((e) => Number(e.timeMicros) <= micros).length,
+  clusterAt: (seq) => burst.slice(0, seq).reduce(applyEvent, noCluster),
+  eventsBetween: (after, through) => burst.slice(after, through),
+};
+
+test.each([2, 3, 4])("an animation ends at event %i if the page shows that one", (seq) => {
+  const shown = { cluster: knownBurst.clusterAt(seq), nowMicros: 1_000_400 };
+  expect(playStretch(knownBurst, 0, instantAt(knownBurst, 1_000_000, shown), { kind: "story" }, 50_000, 1000).at(-1)).toBe(shown);
+});
+
+test("an animation up to another time ends after all events of that time, and not after the run", () => {
+  const shown = { cluster: knownBurst.clusterAt(1), nowMicros: 0 };
+  const instants = playStretch(knownBurst, 0, instantAt(knownBurst, 9_000_000, shown), { kind: "story" }, 50_000, 1000);
+  expect(instants.at(-1)).toMatchObject({ nowMicros: 1_000_400, cluster: { seq: 4 } });
 });

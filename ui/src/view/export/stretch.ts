@@ -14,13 +14,21 @@ export interface Instant {
 const flightMicros = 500_000;
 const lookAheadEvents = 64;
 
-/** Stops after framesMax. */
-export function playStretch(events: KnownEvents, fromMicros: number, toMicros: number, speed: Speed, frameMicros: number, framesMax: number): readonly Instant[] {
+/** The instant for a time that was typed in whole milliseconds. Many events can have the same time, so the one that is shown comes first. */
+export function instantAt(events: KnownEvents, micros: number, shown: Instant): Instant {
+  if (Math.round(micros / 1000) === Math.round(shown.nowMicros / 1000)) return shown;
+  const nowMicros = Math.min(Math.round(micros), Math.max(shown.nowMicros, events.clusterAt(events.lastSeq).timeMicros));
+  return { cluster: events.clusterAt(Math.max(events.startSeq, events.seqAt(nowMicros))), nowMicros };
+}
+
+/** The last instant is end, unless there are more than framesMax. */
+export function playStretch(events: KnownEvents, fromMicros: number, end: Instant, speed: Speed, frameMicros: number, framesMax: number): readonly Instant[] {
+  const toMicros = end.nowMicros;
   const instants: Instant[] = [];
   let cluster = events.clusterAt(Math.max(events.startSeq, events.seqAt(fromMicros)));
   let nowMicros = Math.max(fromMicros, cluster.timeMicros);
   while (instants.length < framesMax) {
-    instants.push({ cluster, nowMicros });
+    instants.push(nowMicros >= toMicros ? end : { cluster, nowMicros });
     if (nowMicros >= toMicros) break;
     for (let left = frameMicros; left > 0 && nowMicros < toMicros; ) {
       const rate = speed.kind === "fixed" ? speed.ppm / 1e6 : storyRate(events, cluster, nowMicros);
