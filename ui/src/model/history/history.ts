@@ -190,6 +190,8 @@ class HistoryDraft {
         break;
       case "storeStateReported":
         if (event.body.value.eventsLeftOut > 0n) this.#endFlightsTo(before, historyEvent);
+        // A store of a live cluster cannot report its own crash: the page is only told that it is down.
+        if (event.body.value.store?.up === false && before.stores.some((s) => s.id === historyEvent.storeId && s.up)) this.#marks.push(historyEvent);
         this.#updateRoles(after, historyEvent);
         break;
       case "runStarted":

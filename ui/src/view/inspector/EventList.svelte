@@ -110,7 +110,7 @@
   {#if found?.length === 0}
     <p class="muted">No event of these types says this.</p>
   {:else if items.length === 0}
-    <p class="muted">No events of these types yet. Press Play or Next event, or select more types.</p>
+    <p class="muted">No events of these types yet. {session.playing ? "Wait" : "Press Play or Next event"}, or select more types.</p>
   {/if}
   <!-- svelte-ignore a11y_no_redundant_roles, a11y_no_noninteractive_tabindex -->
   <ol role="list" aria-label="Events" tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
@@ -138,7 +138,7 @@
           ondblclick={() => void session.seek(event.seq)}
         >
           <span class="time mono">{formatSeconds(event.timeMicros).replace(" s", "")}</span>
-          <span>
+          <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
             {#if session.allRegionsListed && session.regions.length > 1 && event.regionId > 0}
               <span class="region">region {event.regionId}</span>
             {/if}

@@ -13,6 +13,8 @@
     if (!session.playing && text && seq === session.seq) return `paused: ${text}`;
     if (session.inPast && !session.playing) return session.words.inPast;
     if (!session.playing) return atHead ? "paused at the newest event" : "paused";
+    // A real cluster has no virtual time, and its playback may be fast while messages are in flight.
+    if (!session.simulated) return speed.kind === "fixed" ? `playing at ${speedLabel(speed)}` : "playing";
     if (speed.kind === "fixed") return `virtual time at ${speedLabel(speed)}`;
     return session.fastForward ? "fast: nothing is in flight" : "slow: messages are in flight";
   });
@@ -22,7 +24,7 @@
   <div>
     <span class="now">t = {formatSeconds(session.nowMicros)}</span>
     <span class="muted">event {formatCount(session.seq)} of {formatCount(session.headSeq)}</span>
-    <span class="note" class:past={session.inPast && !session.playing} class:working={session.status?.work !== undefined}>{note}</span>
+    <span class="note" translate="yes" class:past={session.inPast && !session.playing} class:working={session.status?.work !== undefined}>{note}</span>
   </div>
 </div>
 

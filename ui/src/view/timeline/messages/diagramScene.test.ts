@@ -7,7 +7,7 @@ import { EventSchema, HoldReason, LossReason, Role, type Event } from "../../../
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { axisTicks, xToTime, timeToX, type ChartFrame } from "../chart/timeAxis";
 import { linesMax, buildScene as buildSceneOf, type DiagramScene } from "./diagramScene";
-import { marksMax } from "./eventMarks";
+import { marksMax } from "./markLayout";
 import { hitTest, describeScene } from "./hitTest";
 
 const empty: Cluster = {

@@ -11,7 +11,7 @@ import { HoldReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { messageShape, messageProgress, pathFraction, type MessageColour } from "../../stage/messageShape";
 import { axisTicks, timeSlots, timeToX, type ChartFrame, type AxisTick, type TimeWindow } from "../chart/timeAxis";
-import { layoutCommits, layoutMarks, type Commit, type Mark } from "./eventMarks";
+import { layoutCommits, layoutMarks, type Commit, type Mark } from "./markLayout";
 import { countMessages, type MessageDensity } from "./messageDensity";
 
 export type LaneTone = "follower" | "learner" | "waiting" | "pre-candidate" | "candidate" | "leader" | "paused" | "down";

@@ -3,7 +3,8 @@ import { extendHistory, startHistory } from "../../../model/history/history";
 import { noCluster } from "../../../model/state";
 import { EventScript } from "../../../model/testing/eventScript";
 import { DiskFault, FilterAction } from "../../../pb/sessionpb/v1/fault_pb";
-import { isBadEvent, layoutMarks } from "./eventMarks";
+import { isBadEvent } from "./eventMarks";
+import { layoutMarks } from "./markLayout";
 
 const frame = { width: 1100, height: 220, left: 50, right: 50, top: 20, bottom: 20 };
 const cutPairs = (...pairs: [number, number][]) =>

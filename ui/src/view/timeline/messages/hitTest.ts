@@ -4,7 +4,7 @@ import { formatSeconds } from "../../../model/format";
 import type { History, HistoryEvent } from "../../../model/history/history";
 import { xToTime, timeToX } from "../chart/timeAxis";
 import type { Line, DiagramScene } from "./diagramScene";
-import type { Mark } from "./eventMarks";
+import type { Mark } from "./markLayout";
 import type { DensitySlot, MessageDensity } from "./messageDensity";
 
 /**

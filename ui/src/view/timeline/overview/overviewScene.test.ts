@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import { extendHistory, startHistory } from "../../../model/history/history";
 import { summarize } from "../../../model/history/runSummary";
+import { applyEvent } from "../../../model/reducer/clusterReducer";
 import { noCluster } from "../../../model/state";
-import { EventScript, put } from "../../../model/testing/eventScript";
+import { electLeader, EventScript, put } from "../../../model/testing/eventScript";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { buildOverview, describeOverview, leaderAt, overviewWindow } from "./overviewScene";
@@ -60,4 +61,16 @@ test("has some room for the rest of the run, so that it does not change all the 
     const { toMicros } = overviewWindow(0, micros);
     expect(toMicros).toBeGreaterThanOrEqual(micros);
   }
+});
+
+test("in a cluster that is joined later, the leader is no change of leader, and a store that goes down is a fault", () => {
+  const script = new EventScript();
+  electLeader(script);
+  const joined = script.events.reduce(applyEvent, noCluster);
+  const describe = () => describeOverview(buildOverview(summarize(extendHistory(startHistory(joined), script.events.slice(joined.seq))), 1, frame));
+  script.add(2, { case: "storeStateReported", value: { store: { id: 2n, up: true } } });
+  expect(describe()).toMatch(/^The run has 0 changes of leader, 0 faults, /);
+  for (let i = 0; i < 2; i++) script.add(1, { case: "storeStateReported", value: { store: { id: 1n } } });
+  script.changeRole(3, Role.LEADER, 2, { before: Role.CANDIDATE });
+  expect(describe()).toMatch(/^The run has 1 change of leader, 1 fault, /);
 });

@@ -93,7 +93,8 @@ export function describeOverview(scene: OverviewScene): string {
   const slots = [...scene.slots.values()];
   const sum = (count: (slot: OverviewSlot) => number) => slots.reduce((total, slot) => total + count(slot), 0);
   const parts = [
-    [scene.leaderships.length, "change of leader", "changes of leader"],
+    // A live cluster has a leader when the page begins to watch it.
+    [scene.leaderships.filter((l) => l.fromMicros > scene.window.fromMicros).length, "change of leader", "changes of leader"],
     [sum((s) => s.faults.length), "fault", "faults"],
     [sum((s) => s.requests), "request", "requests"],
     [sum((s) => s.failed), "failed", "failed"],
