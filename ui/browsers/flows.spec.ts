@@ -21,7 +21,7 @@ test("the first minute is played to its end", async ({ served, tab }) => {
   await tab.find("heading", /nothing was lost/);
   await tab.click("button", "Next");
   await expect.poll(() => tab.text("textbox", "Command")).toBe("put city ");
-  await tab.enter("Oslo");
+  await tab.enter("New York");
   await tab.find("button", "Why does that work?");
 });
 
@@ -130,11 +130,54 @@ test("a run, its events and a picture are exported", async ({ served, tab }, inf
   expect(picture.content.length, "more than an empty picture").toBeGreaterThan(50_000);
 });
 
+test("commands are read as phones write them, and a near miss is one Enter away", async ({ served, tab }) => {
+  await openSimulation(tab, served);
+  await tab.send("Put city “New York”.");
+  await tab.shows(/put city "New York"\s*ok/);
+  await tab.enter("kill s2");
+  await tab.find("button", "crash S2");
+  await tab.enter("");
+  await tab.find("listitem", /^S2, down/);
+});
+
+test("an animation ends with what the picture shows", async ({ served, tab }, info) => {
+  await openSimulation(tab, served);
+  await tab.click("button", "Pause");
+  await tab.click("button", "First event");
+  await tab.send("until S1 leads");
+  await tab.shows(/paused: S1 leads/);
+  await tab.send("crash S2");
+  await tab.find("listitem", /^S2, down/);
+  // Each picture and each frame is an SVG image that is drawn on a canvas.
+  await tab.evaluate(() => {
+    const { drawImage } = CanvasRenderingContext2D.prototype;
+    CanvasRenderingContext2D.prototype.drawImage = function (...args: unknown[]): void {
+      document.body.dataset.drawn = (args[0] as HTMLImageElement).src;
+      Reflect.apply(drawImage, this, args);
+    };
+  });
+  const lastTexts = async (button: string): Promise<string[]> => {
+    const { name, content } = await tab.download(button);
+    writeFileSync(info.outputPath(name), content);
+    const svg = decodeURIComponent(await tab.evaluate(() => document.body.dataset.drawn!));
+    return svg.match(/(?<=>)(S\d|leader|follower|candidate|down|term \d+)(?=<)/g) ?? [];
+  };
+  await tab.click("button", "Share");
+  await tab.click("radio", "Picture");
+  const picture = await lastTexts("Download picture");
+  expect(picture.join(" ")).toMatch(/S1 leader term 1 S2 down/);
+  await tab.click("radio", "Animation");
+  expect(await lastTexts("Download animation")).toEqual(picture);
+});
+
 test("the live cluster takes a put, and shows its metrics", async ({ served, tab }, info) => {
   await openSimulation(tab, served);
   await tab.click("button", "Live cluster");
   await tab.shows(/Live · operator/);
   await tab.find("listitem", /, leader, /);
+  expect(await tab.evaluate(() => document.body.textContent)).not.toMatch(
+    /Press Play|nothing is in flight|virtual time|1 change of leader/,
+  );
   const key = info.project.name;
   await tab.send(`put ${key} Oslo`);
   await expect.poll(() => tab.text("list", "Responses")).toMatch(new RegExp(`put ${key} Oslo\\s*ok`));

@@ -3,13 +3,16 @@
  * import nothing. It waits for the load event and not for a time, so a slow start is no failure.
  */
 
+/** Popovers are the newest feature that the page needs: a browser that has them has all the others. */
+const isRecent = "showPopover" in HTMLElement.prototype;
+
 let thrown = "";
 addEventListener("error", ({ message }) => (thrown ||= message));
 
 addEventListener("load", async () => {
   const app = document.getElementById("app")!;
   const isStyled = getComputedStyle(document.documentElement).getPropertyValue("--bg") !== "";
-  if (isStyled && "started" in app.dataset) return;
+  if (isStyled && isRecent && "started" in app.dataset) return;
   app.hidden = true;
   const sentence = await findCause();
   if (!sentence) return;
@@ -23,6 +26,7 @@ addEventListener("load", async () => {
 
 /** Returns "" if the page goes to an address at which it can start. */
 async function findCause(): Promise<string> {
+  if (!isRecent) return "This browser is too old: the page needs Safari or iOS 17, Firefox 125, or Chrome or Edge 114.";
   const { protocol, pathname, origin, search, hash } = location;
   if (protocol === "file:") {
     return "Browsers do not run this page from a disk: upload its folder to a web server, or run “python3 -m http.server” in it and open http://localhost:8000/.";

@@ -75,7 +75,7 @@
                     onclick={() => sharedSelection.select({ kind: "operation", id: Number(id) })}
                   >
                     <span class="mono muted">{o ? clientShortName(o.workloadClient) : ""}</span>
-                    <span>{o ? formatRequest(o.request) : `operation ${id}`}{#if o}<span class="muted">{" → "}{describeOperation(o, o.endedMicros, false)}</span>{/if}</span>
+                    <span translate="no">{o ? formatRequest(o.request) : `operation ${id}`}{#if o}<span class="muted">{" → "}{describeOperation(o, o.endedMicros, false)}</span>{/if}</span>
                   </button>
                 </li>
               {/each}

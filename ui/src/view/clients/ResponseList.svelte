@@ -98,7 +98,7 @@
           <span class="muted">#{operation.request.header?.regionId}</span>
         {/if}
         {#if response}
-          <span class={response.tone === "unsure" ? "wait" : response.tone}>{response.text}</span>
+          <span translate={operation.response?.header?.error ? "yes" : "no"} class={response.tone === "unsure" ? "wait" : response.tone}>{response.text}</span>
           {#if operation.endedMicros > operation.startedMicros}
             <span class="muted">{formatDuration(operation.endedMicros - operation.startedMicros)}</span>
           {/if}

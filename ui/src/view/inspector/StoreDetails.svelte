@@ -214,7 +214,7 @@
     <section aria-label="Keys on {storeName(store.id)}">
       <h2>Keys on {storeName(store.id)}</h2>
       {#if peer.keys.length === 0}
-        <p class="muted">No keys{session.lacks(Capability.PROPOSE) ? "" : ". To write one, type put city Kyoto"}.</p>
+        <p class="muted">No keys{#if !session.lacks(Capability.PROPOSE)}. To write one, type <span translate="no">put city Kyoto</span>{/if}.</p>
       {:else}
         <table>
           <thead>

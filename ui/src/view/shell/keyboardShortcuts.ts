@@ -38,7 +38,7 @@ const arrowKeySelector = "input[type=range], select, [role=menu], [role=menuitem
 export function keyAction(event: KeyboardEvent, keysOff: boolean): KeyAction | null {
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return null;
   const target = event.target instanceof Element ? event.target : null;
-  if (target?.closest(textFieldSelector) || target?.closest("dialog, [popover]:popover-open")) return null;
+  if (target?.closest(textFieldSelector) || target?.closest("dialog, [popover]")) return null;
   if (keysOff) return null;
   const key = event.key;
   if (key === "ArrowRight" || key === "ArrowLeft") {

@@ -33,6 +33,7 @@
   class="tooltip"
   class:placed={side !== null}
   role="tooltip"
+  translate="no"
   bind:offsetWidth={ownWidth}
   bind:offsetHeight={ownHeight}
   style:transform="translate({box.x.toFixed(1)}px, {box.y.toFixed(1)}px)"
