@@ -56,9 +56,7 @@
 <div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:opening class:wide={showsInspector} style:--playback-height="{playbackHeight}px">
   <div class="bar">
     <TopBar>
-      <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")}>
-        {#snippet children(ClassroomButton)}<ClassroomButton />{/snippet}
-      </LazyComponent>
+      <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
     </TopBar>
     {#each session.parts.filter((part) => part.bar).reverse() as part (part)}<part.bar />{/each}
     <NoticeBar />
@@ -80,7 +78,7 @@
     <aside class="cluster" class:explained={Explanation} aria-label="Cluster">
       <Explanation />
       <StoreList onchoose={choose} />
-      <ClusterPanels bind:partitioning={dialogs.partition} />
+      <ClusterPanels />
     </aside>
   {/if}
   {#if !listing}
@@ -154,30 +152,16 @@
 
 <div class="visually-hidden" aria-live="polite" role="status">{announcer.text}</div>
 
-<LazyComponent wanted={dialogs.keys} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")}>
-  {#snippet children(KeyboardShortcutsDialog)}<KeyboardShortcutsDialog bind:open={dialogs.keys} />{/snippet}
-</LazyComponent>
+<LazyComponent wanted={dialogs.keys} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")} />
 <LazyComponent wanted={dialogs.share} load={() => import("./view/shell/ShareDialog.svelte")}>
-  {#snippet children(ShareDialog)}<ShareDialog bind:open={dialogs.share} {Stage} />{/snippet}
+  {#snippet children(ShareDialog)}<ShareDialog {Stage} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={dialogs.scenes} load={() => import("./view/shell/ScenesDialog.svelte")}>
-  {#snippet children(ScenesDialog)}<ScenesDialog />{/snippet}
-</LazyComponent>
-<LazyComponent wanted={dialogs.run} load={() => import("./view/shell/NewRunDialog.svelte")}>
-  {#snippet children(NewRunDialog)}<NewRunDialog bind:open={dialogs.run} />{/snippet}
-</LazyComponent>
-<LazyComponent wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")}>
-  {#snippet children(LinkDialog)}<LinkDialog bind:link={dialogs.link} />{/snippet}
-</LazyComponent>
-<LazyComponent wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")}>
-  {#snippet children(RecoveryDialog)}<RecoveryDialog />{/snippet}
-</LazyComponent>
-<LazyComponent wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")}>
-  {#snippet children(ElectionTimeoutDialog)}<ElectionTimeoutDialog bind:storeId={dialogs.timeoutStoreId} />{/snippet}
-</LazyComponent>
-<LazyComponent wanted={dialogs.files} load={() => import("./view/live/OpenRecordingDialog.svelte")}>
-  {#snippet children(OpenRecordingDialog)}<OpenRecordingDialog />{/snippet}
-</LazyComponent>
+<LazyComponent wanted={dialogs.scenes} load={() => import("./view/shell/ScenesDialog.svelte")} />
+<LazyComponent wanted={dialogs.run} load={() => import("./view/shell/NewRunDialog.svelte")} />
+<LazyComponent wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")} />
+<LazyComponent wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")} />
+<LazyComponent wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")} />
+<LazyComponent wanted={dialogs.files} load={() => import("./view/live/OpenRecordingDialog.svelte")} />
 
 <style>
   .hidden-note {

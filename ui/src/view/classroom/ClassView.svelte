@@ -76,7 +76,7 @@
 </script>
 
 {#if classroom.role}
-  <section aria-label="Class">
+  <section class="page-bar raised" aria-label="Class">
     {#if !classroom.connected}
       <span role="status">{(!classroom.dialogOpen && classroom.connectionProblem) || "Connecting…"}</span>
     {:else if teaches}
@@ -166,16 +166,6 @@
 </Dialog>
 
 <style>
-  section {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    gap: 0.4rem 0.8rem;
-    padding: 0.4rem 1rem;
-    border-bottom: 1px solid var(--line);
-    background: var(--raised);
-  }
-
   .end {
     display: flex;
     gap: 0.5rem;

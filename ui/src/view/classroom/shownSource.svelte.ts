@@ -9,6 +9,7 @@ import { learn } from "../learn/learn.svelte";
 import type { Excerpt } from "../../source/live/liveCluster";
 import type { PlaybackPosition } from "../../source/playback/playback";
 import { decodeRecording, encodeRecording } from "../../source/recording/recording";
+import { tabStorage } from "../../source/storage";
 import { liveActivity } from "../live/liveActivity";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { openedRecording } from "../live/openedRecording.svelte";
@@ -52,17 +53,12 @@ class SharedFile {
   readonly id = $derived(openFile() === classroom.file ? classroom.file : "");
   #sending = "";
   /** The files that were opened during the class, or that the teacher has agreed to show. */
-  #agreed = $state("");
+  #agreed = $state(tabStorage.get(consentKey));
   /** Whether the teacher has to agree before the class gets the file that this page shows. */
   readonly needsConsent = $derived(fileOf(router.route) !== "" && !this.#agreed.includes(` ${classroom.code}/${fileOf(router.route)} `));
 
   /** Sends each file that the teacher opens to the room. Must be called while a component is created. */
   start(): void {
-    try {
-      this.#agreed = sessionStorage.getItem(consentKey) ?? "";
-    } catch {
-      // The teacher is asked again.
-    }
     $effect(() => (classroom.teaches ? session.use({ isWatched: true, filesOpened: (id) => this.consent(id) }) : undefined));
     $effect(() => {
       const file = openFile();
@@ -88,11 +84,7 @@ class SharedFile {
 
   consent(id = fileOf(router.route)): void {
     this.#agreed += ` ${classroom.code}/${id} `;
-    try {
-      sessionStorage.setItem(consentKey, this.#agreed);
-    } catch {
-      // The teacher is asked again after a reload.
-    }
+    tabStorage.set(consentKey, this.#agreed);
   }
 
   async #send(id: string): Promise<void> {

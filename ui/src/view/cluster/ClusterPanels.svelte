@@ -7,15 +7,9 @@
   import { formatDuration } from "../../model/format";
   import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Panel from "../widgets/Panel.svelte";
-
-  interface Props {
-    /** Whether the partition tool is active. */
-    partitioning: boolean;
-  }
-
-  let { partitioning = $bindable() }: Props = $props();
 
   const clients = $derived(countAllClients(session.config?.workloads ?? []));
   const latency = $derived(session.config?.network?.latencyMicros);
@@ -24,26 +18,21 @@
 </script>
 
 {#if !session.lacks(Capability.WORKLOADS)}
-  <Panel name="workloads" title="Workloads" summary={clients === 0 ? "none" : `${clients} running`} load={() => import("../clients/WorkloadPanel.svelte")}>
-    {#snippet children(WorkloadPanel)}<WorkloadPanel />{/snippet}
-  </Panel>
+  <Panel name="workloads" title="Workloads" summary={clients === 0 ? "none" : `${clients} running`} load={() => import("../clients/WorkloadPanel.svelte")} />
 {/if}
 {#if !session.lacks(Capability.CHANGE_NETWORK)}
-  <Panel name="network" title="Network and disks" summary={latency === undefined ? "" : formatDuration(Number(latency))} load={() => import("./NetworkPanel.svelte")}>
-    {#snippet children(NetworkPanel)}<NetworkPanel />{/snippet}
-  </Panel>
+  <Panel name="network" title="Network and disks" summary={latency === undefined ? "" : formatDuration(Number(latency))} load={() => import("./NetworkPanel.svelte")} />
 {/if}
 {#if !session.lacks(Capability.CHANGE_LINKS) || !session.lacks(Capability.CRASH_STORES)}
   <Panel name="faults" title={faults > 0 ? `Faults · ${faults}` : "Faults"} summary="" inUse={faults > 0} load={() => import("./FaultsPanel.svelte")}>
-    {#snippet children(FaultsPanel)}<FaultsPanel />{/snippet}
     {#snippet action()}
       <button
         class="as-link"
         type="button"
-        aria-pressed={partitioning}
+        aria-pressed={dialogs.partition}
         disabled={partitionRefusal !== ""}
         title={partitionRefusal || "Draw a line between the stores (P, or Shift and drag)"}
-        onclick={() => (partitioning = !partitioning)}>Partition…</button
+        onclick={() => (dialogs.partition = !dialogs.partition)}>Partition…</button
       >
     {/snippet}
   </Panel>

@@ -4,20 +4,14 @@
   import { storeName } from "../../model/describe";
   import { formatDuration } from "../../model/format";
   import { findPeer } from "../../model/regions";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-
-  interface Props {
-    /** 0: closed. */
-    storeId: number;
-  }
-
-  let { storeId = $bindable() }: Props = $props();
 
   const ticksMax = $derived(session.hello?.limits?.electionTimeoutTicksMax ?? 0);
   let ticks = $state("10");
   let error = $state("");
-  let open = $state(false);
+  const storeId = $derived(dialogs.timeoutStoreId);
 
   const peer = $derived(
     findPeer(
@@ -29,14 +23,9 @@
 
   $effect(() => {
     if (storeId === 0) return;
-    open = true;
     error = "";
     // Input is kept while the run continues in the background.
     ticks = String(untrack(() => peer?.timer.timeoutTicks) ?? 10);
-  });
-
-  $effect(() => {
-    if (!open) storeId = 0;
   });
 
   async function set(event: SubmitEvent): Promise<void> {
@@ -52,11 +41,11 @@
       session.notice = null;
       return;
     }
-    open = false;
+    dialogs.timeoutStoreId = 0;
   }
 </script>
 
-<Dialog bind:open title="Election timeout of {storeName(storeId)}">
+<Dialog bind:open={() => storeId > 0, () => (dialogs.timeoutStoreId = 0)} title="Election timeout of {storeName(storeId)}">
   <form onsubmit={set}>
     <label for="timeout-ticks">Timeout in ticks</label>
     <input
@@ -74,20 +63,8 @@
       timeout applies until Raft chooses the next random one.
     </p>
     <div class="button-row end">
-      <button class="btn" type="button" onclick={() => (open = false)}>Cancel</button>
+      <button class="btn" type="button" onclick={() => (dialogs.timeoutStoreId = 0)}>Cancel</button>
       <button class="btn primary" type="submit">Set</button>
     </div>
   </form>
 </Dialog>
-
-<style>
-  form {
-    display: flex;
-    flex-direction: column;
-    gap: 0.6rem;
-  }
-
-  p {
-    margin: 0;
-  }
-</style>

@@ -10,15 +10,9 @@
   import { formatDuration, formatSize } from "../../model/format";
   import { linkState } from "../../model/linkState";
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-
-  interface Props {
-    /** null: closed. */
-    link: { readonly from: number; readonly to: number } | null;
-  }
-
-  let { link = $bindable() }: Props = $props();
 
   type FieldName = "latency" | "jitter" | "loss" | "duplicates" | "reorder" | "bandwidth";
   const fields: Record<FieldName, { label: string; hint: string }> = {
@@ -32,7 +26,6 @@
   const order = Object.keys(fields) as FieldName[];
   const blank: Record<FieldName, string> = { latency: "", jitter: "", loss: "", duplicates: "", reorder: "", bandwidth: "" };
 
-  let open = $state(false);
   let error = $state("");
   let typed = $state({ ...blank });
   let bothDirections = $state(false);
@@ -41,16 +34,11 @@
   const hasOwnSettings = $derived(linkState(session.config ?? null, direction.from, direction.to).network !== null);
 
   $effect(() => {
-    if (!link) return;
-    direction = link;
-    open = true;
+    if (!dialogs.link) return;
+    direction = dialogs.link;
     error = "";
     bothDirections = false;
     typed = untrack(() => fieldsFromNetwork(linkState(session.config ?? null, direction.from, direction.to).network ?? session.config?.network));
-  });
-
-  $effect(() => {
-    if (!open) link = null;
   });
 
   function fieldsFromNetwork(n: Network | undefined): Record<FieldName, string> {
@@ -86,7 +74,7 @@
       session.notice = null;
       return;
     }
-    open = false;
+    dialogs.link = null;
   }
 
   async function submit(event: SubmitEvent): Promise<void> {
@@ -100,7 +88,7 @@
   }
 </script>
 
-<Dialog bind:open title="Link {linkLabel(direction.from, direction.to)}">
+<Dialog bind:open={() => dialogs.link !== null, () => (dialogs.link = null)} title="Link {linkLabel(direction.from, direction.to)}">
   <form onsubmit={submit}>
     <div class="fields">
       {#each order as name (name)}
@@ -122,28 +110,18 @@
     <p class="muted">This applies to new messages on this link. Other links do not change.</p>
     <div class="button-row end">
       {#if hasOwnSettings}<button class="btn" type="button" onclick={() => void set(null)}>Use common settings</button>{/if}
-      <button class="btn" type="button" onclick={() => (open = false)}>Cancel</button>
+      <button class="btn" type="button" onclick={() => (dialogs.link = null)}>Cancel</button>
       <button class="btn primary" type="submit">Set</button>
     </div>
   </form>
 </Dialog>
 
 <style>
-  form {
-    display: flex;
-    flex-direction: column;
-    gap: 0.7rem;
-  }
-
   .fields {
     display: grid;
     grid-template-columns: max-content minmax(5rem, 9rem) 1fr;
     align-items: center;
     gap: 0.45rem 0.8rem;
-  }
-
-  p {
-    margin: 0;
   }
 
   .both {

@@ -70,7 +70,7 @@
       The token determines whether you can only watch or also control the cluster. Leave it empty if the server does not
       require one. It is deleted when you close this tab.
     </p>
-    <div class="end">
+    <div class="button-row end">
       {#if address.trim() !== here && here}
         <button class="btn" type="button" onclick={() => (address = here)}>Use this page's server</button>
       {/if}
@@ -81,18 +81,10 @@
 
 <style>
   form {
-    display: flex;
-    flex-direction: column;
     gap: 0.35rem;
   }
 
   p {
     margin: 0 0 0.6rem;
-  }
-
-  .end {
-    display: flex;
-    justify-content: flex-end;
-    gap: 0.5rem;
   }
 </style>

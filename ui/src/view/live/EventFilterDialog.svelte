@@ -111,13 +111,7 @@
 
 <style>
   form {
-    display: flex;
-    flex-direction: column;
     gap: 0.9rem;
-  }
-
-  p {
-    margin: 0;
   }
 
   /* Also applies to the fieldsets of FilterFields. */

@@ -56,7 +56,7 @@
   });
 </script>
 
-<section class="live" aria-label="Live cluster">
+<section class="page-bar live" aria-label="Live cluster">
   <span class="chip state {connection.kind}" class:behind={behindOnPurpose}>{positionLabel}</span>
   {#if behindOnPurpose && connection.kind === "attached" && !session.contributed("follows")}
     <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>Back to live</button>
@@ -118,16 +118,6 @@
 <EventFilterDialog />
 
 <style>
-  .live {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    gap: 0.3rem 0.8rem;
-    padding: 0.3rem 1rem;
-    border-bottom: 1px solid var(--line);
-    background: var(--panel);
-  }
-
   .state {
     border-color: var(--good);
     color: var(--good);
@@ -162,9 +152,7 @@
   }
 
   .button-row {
-    display: flex;
     flex: 1 0 auto;
-    flex-wrap: wrap;
     justify-content: flex-end;
     gap: 0.3rem 0.8rem;
   }

@@ -29,7 +29,7 @@
   }
 </script>
 
-<section class="recording" aria-label="Recording">
+<section class="page-bar" aria-label="Recording">
   <span class="chip">{isFromLogs ? "From logs" : "Recording"}</span>
   <span class="name">{session.activity.title}</span>
   {#if opened!.clusters.length > 1}
@@ -56,16 +56,6 @@
 </Dialog>
 
 <style>
-  .recording {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    gap: 0.3rem 0.8rem;
-    padding: 0.3rem 1rem;
-    border-bottom: 1px solid var(--line);
-    background: var(--panel);
-  }
-
   .name {
     overflow-wrap: anywhere;
   }

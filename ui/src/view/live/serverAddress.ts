@@ -1,4 +1,6 @@
 /** The address of the live cluster's server, which is remembered, and its token, which is kept until the tab is closed. */
+import { sharedStorage, tabStorage } from "../../source/storage";
+
 const addressKey = "raftplay.live.address";
 const tokenKey = "raftplay.live.token";
 
@@ -8,16 +10,16 @@ export function ownAddress(): string {
 }
 
 export function savedAddress(): string {
-  return read(() => localStorage, addressKey) || ownAddress();
+  return sharedStorage.get(addressKey) || ownAddress();
 }
 
 export function savedToken(address: string): string {
-  return read(() => sessionStorage, `${tokenKey}.${address}`);
+  return tabStorage.get(`${tokenKey}.${address}`);
 }
 
 export function saveAddress(address: string, token: string): void {
-  write(() => localStorage, addressKey, address === ownAddress() ? "" : address);
-  write(() => sessionStorage, `${tokenKey}.${address}`, token);
+  sharedStorage.set(addressKey, address === ownAddress() ? "" : address);
+  tabStorage.set(`${tokenKey}.${address}`, token);
 }
 
 /** The WebSocket URL; empty if the address is invalid. */
@@ -36,22 +38,5 @@ export function websocketURL(address: string): string {
     return url.href;
   } catch {
     return "";
-  }
-}
-
-function read(storage: () => Storage, key: string): string {
-  try {
-    return storage().getItem(key) ?? "";
-  } catch {
-    return "";
-  }
-}
-
-function write(storage: () => Storage, key: string, value: string): void {
-  try {
-    if (value) storage().setItem(key, value);
-    else storage().removeItem(key);
-  } catch {
-    // The user will be asked again.
   }
 }

@@ -1,5 +1,6 @@
 /** The user's preferences, remembered in the browser if it allows that. */
 import { eventGroups, type EventGroup } from "../../model/history/history";
+import { sharedStorage } from "../../source/storage";
 
 export type Theme = "dark" | "light";
 export type TextSize = "normal" | "larger" | "largest";
@@ -17,15 +18,6 @@ interface SavedPreferences {
 /** Whether the user has opened or folded a panel. Those not listed open by themselves when they are in use. */
 type Panels = Readonly<Partial<Record<FoldingPanel, boolean>>>;
 export type FoldingPanel = "workloads" | "network" | "faults" | "leader" | "charts";
-
-function loadPreferences(): SavedPreferences {
-  try {
-    const value: unknown = JSON.parse(localStorage.getItem(storageKey) ?? "{}");
-    return typeof value === "object" && value !== null ? value : {};
-  } catch {
-    return {};
-  }
-}
 
 /** Nobody has used the page in this browser before. */
 export function isFirstVisit(): boolean {
@@ -48,7 +40,7 @@ class Preferences {
   eventGroups = $state.raw<ReadonlySet<EventGroup> | null>(null);
 
   constructor() {
-    const before = loadPreferences();
+    const before = sharedStorage.json<SavedPreferences>(storageKey);
     const light = matchMedia("(prefers-color-scheme: light)").matches;
     this.theme = before.theme === "light" || before.theme === "dark" ? before.theme : light ? "light" : "dark";
     if (before.textSize === "larger" || before.textSize === "largest") this.textSize = before.textSize;
@@ -91,11 +83,7 @@ class Preferences {
     this.#applyToPage();
     const { theme, textSize, keysOff, panels } = this;
     const saved: SavedPreferences = { theme, textSize, keysOff, panels, eventGroups: this.eventGroups ? [...this.eventGroups] : undefined };
-    try {
-      localStorage.setItem(storageKey, JSON.stringify(saved));
-    } catch {
-      // Storage is full or forbidden; the page works without it.
-    }
+    sharedStorage.set(storageKey, JSON.stringify(saved));
   }
 
   #applyToPage(): void {

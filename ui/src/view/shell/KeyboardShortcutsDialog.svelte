@@ -1,18 +1,13 @@
 <script lang="ts">
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { shortcutHelp } from "./keyboardShortcuts";
-
-  interface Props {
-    open: boolean;
-  }
-
-  let { open = $bindable() }: Props = $props();
 </script>
 
-<Dialog bind:open title="Keyboard shortcuts and help">
+<Dialog bind:open={dialogs.keys} title="Keyboard shortcuts and help">
   <p>
     Each circle is a store. Its colour shows its role, and its ring shows the election timer. The cells below it are the
     entries of its log, coloured by term. The shapes between the stores are messages. For an explanation of a term with a

@@ -8,15 +8,10 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import WorkloadFields from "../clients/WorkloadFields.svelte";
   import { openComparison } from "../compare/openComparison";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import PlantedBugFields from "./PlantedBugFields.svelte";
-
-  interface Props {
-    open: boolean;
-  }
-
-  let { open = $bindable() }: Props = $props();
 
   const isSame = (a: unknown, b: unknown) => toText(a) === toText(b);
   const toText = (value: unknown) => JSON.stringify(value, (_key, part) => (typeof part === "bigint" ? String(part) : part));
@@ -54,7 +49,7 @@
 
   // Input is kept while the run continues in the background.
   $effect(() => {
-    if (open) untrack(fillFields);
+    if (dialogs.run) untrack(fillFields);
   });
 
   function fillFields(): void {
@@ -112,7 +107,7 @@
     event.preventDefault();
     const config = chosenConfig();
     if (!config) return;
-    open = false;
+    dialogs.run = false;
     await session.reset(create(RunSchema, { config }), { play: true, keepPrevious: true });
   }
 
@@ -129,7 +124,7 @@
       error = "Change a setting first. The same run with that setting then appears beside this one.";
       return;
     }
-    open = false;
+    dialogs.run = false;
     const comparison = await openComparison();
     await comparison?.withSettings((c) => {
       Object.assign(c, own);
@@ -138,7 +133,7 @@
   }
 </script>
 
-<Dialog bind:open title="New run">
+<Dialog bind:open={dialogs.run} title="New run">
   <form onsubmit={startRun}>
     <label for="run-seed">Seed</label>
     <div class="seed">
@@ -200,7 +195,7 @@
     <label class="check"><input type="checkbox" bind:checked={stopAtViolation} /> Stop at a violation: pause the run when a check finds an error</label>
     <p class="muted">The new run starts without faults, and with the default network and disks. You can restore the previous run afterwards.</p>
     <div class="button-row end">
-      <button class="btn" type="button" onclick={() => (open = false)}>Cancel</button>
+      <button class="btn" type="button" onclick={() => (dialogs.run = false)}>Cancel</button>
       {#if session.simulation}<button class="btn" type="button" onclick={() => void compare()}>Compare with this run</button>{/if}
       <button class="btn primary" type="submit">Start run</button>
     </div>
@@ -208,16 +203,6 @@
 </Dialog>
 
 <style>
-  form {
-    display: flex;
-    flex-direction: column;
-    gap: 0.6rem;
-  }
-
-  p {
-    margin: 0;
-  }
-
   .seed {
     display: flex;
     gap: 0.6rem;

@@ -14,17 +14,17 @@
 </script>
 
 {#if condition.kind === "failed"}
-  <div class="bar bad" role="alert">
+  <div class="page-bar raised bad" role="alert">
     <span>{condition.sentence}</span>
     {#if condition.canReset}
       <button class="btn" type="button" onclick={() => void session.restartRun()}>Restart the run</button>
     {/if}
   </div>
 {:else if condition.kind === "replaying"}
-  <div class="bar" role="status"><span>{condition.sentence}</span></div>
+  <div class="page-bar raised" role="status"><span>{condition.sentence}</span></div>
 {/if}
 {#if notice}
-  <div class="bar {notice.tone}" role={notice.tone === "bad" ? "alert" : "status"}>
+  <div class="page-bar raised {notice.tone}" role={notice.tone === "bad" ? "alert" : "status"}>
     <span>{notice.sentence}</span>
     {#if notice.action}
       <button class="btn" type="button" onclick={takeAction}>{notice.action.label}</button>
@@ -34,20 +34,6 @@
 {/if}
 
 <style>
-  .bar {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    gap: 0.4rem 0.8rem;
-    padding: 0.4rem 1rem;
-    border-bottom: 1px solid var(--line);
-    background: var(--raised);
-  }
-
-  .bar.bad {
-    color: var(--bad);
-  }
-
   span {
     flex: 1 1 16rem;
     min-width: 0;

@@ -12,15 +12,11 @@
   import type { StageComponent } from "../export/stageFigure.svelte";
   import { address } from "../navigation/address";
   import { openFiles } from "../navigation/openFiles";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
 
-  interface Props {
-    open: boolean;
-    Stage: StageComponent;
-  }
-
-  let { open = $bindable(), Stage }: Props = $props();
+  const { Stage }: { Stage: StageComponent } = $props();
 
   const hasLink = $derived(session.capabilities.has(Capability.EXPORT_RUN));
   const parts = $derived([...(hasLink ? (["Link"] as const) : []), "Picture", ...(session.seq > 0 && session.knownEvents ? (["Animation", "Data"] as const) : [])] as const);
@@ -33,7 +29,7 @@
   let error = $state("");
 
   $effect(() => {
-    if (open) untrack(() => void load());
+    if (dialogs.share) untrack(() => void load());
   });
 
   async function load(): Promise<void> {
@@ -84,7 +80,7 @@
   }
 </script>
 
-<Dialog bind:open pauses title={hasLink ? "Share this run" : "Export"}>
+<Dialog bind:open={dialogs.share} pauses title={hasLink ? "Share this run" : "Export"}>
   <fieldset class="parts">
     <legend class="visually-hidden">What to share</legend>
     {#each parts as name (name)}

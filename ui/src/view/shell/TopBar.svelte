@@ -28,9 +28,7 @@
   <h1>raftplay</h1>
   {#if !session.activity.holds}<ModeSwitch />{/if}
   <div class="special">
-    <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")}>
-      {#snippet children(RunBadges)}<RunBadges />{/snippet}
-    </LazyComponent>
+    <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")} />
   </div>
   {#if seed !== undefined && session.activity.ownsRun}
     <button class="btn" type="button" title="Open a run just before something interesting happens" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = true)}>Scenes</button>

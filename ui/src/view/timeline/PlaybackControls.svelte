@@ -34,9 +34,7 @@
 </script>
 
 <div class="overview">
-  <LazyComponent wanted load={() => import("./overview/RunOverview.svelte")}>
-    {#snippet children(RunOverview)}<RunOverview />{/snippet}
-  </LazyComponent>
+  <LazyComponent wanted load={() => import("./overview/RunOverview.svelte")} />
 </div>
 <div class="playback" role="group" aria-label="Time">
   <div class="keys">

@@ -104,9 +104,7 @@
     </div>
     {#if open && shown === "clients"}
       <div class="legend">
-        <LazyComponent wanted load={() => import("./operations/OperationsLegend.svelte")}>
-          {#snippet children(OperationsLegend)}<OperationsLegend />{/snippet}
-        </LazyComponent>
+        <LazyComponent wanted load={() => import("./operations/OperationsLegend.svelte")} />
       </div>
     {/if}
     {#if !session.lacks(Capability.GET_HISTORY)}<button
@@ -150,7 +148,7 @@
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
     {:else if shown === "metrics" && session.activity.metrics}
-      <LazyComponent wanted load={session.activity.metrics}>{#snippet children(Metrics)}<Metrics />{/snippet}</LazyComponent>
+      <LazyComponent wanted load={session.activity.metrics} />
     {:else}
       <div class="operations">
         <LazyComponent wanted load={() => import("./operations/OperationsChart.svelte")}>
@@ -171,9 +169,7 @@
         </LazyComponent>
       </div>
       {#if historyCheck.state.kind !== "none"}
-        <LazyComponent wanted load={() => import("../checks/VerdictPanel.svelte")}>
-          {#snippet children(VerdictPanel)}<VerdictPanel />{/snippet}
-        </LazyComponent>
+        <LazyComponent wanted load={() => import("../checks/VerdictPanel.svelte")} />
       {/if}
     {/if}
   </div>

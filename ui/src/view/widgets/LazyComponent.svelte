@@ -1,6 +1,6 @@
 <!-- Loads a component after the first paint, when the browser is idle or when it is first needed. Once shown, it stays. -->
 <script lang="ts" generics="Part">
-  import type { Snippet } from "svelte";
+  import type { Component, Snippet } from "svelte";
   import { loadAdvice } from "../../source/staticSite";
   import { session } from "../session/session.svelte";
   import { whenIdle } from "./whenIdle";
@@ -8,11 +8,13 @@
   interface Props {
     wanted: boolean;
     load: () => Promise<{ default: Part }>;
-    children: Snippet<[Part]>;
+    /** For a component that has properties. */
+    children?: Snippet<[Part]>;
   }
 
   const { wanted, load, children }: Props = $props();
   let component = $state.raw<Part | null>(null);
+  const Plain = $derived(component as Component | null);
   let loading = false;
 
   $effect(() => {
@@ -36,4 +38,4 @@
   });
 </script>
 
-{#if component}{@render children(component)}{/if}
+{#if component && children}{@render children(component)}{:else if Plain}<Plain />{/if}

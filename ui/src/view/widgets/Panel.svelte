@@ -1,7 +1,7 @@
 <!-- A panel that is a single line until it is used. The browser remembers which panels the user has opened or folded. -->
 <script lang="ts" generics="Part">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
-  import type { Snippet } from "svelte";
+  import type { Component, Snippet } from "svelte";
   import { preferences, type FoldingPanel } from "../session/preferences.svelte";
   import LazyComponent from "./LazyComponent.svelte";
 
@@ -13,7 +13,7 @@
     /** The panel opens by itself, unless the user has folded it. */
     inUse?: boolean;
     load: () => Promise<{ default: Part }>;
-    children: Snippet<[Part]>;
+    children?: Snippet<[Part]>;
     /** Stays visible while the panel is folded. */
     action?: Snippet;
   }
@@ -34,7 +34,7 @@
     {@render action?.()}
   </div>
   <LazyComponent wanted={open} {load}>
-    {#snippet children(part)}{#if open}{@render body(part)}{/if}{/snippet}
+    {#snippet children(part)}{@const Plain = part as Component}{#if open && body}{@render body(part)}{:else if open}<Plain />{/if}{/snippet}
   </LazyComponent>
 </section>
 

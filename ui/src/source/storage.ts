@@ -1,0 +1,23 @@
+/** The browser's storage, for this tab or for all of them. It may be forbidden, be full, or hold anything. */
+function storage(open: () => Storage): {
+  get(key: string): string;
+  json<T>(key: string): Partial<T>;
+  set(key: string, text: string): boolean;
+} {
+  const attempt = <T>(use: () => T, otherwise: T): T => {
+    try {
+      return use() ?? otherwise;
+    } catch {
+      return otherwise;
+    }
+  };
+  return {
+    get: (key) => attempt(() => open().getItem(key), "")!,
+    json: (key) => attempt(() => JSON.parse(open().getItem(key)!), {}),
+    /** "" removes the entry. Reports whether the browser has stored it. */
+    set: (key, text) => attempt(() => (text ? open().setItem(key, text) : open().removeItem(key)) ?? true, false),
+  };
+}
+
+export const tabStorage = storage(() => sessionStorage);
+export const sharedStorage = storage(() => localStorage);
