@@ -59,9 +59,8 @@ func TestTheLogSaysWhenNATSComesAndGoes(t *testing.T) {
 }
 
 func TestErrorsOfNATSDoNotRepeatWhatMayBeAPassword(t *testing.T) {
-	_, notURL := url.Parse("nats://u:se%cret@a")
 	for _, err := range []error{
-		notURL,
+		&url.Error{Op: "parse", URL: "nats://u:se%cret@a", Err: url.EscapeError("%cr")},
 		&net.OpError{Op: "dial", Err: &net.DNSError{Name: "secret", Err: "no such host"}},
 		&net.OpError{Op: "dial", Err: &net.AddrError{Addr: "123456", Err: "invalid port"}},
 		&net.OpError{Op: "dial", Addr: &net.TCPAddr{Port: 1234}, Err: errors.New("connection refused")},
