@@ -1,6 +1,7 @@
 <!-- Where playback is. It changes in every frame, so it is laid out and painted apart from everything else. -->
 <script lang="ts">
   import { formatCount, formatSeconds } from "../../model/format";
+  import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
   import { session } from "../session/session.svelte";
 
@@ -14,7 +15,7 @@
     if (session.inPast && !session.playing) return session.words.inPast;
     if (!session.playing) return atHead ? "paused at the newest event" : "paused";
     // A real cluster has no virtual time, and its playback may be fast while messages are in flight.
-    if (!session.simulated) return speed.kind === "fixed" ? `playing at ${speedLabel(speed)}` : "playing";
+    if (!session.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? `playing at ${speedLabel(speed)}` : "playing";
     if (speed.kind === "fixed") return `virtual time at ${speedLabel(speed)}`;
     return session.fastForward ? "fast: nothing is in flight" : "slow: messages are in flight";
   });
