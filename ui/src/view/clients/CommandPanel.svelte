@@ -9,6 +9,7 @@
   import { storeName, describeWorkloads } from "../../model/describe";
   import { toSentence } from "../../model/format";
   import { suggestCommand } from "../../model/command/suggestion";
+  import { listRegions } from "../../model/regions";
   import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -43,7 +44,10 @@
   let parser = $state.raw<typeof import("../../model/command/commandLine") | null>(null);
 
   const enabled = $derived(session.can(Capability.READ));
-  const stores = $derived(session.cluster.stores);
+  const { signal } = session;
+  const Chooser = $derived(session.contributed("chooser"));
+  const cluster = $derived(session.contributed("cluster") ?? session.cluster);
+  const stores = $derived(cluster.stores);
   const limits = $derived<CommandLimits>({
     storeIds: stores.map((s) => s.id),
     regionIds: session.regions.map((r) => r.id),
@@ -53,7 +57,7 @@
     valueBytesMax: session.hello?.limits?.valueBytesMax ?? 65536,
     requestsMax: session.hello?.limits?.requestsMax ?? 16,
     clientsMax: session.hello?.limits?.clientsMax ?? 0,
-    cluster: session.cluster,
+    cluster,
   });
   const severalRegions = $derived(session.regions.length > 1);
   /** Where the current line would be sent. An incomplete line counts as a command without a key. */
@@ -102,7 +106,7 @@
 
   /** The region and the store to which a command without its own address is sent. */
   function routeToRegion(regionId: number, request: RaftCommandRequest | null = null): CommandTarget {
-    return routeCommand(session.cluster, session.regions, request, regionId, session.regionId);
+    return routeCommand(cluster, cluster === session.cluster ? session.regions : listRegions(cluster), request, regionId, session.regionId);
   }
 
   function routeParsed(parsed: Extract<ParsedCommand, { kind: "propose" }>): CommandTarget {
@@ -151,7 +155,8 @@
   async function run(text: string): Promise<void> {
     error = confirmation = offer = "";
     const parsed = (await loadParser())?.parseCommand(text, limits);
-    if (!parsed) return;
+    // A command is meant for the place where it was typed.
+    if (!parsed || signal.aborted) return;
     switch (parsed.kind) {
       case "invalid":
         error = parsed.sentence;
@@ -210,6 +215,7 @@
   /** The core's reason for a refusal is shown below the command line. */
   async function showOutcome(acting: Promise<number | null>): Promise<boolean> {
     if ((await acting) !== null) return true;
+    if (signal.aborted) return false;
     if (session.notice?.tone === "bad") {
       error = session.notice.sentence;
       session.notice = null;
@@ -264,6 +270,7 @@
         void (offer ? takeOffer() : submit());
       }}
     >
+      <Chooser />
       <div class="line">
         {#if candidates.length > 0}
           <p class="candidates">

@@ -1,6 +1,7 @@
 <!-- Another run beside the session's own one: its stage, the first difference between the two, and what has come of it. -->
 <script lang="ts" module>
   export { comparison } from "./comparison.svelte";
+  export { default as RunChooser } from "./RunChooser.svelte";
 </script>
 
 <script lang="ts">
@@ -36,7 +37,7 @@
     <div class="difference" role="status">
       {#if !difference}
         <p>Both runs are the same so far.</p>
-        <p class="muted">What you do directly on one stage happens only there. Dialogs, commands and keys act in both.</p>
+        <p class="muted">What you do directly on one stage happens only there. Choose next to the command line where everything else goes.</p>
       {:else if comparison.nowMicros < difference.micros}
         <p>Both runs are the same until <button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{formatSeconds(difference.micros)}</button>.</p>
       {:else}

@@ -4,14 +4,15 @@ import type { Action } from "../../model/actions/builders";
 import { describeFirstDifference, describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
 import { capitalize, formatList, toSentence } from "../../model/format";
 import type { HistoryEvent } from "../../model/history/historyEvent";
-import { applyFrame, noSessionState, type SessionState } from "../../model/history/sessionState";
+import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { ConfigSchema, RunSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
+import { StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { EventLog } from "../../source/events/eventLog";
 import { Simulation } from "../../source/simulation/simulation";
-import type { Viewer } from "../../source/source";
+import { StateViewer } from "../../source/stateViewer";
 import type { Extension } from "../session/activity";
 import { session } from "../session/session.svelte";
+import { keepAsBranch, logOf } from "./keepAsBranch";
 import { Reading } from "./reading";
 
 interface Difference {
@@ -24,8 +25,10 @@ interface Difference {
 const restMillis = 400;
 
 export class Comparison {
-  /** The component that shows it. */
-  view: Extension["beside"];
+  /** The components that show it. */
+  views: Pick<Extension, "beside" | "chooser"> = {};
+  /** Where the user's actions go, unless they are made on one of the stages. */
+  target = $state<"both" | "this" | "other">("both");
   #remove = () => {};
   /** What the other run shows. */
   state = $state.raw<SessionState>(noSessionState);
@@ -47,7 +50,9 @@ export class Comparison {
   #reading: readonly Reading[] = [];
   #sinceMicros = 0;
   #wantedMicros = 0;
-  #moving = false;
+  #moving: Promise<void> | null = null;
+  /** How many actions are on their way. Meanwhile, one run may have an action that the other is about to get. */
+  #acting = 0;
   /** Increases when a comparison ends. */
   #turn = 0;
 
@@ -55,21 +60,25 @@ export class Comparison {
   readonly nowMicros = $derived(Number(this.state.status?.nowMicros ?? 0n));
 
   /** For the next simulation. What an earlier one still sends has no effect. */
-  #newViewer(): Viewer {
+  #newViewer(): StateViewer {
     const turn = this.#turn;
-    const isCurrent = () => turn === this.#turn;
-    session.signal.addEventListener("abort", () => isCurrent() && this.#stop());
-    const update = (state: SessionState) => (isCurrent() ? (this.state = state) : noSessionState);
-    return {
-      frame: (frame, reset, at) => update(applyFrame(this.state, frame, reset, at)),
-      update: (known) => update({ ...this.state, ...known }),
-      condition: (condition) => {
-        if (condition.kind !== "failed" || !isCurrent()) return;
-        session.notice = { tone: "bad", sentence: `The other run has ended. ${condition.sentence}` };
-        this.#stop();
-      },
-      replayed: () => {},
+    const viewer = new StateViewer();
+    viewer.changed = () => {
+      if (turn !== this.#turn) return;
+      this.state = viewer.state;
+      if (viewer.lastCondition.kind !== "failed") return;
+      session.notice = { tone: "bad", sentence: `The other run has ended. ${viewer.lastCondition.sentence}` };
+      this.#stop();
     };
+    // The user has gone elsewhere. The other run is still there afterwards, as a branch.
+    session.signal.addEventListener("abort", () => {
+      if (turn !== this.#turn) return;
+      const [main, other, keptId] = [session.simulation!, this.#other, this.#keptId];
+      this.#other = null;
+      this.#stop();
+      if (other) void (this.#isFork ? keepAsBranch(main, other, keptId) : Promise.resolve()).finally(() => other.stop());
+    });
+    return viewer;
   }
 
   /** Two runs that are the same until the user does something in one of them. */
@@ -115,15 +124,18 @@ export class Comparison {
 
   /** Ends the comparison. What has happened in the other run is kept as a branch, if it is one of this run. */
   async close(): Promise<void> {
+    const turn = this.#turn;
     await this.#keep();
-    this.#stop();
+    if (turn === this.#turn) this.#stop();
   }
 
   /** Continues with the other run instead of the session's own one. */
   async continueWithOther(): Promise<void> {
     const { nowMicros } = this;
+    const { signal } = session;
     const id = await this.#keep();
     const reply = id === 0 ? await this.#other?.send({ case: "exportRun", value: {} }) : null;
+    if (signal.aborted) return;
     this.#stop();
     if (id > 0) {
       await session.switchBranch(id);
@@ -131,11 +143,27 @@ export class Comparison {
     } else if (reply?.result.case === "run") await session.reset(reply.result.value, { restorePosition: true, keepPrevious: true });
   }
 
-  /** Carries out an action in the other run. */
-  async act(action: Action): Promise<void> {
-    const reply = await this.#other?.send({ case: "act", value: { action } });
-    if (reply?.failure) session.notice = { tone: "bad", sentence: `In the other run: ${toSentence(reply.failure)}` };
+  /** Carries out an action in the other run, at the instant that the page shows. here: also carries it out in the session's run. */
+  async act(action: Action, here?: () => Promise<Reply | null>): Promise<Reply | null> {
+    const other = this.#other!;
+    const resume = session.pauseForNow();
+    this.#acting++;
+    await session.paused();
     this.follow(session.nowMicros);
+    await this.#moving;
+    // Several events can have the same time. While the runs are the same, they must get the action after the same one.
+    const nowMicros = BigInt(session.nowMicros);
+    const isSame = this.#isFork && nowMicros < (this.difference?.micros ?? Infinity);
+    if (isSame && other === this.#other && session.seq !== this.state.cluster.seq) {
+      if (session.seq > (other.events?.lastSeq ?? 0)) await other.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
+      await other.send({ case: "seek", value: { seq: BigInt(session.seq), nowMicros } });
+    }
+    const [there, own] = other === this.#other ? await Promise.all([other.send({ case: "act", value: { action } }), here?.()]) : [null];
+    this.#acting--;
+    resume();
+    if (there?.failure && !own?.failure) session.notice = { tone: "bad", sentence: `In the other run: ${toSentence(there.failure)}` };
+    this.follow(session.nowMicros);
+    return own ?? there;
   }
 
   /** Brings the other run to a time, and looks for the first difference. */
@@ -145,11 +173,12 @@ export class Comparison {
     // The user goes on with the branch, so it no longer belongs to the other run.
     if (session.status?.branchId === this.#keptId) this.#keptId = 0;
     if (this.#run !== session.runs) this.#stop();
-    else if (this.open && !this.#moving) void this.#move();
+    else if (this.open) this.#moving ??= this.#move();
   }
 
   async #move(): Promise<void> {
-    this.#moving = true;
+    // The caller stores this promise first.
+    await Promise.resolve();
     for (let other = this.#other; other && other === this.#other && this.nowMicros !== this.#wantedMicros; ) {
       const micros = this.#wantedMicros;
       const nowMicros = BigInt(Math.round(micros));
@@ -159,7 +188,7 @@ export class Comparison {
       if (!reply || reply.failure) break;
       this.#updateDifference();
     }
-    this.#moving = false;
+    this.#moving = null;
     if (!this.open) return;
     this.#updateDifference();
     // It is there again after a reload.
@@ -197,11 +226,18 @@ export class Comparison {
     this.#run = session.runs;
     this.#branches = "";
     this.#remove();
-    const act: Extension["act"] = (action, send) => {
-      void this.act(action);
-      return send();
-    };
-    this.#remove = session.use({ beside: this.view, act });
+    this.target = "both";
+    const other = () => (this.target === "other" ? this.state.cluster : undefined);
+    this.#remove = session.use({
+      ...this.views,
+      act: (action, send) => (this.target === "this" ? send() : this.act(action, this.target === "both" ? send : undefined)),
+      get cluster() {
+        return other();
+      },
+      get operations() {
+        return other()?.operations.filter((o) => o.workloadClient === 0);
+      },
+    });
     this.follow(session.nowMicros);
   }
 
@@ -220,34 +256,25 @@ export class Comparison {
   async #keep(): Promise<number> {
     const other = this.#other;
     if (!this.#isFork || !other) return 0;
-    await session.paused();
-    // Once both have replied, they are idle.
-    if (!(await session.exportRun()) || !(await other.send({ case: "exportRun", value: {} })) || other !== this.#other || session.playing) return 0;
     const main = session.simulation!;
-    const { there } = this.#logs!;
-    const actionsOf = (simulation: Simulation, branchId: number) => simulation.known!.run.run(branchId)!.actions.length;
-    const actions = actionsOf(other, this.state.status!.branchId);
-    const same = main.known!.run.known.find((b) => {
-      const common = b.log.lastCommonSeq(there, there.startSeq);
-      // One of them may have gone on for longer, but only without other actions.
-      return b.id !== this.#keptId && (common >= there.lastSeq || (common >= b.log.lastSeq && actionsOf(main, b.id) >= actions));
-    });
-    if (same) return same.id;
-    return (this.#keptId = main.adopt(other, this.#keptId));
+    await session.paused();
+    const before = main.known?.run.known.map((b) => b.id) ?? [];
+    const id = other === this.#other ? await keepAsBranch(main, other, this.#keptId) : 0;
+    // A branch that was there before stays the user's.
+    if (id > 0 && !before.includes(id) && other === this.#other) this.#keptId = id;
+    return id;
   }
 
   get #logs(): { readonly here: EventLog; readonly there: EventLog } | null {
-    const logOf = (simulation: Simulation | null | undefined) => {
-      const { run, state } = simulation?.known ?? {};
-      return run?.branch(state?.status?.branchId ?? 0)?.log;
-    };
     const [here, there] = [logOf(session.simulation), logOf(this.#other)];
     return here && there ? { here, there } : null;
   }
 
   #updateDifference(): void {
     const logs = this.#logs;
-    const branches = `${session.status?.branchId} ${this.state.status?.branchId}`;
+    if (this.#acting > 0) return;
+    // The same action in the second run can make them the same again.
+    const branches = [session.status, this.state.status].map((status) => `${status?.branchId}/${status?.actions}`).join();
     if (branches !== this.#branches) {
       this.#branches = branches;
       // The first event has the configuration.

@@ -8,7 +8,7 @@ export async function openComparison(): Promise<Comparison | null> {
   const { signal } = session;
   const part = await import("./ComparisonView.svelte").catch(() => null);
   if (signal.aborted) return null;
-  if (part) part.comparison.view = part.default;
+  if (part) part.comparison.views = { beside: part.default, chooser: part.RunChooser };
   else session.notice = { tone: "bad", sentence: `The comparison could not be loaded. ${loadAdvice}` };
   return part?.comparison ?? null;
 }

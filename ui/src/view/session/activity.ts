@@ -2,7 +2,7 @@
 import type { Component } from "svelte";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
-import type { Operation } from "../../model/state";
+import type { Cluster, Operation } from "../../model/state";
 import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
 import type { Source } from "../../source/source";
 import type { StateViewer } from "../../source/stateViewer";
@@ -14,6 +14,10 @@ export interface Extension {
   readonly bar?: Component;
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction) => void }>;
+  /** Next to the command line: where commands go. */
+  readonly chooser?: Component;
+  /** The cluster that gets them, if it is not the one on the stage. */
+  readonly cluster?: Cluster;
   /** Why the user cannot go elsewhere, in a sentence. */
   readonly holds?: string;
   /** Somebody else decides what the page shows, or sees what it shows. */

@@ -1,0 +1,25 @@
+/** Keeps what has happened in a second simulation as a branch of the run that it was forked from. */
+import type { EventLog } from "../../source/events/eventLog";
+import type { Simulation } from "../../source/simulation/simulation";
+
+/** The events of the branch that a simulation is on. */
+export function logOf(simulation: Simulation | null): EventLog | undefined {
+  const { run, state } = simulation?.known ?? {};
+  return run?.branch(state?.status?.branchId ?? 0)?.log;
+}
+
+/** Returns the branch, which may have been there already; 0 if that is not possible now. keptId: the branch that an earlier call has added. */
+export async function keepAsBranch(main: Simulation, other: Simulation, keptId: number): Promise<number> {
+  // Once both have replied, they are idle.
+  const isIdle = async (simulation: Simulation): Promise<boolean> => (await simulation.send({ case: "exportRun", value: {} })) !== null;
+  if (!(await isIdle(main)) || !(await isIdle(other)) || main.known?.state.status?.playing) return 0;
+  const there = logOf(other)!;
+  const actionsOf = (simulation: Simulation, branchId: number): number => simulation.known!.run.run(branchId)!.actions.length;
+  const actions = actionsOf(other, other.known!.state.status!.branchId);
+  const same = main.known!.run.known.find((b) => {
+    const common = b.log.lastCommonSeq(there, there.startSeq);
+    // One of them may have gone on for longer, but only without other actions.
+    return b.id !== keptId && (common >= there.lastSeq || (common >= b.log.lastSeq && actionsOf(main, b.id) >= actions));
+  });
+  return same?.id ?? main.adopt(other, keptId);
+}
