@@ -1,6 +1,6 @@
 <!-- Gives the teacher the votes on all questions as a table. -->
 <script lang="ts">
-  import { download } from "../export/picture";
+  import { download } from "../widgets/download";
   import { classroom } from "./classroom.svelte";
 
   const answerMillisMax = 15_000;

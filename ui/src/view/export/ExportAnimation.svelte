@@ -5,8 +5,8 @@
   import { speedLabel, speeds } from "../session/playbackSpeeds";
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
+  import { download } from "../widgets/download";
   import { drawAnimation, frameMillis, type AnimationFormat } from "./animation";
-  import { download } from "./picture";
   import type { StageComponent } from "./stageFigure.svelte";
   import { instantAt, playStretch } from "./stretch";
 

@@ -3,7 +3,7 @@
   import { formatSeconds, toSentence } from "../../model/format";
   import { exportData, type DataFormat } from "../../source/export/exportData";
   import { session } from "../session/session.svelte";
-  import { download } from "./picture";
+  import { download } from "../widgets/download";
 
   const formats: readonly { readonly name: DataFormat; readonly label: string; readonly file: string; readonly hint: string }[] = [
     { name: "json", label: "Events as JSON Lines", file: "jsonl", hint: "For scripts: one event per line." },

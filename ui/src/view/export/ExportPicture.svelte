@@ -5,7 +5,8 @@
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { download, drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
+  import { download } from "../widgets/download";
+  import { drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
   import { StageFigure, type StageComponent } from "./stageFigure.svelte";
   import { drawTimeline } from "./timelineFigure";
 

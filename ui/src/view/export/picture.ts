@@ -79,15 +79,6 @@ export async function encodePng(picture: Picture): Promise<Blob> {
   return blob;
 }
 
-export function download(content: BlobPart, type: string, name: string): void {
-  const url = URL.createObjectURL(new Blob([content], { type }));
-  const a = document.createElement("a");
-  a.href = url;
-  a.download = name;
-  a.click();
-  setTimeout(() => URL.revokeObjectURL(url), 10_000);
-}
-
 export interface AnimationEncoder {
   add(context: CanvasRenderingContext2D, millis: number): void | Promise<void>;
   finish(): Promise<Blob>;

@@ -5,10 +5,10 @@ import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/liv
 import type { PlaybackPosition } from "../../source/playback/playback";
 import type { ConnectionState } from "../../source/live/serverConnection";
 import type { Viewer } from "../../source/source";
-import { download } from "../export/picture";
 import { router } from "../navigation/router.svelte";
 import { announcer } from "../session/announcer.svelte";
 import { session } from "../session/session.svelte";
+import { download } from "../widgets/download";
 import { showEverything, filterToProto, describeRefusal, describeLiveFilter, type LiveEventFilter } from "./liveEventFilter";
 import { saveAddress } from "./serverAddress";
 import { formatDelay } from "./statusText";

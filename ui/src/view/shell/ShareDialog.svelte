@@ -8,13 +8,13 @@
   import ExportAnimation from "../export/ExportAnimation.svelte";
   import ExportData from "../export/ExportData.svelte";
   import ExportPicture from "../export/ExportPicture.svelte";
-  import { download } from "../export/picture";
   import type { StageComponent } from "../export/stageFigure.svelte";
   import { address } from "../navigation/address";
   import { openFiles } from "../navigation/openFiles";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
+  import { download } from "../widgets/download";
 
   const { Stage }: { Stage: StageComponent } = $props();
 
