@@ -1,5 +1,6 @@
 /** Which activity a route leads to. All but the playground are loaded when they are first needed. */
 import { lessonRoute, ownRun } from "./model/route";
+import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/navigation/router.svelte";
 import { findPlayground } from "./view/playground/playground";
@@ -32,5 +33,5 @@ const findPlace: FindPlace = async (route, signal) => {
 };
 
 export function openAddress(): void {
-  router.start(findPlace, isFirstVisit() && !address.embedded ? lessonRoute("first-minute") : ownRun);
+  router.start(findPlace, isFirstVisit() && !address.embedded && !hasStoredRun("") ? lessonRoute("first-minute") : ownRun);
 }

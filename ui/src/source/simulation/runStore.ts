@@ -10,10 +10,13 @@ import type { Cluster } from "../../model/state";
 import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
 import { readEvents } from "../events/encodedEvents";
+import { keepFiles } from "../files/keptFiles";
 import { KnownRun, type Shown, type StoredRun } from "./knownRun";
 import { tabKey } from "./savedRun";
 import type { Simulation } from "./simulation";
 import type { RunPosition } from "../source";
+import { tabStorage } from "../storage";
+import { claim, heldNames } from "./tabLocks";
 
 const prefix = "raftplay run ";
 const storeName = "run";
@@ -21,6 +24,8 @@ const storeName = "run";
 const bytesMax = 64 << 20;
 /** While a run plays, its state is saved after this many events. */
 const stateEvents = 5_000;
+/** Runs of closed tabs that wait to be offered. */
+const abandonedMax = 5;
 
 interface RunRecord {
   readonly version: string;
@@ -122,29 +127,17 @@ function copy<T>(value: T): T {
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copy(part)])) as T;
 }
 
-/** Resolves with false if another tab holds the lock. */
-function claim(name: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    if (!navigator.locks) return resolve(true);
-    void navigator.locks.request(name, { ifAvailable: true }, (lock) => {
-      resolve(lock !== null);
-      // It is released when the tab is closed.
-      return lock && new Promise(() => {});
-    });
-  });
-}
-
 const saveMillis = 2_000;
 /** The names that this tab holds, by tabKey. */
 const names = new Map<string, Promise<string>>();
 
 /** A duplicated tab gets a new name. */
 async function claimOwn(key: string): Promise<string> {
-  const name = sessionStorage.getItem(key);
+  const name = tabStorage.get(key);
   if (name && (await claim(name))) return name;
-  const fresh = prefix + crypto.randomUUID();
+  const fresh = prefix + crypto.getRandomValues(new Uint32Array(3)).join("-");
   await claim(fresh);
-  sessionStorage.setItem(key, fresh);
+  tabStorage.set(key, fresh);
   return fresh;
 }
 
@@ -187,16 +180,18 @@ export class RunKeeper {
     }
   }
 
-  /** If a closed tab has left a run, returns a function that continues it in this one. */
-  async findAbandoned(): Promise<(() => Promise<void>) | null> {
-    const name = await findAbandonedRun(this.#hello);
-    if (!name) return null;
-    return async () => {
-      if (!(await claim(name))) return;
-      sessionStorage.setItem(tabKey(""), name);
-      this.#store = Promise.resolve(new RunStore(name));
-      await this.continue(null);
+  /** If a closed tab has left a run, calls offer with a function that continues it in this tab. offer reports whether the user sees it. */
+  async offerAbandoned(offer: (adopt: () => Promise<boolean>) => boolean): Promise<void> {
+    void keepFiles();
+    const found = await findAbandonedRun(this.#hello);
+    if (!found) return;
+    const adopt = async () => {
+      if (!(await claim(found.name))) return false;
+      tabStorage.set(tabKey(""), found.name);
+      this.#store = Promise.resolve(new RunStore(found.name));
+      return (await this.continue(null)) !== null;
     };
+    if (offer(adopt)) await found.markOffered().catch(() => {});
   }
 
   /** Stores the run from now on, until that fails. */
@@ -228,26 +223,22 @@ function isSameRun(a: Run, b: Run): boolean {
   return equals(RunSchema, parts(a), parts(b));
 }
 
-/** The newest run of a tab that was closed; null if there is none. It is offered once, and deleted later. */
-async function findAbandonedRun(hello: Hello): Promise<string | null> {
+/** The newest run of a closed tab that has not been offered; null if there is none. It is deleted later, unless it is continued. */
+async function findAbandonedRun(hello: Hello): Promise<{ name: string; markOffered: () => Promise<void> } | null> {
   try {
-    const { held = [] } = await navigator.locks.query();
-    const used = new Set(held.map((lock) => lock.name));
-    const names = (await indexedDB.databases()).flatMap(({ name }) => (name?.startsWith(prefix) && !used.has(name) ? [name] : []));
-    let newest: { name: string; savedMillis: number } | null = null;
-    for (const name of names) {
-      const store = createStore(name, storeName);
-      const record = await get<RunRecord>("run", store);
-      const isWanted = record && !record.offered && record.version === hello.version && hasOwnSettings(record, hello);
-      if (!isWanted || (newest && newest.savedMillis > record.savedMillis)) {
-        indexedDB.deleteDatabase(name);
-        continue;
-      }
-      if (newest) indexedDB.deleteDatabase(newest.name);
-      newest = { name, savedMillis: record.savedMillis };
-      await set("run", { ...record, offered: true }, store);
+    const names = (await indexedDB.databases()).flatMap(({ name }) => (name?.startsWith(prefix) ? [name] : []));
+    const held = await heldNames();
+    const wanted: { name: string; record: RunRecord }[] = [];
+    for (const name of names.filter((name) => !held.has(name))) {
+      const record = await get<RunRecord>("run", createStore(name, storeName));
+      if (record && !record.offered && record.version === hello.version && hasOwnSettings(record, hello)) wanted.push({ name, record });
+      else indexedDB.deleteDatabase(name);
     }
-    return newest?.name ?? null;
+    wanted.sort((a, b) => b.record.savedMillis - a.record.savedMillis);
+    for (const { name } of wanted.slice(abandonedMax)) indexedDB.deleteDatabase(name);
+    if (wanted.length === 0) return null;
+    const [{ name, record }] = wanted;
+    return { name, markOffered: () => set("run", { ...record, offered: true }, createStore(name, storeName)) };
   } catch {
     return null;
   }

@@ -12,8 +12,8 @@ const key = "raftplay.run";
 /** The name of a store of this tab; see runStore.ts. link: the share link that its run comes from, or "". */
 export const tabKey = (link: string): string => (link ? "raftplay.tab.linked" : "raftplay.tab");
 
-/** Whether this tab has had a run whose events may be stored. */
-export const hasStoredRun = (link: string): boolean => tabStorage.get(tabKey(link)) !== "";
+/** Whether this tab has had a run, whose events may be stored. */
+export const hasStoredRun = (link: string): boolean => tabStorage.get(tabKey(link)) + tabStorage.get(key + link) !== "";
 
 /** Returns false if the browser does not store it. */
 export function saveRun({ run, seq, playing }: RunPosition, link: string): boolean {

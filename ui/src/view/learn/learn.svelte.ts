@@ -189,17 +189,17 @@ class Learn {
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;
     announcer.announce(player.step.text.replace(/[*`]/g, ""));
-    if (!this.opening) router.update({ ...router.route, step: player.stepIndex } as Route);
+    // The steps that the player only passes on its way get no address. It knows its target once this call has returned.
+    queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
     // Those who have crashed a leader in their first minute have done what the first lesson is about.
     const done = this.opening ? (this.items[0]?.name ?? "") : this.name;
-    const finished = player.atEnd && done && !this.progress.finished.includes(done) ? [...this.progress.finished, done] : this.progress.finished;
+    const finished = player.atEnd && done ? [done] : [];
     if (this.opening && player.atEnd) this.#remember({ finished });
     if (!this.opening) this.#remember({ finished, at: player.atEnd ? null : { name: this.name, step: player.stepIndex } });
   }
 
   #remember(changed: Partial<Progress>): void {
-    this.progress = { ...this.progress, ...changed };
-    saveProgress(this.progress);
+    this.progress = saveProgress(this.progress, changed);
   }
 
   /** Answers the question "which store?". */
@@ -233,3 +233,5 @@ class Learn {
 }
 
 export const learn = new Learn();
+// Another tab has saved something.
+addEventListener("storage", () => (learn.progress = loadProgress()));

@@ -17,6 +17,10 @@ export function loadProgress(): Progress {
   };
 }
 
-export function saveProgress(progress: Progress): void {
+/** Adds to what all tabs have saved, and returns the result. known: what this tab knows, in case the browser stores nothing. */
+export function saveProgress(known: Progress, changed: Partial<Progress>): Progress {
+  const stored = sharedStorage.get(storageKey) ? loadProgress() : known;
+  const progress = { ...stored, ...changed, finished: [...new Set([...stored.finished, ...(changed.finished ?? [])])] };
   sharedStorage.set(storageKey, JSON.stringify(progress));
+  return progress;
 }

@@ -7,7 +7,7 @@ import LiveBar from "./LiveBar.svelte";
 import { liveConnection } from "./liveConnection.svelte";
 import { LiveRequests } from "./liveRequests.svelte";
 import MemberMetrics from "./MemberMetrics.svelte";
-import { savedAddress, savedToken, websocketURL } from "./serverAddress";
+import { rememberInTab, savedAddress, savedToken, websocketURL } from "./serverAddress";
 
 /** What all clusters of real stores have, also in a recording. */
 export const realCluster = {
@@ -47,5 +47,6 @@ export function liveActivity(url: string, token: string, past: Recording | null 
 /** The cluster that the user has connected to last, or else that of the page's server. */
 export function savedCluster(): Activity {
   const { address = savedAddress(), token = savedToken(address) } = liveConnection.chosen ?? {};
+  rememberInTab(address);
   return liveActivity(websocketURL(address), token);
 }

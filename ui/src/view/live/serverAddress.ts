@@ -10,11 +10,16 @@ export function ownAddress(): string {
 }
 
 export function savedAddress(): string {
-  return sharedStorage.get(addressKey) || ownAddress();
+  return tabStorage.get(addressKey) || sharedStorage.get(addressKey) || ownAddress();
 }
 
 export function savedToken(address: string): string {
   return tabStorage.get(`${tokenKey}.${address}`);
+}
+
+/** After a reload, this tab shows the same server, whatever another one has connected to. */
+export function rememberInTab(address: string): void {
+  tabStorage.set(addressKey, address);
 }
 
 export function saveAddress(address: string, token: string): void {

@@ -131,11 +131,16 @@ class Playground implements Activity {
   async #keep(): Promise<void> {
     const keeper = await this.#loadKeeper();
     void keeper?.keep();
-    if (this.link || session.notice) return;
-    const adopt = await keeper?.findAbandoned();
-    if (!adopt || session.notice || session.activity !== this) return;
-    const run = (): void => void adopt().then(() => session.forgetRun());
-    session.notice = { tone: "info", sentence: "The run from your last visit is still there.", action: { label: "Continue it", run } };
+    if (this.link) return;
+    await keeper?.offerAbandoned((adopt) => {
+      if (session.notice || session.activity !== this) return false;
+      const run = async (): Promise<void> => {
+        if (await adopt()) session.forgetRun();
+        else session.notice = { tone: "bad", sentence: "That run cannot be continued here: another tab has it, or it is damaged." };
+      };
+      session.notice = { tone: "info", sentence: "The run from your last visit is still there.", action: { label: "Continue it", run } };
+      return true;
+    });
   }
 }
 

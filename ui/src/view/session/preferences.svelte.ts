@@ -19,6 +19,8 @@ interface SavedPreferences {
 type Panels = Readonly<Partial<Record<FoldingPanel, boolean>>>;
 export type FoldingPanel = "workloads" | "network" | "faults" | "leader" | "charts";
 
+const loadPreferences = () => sharedStorage.json<SavedPreferences>(storageKey);
+
 /** Nobody has used the page in this browser before. */
 export function isFirstVisit(): boolean {
   try {
@@ -40,7 +42,7 @@ class Preferences {
   eventGroups = $state.raw<ReadonlySet<EventGroup> | null>(null);
 
   constructor() {
-    const before = sharedStorage.json<SavedPreferences>(storageKey);
+    const before = loadPreferences();
     const light = matchMedia("(prefers-color-scheme: light)").matches;
     this.theme = before.theme === "light" || before.theme === "dark" ? before.theme : light ? "light" : "dark";
     if (before.textSize === "larger" || before.textSize === "largest") this.textSize = before.textSize;
@@ -55,35 +57,34 @@ class Preferences {
 
   setTheme(theme: Theme): void {
     this.theme = theme;
-    this.#save();
+    this.#save({ theme });
   }
 
   setTextSize(size: TextSize): void {
     this.textSize = size;
-    this.#save();
+    this.#save({ textSize: size });
   }
 
   setKeysOff(off: boolean): void {
     this.keysOff = off;
-    this.#save();
+    this.#save({ keysOff: off });
   }
 
   /** open: undefined to open the panel whenever it is in use. */
   setPanel(name: FoldingPanel, open: boolean | undefined): void {
     this.panels = { ...this.panels, [name]: open };
-    this.#save();
+    this.#save({ panels: { ...loadPreferences().panels, [name]: open } });
   }
 
   setEventGroups(groups: ReadonlySet<EventGroup> | null): void {
     this.eventGroups = groups;
-    this.#save();
+    this.#save({ eventGroups: groups ? [...groups] : undefined });
   }
 
-  #save(): void {
+  /** What other tabs have saved stays. */
+  #save(changed: SavedPreferences): void {
     this.#applyToPage();
-    const { theme, textSize, keysOff, panels } = this;
-    const saved: SavedPreferences = { theme, textSize, keysOff, panels, eventGroups: this.eventGroups ? [...this.eventGroups] : undefined };
-    sharedStorage.set(storageKey, JSON.stringify(saved));
+    sharedStorage.set(storageKey, JSON.stringify({ ...loadPreferences(), ...changed }));
   }
 
   #applyToPage(): void {
