@@ -166,6 +166,9 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		name = indexFile
 	}
 	f, found := s[name]
+	if !found && redirectEscapedHash(w, r) {
+		return
+	}
 	if !found {
 		writeText(w, http.StatusNotFound, "Not found. The playground is at / on this server. A proxy that serves it under a path must remove "+
 			"that path: in nginx, end the address after proxy_pass with a slash.\n")

@@ -19,18 +19,36 @@ export const lessonRoute = (name = "", step = 0): Route => ({ kind: "learn", nam
 /** The id of the files that a place shows; "" if it shows none. */
 export const fileOf = (route: Route): string => ("file" in route && route.file) || "";
 
+/** Leaves what is no valid escape as it is. */
+function decode(text: string): string {
+  return text.replace(/(%[\da-f]{2})+/gi, (escaped) => new URLSearchParams(`=${escaped}`).get("")!);
+}
+
+/** It also takes what chat and mail programs make of an address: escaped once more, with spaces in it, or with something after it. */
 export function parseRoute(hash: string): Route {
-  const text = hash.slice(1);
-  const [word, name = "", number] = text.split("/");
+  const text = decode(hash).replace(/^(#|%23|\/|\s)+/, "");
+  const compact = decode(text).replace(/[\s\p{Cf}\\]/gu, "");
+  const [, word, rest] = /^([a-z]*)(.*)/i.exec(compact)!;
+  const [, value] = /^=([\w-]*)/.exec(rest.replace(/—/g, "--")) ?? [];
+  const [, name = "", number] = text.split(/\/|%2F/i);
+  const [id] = /^\w*/.exec(name)!;
   const at = Math.max(0, (parseInt(number) || 0) - 1);
-  if (text === "") return ownRun;
-  if (text.startsWith("run=")) return { kind: "playground", link: hash };
-  if (text.startsWith("class=")) return { kind: "join", code: text.slice(6) };
-  if (word === "class") return { kind: "class", over: parseRoute(text.slice(5)) };
-  if (word === "learn") return lessonRoute(name, at);
-  if (word === "file") return { kind: "learn", name: "", step: at, file: name };
-  if (word === "recording") return { kind: "recording", file: name, cluster: at };
-  return word === "live" ? { kind: "live" } : { kind: "unknown", text };
+  switch (word.toLowerCase()) {
+    case "run":
+      return { kind: "playground", link: `#run=${value ?? ""}` };
+    case "class":
+      return rest[0] === "=" ? { kind: "join", code: rest.slice(1) } : { kind: "class", over: parseRoute(hash.replace(/^[^/]*/, "")) };
+    case "learn":
+      return lessonRoute(encodeURIComponent(name), at);
+    case "file":
+      return { kind: "learn", name: "", step: at, file: id };
+    case "recording":
+      return { kind: "recording", file: id, cluster: at };
+    case "live":
+      return { kind: "live" };
+    default:
+      return /[\p{L}\d]/u.test(text) ? { kind: "unknown", text } : ownRun;
+  }
 }
 
 export function formatRoute(route: Route): string {

@@ -31,6 +31,11 @@ test("a link truncated at any point is rejected with a sentence", async () => {
   }
 });
 
+test("a link opens with the next word of a message stuck to it", async () => {
+  const run = create(RunSchema, { config: { seed: 7n, stores: 5 } });
+  for (const added of ["_", "--", "see", "here", "Thanks"]) expect(await decodeShareLink((await encodeShareLink(run)) + added), added).toEqual(run);
+});
+
 test("a damaged link is rejected with a sentence", async () => {
   const hash = await encodeShareLink(run);
   await expect(decodeShareLink(hash.replace(/.{4}$/, "!!!!"))).rejects.toThrow("The link is incomplete or damaged, so the page starts the default run. Ask for the complete link.");

@@ -37,11 +37,13 @@ export async function decodeShareLink(hash: string): Promise<Run | null> {
   if (!isShareLink(hash)) return null;
   let run: Run;
   try {
-    const packed = fromBase64url(hash.slice(prefix.length));
+    const text = hash.slice(prefix.length);
+    // No base64 has this length, so its last letter was added.
+    const packed = fromBase64url(text.length % 4 === 1 ? text.slice(0, -1) : text);
     const bytes = await readStream(
       new Blob([packed as BlobPart]).stream().pipeThrough(new DecompressionStream("deflate-raw")),
       runBytesMax,
-    );
+    ).catch(async (error: unknown) => (error instanceof TooLargeError ? Promise.reject(error) : (await import("./unpackStart")).unpackStart(packed, runBytesMax)));
     // A value takes at least one byte, so most links need no counting.
     if (bytes.length > linkValuesMax && (await import("./countValues")).countValues(bytes, RunSchema, linkValuesMax) > linkValuesMax) {
       throw new ShareLinkError("The run in this link has more than the limit of 1,500,000 values", "Ask for a shorter run.");

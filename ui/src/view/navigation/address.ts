@@ -1,4 +1,8 @@
 /** The page's address and the browser's history. No other file of the page touches them. */
+
+// A chat program has escaped the # after a query. The server deals with one in the path.
+if (!location.hash && location.search.includes("%23")) history.replaceState(null, "", location.href.replace("%23", "#"));
+
 export const address = {
   /** The page is in an iframe of another one, which shows a lesson or a run and nothing else: ?embed#learn/03-network-splits */
   embedded: new URLSearchParams(location.search).has("embed"),
