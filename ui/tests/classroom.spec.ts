@@ -170,6 +170,24 @@ test("a class follows a simulated run", async ({ device }) => {
   await expect(bar(student)).toContainText("Only you see this");
   await button(student, "Back to class").click();
   await expect.poll(async () => JSON.stringify(await states(student)) === JSON.stringify(await states(teacher))).toBe(true);
+
+  await button(teacher, "Tools").click();
+  await teacher.getByLabel("Keep everybody at what you show").check();
+  await expect(button(student, "Try it yourself")).toBeHidden();
+  const paste = () => student.evaluate(() => (location.hash = "#learn"));
+  for (const tryToLeave of [...["Learn", "Recording", "Scenes"].map((name) => () => button(student, name).click()), paste]) {
+    await tryToLeave();
+    await expect(student.getByText("Your teacher keeps everybody together at the moment.")).toBeVisible();
+    await button(student, "Dismiss").click();
+  }
+  expect(new URL(student.url()).hash).toBe("");
+
+  // Somebody else opens a link during the class. Its run is kept, although this address is not secure.
+  const visitor = await device();
+  await visitor.goto(`./${readFileSync("../server/raftplay/testdata/version-0.2.0-7426f54a/link.txt", "utf8").trim()}`);
+  await expect.poll(() => visitor.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join()), { timeout: 60_000 }).toContain("raftplay run");
+  await expect(button(visitor, "Classroom")).toBeVisible();
+  await expect(visitor.getByRole("dialog")).toBeHidden();
 });
 
 test("a class follows logs and a lesson that its teacher has opened", async ({ device }) => {
@@ -391,6 +409,8 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   }).toPass({ timeout: 60_000 });
   await has(again, "put city Oslo");
 
+  await teacher.reload();
+  await eventually(leaders).toHaveCount(1);
   await button(teacher, "End the cluster").click();
   await button(teacher, "End it").click();
   for (const page of [teacher, again, phone]) await eventually(page.getByRole("region", { name: "Prediction" })).toBeVisible();

@@ -169,6 +169,12 @@ class Session {
     return () => (this.#extensions = this.#extensions.filter((e) => e !== extension));
   }
 
+  /** Reports whether the user has to stay with what the page shows, and says why. */
+  isHeld(): boolean {
+    if (this.holds) this.notice = { tone: "info", sentence: this.holds };
+    return this.holds !== "";
+  }
+
   contributed<Key extends keyof Extension>(key: Key): Extension[Key] {
     return this.parts.findLast((part) => part[key])?.[key];
   }
@@ -392,6 +398,8 @@ class Session {
   /** Starts a run. The previous one can be restored from the notice, which otherwise says what the new run shows. */
   async reset(run: Run, options: { restorePosition?: boolean; play?: boolean; keepPrevious?: boolean; sentence?: string } = {}): Promise<void> {
     const { signal, activity } = this;
+    if (options.keepPrevious && this.isHeld()) return;
+    if (options.keepPrevious) this.contributed("userMoved")?.();
     this.#stopOpening?.();
     if (this.condition.kind === "failed") {
       this.#setState((activity.viewer.state = noSessionState));

@@ -4,12 +4,13 @@
   import { isStaticSite } from "../../source/staticSite";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
+  import { session } from "../session/session.svelte";
 
   const places = [
     { kind: "learn", name: "Learn", short: "Learn", open: () => go(lessonRoute()) },
     { kind: "playground", name: "Simulation", short: "Simulation", open: () => go(shown === "playground" ? ownRun : router.playground) },
     { kind: "live", name: "Live cluster", short: "Live", open: () => shown !== "live" && go({ kind: "live" }) },
-    { kind: "recording", name: "Recording", short: "Recording", open: () => (dialogs.files = true) },
+    { kind: "recording", name: "Recording", short: "Recording", open: () => (dialogs.files = !session.isHeld()) },
   ].filter(({ kind }) => kind !== "live" || !isStaticSite);
   const shown = $derived(router.route.kind === "class" ? "live" : router.route.kind);
 

@@ -31,8 +31,8 @@
     <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")} />
   </div>
   {#if seed !== undefined && session.activity.ownsRun}
-    <button class="btn" type="button" title="Open a run just before something interesting happens" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = true)}>Scenes</button>
-    <button class="chip seed" type="button" title="Start a new run with another seed or other options" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.run = true)}>seed {seed}</button>
+    <button class="btn" type="button" title="Open a run just before something interesting happens" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = !session.isHeld())}>Scenes</button>
+    <button class="chip seed" type="button" title="Start a new run with another seed or other options" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.run = !session.isHeld())}>seed {seed}</button>
   {/if}
   {#if session.capabilities.size > 0 && !session.activity.guided}
     <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{session.capabilities.has(Capability.EXPORT_RUN) ? "Share" : "Export"}</button>
