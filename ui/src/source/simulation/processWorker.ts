@@ -15,6 +15,8 @@ interface Scope {
   onmessage?: (event: { data: ToWorker }) => void;
 }
 
+let loading = Promise.resolve({} as Scope);
+
 export class ProcessWorker {
   static started = 0;
   static last: ProcessWorker | null = null;
@@ -27,12 +29,12 @@ export class ProcessWorker {
   constructor() {
     ProcessWorker.last = this;
     const scope: Scope = { postMessage: (data) => setImmediate(() => this.#running && this.onmessage({ data })) };
-    // Each worker has a copy of the module. It takes its scope when it is loaded.
-    this.#scope = (async () => {
+    // Each worker has a copy of the module. It takes its scope when it is loaded, so they load one after the other.
+    this.#scope = loading = loading.then(async () => {
       vi.stubGlobal("self", scope);
       await import(/* @vite-ignore */ `./worker.ts?copy=${++ProcessWorker.started}`);
       return scope;
-    })();
+    });
   }
 
   postMessage(data: ToWorker): void {

@@ -1,0 +1,265 @@
+/**
+ * A seeded random walk over the places of the page, with the real router, activities and core. Only the browser is imitated. After each
+ * move, address, title and activity agree, and nothing of the previous place is still running.
+ */
+import { readFileSync } from "node:fs";
+import { create } from "@bufbuild/protobuf";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { crashStore, restartStore } from "./model/actions/builders";
+import { parseRoute } from "./model/route";
+import { RunSchema } from "./pb/sessionpb/v1/run_pb";
+import { FakeSocket } from "./source/live/fakeSocket";
+import { encodeShareLink } from "./source/runs/shareLink";
+import { compileWasm, ProcessWorker } from "./source/simulation/processWorker";
+
+const core = compileWasm();
+vi.doMock("./source/simulation/loadWasm", () => ({ loadWasm: () => core }));
+
+const read = (path: string) => readFileSync(new URL(path, import.meta.url));
+const released = "../../server/raftplay/testdata/version-0.2.0-7426f54a";
+const { setTimeout: realTimeout, setInterval: realInterval, clearInterval: realClearInterval } = globalThis;
+const until = (condition: () => unknown) => vi.waitUntil(condition, { timeout: 120_000, interval: 2 });
+
+function storage() {
+  const items = new Map<string, string>();
+  return {
+    // This is no first visit.
+    raftplay: "{}",
+    getItem: (key: string) => items.get(key) ?? null,
+    setItem: items.set.bind(items),
+    removeItem: items.delete.bind(items),
+  };
+}
+
+/** One tab: its history and storage last, and everything else ends with a reload. */
+class Tab {
+  entries = [""];
+  at = 0;
+  readonly workers = new Set<{ terminate(): void }>();
+  readonly intervals = new Set<unknown>();
+  /** Responses that wait until the walk lets them through. */
+  held: (() => void)[] | null = null;
+  page!: Awaited<ReturnType<Tab["load"]>>;
+  #timeouts: NodeJS.Timeout[] = [];
+  #window = new EventTarget();
+
+  constructor() {
+    const { workers, intervals } = this;
+    const hash = () => this.hash;
+    const write = (url: string) => (this.entries[this.at] = new URL(url).hash);
+    const globals = {
+      window: globalThis,
+      navigator: { deviceMemory: 8, locks: {} },
+      sessionStorage: storage(),
+      localStorage: storage(),
+      WebSocket: FakeSocket,
+      matchMedia: () => ({ matches: false, addEventListener() {} }),
+      location: {
+        search: "",
+        get hash() {
+          return hash();
+        },
+        get href() {
+          return `http://raft.test/${hash()}`;
+        },
+      },
+      history: {
+        replaceState: (_state: null, _title: string, url: string) => write(url),
+        pushState: (_state: null, _title: string, url: string) => {
+          this.entries.length = ++this.at;
+          write(url);
+        },
+      },
+      addEventListener: (type: string, call: () => void) => this.#window.addEventListener(type, call),
+      setTimeout: (call: () => void, millis: number) => this.#timeouts[this.#timeouts.push(realTimeout(call, millis)) - 1],
+      setInterval: (call: () => void, millis: number) => [...intervals.add(realInterval(call, millis))].at(-1),
+      clearInterval: (timer: NodeJS.Timeout) => intervals.delete(timer) && realClearInterval(timer),
+      requestAnimationFrame: (call: () => void) => setTimeout(call),
+      cancelAnimationFrame: clearTimeout,
+      Worker: function (_url: URL, { name }: { name: string }) {
+        const worker = name === "raftplay" ? new ProcessWorker() : { postMessage() {}, terminate() {} };
+        const terminate = worker.terminate.bind(worker);
+        worker.terminate = () => void (workers.delete(worker) && terminate());
+        workers.add(worker);
+        return worker;
+      },
+      fetch: async (url: string) => {
+        if (this.held) await new Promise<void>((resolve) => this.held!.push(resolve));
+        return url.startsWith("lessons/") ? new Response(read(`../public/${url}`)) : new Response("", { status: 404 });
+      },
+    };
+    for (const [name, value] of Object.entries(globals)) vi.stubGlobal(name, value);
+  }
+
+  get hash() {
+    return this.entries[this.at];
+  }
+
+  close() {
+    this.#window.dispatchEvent(new Event("beforeunload"));
+    this.#window = new EventTarget();
+    // What the old page was loading ends with it.
+    const { hash } = this;
+    this.page?.router.stay();
+    this.entries[this.at] = hash;
+    this.held &&= [];
+    for (const worker of this.workers) worker.terminate();
+    for (const timer of this.intervals) clearInterval(timer as NodeJS.Timeout);
+    for (const timer of this.#timeouts.splice(0)) clearTimeout(timer);
+    FakeSocket.all = [];
+  }
+
+  async load() {
+    this.close();
+    vi.resetModules();
+    vi.stubGlobal(
+      "document",
+      Object.assign(new EventTarget(), { baseURI: "http://raft.test/", documentElement: { dataset: {} }, querySelector: () => null }),
+    );
+    const page = {
+      ...(await import("./places")),
+      ...(await import("./view/navigation/router.svelte")),
+      ...(await import("./view/navigation/openFiles")),
+      ...(await import("./view/session/session.svelte")),
+      ...(await import("./view/session/dialogs.svelte")),
+      ...(await import("./view/session/lessonFocus.svelte")),
+      ...(await import("./view/session/sharedSelection.svelte")),
+    };
+    page.openAddress();
+    return page;
+  }
+
+  go(by: number) {
+    if (this.entries[this.at + by] === undefined) return;
+    this.at += by;
+    this.#window.dispatchEvent(new Event("popstate"));
+  }
+
+  paste(hash: string) {
+    history[hash === this.hash ? "replaceState" : "pushState"](null, "", `http://raft.test/${hash}`);
+    this.#window.dispatchEvent(new Event("popstate"));
+  }
+}
+
+interface Place {
+  readonly title: string;
+  /** Of its simulated run. */
+  readonly seed?: bigint;
+}
+
+const linkTo = async (seed: bigint) => {
+  const { config } = JSON.parse(read(`${released}/run.json`).toString()) as { config: object };
+  const { parseRun } = await import("./source/runs/runFile");
+  const run = parseRun(JSON.stringify({ config }));
+  return encodeShareLink(create(RunSchema, { config: { ...run.config!, seed } }));
+};
+
+const places = new Map<string, Place>([
+  ["", { title: "", seed: 68n }],
+  [await linkTo(101n), { title: "Shared run", seed: 101n }],
+  [await linkTo(102n), { title: "Shared run", seed: 102n }],
+  ["#learn", { title: "Learn" }],
+  ["#learn/03-network-splits", { title: "The network splits. Who is right?", seed: 3653n }],
+  ["#learn/03-network-splits/2", { title: "The network splits. Who is right?", seed: 3653n }],
+  ["#live", { title: "Live cluster" }],
+]);
+const nowhere = ["#nothing", "#run=Y2RgYGBg", "#recording/gone", "#file/gone/2"];
+const files: readonly [File, Place | null][] = [
+  [new File([read(`${released}/recording.raftplay`)], "monday.raftplay"), { title: "monday.raftplay" }],
+  [new File(["# Mine\n\nA promise.\n\n```scene\nseed 7\n```\n\nA step.\n"], "mine.md"), { title: "Mine", seed: 7n }],
+  [new File(["no recording"], "broken.raftplay"), null],
+];
+
+async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
+  let state = seed;
+  const random = (below: number) => Math.floor(((state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32) * below);
+  const oneOf = <T>(list: readonly T[]) => list[random(list.length)];
+  tab.page = await tab.load();
+  const known = new Map(places);
+  /** How many actions each playground's run has. */
+  const actions = new Map<string, number>();
+  const leftOver = { tone: "info", sentence: "From the previous place." } as const;
+  let used: unknown = null;
+
+  for (let move = 0; move < moves; move++) {
+    const { router, openFiles } = tab.page;
+    // Some users move on before a place has loaded.
+    const hurries = random(4) === 0;
+    if (hurries) tab.held ??= [];
+    const way = oneOf(["click", "click", "click", "paste", "paste", "nowhere", "back", "back", "forward", "drop", "reload"] as const);
+    let wanted: string | Place | null = oneOf([...places.keys()]);
+    let moving: Promise<unknown> = Promise.resolve();
+    if (way === "click") moving = router.navigate(parseRoute(wanted));
+    else if (way === "paste") tab.paste(wanted);
+    else if (way === "nowhere") tab.paste((wanted = oneOf(nowhere)));
+    else if (way === "drop") {
+      const [file, place] = oneOf(files);
+      wanted = place;
+      moving = openFiles([file]).then(() => place && tab.page.session.activity.title === place.title && known.set(tab.hash, place));
+    } else if (way === "reload") {
+      // This browser has no database, so it forgets files.
+      for (const hash of known.keys()) if (!places.has(hash)) known.delete(hash);
+      wanted = tab.hash;
+      tab.page = await tab.load();
+    } else {
+      const by = way === "back" ? -1 : 1;
+      if (tab.entries[tab.at + by] === undefined) continue;
+      tab.go(by);
+      wanted = tab.hash;
+    }
+    story.push(`${way} ${typeof wanted === "string" ? wanted.slice(0, 30) : wanted?.title}${hurries ? ", hurried" : ""}`);
+    if (hurries && way !== "drop") continue;
+
+    for (const respond of tab.held?.reverse() ?? []) respond();
+    tab.held = null;
+    await moving;
+    const { session, dialogs, lessonFocus, sharedSelection, router: current } = tab.page;
+    await until(() => current.target === current.route && session.activity.enter.length + session.activity.title.length > 0);
+    const place = typeof wanted === "string" ? known.get(wanted) : wanted;
+    if (!place) await until(() => session.notice?.tone === "bad");
+    const shown = place ?? known.get(tab.hash)!;
+    await until(() => session.config?.seed === shown.seed || !shown.seed);
+    await session.activity.begun;
+    expect(session.activity.title).toBe(shown.title);
+    if (place && typeof wanted === "string") expect(tab.hash).toBe(wanted);
+    expect(parseRoute(tab.hash)).toEqual(current.route);
+
+    const { kind } = current.route;
+    const isLesson = kind === "learn" && shown.seed !== undefined;
+    expect(FakeSocket.all.filter((socket) => !socket.closed)).toHaveLength(kind === "live" ? 1 : 0);
+    // The user's own run and that of the last link wait in their workers. Each has a watchdog, and a socket has a worker for its timer.
+    const simulations = [...tab.workers].filter((worker) => worker instanceof ProcessWorker).length;
+    expect(simulations).toBeLessThanOrEqual(isLesson ? 3 : 2);
+    expect(tab.workers.size - simulations).toBe(kind === "live" ? 1 : 0);
+    expect(tab.intervals.size).toBeLessThanOrEqual(simulations);
+    expect(lessonFocus.panels !== null).toBe(isLesson);
+    expect(session.parts).toEqual([session.activity]);
+    if (session.activity !== used) {
+      expect(session.notice).not.toBe(leftOver);
+      expect([sharedSelection.selected.kind, dialogs.share]).toEqual(["none", false]);
+    }
+
+    if (kind === "playground") {
+      await session.paused();
+      await session.newest();
+      const before = actions.get(tab.hash) ?? 0;
+      expect((await session.exportRun())!.actions).toHaveLength(before);
+      expect(await session.act((before % 2 === 0 ? crashStore : restartStore)(2))).not.toBeNull();
+      actions.set(tab.hash, before + 1);
+    }
+    used = session.activity;
+    session.notice = leftOver;
+    sharedSelection.select({ kind: "store", id: 2 });
+    dialogs.share = true;
+  }
+}
+
+test.each((process.env.SEEDS ?? "1 2").split(" ").map(Number))("a walk over places, seed %i", async (seed) => {
+  const story: string[] = [];
+  const tab = new Tab();
+  onTestFinished(() => tab.close());
+  await walk(seed, 60, tab, story).catch((error: Error) => {
+    error.message += `\nafter:\n  ${story.join("\n  ")}\nreplay: SEEDS=${seed} npx vitest run src/places.test.ts`;
+    throw error;
+  });
+});
