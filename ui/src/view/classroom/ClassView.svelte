@@ -22,7 +22,6 @@
   import Timer from "./Timer.svelte";
   import Tools from "./Tools.svelte";
   import { openToolsWindow } from "./toolsWindow";
-  import { leaveEnterToInputMethod } from "./typing";
 
   let code = $state("");
   let toolsOpen = $state(false);
@@ -152,7 +151,7 @@
       <label for="class-code">The code that your teacher shows</label>
       <div class="button-row">
         <!-- svelte-ignore a11y_autofocus -->
-        <input autofocus id="class-code" class="field" bind:value={code} onkeydown={leaveEnterToInputMethod} autocomplete="off" autocapitalize="characters" spellcheck="false" />
+        <input autofocus id="class-code" class="field" bind:value={code} autocomplete="off" autocapitalize="characters" spellcheck="false" />
         <button class="btn primary" type="submit">Join</button>
       </div>
       {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}

@@ -2,7 +2,6 @@
 <script lang="ts">
   import { classroom, type KeyAnswer } from "./classroom.svelte";
   import { device } from "./device.svelte";
-  import { leaveEnterToInputMethod } from "./typing";
 
   interface Request {
     readonly id: number;
@@ -56,8 +55,8 @@
 {:else}
   <p>Write and read the keys of your class’s cluster. Its stores run on laptops and tablets around you.</p>
   <form onsubmit={write}>
-    <label>Key <input class="field" bind:value={key} required maxlength="50" onkeydown={leaveEnterToInputMethod} autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
-    <label>Value <input class="field" bind:value maxlength="100" onkeydown={leaveEnterToInputMethod} autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
+    <label>Key <input class="field" bind:value={key} required maxlength="50" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
+    <label>Value <input class="field" bind:value maxlength="100" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
     <div class="button-row">
       <button class="btn primary" type="submit" disabled={waiting}>Write</button>
       <button class="btn" type="button" disabled={waiting || !key} onclick={() => send()}>Read</button>

@@ -1,7 +1,6 @@
 <!-- What this student is called, and a way to change it if the teacher allows that. -->
 <script lang="ts">
   import { classroom } from "./classroom.svelte";
-  import { leaveEnterToInputMethod } from "./typing";
 
   let typed = $state("");
   let editing = $state(false);
@@ -16,7 +15,7 @@
 {#if classroom.rules.ownNames && editing}
   <form onsubmit={rename}>
     <!-- svelte-ignore a11y_autofocus -->
-    <input autofocus class="field" aria-label="Your name" bind:value={typed} maxlength="24" autocomplete="off" onkeydown={leaveEnterToInputMethod} />
+    <input autofocus class="field" aria-label="Your name" bind:value={typed} maxlength="24" autocomplete="off" />
     <button class="btn" type="submit">Save</button>
   </form>
 {:else if classroom.rules.ownNames}

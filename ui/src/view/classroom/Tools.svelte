@@ -8,7 +8,6 @@
   import ConfirmButton from "./ConfirmButton.svelte";
   import DownloadVotes from "./DownloadVotes.svelte";
   import Plan from "./Plan.svelte";
-  import { leaveEnterToInputMethod } from "./typing";
 
   const minutes = [1, 2, 5, 10];
   const answersMax = 5;
@@ -45,7 +44,7 @@
       <div><button class="btn" type="button" onclick={() => classroom.ask(null, 0)}>End the question</button></div>
     {:else}
       <form onsubmit={ask}>
-        <input class="field" aria-label="Your question" placeholder="Who will lead next?" bind:value={text} maxlength="200" onkeydown={leaveEnterToInputMethod} />
+        <input class="field" aria-label="Your question" placeholder="Who will lead next?" bind:value={text} maxlength="200" />
         <textarea class="field" aria-label="Answers" placeholder={"One answer per line.\nWithout any, your class points at a store."} rows="3" bind:value={answers}></textarea>
         {#if mistake}<p class="bad" role="alert">{mistake}</p>{/if}
         <div><button class="btn" type="submit" disabled={!text.trim() || mistake !== ""}>Ask the class</button></div>

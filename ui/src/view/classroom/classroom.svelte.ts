@@ -6,7 +6,7 @@ import { steadyTimeout } from "../../source/live/steadyTimer";
 import { WatchedSocket } from "../../source/live/watchedSocket";
 import { Memberships, type Membership } from "./membership";
 import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown } from "./news";
-import { codeIn } from "./typing";
+import { codeIn } from "./typedCode";
 
 export type { KeyAnswer, Position, Question, Shown };
 

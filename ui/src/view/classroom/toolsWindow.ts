@@ -1,5 +1,6 @@
 /** The teacher's tools in a window of their own, which stays on the teacher's screen while the class sees the page. */
 import { mount, unmount } from "svelte";
+import { leaveKeysToInputMethod } from "../widgets/browser/inputMethod";
 import Tools from "./Tools.svelte";
 
 let opened: Window | null = null;
@@ -19,6 +20,7 @@ export function openToolsWindow(): boolean {
   const target = other.createElement("main");
   target.style.padding = "1rem";
   other.body.replaceChildren(target);
+  leaveKeysToInputMethod(shown);
   const tools = mount(Tools, { target });
   const close = () => shown.close();
   addEventListener("pagehide", close);

@@ -1,4 +1,4 @@
-/** What students and teachers type into the fields of a class. */
+/** Finds the code of a class in what a student has entered. */
 import { classCode } from "../../model/command/typedText";
 
 /** Longer than any code, and short enough for a message to the server. */
@@ -8,9 +8,4 @@ const codeLengthMax = 20;
 export function codeIn(typed: string): string {
   const linked = /class(?:=|%3D)([^\s&]*)/i.exec(typed.normalize("NFKC"))?.[1].replace(/%[\da-f]{2}/gi, "");
   return classCode(linked ?? typed).slice(0, codeLengthMax);
-}
-
-/** Keeps the Enter that ends a composition from submitting a form. Safari ends the composition first, and only marks the key with 229. */
-export function leaveEnterToInputMethod(event: KeyboardEvent): void {
-  if (event.key === "Enter" && (event.isComposing || event.keyCode === 229)) event.preventDefault();
 }
