@@ -355,6 +355,12 @@
     padding-right: 3.6rem;
   }
 
+  /* A refused command is selected, and must stay readable. */
+  .line input::selection {
+    background: var(--focus);
+    color: var(--on-focus);
+  }
+
   .several .line input {
     padding-right: 5.2rem;
   }

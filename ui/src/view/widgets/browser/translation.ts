@@ -16,12 +16,14 @@ interface Translation {
 /** Commands, keys and values are in these elements. An element with a translate attribute decides for itself. */
 const verbatim = ":is(code, kbd, .mono, td, .property-list dd, .stage > svg):not([translate])";
 
+/** By the element, and by each original. */
 const translations = new WeakMap<Node, Translation>();
 
 export function keepTranslatedTextCurrent(root: HTMLElement): void {
   const observer = new MutationObserver((records) => {
-    if (records.some(isByTranslator)) putOriginalsBack(records, observer);
-    else undoOutdated(records);
+    const first = findTranslatorsFirst(records);
+    undoOutdated(records.slice(0, first));
+    putOriginalsBack(records.slice(first), observer);
     for (const record of records) record.addedNodes.forEach(markVerbatim);
     observer.takeRecords(); // These are our own changes.
   });
@@ -34,6 +36,17 @@ function markVerbatim(node: Node): void {
   for (const element of [node, ...node.querySelectorAll(verbatim)]) if (element.matches(verbatim)) element.setAttribute("translate", "no");
 }
 
+/** A translator may react to the page's changes at once, so its own can follow them in one list. The list's length if it has made none. */
+function findTranslatorsFirst(records: readonly MutationRecord[]): number {
+  const first = records.findIndex(isByTranslator);
+  if (first < 0) return records.length;
+  // It may remove a text before it inserts the translation.
+  const before = records[first - 1];
+  return before?.target === records[first].target && before.removedNodes.length > 0 && records[first].removedNodes.length === 0
+    ? first - 1
+    : first;
+}
+
 /** Chrome and Edge insert font elements, and others replace a node in one step. Svelte does neither. */
 function isByTranslator({ addedNodes, removedNodes }: MutationRecord): boolean {
   return addedNodes.length > 0 && (removedNodes.length > 0 || addedNodes[0].nodeName === "FONT");
@@ -42,12 +55,12 @@ function isByTranslator({ addedNodes, removedNodes }: MutationRecord): boolean {
 function putOriginalsBack(records: readonly MutationRecord[], observer: MutationObserver): void {
   // Elements that a translator only moves are both removed and added.
   const removed = new Set(records.flatMap((record) => [...record.removedNodes]));
-  for (const { target, addedNodes } of records) {
-    for (const node of addedNodes as NodeListOf<ChildNode>) {
-      const { originals, replacements } = translationOf(target);
+  for (const record of records) {
+    for (const node of record.addedNodes as NodeListOf<ChildNode>) {
+      const { originals, replacements } = translationOf(record.target);
       // The browser shows the original again.
       if (node instanceof Text && originals.has(node)) node.data ||= originals.get(node)!;
-      else if (!removed.has(node) && (node instanceof Text || node.nodeName === "FONT")) replacements.add(node);
+      else if (!removed.has(node) && (node instanceof Text || isByTranslator(record))) replacements.add(node);
     }
   }
   // In this order, the neighbours of each node are where they were when it was removed.
@@ -60,6 +73,7 @@ function putOriginalsBack(records: readonly MutationRecord[], observer: Mutation
       target.insertBefore(node, next);
       if (node.data !== "") originals.set(node, node.data);
       node.data = "";
+      translations.set(node, translationOf(target));
       observer.observe(node, { characterData: true });
     }
   }
@@ -73,14 +87,14 @@ function translationOf(parent: Node): Translation {
 function undoOutdated(records: readonly MutationRecord[]): void {
   const written = new Set(records.filter(({ type }) => type === "characterData").map(({ target }) => target));
   for (const { type, target, removedNodes } of records) {
-    const parent = type === "characterData" ? target.parentNode : target;
-    const translation = parent && translations.get(parent);
+    const translation = translations.get(target);
     if (!translation) continue;
     const { originals, replacements } = translation;
     const changed = type === "characterData" ? [target] : [...removedNodes];
     if (!changed.some((node) => originals.has(node as Text) || replacements.has(node as ChildNode))) continue;
-    translations.delete(parent);
     for (const node of replacements) node.remove();
     for (const [node, text] of originals) if (!written.has(node)) node.data ||= text;
+    originals.clear();
+    replacements.clear();
   }
 }
