@@ -120,7 +120,7 @@ test.describe("a page that cannot start", () => {
       (resolve) => void page.route(`${host.url}assets/index-*.js`, (route) => resolve(() => route.continue())),
     );
     await page.addInitScript(() => Object.assign(window, { WebAssembly: undefined, requestIdleCallback: () => 0 }));
-    await page.route(/assets\/LearnView-.*\.js$/, (route) => route.abort());
+    await page.route(/assets\/lessonActivity-.*\.js$/, (route) => route.abort());
     await page.clock.install();
     await page.goto(`${host.url.slice(0, -1)}#learn`, { waitUntil: "commit" });
     const arrive = await slow;

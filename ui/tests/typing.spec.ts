@@ -70,7 +70,7 @@ test("a translated page stays current, and its commands stay as they are", async
     .filter({ hasText: /^¡.*Oslo/ })
     .last()
     .innerText();
-  await lesson.getByRole("button", { name: "¡Next¡" }).waitFor();
+  await expect(lesson.getByRole("button", { name: "¡Next¡" })).toBeEnabled();
   await lesson.getByRole("heading").first().click();
   await page.keyboard.press("PageDown");
   await expect(lesson).toContainText("¡The other three know nothing about Oslo");

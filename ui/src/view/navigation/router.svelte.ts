@@ -1,5 +1,5 @@
-/** Takes the page from one place to another. The old one stays until the new one has loaded; then address and activity change together. */
-import { formatRoute, ownRun, parseRoute, type Route } from "../../model/route";
+/** Takes the page from one place to another. The old one stays until the new one has loaded, and if that fails. */
+import { fileOf, formatRoute, ownRun, parseRoute, type Route } from "../../model/route";
 import { loadAdvice } from "../../source/staticSite";
 import type { Activity } from "../session/activity";
 import { session } from "../session/session.svelte";
@@ -39,17 +39,22 @@ class Router {
     this.#find = find;
     address.onChange(() => {
       const route = parseRoute(address.hash());
-      if (!this.#hasPlace || formatRoute(route) !== formatRoute(this.route)) void this.#go(route, {}, "replace");
-      else this.stay();
+      if (this.#hasPlace && formatRoute(route) === formatRoute(this.route)) this.stay();
+      else if (session.isHeld()) address.set(formatRoute(this.route), "replace");
+      else void this.#go(route, {}, "replace");
     });
     void this.#go(this.wasLinked ? parseRoute(address.hash()) : home, { led: true }, this.wasLinked && "replace");
   }
 
   /** Resolves with the sentence that says why the page has stayed, if there is one. */
-  navigate(route: Route, options: Options = {}): Promise<string> {
+  async navigate(route: Route, options: Options = {}): Promise<string> {
+    if (options.led) return this.#go(route, options, "replace");
+    if (session.isHeld()) return session.holds;
     // The first minute of a first visit had no address so far.
     if (this.#hasPlace && this.target === this.route) this.stay();
-    return this.#go(route, options, options.led ? "replace" : "push");
+    // A reload leads to the new place from now on. Files get their entry once they have turned out to be a place.
+    if (!fileOf(route)) address.set(formatRoute(route), "push");
+    return this.#go(route, options, fileOf(route) ? "push" : "replace");
   }
 
   /** Gives up the place that is loading. */
@@ -67,16 +72,15 @@ class Router {
   }
 
   async #go(route: Route, { led, quiet }: Options, how: "push" | "replace" | false): Promise<string> {
-    const held = led ? "" : session.holds;
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = held || (await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice}`));
+    const place = await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice}`);
     if (signal.aborted) return "";
     if (typeof place === "string") {
       if (this.#hasPlace) this.stay();
       else await this.#go(ownRun, { led: true }, "replace");
-      if (place && !quiet) session.notice = { tone: held ? "info" : "bad", sentence: place };
+      if (place && !quiet) session.notice = { tone: "bad", sentence: place };
       return place;
     }
     if (!led) session.contributed("userMoved")?.();

@@ -18,6 +18,8 @@ import { PauseConditions } from "../session/pauseConditions.svelte";
 import { session } from "../session/session.svelte";
 
 const storeAfterMillis = 3_000;
+/** The links whose playgrounds have made way for another one. */
+const left = new Set<string>();
 
 class Playground implements Activity {
   readonly ownsRun = true;
@@ -69,6 +71,7 @@ class Playground implements Activity {
 
   end(): void {
     this.save();
+    left.add(this.link);
     this.#ended = true;
     this.#keeper?.stop();
     this.source.stop();
@@ -121,8 +124,8 @@ class Playground implements Activity {
       if (sentence) session.notice = { tone: "info", sentence, action: label ? { label, run: act } : undefined };
     };
     const again = (): unknown => session.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
-    if (run !== first && link) say("This run continues where you left it.", "Open it as it was sent", again);
-    else if (run !== first) say("Your run continues after the reload.", "Start a new run", again);
+    const continues = left.has(link) ? "This run continues where you left it." : "Your run continues after the reload.";
+    if (run !== first) say(continues, link ? "Open it as it was sent" : "Start a new run", again);
     else if (link && own.begun) say("This is the run from the link.", "Restore the previous run", () => router.navigate(ownRun));
     else if (link) say("");
   }
