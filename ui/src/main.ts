@@ -13,6 +13,7 @@ mount(App, { target });
 flushSync();
 // Without this mark, startFailure.ts explains why the page has not started.
 target.dataset.started = "";
+import("./view/widgets/browser/adapt").catch(() => {}); // The page works without it.
 
 // Browsers have service workers only over https and on localhost.
 const keepForOffline = () => navigator.serviceWorker?.register("sw.js").then((registration) => registration.update()).catch(() => {});

@@ -48,7 +48,7 @@ export function closeDetails(): void {
 export function onkeydown(event: KeyboardEvent): void {
   if (session.contributed("key")?.(event)) return event.preventDefault();
   if (event.key === "Escape" && !event.defaultPrevented) {
-    const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]:popover-open");
+    const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]");
     if (!typing) closeDetails();
     return;
   }

@@ -2,10 +2,6 @@
   The stage: stores on a ring, their logs, and the messages between them at one instant. It draws the cluster that it
   is given and keeps no state of it.
 -->
-<script module lang="ts">
-  import("../widgets/browser/adapt").catch(() => {}); // The page works without it.
-</script>
-
 <script lang="ts">
   import { tick } from "svelte";
   import type { Action } from "../../model/actions/builders";
