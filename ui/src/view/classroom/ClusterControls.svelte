@@ -6,6 +6,7 @@
   import { findPeer } from "../../model/regions";
   import type { Peer } from "../../model/state";
   import { liveActivity } from "../live/liveActivity";
+  import { router } from "../navigation/router.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -33,10 +34,10 @@
   // Afterwards, the page returns to what it showed before.
   $effect(() => (isRunning ? () => classPlace.end() : undefined));
   $effect(() => {
-    const url = shown && clusterUrl(shown);
-    if (url) untrack(() => void classPlace.show(() => liveActivity(url, classroom.secret)));
+    if (shown) untrack(show);
   });
 
+  const show = () => void classPlace.show(() => liveActivity(clusterUrl(shown), classroom.secret));
   const send = (request: object) => classroom.send({ clusters: request });
 
   function end(): void {
@@ -44,7 +45,8 @@
     ending = true;
   }
 
-  const stores = $derived(running.find((c) => c.id === shown)?.stores ?? []);
+  /** None while the teacher has gone elsewhere. */
+  const stores = $derived((router.route.kind === "class" && running.find((c) => c.id === shown)?.stores) || []);
   const connected = $derived(stores.filter((s) => s.connected));
   // People look for their own store.
   $effect(() => {
@@ -75,6 +77,9 @@
     <ConfirmButton label="End the cluster" yes="End it" onconfirm={end}>
       <p>The stores of {running.length > 1 ? `all ${running.length} clusters` : "the cluster"} are deleted, with their keys. Your class goes on.</p>
     </ConfirmButton>
+  {/if}
+  {#if isRunning && router.target.kind !== "class"}
+    <button class="btn primary" type="button" onclick={show}>Back to the cluster</button>
   {/if}
   {#if running.length > 1}
     <select class="field" aria-label="Cluster" bind:value={() => shown, (id) => (chosen = id)}>
