@@ -121,3 +121,30 @@ test("a mistake in a lesson is reported with its line", async ({ page }) => {
   await page.goto("./#learn/02-write-done");
   await expect(page.getByRole("alert")).toHaveText("Line 1 of the lesson: Below the title, say in one sentence what the reader will see.");
 });
+
+test("a teacher's file looks as on GitHub, and is checked", async ({ page }) => {
+  const text = "# Wer führt?\n\nPromise.\n\n```scene\nseed 68\nuntil S1 leads\n```\n\n![A dot](img/dot.svg) <b>x</b> [no](javascript:alert(1)) [the tie](05-tie.md#2)\n\n| a |\n|---|\n| 1 |\n\n***\n\nText\n\n```\ncrash S9\n```\n";
+  await page.goto("./#learn");
+  await page.locator("input[accept^='.md']").setInputFiles([
+    { name: "dot.svg", mimeType: "image/svg+xml", buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>') },
+    { name: "Week 3.md", mimeType: "text/markdown", buffer: Buffer.from(`\ufeff${text}`, "utf16le") },
+  ]);
+  await expect(card(page).getByRole("heading", { name: "Wer führt?" })).toBeVisible();
+  await expect(card(page).getByRole("img", { name: "A dot" })).toHaveJSProperty("naturalWidth", 9);
+  await expect(card(page).getByRole("cell")).toHaveText("1");
+  await expect(card(page)).toContainText("<b>x</b> [no](javascript:alert(1)) the tie");
+  await expect(card(page).getByRole("status")).toContainText(/one mistake\s*Line 21: /, { timeout: 30_000 });
+  expect(await violations(page)).toEqual([]);
+  await page.route("**/img/dot.svg", (route) => route.fulfill({ body: "no image" }));
+  const corrected = await page.evaluateHandle((text) => {
+    const data = new DataTransfer();
+    data.items.add(new File([text], "Week 3.md"));
+    return data;
+  }, text.replace("S9", "S2"));
+  await card(page).dispatchEvent("drop", { dataTransfer: corrected });
+  await expect(card(page).getByRole("status")).toContainText("without a mistake", { timeout: 30_000 });
+  await expect(card(page)).toContainText("A dot <b>");
+  await card(page).getByRole("link", { name: "the tie" }).click();
+  await expect(card(page)).toContainText("Lesson 5 of 22");
+  await expect.poll(() => page.workers().length).toBe(1);
+});

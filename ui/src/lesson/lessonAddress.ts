@@ -17,8 +17,7 @@ export function decodeName(name: string): string {
   }
 }
 
-/** The name of a lesson, as it stands in addresses. */
-export const lessonName = (fileName: string): string => encode(fileName.replace(extension, ""));
+export const withoutExtension = (fileName: string): string => fileName.replace(extension, "");
 
 /** The one spelling of a name that can be encoded in several ways. */
 export const canonicalName = (name: string): string => encode(decodeName(name));
@@ -35,7 +34,7 @@ function pathInFolder(href: string): string[] | null {
 export function linkedLesson(href: string): { name: string; step: number } | null {
   const path = pathInFolder(href);
   if (path?.length !== 1 || !extension.test(path[0])) return null;
-  return { name: lessonName(path[0]), step: Number(/#(\d{1,3})$/.exec(href)?.[1] ?? 0) };
+  return { name: encode(withoutExtension(path[0])), step: Number(/#(\d{1,3})$/.exec(href)?.[1] ?? 0) };
 }
 
 /** Where a link leads; "" if it has to stay text. Only what is listed here is followed. */
@@ -50,9 +49,9 @@ export function linkAddress(href: string): string {
  * Where an image is; "" if the page cannot show it. The page loads nothing from other sites. dropped: the addresses of the images that
  * came with the lesson's file, by their names in lower case.
  */
-export function imageAddress(src: string, dropped: ReadonlyMap<string, string>): string {
+export function imageAddress(src: string, dropped?: ReadonlyMap<string, string>): string {
   if (/^data:image\/(png|jpeg|gif|webp);base64,/i.test(src)) return src;
   const path = pathInFolder(src);
   if (!path) return "";
-  return dropped.get(path.at(-1)!.toLowerCase()) ?? lessonsFolder + path.map(encode).join("/");
+  return dropped?.get(path.at(-1)!.toLowerCase()) ?? lessonsFolder + path.map(encode).join("/");
 }

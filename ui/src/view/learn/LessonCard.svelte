@@ -4,15 +4,17 @@
   import Play from "@lucide/svelte/icons/play";
   import { untrack } from "svelte";
   import type { Answer, Question } from "../../lesson/lesson";
+  import { decodeName } from "../../lesson/lessonAddress";
   import { session } from "../session/session.svelte";
   import AnswerList from "./AnswerList.svelte";
+  import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
   import { learn } from "./learn.svelte";
 
   const step = $derived(learn.player?.step);
   const number = $derived(learn.chapter ? learn.items.indexOf(learn.item!) + 1 : 0);
   const lessonsTotal = $derived(learn.catalog?.chapters.reduce((sum, c) => sum + c.lessons.length, 0) ?? 0);
-  const title = $derived(learn.player?.lesson.title ?? learn.item?.title ?? learn.name);
+  const title = $derived(learn.player?.lesson.title || learn.item?.title || decodeName(learn.name));
   const mistake = $derived(learn.player?.mistake ?? learn.player?.lesson.mistakes[0] ?? null);
 
   /** The same order for everybody, so that a class can vote by letter, but not the author's order. */
@@ -21,6 +23,8 @@
   const right = $derived(step?.question?.answers.find((a) => a.right));
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
+  /** The lesson, if its author has dropped it on this page. */
+  const own = $derived(learn.file && !follows ? learn.player?.lesson : undefined);
   const waitsForAnswer = $derived(!!step?.question && !!learn.player && learn.player.answer < 0);
 
   function shuffle({ text, answers }: Question): readonly { answer: Answer; index: number }[] {
@@ -117,8 +121,9 @@
           <details class="note"><summary>{note.label}</summary><p><LessonText text={note.text} /></p></details>
         {/if}
       {/each}
-      {#if mistake}<p class="mistake" role="alert">Line {mistake.line} of the lesson: {mistake.sentence}</p>{/if}
+      {#if mistake && !own}<p class="mistake" role="alert">Line {mistake.line} of the lesson: {mistake.sentence}</p>{/if}
     {/if}
+    {#if own}<LessonCheck lesson={own} quiet={learn.player?.stepIndex !== 0} />{/if}
   </div>
 
   {#if learn.player && step && !follows}

@@ -1,6 +1,7 @@
 <!-- An image in a lesson, or its description if it cannot be shown. -->
 <script lang="ts">
   import { imageAddress } from "../../lesson/lessonAddress";
+  import { learn } from "./learn.svelte";
 
   interface Props {
     /** As the author wrote it. */
@@ -9,7 +10,7 @@
     title?: string;
   }
   const { src, alt, title }: Props = $props();
-  const address = $derived(imageAddress(src, new Map()));
+  const address = $derived(imageAddress(src, learn.images));
   let missing = $state("");
 </script>
 

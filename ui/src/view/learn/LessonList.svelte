@@ -2,11 +2,20 @@
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
   import type { CatalogItem } from "../../lesson/catalog";
+  import { openFiles } from "../navigation/openFiles";
   import { learn } from "./learn.svelte";
 
   const finished = $derived(new Set(learn.progress.finished));
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
   const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name) ?? learn.nextUnfinished);
+
+  let chooser: HTMLInputElement | undefined = $state();
+
+  function openChosen(): void {
+    const files = [...(chooser?.files ?? [])];
+    chooser!.value = "";
+    if (files.length > 0) void openFiles(files);
+  }
 
   function open(item: CatalogItem): void {
     void learn.open(item.name, learn.progress.at?.name === item.name ? learn.progress.at.step : 0);
@@ -46,6 +55,10 @@
       <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item (item)}{@render lesson(item)}{/each}</ol>
     </section>
   {/if}
+  <p class="own muted">
+    <button class="as-link" type="button" onclick={() => chooser?.click()}>Open a lesson of your own</button>, or drop its Markdown file here. The page checks it for mistakes.
+    <input bind:this={chooser} type="file" accept=".md,.markdown,image/*" multiple hidden onchange={openChosen} />
+  </p>
 </div>
 
 <style>
@@ -86,6 +99,11 @@
 
   .challenges {
     margin-top: 2.4rem;
+  }
+
+  .own {
+    margin: 2.4rem 0 0;
+    font-size: 1rem;
   }
 
   .challenges ol {

@@ -2,6 +2,7 @@
 import { lessonsFolder, parseCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import { parseLesson } from "../../lesson/parseLesson";
+import { parseBlocks, plainText } from "../../lesson/richText";
 import { isClientRequest } from "../../lesson/script";
 import type { PanelName } from "../../lesson/lesson";
 import { lessonRoute, type Route } from "../../model/route";
@@ -22,16 +23,19 @@ const lateMillisMax = 300;
 export interface LoadedLesson {
   readonly name: string;
   readonly text: string;
-  /** The user's files, the lesson's first; none if the server has it. */
-  readonly files?: readonly File[];
+  /** The user's file; none if the server has it. */
+  readonly file?: File;
+  /** The addresses of the images that were dropped with it, by their names in lower case. */
+  readonly images?: ReadonlyMap<string, string>;
   /** When the server's file was changed, if somebody may be editing it: see `raftplay serve --lessons`. */
   readonly changedAt?: string | null;
 }
 
-/** Resolves with a sentence if the server cannot be reached, and with "" if it has no such file. */
+/** Resolves with a sentence if the server cannot be reached or cannot read the file, and with "" if it has no such file. */
 export async function fetchLesson(name: string): Promise<LoadedLesson | string> {
   try {
     const response = await fetch(`${lessonsFolder}${name}.md`);
+    if (response.status === 422) return await response.text();
     return response.ok ? { name, text: await response.text(), changedAt: response.headers.get("last-modified") } : "";
   } catch {
     return `The lesson could not be loaded. ${loadAdvice}`;
@@ -57,6 +61,7 @@ class Learn {
   name = $state("");
   /** The file of the open lesson; null if the server has it. */
   file = $state.raw<File | null>(null);
+  images = $state.raw<LoadedLesson["images"]>();
   /** A new object whenever the player has changed. */
   current = $state.raw<{ readonly player: LessonPlayer } | null>(null);
   /** The cluster of the open lesson has not arrived yet. */
@@ -87,10 +92,10 @@ class Learn {
 
   /** Shows a lesson until the signal ends it. It can be continued later. */
   enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, signal: AbortSignal): void {
-    Object.assign(this, { name: lesson.name, file: lesson.files?.[0] ?? null, error: "" });
+    Object.assign(this, { name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "" });
     signal.addEventListener("abort", () => {
       this.player?.stop();
-      Object.assign(this, { current: null, name: "", file: null });
+      Object.assign(this, { current: null, name: "", file: null, images: undefined });
       Object.assign(lessonFocus, { panels: null, pointsAt: [] });
       this.#remember({});
     });
@@ -188,7 +193,7 @@ class Learn {
     this.#updateFocus();
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;
-    announcer.announce(player.step.text.replace(/[*`]/g, ""));
+    announcer.announce(plainText(parseBlocks(player.step.text, player.lesson.references)).trim());
     // The steps that the player only passes on its way get no address. It knows its target once this call has returned.
     queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
     // Those who have crashed a leader in their first minute have done what the first lesson is about.

@@ -1,4 +1,6 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
+import { canonicalName, decodeName, withoutExtension } from "../../lesson/lessonAddress";
+import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/route";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
 import { Simulation } from "../../source/simulation/simulation";
@@ -14,7 +16,7 @@ import LessonCard from "./LessonCard.svelte";
 import LessonList from "./LessonList.svelte";
 
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | string> {
-  const { name } = route;
+  const name = canonicalName(route.name);
   // The first minute does not wait for the list.
   const listed = learn.loadCatalog();
   const problem = name === firstMinute ? "" : await listed;
@@ -22,13 +24,19 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
     const files = (await findFiles(route.file)) ?? [];
     const file = files.find(isLessonFile);
     if (!file) return filesGone;
-    const lesson = { name: file.name.replace(/\.md$/, ""), text: await file.text(), files: [file, ...files.filter((f) => f !== file)] };
+    const { readImages, readLessonFile } = await import("../../lesson/lessonFile");
+    const text = await readLessonFile(file, file.name).catch((error: Error) => error);
+    if (text instanceof Error) return text.message;
+    // The devices of a class get the file under its encoded name.
+    const lesson = { name: canonicalName(withoutExtension(file.name)), text, file, images: await readImages(files) };
     return { route, activity: lessonActivity(route, lesson), arrived: () => void keepFiles(route.file) };
   }
   const isKnown = name === firstMinute || !learn.catalog || learn.items.some((item) => item.name === name);
-  const lesson = name ? (isKnown && (await fetchLesson(name))) || `There is no lesson "${name}". Choose one from the list.` : problem;
-  const found = typeof lesson === "string" ? lessonRoute() : route;
-  return { route: found, activity: lessonActivity(route, lesson) };
+  const lesson = name
+    ? (isKnown && (await fetchLesson(name))) || `There is no lesson "${decodeName(name)}". Choose one from the list.`
+    : problem;
+  const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
+  return { route: found, activity: lessonActivity({ ...route, name }, lesson) };
 }
 
 /** lesson: for the list, a sentence about what went wrong, or "". */
@@ -47,7 +55,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
   return {
     ...common,
     get title() {
-      return learn.player?.lesson.title || learn.item?.title || "Learn";
+      return plainText(parseInline(learn.player?.lesson.title ?? "")) || learn.item?.title || "Learn";
     },
     card:
       route.name === firstMinute
