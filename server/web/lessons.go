@@ -34,7 +34,7 @@ func (f *lessonFolder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case name == lessons.Index:
-		send(contentType(name), time.Time{}, []byte(f.catalog(found)))
+		send(contentTypes[".txt"], time.Time{}, []byte(f.catalog(found)))
 	case found[name] != "":
 		// The page looks for a newer version of files that have a Last-Modified.
 		var changed time.Time
