@@ -1,4 +1,5 @@
 /** Reads a lesson from its file. docs/lessons.md describes the format. */
+import { plainCondition } from "../model/command/plainCondition";
 import { panelNames, storeParts, type Answer, type Lesson, type Mistake, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
 import { isSetting } from "./scene";
@@ -112,7 +113,7 @@ class Parser {
           for (const item of items) shows.push(...(this.#try(line, () => [parsePanel(item)]) ?? []));
           break;
         case "check":
-          check = { line, text: rest };
+          check = { line, text: this.#try(line, () => plainCondition(rest)) ?? rest };
           break;
         case "button":
           button = rest;

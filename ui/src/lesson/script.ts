@@ -1,4 +1,6 @@
 /** What happens in a step, line by line: commands, conditions and times. */
+import { plainCondition } from "../model/command/plainCondition";
+import { plainText } from "../model/command/typedText";
 import { parseDuration } from "../model/command/units";
 import type { ScriptLine } from "./lesson";
 import type { MarkdownLine } from "./markdown";
@@ -7,13 +9,14 @@ import type { MarkdownLine } from "./markdown";
 const untilMicrosMax = 30_000_000;
 
 export function parseScriptLine({ line, text }: MarkdownLine): ScriptLine {
-  const hidden = /^skip\s/i.test(text);
-  const rest = hidden ? text.slice(4).trim() : text;
+  const plain = /^(skip\s+)?until\s/i.test(plainText(text)) ? plainCondition(text) : plainText(text);
+  const hidden = /^skip\s/i.test(plain);
+  const rest = hidden ? plain.slice(4).trim() : plain;
   const until = /^until\s+(.*?\S)(?:\s+within\s+([\d.]+\s*\w+))?$/i.exec(rest);
   if (until) return { kind: "until", line, text, condition: until[1], microsMax: duration(until[2] ?? "0") || untilMicrosMax, hidden };
   if (/^[\d.]+\s*(us|µs|ms|s|min)$/i.test(rest)) return { kind: "wait", line, text, micros: duration(rest), hidden };
   if (hidden) throw new Error(`After skip comes a time or a condition, for example: skip 8 s, not ${rest}`);
-  const back = /^back to step (\d{1,3})$/i.exec(text);
+  const back = /^back to step (\d{1,3})$/i.exec(plain);
   return back ? { kind: "back", line, text, step: Number(back[1]) } : { kind: "command", line, text };
 }
 
@@ -23,5 +26,5 @@ export function duration(text: string): number {
 
 /** Reports whether a line is a command of a client, not one that changes the cluster. */
 export function isClientRequest({ text }: MarkdownLine): boolean {
-  return /^(@s\d )?(put|get|scan|seek|delete)\b/i.test(text);
+  return /^(@s\d )?(put|get|scan|seek|delete)\b/i.test(plainText(text));
 }
