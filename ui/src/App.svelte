@@ -53,7 +53,7 @@
 <svelte:head><title>{activity.title && `${activity.title} – `}{pageTitle}</title></svelte:head>
 <svelte:window {onkeydown} onclickcapture={(event) => (tapped = event.target)} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} />
 
-<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:opening class:wide={showsInspector} style:--playback-height="{playbackHeight}px">
+<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:opening class:wide={showsInspector && !listing} style:--playback-height="{playbackHeight}px">
   <div class="bar">
     <TopBar>
       <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
