@@ -19,8 +19,8 @@ const (
 	questionRunes, answerRunes = 200, 100
 	// lessonRunes bounds each text of a lesson's question.
 	lessonRunes = 500
-	// questionIDBytes allows for the longest name of a file, and a step.
-	questionIDBytes = 300
+	// questionIDBytes allows for the longest name of a file, percent-encoded, and a step.
+	questionIDBytes = 800
 
 	// questionsMax and votesMax bound what a room keeps. Beyond that, it forgets the questions that were asked first.
 	questionsMax = 200
