@@ -43,6 +43,9 @@
   /** Does something in the run on the stage, and not in one that it is compared with. */
   const act = (action: Action) => void session.act(action, true);
 
+  // On a small screen, a place begins at its top.
+  $effect(() => void (activity && scrollTo(0, 0)));
+
   // On a small screen, scroll what was tapped out from behind the details.
   let tapped: EventTarget | null = null;
   $effect(() => {

@@ -22,6 +22,17 @@ export const withoutExtension = (fileName: string): string => fileName.replace(e
 /** The one spelling of a name that can be encoded in several ways. */
 export const canonicalName = (name: string): string => encode(decodeName(name));
 
+/** The listed name that a link means, although it has been given spaces, another case or punctuation on its way; otherwise its own. */
+export function meantName(name: string, listed: readonly string[]): string {
+  const letters = (text: string): string =>
+    decodeName(decodeName(text))
+      .toLowerCase()
+      .replace(/\.md\b|[^\p{L}\p{N}]/gu, "");
+  const own = canonicalName(name);
+  const alike = listed.filter((other) => letters(other) === letters(own));
+  return own && alike.length === 1 ? alike[0] : own;
+}
+
 /** The path of a link's target within the lessons' folder; null if it is elsewhere. */
 function pathInFolder(href: string): string[] | null {
   if (/^([a-z][a-z\d+.-]*:|\/)/i.test(href)) return null;

@@ -72,7 +72,7 @@ class Learn {
 
   classVote = $state.raw<ClassVote | null>(null);
 
-  readonly opening = $derived(this.name === firstMinute);
+  readonly opening = $derived(this.name === firstMinute && !this.file);
   readonly items = $derived<readonly CatalogItem[]>(this.catalog ? [...this.catalog.chapters.flatMap((c) => c.lessons), ...this.catalog.challenges] : []);
   readonly item = $derived(this.items.find((i) => i.name === this.name));
   readonly chapter = $derived(this.catalog?.chapters.find((c) => c.lessons.some((l) => l.name === this.name)));

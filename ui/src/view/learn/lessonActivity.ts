@@ -1,5 +1,5 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
-import { canonicalName, decodeName, withoutExtension } from "../../lesson/lessonAddress";
+import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/route";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
@@ -16,10 +16,10 @@ import LessonCard from "./LessonCard.svelte";
 import LessonList from "./LessonList.svelte";
 
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | string> {
-  const name = canonicalName(route.name);
   // The first minute does not wait for the list.
   const listed = learn.loadCatalog();
-  const problem = name === firstMinute ? "" : await listed;
+  const problem = route.name === firstMinute ? "" : await listed;
+  const name = meantName(route.name, [firstMinute, ...learn.items.map((item) => item.name)]);
   if (route.file !== undefined) {
     const files = (await findFiles(route.file)) ?? [];
     const file = files.find(isLessonFile);
