@@ -144,10 +144,15 @@ test("a class follows a simulated run", async ({ device }) => {
   const code = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
   await button(teacher, "Close").click();
   const student = await device();
-  await student.goto(`./#class=${code}`);
-  await expect(bar(student)).toContainText("Following your teacher");
   const stores = (page: Page) => page.getByRole("list", { name: "Stores" });
   const command = (page: Page) => page.getByRole("textbox", { name: "Command" });
+  await student.goto("./#.");
+  await command(student).fill("crash S5");
+  await command(student).press("Enter");
+  await expect(stores(student).getByRole("listitem", { name: /^S5, down/ })).toBeVisible();
+  await student.goto(`./#class=${code}`);
+  await expect(bar(student)).toContainText("Following your teacher");
+  await button(student, "Dismiss").click();
   await command(teacher).fill("crash S2");
   await command(teacher).press("Enter");
   await expect(stores(student).getByRole("listitem", { name: /^S2, down/ })).toBeVisible();
@@ -168,6 +173,8 @@ test("a class follows a simulated run", async ({ device }) => {
   await command(student).fill("crash S3");
   await command(student).press("Enter");
   await expect(bar(student)).toContainText("Only you see this");
+  await button(student, "Simulation").click();
+  await expect(stores(student).getByRole("listitem", { name: /^S5, down/ }), "the student's own run").toBeVisible();
   await button(student, "Back to class").click();
   await expect.poll(async () => JSON.stringify(await states(student)) === JSON.stringify(await states(teacher))).toBe(true);
 
@@ -180,7 +187,7 @@ test("a class follows a simulated run", async ({ device }) => {
     await expect(student.getByText("Your teacher keeps everybody together at the moment.")).toBeVisible();
     await button(student, "Dismiss").click();
   }
-  expect(new URL(student.url()).hash).toBe("");
+  expect(new URL(student.url()).hash).toBe("#teacher");
 
   // Somebody else opens a link during the class. Its run is kept, although this address is not secure.
   const visitor = await device();

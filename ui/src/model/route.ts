@@ -1,6 +1,6 @@
 /** The places of the page, and their addresses. A step or a cluster counts from 0 here, and from 1 in an address. */
 export type Route =
-  /** link: the share link that the run comes from; "" for the user's own run. */
+  /** link: the share link that the run comes from; "" for the user's own run, and "#teacher" for that of a class. */
   | { readonly kind: "playground"; readonly link: string }
   /** name: as it stands in a URL; "" for the list of lessons. file: the id of the user's files that have the lesson. */
   | { readonly kind: "learn"; readonly name: string; readonly step: number; readonly file?: string }
@@ -13,6 +13,8 @@ export type Route =
   | { readonly kind: "unknown"; readonly text: string };
 
 export const ownRun: Route & { kind: "playground" } = { kind: "playground", link: "" };
+
+export const teachersRun = { kind: "playground", link: "#teacher" } as const;
 
 export const lessonRoute = (name = "", step = 0): Route => ({ kind: "learn", name, step });
 
@@ -37,13 +39,15 @@ export function parseRoute(hash: string): Route {
     case "run":
       return { kind: "playground", link: `#run=${value ?? ""}` };
     case "class":
-      return rest[0] === "=" ? { kind: "join", code: rest.slice(1) } : { kind: "class", over: parseRoute(hash.replace(/^[^/]*/, "")) };
+      return rest[0] === "=" ? { kind: "join", code: rest.slice(1) } : { kind: "class", over: parseRoute(hash.replace(/^[#/]*[^/]*/, "")) };
     case "learn":
       return lessonRoute(encodeURIComponent(name), at);
     case "file":
       return { kind: "learn", name: "", step: at, file: id };
     case "recording":
       return { kind: "recording", file: id, cluster: at };
+    case "teacher":
+      return teachersRun;
     case "live":
       return { kind: "live" };
     default:

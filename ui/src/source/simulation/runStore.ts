@@ -141,6 +141,12 @@ async function claimOwn(key: string): Promise<string> {
   return fresh;
 }
 
+/** The name of a store of this tab. From the first call on, no other tab takes it for abandoned. */
+export function holdStore(link: string): Promise<string> {
+  const key = tabKey(link);
+  return names.get(key) ?? names.set(key, claimOwn(key)).get(key)!;
+}
+
 /** Keeps the run of one simulation. */
 export class RunKeeper {
   readonly #simulation: Simulation;
@@ -157,9 +163,7 @@ export class RunKeeper {
   }
 
   #open(): Promise<RunStore> {
-    const key = tabKey(this.#link);
-    if (!names.has(key)) names.set(key, claimOwn(key));
-    return (this.#store ??= names.get(key)!.then((name) => new RunStore(name)));
+    return (this.#store ??= holdStore(this.#link).then((name) => new RunStore(name)));
   }
 
   /** Continues the stored run. saved: where it was, if the page could still save that. Resolves with null if its events are not stored. */

@@ -1,11 +1,13 @@
 /** Shows what the teacher shows. Runs repeat exactly, so the page computes them itself and only needs actions and positions. */
 import { untrack } from "svelte";
+import { ownRun } from "../../model/route";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../source/simulation/followRun";
 import { decodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
+import { hasOwnActions } from "../playground/playground";
 import { session } from "../session/session.svelte";
 import { classPlace } from "./classPlace";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
@@ -17,6 +19,7 @@ type ShownRun = Extract<Shown, { readonly run: string }>;
 const lateMillisMax = 1500;
 /** The page may be as far from the teacher's position as the teacher has recently moved between this many reports. */
 const reportsLateMax = 3;
+const retryMillis = 5000;
 
 class Following {
   /** What the page has begun to open, and what it has opened, as placeOf names them. */
@@ -97,7 +100,7 @@ class Following {
       if (this.#requested !== place) {
         this.#requested = place;
         this.#arrived = null;
-        untrack(() => void openShown(shown));
+        untrack(() => void this.#request(shown, place));
       }
       return undefined;
     }
@@ -124,6 +127,17 @@ class Following {
     return () => clearTimeout(timer);
   }
 
+  /** The load may fail, or the student may interrupt it. */
+  async #request(shown: Shown, place: string): Promise<void> {
+    const request = ++this.#requests;
+    await openShown(shown);
+    await new Promise((resolve) => setTimeout(resolve, retryMillis));
+    if (request !== this.#requests || this.#requested !== place) return;
+    this.#requested = null;
+    this.#returns++;
+  }
+
+  #requests = 0;
   #catchingUp = false;
   /** The run that the page has opened, and the last position that it has gone to. */
   #opened: ShownRun | null = null;
@@ -153,31 +167,26 @@ class Following {
   }
 
   async #open(shown: ShownRun): Promise<void> {
+    const { signal } = session;
     await session.paused();
     const [run, ...more] = await Promise.all([shown.run, ...(shown.more ?? [])].map(decodeShareLink));
-    if (!run || !this.#followed || !("run" in this.#followed)) return;
+    if (!run || signal.aborted || !this.#followed || !("run" in this.#followed)) return;
     for (const added of more) run.actions.push(...(added?.actions ?? []));
     const isFirst = this.#arrived !== "";
     this.#arrived = "";
     this.#opened = shown;
     if (!isFirst && session.simulation && (await followRun(session.simulation, run))) {
-      if (classroom.position?.playing) session.play();
+      if (classroom.position?.playing && !signal.aborted) session.play();
       return;
     }
     this.#reached = null;
-    const { signal } = session;
-    const own = isFirst ? await session.exportRun() : null;
     const { position } = classroom;
     if (position && classroom.shown === shown) Object.assign(run, { byTime: true, nowMicros: BigInt(position.micros) });
-    if (signal.aborted || !session.activity.ownsRun) return;
+    if (signal.aborted) return;
     await session.reset(run, { restorePosition: true });
-    if (own?.actions.length && !signal.aborted) {
-      const restore = () => {
-        classroom.away = true;
-        void session.reset(own, { restorePosition: true });
-      };
-      session.notice = { tone: "info", sentence: "This is your teacher’s run.", action: { label: "Restore your own", run: restore } };
-    }
+    if (!isFirst || signal.aborted || !hasOwnActions()) return;
+    const action = { label: "Restore your own", run: () => void router.navigate(ownRun) };
+    session.notice = { tone: "info", sentence: "This is your teacher’s run.", action };
   }
 
   /** While the teacher plays, this page plays too, and is only corrected. */
@@ -190,15 +199,17 @@ class Following {
     }
     this.#paces = [...this.#paces.slice(-7), pace];
     const far = Math.abs(position.micros - session.nowMicros) > reportsLateMax * Math.max(...this.#paces);
-    if (!position.playing || far) await this.#goTo(position);
-    if (position.playing && (!session.playing || session.speedIndex !== position.speed)) {
+    const { signal } = session;
+    if (!position.playing || far) await this.#goTo(position, signal);
+    if (position.playing && !signal.aborted && (!session.playing || session.speedIndex !== position.speed)) {
       session.speedIndex = position.speed;
       session.play();
     }
   }
 
-  async #goTo(position: Position): Promise<void> {
+  async #goTo(position: Position, signal: AbortSignal): Promise<void> {
     await session.paused();
+    if (signal.aborted) return;
     if (router.route.kind === "class") {
       await goToInstant(position);
       return;
@@ -206,7 +217,7 @@ class Following {
     const { micros, seq } = position;
     const nowMicros = BigInt(micros);
     if (seq > session.headSeq) await session.request({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
-    if (session.seq !== seq || session.nowMicros !== micros) await session.request({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
+    if (!signal.aborted && (session.seq !== seq || session.nowMicros !== micros)) await session.request({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
   }
 }
 

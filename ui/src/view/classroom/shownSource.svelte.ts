@@ -3,7 +3,7 @@
  * server's live cluster.
  */
 import { untrack } from "svelte";
-import { fileOf, lessonRoute, ownRun } from "../../model/route";
+import { fileOf, lessonRoute, teachersRun } from "../../model/route";
 import { addFiles } from "../../source/files/keptFiles";
 import { learn } from "../learn/learn.svelte";
 import type { Excerpt } from "../../source/live/liveCluster";
@@ -136,13 +136,13 @@ export function isShownHere(shown: Shown): boolean {
   const { route } = router;
   if ("live" in shown) return route.kind === "class" && classroom.live !== null && liveConnection.url === clusterUrl(classroom.live.id);
   if (shown.file) return fileOf(route) === shown.file;
-  return shown.lesson === undefined ? route.kind === "playground" && !route.link : learn.name === shown.lesson && !learn.file;
+  return shown.lesson === undefined ? route.kind === "playground" && route.link === teachersRun.link : learn.name === shown.lesson && !learn.file;
 }
 
 export async function openShown(shown: Shown): Promise<void> {
   if ("live" in shown) await watchLive();
   else if (shown.file) await openSharedFile(shown.file, shown.lesson === undefined ? shown.name : `${shown.lesson}.md`, shown.lesson !== undefined);
-  else await router.navigate(shown.lesson === undefined ? ownRun : lessonRoute(shown.lesson, shown.step), { led: true });
+  else await router.navigate(shown.lesson === undefined ? teachersRun : lessonRoute(shown.lesson, shown.step), { led: true });
 }
 
 async function fetchFile(id: string): Promise<Blob | null> {
@@ -185,12 +185,14 @@ export const isAtOtherInstant = (): boolean => session.seq !== instantSeq && ins
 export async function goToInstant({ micros, past }: Position): Promise<void> {
   instantSeq = 0;
   if (past && past !== openedPast && liveConnection.missingMicros(micros) > missingMicrosMax) await watchLive();
+  const { signal } = session;
   const end = performance.now() + eventsMillisMax;
   const reaches = () => {
     const { knownEvents } = session;
     return knownEvents !== null && knownEvents.seqAt(micros) < knownEvents.lastSeq;
   };
   while (!reaches() && performance.now() < end) await new Promise((resolve) => setTimeout(resolve, 100));
+  if (signal.aborted || router.route.kind !== "class") return;
   instantSeq = session.knownEvents?.seqAt(micros) ?? 0;
   if (instantSeq > 0) session.seekTime(micros);
   else session.notice = { tone: "info", sentence: "Your teacher shows an earlier moment, before this device joined." };

@@ -51,7 +51,7 @@ class Teaching {
   readonly #run = $derived.by(() => {
     if (this.#source) return JSON.stringify(this.#source);
     const isRun = session.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
-    return isRun && session.status && session.seq > 0 ? `${session.runs} ${session.status.branchId} ${session.status.actions}` : "";
+    return isRun && session.status && session.seq > 0 ? `${session.runNumber} ${session.runs} ${session.status.branchId} ${session.status.actions}` : "";
   });
   /** The run whose positions the class can follow. */
   #sent = "";

@@ -1,10 +1,10 @@
 /**
- * The playground: the user's own run, or that of a share link. These runs belong to the tab. They wait, paused, while the page is
+ * The playground: the user's own run, or that of a share link or a teacher. These runs belong to the tab. They wait, paused, while the page is
  * elsewhere, and continue after a reload.
  */
 import { create, equals } from "@bufbuild/protobuf";
 import { toSentence } from "../../model/format";
-import { ownRun } from "../../model/route";
+import { ownRun, teachersRun } from "../../model/route";
 import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import type { RunKeeper } from "../../source/simulation/runStore";
@@ -18,8 +18,12 @@ import { PauseConditions } from "../session/pauseConditions.svelte";
 import { session } from "../session/session.svelte";
 
 const storeAfterMillis = 3_000;
-/** The links whose playgrounds have made way for another one. */
+/** The links whose playgrounds the user has left since the page was loaded. */
 const left = new Set<string>();
+
+/** Without a network, runs are not stored. */
+const loadRunStore = (): Promise<typeof import("../../source/simulation/runStore") | null> =>
+  import("../../source/simulation/runStore").catch(() => null);
 
 class Playground implements Activity {
   readonly ownsRun = true;
@@ -41,17 +45,19 @@ class Playground implements Activity {
   constructor(link: string, sent: Run | null) {
     this.link = link;
     this.#sent = sent;
-    this.title = link && "Shared run";
+    this.title = sent ? "Shared run" : link && "Your teacher’s run";
   }
 
   enter(signal: AbortSignal): void {
     if (this.link) keepLinked(this);
     if (!this.begun) this.source.start();
+    else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
     if (this.#played) session.play();
     this.#played = false;
     signal.addEventListener("abort", () => {
+      left.add(this.link);
       // A request to play may still be on its way.
       this.viewer.changed = () => {
         if (this.#played || !this.viewer.state.status?.playing) return;
@@ -71,7 +77,6 @@ class Playground implements Activity {
 
   end(): void {
     this.save();
-    left.add(this.link);
     this.#ended = true;
     this.#keeper?.stop();
     this.source.stop();
@@ -84,9 +89,8 @@ class Playground implements Activity {
     }
   }
 
-  /** Without a network, runs are not stored. */
   async #loadKeeper(): Promise<RunKeeper | undefined> {
-    const part = await import("../../source/simulation/runStore").catch(() => null);
+    const part = await loadRunStore();
     if (part && !this.#ended) this.#keeper ??= new part.RunKeeper(this.source, this.viewer.state.hello!, this.link);
     return this.#keeper;
   }
@@ -108,6 +112,7 @@ class Playground implements Activity {
     const reply = stored ? null : await session.replaceRun(run, run !== first || !play, play, seq);
     this.#saved = null;
     await this.#shown();
+    if (this.link === teachersRun.link) return;
     if (stored?.playing) session.play();
     if (reply?.failure) {
       await session.replaceRun(create(RunSchema, { config: configDefault }), false, true);
@@ -156,6 +161,8 @@ function keepLinked(playground: Playground): void {
   linked = playground;
 }
 
+export const hasOwnActions = (): boolean => (own.viewer.state.status?.actions ?? 0) > 0;
+
 export async function findPlayground(link: string): Promise<Place | string> {
   try {
     const activity = !link ? own : linked?.link === link ? linked : new Playground(link, await decodeShareLink(link));
@@ -172,3 +179,8 @@ const saveRuns = (): boolean => [own, linked].every((playground) => playground?.
 addEventListener("beforeunload", (event) => saveRuns() || event.preventDefault());
 // On a phone, a page in the background may end without further notice.
 document.addEventListener("visibilitychange", () => document.hidden && saveRuns());
+// The stored runs wait for this tab, wherever it has been reloaded.
+for (const link of ["", teachersRun.link].filter(hasStoredRun))
+  loadRunStore()
+    .then((part) => part?.holdStore(link))
+    .catch(() => {});
