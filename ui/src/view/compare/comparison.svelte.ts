@@ -139,7 +139,7 @@ export class Comparison {
     this.#stop();
     if (id > 0) {
       await session.switchBranch(id);
-      session.seekTime(nowMicros);
+      if (!signal.aborted) session.seekTime(nowMicros);
     } else if (reply?.result.case === "run") await session.reset(reply.result.value, { restorePosition: true, keepPrevious: true });
   }
 
@@ -207,9 +207,10 @@ export class Comparison {
 
   async #fork(title: string): Promise<Simulation | null> {
     this.#stop();
-    const { runs } = session;
+    const { runs, signal } = session;
     const turn = this.#turn;
     await session.paused();
+    if (signal.aborted) return null;
     const other = (await session.simulation?.fork(this.#newViewer())) ?? null;
     if (turn !== this.#turn || runs !== session.runs) {
       other?.stop();

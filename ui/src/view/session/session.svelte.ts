@@ -1,6 +1,5 @@
 /** The page's one session: its state, and everything that the user can request. Views read it and call its methods. */
 import { create } from "@bufbuild/protobuf";
-import { untrack } from "svelte";
 import { type Action } from "../../model/actions/builders";
 import { nameStores } from "../../model/describe/names";
 import { toSentence } from "../../model/format";
@@ -96,6 +95,8 @@ class Session {
   config = $derived(this.cluster.config);
 
   activity = $state.raw(nothingYet);
+  /** The state is a copy, because the end of an effect reads state as it was before. */
+  readonly #used = new Set<Extension>();
   #extensions = $state.raw<readonly Extension[]>([]);
   /** The activity, and what adds to it. */
   parts = $derived<readonly Extension[]>([this.activity, ...this.#extensions]);
@@ -165,8 +166,8 @@ class Session {
 
   /** Adds to whatever the page shows, until the returned function is called. */
   use(extension: Extension): () => void {
-    untrack(() => (this.#extensions = [...this.#extensions, extension]));
-    return () => (this.#extensions = this.#extensions.filter((e) => e !== extension));
+    this.#extensions = [...this.#used.add(extension)];
+    return () => this.#used.delete(extension) && (this.#extensions = [...this.#used]);
   }
 
   /** Reports whether the user has to stay with what the page shows, and says why. */
