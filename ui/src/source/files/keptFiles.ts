@@ -41,4 +41,5 @@ export async function keepFiles(id = ""): Promise<void> {
   }
 }
 
-export const filesGone = "This address stands for a file that is not in this browser. Drop the file on the page to open it.";
+export const filesGone =
+  "That address is for a file that this browser does not have. Drop the file on the page, or choose it under Recording.";

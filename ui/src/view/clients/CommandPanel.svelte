@@ -264,13 +264,13 @@
 
 <section aria-label="Client">
   <div class="row" class:several={severalRegions}>
+    <Chooser />
     <form
       onsubmit={(event) => {
         event.preventDefault();
         void (offer ? takeOffer() : submit());
       }}
     >
-      <Chooser />
       <div class="line">
         {#if candidates.length > 0}
           <p class="candidates">

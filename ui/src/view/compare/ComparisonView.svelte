@@ -37,7 +37,7 @@
     <div class="difference" role="status">
       {#if !difference}
         <p>Both runs are the same so far.</p>
-        <p class="muted">What you do directly on one stage happens only there. Choose next to the command line where everything else goes.</p>
+        <p class="muted">What you do on one stage happens only there. Commands go where you choose below.</p>
       {:else if comparison.nowMicros < difference.micros}
         <p>Both runs are the same until <button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{formatSeconds(difference.micros)}</button>.</p>
       {:else}
