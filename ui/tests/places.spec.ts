@@ -70,12 +70,19 @@ test("in Try both, commands reach the chosen run, and equal runs have no differe
   await playground.order("crash S4");
   await expect(page.getByText(/^First difference, at .*, in the other run: S4 crashes/)).toBeVisible();
   await expect(playground.store(/^S4, down/)).toBeHidden();
+  await target.selectOption("To both runs");
+  await playground.send("crash S4");
+  await expect(page.getByRole("alert")).toHaveText(/^In the other run: S4 .* In this run, it was done\.$/);
+  await expect(same).toBeVisible();
   await target.selectOption("To this run");
-  await playground.order("crash S4");
+  await playground.order("crash S2");
+  await expect(page.getByText(/^First difference, at .*, in this run: S2 crashes/)).toBeVisible();
+  await expect(other(/^S2.*down/)).toBeHidden();
+  await target.selectOption("To the other run");
+  await playground.order("crash S2");
   await expect(same).toBeVisible();
 
   // The comparison ends with the playground, and the other run stays as a branch.
-  await target.selectOption("To the other run");
   await playground.order("crash S5");
   await playground.button("Learn").click();
   await expect(page.getByRole("list", { name: "Lessons" })).toBeVisible();

@@ -27,7 +27,7 @@ export function meantName(name: string, listed: readonly string[]): string {
   const letters = (text: string): string =>
     decodeName(decodeName(text))
       .toLowerCase()
-      .replace(/\.md\b|[^\p{L}\p{N}]/gu, "");
+      .replace(/[?&]\w+=.*|\.md\b|[^\p{L}\p{N}]/gu, "");
   const own = canonicalName(name);
   const alike = listed.filter((other) => letters(other) === letters(own));
   return own && alike.length === 1 ? alike[0] : own;

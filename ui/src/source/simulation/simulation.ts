@@ -165,6 +165,11 @@ export class Simulation implements Source {
     this.#abandonCommands();
   }
 
+  /** No command waits for its reply, and the run does not play. */
+  get isIdle(): boolean {
+    return this.#waiting.size === 0 && !this.#status?.playing;
+  }
+
   /** What is known of the run; null at the start. */
   get known(): TimeTravel["known"] | null {
     return this.#travel?.known ?? null;

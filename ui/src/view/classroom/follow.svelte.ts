@@ -40,7 +40,11 @@ class Following {
         if (!holds && session.activity.ownsRun) userMoved();
         return holds;
       };
-      return session.use({ follows: true, holds, userMoved, admit });
+      const remove = session.use({ follows: true, holds, userMoved, admit });
+      return () => {
+        remove();
+        if (session.notice?.sentence === holds) session.notice = null;
+      };
     });
     $effect(() => {
       const { follows, shown } = classroom;

@@ -179,6 +179,10 @@
           error = toSentence(unsupportedReason(Capability.WATCH));
           return;
         }
+        if (cluster !== session.cluster) {
+          error = "Conditions are only checked in this run, not in the other one.";
+          return;
+        }
         if (!(await showOutcome(session.pauseWhen(parsed.condition, parsed.once)))) return;
         break;
       case "act":

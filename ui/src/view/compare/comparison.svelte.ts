@@ -161,7 +161,10 @@ export class Comparison {
     const [there, own] = other === this.#other ? await Promise.all([other.send({ case: "act", value: { action } }), here?.()]) : [null];
     this.#acting--;
     resume();
-    if (there?.failure && !own?.failure) session.notice = { tone: "bad", sentence: `In the other run: ${toSentence(there.failure)}` };
+    const refuser = own?.failure ? "this" : "the other";
+    const done = own && there ? ` In ${own.failure ? "the other" : "this"} run, it was done.` : "";
+    const failure = own?.failure || there?.failure;
+    if (failure && !(own?.failure && there?.failure)) session.notice = { tone: "bad", sentence: `In ${refuser} run: ${toSentence(failure)}${done}` };
     this.follow(session.nowMicros);
     return own ?? there;
   }

@@ -10,9 +10,13 @@ export function logOf(simulation: Simulation | null): EventLog | undefined {
 
 /** Returns the branch, which may have been there already; 0 if that is not possible now. keptId: the branch that an earlier call has added. */
 export async function keepAsBranch(main: Simulation, other: Simulation, keptId: number): Promise<number> {
-  // Once both have replied, they are idle.
-  const isIdle = async (simulation: Simulation): Promise<boolean> => (await simulation.send({ case: "exportRun", value: {} })) !== null;
-  if (!(await isIdle(main)) || !(await isIdle(other)) || main.known?.state.status?.playing) return 0;
+  let attempts = 5;
+  // Once both have replied, they are idle, unless the user has asked for something else meanwhile.
+  const replies = async (simulation: Simulation): Promise<boolean> => (await simulation.send({ case: "exportRun", value: {} })) !== null;
+  do {
+    if (!(await replies(main)) || !(await replies(other)) || main.known?.state.status?.playing) return 0;
+  } while (!(main.isIdle && other.isIdle) && --attempts > 0);
+  if (attempts === 0) return 0;
   const there = logOf(other)!;
   const actionsOf = (simulation: Simulation, branchId: number): number => simulation.known!.run.run(branchId)!.actions.length;
   const actions = actionsOf(other, other.known!.state.status!.branchId);

@@ -4,7 +4,8 @@ import { addFiles } from "../../source/files/keptFiles";
 import { session } from "../session/session.svelte";
 import { router } from "./router.svelte";
 
-export const isLessonFile = ({ name }: File): boolean => /\.(md|markdown)$/i.test(name);
+/** Notepad adds .txt. */
+export const isLessonFile = ({ name }: File): boolean => /\.(md|markdown)(\.txt)?$/i.test(name);
 
 /** Resolves with a sentence if they cannot be opened. quiet: the caller shows it. */
 export function openFiles(files: readonly File[], quiet = false): Promise<string> {

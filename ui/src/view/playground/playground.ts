@@ -14,6 +14,7 @@ import type { RunPosition } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
+import type { Notice } from "../session/notice";
 import { PauseConditions } from "../session/pauseConditions.svelte";
 import { session } from "../session/session.svelte";
 
@@ -38,6 +39,7 @@ class Playground implements Activity {
   #saved: RunPosition | null = null;
   #keeper: RunKeeper | undefined;
   #played = false;
+  #waitingNotice: Notice | null = null;
   #ended = false;
   #entered = (): void => {};
 
@@ -54,10 +56,12 @@ class Playground implements Activity {
     else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
+    session.notice = this.#waitingNotice ?? session.notice;
     if (this.#played) session.play();
     this.#played = false;
     signal.addEventListener("abort", () => {
       left.add(this.link);
+      this.#waitingNotice = session.notice?.waits ? session.notice : null;
       // A request to play may still be on its way.
       this.viewer.changed = () => {
         if (this.#played || !this.viewer.state.status?.playing) return;

@@ -4,4 +4,6 @@ export interface Notice {
   readonly sentence: string;
   /** For example a retry or an undo. */
   readonly action?: { readonly label: string; readonly run: () => void };
+  /** It is the only way back to a run, so the playground shows it again when the user returns. */
+  readonly waits?: boolean;
 }

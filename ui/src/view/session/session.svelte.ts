@@ -423,6 +423,7 @@ class Session {
       tone: "info",
       sentence: `${options.sentence ?? `A new run with seed ${run.config?.seed ?? 0n} has started.`} ${this.describeOpened(run)}`.trim(),
       action: before ? { label: "Restore the previous run", run: () => void this.reset(before, { restorePosition: true }) } : undefined,
+      waits: before !== null && before.actions.length > 0,
     };
   }
 
