@@ -12,6 +12,7 @@ const checkMillis = 1000;
 const silentChecksMax = 10;
 /** The close code of a connection that has broken. */
 const broken = 1006;
+const connecting = 0;
 
 export interface SocketListener<Data> {
   opened(): void;
@@ -66,7 +67,11 @@ export class WatchedSocket<Data extends string | ArrayBuffer> {
   close(): void {
     this.#cancelCheck();
     this.#socket.onopen = this.#socket.onmessage = this.#socket.onclose = null;
-    this.#socket.close();
+    const close = (): void => this.#socket.close();
+    if (this.#socket.readyState !== connecting || this.#silentChecks > 0) return close();
+    // Browsers report an error in their console for a socket that is closed in its handshake.
+    this.#socket.onopen = close;
+    setTimeout(close, checkMillis);
   }
 
   /** Closes the socket as if its connection had broken. It does not wait for the server, which may never answer. */
