@@ -66,6 +66,8 @@ export default defineConfig({
     assetsInlineLimit: 0,
     // What a part needs is mostly loaded before it. To add a link for each file takes longer than it saves.
     modulePreload: { resolveDependencies: (_file, files, { hostType }) => (hostType === "html" ? files : files.filter((f) => f.endsWith(".css"))) },
+    // Only the entry script is called index. Svelte has a module of a similar name.
+    rolldownOptions: { output: { chunkFileNames: ({ name }) => `assets/${name.replace(/^index-/, "svelte-")}-[hash].js` } },
     // server/web/precompress enforces a budget for the compressed page, wasm included.
     chunkSizeWarningLimit: 600,
   },
