@@ -72,7 +72,7 @@ test("in Try both, commands reach the chosen run, and equal runs have no differe
   await expect(playground.store(/^S4, down/)).toBeHidden();
   await target.selectOption("To both runs");
   await playground.send("crash S4");
-  await expect(page.getByRole("alert")).toHaveText(/^In the other run: S4 .* In this run, it was done\.$/);
+  await expect(page.getByRole("alert")).toHaveText("In the other run: S4 is already down. In this run, it was done.");
   await expect(same).toBeVisible();
   await target.selectOption("To this run");
   await playground.order("crash S2");

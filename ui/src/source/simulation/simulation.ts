@@ -84,6 +84,7 @@ export class Simulation implements Source {
   /** It moves in step with something else. */
   #isMoving = false;
   #lastPlay: CommandInit | null = null;
+  #stopped = false;
 
   constructor(viewer: Viewer) {
     this.#viewer = viewer;
@@ -116,6 +117,7 @@ export class Simulation implements Source {
 
   /** Queues a command for the next animation frame. Resolves with its reply, or with null if the core was gone before. */
   send(command: CommandInit): Promise<Reply | null> {
+    if (this.#stopped) return Promise.resolve(null);
     if (command.case === "reset" && countListItems(command.value) > listItemsMax) {
       return Promise.resolve(create(ReplySchema, { failure: "a run can have at most 500,000 actions, requests and settings together" }));
     }
@@ -160,6 +162,7 @@ export class Simulation implements Source {
   }
 
   stop(): void {
+    this.#stopped = true;
     this.#travel?.stop();
     this.#dropWorker();
     this.#abandonCommands();

@@ -8,8 +8,16 @@ export function logOf(simulation: Simulation | null): EventLog | undefined {
   return run?.branch(state?.status?.branchId ?? 0)?.log;
 }
 
+/** Two calls at once would keep each other from finding the simulations idle. */
+let last = Promise.resolve(0);
+
 /** Returns the branch, which may have been there already; 0 if that is not possible now. keptId: the branch that an earlier call has added. */
-export async function keepAsBranch(main: Simulation, other: Simulation, keptId: number): Promise<number> {
+export function keepAsBranch(main: Simulation, other: Simulation, keptId: number): Promise<number> {
+  const next = (): Promise<number> => keepWhenIdle(main, other, keptId);
+  return (last = last.then(next, next));
+}
+
+async function keepWhenIdle(main: Simulation, other: Simulation, keptId: number): Promise<number> {
   let attempts = 5;
   // Once both have replied, they are idle, unless the user has asked for something else meanwhile.
   const replies = async (simulation: Simulation): Promise<boolean> => (await simulation.send({ case: "exportRun", value: {} })) !== null;
