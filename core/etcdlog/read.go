@@ -5,6 +5,7 @@ package etcdlog
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -69,6 +70,9 @@ const (
 	eventBytes   = 200
 )
 
+// ErrNoLines is wrapped by the error of a file that is no log for too long. Other files can still be read.
+var ErrNoLines = errors.New("it goes on without a line of etcd")
+
 // File begins a file. The name is only used to say where a line is.
 func (l *Logs) File(name string) *File {
 	f := &File{logs: l, name: name, sources: map[string]*source{}}
@@ -101,8 +105,8 @@ func (f *File) Write(p []byte) (int, error) {
 	}
 	switch {
 	case f.foreign > foreignBytesMax:
-		return written, fmt.Errorf("it goes on without a line of etcd for more than the limit of %d MiB or %d million lines",
-			foreignBytesMax>>20, foreignBytesMax/lineBytesMin>>20)
+		return written, fmt.Errorf("%w for more than the limit of %d MiB or %d million lines",
+			ErrNoLines, foreignBytesMax>>20, foreignBytesMax/lineBytesMin>>20)
 	case f.logs.kept > keptBytesMax:
 		return written, fmt.Errorf("the lines about elections and failures take more than the limit of %d MiB: choose a shorter time", keptBytesMax>>20)
 	}

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: etcdpb/v1/etcdpb.proto
 
-// Why the leader of an etcd cluster changed, as its logs show it; see core/etcdlog.
+// What the logs of a cluster show; see core/etcdlog.
 
 package etcdpb
 
@@ -115,7 +115,11 @@ type Evidence struct {
 	Offset uint64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	Text   string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	// Which event shows the line: by how many events it comes after the one that has the explanation, or, if negative, before it.
-	EventsAfter   int64 `protobuf:"zigzag64,5,opt,name=events_after,json=eventsAfter,proto3" json:"events_after,omitempty"`
+	EventsAfter int64 `protobuf:"zigzag64,5,opt,name=events_after,json=eventsAfter,proto3" json:"events_after,omitempty"`
+	// In a Finding, instead of events_after: the event of the finding's recording that shows the line, or 0.
+	Seq uint64 `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
+	// In a Finding: the time of the line as `raftplay explain` prints it. Empty if the line has none.
+	Time          string `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +175,163 @@ func (x *Evidence) GetEventsAfter() int64 {
 	return 0
 }
 
+func (x *Evidence) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *Evidence) GetTime() string {
+	if x != nil {
+		return x.Time
+	}
+	return ""
+}
+
+// Answer is what `raftplay explain` says about all logs that were read together. Each of their recordings has all of it.
+type Answer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The most important one comes first. There is at least one.
+	Findings []*Finding `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
+	// What limits the answer, in sentences. Commands are between backticks.
+	Notes []string `protobuf:"bytes,2,rep,name=notes,proto3" json:"notes,omitempty"`
+	// The names of members, hosts and pods that the text may contain.
+	Names []string `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
+	// The position of the recording that has this copy, and what it shows, such as "m1, m2, m3" or "region 10".
+	Recording     uint32 `protobuf:"varint,4,opt,name=recording,proto3" json:"recording,omitempty"`
+	Title         string `protobuf:"bytes,5,opt,name=title,proto3" json:"title,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Answer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Answer) ProtoReflect() protoreflect.Message {
+	mi := &file_etcdpb_v1_etcdpb_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Answer) GetFindings() []*Finding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *Answer) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *Answer) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Answer) GetRecording() uint32 {
+	if x != nil {
+		return x.Recording
+	}
+	return 0
+}
+
+func (x *Answer) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+// Finding is one thing that the logs show, however often it happened.
+type Finding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As `raftplay explain --findings` names it.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// What happened, how often and for how long, in sentences. It has words from the logs, so it is never markup.
+	Text     string      `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Evidence []*Evidence `protobuf:"bytes,3,rep,name=evidence,proto3" json:"evidence,omitempty"`
+	// What to look at next. Commands are between backticks.
+	Advice []string `protobuf:"bytes,4,rep,name=advice,proto3" json:"advice,omitempty"`
+	// Where it can be seen: the position of a recording, and an event in it. seq is 0 if no recording shows it. For a change of leader, it
+	// is the event with the LeaderChange; for many, that of the example whose evidence is given.
+	Recording     uint32 `protobuf:"varint,5,opt,name=recording,proto3" json:"recording,omitempty"`
+	Seq           uint64 `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Finding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Finding) ProtoReflect() protoreflect.Message {
+	mi := &file_etcdpb_v1_etcdpb_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Finding) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Finding) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Finding) GetEvidence() []*Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+func (x *Finding) GetAdvice() []string {
+	if x != nil {
+		return x.Advice
+	}
+	return nil
+}
+
+func (x *Finding) GetRecording() uint32 {
+	if x != nil {
+		return x.Recording
+	}
+	return 0
+}
+
+func (x *Finding) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 var File_etcdpb_v1_etcdpb_proto protoreflect.FileDescriptor
 
 const file_etcdpb_v1_etcdpb_proto_rawDesc = "" +
@@ -184,26 +345,45 @@ const file_etcdpb_v1_etcdpb_proto_rawDesc = "" +
 	"\x15without_leader_micros\x18\x04 \x01(\x03R\x13withoutLeaderMicros\x12/\n" +
 	"\bevidence\x18\x05 \x03(\v2\x13.etcdpb.v1.EvidenceR\bevidence\x12\x16\n" +
 	"\x06advice\x18\x06 \x03(\tR\x06advice\x12#\n" +
-	"\rbehind_stores\x18\a \x03(\x04R\fbehindStores\"\x81\x01\n" +
+	"\rbehind_stores\x18\a \x03(\x04R\fbehindStores\"\xa7\x01\n" +
 	"\bEvidence\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x12\n" +
 	"\x04line\x18\x02 \x01(\x04R\x04line\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12!\n" +
-	"\fevents_after\x18\x05 \x01(\x12R\veventsAfterB#Z!raftplay/core/pb/etcdpb/v1;etcdpbb\x06proto3"
+	"\fevents_after\x18\x05 \x01(\x12R\veventsAfter\x12\x10\n" +
+	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x12\n" +
+	"\x04time\x18\a \x01(\tR\x04time\"\x98\x01\n" +
+	"\x06Answer\x12.\n" +
+	"\bfindings\x18\x01 \x03(\v2\x12.etcdpb.v1.FindingR\bfindings\x12\x14\n" +
+	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\x12\x1c\n" +
+	"\trecording\x18\x04 \x01(\rR\trecording\x12\x14\n" +
+	"\x05title\x18\x05 \x01(\tR\x05title\"\xaa\x01\n" +
+	"\aFinding\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12/\n" +
+	"\bevidence\x18\x03 \x03(\v2\x13.etcdpb.v1.EvidenceR\bevidence\x12\x16\n" +
+	"\x06advice\x18\x04 \x03(\tR\x06advice\x12\x1c\n" +
+	"\trecording\x18\x05 \x01(\rR\trecording\x12\x10\n" +
+	"\x03seq\x18\x06 \x01(\x04R\x03seqB#Z!raftplay/core/pb/etcdpb/v1;etcdpbb\x06proto3"
 
-var file_etcdpb_v1_etcdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_etcdpb_v1_etcdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_etcdpb_v1_etcdpb_proto_goTypes = []any{
 	(*LeaderChange)(nil), // 0: etcdpb.v1.LeaderChange
 	(*Evidence)(nil),     // 1: etcdpb.v1.Evidence
+	(*Answer)(nil),       // 2: etcdpb.v1.Answer
+	(*Finding)(nil),      // 3: etcdpb.v1.Finding
 }
 var file_etcdpb_v1_etcdpb_proto_depIdxs = []int32{
 	1, // 0: etcdpb.v1.LeaderChange.evidence:type_name -> etcdpb.v1.Evidence
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	3, // 1: etcdpb.v1.Answer.findings:type_name -> etcdpb.v1.Finding
+	1, // 2: etcdpb.v1.Finding.evidence:type_name -> etcdpb.v1.Evidence
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_etcdpb_v1_etcdpb_proto_init() }
@@ -217,7 +397,7 @@ func file_etcdpb_v1_etcdpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_etcdpb_v1_etcdpb_proto_rawDesc), len(file_etcdpb_v1_etcdpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3027,7 +3027,9 @@ type Recording struct {
 	Segments   []*RecordingSegment `protobuf:"bytes,4,rep,name=segments,proto3" json:"segments,omitempty"`
 	Metrics    []*MetricsPoint     `protobuf:"bytes,5,rep,name=metrics,proto3" json:"metrics,omitempty"`
 	// Of recordings from logs: what limits their explanations, in sentences.
-	Notes         []string `protobuf:"bytes,6,rep,name=notes,proto3" json:"notes,omitempty"`
+	Notes []string `protobuf:"bytes,6,rep,name=notes,proto3" json:"notes,omitempty"`
+	// Of recordings from logs: an encoded etcdpb.v1.Answer. If the logs show no election, the recording has no stores and no events.
+	Answer        []byte `protobuf:"bytes,7,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3086,6 +3088,13 @@ func (x *Recording) GetMetrics() []*MetricsPoint {
 func (x *Recording) GetNotes() []string {
 	if x != nil {
 		return x.Notes
+	}
+	return nil
+}
+
+func (x *Recording) GetAnswer() []byte {
+	if x != nil {
+		return x.Answer
 	}
 	return nil
 }
@@ -3567,7 +3576,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x05ended\x18\x06 \x01(\bR\x05ended\"E\n" +
 	"\x10StoreUnreachable\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xf9\x01\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x91\x02\n" +
 	"\tRecording\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12)\n" +
 	"\x05hello\x18\x02 \x01(\v2\x13.sessionpb.v1.HelloR\x05hello\x12\x1f\n" +
@@ -3575,7 +3584,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"wallMicros\x12:\n" +
 	"\bsegments\x18\x04 \x03(\v2\x1e.sessionpb.v1.RecordingSegmentR\bsegments\x124\n" +
 	"\ametrics\x18\x05 \x03(\v2\x1a.sessionpb.v1.MetricsPointR\ametrics\x12\x14\n" +
-	"\x05notes\x18\x06 \x03(\tR\x05notes\"\x98\x01\n" +
+	"\x05notes\x18\x06 \x03(\tR\x05notes\x12\x16\n" +
+	"\x06answer\x18\a \x01(\fR\x06answer\"\x98\x01\n" +
 	"\x10RecordingSegment\x122\n" +
 	"\bkeyframe\x18\x01 \x01(\v2\x16.sessionpb.v1.KeyframeR\bkeyframe\x12+\n" +
 	"\x06events\x18\x02 \x03(\v2\x13.sessionpb.v1.EventR\x06events\x12#\n" +

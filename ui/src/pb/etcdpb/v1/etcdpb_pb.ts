@@ -2,7 +2,7 @@
 // @generated from file etcdpb/v1/etcdpb.proto (package etcdpb.v1, syntax proto3)
 /* eslint-disable */
 
-// Why the leader of an etcd cluster changed, as its logs show it; see core/etcdlog.
+// What the logs of a cluster show; see core/etcdlog.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file etcdpb/v1/etcdpb.proto.
  */
 export const file_etcdpb_v1_etcdpb: GenFile = /*@__PURE__*/
-  fileDesc("ChZldGNkcGIvdjEvZXRjZHBiLnByb3RvEglldGNkcGIudjEisQEKDExlYWRlckNoYW5nZRISCgpmcm9tX3N0b3JlGAEgASgEEhAKCHRvX3N0b3JlGAIgASgEEg4KBmNhdXNlcxgDIAMoCRIdChV3aXRob3V0X2xlYWRlcl9taWNyb3MYBCABKAMSJQoIZXZpZGVuY2UYBSADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAYgAygJEhUKDWJlaGluZF9zdG9yZXMYByADKAQiWgoIRXZpZGVuY2USDAoEZmlsZRgBIAEoCRIMCgRsaW5lGAIgASgEEg4KBm9mZnNldBgDIAEoBBIMCgR0ZXh0GAQgASgJEhQKDGV2ZW50c19hZnRlchgFIAEoEkIjWiFyYWZ0cGxheS9jb3JlL3BiL2V0Y2RwYi92MTtldGNkcGJiBnByb3RvMw");
+  fileDesc("ChZldGNkcGIvdjEvZXRjZHBiLnByb3RvEglldGNkcGIudjEisQEKDExlYWRlckNoYW5nZRISCgpmcm9tX3N0b3JlGAEgASgEEhAKCHRvX3N0b3JlGAIgASgEEg4KBmNhdXNlcxgDIAMoCRIdChV3aXRob3V0X2xlYWRlcl9taWNyb3MYBCABKAMSJQoIZXZpZGVuY2UYBSADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAYgAygJEhUKDWJlaGluZF9zdG9yZXMYByADKAQidQoIRXZpZGVuY2USDAoEZmlsZRgBIAEoCRIMCgRsaW5lGAIgASgEEg4KBm9mZnNldBgDIAEoBBIMCgR0ZXh0GAQgASgJEhQKDGV2ZW50c19hZnRlchgFIAEoEhILCgNzZXEYBiABKAQSDAoEdGltZRgHIAEoCSJuCgZBbnN3ZXISJAoIZmluZGluZ3MYASADKAsyEi5ldGNkcGIudjEuRmluZGluZxINCgVub3RlcxgCIAMoCRINCgVuYW1lcxgDIAMoCRIRCglyZWNvcmRpbmcYBCABKA0SDQoFdGl0bGUYBSABKAkifAoHRmluZGluZxIMCgRraW5kGAEgASgJEgwKBHRleHQYAiABKAkSJQoIZXZpZGVuY2UYAyADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAQgAygJEhEKCXJlY29yZGluZxgFIAEoDRILCgNzZXEYBiABKARCI1ohcmFmdHBsYXkvY29yZS9wYi9ldGNkcGIvdjE7ZXRjZHBiYgZwcm90bzM");
 
 /**
  * LeaderChange is a new leadership, or the loss of a leader that had not ended when the logs ended.
@@ -107,6 +107,20 @@ export type Evidence = Message<"etcdpb.v1.Evidence"> & {
    * @generated from field: sint64 events_after = 5;
    */
   eventsAfter: bigint;
+
+  /**
+   * In a Finding, instead of events_after: the event of the finding's recording that shows the line, or 0.
+   *
+   * @generated from field: uint64 seq = 6;
+   */
+  seq: bigint;
+
+  /**
+   * In a Finding: the time of the line as `raftplay explain` prints it. Empty if the line has none.
+   *
+   * @generated from field: string time = 7;
+   */
+  time: string;
 };
 
 /**
@@ -115,4 +129,104 @@ export type Evidence = Message<"etcdpb.v1.Evidence"> & {
  */
 export const EvidenceSchema: GenMessage<Evidence> = /*@__PURE__*/
   messageDesc(file_etcdpb_v1_etcdpb, 1);
+
+/**
+ * Answer is what `raftplay explain` says about all logs that were read together. Each of their recordings has all of it.
+ *
+ * @generated from message etcdpb.v1.Answer
+ */
+export type Answer = Message<"etcdpb.v1.Answer"> & {
+  /**
+   * The most important one comes first. There is at least one.
+   *
+   * @generated from field: repeated etcdpb.v1.Finding findings = 1;
+   */
+  findings: Finding[];
+
+  /**
+   * What limits the answer, in sentences. Commands are between backticks.
+   *
+   * @generated from field: repeated string notes = 2;
+   */
+  notes: string[];
+
+  /**
+   * The names of members, hosts and pods that the text may contain.
+   *
+   * @generated from field: repeated string names = 3;
+   */
+  names: string[];
+
+  /**
+   * The position of the recording that has this copy, and what it shows, such as "m1, m2, m3" or "region 10".
+   *
+   * @generated from field: uint32 recording = 4;
+   */
+  recording: number;
+
+  /**
+   * @generated from field: string title = 5;
+   */
+  title: string;
+};
+
+/**
+ * Describes the message etcdpb.v1.Answer.
+ * Use `create(AnswerSchema)` to create a new message.
+ */
+export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
+  messageDesc(file_etcdpb_v1_etcdpb, 2);
+
+/**
+ * Finding is one thing that the logs show, however often it happened.
+ *
+ * @generated from message etcdpb.v1.Finding
+ */
+export type Finding = Message<"etcdpb.v1.Finding"> & {
+  /**
+   * As `raftplay explain --findings` names it.
+   *
+   * @generated from field: string kind = 1;
+   */
+  kind: string;
+
+  /**
+   * What happened, how often and for how long, in sentences. It has words from the logs, so it is never markup.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+
+  /**
+   * @generated from field: repeated etcdpb.v1.Evidence evidence = 3;
+   */
+  evidence: Evidence[];
+
+  /**
+   * What to look at next. Commands are between backticks.
+   *
+   * @generated from field: repeated string advice = 4;
+   */
+  advice: string[];
+
+  /**
+   * Where it can be seen: the position of a recording, and an event in it. seq is 0 if no recording shows it. For a change of leader, it
+   * is the event with the LeaderChange; for many, that of the example whose evidence is given.
+   *
+   * @generated from field: uint32 recording = 5;
+   */
+  recording: number;
+
+  /**
+   * @generated from field: uint64 seq = 6;
+   */
+  seq: bigint;
+};
+
+/**
+ * Describes the message etcdpb.v1.Finding.
+ * Use `create(FindingSchema)` to create a new message.
+ */
+export const FindingSchema: GenMessage<Finding> = /*@__PURE__*/
+  messageDesc(file_etcdpb_v1_etcdpb, 3);
 
