@@ -1,34 +1,55 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"raftplay/core/etcdlog"
+	"raftplay/server/internal/input"
 )
 
-// readLogs reads the files that the arguments of explain name. It fails if none of them has lines that logs understands.
+// readLogs reads the files, folders and archives that the arguments of explain name. It fails if none has lines that logs understands.
 func (p *Program) readLogs(ctx context.Context, logs *etcdlog.Logs, args []string) error {
-	names := expandWildcards(args)
+	r := logReader{logs: logs, buffer: make([]byte, 256<<10), failed: map[string]bool{}}
 	progress := newProgress(p.Stderr)
+	walk := input.Walk{Text: r.read, Failed: r.fail, Ignored: func(name string) { r.ignored = append(r.ignored, name) }}
+	walk.Reading = func(name string) error {
+		if progress.due() {
+			progress.replaceLine(fmt.Sprintf("%d MB: %s ", r.bytes>>20, shortName(name)))
+		}
+		if ctx.Err() != nil {
+			return fmt.Errorf("interrupted while reading %s", name)
+		}
+		return nil
+	}
+	names := expandWildcards(args)
 	for _, name := range names {
-		if err := p.readLog(ctx, logs, name, progress); err != nil {
+		var err error
+		if name == "-" {
+			err = walk.Stream("standard input", p.Stdin)
+		} else {
+			err = walk.Path(name)
+		}
+		progress.clear()
+		if err != nil && ctx.Err() != nil {
 			return err
+		} else if err != nil {
+			return &usageError{err}
 		}
 	}
-	progress.clear()
-	if unknown := logs.Unrecognized(); len(unknown) == len(names) {
-		return &usageError{fmt.Errorf("no lines of etcd in %s", strings.Join(unknown, ", "))}
-	} else if len(unknown) > 0 {
-		fmt.Fprintf(p.Stderr, "raftplay: ignored, because there are no lines of etcd: %s\n", strings.Join(unknown, ", "))
+
+	sentences, found := r.summary(names)
+	for i, sentence := range sentences {
+		if !found && i == len(sentences)-1 {
+			return &usageError{errors.New(sentence)}
+		}
+		fmt.Fprintf(p.Stderr, "raftplay: %s\n", sentence)
 	}
 	return nil
 }
@@ -45,41 +66,104 @@ func expandWildcards(args []string) (names []string) {
 	return names
 }
 
-// readLog reads a file. If it turns out to be damaged, what came before still counts.
-func (p *Program) readLog(ctx context.Context, logs *etcdlog.Logs, name string, progress *progress) error {
-	file, called, err := openInput(name, p.Stdin)
-	if err != nil {
-		return &usageError{err}
-	}
-	defer file.Close()
-	log := logs.File(called)
+// logReader passes texts on to logs, and remembers the files that were of no use.
+type logReader struct {
+	logs   *etcdlog.Logs
+	buffer []byte
+	texts  int
+	bytes  int64
+	// ignored are the files that are no text. failed are those that failures speak of.
+	ignored  []string
+	failed   map[string]bool
+	failures []failure
+}
+
+// failure is what went wrong with a file, and with how many more.
+type failure struct {
+	name, predicate string
+	more            int
+}
+
+func (r *logReader) read(name string, text io.Reader) error {
+	r.texts++
+	log := r.logs.File(name)
 	defer log.Close()
-	buffered := bufio.NewReader(file)
-	var in io.Reader = buffered
-	if start, _ := buffered.Peek(2); bytes.Equal(start, []byte{0x1f, 0x8b}) {
-		if in, err = gzip.NewReader(buffered); err != nil {
-			return &usageError{fmt.Errorf("%s: %w", called, err)}
-		}
-	}
-	buffer := make([]byte, 256<<10)
-	for total := 0; ; {
-		n, err := in.Read(buffer)
-		if _, tooMuch := log.Write(buffer[:n]); tooMuch != nil {
-			progress.clear()
-			return &usageError{fmt.Errorf("%s: %w", called, tooMuch)}
-		}
-		total += n
-		progress.note(fmt.Sprintf("%s: %d MB", called, total>>20))
-		switch {
-		case ctx.Err() != nil:
-			return fmt.Errorf("interrupted while reading %s", called)
-		case errors.Is(err, io.EOF):
+	for {
+		n, end := text.Read(r.buffer)
+		r.bytes += int64(n)
+		switch _, err := log.Write(r.buffer[:n]); {
+		case errors.Is(err, etcdlog.ErrNoLines):
+			r.fail(name, err)
 			return nil
-		case err != nil && total == 0:
-			return &usageError{fmt.Errorf("cannot read %s: %w", called, err)}
 		case err != nil:
-			fmt.Fprintf(p.Stderr, "raftplay: %s could only be read in part: %v\n", called, err)
+			return fmt.Errorf("%s: %w", name, err)
+		case end != nil:
 			return nil
 		}
 	}
+}
+
+func (r *logReader) fail(name string, err error) {
+	predicate := fmt.Sprintf("cannot be read: %v", err)
+	if errors.Is(err, input.ErrTruncated) || errors.Is(err, input.ErrDamaged) || errors.Is(err, etcdlog.ErrNoLines) {
+		predicate = fmt.Sprintf("could only be read in part, because %v", err)
+	} else if problem, is := errors.AsType[*input.Problem](err); is {
+		predicate = problem.Predicate
+	}
+	r.failed[name] = true
+	if i := slices.IndexFunc(r.failures, func(f failure) bool { return f.predicate == predicate }); i >= 0 {
+		r.failures[i].more++
+	} else {
+		r.failures = append(r.failures, failure{name: name, predicate: predicate})
+	}
+}
+
+// summary returns a sentence for each kind of failure, and one for all files without lines. Unless lines were found, there is at least one.
+func (r *logReader) summary(args []string) (sentences []string, found bool) {
+	for _, f := range r.failures {
+		if f.more > 0 {
+			f.name += fmt.Sprintf(", like %s,", moreFiles(f.more))
+		}
+		sentences = append(sentences, f.name+" "+f.predicate)
+	}
+	unrecognized := r.logs.Unrecognized()
+	found = len(unrecognized) < r.texts
+	ignored := slices.DeleteFunc(slices.Concat(unrecognized, r.ignored), func(name string) bool { return r.failed[name] })
+	switch {
+	case len(ignored) > 0 && found:
+		sentences = append(sentences, "ignored, because there are no lines of etcd or TiKV: "+someNames(ignored))
+	case len(ignored) > 0:
+		sentences = append(sentences, "no lines of etcd or TiKV in "+someNames(ignored))
+	case len(sentences) == 0 && !found: // empty folders and archives
+		sentences = append(sentences, "no lines of etcd or TiKV in "+input.Printable(someNames(args)))
+	}
+	return sentences, found
+}
+
+func someNames(names []string) string {
+	const namesMax = 3
+	var shown []string
+	for _, name := range names[:min(len(names), namesMax)] {
+		shown = append(shown, shortName(name))
+	}
+	if len(names) > namesMax {
+		return strings.Join(shown, ", ") + " and " + moreFiles(len(names)-namesMax)
+	}
+	return strings.Join(shown, ", ")
+}
+
+func moreFiles(n int) string {
+	if n == 1 {
+		return "1 more file"
+	}
+	return fmt.Sprintf("%d more files", n)
+}
+
+// shortName keeps the end of a long name, which says most about the file.
+func shortName(name string) string {
+	const charactersMax = 60
+	if characters := []rune(name); len(characters) > charactersMax {
+		return "…" + string(characters[len(characters)-charactersMax+1:])
+	}
+	return name
 }

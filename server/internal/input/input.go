@@ -2,6 +2,7 @@
 // content, never by name, and it streams, so pipes and endless inputs are safe.
 //
 // unpack.go removes gzip, zip and tar, and text.go decodes what remains. ui/src/source/files/savedFile.ts does the same for the page.
+// walk.go reads all files of folders and archives, for logs.
 package input
 
 import (

@@ -3,6 +3,7 @@ package input
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"io"
 	"regexp"
@@ -157,6 +158,9 @@ type decoder struct {
 	lossy bool
 	last  rune // 0 at the start
 	lines int  // that have ended
+	// log leaves out zeros, up to zerosBytesMax, and takes the \r\r\n of a terminal's transcript for one line end.
+	log   bool
+	zeros int
 }
 
 func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
@@ -164,6 +168,16 @@ func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err
 		if d.unitBytes == 1 {
 			if n := copy(dst[written:], plainPrefix(src[read:])); n > 0 {
 				written, read, d.last = written+n, read+n, ' '
+				continue
+			}
+			if n := leadingZeros(src[read:]); n > 0 && d.log {
+				if d.zeros >= zerosBytesMax {
+					if n = copy(dst[written:], src[read:read+n]); n == 0 {
+						return written, read, transform.ErrShortDst
+					}
+					written += n
+				}
+				read, d.zeros = read+n, min(d.zeros+n, zerosBytesMax)
 				continue
 			}
 		}
@@ -175,20 +189,23 @@ func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err
 		case size == 0 && !atEOF:
 			return written, read, transform.ErrShortSrc
 		case r == invalid && d.lossy:
-			r, size = utf8.RuneError, max(size, 1)
+			r, size = utf8.RuneError, cmp.Or(size, len(src)-read)
 		case size == 0 && d.unitBytes > 1:
 			return written, read, Problemf(ErrTruncated, "is truncated: it ends inside a character of %s", d.name)
 		case r == invalid:
 			return written, read, Problemf(ErrEncoding, "has an encoding that cannot be recognised, as line %d is not %s: "+
 				"save it as UTF-8, or convert it with a command such as `iconv -f WINDOWS-1252 -t UTF-8`", d.lines+1, d.name)
-		case r == 0:
+		case r == 0 && d.log && d.zeros < zerosBytesMax:
+			read, d.zeros = read+size, d.zeros+size
+			continue
+		case r == 0 && !d.log:
 			return written, read, Problemf(ErrBinary, "has a zero byte in line %d, so it is damaged or mixes encodings: save it as UTF-8", d.lines+1)
 		}
 		read += size
 		switch {
 		case r == byteOrderMark && (d.last == 0 || d.last == '\n' || d.last == '\r'): // also where files were joined
 			continue
-		case r == '\n' && d.last == '\r':
+		case d.last == '\r' && (r == '\n' || r == '\r' && d.log):
 		case r == '\n', r == '\r':
 			dst[written] = '\n'
 			written++
@@ -203,10 +220,25 @@ func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err
 
 // plainPrefix returns the printable ASCII characters with which UTF-8 begins.
 func plainPrefix(b []byte) []byte {
-	for i, c := range b {
-		if c < ' ' || c > '~' {
-			return b[:i]
+	const ones = 0x0101010101010101
+	i := 0
+	for ; i+8 <= len(b); i += 8 { // A byte below ' ' or above '~' sets its highest bit in one of the terms.
+		if x := binary.LittleEndian.Uint64(b[i:]); (x|(x-' '*ones)|(x+ones))&(0x80*ones) != 0 {
+			break
 		}
 	}
-	return b
+	for i < len(b) && b[i] >= ' ' && b[i] <= '~' {
+		i++
+	}
+	return b[:i]
+}
+
+func leadingZeros(b []byte) (n int) {
+	for n+8 <= len(b) && binary.LittleEndian.Uint64(b[n:]) == 0 {
+		n += 8
+	}
+	for n < len(b) && b[n] == 0 {
+		n++
+	}
+	return n
 }

@@ -71,10 +71,12 @@ func Unpack(file io.Reader) (*Content, error) {
 		case layers == layersMax:
 			return nil, Problemf(ErrTooLarge, "is packed more than %d times: unpack it first", layersMax)
 		}
-		// Packing makes data at most a little larger.
-		in = newLayer(format, c, func(content int64) int64 { return content + content/4 }, open)
+		in = newLayer(format, c, packedBytesMax, open)
 	}
 }
+
+// packedBytesMax holds because packing makes data at most a little larger.
+func packedBytesMax(content int64) int64 { return content + content/4 }
 
 // Explain returns the cause of an error about the content. That is a fault of the packing, if one follows: the content may be
 // damaged, or the wrong one of several files.
@@ -178,14 +180,20 @@ func (l *layer) Read(p []byte) (n int, err error) {
 	}
 	n, l.err = l.content.Read(p)
 	l.yielded += int64(n)
-	switch {
-	case l.err == io.ErrUnexpectedEOF:
-		l.err = Problemf(ErrTruncated, "is a truncated %s file: its end is missing, so copy or download it again", l.format)
-	case errors.As(l.err, new(flate.CorruptInputError)),
-		slices.Contains([]error{gzip.ErrHeader, gzip.ErrChecksum, tar.ErrHeader, tar.ErrFieldTooLong, errCorrupt}, l.err):
-		l.err = Problemf(ErrDamaged, "is a damaged %s file: copy or download it again", l.format)
-	}
+	l.err = packingProblem(l.format, l.err)
 	return n, l.err
+}
+
+// packingProblem turns the errors of a format into problems, and returns others as they are.
+func packingProblem(format string, err error) error {
+	switch {
+	case err == io.ErrUnexpectedEOF:
+		return Problemf(ErrTruncated, "is a truncated %s file: its end is missing, so copy or download it again", format)
+	case errors.As(err, new(flate.CorruptInputError)),
+		slices.Contains([]error{gzip.ErrHeader, gzip.ErrChecksum, tar.ErrHeader, tar.ErrFieldTooLong, errCorrupt}, err):
+		return Problemf(ErrDamaged, "is a damaged %s file: copy or download it again", format)
+	}
+	return err
 }
 
 var errCorrupt = errors.New("corrupt")
@@ -313,12 +321,17 @@ func (o *onlyFile) nextFile() error {
 		if o.entries++; o.entries > entriesMax {
 			return Problemf(ErrTooLarge, "is an archive with more than %d entries: unpack it first", entriesMax)
 		}
-		name = strings.ReplaceAll(name, `\`, "/")
-		base := path.Base(name)
-		if isFile && !strings.HasSuffix(name, "/") && !strings.Contains("/"+name, "/__MACOSX/") && !strings.HasPrefix(base, "._") &&
-			!slices.Contains([]string{".DS_Store", "Thumbs.db", "desktop.ini"}, base) {
-			o.names = append(o.names, fmt.Sprintf("%.100q", name))
+		if isFile && !isClutter(name) {
+			o.names = append(o.names, fmt.Sprintf("%.100q", strings.ReplaceAll(name, `\`, "/")))
 			return nil
 		}
 	}
+}
+
+// isClutter reports whether a name is that of a folder in an archive, or of what file managers add.
+func isClutter(name string) bool {
+	name = strings.ReplaceAll(name, `\`, "/")
+	base := path.Base(name)
+	return strings.HasSuffix(name, "/") || strings.Contains("/"+name+"/", "/__MACOSX/") || strings.HasPrefix(base, "._") ||
+		slices.Contains([]string{".DS_Store", "Thumbs.db", "desktop.ini"}, base)
 }

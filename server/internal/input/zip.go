@@ -40,6 +40,8 @@ type zipArchive struct {
 	crc     uint32    // of what was read of the entry
 	bytes   uint64    // likewise
 	skipped int64     // of all entries
+	// endsAtDirectory leaves the directory unread. That of a large archive is past the limit for overhead.
+	endsAtDirectory bool
 }
 
 func (z *zipArchive) next() (string, bool, error) {
@@ -157,6 +159,9 @@ func (z *zipArchive) endEntry() error {
 
 // end reads the directory, and returns io.EOF if it is complete.
 func (z *zipArchive) end() error {
+	if z.endsAtDirectory {
+		return io.EOF
+	}
 	directory, err := io.ReadAll(io.LimitReader(z.in, overheadBytesMax))
 	if err != nil {
 		return err
