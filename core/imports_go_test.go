@@ -43,6 +43,12 @@ var allowedOf = map[string]struct {
 	},
 }
 
+// logReaders read and write the dates of logs. They may use all of package time but clockAndZone.
+var logReaders = []string{"core/etcdlog", "core/internal/logline"}
+
+// clockAndZone is what reads the clock or the machine's time zones.
+const clockAndZone = " Now Since Until Sleep After AfterFunc Tick NewTicker NewTimer Ticker Timer Local LoadLocation "
+
 // checkGo returns the problems of a Go file.
 func checkGo(name string, source []byte) []string {
 	files := token.NewFileSet()
@@ -66,7 +72,7 @@ func checkGo(name string, source []byte) []string {
 		}
 	}
 	if within(name, "core") && !ast.IsGenerated(file) {
-		checkCore(file, report)
+		checkCore(name, file, report)
 	}
 	return problems
 }
@@ -88,7 +94,7 @@ func checkCoreImport(name, imported string, spec *ast.ImportSpec) string {
 }
 
 // checkCore reports code that can make two runs with the same actions differ.
-func checkCore(file *ast.File, report func(at token.Pos, what, rule string)) {
+func checkCore(name string, file *ast.File, report func(at token.Pos, what, rule string)) {
 	packages := map[string]string{}
 	for _, spec := range file.Imports {
 		imported, _ := strconv.Unquote(spec.Path.Value)
@@ -117,7 +123,11 @@ func checkCore(file *ast.File, report func(at token.Pos, what, rule string)) {
 			if !ok || local.Obj != nil { // a variable of the same name hides the package
 				return true
 			}
-			if allowed, limited := allowedOf[packages[local.Name]]; limited && !strings.Contains(allowed.names, " "+n.Sel.Name+" ") {
+			if packages[local.Name] == "time" && withinAny(name, logReaders) {
+				if strings.Contains(clockAndZone, " "+n.Sel.Name+" ") {
+					report(n.Pos(), "uses "+local.Name+"."+n.Sel.Name, "take the current time as an argument, and use UTC")
+				}
+			} else if allowed, limited := allowedOf[packages[local.Name]]; limited && !strings.Contains(allowed.names, " "+n.Sel.Name+" ") {
 				report(n.Pos(), "uses "+local.Name+"."+n.Sel.Name, allowed.instead)
 			}
 		}

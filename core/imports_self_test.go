@@ -13,6 +13,8 @@ func TestForbiddenGoCodeIsReported(t *testing.T) {
 		{"core/sim/a.go", `package sim; import "time"; var _ = time.Now()`, "core/sim/a.go:1: uses time.Now: use the Now"},
 		{"core/sim/a.go", "package sim\nimport clock \"time\"\nvar _ = clock.Since", ":3: uses clock.Since"},
 		{"core/sim/a.go", `package sim; import . "time"`, "import the package under a name"},
+		{"core/etcdlog/a.go", `package etcdlog; import "time"; var _ = time.UnixMicro(1).UTC()`, ""},
+		{"core/etcdlog/a.go", `package etcdlog; import "time"; var _ = time.Local`, "core/etcdlog/a.go:1: uses time.Local: take the current time"},
 		{"core/sim/a.go", `package sim; import "time"; const second = time.Second`, ""},
 		{"core/sim/a.go", `package sim; func f(time struct{ Now int }) int { return time.Now }`, ""},
 		{"core/sim/a.go", `package sim; import "math/rand/v2"; var _ = rand.IntN(3)`, "uses rand.IntN: draw from"},

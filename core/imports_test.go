@@ -56,7 +56,9 @@ var importRules = []importRule{
 	{folder: "core/check", own: []string{"core/pb"}, others: []string{protobuf}},
 	{folder: "core/export/tla", own: []string{"core/pb"}, others: []string{raft}},
 	{folder: "core/export", own: []string{"core/event", "core/check/history", "core/pb"}, others: []string{protobuf}},
-	{folder: "core/etcdlog", own: []string{"core/event", "core/pb"}, others: []string{protobuf}},
+	// Finds the lines of a log in whatever surrounds them.
+	{folder: "core/internal/logline"},
+	{folder: "core/etcdlog", own: []string{"core/internal/logline", "core/event", "core/pb"}, others: []string{protobuf}},
 	{folder: "core/session", own: []string{"core/sim", "core/check", "core/condition", "core/pb"}, others: []string{protobuf}},
 	{folder: "core", exact: true},
 	// A live store in a browser.

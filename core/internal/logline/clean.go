@@ -1,0 +1,88 @@
+package logline
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strings"
+)
+
+const escape = 0x1b
+
+// isPlain reports whether text is printable ASCII without an ampersand. It looks at eight bytes at once.
+func isPlain(text []byte) bool {
+	const ones = 0x0101010101010101
+	var found uint64
+	for ; len(text) >= 8; text = text[8:] {
+		word := binary.LittleEndian.Uint64(text)
+		found |= word | (word - ' '*ones) | (word ^ '&'*ones - ones)
+	}
+	for _, c := range text {
+		if c < ' ' || c >= 0x80 || c == '&' {
+			return false
+		}
+	}
+	return found&(0x80*ones) == 0
+}
+
+var (
+	spaces   = strings.NewReplacer("\ufeff", "", "\u200b", "", "\u00a0", " ", "\u202f", " ")
+	quotes   = strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "″", `"`, "‘", "'", "’", "'")
+	entities = strings.NewReplacer("&quot;", `"`, "&#34;", `"`, "&#x22;", `"`, "&#39;", "'", "&#039;", "'", "&#x27;", "'", "&apos;", "'",
+		"&lt;", "<", "&gt;", ">", "&nbsp;", " ", "&amp;", "&")
+)
+
+// clean undoes what terminals, editors and web pages do to a row. It returns a copy if anything changes.
+func clean(row []byte) []byte {
+	if isPlain(row) {
+		return row
+	}
+	var controls, wide bool
+	for _, c := range row {
+		controls = controls || c < ' ' && !isSpace(c)
+		wide = wide || c >= 0x80
+	}
+	if controls {
+		row = withoutControls(row)
+	}
+	if wide {
+		row = []byte(spaces.Replace(string(row)))
+		// A few typographic quotes among straight ones are the program's own.
+		if bytes.Count(row, []byte("“"))+bytes.Count(row, []byte("”")) > bytes.Count(row, []byte(`"`))/2 {
+			row = []byte(quotes.Replace(string(row)))
+		}
+	}
+	if i := bytes.IndexByte(row, '&'); i >= 0 && bytes.IndexByte(row[i:], ';') > 0 {
+		row = []byte(entities.Replace(string(row)))
+	}
+	return row
+}
+
+// withoutControls removes escape sequences and control characters other than white space.
+func withoutControls(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c >= ' ' || isSpace(c):
+			out = append(out, c)
+		case c != escape:
+		case at(text, i+1) == '[': // parameters and a final letter
+			i = skip(text, i+2, func(c byte) bool { return c >= ' ' && c < '@' })
+		case at(text, i+1) == ']': // a title or a link, up to a bell or the next escape
+			i = skip(text, i+2, func(c byte) bool { return c >= ' ' }) - 1
+		default:
+			i = skip(text, i+1, func(c byte) bool { return c >= ' ' && c < '0' })
+		}
+	}
+	return out
+}
+
+// unescapeRow decodes a row that was copied from between the quotes of a string. Its first quote has a backslash.
+func unescapeRow(row []byte) []byte {
+	for range 3 {
+		if at(row, bytes.IndexByte(row, '"')-1) != '\\' {
+			break
+		}
+		row = unescape(nil, row)
+	}
+	return row
+}

@@ -1,0 +1,282 @@
+package logline
+
+import (
+	"bytes"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+const (
+	second = int64(1_000_000)
+	minute = 60 * second
+	hour   = 60 * minute
+	day    = 24 * hour
+)
+
+// stamp is a time as it was written. Without a zone, it is read as UTC.
+type stamp struct {
+	at                  int64 // microseconds since 1970, or 0
+	fine, zoned, noYear bool
+}
+
+// calendar reads times. Its methods return a time at text[i:] and where it ends, or 0 if there is none.
+type calendar struct {
+	now int64
+	// latest is the time of the previous line. A time without a year is probably close to it.
+	latest int64
+	// date is the last date that was converted, and midnight its beginning.
+	date     [3]int
+	midnight int64
+}
+
+// dayStart returns the beginning of a day, or -1 if there is no such day.
+func (c *calendar) dayStart(year, month, date int) int64 {
+	if key := [3]int{year, month, date}; key != c.date || year == 0 {
+		t := time.Date(year, time.Month(month), date, 0, 0, 0, 0, time.UTC)
+		if year < 1970 || month < 1 || month > 12 || t.Day() != date {
+			return -1
+		}
+		c.date, c.midnight = key, t.UnixMicro()
+	}
+	return c.midnight
+}
+
+// number reads exactly n digits, or returns -1.
+func number(text []byte, i, n int) int {
+	if i < 0 || i+n > len(text) {
+		return -1
+	}
+	value := 0
+	for _, c := range text[i : i+n] {
+		if !isDigit(c) {
+			return -1
+		}
+		value = value*10 + int(c-'0')
+	}
+	return value
+}
+
+// timeOfDay reads 09:00:01 with any fraction.
+func timeOfDay(text []byte, i int) (s stamp, end int) {
+	if at(text, i+2) != ':' || at(text, i+5) != ':' {
+		return s, 0
+	}
+	h, m, sec := number(text, i, 2), number(text, i+3, 2), number(text, i+6, 2)
+	if uint(h) > 23 || uint(m) > 59 || uint(sec) > 60 {
+		return s, 0
+	}
+	s.at, end = int64(h*3600+m*60+sec)*second, i+8
+	if c := at(text, end); (c == '.' || c == ',') && isDigit(at(text, end+1)) {
+		micros, digits := 0, 0
+		for end++; digits < 18 && isDigit(at(text, end)); end, digits = end+1, digits+1 {
+			if digits < 6 {
+				micros = micros*10 + int(text[end]-'0')
+			}
+		}
+		for ; digits < 6; digits++ {
+			micros *= 10
+		}
+		s.at, s.fine = s.at+int64(micros), true
+	}
+	return s, end
+}
+
+// withZone reads Z, UTC, +08, +0800 or +08:00, if one is at text[i:].
+func withZone(s stamp, text []byte, i int) (stamp, int) {
+	if at(text, i) == 'Z' {
+		s.zoned = true
+		return s, i + 1
+	}
+	end := i
+	if at(text, end) == ' ' {
+		end++
+	}
+	if has(text, end, "UTC") || has(text, end, "GMT") {
+		end += 3
+		s.zoned, i = true, end
+	}
+	sign := at(text, end)
+	if sign != '+' && sign != '-' {
+		return s, i
+	}
+	h, m := number(text, end+1, 2), 0
+	if end += 3; at(text, end) == ':' {
+		m, end = number(text, end+1, 2), end+3
+	} else if isDigit(at(text, end)) {
+		m, end = number(text, end, 2), end+2
+	}
+	if uint(h) > 14 || uint(m) > 59 {
+		return s, i
+	}
+	offset := int64(h*60+m) * minute
+	if sign == '+' {
+		offset = -offset
+	}
+	s.at, s.zoned = s.at+offset, true
+	if has(text, end, " UTC") { // as Go prints a time
+		end += 4
+	}
+	return s, end
+}
+
+// dated reads a time such as 2026-04-07T09:00:01.5Z or 2026/04/07 09:00:01.
+func (c *calendar) dated(text []byte, i int) (stamp, int) {
+	if mark := at(text, i+4); mark != '-' && mark != '/' || at(text, i+7) != mark || at(text, i+10) != 'T' && at(text, i+10) != ' ' {
+		return stamp{}, 0
+	}
+	s, end := timeOfDay(text, i+11)
+	if end == 0 {
+		return stamp{}, 0
+	}
+	start := c.dayStart(number(text, i, 4), number(text, i+5, 2), number(text, i+8, 2))
+	if start < 0 {
+		return stamp{}, 0
+	}
+	s.at += start
+	return withZone(s, text, end)
+}
+
+// epoch reads the seconds, milliseconds, microseconds or nanoseconds since 1970 of a time between 2001 and 2128. They may have decimals
+// and an exponent.
+func epoch(text []byte, i int) (stamp, int) {
+	if c := at(text, i); c < '1' || c > '4' {
+		return stamp{}, 0
+	}
+	point := skip(text, i, isDigit)
+	whole, end := point-i, point
+	if at(text, end) == '.' && isDigit(at(text, end+1)) {
+		end = skip(text, end+1, isDigit)
+	}
+	digits := text[i:end]
+	if at(text, end)|0x20 == 'e' {
+		start := end + 1
+		if at(text, start) == '+' {
+			start++
+		}
+		if end = skip(text, start, isDigit); end-start > 2 {
+			return stamp{}, 0
+		}
+		whole += number(text, start, end-start)
+	}
+	if whole != 10 && whole != 13 && whole != 16 && whole != 19 {
+		return stamp{}, 0
+	}
+	// In each of these units, the first 16 digits are the microseconds.
+	s, n := stamp{zoned: true, fine: whole > 10 || end > point}, 0
+	for _, c := range digits {
+		if c != '.' && n < 16 {
+			s.at, n = s.at*10+int64(c-'0'), n+1
+		}
+	}
+	for ; n < 16; n++ {
+		s.at *= 10
+	}
+	return s, end
+}
+
+// inYear adds a date without a year to a time of day.
+func (c *calendar) inYear(s stamp, month, date int) stamp {
+	s.noYear = true
+	if c.latest != 0 {
+		year := time.UnixMicro(c.latest).UTC().Year()
+		for _, y := range [...]int{year, year + 1, year - 1} {
+			if start := c.dayStart(y, month, date); start >= 0 && max(start-c.latest, c.latest-start) < 31*day {
+				s.at += start
+				return s
+			}
+		}
+	}
+	// The writer's zone may be up to a day ahead, and 29 February up to eight years ago.
+	year := time.UnixMicro(c.now + day).UTC().Year()
+	for y := year; y >= year-8; y-- {
+		if start := c.dayStart(y, month, date); start >= 0 && start+s.at <= c.now+day {
+			s.at += start
+			return s
+		}
+	}
+	return stamp{}
+}
+
+// monthNames has the beginnings of the names that journalctl prints in widespread locales.
+var monthNames = [12]string{
+	"jan ene gen sty янв oca", "feb fév fev lut фев şub", "mar mär mrz mrt maa мар", "apr avr abr kwi апр nis",
+	"may mai mag mei maj мая май", "jun juin giu cze июн haz", "jul juil lug lip июл tem", "aug aoû ago sie авг ağu",
+	"sep set wrz сен eyl", "oct okt ott out paź окт eki", "nov lis ноя kas", "dec dez déc dic des gru дек ara",
+}
+
+// monthOf returns the month that a word such as Apr, avril or 4月 names, or 0.
+func monthOf(word []byte) int {
+	if n := skip(word, 0, isDigit); n > 0 {
+		if unit := string(word[n:]); n > 2 || unit != "月" && unit != "월" {
+			return 0
+		}
+		return number(word, 0, n)
+	}
+	if i := strings.Index("JanFebMarAprMayJunJulAugSepOctNovDec", string(word)); len(word) == 3 && i%3 == 0 {
+		return i/3 + 1
+	}
+	name := string(bytes.ToLower(word))
+	for month, names := range monthNames {
+		for start := range strings.SplitSeq(names, " ") {
+			if strings.HasPrefix(name, start) && utf8.RuneCount(word) <= 9 {
+				return month + 1
+			}
+		}
+	}
+	return 0
+}
+
+// named reads a time that begins with the name of a month: syslog's Apr  7 09:00:01 and Kibana's Apr 7, 2026 @ 09:00:01.000.
+func (c *calendar) named(text []byte, i int) (stamp, int) {
+	nameEnd := wordEnd(text[:min(len(text), i+20)], i)
+	start := skip(text, nameEnd, isSpace)
+	end := skip(text, start, isDigit)
+	if end == start || end-start > 2 || start == nameEnd {
+		return stamp{}, 0
+	}
+	date := number(text, start, end-start)
+	if at(text, end) == ',' {
+		end++
+	}
+	year := number(text, end+1, 4)
+	if year >= 0 {
+		if end += 5; has(text, end, " @") {
+			end += 2
+		}
+	}
+	s, end := timeOfDay(text, end+1)
+	if end == 0 {
+		return stamp{}, 0
+	}
+	month := monthOf(text[i:nameEnd])
+	if month == 0 {
+		return stamp{}, 0
+	}
+	if year < 0 {
+		return c.inYear(s, month, date), end
+	}
+	midnight := c.dayStart(year, month, date)
+	if midnight < 0 {
+		return stamp{}, 0
+	}
+	s.at += midnight
+	return withZone(s, text, end)
+}
+
+// numeric reads a time that begins with a digit.
+func (c *calendar) numeric(text []byte, i int) (stamp, int) {
+	if s, end := c.dated(text, i); end > 0 {
+		return s, end
+	}
+	return epoch(text, i)
+}
+
+// value reads the value of a field that is a time.
+func (c *calendar) value(text []byte) stamp {
+	s, end := c.numeric(text, 0)
+	if end == 0 {
+		s, _ = c.named(text, 0)
+	}
+	return s
+}

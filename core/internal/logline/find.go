@@ -1,0 +1,341 @@
+package logline
+
+import "bytes"
+
+// depthMax limits how many times a line may be wrapped in quotes or in other lines.
+const depthMax = 6
+
+// surroundings is what is known about a text from outside of it.
+type surroundings struct {
+	origin, host []byte
+	time         stamp
+	level        Level
+	depth        int
+	// cut means that the end of the text is missing.
+	cut bool
+	// optional means that only lines in a known format are passed on.
+	optional bool
+	// glued means that a line came before the text in the same row, and document that the text is inside a JSON document.
+	glued, document bool
+}
+
+// inner returns the surroundings of a text inside this one.
+func (s surroundings) inner(optional bool) surroundings {
+	s.depth++
+	s.cut, s.optional, s.document = false, optional, false
+	return s
+}
+
+// within adds what a prefix says. The origin is valid until the next call for the same depth.
+func (r *Reader) within(s surroundings, names [][]byte, host int, labels *labels) surroundings {
+	if len(names) == 0 && !labels.any() {
+		return s
+	}
+	origin := append(r.origins[s.depth][:0], s.origin...)
+	add := func(name []byte, isHost bool) {
+		if len(name) == 0 {
+			return
+		}
+		if len(origin) > 0 {
+			origin = append(origin, ' ')
+		}
+		origin = append(origin, name[:min(len(name), 256)]...)
+		if isHost {
+			s.host = name[:min(len(name), 256)]
+		}
+	}
+	for i, name := range names {
+		add(name, i == host)
+	}
+	if labels.any() {
+		first, second := labels.names()
+		add(first, true)
+		add(second, false)
+	}
+	r.origins[s.depth], s.origin, s.glued = origin, origin, false
+	return s
+}
+
+// behind returns the surroundings of what follows a prefix.
+func (r *Reader) behind(s surroundings, p *prefixReader, upTo prefix) surroundings {
+	s.time = better(s.time, upTo.time)
+	if upTo.count > namesMax || upTo.journal {
+		upTo = p.sure
+	}
+	host := upTo.host - 1
+	if words := upTo.count - p.sure.count; host < 0 && words > 0 { // stern: [NAMESPACE] POD CONTAINER
+		host = max(p.sure.count, upTo.count-2)
+	} else if host < 0 && s.host == nil {
+		host = 0
+	}
+	labels := &p.labels
+	if upTo.end < p.labelsEnd {
+		labels = nil
+	}
+	return r.within(s, p.names[:min(upTo.count, namesMax)], host, labels)
+}
+
+// spend reports whether a search that may be in vain can be afforded. Each row allows work in proportion to its length.
+func (r *Reader) spend(bytes int) bool {
+	r.credit -= bytes
+	return r.credit >= 0
+}
+
+// read passes on all lines in text, and reports whether there were any.
+func (r *Reader) read(text []byte, s surroundings) bool {
+	before := r.passed
+	for len(text) > 0 {
+		text = text[r.readFirst(text, &s):]
+		if s.optional, s.glued = true, true; r.probing {
+			break
+		}
+	}
+	return r.passed > before
+}
+
+// readInner reads a text that was in quotes. It may have line ends and colours of its own.
+func (r *Reader) readInner(text []byte, s surroundings) (found bool) {
+	if s.depth > depthMax || !r.spend(len(text)) {
+		return false
+	}
+	if at(text, 0) == '{' && at(text, 1) == '\n' {
+		return r.read(text, s)
+	}
+	for row := range bytes.Lines(text) {
+		found = r.read(unescapeRow(clean(trimEnd(row))), s) || found
+	}
+	return found
+}
+
+// readFirst passes on the first line in text and returns where it ends.
+func (r *Reader) readFirst(text []byte, s *surroundings) int {
+	if s.document {
+		n, _ := r.readDocument(text, 0, s)
+		return n
+	}
+	if n := r.readLineAt(text, 0, s); n > 0 {
+		return n
+	}
+	var p prefixReader
+	for p.end = skip(text, 0, isSpace); p.end < min(len(text), prefixBytesMax) && p.count <= 4*namesMax; p.end = skip(text, p.end, isSpace) {
+		if i := p.end; i > 0 && mayBegin(text, i) || isRuntimes(text, i) {
+			if n := r.readBehind(text, &p, s); n > 0 {
+				return n
+			}
+		}
+		if n := r.readHeadless(text, p.end, *s); n > 0 {
+			return n
+		}
+		count := p.count
+		p.step(&r.calendar, text)
+		if p.count > count && p.count > p.sure.count && !p.journal && r.isKnown(*s, &p) {
+			if at(text, p.end) == ':' {
+				p.end++
+			}
+			p.confirm()
+		}
+		if p.stream {
+			if p.stream = false; r.joinParts(text[p.end:], r.behind(*s, &p, p.sure), p.partial) {
+				return len(text)
+			}
+		}
+	}
+	if !s.optional {
+		inner := r.behind(*s, &p, p.sure)
+		r.passBare(p.shortened(text, &inner)[p.sure.end:], NoLevel, inner)
+	} else if end := bytes.Index(text[min(p.end, len(text)):], []byte(`{"`)); end >= 0 && s.glued {
+		return max(p.end+end, 1)
+	}
+	return len(text)
+}
+
+// mayBegin is a quick test of whether a line can begin at text[i].
+func mayBegin(text []byte, i int) bool {
+	c := text[i]
+	if !isLetter(c) {
+		return c == '{' || c == '[' || c == '"' || isDigit(c)
+	}
+	return isUpper(c) && at(text, i+1) <= '9' || has(text, i, "raft") || keyEnd(text[:min(len(text), i+11)], i) > 0
+}
+
+// isRuntimes reports whether Go's runtime has printed why it ends the program at text[i:].
+func isRuntimes(text []byte, i int) bool {
+	return has(text, i, "panic: ") || has(text, i, "fatal error: ")
+}
+
+// readBehind reads a line that begins where the prefix ends, like readLineAt.
+func (r *Reader) readBehind(text []byte, p *prefixReader, s *surroundings) int {
+	inner := r.behind(*s, p, p.prefix)
+	line := p.shortened(text, &inner)
+	if p.end >= len(line) {
+		return 0
+	}
+	if isRuntimes(line, p.end) {
+		if skip(line, p.sure.end, isSpace) < p.end {
+			return 0
+		}
+		r.passBare(line[p.end:], Fatal, inner)
+		return len(text)
+	}
+	inner.optional = inner.optional || skip(line, p.sure.end, isSpace) < p.end
+	n := r.readLineAt(line, p.end, &inner)
+	if s.document = inner.document; n == len(line) {
+		return len(text)
+	}
+	return n
+}
+
+// readLineAt passes on a line that begins at text[i], and returns where it ends. It returns 0 if none begins there.
+func (r *Reader) readLineAt(text []byte, i int, s *surroundings) int {
+	switch text[i] {
+	case '{':
+		return r.readJSON(text, i, s)
+	case '"':
+		return r.readQuoted(text, i, *s)
+	}
+	if e := &r.entries[s.depth]; r.header(e, text, i) {
+		return r.readText(e, text, i, *s)
+	}
+	if end := keyEnd(text[:min(len(text), i+11)], i); end > 0 && roleOf(text[i:end]) < roles {
+		return r.readLogfmt(text, i, *s)
+	}
+	return 0
+}
+
+// readText reads a line of which e has the header.
+func (r *Reader) readText(e *entry, text []byte, start int, s surroundings) int {
+	next, format := r.nextLine(text, e.body)
+	if e.Format == Console && format != Console && format != Bare && !bytes.Contains(text[e.body:next], []byte(".go:")) {
+		return 0 // A collector has put a time and a level before the line.
+	}
+	end := next
+	if next < len(text) {
+		if start > 0 && next-start >= e.body && isLike(text[next-start:next], text[:start]) {
+			end -= start
+		}
+		s.cut = false
+	}
+	line := trimEnd(text[:end])
+	if has(line, len(line)-2, `\n`) && (next < len(text) || s.glued) {
+		line = line[:len(line)-2]
+	}
+	open := e.readBody(line)
+	if len(e.Message) == 0 && !open && next < len(text) && end == next && s.depth < depthMax { // One logger writes through another.
+		s.time = better(s.time, e.time)
+		r.read(text[next:], s.inner(false))
+		return len(text)
+	}
+	if open && next == len(text) && r.keepOpen(text, e.body, s) {
+		return len(text)
+	}
+	if s.cut && e.fields == nil && e.Format != Bracketed {
+		e.Message = withoutLastWord(e.Message)
+	} else if s.cut && e.syntax == pairs {
+		e.fields = withoutLastWord(e.fields)
+	}
+	e.Cut = open || s.cut
+	r.pass(e, s)
+	return end
+}
+
+// nextLine returns where the next line with a time begins if lines are glued together, or the end of text.
+func (r *Reader) nextLine(text []byte, from int) (int, Format) {
+	from = min(from, len(text))
+	var e entry
+	// Every time has colons, and so has JSON.
+	for i := from; ; i++ {
+		n := bytes.IndexByte(text[i:], ':')
+		if n < 0 {
+			return len(text), Bare
+		}
+		i += n
+		if at(text, i-1) == '"' {
+			for _, key := range [...]string{`{"level"`, `{"ts"`, `{"time"`} {
+				if start := i - len(key); start >= from && has(text, start, key) && r.isLine(text[start+1:]) {
+					return start, JSON
+				}
+			}
+		}
+		if at(text, i+3) != ':' || !isDigit(at(text, i+1)) {
+			continue
+		}
+		date := i - len("2026-04-07 09")
+		for _, start := range [...]int{date - len("raft "), date - len("raft"), date - len("["), date, i - len("I0407 09")} {
+			if start >= from && r.header(&e, text, start) && e.time.at != 0 && e.body > i {
+				return start, e.Format
+			}
+		}
+	}
+}
+
+// isLine reports whether the members of a JSON object have a time and a message.
+func (r *Reader) isLine(members []byte) bool {
+	if !r.spend(0) {
+		return false
+	}
+	var o record
+	o.readObject(members)
+	r.spend(o.scanned)
+	return o.values[timeRole] != nil && (o.values[messageRole] != nil || o.values[textRole] != nil)
+}
+
+// isLike reports whether two prefixes of the same length differ in little but their digits.
+func isLike(a, b []byte) bool {
+	different := 0
+	for i := range a {
+		if a[i] != b[i] && !(isDigit(a[i]) && isDigit(b[i])) {
+			different++
+		}
+	}
+	return different <= len(a)/8
+}
+
+func withoutLastWord(text []byte) []byte { return trimEnd(text[:bytes.LastIndexByte(text, ' ')+1]) }
+
+// readQuoted reads a string in the style of JSON, Go or CSV that has lines in it.
+func (r *Reader) readQuoted(text []byte, i int, s surroundings) int {
+	if !r.spend(0) {
+		return 0
+	}
+	var content []byte
+	end := stringEnd(text, i)
+	if first := i + 1 + bytes.IndexByte(text[i+1:], '"'); first > i+1 && text[first-1] != '\\' && at(text, first+1) == '"' {
+		content, end = readCell(text, i)
+	} else if end == 0 {
+		content = unescape(nil, text[i+1:])
+	} else if at(text, skip(text, end, isSpace)) != ':' {
+		content = unquote(text[i:end])
+	}
+	cut := end == 0
+	if cut {
+		end = len(text)
+	}
+	inner := s.inner(s.optional || cut || len(bytes.Trim(text[end:], ", ")) > 0)
+	inner.cut = cut && !bytes.HasSuffix(content, []byte("\n"))
+	if !r.readInner(content, inner) {
+		return 0
+	}
+	return end
+}
+
+func (r *Reader) passBare(text []byte, level Level, s surroundings) {
+	indented := isSpace(at(text, 0)) && (text[0] == '\t' || isSpace(at(text, 1)))
+	if text = trim(text); isFiller(text) {
+		r.blank = true
+		return
+	}
+	if s.cut {
+		text = withoutLastWord(text)
+	}
+	e := &r.entries[s.depth]
+	*e = entry{Line: Line{Level: level, Message: text, Cut: s.cut}, indented: indented}
+	r.pass(e, s)
+}
+
+// isFiller reports whether text is empty, a fence of Markdown, or only brackets and separators.
+func isFiller(text []byte) bool {
+	if has(text, 0, "```") || has(text, 0, "~~~") {
+		return skip(text, skip(text, 0, func(c byte) bool { return c == '`' || c == '~' }), isLetter) == len(text)
+	}
+	return len(bytes.TrimLeft(text, "[]{},-`> ")) == 0
+}

@@ -1,0 +1,455 @@
+package logline
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	// The sample is the beginning of a file. It shows whether the file is wrapped, and at which width.
+	sampleRowsMax  = 400
+	sampleBytesMax = 64 << 10
+	// widthMin and widthMax limit the widths at which text is taken to be wrapped.
+	widthMin, widthMax = 40, 400
+	// partsMax limits the writers whose lines are in parts at the same time.
+	partsMax = 16
+)
+
+// joiner joins rows that belong together. There are three reasons why they do.
+type joiner struct {
+	// The whole file is wrapped. sample has its first rows until sampled, and wrapped has the rows of the current line.
+	sample, wrapped rows
+	sampled         bool
+	wrapping        wrapping
+	// hasPrefix means that the first row in wrapped names a writer or a time.
+	hasPrefix bool
+
+	// A row ends inside JSON, quotes or brackets. open has the rows since, and nesting follows them.
+	open    rows
+	nesting nesting
+	kind    openKind
+	// joined means that the text that is being read cannot be continued.
+	joined bool
+
+	// A container runtime has split lines.
+	parts []parts
+}
+
+// rows keeps copies of rows.
+type rows struct {
+	text   []byte
+	ends   []int
+	places []place
+}
+
+func (q *rows) add(text []byte, where place) {
+	q.text = append(q.text, text...)
+	q.ends, q.places = append(q.ends, len(q.text)), append(q.places, where)
+}
+
+func (q *rows) len() int { return len(q.ends) }
+
+func (q *rows) row(i int) []byte {
+	if i == 0 {
+		return q.text[:q.ends[0]]
+	}
+	return q.text[q.ends[i-1]:q.ends[i]]
+}
+
+func (q *rows) reset() { *q = rows{q.text[:0], q.ends[:0], q.places[:0]} }
+
+// place returns the place of all rows together.
+func (q *rows) place() place {
+	first, last := q.places[0], q.places[q.len()-1]
+	first.lines = last.number + last.lines - first.number
+	return first
+}
+
+// probe finds out how a text begins, without passing anything on. The answer is in started, prefixed and blank.
+func (r *Reader) probe(text []byte) {
+	place, credit, passed, writer, entries := r.place, r.credit, r.passed, r.writer, r.entries[0]
+	r.probing, r.started, r.prefixed, r.ended, r.blank = true, false, false, false, len(trim(text)) == 0
+	r.readRow(text, place)
+	r.probing, r.place, r.credit, r.passed, r.writer, r.entries[0] = false, place, credit, passed, writer, entries
+}
+
+// continues reports whether a row can continue a line. A bare row with a time or a name begins a line if the line before has them too.
+func (r *Reader) continues(row []byte, hasPrefix bool) bool {
+	r.probe(row)
+	text := trim(row)
+	return !r.started && !(r.prefixed && hasPrefix) && (!r.blank || len(text) > 0 && strings.IndexByte("]},-", text[0]) >= 0 && string(text) != "--")
+}
+
+// take accepts the next row of the file.
+func (r *Reader) take(row []byte, where place) {
+	switch {
+	case !r.sampled:
+		if r.sample.add(row, where); r.sample.len() == sampleRowsMax || len(r.sample.text) > sampleBytesMax {
+			r.endSample()
+		}
+	case r.wrapping.width == 0:
+		r.takeUnwrapped(row, where)
+	default:
+		n := r.wrapped.len()
+		if r.continues(row, r.hasPrefix) && n > 0 && len(r.wrapped.text) < LineBytesMax &&
+			r.wrapping.isFull(r.wrapped.row(n-1), row[margin(r.wrapped.row(0), row):]) {
+			r.wrapped.add(row, where)
+			return
+		}
+		hasPrefix, ended := r.prefixed, r.ended
+		r.endWrapped()
+		r.hasPrefix = hasPrefix
+		if r.wrapped.add(row, where); ended {
+			r.endWrapped()
+		}
+	}
+}
+
+// flush reads all rows that have been kept.
+func (r *Reader) flush() {
+	if !r.sampled {
+		r.endSample()
+	}
+	r.endWrapped()
+	for r.open.len() > 0 {
+		r.endOpen(false)
+	}
+}
+
+func (r *Reader) endSample() {
+	sample := r.sample
+	r.wrapping = r.measure(&sample)
+	r.sampled, r.sample, r.table = true, rows{}, table{}
+	for i := range sample.len() {
+		r.take(sample.row(i), sample.places[i])
+	}
+}
+
+func (r *Reader) endWrapped() {
+	if r.wrapped.len() > 0 {
+		r.takeUnwrapped(r.wrapping.join(&r.wrapped), r.wrapped.place())
+		r.wrapped.reset()
+	}
+}
+
+// wrapping is how a terminal or a mail program has wrapped lines.
+type wrapping struct {
+	width int // in characters, or 0
+	// hard means that rows end at the width, and not at the last space before it.
+	hard bool
+}
+
+// margin returns how much of a row is the indentation or the quoting that the first row of its line has too.
+func margin(first, row []byte) int {
+	n := skip(first, 0, func(c byte) bool { return c == '>' || isSpace(c) })
+	if !bytes.HasPrefix(row, first[:n]) {
+		return 0
+	}
+	return n
+}
+
+// measure finds out whether rows are wrapped. They are if rows that begin no line follow rows that are full, and no line is wider.
+func (r *Reader) measure(q *rows) wrapping {
+	var breaks [][2][]byte
+	var w wrapping
+	first, hasPrefix, lines := -1, false, 0
+	for i := range q.len() {
+		row := q.row(i)
+		r.place = q.places[i]
+		if r.continues(row, hasPrefix) && !(first >= 0 && r.writer != nil && isTrace(trim(row), false, NoLevel) && r.hasTrace(q)) {
+			if first >= 0 && utf8.RuneCount(q.row(i-1)) < widthMin/2 && !isSpace(at(q.row(i-1), len(q.row(i-1))-1)) {
+				first = -1
+			}
+			if first >= 0 {
+				breaks = append(breaks, [2][]byte{q.row(i - 1), row[margin(q.row(first), row):]})
+			}
+		} else if first, hasPrefix = -1, r.prefixed; r.started || r.prefixed {
+			first, lines = i, lines+1
+		}
+		// A single word that is too long for a row may be left whole.
+		if first >= 0 && (bytes.IndexByte(trim(row[margin(row, row):]), ' ') >= 0) {
+			w.width = max(w.width, utf8.RuneCount(row))
+		}
+		if r.ended {
+			first = -1
+		}
+	}
+	return w.fit(breaks, lines)
+}
+
+func (r *Reader) hasTrace(q *rows) bool { return bytes.Contains(q.text, []byte("goroutine ")) }
+
+// fit completes a wrapping from the places where lines may have been broken, or returns none.
+func (w wrapping) fit(breaks [][2][]byte, lines int) wrapping {
+	longest := w.width
+	for _, b := range breaks {
+		longest = max(longest, utf8.RuneCount(b[0]))
+	}
+	// In a hard wrapping, a row is one short of the width if its last character was a space that has been removed.
+	exact, near, full, atWord, prose := 0, 0, 0, 0, 0
+	for _, b := range breaks {
+		switch utf8.RuneCount(b[0]) {
+		case longest:
+			if exact++; endsAtWord(b[0], b[1]) {
+				atWord++
+			}
+		case longest - 1:
+			near++
+		}
+		if w.width > 0 && w.isFull(b[0], b[1]) {
+			if full++; isProse(b[1]) {
+				prose++
+			}
+		}
+	}
+	if exact > 0 && exact >= 2*near && (exact+near)*10 >= full*9 && atWord*2 <= exact {
+		w, full = wrapping{longest, true}, exact+near
+	}
+	if w.width < widthMin || w.width > widthMax || full <= prose || full*2 < len(breaks) && full < 8 || full*20 < lines {
+		return wrapping{}
+	}
+	return w
+}
+
+// isProse reports whether a row begins like a sentence, a command or a heading.
+func isProse(row []byte) bool {
+	word := row[:wordEnd(row, 0)]
+	capital := isUpper(at(word, 0)) && skip(word, 1, func(c byte) bool { return c-'a' < 26 || c == '\'' || c == ',' }) == len(word)
+	return capital && len(word) < len(row) && !has(word, 0, "Msg") || has(row, 0, "[WARN") || has(row, 0, "...") || has(row, 0, "$ ") || has(row, 0, "#")
+}
+
+// endsAtWord reports whether a break is probably between two words. Without a dictionary, only frequent words show it.
+func endsAtWord(row, next []byte) bool {
+	const frequent = " at to from the of for in is with on and has not term leader follower candidate became peer member request "
+	last, first := row[bytes.LastIndexAny(row, ` "`)+1:], next[:skip(next, 0, isLetter)]
+	return len(last) > 0 && len(first) == wordEnd(next, 0) && len(first) > 2 && strings.Contains(frequent, " "+string(first)+" ") ||
+		len(last) > 1 && !isSpace(at(next, 0)) && strings.Contains(frequent, " "+string(last)+" ")
+}
+
+// isFull reports whether a row had no room for what the next one begins with.
+func (w wrapping) isFull(row, next []byte) bool {
+	n := utf8.RuneCount(row)
+	if w.hard {
+		return n == w.width || n == w.width-1
+	}
+	// Some programs count the space after a word.
+	return n+1+utf8.RuneCount(next[:wordEnd(next, 0)]) >= w.width
+}
+
+// join returns the line that was wrapped into rows.
+func (w wrapping) join(q *rows) []byte {
+	if q.len() == 1 {
+		return q.text
+	}
+	text := append(make([]byte, 0, len(q.text)+q.len()), q.row(0)...)
+	// A program that keeps the spaces at which it wraps has broken a word wherever there is none.
+	spaced := false
+	for i := range q.len() - 1 {
+		spaced = spaced || bytes.HasSuffix(q.row(i), []byte(" "))
+	}
+	for i := 1; i < q.len(); i++ {
+		before, row := q.row(i-1), q.row(i)[margin(q.row(0), q.row(i)):]
+		width := utf8.RuneCount(before)
+		if !w.hard && has(row, 0, "  ") {
+			row = row[skip(row, 0, isSpace):]
+		}
+		switch last := before[bytes.LastIndexByte(before, ' ')+1:]; {
+		case w.hard && width >= w.width, !w.hard && (spaced || isSpace(at(row, 0))):
+		case !w.hard && bytes.HasSuffix(last, []byte("-")) && isLetter(at(last, len(last)-2)):
+		case !w.hard && width == w.width && len(last)+wordEnd(row, 0) > w.width:
+		default:
+			text = append(text, ' ')
+		}
+		text = append(text, row...)
+	}
+	return text
+}
+
+// openKind is what a row has left open.
+type openKind uint8
+
+const (
+	openLine    openKind = iota // a line that may be wrapped
+	openCell                    // a cell of CSV
+	openPretty                  // JSON with a member in each row
+	openMessage                 // the same, after a member that is a message
+)
+
+// keepOpen keeps a text that ends inside JSON, quotes or brackets, if the next rows can continue it. These begin at text[i] or later. i
+// is negative for a cell of CSV.
+func (r *Reader) keepOpen(text []byte, i int, s surroundings) bool {
+	if s.depth > 0 || s.cut || r.joined || r.long != nil || r.probing && at(text, i) != '{' {
+		return false
+	}
+	if r.probing {
+		r.prefixed = s.time.at != 0 || len(s.origin) > len(r.file.origin)
+		return true
+	}
+	r.open.add(text, r.place)
+	r.nesting, r.kind = nesting{}, openCell
+	if i >= 0 {
+		r.nesting.read(text[min(i, len(text)):])
+		r.kind = openLine
+		if line := trimEnd(text); !r.nesting.quoted && at(text, i) == '{' && strings.IndexByte("{[", line[len(line)-1]) >= 0 {
+			r.kind = openPretty
+		}
+	}
+	return true
+}
+
+// takeUnwrapped accepts the next row after those of a wrapped file have been joined.
+func (r *Reader) takeUnwrapped(row []byte, where place) {
+	for r.open.len() > 0 {
+		if len(r.open.text)+len(row)+r.open.len() < LineBytesMax && r.continueOpen(row, where) {
+			return
+		}
+		r.endOpen(false)
+	}
+	r.readRow(row, where)
+}
+
+// continueOpen reports whether a row belongs to those that are open.
+func (r *Reader) continueOpen(row []byte, where place) bool {
+	complete := false
+	switch r.kind {
+	case openCell:
+		complete = bytes.Count(row, []byte(`"`))%2 == 1
+		if first := r.open.row(0); !complete && len(row) > 12 && len(first) > 12 && isLike(first[:12], row[:12]) {
+			return false
+		}
+	case openLine:
+		if !r.continues(row, true) && (r.started || r.blank || !r.nesting.quoted) {
+			return false
+		}
+		for text := row; ; {
+			n := r.nesting.read(text)
+			if text = text[n:]; n == 0 {
+				break
+			}
+		}
+		complete = r.nesting.depth <= 0 && !r.nesting.quoted
+	default:
+		// Each row may have the prefix of the first.
+		first := r.open.row(0)
+		if n := len(bytes.TrimRight(first, "{[ ")); n <= len(row) && isLike(first[:n], row[:n]) {
+			row = row[n:]
+		}
+		if row = trim(row); !r.isMember(row) {
+			return false
+		}
+		complete = r.nesting.read(row) > 0
+	}
+	if r.open.add(row, where); complete {
+		r.endOpen(true)
+	}
+	return true
+}
+
+// isMember reports whether a row continues indented JSON. An object in a list begins anew, unless it is a field of a line.
+func (r *Reader) isMember(row []byte) bool {
+	switch c := at(row, 0); {
+	case c == '{':
+		return r.kind == openMessage && len(row) <= len("{},")
+	case c == '"':
+		if role := roleOf(unquote(row[:stringEnd(row, 0)])); role >= messageRole && role < roles {
+			r.kind = openMessage
+		}
+		return true
+	case c == '[':
+		return !isLetter(at(row, 1)) && !has(row, 5, "/")
+	}
+	return wordEnd(row, 0) == len(row) && !has(row, 0, "```") || row[0] == '}' || row[0] == ']'
+}
+
+// endOpen reads the rows that are open. If they are not complete and may not belong together, it reads each alone.
+func (r *Reader) endOpen(complete bool) {
+	q := r.open
+	r.open = rows{}
+	text, where := q.text, q.place()
+	switch {
+	case r.kind == openCell && complete:
+		text = nil
+		for i := range q.len() {
+			text = append(append(text, q.row(i)...), '\n')
+		}
+		text = text[:len(text)-1]
+	case r.kind >= openPretty:
+	case complete:
+		w := wrapping{utf8.RuneCount(q.row(0)), true}
+		for i := 1; i < q.len(); i++ {
+			w.width = max(w.width, utf8.RuneCount(q.row(i)))
+		}
+		for i := range q.len() - 1 {
+			w.hard = w.hard && w.isFull(q.row(i), nil) && !(q.len() == 2 && endsAtWord(q.row(0), q.row(1)))
+		}
+		text = w.join(&q)
+	default:
+		r.joined = true
+		for i := range q.len() {
+			r.readRow(q.row(i), q.places[i])
+		}
+		r.joined = false
+		return
+	}
+	// The last row may begin another line. Each row is still read at most twice.
+	r.joined = !complete || r.kind != openLine
+	r.readRow(text, where)
+	r.joined = false
+}
+
+// parts is the beginning of a line that a container runtime has split.
+type parts struct {
+	text         []byte
+	place        place
+	surroundings surroundings
+}
+
+// joinParts accepts a part of a line, which is the last one unless partial. It reports false for a line that is whole.
+func (r *Reader) joinParts(text []byte, s surroundings, partial bool) bool {
+	if r.probing {
+		r.started, r.prefixed = true, true
+		return false
+	}
+	if !partial && len(r.parts) == 0 || s.depth > 1 {
+		return false
+	}
+	find := func() int {
+		return slices.IndexFunc(r.parts, func(p parts) bool { return bytes.Equal(p.surroundings.origin, s.origin) })
+	}
+	if i := find(); i >= 0 && r.beginsLine(text) && (text[0] != '{' || r.isLine(text[1:])) { // Some collectors remove all line ends.
+		r.endParts(i)
+	}
+	i := find()
+	if i < 0 {
+		if !partial {
+			return false
+		}
+		if len(r.parts) == partsMax {
+			r.endParts(0)
+		}
+		s.origin, s.host, s.depth = bytes.Clone(s.origin), bytes.Clone(s.host), 2
+		i, r.parts = len(r.parts), append(r.parts, parts{place: r.place, surroundings: s})
+		r.parts[i].place.lines = 0
+	}
+	p := &r.parts[i]
+	room := LineBytesMax - len(p.text)
+	p.text = append(p.text, text[:min(len(text), room)]...)
+	if p.place.lines += r.place.lines; len(text) > room && !p.surroundings.cut {
+		p.surroundings.cut = true
+		r.overlong++
+	}
+	if r.passed++; !partial {
+		r.endParts(i)
+	}
+	return true
+}
+
+func (r *Reader) endParts(i int) {
+	p, place, credit := r.parts[i], r.place, r.credit
+	r.parts = slices.Delete(r.parts, i, i+1)
+	r.place, r.credit = p.place, creditPerByte*len(p.text)+4*prefixBytesMax
+	r.readInner(p.text, p.surroundings)
+	r.place, r.credit = place, credit
+}

@@ -1,0 +1,209 @@
+// Package logline finds the lines that a program has logged in whatever surrounds them. It knows loggers and the tools that collect
+// their output, and nothing of what any message means.
+//
+// Text passes through these steps:
+//
+//   - reader.go splits it into the rows of the file, and clean.go removes what terminals and web pages have added.
+//   - join.go joins rows that belong together, and table.go picks the line from a row of CSV.
+//   - find.go looks for a line at each word of a row, and prefix.go reads the words before it.
+//   - text.go, record.go and json.go read the formats. A line inside a quoted string goes back to find.go.
+//   - writer.go decides who wrote a line and when, and passes it on.
+package logline
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+)
+
+// Level is how severe a line is.
+type Level uint8
+
+// The levels. Fatal includes panics, also those that Go's runtime prints.
+const (
+	NoLevel Level = iota
+	Debug
+	Info
+	Warning
+	Error
+	Fatal
+)
+
+// Format is how the program itself wrote a line, whatever has wrapped it since.
+type Format uint8
+
+// The formats.
+const (
+	// Bare is text in no known format. Its message is what remains without the time and the prefixes that were recognised.
+	Bare      Format = iota
+	JSON             // zap, slog, logrus, TiKV, hclog
+	Console          // zap's console encoder
+	Capnslog         // etcd up to 3.4: 2026-12-17 16:58:41.689499 I | rafthttp: …
+	Standard         // raft's default logger: raft2026/12/17 16:58:42 INFO: …
+	Glog             // and klog: I1217 16:58:42.000000 1 log.go:34] …
+	Logfmt           // time="…" level=info msg="…"
+	Bracketed        // TiKV and PD: [2026/04/07 09:00:01.000 +08:00] [INFO] [raft.rs:1] ["…"] [key=value]
+	OldTiKV          // TiKV before 3.0: 2018/04/07 09:00:01.000 INFO raft.rs:1: …
+	Hclog            // HashiCorp: 2026-04-07T09:00:01.000Z [INFO]  agent.server.raft: …
+)
+
+// Line is what a program logged at once. It and its slices are only valid during the call that passes it on.
+type Line struct {
+	// Number is the line of the file in which it begins, from 1, and Offset where that line begins, in bytes. Lines is how many lines of
+	// the file it takes.
+	Number int
+	Offset int64
+	Lines  int
+	// Origin is what the surroundings say about who wrote it, such as a pod, a container, a host with a program, or a file of grep. It is
+	// the same for all lines of one writer, so it has no times, process IDs or line numbers. It is empty if they say nothing.
+	Origin []byte
+	// Host is the part of Origin by which people would call the writer, such as etcd-1 or the name of the machine.
+	Host []byte
+	// At is in microseconds since 1970, or 0. It is the program's own time, unless only the surroundings have a complete one.
+	At int64
+	// Coarse means that the time has whole seconds only, and NoYear that its year was assumed.
+	Coarse, NoYear bool
+	Format         Format
+	Level          Level
+	// Logger is the logger, package or module, such as raft or rafthttp, and Caller the place in the source, such as raft.rs:1.
+	Logger, Caller []byte
+	// Message has no quotes, escapes or colours.
+	Message []byte
+	// Cut means that the end of the line is visibly missing. It has the fields that are complete. A message in quotes is complete or
+	// empty, and one without quotes has lost its last word.
+	Cut bool
+
+	// fields is the text that has the fields, which are only read on demand.
+	fields []byte
+	syntax syntax
+	// taken has the positions in fields at which the values end that Line has on its own.
+	taken [roles]int32
+}
+
+// syntax is how fields are written.
+type syntax uint8
+
+const (
+	members  syntax = iota // "key":"value","key":1}
+	pairs                  // key="value" key=1
+	brackets               // [key="value"] [key=1]
+)
+
+// field is a key and a value as they were written, with their quotes.
+type field struct{ key, value []byte }
+
+// next returns the field at text[i:] and where it ends, or 0 if no complete field is there.
+func (s syntax) next(text []byte, i int) (field, int) {
+	switch s {
+	case members:
+		return nextMember(text, i)
+	case pairs:
+		return nextPair(text, i)
+	}
+	return nextBracket(text, i)
+}
+
+func (l *Line) written(yield func(field) bool) {
+	for f, end := l.syntax.next(l.fields, 0); end > 0; f, end = l.syntax.next(l.fields, end) {
+		if !slices.Contains(l.taken[:], int32(end)) && !yield(f) {
+			return
+		}
+	}
+}
+
+// Field returns the value of a field without quotes and escapes, or nil. Numbers, lists and objects are as they were written.
+func (l *Line) Field(name string) []byte {
+	for f := range l.written {
+		if string(unquote(f.key)) == name {
+			return unquote(f.value)
+		}
+	}
+	return nil
+}
+
+// Fields returns all fields but those that Line has on its own, in their order.
+func (l *Line) Fields() iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, value []byte) bool) {
+		l.written(func(f field) bool { return yield(unquote(f.key), unquote(f.value)) })
+	}
+}
+
+// levelOf returns the level that a word names, in any case.
+func levelOf(word []byte) Level {
+	var buffer [len("information")]byte
+	switch string(lower(buffer[:], word)) {
+	case "debug", "trace", "dbg", "debg", "trce":
+		return Debug
+	case "info", "notice", "inf", "information":
+		return Info
+	case "warn", "warning", "wrn":
+		return Warning
+	case "error", "err", "erro", "dpanic":
+		return Error
+	case "fatal", "panic", "crit", "critical", "alert", "emergency":
+		return Fatal
+	}
+	return NoLevel
+}
+
+// levelOfLetter returns the level that capnslog or glog means by a letter.
+func levelOfLetter(c byte) Level {
+	return [...]Level{NoLevel, Debug, Debug, Info, Info, Warning, Error, Fatal, Fatal}[1+bytes.IndexByte([]byte("TDINWECF"), c)]
+}
+
+// lower returns word in lower case, or nil if it is longer than the buffer.
+func lower(buffer, word []byte) []byte {
+	if len(word) > len(buffer) {
+		return nil
+	}
+	for i, c := range word {
+		if c >= 'A' && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		buffer[i] = c
+	}
+	return buffer[:len(word)]
+}
+
+func isDigit(c byte) bool  { return c-'0' < 10 }
+func isLetter(c byte) bool { return c|0x20-'a' < 26 }
+func isUpper(c byte) bool  { return c-'A' < 26 }
+func isSpace(c byte) bool  { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
+
+// at returns text[i], or 0 outside of text.
+func at(text []byte, i int) byte {
+	if uint(i) < uint(len(text)) {
+		return text[i]
+	}
+	return 0
+}
+
+// has reports whether word is at text[i:].
+func has(text []byte, i int, word string) bool {
+	return i >= 0 && i+len(word) <= len(text) && string(text[i:i+len(word)]) == word
+}
+
+// skip returns the first position from i on whose byte is not of a class.
+func skip(text []byte, i int, class func(byte) bool) int {
+	for i < len(text) && class(text[i]) {
+		i++
+	}
+	return i
+}
+
+// wordEnd returns the position of the first space from i on, or the end of text.
+func wordEnd(text []byte, i int) int {
+	for i < len(text) && !isSpace(text[i]) {
+		i++
+	}
+	return i
+}
+
+func trimEnd(text []byte) []byte {
+	for len(text) > 0 && isSpace(text[len(text)-1]) {
+		text = text[:len(text)-1]
+	}
+	return text
+}
+
+func trim(text []byte) []byte { return trimEnd(text[skip(text, 0, isSpace):]) }

@@ -1,0 +1,382 @@
+package logline
+
+import "bytes"
+
+// role is what a key of an object, a label or a column of a table stands for.
+type role uint8
+
+const (
+	timeRole role = iota
+	levelRole
+	loggerRole
+	callerRole
+	messageRole // the program's message
+	textRole    // the program's message, or a whole line
+	lineRole    // a whole line that a collector has wrapped
+	roles       // the number of roles that a Line takes from its fields
+
+	// These say who wrote a line, the most exact first.
+	podRole
+	containerRole
+	hostRole
+	programRole
+	fileRole
+	labelsRole // an object that may have these
+	noRole
+)
+
+func roleOf(key []byte) role {
+	switch string(key) { // The keys of zap come first, for speed.
+	case "level", "L":
+		return levelRole
+	case "ts", "T":
+		return timeRole
+	case "msg", "M":
+		return messageRole
+	case "caller", "C":
+		return callerRole
+	case "logger", "N":
+		return loggerRole
+	case "MESSAGE":
+		return lineRole
+	}
+	var buffer [len("resource.labels.container_name")]byte
+	switch string(lower(buffer[:], key)) {
+	case "ts", "t", "time", "timestamp", "@timestamp", "@t", "_time", "date", "datetime", "__realtime_timestamp", "timegenerated":
+		return timeRole
+	case "level", "severity", "lvl", "@level", "@l", "log.level", "loglevel", "levelname", "severity_text":
+		return levelRole
+	case "logger", "module", "@module", "logger_name", "log.logger":
+		return loggerRole
+	case "caller", "@caller":
+		return callerRole
+	case "msg", "@m":
+		return messageRole
+	case "message", "@message":
+		return textRole
+	case "log", "line", "textpayload", "jsonpayload", "_raw", "_msg", "logentry", "logmessage", "content", "body":
+		return lineRole
+	case "pod", "pod_name", "podname", "kubernetes.pod_name", "kubernetes.pod.name", "k8s.pod.name", "resource.labels.pod_name":
+		return podRole
+	case "container", "container_name", "containername", "kubernetes.container_name", "resource.labels.container_name":
+		return containerRole
+	case "host", "hostname", "_hostname", "host.name", "node", "node_name", "nodename", "instance", "instance_id", "computer":
+		return hostRole
+	case "syslog_identifier", "ident", "program", "appname", "service", "unit":
+		return programRole
+	case "filename", "logstreamname", "@logstream", "logstream":
+		return fileRole
+	case "kubernetes", "resource", "labels", "stream", "attrs":
+		return labelsRole
+	}
+	return noRole
+}
+
+// record is what the fields of a JSON object or of a line of logfmt say.
+type record struct {
+	// values has the first value in each role, as it was written.
+	values [roles][]byte
+	taken  [roles]int32
+	// labelled means that it has a field that only a collector would add.
+	labelled bool
+	// end is where the last complete field ends.
+	end int
+	// last is the field in which the text ends, and scanned is how much of the text has been looked at.
+	last    field
+	scanned int
+}
+
+func (o *record) add(f field, key []byte, end int) {
+	switch role := roleOf(key); {
+	case role < roles && o.values[role] == nil, role == timeRole && string(key) == "ts": // A collector may add its time before zap's.
+		o.values[role], o.taken[role] = f.value, int32(end)
+	case role == podRole || role == labelsRole && f.value[0] == '{':
+		o.labelled = true
+	}
+	o.end = end
+}
+
+// ending is how a JSON object ends.
+type ending uint8
+
+const (
+	closed ending = iota
+	short         // the text ends first
+	broken        // something that is no JSON follows
+)
+
+// readObject reads the members of an object. text begins after the opening brace.
+func (o *record) readObject(text []byte) ending {
+	for {
+		f, end := nextMember(text, o.end)
+		switch {
+		case end > 0:
+			o.add(f, f.key[1:len(f.key)-1], end)
+		case f.key != nil:
+			o.last, o.scanned = f, len(text)
+			return short
+		case at(text, skip(text, o.end, isSpace)) == '}':
+			o.scanned = o.end
+			return closed
+		default:
+			o.scanned = o.end + len(f.value)
+			return broken
+		}
+	}
+}
+
+// labels has the values in the roles from podRole to fileRole.
+type labels [labelsRole - podRole][]byte
+
+func (l *labels) any() bool {
+	return l != nil && len(l[0])+len(l[1])+len(l[2])+len(l[4]) > 0
+}
+
+// names returns the name by which people would call a writer, and another that tells it from others of that name.
+func (l *labels) names() (first, second []byte) {
+	pod, container, host, program, file := l[0], l[1], l[2], l[3], l[4]
+	switch {
+	case len(pod) > 0:
+		return pod, container
+	case len(container) > 0:
+		return container, host
+	case len(host) > 0:
+		return host, program
+	}
+	return file, nil
+}
+
+func (l *labels) set(role role, value []byte) {
+	if role >= podRole && role < labelsRole && len(l[role-podRole]) == 0 {
+		l[role-podRole] = value
+	}
+}
+
+// read takes the labels from fields, and from the objects in them that have labels or a name.
+func (l *labels) read(s syntax, text []byte, parent role, depth int) {
+	for f, end := s.next(text, 0); end > 0; f, end = s.next(text, end) {
+		key := unquote(f.key)
+		role := roleOf(key)
+		if string(key) == "name" {
+			role = parent
+		}
+		if c := at(f.value, 0); c != '{' && c != '[' {
+			l.set(role, unquote(f.value))
+		} else if c == '{' && role >= podRole && role != noRole && depth < 2 {
+			l.read(members, f.value[1:], role, depth+1)
+		}
+	}
+}
+
+// readJSON reads an object at text[i], like readLineAt.
+func (r *Reader) readJSON(text []byte, i int, s *surroundings) int {
+	if has(text, i, `{\`) && r.spend(len(text)-i) && r.readInner(unescape(nil, text[i:]), s.inner(true)) {
+		return len(text)
+	}
+	if !r.spend(0) {
+		return 0
+	}
+	var o record
+	body := text[i+1:]
+	ending := o.readObject(body)
+	if ending == short && !s.document && (len(trim(body)) > 0 || !s.optional) && r.keepOpen(text, i, *s) {
+		r.started = r.started || o.values[timeRole] != nil || o.values[levelRole] != nil || at(body, 1) == '_' || roleOf(unquote(o.last.key)) < roles
+		return len(text)
+	}
+	if r.passRecord(&o, members, body, ending, *s) {
+		switch ending {
+		case closed:
+			return i + 1 + skip(body, o.end, isSpace) + 1
+		case broken: // Another line may begin where this one was cut.
+			return i + 1 + o.end
+		}
+		return len(text)
+	}
+	if r.spend(o.scanned); s.document || o.end == 0 && o.last.key == nil {
+		return 0
+	}
+	inside := *s
+	if n, found := r.readDocument(text, i+1, &inside); found {
+		*s = inside
+		return n
+	}
+	return 0
+}
+
+// readDocument passes on the next line in a JSON document such as the response of a log service, from text[i] on. The lines are objects
+// or strings at any depth. An object of labels applies to the strings after it, and a time to the next one.
+func (r *Reader) readDocument(text []byte, i int, s *surroundings) (end int, found bool) {
+	s.document, s.glued = true, false
+	var time stamp
+	for start := i; i < len(text); i++ {
+		switch text[i] {
+		case '{':
+			if n := r.readJSON(text, i, s); n > 0 {
+				return n, true
+			}
+		case '"':
+			if end = stringEnd(text, i); end == 0 {
+				i = len(text)
+				break
+			}
+			value, next := unquote(text[i:end]), skip(text, end, isSpace)
+			if at(text, next) != ':' {
+				inner := s.inner(time.at == 0 || at(text, next) != ']')
+				inner.time = time
+				if t, n := epoch(value, 0); n == len(value) {
+					time = t
+				} else if len(value) > 20 && r.readInner(value, inner) {
+					return end, true
+				}
+			} else if next = skip(text, next+1, isSpace); string(value) == "stream" && at(text, next) == '{' && r.spend(prefixBytesMax) {
+				var l labels
+				l.read(members, text[next+1:min(len(text), next+prefixBytesMax)], noRole, 0)
+				named := r.within(surroundings{depth: depthMax + 1}, nil, 0, &l)
+				s.origin, s.host = bytes.Clone(named.origin), bytes.Clone(named.host)
+			}
+			i = end - 1
+		}
+		if i >= len(text)-1 {
+			r.spend(len(text) - start)
+		}
+	}
+	return len(text), false
+}
+
+// readHeadless reads the members of an object whose beginning is missing, from a key at text[i] on.
+func (r *Reader) readHeadless(text []byte, i int, s surroundings) int {
+	if text[i] != '"' || i > 0 && text[i-1] != ',' && !has(text, i-2, ", ") || s.depth > 0 || s.glued || !r.spend(0) {
+		return 0
+	}
+	var o record
+	ending := o.readObject(text[i:])
+	if r.spend(o.scanned); ending != closed || o.values[messageRole] == nil && o.values[textRole] == nil {
+		return 0
+	}
+	started := r.started
+	r.passRecord(&o, members, text[i:], closed, s)
+	r.started = started
+	return skip(text, i+o.end, isSpace) + 1
+}
+
+func (r *Reader) readLogfmt(text []byte, i int, s surroundings) int {
+	if !r.spend(0) {
+		return 0
+	}
+	var o record
+	ending := o.readPairs(text[i:])
+	if s.cut && ending == closed && i+o.end == len(text) && text[len(text)-1] != '"' {
+		text, o = withoutLastWord(text), record{}
+		if len(text) <= i {
+			return 0
+		}
+		o.readPairs(text[i:])
+	}
+	if o.values[timeRole] == nil && o.values[levelRole] == nil {
+		r.spend(o.scanned)
+		return 0
+	}
+	if ending == short && r.keepOpen(text, i, s) {
+		r.started = r.started || o.values[timeRole] != nil
+		return len(text)
+	}
+	if !r.passRecord(&o, pairs, text[i:], ending, s) {
+		r.spend(o.scanned)
+		return 0
+	}
+	if ending == short {
+		return len(text)
+	}
+	return i + o.end
+}
+
+// passRecord passes on the line that a record is, or the lines that it wraps. It reports whether it is or has any.
+func (r *Reader) passRecord(o *record, syntax syntax, text []byte, ending ending, s surroundings) bool {
+	e := &r.entries[s.depth]
+	*e = entry{Line: Line{
+		Format: JSON, Level: levelOf(unquote(o.values[levelRole])), Logger: unquote(o.values[loggerRole]), Caller: unquote(o.values[callerRole]),
+		Cut: ending != closed || s.cut && syntax == pairs, fields: text[:o.end], syntax: syntax, taken: o.taken,
+	}, time: r.value(unquote(o.values[timeRole]))}
+	if syntax == pairs {
+		e.Format = Logfmt
+	} else if ending == closed {
+		e.fields = text[:skip(text, o.end, isSpace)+1]
+	} else if at(text, o.end) != 0 {
+		e.fields = text[:o.end+1] // Only what follows a number shows that it is complete.
+	}
+	role := messageRole
+	for role < lineRole && o.values[role] == nil {
+		role++
+	}
+	for other := role + 1; other < roles; other++ {
+		e.taken[other] = 0
+	}
+	value := o.values[role]
+	own := role == messageRole || role == textRole && e.Caller != nil && e.Level != NoLevel
+	if value == nil {
+		// The end is missing. A wrapped line may still have its message.
+		if role = roleOf(unquote(o.last.key)); role >= messageRole && role < roles && at(o.last.value, 0) == '"' {
+			inner := r.around(e, s, true)
+			if inner.cut = true; r.readInner(unescape(nil, o.last.value[1:]), inner) {
+				return true
+			}
+		}
+		if ending == closed || e.Level == NoLevel || e.time.at == 0 && s.time.at == 0 {
+			return false
+		}
+		r.pass(e, s)
+		return true
+	}
+	e.Message = unquote(value)
+	switch {
+	case value[0] == '[' && isDigit(at(value, skip(value, 1, isSpace))):
+		return r.readInner(byteList(value), r.around(e, s, false))
+	case value[0] == '{' && syntax == members:
+		inner := r.around(e, s, true)
+		return inner.depth <= depthMax && r.spend(len(value)) && r.read(value, inner)
+	case role == lineRole && value[0] != '"':
+		return false
+	case role == lineRole || role == textRole && e.Level == NoLevel || syntax == pairs && e.Field("component") != nil && e.Field("stream") != nil:
+		inner := r.around(e, s, false)
+		// Docker ends each line with a line end, and writes a long one in parts.
+		if !has(text, 0, `"log"`) || e.Field("stream") == nil || !r.joinParts(e.Message, inner, !bytes.HasSuffix(e.Message, []byte("\n"))) {
+			r.readInner(e.Message, inner)
+		}
+		return true
+	case (!own || r.beginsLine(e.Message)) && r.readInner(e.Message, r.around(e, s, true)):
+		return true
+	}
+	if o.labelled {
+		var l labels
+		if l.read(syntax, e.fields, noRole, 0); l[0] != nil {
+			s = r.within(s.inner(false), nil, 0, &l)
+		}
+	}
+	if e.Level == NoLevel {
+		e.Level = s.level
+	}
+	e.Message = trimEnd(e.Message)
+	if bytes.IndexByte(e.Message, escape) >= 0 {
+		e.Message = withoutControls(e.Message)
+	}
+	r.pass(e, s)
+	return true
+}
+
+// beginsLine reports whether a message may be another program's line.
+func (r *Reader) beginsLine(message []byte) bool {
+	var e entry
+	return len(message) > 0 && (message[0] == '{' || has(message, 0, "time=") || r.header(&e, message, 0))
+}
+
+// around returns the surroundings of a line that is wrapped in the record e.
+func (r *Reader) around(e *entry, s surroundings, optional bool) surroundings {
+	var l labels
+	if l.read(e.syntax, e.fields, noRole, 0); e.syntax == pairs && !l.any() { // k0s
+		s = r.within(s.inner(optional), [][]byte{e.Field("component")}, -1, nil)
+	} else {
+		s = r.within(s.inner(optional), nil, 0, &l)
+	}
+	s.time, s.level = better(s.time, e.time), e.Level
+	return s
+}
