@@ -3,6 +3,7 @@ package logline
 import (
 	"bytes"
 	"encoding/binary"
+	"regexp"
 	"strings"
 )
 
@@ -33,6 +34,9 @@ var (
 
 // clean undoes what terminals, editors and web pages do to a row. It returns a copy if anything changes.
 func clean(row []byte) []byte {
+	if i := bytes.IndexByte(row, '('); i > 0 && bytes.Contains(row[i-1:], []byte("](http")) {
+		row = link.ReplaceAll(row, []byte("$1"))
+	}
 	if isPlain(row) {
 		return row
 	}
@@ -57,6 +61,9 @@ func clean(row []byte) []byte {
 	return row
 }
 
+// link is an address that an editor has turned into Markdown, as it does with raft.rs:12.
+var link = regexp.MustCompile(`\[([^][ ]+)\]\(https?://[^ )]*\)`)
+
 // withoutControls removes escape sequences and control characters other than white space.
 func withoutControls(text []byte) []byte {
 	out := make([]byte, 0, len(text))
@@ -76,10 +83,10 @@ func withoutControls(text []byte) []byte {
 	return out
 }
 
-// unescapeRow decodes a row that was copied from between the quotes of a string. Its first quote has a backslash.
+// unescapeRow decodes a row that was copied from between the quotes of a string. All its quotes have backslashes.
 func unescapeRow(row []byte) []byte {
 	for range 3 {
-		if at(row, bytes.IndexByte(row, '"')-1) != '\\' {
+		if at(row, bytes.IndexByte(row, '"')-1) != '\\' || bytes.Count(row, []byte(`"`)) != bytes.Count(row, []byte(`\"`)) {
 			break
 		}
 		row = unescape(nil, row)

@@ -15,6 +15,8 @@ type surroundings struct {
 	cut bool
 	// optional means that only lines in a known format are passed on.
 	optional bool
+	// unsure means that the origin has words that may be prose.
+	unsure bool
 	// glued means that a line came before the text in the same row, and document that the text is inside a JSON document.
 	glued, document bool
 }
@@ -63,6 +65,7 @@ func (r *Reader) behind(s surroundings, p *prefixReader, upTo prefix) surroundin
 		upTo = p.sure
 	}
 	host := upTo.host - 1
+	s.unsure = s.unsure || upTo.count > p.sure.count
 	if words := upTo.count - p.sure.count; host < 0 && words > 0 { // stern: [NAMESPACE] POD CONTAINER
 		host = max(p.sure.count, upTo.count-2)
 	} else if host < 0 && s.host == nil {
@@ -126,8 +129,10 @@ func (r *Reader) readFirst(text []byte, s *surroundings) int {
 		if n := r.readHeadless(text, p.end, *s); n > 0 {
 			return n
 		}
-		count := p.count
-		p.step(&r.calendar, text)
+		count, journal := p.count, p.journal
+		if p.step(&r.calendar, text); p.journal && !journal {
+			text = text[:r.nextPrefix(text, p.end)]
+		}
 		if p.count > count && p.count > p.sure.count && !p.journal && r.isKnown(*s, &p) {
 			if at(text, p.end) == ':' {
 				p.end++
@@ -140,7 +145,7 @@ func (r *Reader) readFirst(text []byte, s *surroundings) int {
 			}
 		}
 	}
-	if !s.optional {
+	if !s.optional || p.journal {
 		inner := r.behind(*s, &p, p.sure)
 		r.passBare(p.shortened(text, &inner)[p.sure.end:], NoLevel, inner)
 	} else if end := bytes.Index(text[min(p.end, len(text)):], []byte(`{"`)); end >= 0 && s.glued {
@@ -171,7 +176,7 @@ func (r *Reader) readBehind(text []byte, p *prefixReader, s *surroundings) int {
 		return 0
 	}
 	if isRuntimes(line, p.end) {
-		if skip(line, p.sure.end, isSpace) < p.end {
+		if p.count > p.sure.count {
 			return 0
 		}
 		r.passBare(line[p.end:], Fatal, inner)
@@ -268,6 +273,19 @@ func (r *Reader) nextLine(text []byte, from int) (int, Format) {
 	}
 }
 
+// nextPrefix returns where a prefix like text[:end] comes again if rows are glued together, or the end of text.
+func (r *Reader) nextPrefix(text []byte, end int) int {
+	const tail = 4
+	if end < tail {
+		return len(text)
+	}
+	again := end + bytes.Index(text[end:min(len(text), end+prefixBytesMax)], text[end-tail:end]) + tail
+	if start := skip(text, 0, isSpace); again >= 2*end-start && isLike(text[again-end+start:again], text[start:end]) {
+		return again - end + start
+	}
+	return len(text)
+}
+
 // isLine reports whether the members of a JSON object have a time and a message.
 func (r *Reader) isLine(members []byte) bool {
 	if !r.spend(0) {
@@ -337,5 +355,5 @@ func isFiller(text []byte) bool {
 	if has(text, 0, "```") || has(text, 0, "~~~") {
 		return skip(text, skip(text, 0, func(c byte) bool { return c == '`' || c == '~' }), isLetter) == len(text)
 	}
-	return len(bytes.TrimLeft(text, "[]{},-`> ")) == 0
+	return len(bytes.TrimLeft(text, "[]{},-`>\" ")) == 0
 }

@@ -11,8 +11,6 @@ const (
 	// The sample is the beginning of a file. It shows whether the file is wrapped, and at which width.
 	sampleRowsMax  = 400
 	sampleBytesMax = 64 << 10
-	// widthMin and widthMax limit the widths at which text is taken to be wrapped.
-	widthMin, widthMax = 40, 400
 	// partsMax limits the writers whose lines are in parts at the same time.
 	partsMax = 16
 )
@@ -79,7 +77,7 @@ func (r *Reader) probe(text []byte) {
 func (r *Reader) continues(row []byte, hasPrefix bool) bool {
 	r.probe(row)
 	text := trim(row)
-	return !r.started && !(r.prefixed && hasPrefix) && (!r.blank || len(text) > 0 && strings.IndexByte("]},-", text[0]) >= 0 && string(text) != "--")
+	return !r.started && !(r.prefixed && hasPrefix) && (!r.blank || len(text) > 0 && strings.IndexByte(`[]{},-"`, text[0]) >= 0 && string(text) != "--")
 }
 
 // take accepts the next row of the file.
@@ -90,6 +88,9 @@ func (r *Reader) take(row []byte, where place) {
 			r.endSample()
 		}
 	case r.wrapping.width == 0:
+		r.takeUnwrapped(row, where)
+	case r.wrapping.clipped:
+		r.file.cut = utf8.RuneCount(row) == r.wrapping.width
 		r.takeUnwrapped(row, where)
 	default:
 		n := r.wrapped.len()
@@ -121,6 +122,7 @@ func (r *Reader) flush() {
 func (r *Reader) endSample() {
 	sample := r.sample
 	r.wrapping = r.measure(&sample)
+	r.dropProse()
 	r.sampled, r.sample, r.table = true, rows{}, table{}
 	for i := range sample.len() {
 		r.take(sample.row(i), sample.places[i])
@@ -132,139 +134,6 @@ func (r *Reader) endWrapped() {
 		r.takeUnwrapped(r.wrapping.join(&r.wrapped), r.wrapped.place())
 		r.wrapped.reset()
 	}
-}
-
-// wrapping is how a terminal or a mail program has wrapped lines.
-type wrapping struct {
-	width int // in characters, or 0
-	// hard means that rows end at the width, and not at the last space before it.
-	hard bool
-}
-
-// margin returns how much of a row is the indentation or the quoting that the first row of its line has too.
-func margin(first, row []byte) int {
-	n := skip(first, 0, func(c byte) bool { return c == '>' || isSpace(c) })
-	if !bytes.HasPrefix(row, first[:n]) {
-		return 0
-	}
-	return n
-}
-
-// measure finds out whether rows are wrapped. They are if rows that begin no line follow rows that are full, and no line is wider.
-func (r *Reader) measure(q *rows) wrapping {
-	var breaks [][2][]byte
-	var w wrapping
-	first, hasPrefix, lines := -1, false, 0
-	for i := range q.len() {
-		row := q.row(i)
-		r.place = q.places[i]
-		if r.continues(row, hasPrefix) && !(first >= 0 && r.writer != nil && isTrace(trim(row), false, NoLevel) && r.hasTrace(q)) {
-			if first >= 0 && utf8.RuneCount(q.row(i-1)) < widthMin/2 && !isSpace(at(q.row(i-1), len(q.row(i-1))-1)) {
-				first = -1
-			}
-			if first >= 0 {
-				breaks = append(breaks, [2][]byte{q.row(i - 1), row[margin(q.row(first), row):]})
-			}
-		} else if first, hasPrefix = -1, r.prefixed; r.started || r.prefixed {
-			first, lines = i, lines+1
-		}
-		// A single word that is too long for a row may be left whole.
-		if first >= 0 && (bytes.IndexByte(trim(row[margin(row, row):]), ' ') >= 0) {
-			w.width = max(w.width, utf8.RuneCount(row))
-		}
-		if r.ended {
-			first = -1
-		}
-	}
-	return w.fit(breaks, lines)
-}
-
-func (r *Reader) hasTrace(q *rows) bool { return bytes.Contains(q.text, []byte("goroutine ")) }
-
-// fit completes a wrapping from the places where lines may have been broken, or returns none.
-func (w wrapping) fit(breaks [][2][]byte, lines int) wrapping {
-	longest := w.width
-	for _, b := range breaks {
-		longest = max(longest, utf8.RuneCount(b[0]))
-	}
-	// In a hard wrapping, a row is one short of the width if its last character was a space that has been removed.
-	exact, near, full, atWord, prose := 0, 0, 0, 0, 0
-	for _, b := range breaks {
-		switch utf8.RuneCount(b[0]) {
-		case longest:
-			if exact++; endsAtWord(b[0], b[1]) {
-				atWord++
-			}
-		case longest - 1:
-			near++
-		}
-		if w.width > 0 && w.isFull(b[0], b[1]) {
-			if full++; isProse(b[1]) {
-				prose++
-			}
-		}
-	}
-	if exact > 0 && exact >= 2*near && (exact+near)*10 >= full*9 && atWord*2 <= exact {
-		w, full = wrapping{longest, true}, exact+near
-	}
-	if w.width < widthMin || w.width > widthMax || full <= prose || full*2 < len(breaks) && full < 8 || full*20 < lines {
-		return wrapping{}
-	}
-	return w
-}
-
-// isProse reports whether a row begins like a sentence, a command or a heading.
-func isProse(row []byte) bool {
-	word := row[:wordEnd(row, 0)]
-	capital := isUpper(at(word, 0)) && skip(word, 1, func(c byte) bool { return c-'a' < 26 || c == '\'' || c == ',' }) == len(word)
-	return capital && len(word) < len(row) && !has(word, 0, "Msg") || has(row, 0, "[WARN") || has(row, 0, "...") || has(row, 0, "$ ") || has(row, 0, "#")
-}
-
-// endsAtWord reports whether a break is probably between two words. Without a dictionary, only frequent words show it.
-func endsAtWord(row, next []byte) bool {
-	const frequent = " at to from the of for in is with on and has not term leader follower candidate became peer member request "
-	last, first := row[bytes.LastIndexAny(row, ` "`)+1:], next[:skip(next, 0, isLetter)]
-	return len(last) > 0 && len(first) == wordEnd(next, 0) && len(first) > 2 && strings.Contains(frequent, " "+string(first)+" ") ||
-		len(last) > 1 && !isSpace(at(next, 0)) && strings.Contains(frequent, " "+string(last)+" ")
-}
-
-// isFull reports whether a row had no room for what the next one begins with.
-func (w wrapping) isFull(row, next []byte) bool {
-	n := utf8.RuneCount(row)
-	if w.hard {
-		return n == w.width || n == w.width-1
-	}
-	// Some programs count the space after a word.
-	return n+1+utf8.RuneCount(next[:wordEnd(next, 0)]) >= w.width
-}
-
-// join returns the line that was wrapped into rows.
-func (w wrapping) join(q *rows) []byte {
-	if q.len() == 1 {
-		return q.text
-	}
-	text := append(make([]byte, 0, len(q.text)+q.len()), q.row(0)...)
-	// A program that keeps the spaces at which it wraps has broken a word wherever there is none.
-	spaced := false
-	for i := range q.len() - 1 {
-		spaced = spaced || bytes.HasSuffix(q.row(i), []byte(" "))
-	}
-	for i := 1; i < q.len(); i++ {
-		before, row := q.row(i-1), q.row(i)[margin(q.row(0), q.row(i)):]
-		width := utf8.RuneCount(before)
-		if !w.hard && has(row, 0, "  ") {
-			row = row[skip(row, 0, isSpace):]
-		}
-		switch last := before[bytes.LastIndexByte(before, ' ')+1:]; {
-		case w.hard && width >= w.width, !w.hard && (spaced || isSpace(at(row, 0))):
-		case !w.hard && bytes.HasSuffix(last, []byte("-")) && isLetter(at(last, len(last)-2)):
-		case !w.hard && width == w.width && len(last)+wordEnd(row, 0) > w.width:
-		default:
-			text = append(text, ' ')
-		}
-		text = append(text, row...)
-	}
-	return text
 }
 
 // openKind is what a row has left open.
@@ -376,15 +245,9 @@ func (r *Reader) endOpen(complete bool) {
 		}
 		text = text[:len(text)-1]
 	case r.kind >= openPretty:
+		r.file.optional = !complete && r.kind == openPretty // the beginning of a document
 	case complete:
-		w := wrapping{utf8.RuneCount(q.row(0)), true}
-		for i := 1; i < q.len(); i++ {
-			w.width = max(w.width, utf8.RuneCount(q.row(i)))
-		}
-		for i := range q.len() - 1 {
-			w.hard = w.hard && w.isFull(q.row(i), nil) && !(q.len() == 2 && endsAtWord(q.row(0), q.row(1)))
-		}
-		text = w.join(&q)
+		text = wrappingOf(&q).join(&q)
 	default:
 		r.joined = true
 		for i := range q.len() {
@@ -396,7 +259,7 @@ func (r *Reader) endOpen(complete bool) {
 	// The last row may begin another line. Each row is still read at most twice.
 	r.joined = !complete || r.kind != openLine
 	r.readRow(text, where)
-	r.joined = false
+	r.joined, r.file.optional = false, false
 }
 
 // parts is the beginning of a line that a container runtime has split.

@@ -2,6 +2,7 @@ package logline
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -132,5 +133,122 @@ func TestPrefixesNameTheWriter(t *testing.T) {
 		if got := readAll(prefix + zap + "\n" + prefix + "a1 said: 2"); !strings.Contains(got, "\n"+writer+"bare") || !strings.HasSuffix(got, " <a1 said: 2>") {
 			t.Errorf("a bare line after %q: %s", prefix, got)
 		}
+	}
+}
+
+func TestRemarksAroundLinesAreNoWriters(t *testing.T) {
+	check(t,
+		"my logs: "+zap+"\n"+zap, zapRead+"\n"+zapRead,
+		"log of the first master 0:Apr  7 09:00:01 n1 etcd[8]: a1 voted", "n1 etcd/n1: bare 09:00:01 coarse noyear <a1 voted>",
+		"4/7/2026 9:00:01 AM"+capn+"\nTue, Apr 7 2026 9:00:01 pm "+capn, capnRead+"\n"+capnRead,
+		"09:00:01 etcd1 | "+zap, "etcd1/etcd1: "+zapRead,
+		"m1-12-"+capn+"\nm1:13:"+capn, "m1/m1: "+capnRead+"\nm1/m1: "+capnRead,
+		"2026-04-07 09:00:02 info "+zap, zapRead,
+		"  | Apr 07 09:00:01.5 | n1 | zero | a voted", "n1 zero/n1: bare 09:00:01.5 noyear <a voted>",
+		"| "+capn+" |", capnRead,
+		"==> a.log <==\n"+zap+"\n\n==> b.log <==\n"+capn, "a.log/a.log: "+zapRead+"\nb.log/b.log: "+capnRead,
+		strings.Replace(tikv, "raft.rs:1", "[raft.rs:1](http://raft.rs:1/)", 1), tikvRead,
+		"2026/04/07 09:00:01 raft: raft.node: a1 lost leader", "standard 09:00:01 coarse (raft@) <raft.node: a1 lost leader>",
+		"  1 panic: x", "bare F <panic: x>",
+		"recovered from panic: x", "bare <recovered from panic: x>",
+		capn+"\nand then it stopped", capnRead+"\nbare <and then it stopped>",
+		capn+"\nnode2:\n"+capn, capnRead+"\nbare <node2:>\n"+capnRead,
+		`{"a": 1}`, `bare <{"a": 1}>`,
+	)
+}
+
+func TestCutLinesGiveWhatIsCertain(t *testing.T) {
+	const head, journal = `{"level":"info","ts":"2026-04-07T09:00:01.5Z","msg":"voted`, "Apr  7 09:00:01 n1 etcd[8]: "
+	check(t,
+		head+`","a":1,"term":12`, `json I 09:00:01.5 cut <voted> a=1`,
+		head+`","a":1,`, `json I 09:00:01.5 cut <voted> a=1`,
+		head+`","id":"a1b`+"\n"+zap, "json I 09:00:01.5 cut <voted>\n"+zapRead,
+		head+` at term 1`+"\n"+capn, "json I 09:00:01.5 cut <>\n"+capnRead,
+		head+` at term 1`+zap+zap, "json I 09:00:01.5 cut <>\n"+zapRead+"\n"+zapRead,
+		head+"\nsome remark\n"+zap, "json I 09:00:01.5 cut <>\nbare <some remark>\n"+zapRead,
+		"{\n"+zap+"\n{\n"+capn, zapRead+"\n"+capnRead,
+		zap[8:]+"\n"+zap, "json 09:00:01.5 <a1 became leader at term 12>\n"+zapRead,
+		`"caller":"a.go:1","msg":"voted","to":"b2"`, `json cut (@a.go:1) <voted> to=b2`,
+		capn[14:], `capnslog W (rafthttp@) <lost peer b2>`,
+		tikv[20:], `bracketed I (@raft.rs:1) <became leader> term=12`,
+		tikv+" [region_id=1\n"+tikv, "bracketed I 09:00:01.5 cut (@raft.rs:1) <became leader> term=12\n"+tikvRead,
+		tikv[:60], `bracketed I 09:00:01.5 cut (@raft.rs:1) <>`,
+		`time="2026-04-07T09:00:01.5Z" level=info msg="voted at term 1`, `logfmt I 09:00:01.5 cut <>`,
+		`{"log":"{\"level\":\"info\",\"ts\":1775552401.5,\"msg\":\"voted\",\"term\":1`, `json I 09:00:01.5 cut <voted>`,
+		journal+"a1 became leader at term 1>", "n1 etcd/n1: bare 09:00:01 coarse noyear cut <a1 became leader at term>",
+		journal+"a1 became lea...erm 12", "n1 etcd/n1: bare 09:00:01 coarse noyear cut <a1 became>",
+		journal+capn[:len(capn)-1]+"…", "n1 etcd/n1: capnslog W 09:00:01.5 cut (rafthttp@) <lost peer>",
+		journal+"error is <nil>", "n1 etcd/n1: bare 09:00:01 coarse noyear <error is <nil>>",
+		journal+head+`","a":"b","c":"d>`, "n1 etcd/n1: json I 09:00:01.5 cut <voted> a=b",
+		"I | raft: a1 became the leader of all at term 1\nI | raft: a1 sent MsgVote to b2 and then to c3c\nI | raft: a1 received a message with higher ter",
+		"capnslog I (raft@) <a1 became the leader of all at term 1>\ncapnslog I (raft@) <a1 sent MsgVote to b2 and then to c3c>\ncapnslog I (raft@) <a1 received a message with higher ter>",
+		capn+" at term 1\n"+capn+" and stopp\n"+capn+" for good,",
+		strings.ReplaceAll("@ at term>\n@ and>\n@ for>", "@", "capnslog W 09:00:01.5 cut (rafthttp@) <lost peer b2"),
+	)
+}
+
+func TestGluedAndWrappedLinesAreRestored(t *testing.T) {
+	const journal = "Apr  7 09:00:01 n1 etcd[8]: "
+	check(t,
+		zap+capn+tikv+zap, zapRead+"\n"+capnRead+"\n"+tikvRead+"\n"+zapRead,
+		"m1 | "+zap+zap+" m2 | "+zap, "m1/m1: "+zapRead+"\nm1/m1: "+zapRead+"\nm2/m2: "+zapRead,
+		journal+capn+" "+journal+capn, "n1 etcd/n1: "+capnRead+"\nn1 etcd/n1: "+capnRead,
+		journal+"a1 voted "+journal+"b2 voted", "n1 etcd/n1: bare 09:00:01 coarse noyear <a1 voted>\nn1 etcd/n1: bare 09:00:01 coarse noyear <b2 voted>",
+		"["+zap+","+zap+"]", zapRead+"\n"+zapRead,
+		zap[:79]+"\n"+zap[79:], zapRead+" in 2",
+		zap[:62]+"\n"+zap[63:], zapRead+" in 2",
+		zap[:30]+"\n"+zap[30:60]+"\n"+zap[60:], zapRead+" in 3",
+		"> "+tikv[:60]+"\n> "+tikv[60:], tikvRead+" in 2",
+		capn[:47]+"\n"+capn[47:]+"\n"+capn[:47]+"\n"+capn[47:], capnRead+" in 2\n"+capnRead+" in 2",
+		"m1 | {\nm1 |   \"level\": \"info\",\nm1 |   \"msg\": \"a\",\nm1 |   \"l\": [\nm1 |     {\nm1 |     }\nm1 |   ]\nm1 | }", "m1/m1: json I <a> l=[{}] in 8",
+		`{"log":"a1 vot","stream":"stderr"}`+"\n"+`{"log":"ed\n","stream":"stderr"}`, "bare <a1 voted> in 2",
+		`{"log":"`+capn+`","stream":"stderr"}`+"\n"+`{"log":"`+capn+`","stream":"stderr"}`, capnRead+"\n"+capnRead,
+		"time,message\n1775552401500,\""+capn+"\n\"\n1775552401500,b", capnRead+" in 2\nbare 09:00:01.5 <b>",
+		`1775552401500,m1,"`+strings.ReplaceAll(zap, `"`, `""`)+`"`, "m1/m1: "+zapRead,
+	)
+}
+
+func TestTimesOfOneWriterComeFromOneClock(t *testing.T) {
+	const raft, raftRead = "raft2026/04/07 09:00:01 INFO: x", "standard I 09:00:01.7 (raft@) <x>"
+	check(t,
+		// The machine is eight hours ahead of the container.
+		"Apr  7 17:00:01 n1 etcd[8]: "+capn+"\nApr  7 17:00:02 n1 etcd[8]: x", "n1 etcd/n1: "+capnRead+"\nn1 etcd/n1: bare 09:00:02 coarse <x>",
+		"Apr  7 17:00:01.7 n1 etcd[8]: "+raft, "n1 etcd/n1: "+raftRead,
+		// The program writes local time.
+		"2026-04-07T09:00:01+02:00 "+capn, strings.Replace(capnRead, "09:", "07:", 1),
+		"2026-04-07T09:00:01.7Z "+raft+"\n2026-04-07T09:00:01.7Z "+zap, raftRead+"\n"+zapRead,
+		"I0229 09:00:01.5 1 a.go:1] x", "glog I 2024-02-29T09:00:01.5 noyear (@a.go:1) <x>",
+		"I1231 23:59:59.5 1 a.go:1] x\nI0101 00:00:00.5 1 a.go:1] x",
+		"glog I 2025-12-31T23:59:59.5 noyear (@a.go:1) <x>\nglog I 2026-01-01T00:00:00.5 noyear (@a.go:1) <x>",
+		"I0407 09:00:01.5 1 a.go:1] x\n2019-04-07 09:00:02.5 I | x", "glog I 2019-04-07T09:00:01.5 noyear (@a.go:1) <x>\ncapnslog I 2019-04-07T09:00:02.5 <x>",
+	)
+	for _, text := range []string{
+		`1775552401.25`, `1775552401250`, `1775552401250000`, `"1775552401250000000"`, `1.77555240125e9`, `1775552401250.0`,
+		`"2026-04-07 09:00:01,25"`, `"2026-04-07T03:30:01.250000999-0530"`, `"2026-04-07 09:00:01.25 +0000 UTC"`, `"Apr 7, 2026 @ 09:00:01.250"`,
+	} {
+		check(t, `{"msg":"x","ts":`+text+`}`, "json 09:00:01.25 <x>")
+	}
+}
+
+func TestLinesKnowTheirPlace(t *testing.T) {
+	var got []place
+	for _, l := range collect("\ufeff"+zap+"\r\n\r\n"+capn+"\r"+zap+zap+"\n{\n\"msg\": \"a\"\n}", nil) {
+		got = append(got, l.place)
+	}
+	third, fourth := int64(len(zap)+7), int64(len(zap)+len(capn)+8)
+	if want := []place{{1, 1, 0}, {3, 1, third}, {4, 1, fourth}, {4, 1, fourth}, {5, 3, fourth + int64(2*len(zap)+1)}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFieldTellsEmptyFromMissing(t *testing.T) {
+	for _, text := range []string{`{"msg":"x","a":"","b c":"\n"}`, tikv + ` [a=] ["b c"="\n"]`} {
+		r := NewReader(now, func(l *Line) {
+			if a := l.Field("a"); a == nil || len(a) > 0 || string(l.Field("b c")) != "\n" || l.Field("msg") != nil {
+				t.Errorf("%s: %s", text, describe(l))
+			}
+		})
+		r.Write([]byte(text))
+		r.Close()
 	}
 }

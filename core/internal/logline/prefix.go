@@ -35,7 +35,7 @@ type prefixReader struct {
 	labelsEnd       int
 }
 
-// shortened returns a row without what closes its prefix, and without what systemctl and journalctl put in place of the rest of a line.
+// shortened returns a row without what closes its prefix, and without what pagers and editors put in place of the rest of a line.
 func (p *prefixReader) shortened(text []byte, s *surroundings) []byte {
 	line := trimEnd(text)
 	if last := at(line, len(line)-1); (last == '`' || last == '|') && at(text, skip(text, 0, func(c byte) bool { return bytes.IndexByte([]byte(" >-*"), c) >= 0 })) == last {
@@ -49,7 +49,7 @@ func (p *prefixReader) shortened(text []byte, s *surroundings) []byte {
 	if dots := bytes.LastIndex(message, []byte("...")); end < 0 && dots > 0 && dots+3 < len(message) && len(message)-dots < 30 && isLetter(message[dots-1]) && message[dots+3] != ' ' {
 		end = dots
 	}
-	if last := len(message) - 1; end < 0 && message[last] == '>' && bytes.IndexByte(message[bytes.LastIndexByte(message, ' ')+1:], '<') < 0 {
+	if last := len(message) - 1; end < 0 && (message[last] == '>' || message[last] == '$') && bytes.IndexByte(message[bytes.LastIndexByte(message, ' ')+1:], '<') < 0 {
 		end = last
 	}
 	if end < 0 {
@@ -92,9 +92,15 @@ func (p *prefixReader) step(c *calendar, text []byte) {
 		return
 	}
 	switch first, spaced := text[i], at(text, i+1) <= ' '; {
-	case first == '|' && spaced && p.count == p.sure.count+1: // Compose
-		p.end, p.host = i+1, p.count
+	case first == '|' && spaced && p.count == p.sure.count+1: // Compose, or a column of a table
+		if p.end = i + 1; p.host == 0 || p.journal {
+			p.host = p.count
+		}
 		p.confirm()
+	case has(text, i, "```") && isFiller(trimEnd(text[i:])):
+		p.end = len(text)
+	case has(text, i, `\n`):
+		p.passed(text, i+2)
 	case first == '>' || first == '`' || spaced && (first == '|' || first == '-' || first == '*' || first == '+' || first == ':'):
 		p.passed(text, i+1)
 	case has(text, i, "•") || has(text, i, "│"):
@@ -108,7 +114,7 @@ func (p *prefixReader) step(c *calendar, text []byte) {
 		}
 	case first == '[':
 		p.readBracket(c, text)
-	case first == '}' && p.labels.any(): // logcli
+	case first == '}' && p.labels.any() && p.labelsEnd > p.sure.end: // logcli
 		p.end++
 		p.confirm()
 	case endsWord[first]:
@@ -140,6 +146,9 @@ func (p *prefixReader) readTime(c *calendar, text []byte) bool {
 	}
 	if end == 0 {
 		return false
+	}
+	if syslog && !p.journal { // The host follows, so words before the time are prose.
+		p.count, p.sure.end = p.sure.count, i
 	}
 	p.time, p.afterTime, p.syslog = better(p.time, s), p.count, p.syslog || syslog
 	p.passed(text, end)
@@ -242,23 +251,29 @@ func (p *prefixReader) readWord(c *calendar, text []byte) {
 		} else if text[end] == '.' {
 			file = file || has(text, end, ".log") || has(text, end, ".txt") || has(text, end, ".out")
 		}
-		if end > i && at(text, end+4) == '/' {
-			if _, n := c.dated(text, end); n > 0 { // what is left of "raft" before the time
-				p.end = end
-				return
+		if end > i && at(text, end+13) == ':' {
+			if _, n := c.dated(text, end); n > 0 {
+				break
 			}
 		}
 	}
 	word, next := text[i:end], at(text, end)
 	p.end = end
+	if n := len(bytes.TrimRight(word[:max(len(word)-1, 0)], "0123456789")); n < len(word)-1 && at(word, n-1) == '-' && word[len(word)-1] == '-' {
+		word, next = word[:n-1], ' ' // NAME-12-
+	}
 	switch {
+	case isDigit(next): // Something is glued to a time, such as the end of "raft".
 	case next == '=': // a label
 		f, n := nextPair(text, i)
 		if n > 0 {
-			p.labels.set(roleOf(f.key), bytes.TrimRight(unquote(f.value), ",}"))
-			p.end, p.labelsEnd = n, n
+			p.end = n
 		}
-	case !letters || levelOf(word) != NoLevel || string(word) == "stderr" || string(word) == "stdout":
+		if n > 0 && !p.journal && (p.labelsEnd == 0 || p.labelsEnd > p.sure.end) {
+			p.labels.set(roleOf(f.key), bytes.TrimRight(unquote(f.value), ",}"))
+			p.labelsEnd = n
+		}
+	case !letters || varies(word) || callerEnd(text, i) > 0:
 	case file && (next == ':' || next == '-') && p.count == p.sure.count && p.time.at == 0:
 		p.name(word)
 		p.end++
@@ -267,6 +282,16 @@ func (p *prefixReader) readWord(c *calendar, text []byte) {
 		p.name(word)
 		p.readProgramEnd(text)
 	}
+}
+
+// varies reports whether a word belongs to a line and not to its writer.
+func varies(word []byte) bool {
+	switch string(word) {
+	case "stderr", "stdout", "AM", "PM", "am", "pm", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun", "上午", "下午":
+		return true
+	}
+	return levelOf(word) != NoLevel || len(word) == 3 && isUpper(word[0]) && monthOf(word) > 0 ||
+		isDigit(word[0]) && bytes.Count(word, []byte("/")) == 2 // 07/Apr/2026
 }
 
 // readProgramEnd reads what follows the program in syslog's HOST PROGRAM[PID]: LINE.

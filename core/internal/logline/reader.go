@@ -153,7 +153,9 @@ func (r *Reader) readRow(text []byte, where place) {
 		if r.readHeading(text) || r.readTable(text) {
 			return
 		}
-		text = unescapeRow(text)
+		if len(r.parts) == 0 {
+			text = unescapeRow(text)
+		}
 	}
 	r.read(text, r.file)
 }

@@ -184,11 +184,12 @@ func (r *Reader) readJSON(text []byte, i int, s *surroundings) int {
 		return len(text)
 	}
 	if r.passRecord(&o, members, body, ending, *s) {
-		switch ending {
-		case closed:
+		switch {
+		case ending == closed:
 			return i + 1 + skip(body, o.end, isSpace) + 1
-		case broken: // Another line may begin where this one was cut.
-			return i + 1 + o.end
+		case ending == broken || at(o.last.value, 0) == '[': // Another line may begin where this one was cut.
+			next, _ := r.nextLine(text, i+1+o.end)
+			return next
 		}
 		return len(text)
 	}
@@ -250,12 +251,14 @@ func (r *Reader) readHeadless(text []byte, i int, s surroundings) int {
 	}
 	var o record
 	ending := o.readObject(text[i:])
-	if r.spend(o.scanned); ending != closed || o.values[messageRole] == nil && o.values[textRole] == nil {
+	if r.spend(o.scanned); ending == broken || o.values[messageRole] == nil && o.values[textRole] == nil {
 		return 0
 	}
 	started := r.started
-	r.passRecord(&o, members, text[i:], closed, s)
-	r.started = started
+	r.passRecord(&o, members, text[i:], ending, s)
+	if r.started = started; ending == short {
+		return len(text)
+	}
 	return skip(text, i+o.end, isSpace) + 1
 }
 
@@ -301,7 +304,7 @@ func (r *Reader) passRecord(o *record, syntax syntax, text []byte, ending ending
 		e.Format = Logfmt
 	} else if ending == closed {
 		e.fields = text[:skip(text, o.end, isSpace)+1]
-	} else if at(text, o.end) != 0 {
+	} else if o.end < len(text) {
 		e.fields = text[:o.end+1] // Only what follows a number shows that it is complete.
 	}
 	role := messageRole
@@ -330,7 +333,8 @@ func (r *Reader) passRecord(o *record, syntax syntax, text []byte, ending ending
 	e.Message = unquote(value)
 	switch {
 	case value[0] == '[' && isDigit(at(value, skip(value, 1, isSpace))):
-		return r.readInner(byteList(value), r.around(e, s, false))
+		r.readInner(byteList(value), r.around(e, s, false))
+		return true
 	case value[0] == '{' && syntax == members:
 		inner := r.around(e, s, true)
 		return inner.depth <= depthMax && r.spend(len(value)) && r.read(value, inner)

@@ -57,6 +57,12 @@ func (e *entry) afterTime(s stamp, text []byte, end int) bool {
 		e.time = s
 		return true
 	}
+	// etcd 2.0 and gRPC write a package after the time of Go's logger, which has whole seconds.
+	if colon := loggerEnd(text, i, false); colon > 0 && !s.fine && at(text, end-len("/01/02 15:04:05")) == '/' && !isRuntimes(text, i) {
+		e.begin(Standard, NoLevel, s, colon+1)
+		e.Logger = text[i:colon]
+		return true
+	}
 	end = skip(text, i, isLetter)
 	level := levelOf(text[i:end])
 	if level == NoLevel || !isSpace(at(text, end)) {
@@ -290,7 +296,10 @@ func nextPair(text []byte, i int) (field, int) {
 	}
 	var end int
 	if at(text, equals+1) != '"' {
-		end = wordEnd(text, equals)
+		// The next line may be glued to the value.
+		for end = equals + 1; end < len(text) && !isSpace(text[end]) && !has(text, end, `time="`) && !has(text, end, `\ntime=`); {
+			end++
+		}
 	} else if end = stringEnd(text, equals+1); end == 0 {
 		return field{text[i:equals], text[equals+1:]}, 0
 	}

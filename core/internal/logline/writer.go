@@ -8,11 +8,14 @@ const writersMax = 4096
 // writer is what is remembered about an origin.
 type writer struct {
 	origin, host []byte
-	// known means that it has written a line in a known format.
-	known bool
+	// lines counts those in a known format, and unsure means that its origin may be prose.
+	lines  int
+	unsure bool
 	// shift converts the times of its surroundings to its own, if shifted. They may be in another zone or have a wrong year.
 	shift   int64
 	shifted bool
+	// zone is how far its own times are ahead of UTC, if only the surroundings have a zone.
+	zone int64
 	// tracing means that a stack trace may follow its last line.
 	tracing bool
 }
@@ -23,7 +26,17 @@ func (r *Reader) isKnown(s surroundings, p *prefixReader) bool {
 		return false
 	}
 	w := r.writers[string(r.behind(s, p, p.prefix).origin)]
-	return w != nil && w.known
+	return w != nil && w.lines > 0
+}
+
+// dropProse takes words that come before a single line for a remark, if other lines have none. It is called after the sample is probed.
+func (r *Reader) dropProse() {
+	plain := r.writers[""]
+	for origin, w := range r.writers {
+		if plain != nil && plain.lines > 0 && w.unsure && w.lines == 1 {
+			r.writers[origin] = plain
+		}
+	}
 }
 
 func (r *Reader) writerOf(s *surroundings) *writer {
@@ -35,7 +48,7 @@ func (r *Reader) writerOf(s *surroundings) *writer {
 		if len(r.writers) == writersMax {
 			clear(r.writers)
 		}
-		w = &writer{origin: bytes.Clone(s.origin), host: bytes.Clone(s.host)}
+		w = &writer{origin: bytes.Clone(s.origin), host: bytes.Clone(s.host), unsure: s.unsure}
 		r.writers[string(s.origin)] = w
 	}
 	r.writer = w
@@ -68,16 +81,20 @@ func (w *writer) timeOf(own, outer stamp) stamp {
 	const quarter = 15 * minute
 	rest := ((own.at-outer.at)%quarter+quarter+quarter/2)%quarter - quarter/2
 	shift := own.at - outer.at - rest
-	if max(rest, -rest) > minute {
-		return own
-	}
-	if !outer.zoned && !own.noYear {
-		w.shift, w.shifted = shift, true
-	}
-	if outer.zoned && !own.zoned && (own.noYear || max(shift, -shift) <= 14*hour) {
-		own.at, own.noYear = own.at-shift, false
-	} else if outer.fine && !(own.fine && own.zoned) {
-		own.at, own.fine = outer.at+shift, true
+	alike := max(rest, -rest) <= minute
+	switch {
+	case outer.zoned && !own.zoned:
+		if alike && (own.noYear || max(shift, -shift) <= 14*hour) {
+			w.zone, own.noYear = shift, false
+		}
+		own.at -= w.zone
+	case alike && !outer.zoned:
+		if !own.noYear {
+			w.shift, w.shifted = shift, true
+		}
+		if outer.fine && !(own.fine && own.zoned) {
+			own.at, own.fine = outer.at+shift, true
+		}
 	}
 	return own
 }
@@ -86,10 +103,14 @@ func (w *writer) timeOf(own, outer stamp) stamp {
 func (r *Reader) pass(e *entry, s surroundings) {
 	r.passed++
 	w := r.writerOf(&s)
-	// What is left of a line whose beginning is cut off has no time.
-	w.known = w.known || e.Format != Bare && (e.time.at != 0 || s.time.at != 0 || e.Format == Capnslog)
+	if e.Format != Bare {
+		w.lines++
+	}
 	time := w.timeOf(e.time, s.time)
 	if r.probing {
+		if !r.sampled && time.at != 0 && !time.noYear {
+			r.latest = time.at
+		}
 		r.started = r.started || e.time.at != 0 || e.Format == JSON || e.Level == Fatal
 		r.ended = e.Format == JSON && !e.Cut && e.time.at != 0
 		r.prefixed = s.time.at != 0 || len(s.origin) > len(r.file.origin) && (e.Format == Bare || r.started)
@@ -137,10 +158,6 @@ func isTrace(text []byte, indented bool, level Level) bool {
 		}
 	}
 	// A place is /src/raft.go:12 +0x1d, and a function is raft.(*log).commitTo(0xc0, {0x1, 0x2}).
-	word := text[:wordEnd(text, 0)]
-	if dot := bytes.IndexByte(word, '.'); dot < 0 || dot == len(word)-1 {
-		return false
-	}
-	return len(word) == len(text) || has(text, len(word), " +0x") || has(text, len(word), " fp=") ||
-		bytes.IndexByte(word, '(') > 0 && text[len(text)-1] == ')'
+	return wordEnd(text, 0) == len(text) || bytes.Contains(text, []byte(".go:")) || bytes.Contains(text, []byte(" 0x")) ||
+		bytes.Contains(text, []byte("(0x")) || bytes.Contains(text, []byte("{0x")) || bytes.Contains(text, []byte("+0x")) || has(text, 0, "0x")
 }
