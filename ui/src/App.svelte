@@ -16,7 +16,7 @@
   import { reference } from "./view/session/reference.svelte";
   import { session } from "./view/session/session.svelte";
   import { sharedSelection } from "./view/session/sharedSelection.svelte";
-  import { choose, closeDetails, controls, ondrop, onkeydown, selectOnStage } from "./view/shell/controls.svelte";
+  import { choose, closeDetails, controls, ondrop, onkeydown, onpaste, selectOnStage } from "./view/shell/controls.svelte";
   import NoticeBar from "./view/shell/NoticeBar.svelte";
   import TopBar from "./view/shell/TopBar.svelte";
   import RegionBar from "./view/stage/RegionBar.svelte";
@@ -54,7 +54,7 @@
 </script>
 
 <svelte:head><title>{activity.title && `${activity.title} – `}{pageTitle}</title></svelte:head>
-<svelte:window {onkeydown} onclickcapture={(event) => (tapped = event.target)} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} />
+<svelte:window {onkeydown} onclickcapture={(event) => (tapped = event.target)} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} {onpaste} />
 
 <div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:opening class:wide={showsInspector && !listing} style:--playback-height="{playbackHeight}px">
   <div class="bar">

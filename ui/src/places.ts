@@ -4,6 +4,7 @@ import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/navigation/router.svelte";
 import { findPlayground } from "./view/playground/playground";
+import { dialogs } from "./view/session/dialogs.svelte";
 import { isFirstVisit } from "./view/session/preferences.svelte";
 import { address } from "./view/navigation/address";
 
@@ -20,6 +21,10 @@ const findPlace: FindPlace = async (route, signal) => {
       return { route, activity: (await import("./view/live/liveActivity")).savedCluster() };
     case "recording":
       return (await import("./view/live/recordingActivity")).findRecording(route, signal);
+    case "logs": {
+      const place = await findPlayground(router.playground.link);
+      return typeof place === "string" ? place : { ...place, arrived: () => (dialogs.files = true) };
+    }
     case "class": {
       const activity = (await import("./view/classroom/classPlace")).classPlace.activity?.();
       return activity ? { route, activity } : findPlace(route.over, signal);

@@ -182,7 +182,7 @@ test("a class follows a simulated run", async ({ device }) => {
   await teacher.getByLabel("Keep everybody at what you show").check();
   await expect(button(student, "Try it yourself")).toBeHidden();
   const paste = () => student.evaluate(() => (location.hash = "#learn"));
-  for (const tryToLeave of [...["Learn", "Recording", "Scenes"].map((name) => () => button(student, name).click()), paste]) {
+  for (const tryToLeave of [...["Learn", "Explain logs", "Scenes"].map((name) => () => button(student, name).click()), paste]) {
     await tryToLeave();
     await expect(student.getByText("Your teacher keeps everybody together at the moment.")).toBeVisible();
     await button(student, "Dismiss").click();

@@ -87,8 +87,8 @@ test("saves a recording and opens it again, without any server", async ({ playgr
   await expect(page.getByRole("figure", { name: /Commands/ })).toBeVisible();
   const [download] = await Promise.all([page.waitForEvent("download"), playground.button("Save recording").click()]);
   const file = await download.path();
-  await playground.button("Recording").click();
-  const dialog = page.getByRole("dialog", { name: "Open a recording or logs" });
+  await playground.button("Explain logs").click();
+  const dialog = page.getByRole("dialog", { name: "Explain logs" });
   await dialog.getByLabel("Files").setInputFiles({ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("garbage") });
   await expect(dialog.getByRole("alert")).toContainText("neither a recording nor a log");
   await page.context().setOffline(true);

@@ -39,7 +39,7 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   await playground.button("Play").click();
   await expect(playground.store(/^S[23], leader, term 2/)).toBeVisible();
 
-  await playground.button("Recording").click();
+  await playground.button("Explain logs").click();
   await page.getByLabel("Files").setInputFiles({ name: "shared.raftplay", mimeType: "application/gzip", buffer: readFileSync(saved) });
   await expect(changes).toContainText("S2 took over from S1, which had been frozen");
   await expect(changes).not.toContainText("m2");
@@ -47,7 +47,7 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   // Anything else gets a sentence, and the page stays as it is.
   await playground.button("Open…").click();
   await page.getByLabel("Files").setInputFiles({ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("garbage") });
-  await expect(page.getByRole("alert")).toContainText("notes.txt is neither a recording nor a log of etcd");
+  await expect(page.getByRole("alert")).toContainText("notes.txt is neither a recording nor a log of etcd or TiKV");
 });
 
 test("marks where lines of a log are missing, and exports what happened with the names of the members", async ({ playground, page }) => {

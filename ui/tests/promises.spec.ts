@@ -89,7 +89,7 @@ test("#live shows the live cluster, and the recordings of all releases open", as
   await page.goto("./#live");
   await eventually(page.getByRole("region", { name: "Live cluster" }), "#live").toBeVisible();
   for (const [i, release] of releasesWith("recording.events").entries()) {
-    await playground.button(i === 0 ? "Recording" : "Open…").click();
+    await playground.button(i === 0 ? "Explain logs" : "Open…").click();
     const buffer = readFileSync(join(testdata, release, "recording.raftplay"));
     await page.getByRole("dialog").getByLabel("Files").setInputFiles({ name: release, mimeType: "", buffer });
     const lines = readFileSync(join(testdata, release, "recording.events"), "utf8")

@@ -72,7 +72,11 @@ test("a translated page stays current, and its commands stay as they are", async
     .innerText();
   await expect(lesson.getByRole("button", { name: "¡Next¡" })).toBeEnabled();
   await lesson.getByRole("heading").first().click();
-  await page.keyboard.press("PageDown");
+  // The key is ignored while a step runs and shortly after it.
+  await expect(async () => {
+    if (await page.getByRole("list", { name: /^Step 1 of/ }).isVisible()) await page.keyboard.press("PageDown");
+    await expect(page.getByRole("list", { name: /^Step 2 of/ })).toBeVisible({ timeout: 1000 });
+  }).toPass();
   await expect(lesson).toContainText("¡The other three know nothing about Oslo");
   await expect(lesson).not.toContainText(first);
 });

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"syscall/js"
 	"time"
 
@@ -25,7 +26,7 @@ func setLogReader() {
 				buffer = make([]byte, n)
 			}
 			if _, err := file.Write(buffer[:js.CopyBytesToGo(buffer, args[0])]); err != nil {
-				return err.Error()
+				return map[string]any{"reason": err.Error(), "endsFile": errors.Is(err, etcdlog.ErrNoLines)}
 			}
 			return nil
 		}),
@@ -37,7 +38,8 @@ func setLogReader() {
 	})
 }
 
-// finish returns {recordings, unrecognized}: an encoded recording for each cluster, and the names of files without lines of etcd.
+// finish returns {recordings, unrecognized}: an encoded recording for each cluster or region, and the names of files without lines
+// of etcd or TiKV.
 func finish(logs *etcdlog.Logs) map[string]any {
 	recordings, unrecognized := []any{}, []any{}
 	for _, recording := range logs.Recordings(logs.Changes()) {

@@ -40,6 +40,9 @@ func (e encoding) decode(b []byte) (r rune, size int) {
 	case e.unitBytes == 1:
 		if r, size = utf8.DecodeRune(b); r == utf8.RuneError && size == 1 {
 			r = invalid
+			for size < len(b) && !utf8.FullRune(b[:size+1]) { // Like browsers, take the bytes of an incomplete character as one.
+				size++
+			}
 		}
 		return r, size
 	case e.unitBytes == 4:

@@ -14,6 +14,7 @@ test.each<[string, Route]>([
   ["#learn/%E7%AC%AC%E4%B8%80%E8%AF%BE", lessonRoute(encodeURIComponent("第一课"))],
   ["#live", { kind: "live" }],
   ["#file/t5k2x9/3", { kind: "learn", name: "", step: 2, file: "t5k2x9" }],
+  ["#logs", { kind: "logs" }],
   ["#recording/t5k2x9/2", { kind: "recording", file: "t5k2x9", cluster: 1 }],
   ["#teacher", { kind: "playground", link: "#teacher" }],
   ["#class", { kind: "class", over: ownRun }],

@@ -8,6 +8,8 @@ export type Route =
   | { readonly kind: "recording"; readonly file: string; readonly cluster: number }
   /** A cluster that the class shows. over: where the page returns afterwards. */
   | { readonly kind: "class"; readonly over: Route }
+  /** The playground, with the dialog for logs. */
+  | { readonly kind: "logs" }
   /** These two lead to no place: the page stays where it is. */
   | { readonly kind: "join"; readonly code: string }
   | { readonly kind: "unknown"; readonly text: string };
@@ -50,6 +52,8 @@ export function parseRoute(hash: string): Route {
       return teachersRun;
     case "live":
       return { kind: "live" };
+    case "logs":
+      return { kind: "logs" };
     default:
       return /[\p{L}\d]/u.test(text) ? { kind: "unknown", text } : ownRun;
   }

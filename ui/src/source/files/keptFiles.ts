@@ -42,4 +42,4 @@ export async function keepFiles(id = ""): Promise<void> {
 }
 
 export const filesGone =
-  "That address is for a file that this browser does not have. Drop the file on the page, or choose it under Recording.";
+  "That address is for a file that this browser does not have. Drop the file on the page, or choose it under “Explain logs”.";

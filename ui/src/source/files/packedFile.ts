@@ -9,22 +9,23 @@ export const headBytes = 4 << 10;
 const entriesMax = 1000;
 
 export const tooLarge = (bytesMax: number) => new FileProblem(`is too large: it has more than ${bytesMax >> 20} MiB`);
-const truncated = (format: string) => new FileProblem(`is a truncated ${format} file: its end is missing, so copy or download it again`);
-const damaged = (format: string) => new FileProblem(`is a damaged ${format} file: copy or download it again`);
+export const truncated = (format: string) =>
+  new FileProblem(`is a truncated ${format} file: its end is missing, so copy or download it again`);
+export const damaged = (format: string) => new FileProblem(`is a damaged ${format} file: copy or download it again`);
 
 /** One character for each byte. */
 export const latin1 = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
 
 type Write = (piece: Uint8Array) => void;
 
-function unpackerOf(bytes: Uint8Array): ((packed: Uint8Array, write: Write) => void | Promise<void>) | null {
+export function packingOf(bytes: Uint8Array): "gzip" | "zip" | "tar" | "" {
   const head = latin1(bytes.subarray(0, 265));
-  if (head.startsWith("\x1f\x8b")) return gunzip;
-  if (["PK\x03\x04", "PK\x05\x06", "PK00PK\x03\x04"].some((magic) => head.startsWith(magic))) return unzip;
-  return ["ustar\x0000", "ustar  \x00"].includes(head.slice(257)) ? untar : null;
+  if (head.startsWith("\x1f\x8b")) return "gzip";
+  if (["PK\x03\x04", "PK\x05\x06", "PK00PK\x03\x04"].some((magic) => head.startsWith(magic))) return "zip";
+  return ["ustar\x0000", "ustar  \x00"].includes(head.slice(257)) ? "tar" : "";
 }
 
-export const isPacked = (head: Uint8Array): boolean => unpackerOf(head) !== null;
+export const isPacked = (head: Uint8Array): boolean => packingOf(head) !== "";
 
 /** Returns what a packed file contains, or only the head of that if isWanted refuses it. Throws a FileProblem. */
 export async function unpackOnce(packed: Uint8Array, bytesMax: () => number, isWanted: (head: Uint8Array) => boolean): Promise<Uint8Array> {
@@ -37,7 +38,7 @@ export async function unpackOnce(packed: Uint8Array, bytesMax: () => number, isW
   };
   let unwanted = false;
   try {
-    await unpackerOf(packed)!(packed, (piece) => {
+    await { gzip: gunzip, zip: unzip, tar: untar }[packingOf(packed) || "tar"](packed, (piece) => {
       pieces.push(piece);
       size += piece.length;
       unwanted = size >= headBytes && size - piece.length < headBytes && !isWanted(joined().subarray(0, headBytes));
@@ -111,11 +112,11 @@ function checkEntries(entries: number): void {
 }
 
 /** Folders, and what file managers add. */
-const ignored = /(^|[/\\])(__MACOSX[/\\].*|\._[^/\\]*|\.DS_Store|Thumbs\.db|desktop\.ini|)$/;
+export const isClutter = /(^|[/\\])(__MACOSX[/\\].*|\._[^/\\]*|\.DS_Store|Thumbs\.db|desktop\.ini|)$/;
 
 function onlyFile<File extends { name: string }>(all: readonly File[]): File {
   const namesMax = 5;
-  const files = all.filter(({ name }) => !ignored.test(name));
+  const files = all.filter(({ name }) => !isClutter.test(name));
   if (files.length === 0) throw new FileProblem("is an archive without a file in it");
   if (files.length === 1) return files[0];
   const names = files.slice(0, namesMax).map(({ name }) => JSON.stringify(name.slice(0, 100)));

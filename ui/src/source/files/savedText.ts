@@ -6,7 +6,7 @@ const encodings = ["utf-8", "utf-32le", "utf-32be", "utf-16le", "utf-16be"] as c
 type Encoding = (typeof encodings)[number];
 
 /** Keeps the byte order mark. If fatal, it throws on bytes that are no character. */
-function decode(bytes: Uint8Array, encoding: Encoding, fatal: boolean): string {
+export function decode(bytes: Uint8Array, encoding: Encoding, fatal: boolean): string {
   if (!encoding.startsWith("utf-32")) return new TextDecoder(encoding, { fatal, ignoreBOM: true }).decode(bytes);
   // Browsers have no decoder for UTF-32.
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -27,7 +27,7 @@ const isControl = (c: string) => c < "\t" || (c > "\r" && c < " " && c !== "\x1b
 const countControls = (text: string) => [...text].filter(isControl).length;
 
 /** Goes by the byte order mark. Without one, it goes by the zeros that ASCII characters have in UTF-16 and UTF-32. */
-function encodingOf(head: Uint8Array): Encoding {
+export function encodingOf(head: Uint8Array): Encoding {
   const marked = encodings.find((encoding) => decode(head.subarray(0, 4), encoding, false).startsWith("\ufeff"));
   if (marked) return marked;
   const looksLike = (encoding: Encoding) => {
@@ -67,20 +67,35 @@ const otherPackings = [
 
 export const binaryProblem = "is a binary file, not text";
 
-/** Why the head of a file is not that of a plain text, as a sentence without its subject; "" if it is. */
-export function textProblem(head: Uint8Array): string {
+/** Allows text a stray control character. */
+export function isBinary(head: Uint8Array): boolean {
+  const text = decode(head, encodingOf(head), false);
+  return countControls(text) >= Math.max(4, text.length / 50);
+}
+
+/** For a file that is recognised but cannot be read, a sentence without its subject; otherwise "". */
+export function unreadableProblem(head: Uint8Array): string {
   // The digit is bzip2's block size.
-  const bytes = latin1(head).replace(/^BZh\d/, "BZh");
+  const bytes = latin1(head.subarray(0, 16)).replace(/^BZh\d/, "BZh");
   const other = otherPackings.find(([magic]) => bytes.startsWith(magic));
   if (other) return `is packed with ${other[1]}, which raftplay does not read: unpack it first, such as with “${other[2]}”`;
+  if (bytes.startsWith("LPKSHHRH")) {
+    return "is a binary journal of systemd: turn it into text with “journalctl --file FILE -o short-iso-precise”";
+  }
   const text = decode(head, encodingOf(head), false);
   const start = withoutMarks(text);
-  const binary = countControls(text) >= Math.max(4, text.length / 50);
   const wasPacked = start.startsWith("PK\x03\x04") || (start[0] === "\x1f" && start.slice(2, 5).includes("\b"));
-  if (wasPacked || (binary && text !== start)) {
+  if (wasPacked || (text !== start && isBinary(head))) {
     return "is a binary file that was saved as text, as PowerShell's > and | do, and cannot be repaired: get it again";
   }
-  if (binary) return binaryProblem;
+  return "";
+}
+
+/** Why the head of a file is not that of a plain text, as a sentence without its subject; "" if it is. */
+export function textProblem(head: Uint8Array): string {
+  const problem = unreadableProblem(head) || (isBinary(head) ? binaryProblem : "");
+  if (problem) return problem;
+  const start = startOfText(head);
   if (/^\s*(<\?xml[^>]*>\s*|<!--((?!-->).)*-->\s*)*<(!doctype\s+html|html|head)[\s>]/is.test(start)) {
     return "is a web page (HTML) that was saved instead of the file: download the file itself, such as with a Raw or Download button";
   }

@@ -10,10 +10,10 @@ export interface LogExcerpt {
   readonly lines: readonly string[];
 }
 
-/** offset: where the line begins, in bytes of the uncompressed log. */
-export async function readExcerpt(file: File, line: number, offset: number): Promise<LogExcerpt> {
+/** offset: where the line begins, in bytes of the log's text. */
+export async function readExcerpt(readRange: (from: number, to: number) => Promise<Uint8Array>, line: number, offset: number): Promise<LogExcerpt> {
   const from = Math.max(0, offset - marginBytes);
-  const bytes = await readRange(file, from, offset + marginBytes);
+  const bytes = await readRange(from, offset + marginBytes);
   const text = (part: Uint8Array) => new TextDecoder().decode(part).split("\n");
   const before = text(bytes.subarray(0, offset - from)).slice(0, -1);
   // The first line may be cut.
@@ -28,28 +28,10 @@ export function shortLine(line: string): string {
   const start = line.indexOf('{"level"');
   try {
     const { level, ts, msg, logger: _, caller: __, ...fields } = JSON.parse(line.slice(start)) as Record<string, unknown>;
+    if (typeof ts !== "string" || msg === undefined) return line;
     const more = Object.entries(fields).map(([name, value]) => ` ${name}=${typeof value === "string" ? value : JSON.stringify(value)}`);
-    return `${String(ts).slice(11, 23)} ${level === "info" ? "" : `${level} `}${msg}${more.join("")}`;
+    return `${ts.slice(11, 23)} ${level === "info" ? "" : `${level} `}${msg}${more.join("")}`;
   } catch {
     return line;
   }
-}
-
-async function readRange(file: File, from: number, to: number): Promise<Uint8Array> {
-  const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
-  if (first !== 0x1f || second !== 0x8b) return new Uint8Array(await file.slice(from, to).arrayBuffer());
-  const reader = file.stream().pipeThrough(new DecompressionStream("gzip")).getReader();
-  const range = new Uint8Array(to - from);
-  let at = 0;
-  while (at < to) {
-    const { done, value } = await reader.read().catch(() => ({ done: true, value: undefined }));
-    if (done || !value) break;
-    if (at + value.length > from) {
-      const part = value.subarray(Math.max(0, from - at), to - at);
-      range.set(part, Math.max(0, at - from));
-    }
-    at += value.length;
-  }
-  void reader.cancel().catch(() => {});
-  return range.subarray(0, Math.max(0, at - from));
 }

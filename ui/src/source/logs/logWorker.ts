@@ -1,74 +1,108 @@
-/** The worker's side of readLogs.ts: runs core/etcdlog. */
+/** The worker's side of readLogs.ts: walks over the files, and runs core/etcdlog or looks for a line. */
 import "../../../build/wasm_exec.js";
+import { pieceBytes, type Pieces } from "../files/archiveEntries";
+import { FileProblem } from "../files/packedFile";
+import { LimitError, printable, Walk } from "../files/walkFiles";
 import type { LogsRequest, LogsResponse } from "./readLogs";
 
-/** Globals set by Go's wasm_exec.js and wasm/tools/logs_js.go. */
-declare const globalThis: {
+/** Globals of workers, and those set by Go's wasm_exec.js and wasm/tools/logs_js.go. */
+const scope = globalThis as unknown as {
+  FileReaderSync: new () => { readAsArrayBuffer(blob: Blob): ArrayBuffer };
   Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };
   raftplayLogs: {
     open(name: string): void;
-    /** Returns the limit that the logs are past, if any. */
-    write(piece: Uint8Array): string | null;
+    /** Returns the limit that the logs are past, if any. endsFile: other files can still be read. */
+    write(piece: Uint8Array): { reason: string; endsFile: boolean } | null;
     close(): void;
     finish(): { recordings: Uint8Array[]; unrecognized: string[] };
   };
 };
 
-const pieceBytes = 1 << 20;
+const progressMillisMin = 50;
 
-self.onmessage = async ({ data: { module, files } }: MessageEvent<LogsRequest>) => {
-  const respond = (response: LogsResponse) => self.postMessage(response);
+const respond = (response: LogsResponse) => self.postMessage(response);
+
+self.onmessage = async ({ data }: MessageEvent<LogsRequest>) => {
   try {
-    const go = new globalThis.Go();
-    void go.run(await WebAssembly.instantiate(module, go.importObject));
-    const { raftplayLogs } = globalThis;
-    const damaged: string[] = [];
-    let bytesRead = 0;
-    for (const file of files) {
-      raftplayLogs.open(file.name);
-      try {
-        for await (const piece of unpacked(pieces(file))) {
-          const tooMuch = raftplayLogs.write(piece);
-          if (tooMuch) return respond({ kind: "tooLarge", reason: `${file.name}: ${tooMuch}` });
-        }
-      } catch {
-        // What came before still counts.
-        damaged.push(file.name);
-      }
-      raftplayLogs.close();
-    }
-    respond({ kind: "done", damaged, ...raftplayLogs.finish() });
-
-    async function* pieces(file: File): AsyncGenerator<Uint8Array> {
-      for (let at = 0; at < file.size; at += pieceBytes) {
-        const piece = new Uint8Array(await file.slice(at, at + pieceBytes).arrayBuffer());
-        yield piece;
-        bytesRead += piece.length;
-        respond({ kind: "progress", bytesRead });
-      }
-    }
+    if ("module" in data) await explain(data.module, data.files);
+    else readRange(data);
   } catch (error) {
-    respond({ kind: "failed", reason: String(error) });
+    respond(error instanceof LimitError ? { kind: "tooLarge", reason: error.message } : { kind: "failed", reason: String(error) });
   }
 };
 
-/** Unpacks what is compressed with gzip. */
-async function* unpacked(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const first = (await pieces.next()).value as Uint8Array | undefined;
-  if (!first) return;
-  if (first[0] !== 0x1f || first[1] !== 0x8b) {
-    yield first;
-    yield* pieces;
-    return;
+function* slices(file: File, onread?: (bytes: number) => void): Pieces {
+  const reader = new scope.FileReaderSync();
+  for (let at = 0; at < file.size; at += pieceBytes) {
+    let slice: Uint8Array;
+    try {
+      slice = new Uint8Array(reader.readAsArrayBuffer(file.slice(at, at + pieceBytes)));
+    } catch {
+      throw new FileProblem("cannot be read, or has changed since it was chosen: choose it again");
+    }
+    onread?.(at + slice.length);
+    yield slice;
   }
-  const packed = new ReadableStream<BufferSource>({
-    start: (controller) => controller.enqueue(first as BufferSource),
-    pull: async (controller) => {
-      const { done, value } = await pieces.next();
-      if (done) controller.close();
-      else controller.enqueue(value as BufferSource);
+}
+
+async function explain(module: WebAssembly.Module, files: readonly File[]): Promise<void> {
+  const go = new scope.Go();
+  void go.run(await WebAssembly.instantiate(module, go.importObject));
+  const { raftplayLogs } = scope;
+  const ignored: string[] = [];
+  const failures: { name: string; problem: string }[] = [];
+  const textBytes = new Map<string, number>();
+  let texts = 0;
+  const walk = new Walk({
+    ignored: (name) => ignored.push(name),
+    failed: (name, problem) => failures.push({ name, problem }),
+    text(name, text) {
+      texts++;
+      raftplayLogs.open(name);
+      let bytes = 0;
+      for (const piece of text) {
+        bytes += piece.length;
+        const limit = raftplayLogs.write(piece);
+        if (!limit) continue;
+        if (!limit.endsFile) throw new LimitError(`${name}: ${limit.reason}`);
+        failures.push({ name, problem: `could only be read in part, because ${limit.reason}` });
+        break;
+      }
+      raftplayLogs.close();
+      textBytes.set(name, bytes);
     },
   });
-  const reader = packed.pipeThrough(new DecompressionStream("gzip")).getReader();
-  for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+  let [bytesBefore, reported] = [0, 0];
+  const report = (bytes: number) => {
+    if (performance.now() - reported < progressMillisMin) return;
+    reported = performance.now();
+    respond({ kind: "progress", bytesRead: bytesBefore + bytes });
+  };
+  for (const file of files) {
+    walk.file(file.name, slices(file, report));
+    bytesBefore += file.size;
+  }
+  const { recordings, unrecognized } = raftplayLogs.finish();
+  const plain = files.filter(({ name, size }) => textBytes.get(name) === size).map(({ name }) => name);
+  respond({ kind: "done", recordings, plain, failures, ignored: [...unrecognized, ...ignored], hasLines: unrecognized.length < texts });
+}
+
+/** Responds with a part of one text. The page then ends the worker, so it does not matter that the walk goes on. */
+function readRange({ files, name, from, to }: Extract<LogsRequest, { name: string }>): void {
+  const walk = new Walk({
+    ignored: () => {},
+    failed: () => {},
+    text(found, text) {
+      if (found !== name) return;
+      const range = new Uint8Array(to - from);
+      let at = 0;
+      for (const piece of text) {
+        if (at + piece.length > from) range.set(piece.subarray(Math.max(0, from - at), to - at), Math.max(0, at - from));
+        if ((at += piece.length) >= to) break;
+      }
+      respond({ kind: "range", bytes: range.subarray(0, Math.max(0, at - from)) });
+    },
+  });
+  for (const file of files) if (`${name}/`.startsWith(`${printable(file.name)}/`)) walk.file(file.name, slices(file));
+  throw new Error(`there is no ${name}`);
 }

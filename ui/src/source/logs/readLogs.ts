@@ -1,48 +1,63 @@
-/** Turns the logs of etcd members into recordings. The reader is loaded when it is first used, and runs in a worker of its own. */
+/** Turns the logs of etcd and TiKV into recordings. The reader is loaded when it is first used, and runs in a worker of its own. */
 import { fromBinary } from "@bufbuild/protobuf";
 import wasmUrl from "../../../build/tools.wasm?url";
 import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { compileModule } from "../simulation/loadWasm";
+import type { UnusedFiles } from "./unusedFiles";
 
-export interface LogsRequest {
-  readonly module: WebAssembly.Module;
-  readonly files: readonly File[];
+/** For the recordings, or for a range of bytes of one text. */
+export type LogsRequest = { readonly files: readonly File[] } & (
+  | { readonly module: WebAssembly.Module }
+  | { readonly name: string; readonly from: number; readonly to: number }
+);
+
+interface Read<Encoding> extends UnusedFiles {
+  /** One for each cluster or region. */
+  readonly recordings: readonly Encoding[];
+  /** The files that are their own text: neither packed nor in another encoding. */
+  readonly plain: readonly string[];
+  readonly hasLines: boolean;
 }
+
+export type ReadLogs = Read<Recording>;
 
 export type LogsResponse =
   | { readonly kind: "progress"; readonly bytesRead: number }
-  | { readonly kind: "done"; readonly recordings: readonly Uint8Array[]; readonly unrecognized: readonly string[]; readonly damaged: readonly string[] }
-  | { readonly kind: "tooLarge"; reason: string } | { kind: "failed"; readonly reason: string };
-
-export interface ReadLogs {
-  /** One for each cluster. */
-  readonly recordings: readonly Recording[];
-  /** Files without lines of etcd. */
-  readonly unrecognized: readonly string[];
-  /** Compressed files that could only be read in part. */
-  readonly damaged: readonly string[];
-}
+  | ({ readonly kind: "done" } & Read<Uint8Array>)
+  | { readonly kind: "range"; readonly bytes: Uint8Array }
+  | { readonly kind: "tooLarge" | "failed"; readonly reason: string };
 
 /** share: how much has been read, up to 1. Rejects if the reader cannot be loaded or fails, or if the signal is aborted. */
 export async function readLogs(files: readonly File[], onprogress: (share: number) => void, signal: AbortSignal): Promise<ReadLogs> {
   const module = await compileModule(wasmUrl);
+  const bytes = files.reduce((sum, file) => sum + file.size, 0);
+  const read = await ask<"done">({ module, files }, signal, (bytesRead) => onprogress(bytesRead / Math.max(1, bytes)));
+  return { ...read, recordings: read.recordings.map((encoded) => fromBinary(RecordingSchema, encoded)) };
+}
+
+/** Reads a part of the text that the reader of logs got under a name. */
+export async function readRange(files: readonly File[], plain: readonly string[], name: string, from: number, to: number, signal: AbortSignal): Promise<Uint8Array> {
+  const file = plain.includes(name) && files.find((chosen) => chosen.name === name);
+  return file ? new Uint8Array(await file.slice(from, to).arrayBuffer()) : (await ask<"range">({ files, name, from, to }, signal)).bytes;
+}
+
+async function ask<Kind>(request: LogsRequest, signal: AbortSignal, onprogress?: (bytesRead: number) => void): Promise<LogsResponse & { kind: Kind }> {
   signal.throwIfAborted();
   const worker = new Worker(new URL("./logWorker.ts", import.meta.url), { type: "module", name: "raftplay logs" });
-  const bytes = files.reduce((sum, file) => sum + file.size, 0);
   try {
-    return await new Promise<ReadLogs>((resolve, reject) => {
+    return await new Promise((resolve, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
       worker.onmessage = ({ data }: MessageEvent<LogsResponse>) => {
-        if (data.kind === "progress") onprogress(data.bytesRead / Math.max(1, bytes));
+        if (data.kind === "progress") onprogress?.(data.bytesRead);
         else if (data.kind === "tooLarge") reject(new RangeError(data.reason));
         else if (data.kind === "failed") reject(new Error(data.reason));
-        else resolve({ ...data, recordings: data.recordings.map((encoded) => fromBinary(RecordingSchema, encoded)) });
+        else resolve(data as LogsResponse & { kind: Kind });
       };
       worker.onerror = (event) => {
         event.preventDefault();
         reject(new Error(event.message || "the script that reads logs could not run"));
       };
-      worker.postMessage({ module, files } satisfies LogsRequest);
+      worker.postMessage(request);
     });
   } finally {
     worker.terminate();

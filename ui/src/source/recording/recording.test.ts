@@ -1,10 +1,12 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { AnswerSchema } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { HelloSchema, RecordingSchema } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../events/eventBuffer";
 import { LiveScript } from "../events/liveScript";
-import { encodeRecording, RecordingError, decodeRecording } from "./recording";
+import { StateViewer } from "../stateViewer";
+import { answerOf, encodeRecording, RecordingError, RecordingSource, decodeRecording } from "./recording";
 
 const hello = create(HelloSchema, { protocolVersion: 1 });
 
@@ -37,10 +39,26 @@ describe("a recording", () => {
     expect(again.clusterAt(1).messages[0].dueMicros).toBe(1400);
   });
 
+  it("has an answer that points at the same events after a gap, also when it is saved again", () => {
+    const events = (...seqs: bigint[]) => seqs.map((seq) => ({ seq, body: { case: "foundInLog" as const, value: { text: `event ${seq}` } } }));
+    const findings = [{ recording: 1, seq: 52n, evidence: [{ seq: 2n }, { seq: 20n }, {}] }, { recording: 0, seq: 52n }];
+    const answer = toBinary(AnswerSchema, create(AnswerSchema, { recording: 1, findings }));
+    const segments = [{ keyframe: { seq: 1n }, events: events(2n, 3n) }, { keyframe: { seq: 50n }, gap: { events: 47n }, events: events(51n, 52n) }];
+    let recording = create(RecordingSchema, { hello, answer, segments });
+    for (let saved = 0; saved < 2; saved++) {
+      const source = new RecordingSource(recording, new StateViewer(), { positionChanged: () => {}, eventsSkipped: () => {} });
+      recording = source.saved;
+      const [here, elsewhere] = answerOf(recording)!.findings;
+      expect(source.playback.buffer.eventAt(Number(here.seq))?.body.value).toMatchObject({ text: "event 52" });
+      expect([...here.evidence.map(({ seq }) => seq), elsewhere.seq]).toEqual([2n, 0n, 0n, 52n]);
+    }
+  });
+
   it("is rejected with one sentence when the file is not a recording", async () => {
     const cases: [Blob, RegExp][] = [
       [new Blob(["garbage"]), /not a recording, or it is damaged/],
       [new Blob([]), /is empty/],
+      [await encodeRecording({ hello, segments: [{ keyframe: {} }], answer: Uint8Array.of(10, 99) }), /or it is damaged/],
       [await gzip(new TextEncoder().encode("{}garbage")), /not a recording, or it is damaged/],
       [await gzip(toBinary(RecordingSchema, create(RecordingSchema, {}))), /empty/],
       [await encodeRecording({ hello: { protocolVersion: 99 }, version: "9.0", segments: [{ keyframe: {} }] }), /newer version of raftplay \(9.0\)/],

@@ -1,5 +1,6 @@
 /** Reads and writes recordings of live clusters, and plays one as a source without a server. */
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import {
   Capability,
   HelloSchema,
@@ -25,6 +26,8 @@ const storesMax = 64;
 const replicasMax = 100_000;
 const messagesMax = 20_000;
 const operationsMax = 10_100;
+/** The page shows all findings of an answer at once. */
+const answerValuesMax = 100_000;
 
 export class RecordingError extends Error {}
 
@@ -50,6 +53,10 @@ export function parseRecording(name: string, { kind, problem, content }: SavedFi
     const most = Math.min(Math.max(Math.floor(content.length / valueBytesMin), valuesMax), recordingLargeTimes * valuesMax);
     if (countValues(content, RecordingSchema, most) > most) throw new RecordingError(tooLarge(most, "values"));
     recording = fromBinary(RecordingSchema, content, { readUnknownFields: false });
+    if (countValues(recording.answer, AnswerSchema, answerValuesMax) > answerValuesMax) {
+      throw new RecordingError(tooLarge(answerValuesMax, "values in its answer"));
+    }
+    answerOf(recording);
   } catch (error) {
     throw error instanceof RecordingError ? error : damaged;
   }
@@ -86,6 +93,11 @@ function validateRecording(recording: Recording): void {
   });
 }
 
+/** What the logs of a recording show; null if it is not from logs, or from an earlier version. */
+export function answerOf({ answer }: Recording): Answer | null {
+  return answer.length > 0 ? fromBinary(AnswerSchema, answer) : null;
+}
+
 const ownCapabilities = [Capability.PLAY, Capability.STEP, Capability.GO_BACK];
 
 export class RecordingSource implements Source {
@@ -93,6 +105,8 @@ export class RecordingSource implements Source {
   readonly #recording: Recording;
   readonly playback: Playback;
   readonly knownPosition = null;
+  /** With the page's numbers for the events of this recording. */
+  readonly answer: Answer | null;
 
   constructor(recording: Recording, viewer: Viewer, listener: PlaybackListener) {
     this.#viewer = viewer;
@@ -101,6 +115,22 @@ export class RecordingSource implements Source {
     const buffer = new EventBuffer(2 * eventsMax);
     buffer.addSegments(recording.segments);
     this.playback = new Playback(viewer, listener, false, buffer);
+    this.answer = answerOf(recording);
+    if (this.answer) this.#renumber(this.answer);
+  }
+
+  /** After a gap, the page has its own numbers. An event in a gap gets 0. */
+  #renumber(answer: Answer): void {
+    const { segments } = this.#recording;
+    const own = this.playback.buffer.segmentsFrom();
+    const renumbered = (seq: bigint): bigint => {
+      const at = segments.findLastIndex(({ keyframe }) => keyframe && keyframe.seq < seq);
+      const after = seq - (segments[at]?.keyframe?.seq ?? 0n);
+      return at >= 0 && after <= segments[at].events.length ? own[at].keyframe.seq + after : 0n;
+    };
+    for (const finding of answer.findings.filter(({ recording }) => recording === answer.recording)) {
+      for (const place of [finding, ...finding.evidence]) place.seq = renumbered(place.seq);
+    }
   }
 
   start(): void {
@@ -118,7 +148,8 @@ export class RecordingSource implements Source {
   /** The recording as it can be saved again. */
   get saved(): Recording {
     const { version, hello, wallMicros, metrics, notes } = this.#recording;
-    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, segments: this.playback.buffer.segmentsFrom() });
+    const answer = this.answer ? toBinary(AnswerSchema, this.answer) : undefined;
+    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, answer, segments: this.playback.buffer.segmentsFrom() });
   }
 
   get events(): KnownEvents | null {

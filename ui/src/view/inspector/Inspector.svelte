@@ -61,7 +61,8 @@
   function messageRows(m: Message): Row[] {
     const rows: Row[] = [
       ["content", messageDetail(m)],
-      ["etcd/raft type", messageTypeName(m.type)],
+      // TiKV's raft library has other names.
+      ...(session.hello?.live?.hidden.includes("TiKV") ? [] : [["etcd/raft type", messageTypeName(m.type)] as const]),
       ...(m.term > 0 ? [["term", m.term] as const] : []),
       ...(session.regions.length > 1 && m.regionId > 0 ? [["region", m.regionId] as const] : []),
     ];

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { router } from "../navigation/router.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import LessonText from "./LessonText.svelte";
   import { learn } from "./learn.svelte";
@@ -49,6 +50,7 @@
     <button bind:this={wayOn} class="btn primary" type="button" onclick={() => goOn("")}>{step.button || "Next"}</button>
   {/if}
   <button class="as-link skip" type="button" onclick={openPlayground}>Skip</button>
+  <button class="as-link skip logs" type="button" onclick={() => (dialogs.files = true)}>Explain logs of etcd or TiKV</button>
 </div>
 
 <style>
@@ -96,6 +98,11 @@
     top: 1rem;
     right: 1.2rem;
     font-size: 1.1rem;
+  }
+
+  .logs {
+    right: auto;
+    left: 1.2rem;
   }
 
   @media (max-width: 640px) {

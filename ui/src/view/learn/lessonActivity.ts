@@ -2,10 +2,10 @@
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/route";
+import { isLessonFile } from "../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
 import { Simulation } from "../../source/simulation/simulation";
 import { StateViewer } from "../../source/stateViewer";
-import { isLessonFile } from "../navigation/openFiles";
 import type { Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
 import { preferences } from "../session/preferences.svelte";

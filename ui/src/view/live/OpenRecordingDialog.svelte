@@ -1,5 +1,6 @@
-<!-- Opens a recording, a run or the logs of an etcd cluster. -->
+<!-- Opens logs of etcd or TiKV, a recording or a run. -->
 <script lang="ts">
+  import { filesOfChosenFolder, pastedFile } from "../../source/files/chosenFiles";
   import { openFiles } from "../navigation/openFiles";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -7,7 +8,14 @@
   import Dialog from "../widgets/Dialog.svelte";
   import { openedRecording } from "./openedRecording.svelte";
 
+  const editedCharactersMax = 200_000;
+  const touch = matchMedia("(pointer: coarse)").matches;
+
   let error = $state("");
+  let text = $state("");
+  let filesInput: HTMLInputElement | undefined = $state();
+  let folderInput: HTMLInputElement | undefined = $state();
+  const isReading = $derived(openedRecording.reading !== null);
   const id = $props.id();
 
   $effect(() => {
@@ -19,30 +27,60 @@
     dialogs.files = false;
   }
 
-  async function open(files: FileList | null): Promise<void> {
+  async function open(files: readonly File[]): Promise<void> {
     error = "";
-    if (files?.length) error = await openFiles([...files], true);
+    if (files.length > 0) error = await openFiles(files, true);
+    if (!dialogs.files) text = "";
+  }
+
+  function choose({ currentTarget: input }: { currentTarget: HTMLInputElement }): void {
+    const files = [...(input.files ?? [])];
+    // The same choice can be made again.
+    input.value = "";
+    void open(input.webkitdirectory ? filesOfChosenFolder(files) : files);
+  }
+
+  function explain(): void {
+    if (text.trim()) void open([pastedFile(text)]);
+    else error = "Paste some lines first, or choose files.";
+  }
+
+  /** A text area takes seconds to lay out a whole log, so that is explained at once. */
+  function onpaste(event: ClipboardEvent): void {
+    const pasted = event.clipboardData?.getData("text") ?? "";
+    if (pasted.length <= editedCharactersMax) return;
+    event.preventDefault();
+    void open([pastedFile(text ? `${text}\n${pasted}` : pasted)]);
   }
 </script>
 
-<Dialog bind:open={() => dialogs.files, close} title="Open a recording or logs">
+<Dialog bind:open={() => dialogs.files, close} title="Explain logs">
   <p>
-    <b>Logs of etcd</b>, such as those of a Kubernetes cluster: the page shows why the leader changed, vote by vote. Take the logs of all members if
-    you can.{#if !session.contributed("isWatched")}{" "}They do not leave this browser.{/if}
+    The page reads logs of <b>etcd</b> or <b>TiKV</b>, and says what went wrong and what to do next. A few lines can be enough, and the logs of all
+    members are best.
+    {session.contributed("isWatched") ? "Your class will see what you open, with names and addresses." : "They do not leave this browser."}
   </p>
-  <p><b>A recording</b> contains the events of a live cluster, and plays without a server. An exported run opens in the simulation.</p>
-  {#if session.contributed("isWatched")}<p>Your class will see what you open, with names and addresses.</p>{/if}
-  <div>
-    <label for={id}>Files</label>
-    <input
-      {id}
-      class="field"
-      type="file"
-      multiple
-      disabled={openedRecording.reading !== null}
-      aria-describedby={error ? `${id}-wrong` : undefined}
-      onchange={(e) => void open(e.currentTarget.files)}
-    />
+  <!-- svelte-ignore a11y_autofocus -->
+  <textarea
+    class="field mono"
+    rows="7"
+    wrap="off"
+    spellcheck="false"
+    autocapitalize="off"
+    autofocus={!touch}
+    aria-label="Lines of a log"
+    placeholder="Paste lines of a log here"
+    aria-describedby={error ? `${id}-wrong` : undefined}
+    bind:value={text}
+    {onpaste}
+    onkeydown={(e) => e.key === "Enter" && (e.ctrlKey || e.metaKey) && explain()}
+  ></textarea>
+  <div class="button-row">
+    <button class="btn primary" type="button" disabled={isReading} onclick={explain}>Explain</button>
+    <button class="btn" type="button" disabled={isReading} onclick={() => filesInput?.click()}>Choose files…</button>
+    <button class="btn" type="button" disabled={isReading} onclick={() => folderInput?.click()}>Choose a folder…</button>
+    <input bind:this={filesInput} type="file" multiple hidden aria-label="Files" onchange={choose} />
+    <input bind:this={folderInput} type="file" webkitdirectory hidden aria-label="Folder" onchange={choose} />
   </div>
   {#if openedRecording.reading !== null}
     <div class="reading">
@@ -51,29 +89,18 @@
     </div>
   {/if}
   {#if error}<p id="{id}-wrong" class="bad" role="alert">{error}</p>{/if}
-  <p class="muted">You can also drop files anywhere on the page.</p>
+  <p class="muted">You can also drop files, folders and archives anywhere on the page. A saved recording or an exported run opens in the same way.</p>
 </Dialog>
 
 <style>
   p {
     margin: 0;
-    max-width: 30rem;
+    overflow-wrap: anywhere;
   }
 
-  input::file-selector-button {
-    margin-right: 0.7rem;
-    padding: 0.25rem 0.6rem;
-    border: 1px solid var(--line-strong);
-    border-radius: 0.45rem;
-    background: var(--raised);
-    color: var(--text);
-    font: inherit;
-    cursor: pointer;
-  }
-
-  label {
-    display: block;
-    margin-bottom: 0.3rem;
+  textarea {
+    font-size: 0.85rem;
+    resize: vertical;
   }
 
   .reading {

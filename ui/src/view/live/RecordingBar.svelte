@@ -11,7 +11,7 @@
   import { downloadRecording } from "./liveConnection.svelte";
   import { openedRecording } from "./openedRecording.svelte";
 
-  const { opened, shown, saved, isFromLogs } = openedRecording;
+  const { opened, shown, saved, isFromLogs, hasEvents, hasTimes, hasDate } = openedRecording;
   const { segments, wallMicros } = shown!;
   const first = segments[0].keyframe!.timeMicros;
   const last = segments[segments.length - 1];
@@ -20,6 +20,8 @@
   const began = new Date(Number((wallMicros + first) / 1000n));
   // Other times are as in the logs.
   const when = isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString() : "unknown date";
+  const facts = [...(hasDate ? [when] : []), ...(hasTimes ? [formatDuration(Number(end - first))] : []), ""].join(", ");
+  const titles = opened!.clusters.map((cluster, at) => opened!.answers[at]?.title || cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))).join(", "));
   let saving = $state(false);
   let anonymous = $state(false);
 
@@ -33,15 +35,17 @@
   <span class="chip">{isFromLogs ? "From logs" : "Recording"}</span>
   <span class="name">{session.activity.title}</span>
   {#if opened!.clusters.length > 1}
-    <select class="field" aria-label="Cluster" onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
+    <select class="field" aria-label={titles[0].startsWith("region ") ? "Region" : "Cluster"} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
       {#each opened!.clusters as cluster, at (at)}
-        <option selected={cluster === shown}>{cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))).join(", ")}</option>
+        <option selected={cluster === shown}>{titles[at]}</option>
       {/each}
     </select>
   {/if}
-  <span class="muted">
-    {when}, {formatDuration(Number(end - first))}, {formatCount(session.headSeq)} events{gapEvents > 0 ? `; ${formatCount(gapEvents)} more were not recorded` : ""}
-  </span>
+  {#if hasEvents || !isFromLogs}
+    <span class="muted">
+      {facts}{formatCount(session.headSeq)} events{gapEvents > 0 ? `; ${formatCount(gapEvents)} more were not recorded` : ""}
+    </span>
+  {/if}
   <span class="gap"></span>
   {#if !session.contributed("follows")}
     {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>Save recording…</button>{/if}

@@ -1,13 +1,16 @@
-/** A recording as an activity, from its file or from logs of etcd. The file of a run leads to the playground. */
-import { formatList, showClockTimes } from "../../model/format";
+/** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
+import { showClockTimes } from "../../model/format";
 import type { Route } from "../../model/route";
+import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
+import { pastedName } from "../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
 import { FileProblem } from "../../source/files/packedFile";
 import { readSavedFile, runText, type SavedFile } from "../../source/files/savedFile";
 import { binaryProblem } from "../../source/files/savedText";
-import { readLogs, type ReadLogs } from "../../source/logs/readLogs";
-import { parseRecording, RecordingError, RecordingSource } from "../../source/recording/recording";
+import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
+import { describeUnused, someNames } from "../../source/logs/unusedFiles";
+import { answerOf, parseRecording, RecordingError, RecordingSource } from "../../source/recording/recording";
 import { parseRun } from "../../source/runs/runFile";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
@@ -18,10 +21,11 @@ import { session } from "../session/session.svelte";
 import LeaderChanges from "./LeaderChanges.svelte";
 import { realCluster } from "./liveActivity";
 import { liveConnection } from "./liveConnection.svelte";
-import { openedRecording, type Opened } from "./openedRecording.svelte";
+import LogAnswer from "./LogAnswer.svelte";
+import { hasEvents, openedRecording, type Opened } from "./openedRecording.svelte";
 import RecordingBar from "./RecordingBar.svelte";
 
-type Found = Pick<Opened, "clusters" | "problems">;
+type Found = Pick<Opened, "clusters" | "problems" | "readRange">;
 
 export async function findRecording(route: Route & { kind: "recording" }, signal: AbortSignal): Promise<Place | string> {
   let { opened } = openedRecording;
@@ -30,14 +34,14 @@ export async function findRecording(route: Route & { kind: "recording" }, signal
     if (!files) return filesGone;
     const found = await read(files, signal);
     if (typeof found === "string" || "route" in found) return found;
-    opened = { ...found, id: route.file, files };
+    opened = { ...found, id: route.file, files, answers: found.clusters.map(answerOf) };
   }
   const cluster = Math.min(route.cluster, opened.clusters.length - 1);
   return { route: { ...route, cluster }, activity: recordingActivity(opened, opened.clusters[cluster]) };
 }
 
 async function read(files: readonly File[], signal: AbortSignal): Promise<Found | Place | string> {
-  if (files.length !== 1) return openLogs(files, signal);
+  if (files.length !== 1 || files[0].name.includes("/")) return openLogs(files, signal);
   const { name } = files[0];
   const mayBeLog = !name.endsWith(".raftplay");
   const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
@@ -85,45 +89,65 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem = "
   try {
     result = await readLogs(files, (share) => (openedRecording.reading = share), signal);
   } catch (error) {
-    if (problem) return `${files[0].name} ${problem}.`;
     if (error instanceof RangeError) return `${error.message}.`;
+    if (problem) return `${files[0].name} ${problem}.`;
     return `The logs could not be read (${error instanceof Error ? error.message : String(error)}). Try again.`;
   } finally {
     if (!signal.aborted) end();
   }
-  const { recordings, unrecognized, damaged } = result;
-  if (recordings.length === 0) {
-    if (unrecognized.length < files.length)
-      return "These logs have lines of etcd, but none that shows a member or a leader. Add logs from before the change.";
-    if (problem) return `${files[0].name} ${problem}.`;
-    return `${formatList(unrecognized)} ${unrecognized.length === 1 ? "is neither a recording nor a log" : "are neither recordings nor logs"} of etcd.`;
-  }
-  const problems = [
-    ...(unrecognized.length > 0 ? [`There are no lines of etcd in ${formatList(unrecognized)}.`] : []),
-    ...(damaged.length > 0 ? [`${formatList(damaged)} could only be read in part.`] : []),
-  ];
-  return { clusters: recordings, problems: problems.join(" ") };
+  const { recordings, plain, ignored, failures, hasLines } = result;
+  const problems = describeUnused(result);
+  if (recordings.length > 0) return { clusters: recordings, problems, readRange: (...range) => readRange(files, plain, ...range) };
+  if (hasLines) return "These logs have no line that shows a member or a leader. Add logs from before the change.";
+  const { name } = files[0];
+  if (name === pastedName && files.length === 1) return "There are no lines of etcd or TiKV in the text that you pasted.";
+  // Of a single file, more is known than that it has no lines.
+  const isSingle = files.length === 1 && failures.length === 0 && ignored.length <= 1;
+  if (isSingle) return `${name} ${problem || "is neither a recording nor a log of etcd or TiKV"}.`;
+  return problems || `There are no lines of etcd or TiKV in ${titleOf(files)}.`;
+}
+
+/** Names a folder instead of its files. */
+const titleOf = (files: readonly File[]): string => someNames([...new Set(files.map(({ name }) => name.split("/")[0]))]);
+
+/** The finding that the user has asked for, or else the most important one. In the other recordings, it is the first that they show. */
+function firstFinding({ findings, recording }: Answer, opened: Opened): number {
+  const { wantedFinding } = openedRecording;
+  openedRecording.wantedFinding = null;
+  if (opened.answers[0]?.recording === recording) return wantedFinding ?? 0;
+  return (
+    wantedFinding ??
+    Math.max(
+      0,
+      findings.findIndex((finding) => finding.recording === recording && finding.seq > 0n),
+    )
+  );
 }
 
 function recordingActivity(opened: Opened, recording: Recording): Activity {
   const viewer = new StateViewer();
   const source = new RecordingSource(recording, viewer, { positionChanged: () => {}, eventsSkipped: () => {} });
-  const isFromLogs = recording.notes.length > 0;
+  const { answer } = source;
+  const isFromLogs = answer !== null || recording.notes.length > 0;
+  const isAlone = answer !== null && !hasEvents(recording);
   return {
     ...realCluster,
     words: { ...realCluster.words, inPast: "paused in the past", noCommands: "You cannot send commands to a recording." },
-    title: formatList(opened.files.map((file) => file.name)),
+    title: titleOf(opened.files),
     source,
     viewer,
     bar: RecordingBar,
-    explanation: isFromLogs ? LeaderChanges : undefined,
+    explanation: answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined,
+    card: isAlone ? { component: LogAnswer, label: "Answer", layout: "alone" } : undefined,
+    guided: isAlone,
     operations: [],
     enter(signal) {
-      Object.assign(openedRecording, { opened, shown: recording, saved: () => source.saved });
+      Object.assign(openedRecording, { opened, shown: recording, answer, saved: () => source.saved });
+      if (answer) openedRecording.finding = firstFinding(answer, opened);
       liveConnection.metrics = recording.metrics;
       signal.addEventListener("abort", () => {
         source.stop();
-        openedRecording.opened = openedRecording.shown = null;
+        openedRecording.opened = openedRecording.shown = openedRecording.answer = null;
         liveConnection.metrics = [];
         showClockTimes(0);
       });
@@ -131,14 +155,16 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       source.start();
       if (opened.problems) session.notice = { tone: "info", sentence: opened.problems };
       if (!isFromLogs) return;
-      // It begins with the newest change of leader.
-      showClockTimes(Number(recording.wallMicros));
+      if (openedRecording.hasTimes) showClockTimes(Number(recording.wallMicros));
+      // It begins with the finding that is open, or else with the newest change of leader.
+      const finding = answer?.findings.at(openedRecording.finding);
+      const found = finding?.recording === answer?.recording ? Number(finding?.seq ?? 0) : 0;
       const events = source.events!;
       const last = events
         .eventsBetween(events.startSeq, events.lastSeq)
         .findLast((e) => e.body.case === "foundInLog" && e.body.value.leaderChange.length > 0);
       session.pause();
-      void session.seek(last ? Number(last.seq) : events.lastSeq);
+      void session.seek(found || (last ? Number(last.seq) : events.lastSeq));
     },
   };
 }

@@ -1,16 +1,23 @@
-/** Opens a lesson, a recording, a run or logs, wherever they were chosen or dropped. */
+/** Opens a lesson, a recording, a run or logs, wherever they were chosen, dropped or pasted. */
 import type { Route } from "../../model/route";
+import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../source/files/chosenFiles";
 import { addFiles } from "../../source/files/keptFiles";
 import { session } from "../session/session.svelte";
 import { router } from "./router.svelte";
 
-/** Notepad adds .txt. */
-export const isLessonFile = ({ name }: File): boolean => /\.(md|markdown)(\.txt)?$/i.test(name);
-
 /** Resolves with a sentence if they cannot be opened. quiet: the caller shows it. */
 export function openFiles(files: readonly File[], quiet = false): Promise<string> {
-  const file = addFiles(files);
+  const lesson = asLesson(files);
+  const file = addFiles(lesson ?? files);
   session.contributed("filesOpened")?.(file);
-  const route: Route = files.some(isLessonFile) ? { kind: "learn", name: "", step: 0, file } : { kind: "recording", file, cluster: 0 };
+  const route: Route = lesson ? { kind: "learn", name: "", step: 0, file } : { kind: "recording", file, cluster: 0 };
   return router.navigate(route, { quiet });
+}
+
+/** Opens pasted text, or dropped files and folders. signal: the user has moved on. */
+export async function openGiven(given: string | readonly Dropped[], signal: AbortSignal): Promise<void> {
+  const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
+  if (signal.aborted) return;
+  if (files.length > 0) await openFiles(files);
+  else session.notice = { tone: "bad", sentence: "That folder has no files." };
 }

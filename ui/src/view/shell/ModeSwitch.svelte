@@ -1,4 +1,4 @@
-<!-- Chooses what the page shows: lessons, a simulation, a live cluster or a recording. -->
+<!-- Chooses what the page shows: lessons, a simulation, a live cluster, or logs and recordings. -->
 <script lang="ts">
   import { formatRoute, lessonRoute, ownRun, type Route } from "../../model/route";
   import { isStaticSite } from "../../source/staticSite";
@@ -10,7 +10,7 @@
     { kind: "learn", name: "Learn", short: "Learn", open: () => go(lessonRoute()) },
     { kind: "playground", name: "Simulation", short: "Simulation", open: () => go(shown === "playground" ? ownRun : router.playground) },
     { kind: "live", name: "Live cluster", short: "Live", open: () => shown !== "live" && go({ kind: "live" }) },
-    { kind: "recording", name: "Recording", short: "Recording", open: () => (dialogs.files = !session.isHeld()) },
+    { kind: "recording", name: "Explain logs", short: "Explain logs", open: () => (dialogs.files = !session.isHeld()) },
   ].filter(({ kind }) => kind !== "live" || !isStaticSite);
   const shown = $derived(router.route.kind === "class" ? "live" : router.route.kind);
 

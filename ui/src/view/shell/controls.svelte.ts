@@ -1,7 +1,8 @@
-/** What keys, menus and dropped files do, wherever they come from. */
+/** What keys, menus, dropped files and pasted text do, wherever they come from. */
 import { crashStore, restartStore } from "../../model/actions/builders";
 import type { Selection } from "../../model/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import type { Dropped } from "../../source/files/chosenFiles";
 import { loadAdvice } from "../../source/staticSite";
 import { preferences } from "../session/preferences.svelte";
 import { reference } from "../session/reference.svelte";
@@ -29,12 +30,23 @@ export function selectOnStage(selection: Selection): void {
 
 /** Opens a lesson, a recording or logs that are dropped anywhere on the page. */
 export function ondrop(event: DragEvent): void {
-  const files = [...(event.dataTransfer?.files ?? [])];
-  if (files.length === 0) return;
+  const items = [...(event.dataTransfer?.items ?? [])].filter(({ kind }) => kind === "file");
+  if (items.length === 0) return;
   event.preventDefault();
+  open(items.map((item) => ({ file: item.getAsFile(), entry: item.webkitGetAsEntry() })));
+}
+
+/** Explains lines with times that are pasted where nothing takes text. A class would see them, so a teacher has to use the dialog. */
+export function onpaste({ target, clipboardData }: ClipboardEvent): void {
+  const text = clipboardData?.getData("text") ?? "";
+  const isTaken = document.querySelector("dialog[open]") ?? (target instanceof Element && target.closest("input, textarea"));
+  if (!isTaken && !session.contributed("isWatched") && /\d\d:\d\d:\d\d|"ts":|at term \d/.test(text)) open(text);
+}
+
+function open(given: string | readonly Dropped[]): void {
   const { signal } = session;
   import("../navigation/openFiles").then(
-    ({ openFiles }) => (signal.aborted ? "" : openFiles(files)),
+    ({ openGiven }) => openGiven(given, signal),
     () => (session.notice = { tone: "bad", sentence: `A part of the page could not be loaded. ${loadAdvice}` }),
   );
 }

@@ -1,0 +1,18 @@
+<!-- Advice or a note about logs, with its commands as code. -->
+<script lang="ts">
+  import { textParts } from "../../model/adviceText";
+
+  const { text, hasLinks = false }: { text: string; hasLinks?: boolean } = $props();
+</script>
+
+{#each textParts(text, hasLinks) as part, at (at)}
+  {#if part.kind === "code"}<code>{part.text}</code>
+  {:else if part.kind === "link"}<a class="as-link" href={part.text} target="_blank" rel="noreferrer">{part.text}</a>
+  {:else}{part.text}{/if}
+{/each}
+
+<style>
+  code {
+    font: 0.925rem/1.4 var(--mono);
+  }
+</style>
