@@ -381,6 +381,13 @@
     }
   }
 
+  /* The answer about logs is what the user has come for. */
+  @media (min-width: 861px) and (max-width: 1180px) {
+    .app:has(> .explained :global(#answer-title)) {
+      grid-template-columns: 35vw minmax(0, 1fr) 250px;
+    }
+  }
+
   /* Two stages need the room of the panels on the left, whose actions are also in the stores' menus. */
   @media (min-width: 861px) and (max-width: 1180px) {
     .comparing .cluster {

@@ -18,6 +18,8 @@ const scope = globalThis as unknown as {
   };
 };
 
+/** Each read waits for another process. */
+const sliceBytes = 4 << 20;
 const progressMillisMin = 50;
 
 const respond = (response: LogsResponse) => self.postMessage(response);
@@ -33,15 +35,17 @@ self.onmessage = async ({ data }: MessageEvent<LogsRequest>) => {
 
 function* slices(file: File, onread?: (bytes: number) => void): Pieces {
   const reader = new scope.FileReaderSync();
-  for (let at = 0; at < file.size; at += pieceBytes) {
+  for (let at = 0; at < file.size; at += sliceBytes) {
     let slice: Uint8Array;
     try {
-      slice = new Uint8Array(reader.readAsArrayBuffer(file.slice(at, at + pieceBytes)));
+      slice = new Uint8Array(reader.readAsArrayBuffer(file.slice(at, at + sliceBytes)));
     } catch {
       throw new FileProblem("cannot be read, or has changed since it was chosen: choose it again");
     }
-    onread?.(at + slice.length);
-    yield slice;
+    for (let from = 0; from < slice.length; from += pieceBytes) {
+      onread?.(at + from);
+      yield slice.subarray(from, from + pieceBytes);
+    }
   }
 }
 

@@ -22,7 +22,7 @@ export function someNames(names: readonly string[]): string {
 }
 
 /** A sentence for each kind of failure, and one for all files without lines. */
-export function describeUnused({ ignored, failures }: UnusedFiles): string {
+export function describeUnused({ ignored, failures }: UnusedFiles): { problems: string; ignored: string } {
   const sentences = [...new Set(failures.map(({ problem }) => problem))].map((problem) => {
     const [{ name }, ...others] = failures.filter((failure) => failure.problem === problem);
     const subject = others.length > 0 ? `${name}, like ${moreFiles(others.length)},` : name;
@@ -30,6 +30,5 @@ export function describeUnused({ ignored, failures }: UnusedFiles): string {
   });
   const failed = new Set(failures.map(({ name }) => name));
   const names = ignored.filter((name) => !failed.has(name));
-  if (names.length > 0) sentences.push(`There are no lines of etcd or TiKV in ${someNames(names)}.`);
-  return sentences.join(" ");
+  return { problems: sentences.join(" "), ignored: names.length > 0 ? `There are no lines of etcd or TiKV in ${someNames(names)}.` : "" };
 }

@@ -60,8 +60,8 @@
     flex-direction: column;
     align-items: center;
     gap: 0.6rem;
-    min-height: 11.5rem;
-    padding: 2.2rem 5rem 0.5rem;
+    min-height: 12.3rem;
+    padding: 3rem 5rem 0.5rem;
     font-size: 1.3rem;
     text-align: center;
   }

@@ -15,14 +15,19 @@
   let copied = $state.raw({ text: "", sentence: "" });
 
   async function copy(): Promise<void> {
+    let isCopied = true;
     try {
       await navigator.clipboard.writeText(text);
-      copied = { text, sentence: "Copied." };
     } catch {
       field?.focus();
       field?.select();
-      copied = { text, sentence: "The browser did not allow that. The text is selected, so you can copy it yourself." };
+
+      isCopied = document.execCommand("copy");
     }
+    copied = {
+      text,
+      sentence: isCopied ? "Copied." : "The browser did not allow that. The text is selected, so you can copy it yourself.",
+    };
   }
 
   function show(): void {

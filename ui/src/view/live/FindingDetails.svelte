@@ -31,10 +31,9 @@
 
   async function open(line: Evidence): Promise<void> {
     const seq = seqOf(line);
-    if (seq > 0) {
-      void session.seek(seq);
-      sharedSelection.select({ kind: "event", seq });
-    }
+    if (seq > 0) void session.seek(seq);
+    // On a small screen, the event's details would cover the lines of the log.
+    if (seq > 0 && matchMedia("(min-width: 861px)").matches) sharedSelection.select({ kind: "event", seq });
     reading.abort();
     const { signal } = (reading = new AbortController());
     const readRange = openedRecording.opened?.readRange;

@@ -1,6 +1,7 @@
 <!-- What the logs show, as `raftplay explain` says it: the findings in their order, of which one is open, and the notes. -->
 <script lang="ts">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
+  import { tick } from "svelte";
   import { formatCount } from "../../model/format";
   import type { Answer, Finding } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { router } from "../navigation/router.svelte";
@@ -33,6 +34,9 @@
     open = open === at ? -1 : at;
     const seq = at === allChanges ? changes.at(-1)?.seq : seqHere(findings[at], findings[at].seq);
     if (open === at && seq) void session.seek(seq);
+    // The finding that closes may have been above it.
+    const summary = event.currentTarget as HTMLElement;
+    void tick().then(() => summary.scrollIntoView({ block: "nearest" }));
   }
 
   function show(at: number): void {
@@ -67,6 +71,7 @@
     <h2 id="answer-title">What the logs show</h2>
     <CopyAnswer />
   </header>
+  {#if findings.length > 1}<p class="muted">There are {findings.length} findings. The most important one comes first.</p>{/if}
   {#each findings as finding, at (at)}
     {#if findings.length === 1 && !hasOtherChanges}
       <p class="sentence">{finding.text}</p>
@@ -90,6 +95,7 @@
     </details>
   {/if}
   {#each notes as text, at (at)}<p class="muted"><AdviceText {text} /></p>{/each}
+  {#if opened?.ignored}<p class="muted">{opened.ignored}</p>{/if}
 </section>
 
 <style>
@@ -132,6 +138,7 @@
   }
 
   summary {
+    scroll-margin: 0.6rem;
     display: flex;
     gap: 0.3rem;
     overflow-wrap: anywhere;

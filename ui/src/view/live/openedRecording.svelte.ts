@@ -13,6 +13,8 @@ export interface Opened {
   readonly readRange?: (name: string, from: number, to: number, signal: AbortSignal) => Promise<Uint8Array>;
   /** What could not be read, in sentences. */
   readonly problems: string;
+  /** A sentence about the files that are no logs. */
+  readonly ignored?: string;
 }
 
 export const hasEvents = ({ segments }: Recording): boolean => segments.some(({ events }) => events.length > 0);

@@ -25,7 +25,7 @@ import LogAnswer from "./LogAnswer.svelte";
 import { hasEvents, openedRecording, type Opened } from "./openedRecording.svelte";
 import RecordingBar from "./RecordingBar.svelte";
 
-type Found = Pick<Opened, "clusters" | "problems" | "readRange">;
+type Found = Pick<Opened, "clusters" | "problems" | "ignored" | "readRange">;
 
 export async function findRecording(route: Route & { kind: "recording" }, signal: AbortSignal): Promise<Place | string> {
   let { opened } = openedRecording;
@@ -96,15 +96,15 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem = "
     if (!signal.aborted) end();
   }
   const { recordings, plain, ignored, failures, hasLines } = result;
-  const problems = describeUnused(result);
-  if (recordings.length > 0) return { clusters: recordings, problems, readRange: (...range) => readRange(files, plain, ...range) };
+  const unused = describeUnused(result);
+  if (recordings.length > 0) return { clusters: recordings, ...unused, readRange: (...range) => readRange(files, plain, ...range) };
   if (hasLines) return "These logs have no line that shows a member or a leader. Add logs from before the change.";
   const { name } = files[0];
   if (name === pastedName && files.length === 1) return "There are no lines of etcd or TiKV in the text that you pasted.";
   // Of a single file, more is known than that it has no lines.
   const isSingle = files.length === 1 && failures.length === 0 && ignored.length <= 1;
   if (isSingle) return `${name} ${problem || "is neither a recording nor a log of etcd or TiKV"}.`;
-  return problems || `There are no lines of etcd or TiKV in ${titleOf(files)}.`;
+  return `${unused.problems} ${unused.ignored}`.trim() || `There are no lines of etcd or TiKV in ${titleOf(files)}.`;
 }
 
 /** Names a folder instead of its files. */
