@@ -8,11 +8,13 @@ import (
 
 // Change is a new leadership, or the loss of a leader that had not ended when the logs ended.
 type Change struct {
-	// At is when the new leader took over, in microseconds since 1970, or 0 if there was none.
+	// At is when the new leader took over, in microseconds since 1970, or 0 if there was none or the lines have no times.
 	At int64
 	// From and To are the names of members, or their IDs. From is empty if the logs begin too late to show it.
 	From, To string
 	Term     uint64
+	// Region is that of TiKV, or 0.
+	Region uint64
 	// WithoutLeader is the time between the last moment when the old leader could serve and At, or the end of the logs.
 	WithoutLeader time.Duration
 	// Estimated is set if no line shows when that time began: followers notice only after an election timeout.
@@ -27,6 +29,8 @@ type Change struct {
 	old, next *leadership // or nil
 	// seenLater is set if no log is from a member that followed the change: one found the new leader when it ran again, or was reached again.
 	seenLater bool
+	// noticed is the first sign that members had no leader, or nil.
+	noticed *event
 	// atMost: WithoutLeader is the longest time that the logs allow.
 	atMost bool
 }
@@ -39,8 +43,8 @@ type Evidence struct {
 	Member string
 	Text   string
 
-	cluster *cluster
-	event   *event
+	member *member // or nil
+	event  *event
 }
 
 // aftermath is for how long after a change the old leader's lines may still explain it.
@@ -58,12 +62,18 @@ type situation struct {
 	reaction []*event
 }
 
-// Changes explains the changes of leader in all logs, in order of time. Call it once, after all files.
+// Changes explains the changes of leader in all logs, in order of time. Call it after all files.
 func (l *Logs) Changes() []Change {
 	var changes []Change
-	l.found = l.clusters()
+	if l.names == nil {
+		l.collectSources()
+		l.found = append(l.etcdClusters(), l.tikvClusters()...)
+		for _, c := range l.found {
+			c.prepare()
+		}
+	}
 	for _, c := range l.found {
-		histories := c.leaderships()
+		histories := c.histories
 		for i, history := range histories {
 			for j, next := range history {
 				if next.won == nil || next.first && j == 0 {
@@ -83,7 +93,7 @@ func (l *Logs) Changes() []Change {
 		}
 	}
 	slices.SortStableFunc(changes, func(a, b Change) int {
-		return cmp.Or(cmp.Compare(min(a.At, 1), min(b.At, 1))*-1, cmp.Compare(a.At, b.At))
+		return cmp.Or(oneIf(a.next == nil)-oneIf(b.next == nil), cmp.Compare(a.At, b.At))
 	})
 	return changes
 }
@@ -108,6 +118,9 @@ func (c *cluster) lostForGood(last *leadership) (end int64) {
 		others--
 	}
 	dead, _ := (&situation{cluster: c, old: last, at: end}).down(last.leader, end)
+	if c.program == tikv && !without[last.leader] {
+		return 0 // Followers of a region that hibernates campaign to wake it.
+	}
 	if without[last.leader] || others > c.voters/2 || others > 0 && dead != nil {
 		return end
 	}
@@ -125,14 +138,18 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 		s.from = c.members[old.leader]
 	}
 	s.findNotice()
-	change := Change{WithoutLeader: -1, Term: s.old.term, cluster: c, old: old, next: next}
+	change := Change{WithoutLeader: -1, Term: s.old.term, Region: c.region, cluster: c, old: old, next: next}
 	if next != nil {
-		change.At, change.To, change.Term = at, c.members[next.leader].name, next.term
+		change.At, change.To, change.Term = at*int64(oneIf(isTime(at))), c.members[next.leader].name, next.term
 	}
-	f := &finding{causes: []Cause{Unknown}, reason: "had lost its leadership for a reason that these logs do not show"}
+	f := &diagnosis{causes: []Cause{Unknown}, reason: unknownReason}
 	if s.from != nil {
 		change.From = s.from.name
-		for _, rule := range rules {
+		tried := rules
+		if c.program == tikv {
+			tried = tikvRules
+		}
+		for _, rule := range tried {
 			if result := rule.applies(s); result != nil {
 				f = result
 				break
@@ -146,31 +163,65 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 		change.atMost = since != 0
 		since = cmp.Or(since, s.lastContact())
 	}
-	change.seenLater = next != nil && next.won.kind == found && !s.observed() &&
-		(s.restarted(next.won.member) || next.won.member == s.old.leader && s.first(transferring) == nil)
-	change.WithoutLeader = duration(max(at-max(since, s.old.at), 0))
+	change.seenLater, change.noticed = s.isSeenLater(), s.noticed
+	change.WithoutLeader = duration(max(at-max(since, s.old.at), 0) * int64(oneIf(isTime(at))))
 
 	lines := append(f.evidence, s.noticed)
 	if next != nil {
 		lines = append(lines, next.won)
 	}
+	change.Evidence = c.evidence(lines...)
+	return change
+}
+
+const unknownReason = "had lost its leadership for a reason that these logs do not show"
+
+// evidence returns lines in order of time, each once. Those that are nil are left out.
+func (c *cluster) evidence(lines ...*event) []Evidence {
 	lines = slices.DeleteFunc(lines, func(e *event) bool { return e == nil })
-	slices.SortStableFunc(lines, func(a, b *event) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(lines, func(a, b *event) int {
+		if a.at == b.at && a.source == b.source {
+			return cmp.Compare(a.line, b.line)
+		}
+		return cmp.Compare(a.at, b.at)
+	})
+	var evidence []Evidence
 	for i, e := range lines {
-		if !slices.Contains(lines[:i], e) {
-			change.Evidence = append(change.Evidence, Evidence{
-				File: e.source.file.name, Line: e.line, At: e.at, Member: c.members[e.member].name, Text: e.text, cluster: c, event: e,
-			})
+		if slices.ContainsFunc(lines[:i], func(old *event) bool { return old.source == e.source && old.line == e.line && old.text == e.text }) {
+			continue
+		}
+		line := Evidence{File: e.source.file.name, Line: e.line, At: e.at, Text: e.text, event: e}
+		if m := cmp.Or(c.members[e.member], e.source.owner); m != nil {
+			line.Member, line.member = m.name, m
+		}
+		evidence = append(evidence, line)
+	}
+	return evidence
+}
+
+// isSeenLater reports whether the next leader may have been elected long before the line that shows it.
+func (s *situation) isSeenLater() bool {
+	if s.next == nil || s.next.won.kind != found {
+		return false
+	}
+	reporter := s.members[s.next.won.member]
+	if s.from != nil && s.restarted(reporter.id) && !s.observed() {
+		return true
+	}
+	for _, e := range s.since(s.events, s.next.at-2*s.timeout) {
+		if e.at <= s.at && e.term == s.next.term && !e.preVote && (e.kind == granted || e.kind == becameCandidate && !s.restarted(e.member)) {
+			return false
 		}
 	}
-	return change
+	return s.restarted(reporter.id) || reporter.id == s.old.leader && s.first(transferring) == nil ||
+		s.noticed == nil || s.noticed.at < s.next.at-2*s.timeout
 }
 
 // findNotice finds the moment when members noticed that they had no leader, and what the old leader wrote around it.
 func (s *situation) findNotice() {
 	lostBy := map[uint64]*event{}
 	var stepped *event // the old leader noticed it itself
-	for _, e := range since(s.events, s.old.at) {
+	for _, e := range s.since(s.events, s.old.at) {
 		if e.at > s.at {
 			break
 		}
@@ -214,7 +265,7 @@ func (s *situation) findNotice() {
 	if s.noticed != nil {
 		begin = s.noticed.at
 	}
-	for _, e := range since(s.from.events, max(begin-2*s.timeout, s.old.at)) {
+	for _, e := range s.since(s.from.events, max(begin-2*s.timeout, s.old.at)) {
 		if e == s.old.won {
 			s.reaction = nil // lines before it may have the same time
 			continue
@@ -246,7 +297,7 @@ func (s *situation) lastContact() int64 {
 func (s *situation) majorityStopped() int64 {
 	last, stopped := int64(0), 0
 	for _, m := range s.members {
-		after := since(m.events, s.old.at)
+		after := s.since(m.events, s.old.at)
 		untilChange := after[:len(after)-len(since(after, s.at+1))]
 		i := slices.IndexFunc(untilChange, func(e *event) bool { return e.kind == started })
 		if i < 0 || slices.ContainsFunc(after[i:], func(e *event) bool { return e.kind == found && e.term == s.old.term }) {
@@ -265,6 +316,15 @@ func (s *situation) majorityStopped() int64 {
 func since(events []*event, at int64) []*event {
 	i, _ := slices.BinarySearchFunc(events, at, func(e *event, at int64) int { return cmp.Compare(e.at, at) })
 	return events[i:]
+}
+
+// So many events before and after a change may explain it. The time for a change must not grow with the logs.
+const earlierMax, laterMax = 3000, 300
+
+// since returns the events from a time on, as far as they are near the change.
+func (s *situation) since(events []*event, at int64) []*event {
+	change := len(events) - len(since(events, s.at+1))
+	return since(events[max(change-earlierMax, 0):min(change+laterMax, len(events))], at)
 }
 
 // first returns the first line with one of the kinds that the old leader wrote around the change.

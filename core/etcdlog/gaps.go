@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // gapsMax is how many gaps of a log are marked. One from which lines were filtered has many.
@@ -53,8 +52,9 @@ func (m *member) isOrdered() bool {
 func (m *member) findGaps(etcd bool) {
 	c := logState{starting: true}
 	for i, e := range m.events {
-		if i > 0 && m.events[i-1].source != e.source && m.events[i-1].source.newest > e.source.first {
-			c = logState{starting: true} // Two files have the same lines, whose order may be lost.
+		// If two files have the same lines, their order may be lost.
+		if e.thinned || i > 0 && m.events[i-1].source != e.source && m.events[i-1].source.newest > e.source.first {
+			c = logState{starting: true}
 		}
 		if x := c.next(e, i, etcd); x.why != "" && len(m.contradictions) < gapsMax {
 			x.until = i
@@ -65,7 +65,7 @@ func (m *member) findGaps(etcd bool) {
 
 // next follows a line. If it does not fit those before it, the result says why.
 func (c *logState) next(e *event, i int, etcd bool) (x contradiction) {
-	if e.kind < named && e.kind != becameOther && e.kind != configured && e.kind != restored {
+	if e.kind < named && e.kind != becameFollower && e.kind != configured && e.kind != restored {
 		defer func() { c.starting, c.runningAt = false, i }()
 	}
 	term := e.term // before the line
@@ -82,10 +82,10 @@ func (c *logState) next(e *event, i int, etcd bool) (x contradiction) {
 	case higherTerm:
 		c.higher = max(c.higher, e.term)
 		return x
-	case becameOther, becamePre, becameLeader:
-		if strings.Contains(e.text, "became candidate") {
+	case becamePre, becameCandidate, becameFollower, becameLeader:
+		if e.kind == becameCandidate {
 			term--
-		} else if e.kind == becameOther && e.term <= c.higher {
+		} else if e.kind == becameFollower && e.term <= c.higher {
 			term = c.term
 		}
 		c.higher = 0
@@ -181,9 +181,12 @@ func (m *member) hasGap(from, to int64) bool {
 
 // markGaps compares the votes and requests that members have received with what the others have logged, and adds all gaps to the events.
 func (c *cluster) markGaps() {
-	sent := map[message]int64{}
+	sent, thinned := map[message]int64{}, map[*member]bool{}
 	for _, m := range c.members {
 		for _, e := range m.events {
+			if e.thinned || !isTime(e.at) {
+				thinned[m] = true
+			}
 			if id := e.sent().anyTerm(); id.kind != 0 && (sent[id] == 0 || e.at < sent[id]) {
 				sent[id] = e.at
 			}
@@ -194,18 +197,19 @@ func (c *cluster) markGaps() {
 			m.addGap(c.silenceOf(m, x), x.why)
 		}
 	}
-	for _, other := range c.members {
+	for _, other := range c.sorted() {
 		for _, e := range other.events {
 			id := e.received().anyTerm()
 			m := c.members[id.from]
-			if m == nil || m == other || len(m.events) == 0 || e.at < m.first || sent[id] != 0 && sent[id] <= e.at+second {
+			if m == nil || m == other || len(m.events) == 0 || len(m.gaps) == gapsMax || thinned[m] || e.at < m.first ||
+				sent[id] != 0 && sent[id] <= e.at+second {
 				continue
 			}
 			s := silence{m.last, c.last()} // after its last line
 			if e.at <= m.events[len(m.events)-1].at {
 				s = m.silenceAt(e.at)
 			}
-			m.addGap(s, other.name+map[kind]string{requested: " received a vote request", answered: " received a vote"}[id.kind]+" from it")
+			m.addGap(s, other.called+map[kind]string{requested: " received a vote request", answered: " received a vote"}[id.kind]+" from it")
 		}
 	}
 	for _, m := range c.members {

@@ -20,7 +20,7 @@ func gapsOf(logs map[string][]byte) ([]string, []Change) {
 		f.Close()
 	}
 	changes := l.Changes()
-	return slices.DeleteFunc(l.notes(l.found), func(note string) bool { return !strings.HasPrefix(note, "Lines are missing") }), changes
+	return slices.DeleteFunc(l.Notes(nil), func(note string) bool { return !strings.HasPrefix(note, "Lines are missing") }), changes
 }
 
 func TestCompleteLogsHaveNoGaps(t *testing.T) {
@@ -75,7 +75,7 @@ func TestLogsOfMembersThatWereDown(t *testing.T) {
 	_, logs := readIncident(t, "quorum-lost")
 	delete(logs, "m3.log")
 	for _, want := range []string{"up to 14 s", "m2 had already taken over from m3"} {
-		if changes := explainLogs(logs); len(changes) != 1 || !strings.Contains(changes[0].sentence(FormatTime), want) {
+		if changes := explainLogs(logs); len(changes) != 1 || !strings.Contains(changes[0].sentence(clock{}), want) {
 			t.Errorf("%s, want %q", brief(changes), want)
 		}
 		delete(logs, "m2.log")

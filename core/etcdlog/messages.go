@@ -1,8 +1,8 @@
 package etcdlog
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
@@ -31,7 +31,7 @@ func (r *recorder) sendVotes() {
 		case granted, refused, ignored:
 			b = ballot{e.preVote, e.peer, e.member}
 			carrier[e] = e
-			if h := higher[e.member]; h != nil && h.peer == e.peer && e.at-h.at < togetherMicros && isVote(h) {
+			if h := higher[e.member]; h != nil && h.peer == e.peer && e.at-h.at < togetherMicros && h.isVote() {
 				carrier[e] = h
 			}
 			delete(higher, e.member)
@@ -61,13 +61,11 @@ func (r *recorder) sendVotes() {
 	}
 }
 
-func isVote(e *event) bool { return strings.Contains(e.text, "Vote message") }
-
 func (r *recorder) sendBallots(b ballot, v *votes, carrier map[*event]*event) {
 	arrived := pair(v.requests, v.arrivals, func(request, arrival *event) bool { return request.lastLog == arrival.lastLog })
 	silent := len(r.members[b.to].events) == 0
 	returned := pair(v.arrivals, v.answers, func(arrival, answer *event) bool {
-		return arrival.kind == granted && !isRejection(answer) || arrival.kind == refused && isRejection(answer)
+		return arrival.kind == granted && !answer.rejected || arrival.kind == refused && answer.rejected
 	})
 	if silent {
 		returned = pair(v.requests, v.answers, func(_, _ *event) bool { return true })
@@ -91,12 +89,12 @@ func (r *recorder) sendBallots(b ballot, v *votes, carrier map[*event]*event) {
 		} else if answer := returned[e]; silent && answer != nil {
 			middle := (e.at + answer.at) / 2
 			received := r.conclude(middle, sent, r.stores[b.to], delivered(sent))
-			m := response(answer.term, isRejection(answer))
+			m := response(answer.term, answer.rejected)
 			r.arrive(answer, r.conclude(middle, received, r.stores[b.to], sending(m)))
 		} else {
-			detail := r.members[b.to].name + " has not logged it"
+			detail := r.members[b.to].called + " has not logged it"
 			if silent {
-				detail = "there is no log of " + r.members[b.to].name
+				detail = "there is no log of " + r.members[b.to].called
 			}
 			r.lose(e.at, sent, detail)
 		}
@@ -116,7 +114,7 @@ func (r *recorder) sendBallots(b ballot, v *votes, carrier map[*event]*event) {
 		case r.hadDecided(b.from, arrived[e], e.at):
 			r.conclude(e.at+flightMicros, sent, r.stores[b.from], delivered(sent))
 		default:
-			r.lose(e.at, sent, r.members[b.from].name+" has not logged it")
+			r.lose(e.at, sent, r.members[b.from].called+" has not logged it")
 		}
 	}
 }
@@ -127,14 +125,12 @@ func (r *recorder) hadDecided(candidate uint64, request *event, answered int64) 
 		return true
 	}
 	for _, e := range since(r.members[candidate].events, request.at) {
-		if e.kind == becameOther || e.kind == becameLeader {
+		if e.isNewRole() && e.kind != becamePre {
 			return e.at <= answered+r.timeout/4
 		}
 	}
 	return false
 }
-
-func isRejection(answer *event) bool { return strings.Contains(answer.text, " rejection ") }
 
 // pair finds out which lines are about the same message: each of second with the last one of first before it that is still free. The
 // result has both directions.
@@ -171,13 +167,8 @@ func (r *recorder) sendOthers() {
 		kind := sessionpb.MessageType_MESSAGE_TYPE_UNSPECIFIED
 		if e.kind == toldToCampaign {
 			kind = sessionpb.MessageType_MESSAGE_TYPE_TIMEOUT_NOW
-		} else if e.kind == higherTerm && !isVote(e) {
-			name, _, _ := strings.Cut(strings.TrimPrefix(e.text[strings.Index(e.text, "received a ")+len("received a "):], "Msg"), " ")
-			kind = map[string]sessionpb.MessageType{
-				"App": sessionpb.MessageType_MESSAGE_TYPE_APPEND, "AppResp": sessionpb.MessageType_MESSAGE_TYPE_APPEND_RESPONSE,
-				"Heartbeat": sessionpb.MessageType_MESSAGE_TYPE_HEARTBEAT, "HeartbeatResp": sessionpb.MessageType_MESSAGE_TYPE_HEARTBEAT_RESPONSE,
-				"Snap": sessionpb.MessageType_MESSAGE_TYPE_SNAPSHOT, "TimeoutNow": sessionpb.MessageType_MESSAGE_TYPE_TIMEOUT_NOW,
-			}[name]
+		} else if e.kind == higherTerm && !e.isVote() {
+			kind = e.message
 		}
 		if kind == 0 || r.members[e.peer] == nil {
 			continue
@@ -189,7 +180,7 @@ func (r *recorder) sendOthers() {
 
 func (r *recorder) message(from, to uint64, kind sessionpb.MessageType, m *sessionpb.Message) *sessionpb.Message {
 	r.messages++
-	m.Id, m.RegionId, m.Type = r.messages, regionID, kind
+	m.Id, m.RegionId, m.Type = r.messages, r.region.GetId(), kind
 	m.FromStore, m.FromPeer, m.ToStore, m.ToPeer = r.stores[from], r.stores[from], r.stores[to], r.stores[to]
 	return m
 }
@@ -214,7 +205,9 @@ func delivered(sent *item) *sessionpb.Event {
 func (r *recorder) arrive(e *event, sent *item) {
 	arrival := &item{at: e.at, after: sent, event: delivered(sent)}
 	arrival.event.StoreId = r.stores[e.member]
-	for _, frozen := range r.frozen[e.member] {
+	pauses := r.frozen[e.member]
+	ended, _ := slices.BinarySearchFunc(pauses, e.at+1, func(pause [2]int64, at int64) int { return cmp.Compare(pause[1], at) })
+	for _, frozen := range pauses[max(ended-1, 0):ended] {
 		if at := sent.at + flightMicros; at > frozen[0] && at < frozen[1] && e.at >= frozen[1] {
 			held := &sessionpb.MessageHeld{Id: arrival.event.GetMessageDelivered().GetId(), Reason: sessionpb.HoldReason_HOLD_REASON_PAUSED}
 			arrival.after = r.conclude(at, sent, r.stores[e.member], &sessionpb.Event{Body: &sessionpb.Event_MessageHeld{MessageHeld: held}})

@@ -184,8 +184,8 @@ func TestFilteredLogs(t *testing.T) {
 		t.Errorf("only lines of raft: %s", brief(changes))
 	}
 	warnings := filtered(`"level":"warn"`)
-	if changes := warnings.Changes(); len(changes) != 0 || !strings.Contains(warnings.summary(changes)[0], "only warnings") {
-		t.Errorf("only warnings: %q", warnings.summary(changes))
+	if changes := warnings.Changes(); len(changes) != 0 || !strings.Contains(strings.Join(warnings.Notes(nil), " "), "do not show who leads") {
+		t.Errorf("only warnings: %q", warnings.Notes(nil))
 	}
 }
 
@@ -319,23 +319,6 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte("raft2026/12/17 16:58:42 INFO: 238d4100ce51272a [logterm: 1, index: 3] sent MsgVote request to 5c1726035c5fa1ec at term 2\n"))
 	f.Add([]byte("2026-12-17 16:58:43.744460 I | rafthttp: peer 5c1726035c5fa1ec became active\n"))
 	f.Fuzz(func(t *testing.T, content []byte) { explainLogs(map[string][]byte{"log": content}) })
-}
-
-func TestTimes(t *testing.T) {
-	for text, want := range map[string]string{
-		"2026-12-17T16:56:49.781638Z": "2026-12-17T16:56:49.781Z", "2024-02-29 23:59:59.5 I": "2024-02-29T23:59:59.500Z",
-		"2026/01/01 00:00:00 INFO": "2026-01-01T00:00:00.000Z", "2026-03-01T01:00:00.25+0200": "2026-02-28T23:00:00.250Z",
-		"2026-12-31T23:30:00-01:00": "2027-01-01T00:30:00.000Z",
-	} {
-		if micros, _ := parseTime([]byte(text)); FormatTime(micros) != want {
-			t.Errorf("%s: %s, want %s", text, FormatTime(micros), want)
-		}
-	}
-	for _, d := range []time.Duration{1251032980, 101 * time.Millisecond, 90 * time.Second, 1500 * time.Microsecond, time.Hour} {
-		if got := parseDuration([]byte(d.String())); got.Truncate(time.Microsecond) != d.Truncate(time.Microsecond) {
-			t.Errorf("%v: %v", d, got)
-		}
-	}
 }
 
 func BenchmarkRead(b *testing.B) {

@@ -3,9 +3,6 @@ package etcdlog
 import (
 	"cmp"
 	"slices"
-	"strings"
-
-	"google.golang.org/protobuf/proto"
 
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
@@ -14,7 +11,6 @@ import (
 
 const (
 	protocolVersion = 1 // of docs/protocol.md
-	regionID        = 1
 	// flightMicros is how long a message travels if only one log shows it.
 	flightMicros = 500
 	// togetherMicros is how far apart lines about one change of a member's state can be.
@@ -42,31 +38,25 @@ type recorder struct {
 	shown                map[*event]*item
 	frozen               map[uint64][][2]int64
 	messages             uint64
+	// explanations are those of the changes, by the new leadership. segments are what the recording has of all events.
+	explanations map[*leadership]*item
+	segments     []*sessionpb.RecordingSegment
 }
 
-// Recordings returns what happened in each cluster as a recording, which the page can show. Call it after Changes, with its result.
-//
-// Votes are messages: raft logs each of them when it is sent and when it arrives. Other messages and the contents of raft's log cannot
-// be seen. Where only one of two logs shows a message, the other time is an estimate.
-func (l *Logs) Recordings(changes []Change) []*sessionpb.Recording {
-	var recordings []*sessionpb.Recording
-	for _, c := range l.found {
-		if len(c.events) == 0 {
-			continue
-		}
-		recordings = append(recordings, l.record(c, slices.DeleteFunc(slices.Clone(changes), func(change Change) bool { return change.cluster != c })))
-	}
-	return recordings
-}
-
-func (l *Logs) record(c *cluster, changes []Change) *sessionpb.Recording {
-	r := &recorder{
+func newRecorder(c *cluster) *recorder {
+	return &recorder{
 		cluster: c, stores: map[uint64]uint64{}, shown: map[*event]*item{}, frozen: map[uint64][][2]int64{},
-		arrivals: map[*event][]*item{}, departures: map[*event][]*item{},
+		arrivals: map[*event][]*item{}, departures: map[*event][]*item{}, explanations: map[*leadership]*item{},
 	}
+}
+
+// regionID is the region's ID in the recording. A cluster of etcd is region 1.
+func (r *recorder) regionID() uint64 { return max(r.cluster.region, 1) }
+
+func (r *recorder) record(l *Logs, changes []*Change) *sessionpb.Recording {
+	c := r.cluster
 	members := c.sorted()
 	start := int64(0)
-	r.region = &metapb.Region{Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
 	for i, m := range members {
 		id := uint64(i + 1)
 		r.stores[m.id] = id
@@ -76,15 +66,15 @@ func (l *Logs) record(c *cluster, changes []Change) *sessionpb.Recording {
 	}
 	r.region = r.configuration(c.events, nil)
 	r.queues = make([][]*item, len(members)+1)
-	for i := range changes {
-		r.pause(&changes[i])
+	for _, change := range changes {
+		r.pause(change)
 	}
 	r.sendVotes()
 	r.sendOthers()
 	r.cutLinks()
 	keyframe := &sessionpb.Keyframe{Seq: 1, Config: l.config(c)}
 	leader := &leadership{}
-	if history := c.leaderships()[0]; len(history) > 0 && history[0].won == nil {
+	if history := c.histories[0]; len(history) > 0 && history[0].won == nil {
 		leader = history[0] // since before the logs
 	}
 	for _, m := range members {
@@ -96,32 +86,52 @@ func (l *Logs) record(c *cluster, changes []Change) *sessionpb.Recording {
 	for i, change := range changes {
 		at, after := c.last(), (*item)(nil)
 		if change.next != nil {
-			at, after = change.At, r.shown[change.next.won]
+			at, after = change.next.at, r.shown[change.next.won]
 		}
-		explanations[i] = &sessionpb.Event{Body: &sessionpb.Event_FoundInLog{FoundInLog: &sessionpb.FoundInLog{Text: change.sentence(l.moment)}}}
-		r.conclude(at, after, 0, explanations[i])
+		explanations[i] = &sessionpb.Event{Body: &sessionpb.Event_FoundInLog{FoundInLog: &sessionpb.FoundInLog{Text: change.sentence(l.clock)}}}
+		r.explanations[change.next] = r.conclude(at, after, 0, explanations[i])
 	}
 	events := r.merge(start)
 	for i, e := range events {
 		e.Seq = keyframe.Seq + uint64(i) + 1
 	}
 	for i, e := range explanations {
-		e.GetFoundInLog().LeaderChange = r.explain(&changes[i], e.Seq)
+		e.GetFoundInLog().LeaderChange = r.explain(changes[i], e.Seq)
 	}
+	r.segments = shorten(keyframe, events)
+	return newRecording(start, r.segments)
+}
+
+func newRecording(start int64, segments []*sessionpb.RecordingSegment) *sessionpb.Recording {
 	return &sessionpb.Recording{
 		Hello: &sessionpb.Hello{
 			ProtocolVersion: protocolVersion, SourceKind: sessionpb.SourceKind_SOURCE_KIND_RECORDING,
-			Live: &sessionpb.LiveCluster{Hidden: "The logs of etcd show every vote, but no other messages, and not what is in the log of raft"},
+			Live: &sessionpb.LiveCluster{Hidden: "Logs show every vote, but no other messages, and not what is in the log of raft"},
 		},
 		WallMicros: start,
-		Segments:   shorten(keyframe, events),
-		Notes:      append(l.summary(changes), l.notes([]*cluster{c})...),
+		Segments:   segments,
 	}
+}
+
+// seqOf returns the number of an event, or 0 if it is nil or has been left out of the recording.
+func (r *recorder) seqOf(i *item) uint64 {
+	if i == nil {
+		return 0
+	}
+	for _, s := range r.segments {
+		if first := s.GetKeyframe().GetSeq() + 1; i.event.GetSeq() >= first && i.event.GetSeq() < first+uint64(len(s.GetEvents())) {
+			return i.event.GetSeq()
+		}
+	}
+	return 0
 }
 
 // config has the timeouts of the logs, or etcd's defaults.
 func (l *Logs) config(c *cluster) *sessionpb.Config {
 	beat := cmp.Or(l.beat.Microseconds(), second/10)
+	if c.program == tikv {
+		beat = second
+	}
 	return &sessionpb.Config{Stores: uint32(len(c.members)), Raft: &sessionpb.RaftOptions{
 		BaseTickMicros: beat, HeartbeatTicks: 1, ElectionTicksMin: uint32(max(c.timeout/beat, 2)), PreVote: c.preVote, CheckQuorum: true,
 	}}
@@ -149,9 +159,9 @@ func (r *recorder) pause(c *Change) {
 	if len(c.Causes) != 1 || c.Causes[0] != Frozen || c.old == nil {
 		return
 	}
-	end := c.At
-	if c.next == nil {
-		end = r.last()
+	end := r.last()
+	if c.next != nil {
+		end = c.next.at
 	}
 	begin := max(end-c.WithoutLeader.Microseconds(), c.old.at+1)
 	store, until := r.stores[c.old.leader], int64(0)
@@ -174,7 +184,7 @@ func (r *recorder) cutLinks() {
 	for _, e := range r.events {
 		link := [2]uint64{r.stores[e.peer], r.stores[e.member]}
 		switch {
-		case e.kind == disconnected && e.failure == timedOut && !cut[link]:
+		case e.kind == disconnected && e.failure.isSilence() && !cut[link]:
 			cut[link] = true
 		case e.kind == connected && cut[link]:
 			delete(cut, link)
@@ -205,18 +215,14 @@ func (r *recorder) explain(c *Change, seq uint64) []byte {
 		x.Causes = append(x.Causes, string(cause))
 	}
 	for _, e := range c.Evidence {
-		line := &etcdpb.Evidence{File: strings.ToValidUTF8(e.File, "\uFFFD"), Line: uint64(e.Line), Offset: uint64(e.event.offset), Text: e.line()}
+		line := e.encode()
 		if shown := r.shown[e.event]; shown != nil {
 			line.EventsAfter = int64(shown.event.Seq - seq)
 		}
 		x.Evidence = append(x.Evidence, line)
 	}
-	x.Advice = Advice(c.Causes[0])
-	encoded, err := proto.Marshal(x)
-	if err != nil {
-		panic(err) // all text is valid UTF-8
-	}
-	return encoded
+	x.Advice = r.program.adviceFor(c.Causes[0]).sentences()
+	return marshal(x)
 }
 
 // behind returns the members whose log lacked entries during the election, as far as their votes show it.
@@ -225,12 +231,12 @@ func (r *recorder) behind(c *Change) []uint64 {
 		return nil
 	}
 	last, newest := map[uint64][2]uint64{}, [2]uint64{}
-	for _, e := range since(r.events, c.next.at-2*r.timeout) {
+	for _, e := range (&situation{at: c.next.at}).since(r.events, c.next.at-2*r.timeout) {
 		if e.at > c.next.at {
 			break
 		}
 		if e.kind == requested || e.kind == granted || e.kind == refused {
-			own := lastLog([]byte(e.text)) // it comes first
+			own := e.ownLog
 			last[e.member] = own
 			if slices.Compare(own[:], newest[:]) > 0 {
 				newest = own
@@ -251,30 +257,27 @@ func (r *recorder) behind(c *Change) []uint64 {
 func (r *recorder) configuration(events []*event, before *metapb.Region) *metapb.Region {
 	region := before
 	for _, e := range events {
-		if e.kind != configured || len(e.voters) == 0 {
+		if e.kind != configured || len(e.config.voters) == 0 {
 			continue
 		}
-		region = &metapb.Region{Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
+		region = &metapb.Region{Id: r.regionID(), RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
 		add := func(member uint64, role metapb.PeerRole) {
 			if id := r.stores[member]; id != 0 {
 				region.Peers = append(region.Peers, &metapb.Peer{Id: id, StoreId: id, Role: role})
 			}
 		}
-		for _, id := range e.voters {
+		for _, id := range e.config.voters {
 			add(id, metapb.PeerRole_PEER_ROLE_VOTER)
 		}
-		if _, learners, ok := strings.Cut(e.text, "learners=("); ok {
-			learners, _, _ = strings.Cut(learners, ")")
-			for id := range strings.FieldsSeq(learners) {
-				add(number([]byte(id)), metapb.PeerRole_PEER_ROLE_LEARNER)
-			}
+		for _, id := range e.config.learners {
+			add(id, metapb.PeerRole_PEER_ROLE_LEARNER)
 		}
 		slices.SortFunc(region.Peers, func(a, b *metapb.Peer) int { return cmp.Compare(a.Id, b.Id) })
 	}
 	if region != nil {
 		return region
 	}
-	region = &metapb.Region{Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
+	region = &metapb.Region{Id: r.regionID(), RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
 	for id := range uint64(len(r.members)) {
 		region.Peers = append(region.Peers, &metapb.Peer{Id: id + 1, StoreId: id + 1, Role: metapb.PeerRole_PEER_ROLE_VOTER})
 	}

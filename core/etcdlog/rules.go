@@ -2,10 +2,7 @@ package etcdlog
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
-	"time"
 )
 
 // Cause is why a leader lost its leadership.
@@ -25,13 +22,18 @@ const (
 	Unknown     Cause = "unknown"
 )
 
-// finding is a diagnosis.
-type finding struct {
+// diagnosis is what a rule says about a change.
+type diagnosis struct {
 	causes   []Cause
 	reason   string
 	evidence []*event
 	// since is when the leader could no longer serve, or 0 if that must be estimated.
 	since int64
+}
+
+type rule struct {
+	name    string
+	applies func(*situation) *diagnosis
 }
 
 // rules are tried in this order, and the first one that applies gives the diagnosis. They follow from what etcd does:
@@ -44,10 +46,7 @@ type finding struct {
 //   - Raft runs in one goroutine, disk writes and sending in another. While a write hangs, the leader still answers vote requests
 //     ("lease is not expired") but sends no heartbeats.
 //   - A member that has campaigned alone comes back with a higher term. A healthy leader learns of it from a response, and steps down.
-var rules = []struct {
-	name    string
-	applies func(*situation) *finding
-}{
+var rules = []rule{
 	{"the leader was removed from the cluster", wasRemoved},
 	{"the leader was told to stop", wasStopped},
 	{"the leader handed over its leadership", handedOver},
@@ -56,6 +55,7 @@ var rules = []struct {
 	{"a majority was not running", lostQuorum},
 	{"a write of the leader took too long", wroteSlowly},
 	{"a response had a higher term", wasDisturbed},
+	{"a member whose log is far behind had a higher term", wasChallenged},
 	{"the leader ran but heard no majority", heardNobody},
 	{"the leader reacted late", reactedLate},
 	{"the leader was late with its heartbeats", sentLate},
@@ -63,21 +63,21 @@ var rules = []struct {
 	{"nothing is known about the leader", leaderIsSilent},
 }
 
-func wasRemoved(s *situation) *finding {
-	for _, e := range since(s.events, s.old.at) {
+func wasRemoved(s *situation) *diagnosis {
+	for _, e := range s.since(s.events, s.old.at) {
 		if e.at > s.at {
 			break
 		}
 		if e.kind == removed && e.peer == s.from.id {
-			return &finding{[]Cause{Removed}, "had been removed from the cluster", []*event{e}, e.at}
+			return &diagnosis{[]Cause{Removed}, "had been removed from the cluster", []*event{e}, e.at}
 		}
 	}
 	return nil
 }
 
-func wasStopped(s *situation) *finding {
+func wasStopped(s *situation) *diagnosis {
 	var stop *event
-	for _, e := range since(s.from.events, s.old.at-60*s.timeout) { // it may have been elected while it was stopping
+	for _, e := range s.since(s.from.events, s.old.at-60*s.timeout) { // it may have been elected while it was stopping
 		if e.at > s.at {
 			break
 		}
@@ -91,16 +91,22 @@ func wasStopped(s *situation) *finding {
 	if stop == nil {
 		return nil
 	}
-	return &finding{[]Cause{Stopped}, "was told to stop", []*event{stop, s.first(transferring)}, max(stop.at, s.old.at)}
+	return &diagnosis{[]Cause{Stopped}, "was told to stop", []*event{stop, s.first(transferring)}, max(stop.at, s.old.at)}
 }
 
-func handedOver(s *situation) *finding {
+func handedOver(s *situation) *diagnosis {
 	var order *event
-	for _, e := range since(s.events, max(s.old.at, s.at-10*s.timeout)) {
-		if e.at > s.at || s.next == nil {
+	heir, at := uint64(0), s.at
+	if s.next != nil {
+		heir = s.next.leader
+	} else if e := s.first(higherTerm); e != nil && e.isVote() {
+		heir, at = e.peer, e.at
+	}
+	for _, e := range s.since(s.events, max(s.old.at, at-10*s.timeout)) {
+		if e.at > s.at {
 			break
 		}
-		if e.kind == transferring && e.member == s.from.id && e.peer == s.next.leader || e.kind == toldToCampaign && e.member == s.next.leader {
+		if e.kind == transferring && e.member == s.from.id && e.peer == heir || e.kind == toldToCampaign && e.member == heir {
 			order = e
 			break
 		}
@@ -111,36 +117,39 @@ func handedOver(s *situation) *finding {
 	return s.handedOver(order)
 }
 
-func (s *situation) handedOver(order *event) *finding {
+func (s *situation) handedOver(order *event) *diagnosis {
+	if s.program == tikv {
+		return &diagnosis{[]Cause{Transferred}, "had been asked to hand over its leadership", []*event{order}, order.at}
+	}
 	// Without the line about the signal, the end of the process may still be in its log.
-	for _, e := range since(s.from.events, order.at+1) {
+	for _, e := range s.since(s.from.events, order.at+1) {
 		if e.at > s.at+5*s.timeout || e.kind == signaled {
 			break
 		}
 		if e.kind == closed || e.kind == disconnected && e.failure == localStop {
-			return &finding{[]Cause{Stopped}, "was told to stop, and handed over its leadership first", []*event{order, e}, order.at}
+			return &diagnosis{[]Cause{Stopped}, "was told to stop, and handed over its leadership first", []*event{order, e}, order.at}
 		}
 	}
 	// Without the old leader's log, its connections tell whether it went on running.
-	if s.from.first == 0 || s.from.first > order.at || s.from.last < s.next.at {
+	if s.from.first == 0 || s.from.first > order.at || s.next != nil && s.from.last < s.next.at {
 		if gone := s.disconnected(s.from.id, s.at+5*s.timeout); gone != nil && gone.at > order.at {
-			return &finding{[]Cause{Stopped}, "handed over its leadership and then ended its connections, as etcd does when it is told to stop",
+			return &diagnosis{[]Cause{Stopped}, "handed over its leadership and then ended its connections, as etcd does when it is told to stop",
 				[]*event{order, gone}, order.at}
 		}
 	}
-	if !s.logsConnections() || s.from.hasGap(s.lastContact(), s.at+s.timeout) {
-		return &finding{[]Cause{Transferred, Stopped}, "handed over its leadership, because it had been asked to, or was told to stop", []*event{order}, order.at}
+	if !s.logsConnections || s.from.hasGap(s.lastContact(), s.at+s.timeout) {
+		return &diagnosis{[]Cause{Transferred, Stopped}, "handed over its leadership, because it had been asked to, or was told to stop", []*event{order}, order.at}
 	}
-	return &finding{[]Cause{Transferred}, "had been asked to hand over its leadership, and kept running", []*event{order}, order.at}
+	return &diagnosis{[]Cause{Transferred}, "had been asked to hand over its leadership, and kept running", []*event{order}, order.at}
 }
 
 // votedAtOnce recognises a transfer in the log of a member that only voted.
-func votedAtOnce(s *situation) *finding {
+func votedAtOnce(s *situation) *diagnosis {
 	if s.next == nil || s.next.leader == s.from.id || s.logged(s.from.id) || s.logged(s.next.leader) {
 		return nil
 	}
 	var vote *event
-	for _, e := range since(s.events, s.old.at+1) {
+	for _, e := range s.since(s.events, s.old.at+1) {
 		if e.at > s.at {
 			break
 		}
@@ -151,18 +160,18 @@ func votedAtOnce(s *situation) *finding {
 			vote = e
 		}
 	}
-	if vote == nil || !s.preVote {
+	if vote == nil || !s.preVote || s.members[vote.member].first > vote.at-s.timeout/2 {
 		return nil
 	}
 	return s.handedOver(vote)
 }
 
-func hasEnded(s *situation) *finding {
+func hasEnded(s *situation) *diagnosis {
 	gone, sign := s.down(s.from.id, s.at)
 	if gone == nil && (sign == nil || sign.kind != started && sign.kind != crashed) {
 		return nil
 	}
-	f := &finding{[]Cause{Killed}, "had crashed or been killed: its process ended without an orderly stop", []*event{gone, sign}, 0}
+	f := &diagnosis{[]Cause{Killed}, "had crashed or been killed: its process ended without an orderly stop", []*event{gone, sign}, 0}
 	if gone != nil {
 		f.since = gone.at
 	}
@@ -177,7 +186,7 @@ func hasEnded(s *situation) *finding {
 	return f
 }
 
-func lostQuorum(s *situation) *finding {
+func lostQuorum(s *situation) *diagnosis {
 	at := s.lastContact()
 	down := s.first(steppedDown)
 	if down != nil {
@@ -194,7 +203,7 @@ func lostQuorum(s *situation) *finding {
 		if gone == nil && sign == nil {
 			continue
 		}
-		missing = append(missing, m.name)
+		missing = append(missing, m.called)
 		if sign == nil && len(m.events) == 0 && !s.refusedConnections(m.id) {
 			proven, reset = false, reset || gone.failure == wasReset
 		}
@@ -203,10 +212,10 @@ func lostQuorum(s *situation) *finding {
 			since = max(since, gone.at)
 		}
 	}
-	if s.voters-len(missing) > s.voters/2 {
+	if len(missing) == 0 || s.voters-len(missing) > s.voters/2 {
 		return nil
 	}
-	f := &finding{[]Cause{QuorumLost}, "could not lead without a majority: " + strings.Join(missing, " and ") + " were not running",
+	f := &diagnosis{[]Cause{QuorumLost}, "could not lead without a majority: " + list(missing) + choose(len(missing), " was", " were") + " not running",
 		append(evidence, down), since}
 	switch {
 	case !s.logged(s.from.id): // it may have had other troubles as well
@@ -216,18 +225,18 @@ func lostQuorum(s *situation) *finding {
 		if reset {
 			f.causes = []Cause{Network, QuorumLost}
 		}
-		f.reason = "had lost its connections to " + strings.Join(missing, " and ") + ": they were not running, or the network was interrupted"
+		f.reason = "had lost its connections to " + list(missing) + ": they were not running, or the network was interrupted"
 	}
 	return f
 }
 
-func wroteSlowly(s *situation) *finding {
+func wroteSlowly(s *situation) *diagnosis {
 	begin, lostAt := s.lastContact(), s.at
 	if e := s.first(higherTerm, steppedDown); e != nil {
 		lostAt = min(lostAt, e.at)
 	}
 	slow := map[uint64]*event{} // the longest write of each member that had begun before
-	for _, e := range since(s.events, begin-s.timeout) {
+	for _, e := range s.since(s.slowSyncs, begin-s.timeout) {
 		if e.at > s.at+aftermath {
 			break
 		}
@@ -237,12 +246,12 @@ func wroteSlowly(s *situation) *finding {
 	}
 	if e := slow[s.from.id]; e != nil && !s.silentDuring(e) {
 		if s.noticed == nil || s.from.hasGap(s.lastContact(), s.at) { // no log shows whether it reacted
-			return &finding{[]Cause{Disk, Frozen}, "had waited " + rounded(e.took) + " for its disk, unless the whole process was frozen", []*event{e, s.first(higherTerm)}, 0}
+			return &diagnosis{[]Cause{Disk, Frozen}, "had waited " + rounded(e.took) + " for its disk, unless the whole process was frozen", []*event{e, s.first(higherTerm)}, 0}
 		}
-		return &finding{[]Cause{Disk}, "had waited " + rounded(e.took) + " for its disk", []*event{e, s.first(lateBeat), s.first(higherTerm)}, s.steppedDownAt()}
+		return &diagnosis{[]Cause{Disk}, "had waited " + rounded(e.took) + " for its disk", []*event{e, s.first(lateBeat), s.first(higherTerm)}, s.steppedDownAt()}
 	}
 	if len(slow) > s.voters/2 {
-		f := &finding{[]Cause{Disk}, "got no answers in time, because the disks of a majority were slow", nil, s.steppedDownAt()}
+		f := &diagnosis{[]Cause{Disk}, "got no answers in time, because the disks of a majority were slow", nil, s.steppedDownAt()}
 		for _, m := range s.sorted() {
 			f.evidence = append(f.evidence, slow[m.id])
 		}
@@ -250,12 +259,12 @@ func wroteSlowly(s *situation) *finding {
 	}
 	// A write that began before the change and ended long after it.
 	down := s.first(higherTerm, steppedDown)
-	for _, e := range since(s.from.events, s.at) {
+	for _, e := range s.since(s.from.events, s.at) {
 		if down == nil || e.at > s.at+aftermath {
 			break
 		}
 		if e.kind == staleWrite && e.at > down.at+s.timeout/4 {
-			return &finding{[]Cause{Disk}, "could not finish a write to its disk until " + rounded(duration(e.at-down.at)) + " after it had lost its leadership",
+			return &diagnosis{[]Cause{Disk}, "could not finish a write to its disk until " + rounded(duration(e.at-down.at)) + " after it had lost its leadership",
 				[]*event{s.first(ignored), down, e}, 0}
 		}
 	}
@@ -268,57 +277,69 @@ func (s *situation) silentDuring(slow *event) bool {
 	if s.noticed == nil || s.noticed.at < slow.at-slow.took.Microseconds() || s.noticed.at > slow.at-s.timeout/4 {
 		return false
 	}
-	return !slices.ContainsFunc(since(s.from.events, s.noticed.at), func(e *event) bool { return e.at < slow.at-s.timeout/20 })
+	return !slices.ContainsFunc(s.since(s.from.events, s.noticed.at), func(e *event) bool { return e.at < slow.at-s.timeout/20 })
 }
 
 // steppedDownAt returns when a leader that was still heard learned of a higher term, or 0.
 func (s *situation) steppedDownAt() int64 {
-	if e := s.first(higherTerm); e != nil && e.response && e.at <= s.at {
+	if e := s.first(higherTerm); e != nil && e.isResponse() && e.at <= s.at {
 		return e.at
 	}
 	return 0
 }
 
-func wasDisturbed(s *situation) *finding {
+func wasDisturbed(s *situation) *diagnosis {
 	e := s.first(higherTerm)
-	if e == nil || !e.response || e.at > s.at {
+	if e == nil || !e.isResponse() || e.at > s.at {
 		return nil
 	}
 	if beat := s.veryLateBeat(); beat != nil {
 		return nil // it was not healthy
 	}
-	for _, vote := range since(s.events, max(s.old.at+1, e.at-2*s.timeout)) {
+	for _, vote := range s.since(s.events, max(s.old.at+1, e.at-2*s.timeout)) {
 		if vote.at <= e.at && vote.kind == granted && vote.peer == e.peer && vote.member != s.from.id {
 			return nil // others had lost the leader, too
 		}
 	}
-	return &finding{[]Cause{Disturbed}, fmt.Sprintf("stepped down although it was healthy: %s had campaigned alone and had the higher term %d", s.members[e.peer].name, e.term),
+	return &diagnosis{[]Cause{Disturbed}, fmt.Sprintf("stepped down although it was healthy: %s had campaigned alone and had the higher term %d", s.members[e.peer].called, e.term),
 		[]*event{e}, e.at}
 }
 
-func heardNobody(s *situation) *finding {
+func wasChallenged(s *situation) *diagnosis {
+	const farEntries = 1000 // A leader has a few entries that others do not have yet.
+	e, vote := s.first(higherTerm), s.first(refused)
+	if e == nil || vote == nil || !e.isVote() || vote.peer != e.peer || vote.term != e.term || e.at > s.at || s.veryLateBeat() != nil ||
+		vote.lastLog[0] >= e.before && vote.lastLog[1]+farEntries > vote.ownLog[1] || s.next != nil && s.next.leader == e.peer {
+		return nil
+	}
+	reason := fmt.Sprintf("was disturbed: %s, whose log is far behind (index %d against %d), came with a higher term, %d, which makes even a healthy leader step down",
+		s.members[e.peer].called, vote.lastLog[1], vote.ownLog[1], e.term)
+	return &diagnosis{[]Cause{Disturbed}, reason, []*event{e, vote}, e.at}
+}
+
+func heardNobody(s *situation) *diagnosis {
 	e := s.first(steppedDown)
 	if e == nil {
 		return nil
 	}
 	if beat := s.veryLateBeat(); beat != nil {
-		return &finding{[]Cause{Frozen, Network}, "heard no majority in time, and had itself been " + rounded(beat.took) + " late with a heartbeat",
+		return &diagnosis{[]Cause{Frozen, Network}, "heard no majority in time, and had itself been " + rounded(beat.took) + " late with a heartbeat",
 			[]*event{beat, e}, 0}
 	}
-	return &finding{[]Cause{Network}, "was running but could not reach a majority", []*event{e}, 0}
+	return &diagnosis{[]Cause{Network}, "was running but could not reach a majority", []*event{e}, 0}
 }
 
-func sentNothing(s *situation) *finding {
+func sentNothing(s *situation) *diagnosis {
 	e := s.first(ignored)
 	if e == nil || e.at > s.at+s.timeout/10 || s.noticed == nil || e.at < s.noticed.at-s.timeout/10 {
 		return nil
 	}
 	// A disk that was slow for so long usually leaves a line about it.
-	return &finding{[]Cause{Network, Disk}, "was running and heard the others, but its heartbeats did not arrive: the network lost what it sent, or its disk had stalled",
+	return &diagnosis{[]Cause{Network, Disk}, "was running and heard the others, but its heartbeats did not arrive: the network lost what it sent, or its disk had stalled",
 		[]*event{e, s.first(higherTerm)}, 0}
 }
 
-func reactedLate(s *situation) *finding {
+func reactedLate(s *situation) *diagnosis {
 	var late *event
 	for _, e := range s.reaction {
 		if s.noticed != nil && e.at >= s.noticed.at {
@@ -331,18 +352,18 @@ func reactedLate(s *situation) *finding {
 	}
 	beat := s.veryLateBeat()
 	silent := duration(late.at - s.noticed.at)
-	f := &finding{[]Cause{Frozen}, "had been frozen for at least " + rounded(silent) + " without losing its connections: its process was paused or had no CPU",
+	f := &diagnosis{[]Cause{Frozen}, "had been frozen for at least " + rounded(silent) + " without losing its connections: its process was paused or had no CPU",
 		[]*event{late, beat, s.first(higherTerm)}, 0}
 	if beat != nil && beat.at-beat.took.Microseconds() < s.noticed.at {
 		f.since = beat.at - beat.took.Microseconds() // the heartbeat was due then
 	}
-	if i := slices.IndexFunc(since(s.from.events, late.at), func(e *event) bool {
+	if i := slices.IndexFunc(s.since(s.from.events, late.at), func(e *event) bool {
 		return e.kind == slowSync && e.at < late.at+s.timeout && e.at-e.took.Microseconds() < s.noticed.at
 	}); i >= 0 {
 		// A disk that has the logs as well can stop the whole process.
 		f.causes = []Cause{Frozen, Disk}
 		f.reason = "had been frozen for at least " + rounded(silent) + ": its process was paused or had no CPU, or it waited for its disk"
-		f.evidence = append(f.evidence, since(s.from.events, late.at)[i])
+		f.evidence = append(f.evidence, s.since(s.from.events, late.at)[i])
 	} else if beat == nil && late.at-s.lastContact() < 5*s.timeout/2 {
 		// A running leader would have stepped down after two timeouts without answers.
 		f.causes = []Cause{Frozen, Network}
@@ -361,35 +382,29 @@ func (s *situation) veryLateBeat() *event {
 	return nil
 }
 
-func sentLate(s *situation) *finding {
+func sentLate(s *situation) *diagnosis {
 	e := s.veryLateBeat()
 	if e == nil {
 		return nil
 	}
-	return &finding{[]Cause{Frozen, Disk}, "had been " + rounded(e.took) + " late with a heartbeat: it had no CPU, or its disk was slow", []*event{e, s.first(higherTerm)}, e.at - e.took.Microseconds()}
+	return &diagnosis{[]Cause{Frozen, Disk}, "had been " + rounded(e.took) + " late with a heartbeat: it had no CPU, or its disk was slow", []*event{e, s.first(higherTerm)}, e.at - e.took.Microseconds()}
 }
 
-func leaderIsSilent(s *situation) *finding {
+func leaderIsSilent(s *situation) *diagnosis {
 	if !s.observed() {
 		return nil
 	}
 	if gone := s.disconnected(s.from.id, s.at+10*s.timeout); gone != nil {
-		return &finding{[]Cause{Network, Frozen}, "did not answer any more: the network was interrupted, or the whole machine stood still", []*event{gone}, 0}
+		return &diagnosis{[]Cause{Network, Frozen}, "did not answer any more: the network was interrupted, or the whole machine stood still", []*event{gone}, 0}
 	}
-	if !s.logsConnections() {
-		return &finding{[]Cause{Killed, Frozen, Network}, "was not heard any more: its process had ended or stood still, or the network was interrupted", nil, 0}
+	if !s.logsConnections {
+		return &diagnosis{[]Cause{Killed, Frozen, Network}, "was not heard any more: its process had ended or stood still, or the network was interrupted", nil, 0}
 	}
-	f := &finding{[]Cause{Disk, Frozen, Network}, "sent no heartbeats any more, although its connections stayed open: its disk or its process had stalled, or the network lost what it sent", nil, 0}
+	f := &diagnosis{[]Cause{Disk, Frozen, Network}, "sent no heartbeats any more, although its connections stayed open: its disk or its process had stalled, or the network lost what it sent", nil, 0}
 	if !s.preVote && (s.next == nil || !s.logged(s.next.leader)) { // an election looks like a transfer then
 		f.causes, f.reason = []Cause{Unknown}, "had lost its leadership without losing its connections"
 	}
 	return f
-}
-
-// logsConnections reports whether the logs say when connections begin and end. Those of other programs do not, nor do logs that have been
-// filtered.
-func (s *situation) logsConnections() bool {
-	return slices.ContainsFunc(s.events, func(e *event) bool { return e.kind >= named && e.kind < lateBeat })
 }
 
 // logged reports whether a member's log covers the change.
@@ -413,13 +428,13 @@ func (s *situation) observed() bool {
 
 // restarted reports whether a member has started again since the old leader was elected.
 func (s *situation) restarted(id uint64) bool {
-	return slices.ContainsFunc(since(s.members[id].events, s.old.at), func(e *event) bool { return e.kind == restored && e.at <= s.at })
+	return slices.ContainsFunc(s.since(s.members[id].events, s.old.at), func(e *event) bool { return e.kind == restored && e.at <= s.at })
 }
 
 // disconnected returns the line that reports that all connections to a member had ended and not come back at a time, or nil.
 func (s *situation) disconnected(id uint64, at int64) *event {
 	var gone *event
-	for _, e := range since(s.events, s.old.at) {
+	for _, e := range s.since(s.events, s.old.at) {
 		if e.at > at {
 			break
 		}
@@ -449,7 +464,7 @@ func (s *situation) down(id uint64, at int64) (gone, sign *event) {
 	} else if s.noticed != nil {
 		after = min(at, s.noticed.at) - s.timeout
 	}
-	for _, e := range since(s.members[id].events, max(after, s.old.at)) {
+	for _, e := range s.since(s.members[id].events, max(after, s.old.at)) {
 		if e.kind == signaled || e.kind == closed || e.kind == disconnected && e.failure == localStop {
 			continue
 		}
@@ -464,7 +479,7 @@ func (s *situation) down(id uint64, at int64) (gone, sign *event) {
 		}
 		return nil, nil // it was running
 	}
-	if gone == nil || gone.failure == timedOut {
+	if gone == nil || gone.failure.isSilence() {
 		return nil, nil
 	}
 	return gone, nil
@@ -472,27 +487,13 @@ func (s *situation) down(id uint64, at int64) (gone, sign *event) {
 
 // refusedConnections reports whether a machine answered that nobody listens on the port of a member.
 func (s *situation) refusedConnections(id uint64) bool {
-	for _, e := range since(s.events, s.lastContact()) {
+	for _, e := range s.since(s.refusals, s.lastContact()) {
 		if e.at > s.at+aftermath {
 			break
 		}
-		if e.kind == unreachable && e.peer == id && e.failure == connectRefused {
+		if e.peer == id {
 			return true
 		}
 	}
 	return false
-}
-
-var durationUnit = regexp.MustCompile(`([\d.]+)([a-zµ]+)`)
-
-// rounded writes a duration for people.
-func rounded(d time.Duration) string {
-	unit := time.Millisecond
-	if d >= 10*time.Second {
-		unit = time.Second
-	} else if d >= time.Second {
-		unit = 100 * time.Millisecond
-	}
-	// 1m30s becomes 1 m 30 s.
-	return strings.TrimSpace(durationUnit.ReplaceAllString(d.Truncate(unit).String(), "$1 $2 "))
 }

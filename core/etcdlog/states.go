@@ -93,7 +93,7 @@ func (r *recorder) follow(m *member, start int64, leader *leadership) *sessionpb
 // startsWith reports whether a log begins with the start of a process, which has read its data in the line with this index.
 func (f *follower) startsWith(restored int) bool {
 	return !slices.ContainsFunc(f.member.events[:restored], func(e *event) bool {
-		return e.kind != started && e.kind != configured && e.kind != becameOther
+		return e.kind != started && e.kind != configured && e.kind != becameFollower
 	})
 }
 
@@ -108,15 +108,23 @@ func (f *follower) gone(from, to int64) *event {
 		if e.at > to {
 			break
 		}
-		if e.kind == disconnected && e.peer == f.member.id && e.failure != timedOut && e.failure != localStop {
+		if e.kind == disconnected && e.peer == f.member.id && !e.failure.isSilence() && e.failure != localStop {
 			return e
 		}
 	}
 	return nil
 }
 
+// storeName is what the page calls a member.
+func (m *member) storeName() string {
+	if m.cluster.program == tikv {
+		return m.called
+	}
+	return m.name
+}
+
 func (f *follower) state() *sessionpb.StoreState {
-	return &sessionpb.StoreState{Id: f.store, Up: f.up, Name: f.member.name, LogMissing: f.missing, Peers: []*sessionpb.PeerState{{
+	return &sessionpb.StoreState{Id: f.store, Up: f.up, Name: f.member.storeName(), LogMissing: f.missing, Peers: []*sessionpb.PeerState{{
 		Region: f.region, PeerId: f.store, Role: f.now.role, Term: f.now.term, Vote: f.now.vote, Leader: f.now.leader,
 	}}}
 }
@@ -140,7 +148,7 @@ func (f *follower) push(i *item) {
 func (f *follower) report(at int64) {
 	if f.now != f.reported {
 		change := &sessionpb.RoleChanged{
-			RegionId: regionID, Role: f.now.role, RoleBefore: f.reported.role, Term: f.now.term, TermBefore: f.reported.term,
+			RegionId: f.regionID(), Role: f.now.role, RoleBefore: f.reported.role, Term: f.now.term, TermBefore: f.reported.term,
 			Vote: f.now.vote, Leader: f.now.leader,
 		}
 		if f.now.role == sessionpb.Role_ROLE_LEADER || f.now.role == sessionpb.Role_ROLE_CANDIDATE {
@@ -214,14 +222,14 @@ func (f *follower) belongs(next, e *event) bool {
 
 func (f *follower) apply(e *event) {
 	switch e.kind {
-	case becameOther, becamePre, becameLeader:
+	case becamePre, becameCandidate, becameFollower, becameLeader:
 		role := sessionpb.Role_ROLE_FOLLOWER
 		switch {
 		case e.kind == becamePre:
 			role = sessionpb.Role_ROLE_PRE_CANDIDATE
 		case e.kind == becameLeader:
 			role = sessionpb.Role_ROLE_LEADER
-		case strings.Contains(e.text, "became candidate"):
+		case e.kind == becameCandidate:
 			role = sessionpb.Role_ROLE_CANDIDATE
 		}
 		if e.term != f.now.term {
@@ -242,13 +250,13 @@ func (f *follower) apply(e *event) {
 			f.now.vote = f.stores[e.peer]
 		}
 	case answered:
-		if !isRejection(e) {
+		if !e.rejected {
 			f.votes = append(f.votes, f.stores[e.peer])
 		}
 	case transferring:
 		if f.lost[0] == nil || e.at-f.lost[0].at > second { // two lines report it
 			f.lost[0] = f.add(e.at, &sessionpb.Event{Body: &sessionpb.Event_TransferStarted{
-				TransferStarted: &sessionpb.TransferStarted{RegionId: regionID, ToStore: f.stores[e.peer], ToPeer: f.stores[e.peer]}}})
+				TransferStarted: &sessionpb.TransferStarted{RegionId: f.regionID(), ToStore: f.stores[e.peer], ToPeer: f.stores[e.peer]}}})
 		}
 	case disconnected:
 		if last := f.lost[e.peer]; last != nil && e.at-last.at < second {
@@ -318,13 +326,13 @@ func (f *follower) observe(events []*event) {
 		case e.kind == becameLeader:
 			leader = f.stores[e.member]
 		case e.peer != f.member.id:
-		case f.up && e.kind == disconnected && e.failure != timedOut && e.failure != localStop:
+		case f.up && e.kind == disconnected && !e.failure.isSilence() && e.failure != localStop:
 			f.up = false
 			f.add(e.at, &sessionpb.Event{Body: &sessionpb.Event_StoreStopped{StoreStopped: &sessionpb.StoreStopped{
-				Reason: f.members[e.member].name + " has lost its connection to it"}}})
+				Reason: f.members[e.member].called + " has lost its connection to it"}}})
 		case !f.up && e.kind == connected:
 			f.up = true
-			f.reportState(e.at, f.members[e.member].name+" is connected to it again")
+			f.reportState(e.at, f.members[e.member].called+" is connected to it again")
 		}
 		if leader == 0 || e.term < f.now.term {
 			continue

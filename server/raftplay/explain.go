@@ -1,8 +1,12 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,49 +14,74 @@ import (
 	"raftplay/core/etcdlog"
 )
 
+type explainOptions struct{ asJSON, findings, all bool }
+
 func (p *Program) explainCommand() *cobra.Command {
-	asJSON := false
+	var options explainOptions
 	command := &cobra.Command{
 		Use:   "explain FILE...",
-		Short: "Explain from the logs of etcd why its leader changed",
-		Long: "explain reads the logs of one or more members of an etcd cluster, and says for each change of leader what had happened.\n" +
-			"The more members, the more certain the answer; the log of the former leader matters most. Nothing leaves this machine.\n\n" +
-			"The logs can be JSON or the text of etcd 3.4, compressed with gzip, and come from files, kubectl logs or journalctl.\n" +
-			"- is standard input. docs/etcd.md has the commands that collect them.\n\n" +
-			"--json prints a JSON object per change. Its causes are those that the logs do not rule out, the most likely one first: killed,\n" +
-			"stopped, transferred, removed, frozen, disk, network, quorum_lost, disturbed or unknown. If the last leader was lost and the logs\n" +
-			"end before there is a new one, to and at are null.\n\n" +
-			"The exit code is 2 if no file has lines of etcd.",
+		Short: "Say from the logs of etcd or TiKV what is wrong, and why the leader changed",
+		Long: "explain reads the logs of etcd, TiKV, PD or another program on their raft, and begins with the most important thing that they\n" +
+			"show: there is no leader and why, the leader changed and why, or another trouble. A few lines of one member are enough to start\n" +
+			"with. The more members, the more certain the answer. Nothing leaves this machine.\n\n" +
+			"A FILE can also be a folder or an archive, and - is standard input. It does not matter what has collected the lines.\n" +
+			"docs/logs.md has commands that do.\n\n" +
+			"--json prints a JSON object per change of leader. Its causes are those that the logs do not rule out, the most likely one first:\n" +
+			"killed, stopped, transferred, removed, frozen, disk, network, quorum_lost, disturbed or unknown. If the last leader was lost and\n" +
+			"the logs do not show a new one, to and at are null. --findings prints a JSON object per finding instead.\n\n" +
+			"The exit code is 2 if no file has lines of etcd or TiKV.",
 		Example: "  raftplay explain m1.log m2.log m3.log.gz\n" +
+			"  raftplay explain must-gather.tar.gz\n" +
 			"  kubectl -n kube-system logs -l component=etcd --prefix --tail=-1 | raftplay explain -\n" +
 			"  raftplay explain --json m*.log | jq -r '.causes[0]' | sort | uniq -c",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			p.job = func(ctx context.Context) error { return p.explain(ctx, args, asJSON) }
+			if options.asJSON && options.findings {
+				return errors.New("--json prints the changes of leader and --findings the findings, both as JSON: choose one")
+			}
+			p.job = func(ctx context.Context) error { return p.explain(ctx, args, options) }
 			return nil
 		},
 	}
-	command.Flags().BoolVar(&asJSON, "json", false, "print JSON objects, one per line")
+	command.Flags().BoolVar(&options.asJSON, "json", false, "print the changes of leader as JSON objects, one per line")
+	command.Flags().BoolVar(&options.findings, "findings", false, "print the findings as JSON objects, one per line")
+	command.Flags().BoolVar(&options.all, "all", false, "list each change of leader and each region, however many there are")
 	return command
 }
 
-func (p *Program) explain(ctx context.Context, args []string, asJSON bool) error {
-	logs := etcdlog.Logs{Now: time.Now().UnixMicro()}
-	if err := p.readLogs(ctx, &logs, args); err != nil {
+func (p *Program) explain(ctx context.Context, args []string, options explainOptions) error {
+	logs := &etcdlog.Logs{Now: time.Now().UnixMicro()}
+	if err := p.readLogs(ctx, logs, args); err != nil {
 		return err
 	}
 	changes := logs.Changes()
-	if !asJSON {
-		return logs.WriteReport(p.Stdout, changes)
+	if options.asJSON {
+		return writeJSONLines(p.Stdout, changes, changeForJSON)
 	}
-	out := json.NewEncoder(p.Stdout)
+	find := logs.Findings
+	if options.all {
+		find = logs.AllFindings
+	}
+	findings := find(changes)
+	if !options.findings {
+		return logs.WriteFindings(p.Stdout, findings)
+	}
+	for _, note := range logs.Notes(findings) {
+		fmt.Fprintln(p.Stderr, note)
+	}
+	return writeJSONLines(p.Stdout, findings, findingForJSON)
+}
+
+func writeJSONLines[T, J any](to io.Writer, all []T, convert func(*T) J) error {
+	buffered := bufio.NewWriter(to)
+	out := json.NewEncoder(buffered)
 	out.SetEscapeHTML(false)
-	for i := range changes {
-		if err := out.Encode(changeForJSON(&changes[i])); err != nil {
+	for i := range all {
+		if err := out.Encode(convert(&all[i])); err != nil {
 			return err
 		}
 	}
-	return nil
+	return buffered.Flush()
 }
 
 type changeJSON struct {
@@ -63,6 +92,21 @@ type changeJSON struct {
 	WithoutLeader int64           `json:"without_leader_ms"`
 	Causes        []etcdlog.Cause `json:"causes"`
 	Evidence      []evidenceJSON  `json:"evidence"`
+	Region        uint64          `json:"region,omitempty"`
+}
+
+type findingJSON struct {
+	Kind     string          `json:"kind"`
+	Text     string          `json:"text"`
+	Members  []string        `json:"members"`
+	Regions  []uint64        `json:"regions,omitempty"`
+	Count    int             `json:"count"`
+	First    *string         `json:"first"`
+	Last     *string         `json:"last"`
+	Worst    int64           `json:"worst_ms,omitempty"`
+	Causes   []etcdlog.Cause `json:"causes,omitempty"`
+	Evidence []evidenceJSON  `json:"evidence"`
+	Advice   []string        `json:"advice"`
 }
 
 type evidenceJSON struct {
@@ -72,16 +116,37 @@ type evidenceJSON struct {
 }
 
 func changeForJSON(c *etcdlog.Change) changeJSON {
-	result := changeJSON{Term: c.Term, WithoutLeader: c.WithoutLeader.Milliseconds(), Causes: c.Causes, Evidence: []evidenceJSON{}}
-	if c.At != 0 {
-		at := etcdlog.FormatTime(c.At)
-		result.At, result.To = &at, &c.To
+	result := changeJSON{
+		At: timeForJSON(c.At), Term: c.Term, WithoutLeader: c.WithoutLeader.Milliseconds(), Causes: c.Causes, Evidence: evidenceForJSON(c.Evidence),
+		Region: c.Region,
+	}
+	if c.To != "" {
+		result.To = &c.To
 	}
 	if c.From != "" {
 		result.From = &c.From
 	}
-	for _, e := range c.Evidence {
-		result.Evidence = append(result.Evidence, evidenceJSON{e.File, e.Line, e.Text})
-	}
 	return result
+}
+
+func findingForJSON(f *etcdlog.Finding) findingJSON {
+	return findingJSON{
+		Kind: f.Kind, Text: f.Text, Members: append([]string{}, f.Members...), Regions: f.Regions, Count: f.Count, First: timeForJSON(f.First),
+		Last: timeForJSON(f.Last), Worst: f.Worst.Milliseconds(), Causes: f.Causes, Evidence: evidenceForJSON(f.Evidence), Advice: f.Advice,
+	}
+}
+
+func timeForJSON(micros int64) *string {
+	if micros == 0 {
+		return nil
+	}
+	return new(etcdlog.FormatTime(micros))
+}
+
+func evidenceForJSON(evidence []etcdlog.Evidence) []evidenceJSON {
+	lines := []evidenceJSON{}
+	for _, e := range evidence {
+		lines = append(lines, evidenceJSON{e.File, e.Line, e.Text})
+	}
+	return lines
 }

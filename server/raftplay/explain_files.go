@@ -129,7 +129,9 @@ func (r *logReader) summary(args []string) (sentences []string, found bool) {
 	unrecognized := r.logs.Unrecognized()
 	found = len(unrecognized) < r.texts
 	ignored := slices.DeleteFunc(slices.Concat(unrecognized, r.ignored), func(name string) bool { return r.failed[name] })
-	switch {
+	switch unsupported := r.logs.Unsupported(); {
+	case unsupported != "" && !found:
+		sentences = append(sentences, unsupported)
 	case len(ignored) > 0 && found:
 		sentences = append(sentences, "ignored, because there are no lines of etcd or TiKV: "+someNames(ignored))
 	case len(ignored) > 0:

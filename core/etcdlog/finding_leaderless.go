@@ -1,0 +1,322 @@
+package etcdlog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// findLeaderless says who has no leader when the logs end, and why. loss is the end of the last leader, or nil.
+func (f *finder) findLeaderless(c *cluster, loss *Change, episodes []*episode) {
+	var open, stuck []*episode
+	for _, e := range episodes {
+		if e.isOpen() {
+			if open = append(open, e); e.isStuck() {
+				stuck = append(stuck, e)
+			}
+		}
+	}
+	if len(stuck) == 0 {
+		if loss != nil {
+			f.addLoss(loss, f.ofChange(loss))
+		} else if len(open) > 0 {
+			f.addElection(c, open[len(open)-1])
+		}
+		return
+	}
+	e := slices.MaxFunc(stuck, func(a, b *episode) int { return cmp.Compare(a.campaigns, b.campaigns) })
+	why, lines := f.why(c, e, open)
+	found := Finding{
+		Kind: "no_leader", Count: e.campaigns, First: stuck[0].begin.at, Last: e.last.at, rank: noLeaderRank, advice: leaderlessAdvice[c.program],
+		cluster: c, isUndecided: true,
+	}
+	for _, other := range stuck {
+		found.Members = append(found.Members, other.member.name)
+	}
+	asked := sentencef("%s has %s without winning.", e.member.called, e.asking(f.clock))
+	leader, line := c.leaderBeside(e, open)
+	switch {
+	case loss != nil:
+		found.Text, found.Causes, found.change = paragraph(loss.sentence(f.clock), asked), loss.Causes, loss
+		if !c.hasNoMajority() {
+			found.Text = paragraph(sentencef("%s has no leader.", e.member.called), strings.TrimSuffix(loss.sentence(f.clock), " "+noSuccessor), asked)
+		}
+		for _, old := range loss.Evidence {
+			lines = append(lines, old.event)
+		}
+	case leader != nil:
+		found.Kind, found.isUndecided, lines = "member_without_leader", false, append(lines, line)
+		found.Text = sentencef("%s has no leader, although %s leads the others. It has %s without winning.", e.member.called, leader.called, e.asking(f.clock))
+	case len(open) > 1 && c.hasNoMajority():
+		found.Text = paragraph("When the logs end, there is no leader.", asked)
+	case e.leader != 0 && e.leader != e.member.id:
+		found.Text = sentencef("%s has no leader. It lost %s, and has %s without winning.", e.member.called, c.members[e.leader].called, e.asking(f.clock))
+	default:
+		found.Text = sentencef("%s has no leader. It has %s without winning.", e.member.called, e.asking(f.clock))
+	}
+	found.Text, found.Evidence = paragraph(found.Text, why), c.evidence(append(lines, e.begin, e.campaign)...)
+	switch cause := f.blocker(c, e); {
+	case cause == 0:
+	case leader != nil || e.stop != nil && e.stop.kind == crashed || cause == wrongCluster && !c.hasNoMajority():
+		found.rank = restartsRank // The cause is the news.
+	case causeWords[cause] != "":
+		found.Text += " The likely cause is " + causeWords[cause] + "."
+		found.advice, found.isUndecided = descriptions[cause].advice, false
+	}
+	f.addLoss(loss, found)
+}
+
+var causeWords = map[trouble]string{
+	diskFull: "a full disk", wrongCluster: "a cluster ID mismatch", certificateExpired: "a certificate that has expired",
+	certificateUntrusted: "a certificate that is not trusted", certificateName: "a certificate without the right names",
+	certificateUsage: "a certificate for another use", certificateRefused: "its certificate", notTLS: "that only one end speaks TLS",
+}
+
+func (f *finder) addLoss(loss *Change, found Finding) {
+	if loss != nil {
+		for _, e := range loss.Evidence {
+			f.told[e.event] = true
+		}
+		if loss.cluster.hasNoMajority() {
+			found.Kind, found.rank = "no_leader", noLeaderRank
+		}
+	}
+	f.add(found)
+}
+
+// addElection says that the logs end during an election. If that comes soon after a change, it continues the finding about it.
+func (f *finder) addElection(c *cluster, e *episode) {
+	what := "lost its leader"
+	if e.leader != 0 && e.leader != e.member.id {
+		what += ", " + c.members[e.leader].called
+	} else if e.leader != 0 || e.begin.kind == steppedDown {
+		what = "stepped down"
+	}
+	if e.campaign != nil {
+		what += ", and is campaigning"
+	}
+	end := "The logs end before they show a winner."
+	if e.vote != nil {
+		end = fmt.Sprintf("It voted for %s in term %d, and the logs do not show who won.", c.members[e.vote.peer].called, e.vote.term)
+	}
+	why, lines := "", []*event{e.begin, e.campaign, e.vote}
+	if len(e.asked) > 0 && e.vote == nil {
+		var more []*event
+		if why, more = f.why(c, e, nil); len(more) == 0 {
+			why = "" // Answers may still come.
+		}
+		lines = append(lines, more...)
+	}
+	if n := len(f.findings); n > 0 && e.campaign != nil {
+		if last := &f.findings[n-1]; last.cluster == c && last.Kind == "leader_changed" && isTime(last.First) && e.begin.at > last.First && e.begin.at-last.First < 60*c.timeout {
+			last.Text = paragraph(last.Text, sentencef("%s later, %s campaigns again.", span(e.begin.at-last.First), e.member.called), why, end)
+			for _, old := range last.Evidence {
+				lines = append(lines, old.event)
+			}
+			last.Evidence = c.evidence(lines...)
+			return
+		}
+	}
+	text := sentencef("%s%s %s.", c.opening(f.clock, e.begin.at), e.member.called, what)
+	if e.leader == 0 && e.campaign != nil {
+		text = sentencef("%s%s is campaigning in term %d.", c.opening(f.clock, e.begin.at), e.member.called, e.last.term)
+	}
+	f.add(Finding{
+		Kind: "election", Text: paragraph(text, why, end), First: e.begin.at, Last: e.last.at, Evidence: c.evidence(lines...), rank: electionRank,
+		advice: advice{"Take the lines after these, and those of the other members. One election is normal when a leader stops.", ""}, cluster: c, isUndecided: true,
+	})
+}
+
+// termBefore returns the term from which a campaign begins.
+func (e *event) termBefore() uint64 {
+	if e.kind == becameCandidate || e.kind == requested && !e.preVote {
+		return max(e.term, 1) - 1
+	}
+	return e.term
+}
+
+// leaderBeside returns who leads the other members while one has no leader, and a line that shows it.
+func (c *cluster) leaderBeside(e *episode, open []*episode) (*member, *event) {
+	if c.hasNoMajority() {
+		return nil, nil
+	}
+	for _, m := range c.sorted() {
+		leader, line := m.leaderAt(e.last.at)
+		if leader == 0 || leader == e.member.id || m.last < e.begin.at+3*c.timeout && m.last < e.last.at {
+			continue
+		}
+		if !slices.ContainsFunc(open, func(other *episode) bool { return other.member == m || other.member.id == leader }) {
+			return c.members[leader], line
+		}
+	}
+	return nil, nil
+}
+
+// failureWords continue the name of a member that cannot be reached, for one and for several.
+var failureWords = map[failure][2]string{
+	connectRefused: {"refuses connections", "refuse connections"},
+	timedOut:       {"times out", "time out"},
+	noRoute:        {"has no route to it", "have no route to them"},
+	noName:         {"has a name that cannot be resolved", "have names that cannot be resolved"},
+	wasReset:       {"resets connections", "reset connections"},
+	endedAbruptly:  {"has dropped its connections", "have dropped their connections"},
+	endedInOrder:   {"has closed its connections", "have closed their connections"},
+	otherFailure:   {"cannot be reached", "cannot be reached"},
+}
+
+// why says for each other member why it has not helped a candidate win, and returns the lines that show it.
+func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event) {
+	peers := slices.Clone(e.asked)
+	for _, m := range c.sorted() {
+		if len(e.asked) == 0 && m != e.member && len(peers) < membersMax {
+			peers = append(peers, m.id)
+		}
+	}
+	slices.SortFunc(peers, func(a, b uint64) int { return cmp.Compare(c.members[a].name, c.members[b].name) })
+	var order [][2]string
+	var lines []*event
+	names := map[[2]string][]string{}
+	for _, id := range peers {
+		words, line := f.whyNot(c, e, c.members[id], open)
+		if line == nil && len(e.asked) == 0 {
+			continue
+		}
+		if names[words] == nil {
+			order = append(order, words)
+		}
+		if names[words] = append(names[words], c.members[id].called); line != nil {
+			lines = append(lines, line)
+		}
+	}
+	var clauses []string
+	for _, words := range order {
+		clauses = append(clauses, list(names[words])+" "+choose(len(names[words]), words[0], words[1]))
+	}
+	if len(clauses) == 0 {
+		return "", nil
+	}
+	if n := len(clauses); n > 1 {
+		clauses[n-1] = "and " + clauses[n-1]
+	}
+	return sentencef("%s.", strings.Join(clauses, ", ")), lines
+}
+
+func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) ([2]string, *event) {
+	from, to := e.last.at-10*c.timeout, e.last.at+c.timeout
+	if answer := e.answers[peer.id]; answer != nil && answer.at >= e.last.at-4*c.timeout {
+		if !answer.rejected {
+			return [2]string{"gives its vote", "give their votes"}, answer
+		}
+		return [2]string{
+			"refuses its vote, so it has a newer log or term, or has voted for another", "refuse their votes, so they have a newer log or term, or have voted for another",
+		}, answer
+	}
+	for _, line := range slices.Backward(since(peer.events, e.begin.at-60*c.timeout)) {
+		switch {
+		case line.at > to:
+		case line.kind == ignored && line.peer == e.member.id && line.at >= from:
+			return [2]string{"gets the requests, but still hears a leader", "get the requests, but still hear a leader"}, line
+		case line.kind == crashed:
+			return [2]string{"has crashed", "have crashed"}, line
+		case line.kind == signaled:
+			return [2]string{"was told to stop", "were told to stop"}, line
+		}
+		if line.at <= to && (line.kind < missing || line.kind == started) {
+			break
+		}
+	}
+	if t := f.failureWith(e, peer.id); t != nil {
+		if t.trouble == wrongCluster {
+			return [2]string{"is in another cluster", "are in another cluster"}, t.latest
+		} else if t.trouble != unreachablePeer {
+			return [2]string{"cannot be reached because TLS fails", "cannot be reached because TLS fails"}, t.latest
+		}
+		return failureWords[t.failure], t.latest
+	}
+	if slices.ContainsFunc(open, func(other *episode) bool { return other.member == peer }) {
+		return [2]string{"has no leader either, and does not answer", "have no leader either, and do not answer"}, nil
+	}
+	return [2]string{"does not answer", "do not answer"}, nil
+}
+
+// failureWith returns the tally that says most about why a member could not reach a peer during an episode, or nil.
+func (f *finder) failureWith(e *episode, peer uint64) *tally {
+	timeout := e.member.cluster.timeout
+	end := e.member.last
+	if e.end != nil {
+		end = e.end.at
+	}
+	var best *tally
+	for _, t := range e.member.tallies {
+		isTLS := t.trouble == certificateExpired || t.trouble >= certificateUntrusted && t.trouble <= notTLS
+		if t.peer != peer || t.trouble != unreachablePeer && t.trouble != wrongCluster && !isTLS || t.last < e.begin.at-10*timeout || t.first > end {
+			continue
+		}
+		if best == nil || t.isClearerThan(best) {
+			best = t
+		}
+	}
+	return best
+}
+
+// isClearerThan reports whether a tally says more about a failed connection than another one: by its cause, or by being the later one.
+func (t *tally) isClearerThan(other *tally) bool {
+	clarity := func(t *tally) int {
+		switch {
+		case t.trouble != unreachablePeer:
+			return 3
+		case t.failure >= connectRefused:
+			return 2
+		case t.failure != otherFailure:
+			return 1
+		}
+		return 0
+	}
+	return cmp.Or(cmp.Compare(clarity(t), clarity(other)), cmp.Compare(t.last, other.last)) > 0
+}
+
+// blocker returns a trouble that keeps members from hearing each other or from running, and that went on during an episode.
+func (f *finder) blocker(c *cluster, e *episode) trouble {
+	for t := logLost; t <= notTLS; t++ {
+		total := f.totals[troubleKey{t, c.program == tikv}]
+		if total == nil || total.last < e.begin.at-60*c.timeout || t == noSpace || t == corruption || t == noLeader || t == leaderMissing || t == killed {
+			continue
+		}
+		// Certificates may be those of clients.
+		if t <= certificateExpired || slices.ContainsFunc(total.tallies, func(t *tally) bool { return t.peer != 0 }) {
+			return t
+		}
+	}
+	return 0
+}
+
+// findLostContact says which members were without a leader for a while, although it had not changed.
+func (f *finder) findLostContact(c *cluster, episodes []*episode) {
+	var order []*member
+	byMember := map[*member][]*episode{}
+	for _, e := range episodes {
+		if e.end == nil || e.end.kind != found || e.campaigns == 0 || e.leader == 0 && e.campaigns < 3 || e.leader != 0 && e.leader != e.end.peer ||
+			e.end.term != e.begin.termBefore() || e.begin.kind == lost && e.begin.term != e.campaign.termBefore() {
+			continue
+		}
+		if byMember[e.member] == nil {
+			order = append(order, e.member)
+		}
+		byMember[e.member] = append(byMember[e.member], e)
+	}
+	for _, m := range order {
+		all := byMember[m]
+		e := slices.MaxFunc(all, func(a, b *episode) int { return cmp.Compare(a.end.at-a.begin.at, b.end.at-b.begin.at) })
+		last, length := all[len(all)-1], ""
+		if isTime(e.begin.at) {
+			length = choose(len(all), " for ", " for up to ") + span(e.end.at-e.begin.at)
+		}
+		text := sentencef("%s heard no leader%s%s, and then found %s again in the same term. It had been cut off from the leader, or one of the two had stalled.",
+			m.called, length, strings.Replace(f.often(len(all), all[0].begin.at, last.begin.at), " ", choose(len(all), " ", ", "), 1), c.members[e.end.peer].called)
+		f.add(Finding{
+			Kind: "lost_contact", Text: text, Count: len(all), First: all[0].begin.at, Last: last.end.at, Worst: duration(e.end.at - e.begin.at),
+			Evidence: c.evidence(e.begin, e.end), rank: troubleRank, advice: c.program.adviceFor(Network), cluster: c,
+		})
+	}
+}

@@ -1,0 +1,193 @@
+package etcdlog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// stretch is a time in which a member followed one leader, by its own log.
+type stretch struct {
+	from *event
+	to   int64
+}
+
+// steadyUntil returns the longest time in which a member ran and knew the leader. Its from is nil if there is none.
+func (m *member) steadyUntil() stretch {
+	var best, now stretch
+	end := func(at int64) {
+		if now.to = at; now.from != nil && (best.from == nil || at-now.from.at > best.to-best.from.at) {
+			best = now
+		}
+		now = stretch{}
+	}
+	for _, e := range m.events {
+		switch e.kind {
+		case found, becameLeader:
+			now.from = cmp.Or(now.from, e)
+		case started, missing:
+			end(e.at - e.took.Microseconds())
+		case lost, campaigned, higherTerm, steppedDown, restored, signaled, closed, crashed:
+			end(e.at)
+		}
+	}
+	end(m.last)
+	return best
+}
+
+// awakeUntil returns until when a member has surely noticed what happened. After it was frozen, it needs a moment.
+func (m *member) awakeUntil() int64 {
+	last := m.last
+	for _, s := range m.sources {
+		if s.lastSilence.to+m.shift > m.last-m.cluster.timeout {
+			last = min(last, s.lastSilence.from+m.shift)
+		}
+	}
+	return last
+}
+
+// findSteady says who leads a cluster whose logs show no change, and for what time they show that.
+func (f *finder) findSteady(c *cluster) {
+	history := c.histories[len(c.histories)-1]
+	if len(history) != 1 || history[0].shown.kind != found && history[0].shown.kind != becameLeader {
+		return
+	}
+	l, leader := history[0], c.members[history[0].leader].called
+	// A minority notices only after two timeouts that the others have elected another leader.
+	end, ends := int64(0), []int64(nil)
+	for _, m := range c.sorted() {
+		if s := m.steadyUntil(); s.from != nil && s.from.term == l.term {
+			end, ends = max(end, min(s.to, m.awakeUntil())-2*c.timeout), append(ends, s.to)
+		}
+	}
+	if majority := max(c.voters, 2)/2 + 1; len(ends) >= majority {
+		slices.Sort(ends)
+		end = max(end, ends[len(ends)-majority])
+	}
+	found := Finding{Kind: "leader", First: l.at, Evidence: c.evidence(cmp.Or(l.won, l.shown)), rank: steadyRank, cluster: c}
+	switch {
+	case end > l.at+c.timeout && isTime(l.at):
+		found.Kind, found.Last = "no_change", end
+		found.Text = paragraph(fmt.Sprintf("These logs show no change of leader between %s and %s.", f.clock.stamp(l.at), f.clock.stamp(end)),
+			sentencef("%s leads in term %d.", leader, l.term))
+	case l.first && l.won != nil:
+		found.Text = sentencef("%s%s became the first leader of a new cluster, in term %d.", f.clock.opening(l.at), leader, l.term)
+	default:
+		found.isUndecided = true
+		found.Text = sentencef("%s%s learned that %s leads in term %d. The logs do not show whether that is a new leader.",
+			f.clock.opening(l.at), c.members[l.shown.member].called, leader, l.term)
+	}
+	f.add(found)
+}
+
+// findNothing is the answer about logs that show neither a leader nor a trouble.
+func (f *finder) findNothing() {
+	lines := 0
+	for _, s := range f.sources {
+		lines += s.lines
+	}
+	what := choose(lines, "This line shows", fmt.Sprintf("These %s lines show", numeral(lines)))
+	text := what + " no election and no trouble that raftplay knows"
+	for _, c := range f.found {
+		if i := slices.IndexFunc(c.events, func(e *event) bool {
+			return e.kind >= granted && e.kind <= transferring && !c.members[e.member].anonymous
+		}); i >= 0 {
+			f.addFragment(c, c.events[i:])
+			return
+		}
+	}
+	f.add(Finding{
+		Kind: "nothing", Count: lines, First: f.clock.first, Last: f.clock.last, rank: steadyRank, isUndecided: true,
+		Text: text + f.clock.during(f.clock.first, f.clock.last) + ". Nothing in them says who leads, because raft logs that only when it changes.",
+	})
+}
+
+// addFragment describes lines from the middle of an election that show neither its beginning nor its end.
+func (f *finder) addFragment(c *cluster, events []*event) {
+	e, count := events[0], 0
+	for _, other := range slices.Backward(events) {
+		if other.kind == granted || other.kind == refused || other.kind == ignored {
+			e = other
+			break
+		}
+	}
+	first := e.at
+	for _, other := range events {
+		if other.kind == e.kind && other.member == e.member && other.peer == e.peer {
+			count, first = count+1, min(first, other.at)
+		}
+	}
+	who, peer, often := c.members[e.member].called, "", f.often(count, first, e.at)
+	if e.peer != 0 {
+		peer = c.members[e.peer].called
+	}
+	what := fmt.Sprintf("%s took part in an election%s.", who, often)
+	switch {
+	case e.kind == granted:
+		what = fmt.Sprintf("%s gave its vote to %s%s.", who, peer, often)
+	case e.kind == higherTerm:
+		what = fmt.Sprintf("%s learned from %s of the higher term %d%s.", who, peer, e.term, often)
+	case e.kind == transferring && peer != "":
+		what = fmt.Sprintf("%s began to hand over its leadership to %s%s.", who, peer, often)
+	case e.kind == toldToCampaign:
+		what = fmt.Sprintf("%s was asked by %s to take over its leadership%s.", who, peer, often)
+	}
+	f.add(Finding{
+		Kind: "election", Text: sentencef("%s%s The logs show neither the beginning of that election nor a winner.", c.opening(clock{}, 0), what),
+		Count: count, First: first, Last: e.at, Evidence: c.evidence(e), rank: electionRank, cluster: c, isUndecided: true,
+	})
+}
+
+// findUnwanted says who asks for votes in vain, as far as only the logs of those whom it asks show it.
+func (f *finder) findUnwanted(c *cluster) {
+	for _, m := range c.sorted() {
+		if found, ok := f.unwanted(c, m); ok {
+			f.add(found)
+		}
+	}
+}
+
+func (f *finder) unwanted(c *cluster, m *member) (Finding, bool) {
+	if m.hasLog() {
+		return Finding{}, false
+	}
+	var last *event
+	counts, first := map[uint64]int{}, int64(0)
+	for _, e := range c.requestsOf(m) {
+		last, first, counts[e.member] = e, cmp.Or(first, e.at), counts[e.member]+1
+	}
+	if last == nil {
+		return Finding{}, false
+	}
+	count, voter := counts[last.member], c.members[last.member].called
+	why := fmt.Sprintf("%s still hears a leader, so it ignores that. %s", voter,
+		sentencef("%s does not hear the leader: it is cut off or stalled, or is no member any more.", m.called))
+	if last.kind == refused {
+		why = voter + " refuses, because it has voted for another or has a higher term."
+		if slices.Compare(last.lastLog[:], last.ownLog[:]) < 0 {
+			why = fmt.Sprintf("%s refuses, because the log of %s is behind its own (index %d against %d).", voter, m.called, last.lastLog[1], last.ownLog[1])
+		}
+	}
+	text := sentencef("%s%s asked for votes in vain%s.", c.opening(clock{}, 0), m.called, f.often(count, first, last.at))
+	return Finding{
+		Kind: "votes_in_vain", Text: paragraph(text, sentencef("%s", why)), Count: count, First: first, Last: last.at, Evidence: c.evidence(last),
+		rank: troubleRank, advice: advice{"Read the log of the one that asks. If it has been removed from the cluster, stop it.", ""}, cluster: c, isUndecided: true,
+	}, true
+}
+
+// requestsOf returns the lines about a member's requests for votes that were turned down since the last leader was elected.
+func (c *cluster) requestsOf(m *member) []*event {
+	from := int64(0)
+	if history := c.histories[len(c.histories)-1]; len(history) > 0 && history[len(history)-1].won != nil {
+		from = history[len(history)-1].at + c.timeout
+	}
+	var requests []*event
+	for _, e := range since(c.events, from) {
+		if e.peer == m.id && (e.kind == ignored || e.kind == refused) {
+			requests = append(requests, e)
+		} else if e.peer == m.id && e.kind == granted {
+			requests = nil
+		}
+	}
+	return requests
+}

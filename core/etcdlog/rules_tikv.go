@@ -1,0 +1,55 @@
+package etcdlog
+
+// tikvRules are fewer, because TiKV logs less: nothing about heartbeats, and connections only by store.
+var tikvRules = []rule{
+	{"the leader handed over its leadership", handedOver},
+	{"the leader's store has ended", storeEnded},
+	{"a peer voted without having been asked in advance", votedAtOnce},
+	{"the leader's store was slow", storeStalled},
+	{"a response had a higher term", wasDisturbed},
+	{"the leader ran but heard no majority", heardNoPeer},
+}
+
+func storeEnded(s *situation) *diagnosis {
+	if s.from.store == nil {
+		return nil
+	}
+	down := s.first(higherTerm, steppedDown)
+	for _, e := range s.since(s.from.store.events, s.old.at) {
+		switch {
+		case e.kind == slowSync:
+		case e.at-e.took.Microseconds() > s.at || down != nil && down.at < e.at:
+			return nil
+		case e.kind == signaled:
+			return &diagnosis{[]Cause{Stopped}, "was on a store that was told to stop", []*event{e}, e.at}
+		case e.kind == crashed:
+			return &diagnosis{[]Cause{Killed}, "was on a store that had crashed", []*event{e}, e.at}
+		case e.kind == started:
+			return &diagnosis{[]Cause{Killed, Stopped}, "was on a store whose process had ended, and no line shows an orderly stop", []*event{e}, 0}
+		}
+	}
+	return nil
+}
+
+func storeStalled(s *situation) *diagnosis {
+	if s.from.store == nil {
+		return nil
+	}
+	at := s.at
+	if down := s.first(higherTerm, steppedDown); down != nil {
+		at = min(at, down.at)
+	}
+	for _, e := range s.since(s.from.store.events, at-s.timeout) {
+		if e.kind == slowSync && e.took.Microseconds() > s.timeout/2 && e.at-e.took.Microseconds() <= at {
+			return &diagnosis{[]Cause{Disk, Frozen}, "was on a store that had stalled for " + rounded(e.took) + ": its disk was slow, or it had no CPU", []*event{e}, 0}
+		}
+	}
+	return nil
+}
+
+func heardNoPeer(s *situation) *diagnosis {
+	if e := s.first(steppedDown); e != nil {
+		return &diagnosis{[]Cause{Network, QuorumLost}, "was running but heard no majority: the other stores were cut off, down or too slow", []*event{e}, 0}
+	}
+	return nil
+}

@@ -1,0 +1,275 @@
+package etcdlog
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftplay/core/internal/logline"
+)
+
+// wording is one thing that a program logs, and what it means.
+type wording struct {
+	// text is how the message begins, as in the program's source. {NAME} stands for a value; see slots. {} stands for anything.
+	text string
+	// fields lists the values that are in fields, as NAME=FIELD, with commas between them.
+	fields  string
+	kind    kind
+	trouble trouble
+	// weak means that other programs write it as well, so it does not show whose log this is.
+	weak bool
+
+	parts, fieldParts []part
+}
+
+// part is a value and the text before it, or a value and the name of its field.
+type part struct {
+	text []byte
+	name string
+	slot slot
+}
+
+// slot is a value of a line.
+type slot uint8
+
+const (
+	noSlot slot = iota
+	// Numbers. IDs are hexadecimal, except in TiKV.
+	memberSlot
+	peerSlot
+	beforeSlot // the leader before
+	termSlot
+	ownTermSlot // the term before a message with a higher one
+	logTermSlot // the last entry of a candidate
+	logIndexSlot
+	ownLogTermSlot // the last entry of the member that writes
+	ownLogIndexSlot
+	// Text.
+	typeSlot // of a message of raft
+	tookSlot
+	errorSlot
+	subjectSlot // what a trouble is about, such as an address
+	nameSlot    // of the member that writes
+	listSlot
+	voteSlot
+	timeoutSlot
+	heartbeatSlot
+	anySlot
+	slotCount
+)
+
+var slots = map[string]slot{
+	"member": memberSlot, "peer": peerSlot, "before": beforeSlot, "term": termSlot, "ownterm": ownTermSlot, "logterm": logTermSlot,
+	"index": logIndexSlot, "ownlogterm": ownLogTermSlot, "ownindex": ownLogIndexSlot, "type": typeSlot, "took": tookSlot, "error": errorSlot,
+	"subject": subjectSlot, "name": nameSlot, "list": listSlot, "vote": voteSlot, "timeout": timeoutSlot, "heartbeat": heartbeatSlot, "": anySlot,
+}
+
+// fact is a line whose wording is known. Its values are only valid as long as the line is.
+type fact struct {
+	*wording
+	program program
+	region  uint64
+	values  [slotCount][]byte
+}
+
+// table finds wordings by their first word. Of those that fit a message, the first one counts.
+type table map[string][]*wording
+
+func newTable(lists ...[]wording) table {
+	t := table{}
+	for _, list := range lists {
+		for i := range list {
+			w := &list[i]
+			for rest := w.text; rest != ""; {
+				text, after, found := strings.Cut(rest, "{")
+				p := part{text: []byte(text)}
+				if rest = after; found {
+					p.name, rest, _ = strings.Cut(after, "}")
+					p.slot = slots[p.name]
+				}
+				w.parts = append(w.parts, p)
+			}
+			for pair := range strings.SplitSeq(w.fields, ",") {
+				if name, field, found := strings.Cut(pair, "="); found {
+					w.fieldParts = append(w.fieldParts, part{name: field, slot: slots[name]})
+				}
+			}
+			key := string(firstWord(w.parts[0].text))
+			t[key] = append(t[key], w)
+		}
+	}
+	return t
+}
+
+// firstWord ends before a space, a bracket or a parenthesis, because a value may follow those at once.
+func firstWord(text []byte) []byte {
+	const bytesMax = 24
+	for i := 1; i < min(len(text), bytesMax); i++ {
+		if c := text[i]; c == ' ' || c == '(' || c == '[' {
+			return text[:i]
+		}
+	}
+	return text[:min(len(text), bytesMax)]
+}
+
+// match reports whether the table has a message, and sets the wording and the values of f if so.
+func (t table) match(message []byte, line *logline.Line, f *fact) bool {
+	for _, w := range t[string(firstWord(message))] {
+		if !bytes.HasPrefix(message, w.parts[0].text) {
+			continue
+		}
+		if !w.match(message, &f.values) {
+			clear(f.values[memberSlot+1:])
+			continue
+		}
+		f.wording = w
+		for _, p := range w.fieldParts {
+			if f.values[p.slot] == nil {
+				f.values[p.slot] = line.Field(p.name)
+			}
+		}
+		return true
+	}
+	return false
+}
+
+func (w *wording) match(message []byte, values *[slotCount][]byte) bool {
+	for i, p := range w.parts {
+		rest, ok := bytes.CutPrefix(message, p.text)
+		if !ok {
+			return false
+		}
+		length := len(rest)
+		switch {
+		case p.slot == noSlot:
+			return true
+		case p.slot < typeSlot:
+			if length = digits(rest, p.slot < termSlot); length == 0 {
+				return false
+			}
+		case p.slot == typeSlot:
+			length = bytes.IndexByte(rest, ' ')
+		case i+1 < len(w.parts):
+			length = bytes.Index(rest, w.parts[i+1].text)
+		}
+		if length < 0 {
+			return false
+		}
+		values[p.slot], message = rest[:length], rest[length:]
+	}
+	return true
+}
+
+// digits returns the length of the number at the beginning of text. It is 0 if a word begins there.
+func digits(text []byte, isID bool) int {
+	end := 0
+	for end < len(text) && (text[end] >= '0' && text[end] <= '9' || isID && text[end] >= 'a' && text[end] <= 'f') {
+		end++
+	}
+	if isID && end < len(text) && text[end] >= 'g' && text[end] <= 'z' {
+		return 0
+	}
+	return end
+}
+
+// number reads the decimal number at the beginning of text. It returns 0 if there is none.
+func number(text []byte) uint64 {
+	if len(text) == 0 {
+		return 0
+	}
+	value, _ := strconv.ParseUint(string(text[:digits(text, false)]), 10, 64)
+	return value
+}
+
+// numbers reads all decimal numbers of a list.
+func numbers(list []byte) []uint64 {
+	var all []uint64
+	for text := range bytes.FieldsFuncSeq(list, func(r rune) bool { return r < '0' || r > '9' }) {
+		if len(all) == membersMax {
+			break
+		}
+		all = append(all, number(text))
+	}
+	return all
+}
+
+// id returns a member, or 0.
+func (f *fact) id(s slot) uint64 {
+	text := f.values[s]
+	if f.program == tikv || len(text) == 0 {
+		return number(text)
+	}
+	value, err := strconv.ParseUint(string(text[:digits(text, true)]), 16, 64)
+	if err != nil {
+		return 0
+	}
+	return value
+}
+
+func (f *fact) number(s slot) uint64 { return number(f.values[s]) }
+
+// duration reads a time as Go and Rust print it. Without a unit, it is in milliseconds in TiKV, and else in seconds, as zap may write it.
+func (f *fact) duration(s slot) time.Duration {
+	text := f.values[s]
+	if len(text) == 0 || len(text) > 40 {
+		return 0
+	}
+	unit := ""
+	if last := text[len(text)-1]; last >= '0' && last <= '9' {
+		if unit = "s"; f.program == tikv {
+			unit = "ms"
+		}
+	}
+	d, _ := time.ParseDuration(string(text) + unit)
+	return d.Abs()
+}
+
+// after returns what follows the first occurrence of word, or nil.
+func after(text []byte, word string) []byte {
+	_, rest, _ := bytes.Cut(text, []byte(word))
+	return rest
+}
+
+// between returns what is between the first occurrence of a word and the next one of another, or the end.
+func between(text []byte, begin, end string) []byte {
+	text, _, _ = bytes.Cut(after(text, begin), []byte(end))
+	return text
+}
+
+// understand finds the wording of a line, and reports whether there is one.
+func understand(line *logline.Line, f *fact) bool {
+	*f = fact{}
+	if isTiKV(line) {
+		f.program = tikv
+		return understandTiKV(line.Message, line, f)
+	}
+	if understandMessage(line.Message, line, f) {
+		return true
+	}
+	if line.Format != logline.Bare && !bytes.HasPrefix(line.Message, []byte("[")) {
+		return false
+	}
+	// Something unknown is before the message. Short wordings also occur inside other sentences.
+	const prefixBytesMax, distinctBytesMin = 300, 18
+	for i, c := range line.Message[:min(len(line.Message), prefixBytesMax)] {
+		if c != ' ' && c != '\t' && c != '"' {
+			continue
+		}
+		*f = fact{}
+		if understandMessage(line.Message[i+1:], line, f) && !f.weak && len(f.text) >= distinctBytesMin {
+			line.Message = line.Message[i+1:]
+			return true
+		}
+	}
+	*f = fact{}
+	return false
+}
+
+func understandMessage(message []byte, line *logline.Line, f *fact) bool {
+	if bytes.HasPrefix(message, []byte("[region ")) {
+		f.program = tikv
+		return understandTiKV(message, line, f)
+	}
+	return understandRaft(message, line, f) || etcdTable.match(message, line, f)
+}
