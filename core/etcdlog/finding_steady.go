@@ -66,9 +66,11 @@ func (f *finder) findSteady(c *cluster) {
 	}
 	found := Finding{Kind: "leader", First: l.at, Evidence: c.evidence(cmp.Or(l.won, l.shown)), rank: steadyRank, cluster: c}
 	switch {
-	case end > l.at+c.timeout && isTime(l.at):
-		found.Kind, found.Last = "no_change", end
-		found.Text = paragraph(fmt.Sprintf("These logs show no change of leader between %s and %s.", f.clock.stamp(l.at), f.clock.stamp(end)),
+	case isTime(l.at) && (end > l.at+c.timeout || l.first && l.won != nil):
+		if found.Kind, found.Last = "no_change", max(end, l.at); l.first && l.won != nil {
+			found.First = c.events[0].at // The first election of a new cluster is no change.
+		}
+		found.Text = paragraph(fmt.Sprintf("These logs show no change of leader between %s and %s.", f.clock.stamp(found.First), f.clock.stamp(found.Last)),
 			sentencef("%s leads in term %d.", leader, l.term))
 	case l.first && l.won != nil:
 		found.Text = sentencef("%s%s became the first leader of a new cluster, in term %d.", f.clock.opening(l.at), leader, l.term)

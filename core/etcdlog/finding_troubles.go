@@ -97,7 +97,7 @@ func (f *finder) isRepetition(key troubleKey, t *total) bool {
 	case crash: // A panic follows the line that says why.
 		return !slices.ContainsFunc(t.tallies, func(crash *tally) bool {
 			for cause := logLost; cause < crash.trouble; cause++ {
-				if other := f.totals[troubleKey{cause, key.isTiKV}]; other != nil && other.last > crash.last-10*second && other.last < crash.last+second {
+				if other := f.totals[troubleKey{cause, key.isTiKV}]; other != nil && duration(other.last-crash.last).Abs() < 10*time.Second {
 					return false
 				}
 			}
