@@ -9,9 +9,11 @@ import (
 
 const escape = 0x1b
 
+// ones repeats a byte eight times, by multiplication.
+const ones = 0x0101010101010101
+
 // isPlain reports whether text is printable ASCII without an ampersand. It looks at eight bytes at once.
 func isPlain(text []byte) bool {
-	const ones = 0x0101010101010101
 	var found uint64
 	for ; len(text) >= 8; text = text[8:] {
 		word := binary.LittleEndian.Uint64(text)
@@ -34,9 +36,6 @@ var (
 
 // clean undoes what terminals, editors and web pages do to a row. It returns a copy if anything changes.
 func clean(row []byte) []byte {
-	if i := bytes.IndexByte(row, '('); i > 0 && bytes.Contains(row[i-1:], []byte("](http")) {
-		row = link.ReplaceAll(row, []byte("$1"))
-	}
 	if isPlain(row) {
 		return row
 	}
@@ -61,8 +60,26 @@ func clean(row []byte) []byte {
 	return row
 }
 
-// link is an address that an editor has turned into Markdown, as it does with raft.rs:12.
-var link = regexp.MustCompile(`\[([^][ ]+)\]\(https?://[^ )]*\)`)
+var (
+	// link is an address that an editor has turned into Markdown, as it does with raft.rs:12.
+	link = regexp.MustCompile(`\[([^][ ]+)\]\(https?://[^ )]*\)`)
+	// colour is an escape sequence whose first character has been lost or spelled out.
+	colour = regexp.MustCompile(`(\^\[|#033|\x{fffd}|␛|\\x1b)?\[[0-9][0-9;]*m`)
+)
+
+// tidy undoes rarer changes than clean does, and reports whether there were any.
+func tidy(row []byte) (_ []byte, changed bool) {
+	if bytes.Contains(row, []byte("](http")) {
+		row, changed = link.ReplaceAll(row, []byte("$1")), true
+	}
+	if bytes.Contains(row, []byte("[0m")) && !bytes.Contains(row, []byte(`\u001b[`)) {
+		row, changed = colour.ReplaceAll(row, nil), true
+	}
+	if bytes.Contains(row, []byte("#011")) { // rsyslog
+		row, changed = bytes.ReplaceAll(row, []byte("#011"), []byte("\t")), true
+	}
+	return row, changed
+}
 
 // withoutControls removes escape sequences and control characters other than white space.
 func withoutControls(text []byte) []byte {

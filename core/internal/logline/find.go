@@ -90,6 +90,7 @@ func (r *Reader) read(text []byte, s surroundings) bool {
 	for len(text) > 0 {
 		text = text[r.readFirst(text, &s):]
 		if s.optional, s.glued = true, true; r.probing {
+			r.shape.ended = r.shape.ended && len(trim(text)) <= len(",")
 			break
 		}
 	}
@@ -138,6 +139,7 @@ func (r *Reader) readFirst(text []byte, s *surroundings) int {
 				p.end++
 			}
 			p.confirm()
+			p.learned = true
 		}
 		if p.stream {
 			if p.stream = false; r.joinParts(text[p.end:], r.behind(*s, &p, p.sure), p.partial) {
@@ -182,8 +184,10 @@ func (r *Reader) readBehind(text []byte, p *prefixReader, s *surroundings) int {
 		r.passBare(line[p.end:], Fatal, inner)
 		return len(text)
 	}
-	inner.optional = inner.optional || skip(line, p.sure.end, isSpace) < p.end
+	late := skip(line, p.sure.end, isSpace) < p.end
+	inner.optional = inner.optional || late
 	n := r.readLineAt(line, p.end, &inner)
+	r.shape.late = r.shape.late || (late || p.learned) && n > 0
 	if s.document = inner.document; n == len(line) {
 		return len(text)
 	}
@@ -323,12 +327,15 @@ func (r *Reader) readQuoted(text []byte, i int, s surroundings) int {
 		content = unescape(nil, text[i+1:])
 	} else if at(text, skip(text, end, isSpace)) != ':' {
 		content = unquote(text[i:end])
+	} else {
+		r.spend(end - i)
+		return 0
 	}
 	cut := end == 0
 	if cut {
 		end = len(text)
 	}
-	inner := s.inner(s.optional || cut || len(bytes.Trim(text[end:], ", ")) > 0)
+	inner := s.inner(s.optional || cut || skip(text, end, func(c byte) bool { return c == ',' || c == ' ' }) < len(text))
 	inner.cut = cut && !bytes.HasSuffix(content, []byte("\n"))
 	if !r.readInner(content, inner) {
 		return 0
@@ -337,16 +344,16 @@ func (r *Reader) readQuoted(text []byte, i int, s surroundings) int {
 }
 
 func (r *Reader) passBare(text []byte, level Level, s surroundings) {
-	indented := isSpace(at(text, 0)) && (text[0] == '\t' || isSpace(at(text, 1)))
 	if text = trim(text); isFiller(text) {
-		r.blank = true
+		r.shape.blank = true
+		r.notePrefix(&s)
 		return
 	}
 	if s.cut {
 		text = withoutLastWord(text)
 	}
 	e := &r.entries[s.depth]
-	*e = entry{Line: Line{Level: level, Message: text, Cut: s.cut}, indented: indented}
+	*e = entry{Line: Line{Level: level, Message: text, Cut: s.cut}}
 	r.pass(e, s)
 }
 

@@ -21,8 +21,10 @@ type joiner struct {
 	sample, wrapped rows
 	sampled         bool
 	wrapping        wrapping
-	// hasPrefix means that the first row in wrapped names a writer or a time.
-	hasPrefix bool
+	line            beginning
+
+	// untidy means that tidy has changed the sample. Otherwise, it is not worth its time.
+	untidy bool
 
 	// A row ends inside JSON, quotes or brackets. open has the rows since, and nesting follows them.
 	open    rows
@@ -65,23 +67,65 @@ func (q *rows) place() place {
 	return first
 }
 
-// probe finds out how a text begins, without passing anything on. The answer is in started, prefixed and blank.
-func (r *Reader) probe(text []byte) {
-	place, credit, passed, writer, entries := r.place, r.credit, r.passed, r.writer, r.entries[0]
-	r.probing, r.started, r.prefixed, r.ended, r.blank = true, false, false, false, len(trim(text)) == 0
-	r.readRow(text, place)
-	r.probing, r.place, r.credit, r.passed, r.writer, r.entries[0] = false, place, credit, passed, writer, entries
+// shape is what a row looks like on its own.
+type shape struct {
+	// started means that it begins a line in a known format, and ended that this line is visibly complete.
+	started, ended bool
+	// late means that something other than a sure prefix comes before the line, such as the end of another.
+	late bool
+	// named and timed mean that its prefix names a writer and has a time. blank means that it has nothing else.
+	named, timed, blank bool
 }
 
-// continues reports whether a row can continue a line. A bare row with a time or a name begins a line if the line before has them too.
-func (r *Reader) continues(row []byte, hasPrefix bool) bool {
-	r.probe(row)
-	text := trim(row)
-	return !r.started && !(r.prefixed && hasPrefix) && (!r.blank || len(text) > 0 && strings.IndexByte(`[]{},-"`, text[0]) >= 0 && string(text) != "--")
+func (s shape) prefixed() bool { return s.named || s.timed }
+
+func (r *Reader) notePrefix(s *surroundings) {
+	r.shape.timed, r.shape.named = s.time.at != 0, len(s.origin) > len(r.file.origin)
+}
+
+// probe returns the shape of a row, without passing anything on.
+func (r *Reader) probe(row []byte) shape {
+	writer := r.writer
+	r.probing, r.shape = true, shape{blank: len(trim(row)) == 0}
+	r.readRow(row, r.place)
+	r.probing, r.writer = false, writer
+	return r.shape
+}
+
+// beginning is the first row of a line that more rows may continue.
+type beginning struct {
+	first []byte
+	shape shape
+}
+
+// continues reports whether a row can continue a line. If it cannot, the shape is the row's.
+func (r *Reader) continues(l *beginning, row []byte) (shape, bool) {
+	text := trim(row[margin(l.first, row):])
+	// In the middle of an object, even a whole line is only a value.
+	if has(l.first, margin(l.first, l.first), `{"`) && bytes.IndexByte(row, '{') < 0 && !has(text, 0, "[20") &&
+		(bytes.Contains(row, []byte(`":"`)) || bytes.Contains(row, []byte(`","`))) {
+		return shape{}, true
+	}
+	switch s := r.probe(row); {
+	case l.shape.prefixed() && s.prefixed() && (s.named || !l.shape.named):
+		return s, false
+	case s.blank:
+		return s, len(text) > 0 && strings.IndexByte(`[]{},-">`, text[0]) >= 0 && string(text) != "--"
+	case l.shape.blank: // The first word of the line did not fit after its prefix.
+		l.shape.blank = false
+		return s, true
+	default:
+		return s, !s.started || s.late && !l.shape.late
+	}
 }
 
 // take accepts the next row of the file.
 func (r *Reader) take(row []byte, where place) {
+	if !r.sampled || r.untidy {
+		var changed bool
+		row, changed = tidy(row)
+		r.untidy = r.untidy || changed
+	}
 	switch {
 	case !r.sampled:
 		if r.sample.add(row, where); r.sample.len() == sampleRowsMax || len(r.sample.text) > sampleBytesMax {
@@ -93,16 +137,19 @@ func (r *Reader) take(row []byte, where place) {
 		r.file.cut = utf8.RuneCount(row) == r.wrapping.width
 		r.takeUnwrapped(row, where)
 	default:
-		n := r.wrapped.len()
-		if r.continues(row, r.hasPrefix) && n > 0 && len(r.wrapped.text) < LineBytesMax &&
-			r.wrapping.isFull(r.wrapped.row(n-1), row[margin(r.wrapped.row(0), row):]) {
-			r.wrapped.add(row, where)
-			return
+		var s shape
+		if n := r.wrapped.len(); n > 0 && len(r.wrapped.text) < LineBytesMax && r.wrapping.isFull(r.wrapped.row(n-1), row[margin(r.line.first, row):]) {
+			var continues bool
+			if s, continues = r.continues(&r.line, row); continues {
+				r.wrapped.add(row, where)
+				return
+			}
+		} else {
+			s = r.probe(row)
 		}
-		hasPrefix, ended := r.prefixed, r.ended
 		r.endWrapped()
-		r.hasPrefix = hasPrefix
-		if r.wrapped.add(row, where); ended {
+		r.wrapped.add(row, where)
+		if r.line = (beginning{r.wrapped.row(0), s}); s.ended {
 			r.endWrapped()
 		}
 	}
@@ -114,7 +161,7 @@ func (r *Reader) flush() {
 		r.endSample()
 	}
 	r.endWrapped()
-	for r.open.len() > 0 {
+	if r.open.len() > 0 {
 		r.endOpen(false)
 	}
 }
@@ -153,24 +200,26 @@ func (r *Reader) keepOpen(text []byte, i int, s surroundings) bool {
 		return false
 	}
 	if r.probing {
-		r.prefixed = s.time.at != 0 || len(s.origin) > len(r.file.origin)
+		r.notePrefix(&s)
 		return true
 	}
-	r.open.add(text, r.place)
 	r.nesting, r.kind = nesting{}, openCell
 	if i >= 0 {
-		r.nesting.read(text[min(i, len(text)):])
+		if r.nesting.readAll(text[min(i, len(text)):]) {
+			return false
+		}
 		r.kind = openLine
 		if line := trimEnd(text); !r.nesting.quoted && at(text, i) == '{' && strings.IndexByte("{[", line[len(line)-1]) >= 0 {
 			r.kind = openPretty
 		}
 	}
+	r.open.add(text, r.place)
 	return true
 }
 
 // takeUnwrapped accepts the next row after those of a wrapped file have been joined.
 func (r *Reader) takeUnwrapped(row []byte, where place) {
-	for r.open.len() > 0 {
+	if r.open.len() > 0 {
 		if len(r.open.text)+len(row)+r.open.len() < LineBytesMax && r.continueOpen(row, where) {
 			return
 		}
@@ -189,16 +238,10 @@ func (r *Reader) continueOpen(row []byte, where place) bool {
 			return false
 		}
 	case openLine:
-		if !r.continues(row, true) && (r.started || r.blank || !r.nesting.quoted) {
+		if _, continues := r.continues(&beginning{r.open.row(0), shape{late: true}}, row); !continues {
 			return false
 		}
-		for text := row; ; {
-			n := r.nesting.read(text)
-			if text = text[n:]; n == 0 {
-				break
-			}
-		}
-		complete = r.nesting.depth <= 0 && !r.nesting.quoted
+		complete = r.nesting.readAll(row)
 	default:
 		// Each row may have the prefix of the first.
 		first := r.open.row(0)
@@ -247,7 +290,7 @@ func (r *Reader) endOpen(complete bool) {
 	case r.kind >= openPretty:
 		r.file.optional = !complete && r.kind == openPretty // the beginning of a document
 	case complete:
-		text = wrappingOf(&q).join(&q)
+		text = wrappingOf(&q, r.wrapping.examples).join(&q)
 	default:
 		r.joined = true
 		for i := range q.len() {
@@ -256,8 +299,7 @@ func (r *Reader) endOpen(complete bool) {
 		r.joined = false
 		return
 	}
-	// The last row may begin another line. Each row is still read at most twice.
-	r.joined = !complete || r.kind != openLine
+	r.joined = true
 	r.readRow(text, where)
 	r.joined, r.file.optional = false, false
 }
@@ -272,7 +314,7 @@ type parts struct {
 // joinParts accepts a part of a line, which is the last one unless partial. It reports false for a line that is whole.
 func (r *Reader) joinParts(text []byte, s surroundings, partial bool) bool {
 	if r.probing {
-		r.started, r.prefixed = true, true
+		r.shape.started = true
 		return false
 	}
 	if !partial && len(r.parts) == 0 || s.depth > 1 {

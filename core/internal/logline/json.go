@@ -2,6 +2,8 @@ package logline
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -9,20 +11,22 @@ import (
 
 // stringEnd returns the position after the string whose opening quote is text[i], or 0 if it does not end.
 func stringEnd(text []byte, i int) int {
-	for i++; ; i++ {
-		n := bytes.IndexByte(text[i:], '"')
-		if n < 0 {
-			return 0
+	for i++; i < len(text); i++ {
+		// Most strings are too short to be worth a call of IndexByte.
+		for ; i+8 <= len(text); i += 8 {
+			word := binary.LittleEndian.Uint64(text[i:])
+			if found := ((word ^ '"'*ones - ones) | (word ^ '\\'*ones - ones)) &^ word & (0x80 * ones); found != 0 {
+				i += bits.TrailingZeros64(found) / 8
+				break
+			}
 		}
-		i += n
-		before := i - 1
-		for text[before] == '\\' {
-			before--
-		}
-		if (i-before)%2 == 1 {
+		if c := at(text, i); c == '"' {
 			return i + 1
+		} else if c == '\\' {
+			i++
 		}
 	}
+	return 0
 }
 
 // nesting follows the brackets of JSON, outside of its strings.
@@ -52,13 +56,18 @@ func (n *nesting) read(text []byte) int {
 	return 0
 }
 
+// readAll reads all of text, and reports whether nothing is open then.
+func (n *nesting) readAll(text []byte) bool {
+	for end := n.read(text); end > 0; end = n.read(text) {
+		text = text[end:]
+	}
+	return n.depth <= 0 && !n.quoted
+}
+
 // nextMember reads a member of a JSON object, with the comma before it. If there is none, the key is nil if text is no JSON, and not nil
 // if it only ends too early.
 func nextMember(text []byte, i int) (f field, end int) {
-	if at(text, i) != ',' {
-		i = skip(text, i, isSpace)
-	}
-	if at(text, i) == ',' {
+	if i = skip(text, i, isSpace); at(text, i) == ',' {
 		i = skip(text, i+1, isSpace)
 	}
 	short := field{key: text[:0]}

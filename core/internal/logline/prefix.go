@@ -29,6 +29,8 @@ type prefixReader struct {
 	afterTime int
 	// syslog means that the time is in a style that a host and a program follow.
 	syslog bool
+	// learned means that the prefix is only sure because earlier lines have had it.
+	learned bool
 	// stream means that the last step has read what a container runtime writes, and partial that the line goes on in its next row.
 	stream, partial bool
 	labels          labels
@@ -37,8 +39,12 @@ type prefixReader struct {
 
 // shortened returns a row without what closes its prefix, and without what pagers and editors put in place of the rest of a line.
 func (p *prefixReader) shortened(text []byte, s *surroundings) []byte {
+	if len(text) > 2*prefixBytesMax {
+		return text
+	}
 	line := trimEnd(text)
-	if last := at(line, len(line)-1); (last == '`' || last == '|') && at(text, skip(text, 0, func(c byte) bool { return bytes.IndexByte([]byte(" >-*"), c) >= 0 })) == last {
+	last, opening := at(line, len(line)-1), skip(text, 0, func(c byte) bool { return c == ' ' || c == '>' || c == '-' || c == '*' })
+	if (last == '`' || last == '|') && at(text, opening) == last || (last == '`' || last == '\'') && at(text, p.end-1) == last {
 		return text[:max(len(bytes.TrimRight(line, string(last))), p.sure.end)]
 	}
 	if !p.journal || len(line) > widthMax || len(line) <= p.sure.end {
@@ -49,8 +55,8 @@ func (p *prefixReader) shortened(text []byte, s *surroundings) []byte {
 	if dots := bytes.LastIndex(message, []byte("...")); end < 0 && dots > 0 && dots+3 < len(message) && len(message)-dots < 30 && isLetter(message[dots-1]) && message[dots+3] != ' ' {
 		end = dots
 	}
-	if last := len(message) - 1; end < 0 && (message[last] == '>' || message[last] == '$') && bytes.IndexByte(message[bytes.LastIndexByte(message, ' ')+1:], '<') < 0 {
-		end = last
+	if end < 0 && (last == '$' || last == '>' && bytes.Count(message, []byte(">")) > bytes.Count(message, []byte("<"))) {
+		end = len(message) - 1
 	}
 	if end < 0 {
 		return text
@@ -97,7 +103,7 @@ func (p *prefixReader) step(c *calendar, text []byte) {
 			p.host = p.count
 		}
 		p.confirm()
-	case has(text, i, "```") && isFiller(trimEnd(text[i:])):
+	case has(text, i, "```") && len(text)-i < 32 && isFiller(trimEnd(text[i:])):
 		p.end = len(text)
 	case has(text, i, `\n`):
 		p.passed(text, i+2)
@@ -177,7 +183,7 @@ func (p *prefixReader) readRFC5424(c *calendar, text []byte, i int) {
 		i++
 	}
 	for at(text, i) == '[' {
-		n := new(nesting).read(text[i:])
+		n := new(nesting).read(text[i:min(len(text), i+prefixBytesMax)])
 		if n == 0 {
 			break
 		}
@@ -301,9 +307,15 @@ func (p *prefixReader) readProgramEnd(text []byte) {
 	if pid {
 		end = skip(text, end+1, isDigit) + 1
 	}
-	if at(text, end) != ':' || at(text, end+1) > ' ' || p.journal || words > 2 || !pid && (!p.syslog || words != 2) {
-		return
+	// After a time in RFC 3339, any two words and a colon could be the beginning of a message.
+	syslog := p.syslog || p.time.zoned && p.count <= namesMax && has(p.names[p.count-1], 0, "etcd")
+	switch {
+	case at(text, end) != ':' || at(text, end+1) > ' ':
+	case p.journal && pid && words == 1: // One journal is written into another.
+		p.end, p.count = end+1, p.count-1
+		p.confirm()
+	case !p.journal && (pid && words <= 2 || syslog && words == 2):
+		p.end, p.journal, p.host = end+1, true, p.count-words+1
+		p.confirm()
 	}
-	p.end, p.journal, p.host = end+1, true, p.count-words+1
-	p.confirm()
 }

@@ -42,9 +42,9 @@ type Reader struct {
 	origins [depthMax + 2][]byte
 	passed  int
 
-	// While probing, nothing is passed on. started then means that the text begins a line, prefixed that something before it names a
-	// writer or a time, ended that the line is visibly complete, and blank that it has nothing.
-	probing, started, prefixed, ended, blank bool
+	// While probing, nothing is passed on, and shape is what has been found.
+	probing bool
+	shape   shape
 
 	writers map[string]*writer
 	writer  *writer // of the last line
@@ -165,7 +165,7 @@ func (r *Reader) readHeading(text []byte) bool {
 	if text = trim(text); !has(text, 0, "==> ") || !has(text, len(text)-4, " <==") || len(text) < 9 || len(text) > prefixBytesMax {
 		return false
 	}
-	if r.blank = true; !r.probing {
+	if r.shape.blank = true; !r.probing {
 		name := bytes.Clone(text[4 : len(text)-4])
 		r.file = surroundings{origin: name, host: name}
 	}

@@ -40,6 +40,9 @@ func roleOf(key []byte) role {
 	case "MESSAGE":
 		return lineRole
 	}
+	if len(key) > 6 && (key[5] == '-' || key[6] == '-') { // most of etcd's fields
+		return noRole
+	}
 	var buffer [len("resource.labels.container_name")]byte
 	switch string(lower(buffer[:], key)) {
 	case "ts", "t", "time", "timestamp", "@timestamp", "@t", "_time", "date", "datetime", "__realtime_timestamp", "timegenerated":
@@ -180,7 +183,7 @@ func (r *Reader) readJSON(text []byte, i int, s *surroundings) int {
 	body := text[i+1:]
 	ending := o.readObject(body)
 	if ending == short && !s.document && (len(trim(body)) > 0 || !s.optional) && r.keepOpen(text, i, *s) {
-		r.started = r.started || o.values[timeRole] != nil || o.values[levelRole] != nil || at(body, 1) == '_' || roleOf(unquote(o.last.key)) < roles
+		r.shape.started = r.shape.started || o.values[timeRole] != nil || o.values[levelRole] != nil || at(body, 1) == '_' || roleOf(unquote(o.last.key)) < roles
 		return len(text)
 	}
 	if r.passRecord(&o, members, body, ending, *s) {
@@ -254,9 +257,9 @@ func (r *Reader) readHeadless(text []byte, i int, s surroundings) int {
 	if r.spend(o.scanned); ending == broken || o.values[messageRole] == nil && o.values[textRole] == nil {
 		return 0
 	}
-	started := r.started
+	started := r.shape.started
 	r.passRecord(&o, members, text[i:], ending, s)
-	if r.started = started; ending == short {
+	if r.shape.started = started; ending == short {
 		return len(text)
 	}
 	return skip(text, i+o.end, isSpace) + 1
@@ -280,7 +283,7 @@ func (r *Reader) readLogfmt(text []byte, i int, s surroundings) int {
 		return 0
 	}
 	if ending == short && r.keepOpen(text, i, s) {
-		r.started = r.started || o.values[timeRole] != nil
+		r.shape.started = r.shape.started || o.values[timeRole] != nil
 		return len(text)
 	}
 	if !r.passRecord(&o, pairs, text[i:], ending, s) {

@@ -3,12 +3,14 @@ package logline
 import (
 	"bytes"
 	"encoding/csv"
+	"fmt"
 	"slices"
 )
 
 // table is the layout of CSV or TSV from a log service, as its header gives it.
 type table struct {
 	separator byte
+	names     []string
 	roles     []role
 	// line is the column that has the lines.
 	line int
@@ -48,7 +50,7 @@ func (t *table) readHeader(row []byte) bool {
 	if err != nil {
 		return false
 	}
-	header := table{separator: row[i], line: -1}
+	header := table{separator: row[i], names: names, line: -1}
 	for column, name := range names {
 		role := roleOf(trim([]byte(name)))
 		if role == noRole { // such as _source.kubernetes.pod_name
@@ -70,7 +72,7 @@ func (t *table) readHeader(row []byte) bool {
 func (r *Reader) readTable(row []byte) bool {
 	t := &r.table
 	if (r.place.number <= 5 || t.roles != nil) && len(row) < prefixBytesMax && t.readHeader(row) {
-		r.blank = true
+		r.shape.blank = true
 		return true
 	}
 	if t.roles == nil {
@@ -78,6 +80,8 @@ func (r *Reader) readTable(row []byte) bool {
 	}
 	var values [roles][]byte
 	var labels labels
+	// A column named msg means that the service has made a column of each field.
+	var object []byte
 	s, i := r.file.inner(false), 0
 	for column, role := range t.roles {
 		if i > len(row) {
@@ -90,7 +94,7 @@ func (r *Reader) readTable(row []byte) bool {
 		cell := row[i:end]
 		if at(row, i) == '"' {
 			if cell, end = readCell(row, i); end == 0 { // The cell may have a line end in it.
-				if r.started = true; r.keepOpen(row, -1, r.file) {
+				if r.shape.started = true; r.keepOpen(row, -1, r.file) {
 					return true
 				}
 				if column < t.line {
@@ -98,6 +102,9 @@ func (r *Reader) readTable(row []byte) bool {
 				}
 				end, s.cut = len(row), column == t.line
 			}
+		}
+		if t.roles[t.line] == messageRole && len(cell) > 0 && role != podRole && (column != t.line || !s.cut) {
+			object = fmt.Appendf(object, ",%q:%q", t.names[column], cell)
 		}
 		if column == t.line {
 			values[lineRole] = cell
@@ -111,6 +118,9 @@ func (r *Reader) readTable(row []byte) bool {
 	}
 	if s.time = r.value(values[timeRole]); s.time.at == 0 && at(row, 0) == '[' {
 		return false
+	}
+	if object != nil {
+		values[lineRole] = fmt.Appendf(nil, "{%s}", object[1:])
 	}
 	s.level = levelOf(values[levelRole])
 	r.readInner(values[lineRole], r.within(s, nil, 0, &labels))

@@ -8,8 +8,6 @@ type entry struct {
 	time stamp
 	// body is where the part after the time and the level begins. The functions that recognise a format read up to there.
 	body int
-	// indented means that a bare line begins with white space.
-	indented bool
 }
 
 // header reports whether a line in a format of text begins at text[i], and reads it up to its body.

@@ -2,6 +2,7 @@ package logline
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -9,16 +10,22 @@ import (
 // widthMin and widthMax limit the widths at which text is taken to be wrapped.
 const widthMin, widthMax = 40, 400
 
+const examplesBytesMax = 8 << 10
+
 // wrapping is how a terminal or a mail program has wrapped lines. Nothing in a row says that the next one continues it, so this is a
 // guess from many rows.
 type wrapping struct {
-	width int // in characters, or 0
+	// width is the most characters that a row has, or 0. filled is the same without the rows that are a single word, which may have been
+	// left whole.
+	width, filled int
 	// hard means that rows end at the width, and not at the last space before it.
 	hard bool
-	// wholeWords means that a word that is longer than the width is not broken.
-	wholeWords bool
+	// spaced means that the space at which a line is wrapped stays in the row.
+	spaced bool
 	// clipped means that rows are not continued: what is past the width is missing.
 	clipped bool
+	// examples is some of the file. It shows which words there are.
+	examples []byte
 }
 
 // margin returns how much of a row is the indentation or the quoting that the first row of its line has too.
@@ -34,64 +41,79 @@ func margin(first, row []byte) int {
 func (r *Reader) measure(q *rows) wrapping {
 	// A run is a row that begins a line, with the rows after it that begin none.
 	var runs [][][]byte
-	inRun, hasPrefix := false, false
+	var current *beginning
 	for i := range q.len() {
-		row := q.row(i)
-		r.place = q.places[i]
-		if !r.continues(row, hasPrefix) {
-			if inRun, hasPrefix = r.started || r.prefixed, r.prefixed; inRun {
-				runs = append(runs, [][]byte{row})
-			}
-		} else if inRun {
-			runs[len(runs)-1] = append(runs[len(runs)-1], row)
+		row, s, continues := q.row(i), shape{}, false
+		if r.place = q.places[i]; current == nil {
+			s = r.probe(row)
+		} else {
+			s, continues = r.continues(current, row)
 		}
-		inRun = inRun && !r.ended
+		if continues {
+			runs[len(runs)-1] = append(runs[len(runs)-1], row)
+		} else if current = nil; s.started || s.prefixed() {
+			current, runs = &beginning{row, s}, append(runs, [][]byte{row})
+		}
+		if s.ended {
+			current = nil
+		}
 	}
-	return fit(runs)
+	var examples []byte
+	for i := 0; i < q.len() && len(examples) < examplesBytesMax; i++ {
+		examples = append(append(examples, q.row(i)[:min(len(q.row(i)), widthMax)]...), '\n')
+	}
+	soft := widthsOf(runs, examples)
+	hard := soft
+	hard.hard = true
+	h, s := hard.count(runs), soft.count(runs)
+	switch {
+	case h.explains(len(runs)) && h.full*10 >= s.full*9 && h.spaces <= 0:
+		return hard
+	case s.explains(len(runs)):
+		return soft
+	case hard.clips(runs):
+		return wrapping{width: hard.width, clipped: true, examples: examples}
+	}
+	return wrapping{examples: examples}
 }
 
-// fit returns the wrapping that explains most rows that begin no line, if there is one. No line may be wider than it.
-func fit(runs [][][]byte) wrapping {
-	var hard, soft wrapping
+// widthsOf returns a wrapping at spaces that is just wide enough for the lines. The last row of a run may be something else.
+func widthsOf(runs [][][]byte, examples []byte) wrapping {
+	w, spaces := wrapping{examples: examples}, 0
 	for _, run := range runs {
 		for i, row := range run[:max(len(run)-1, 1)] {
 			if i > 0 && isProse(row) {
 				break
 			}
-			if i == 0 {
-				hard.width = max(hard.width, utf8.RuneCount(row))
-			}
+			w.width = max(w.width, utf8.RuneCount(row))
 			if bytes.IndexByte(trim(row[margin(row, row):]), ' ') >= 0 {
-				soft.width = max(soft.width, utf8.RuneCount(row))
+				w.filled = max(w.filled, utf8.RuneCount(row))
+			}
+			if len(run) > 1 && at(row, len(row)-1) == ' ' {
+				spaces += 2
+			} else if len(run) > 1 && utf8.RuneCount(row) < w.width {
+				spaces--
 			}
 		}
 	}
-	if soft.width < widthMin {
-		soft.width = hard.width
+	if w.spaced = spaces > 0; w.filled < widthMin {
+		w.filled = w.width
 	}
-	hard.hard, soft.wholeWords = true, hard.width > soft.width
-	h, s := hard.count(runs), soft.count(runs)
-	switch {
-	case h.explains(len(runs)) && h.full*10 >= s.full*9 && h.exact*3 >= h.full*2 && h.atWord*2 <= h.exact:
-		return hard
-	case s.explains(len(runs)):
-		return soft
-	case hard.clips(runs):
-		return wrapping{width: hard.width, clipped: true}
-	}
-	return wrapping{}
+	return w
 }
 
 // breaks counts the rows that are followed by one that begins no line.
 type breaks struct {
-	// full are those that a wrapping explains. Of these, exact ones have its width, atWord ones also seem to end with a word, and prose
-	// ones may be followed by a remark. So may a single narrow one.
-	full, exact, atWord, prose int
-	others                     int
+	// full are those that a wrapping explains, and others are the rest.
+	full, others int
+	// Of the full ones, exact have its width, and prose may be followed by a remark, like a single narrow one.
+	exact, prose int
+	// spaces is the sum of spaceBetween for the exact ones.
+	spaces int
 }
 
 func (w wrapping) count(runs [][][]byte) (b breaks) {
-	if w.width < widthMin || w.width > widthMax {
+	if w.width < widthMin || w.filled > widthMax {
 		return b
 	}
 	for _, run := range runs {
@@ -107,9 +129,8 @@ func (w wrapping) count(runs [][][]byte) (b breaks) {
 				b.prose++
 			}
 			if utf8.RuneCount(row) == w.width {
-				if b.exact++; endsAtWord(row, next) {
-					b.atWord++
-				}
+				b.exact++
+				b.spaces += w.spaceBetween(row, next)
 			}
 		}
 	}
@@ -117,7 +138,7 @@ func (w wrapping) count(runs [][][]byte) (b breaks) {
 }
 
 func (b breaks) explains(lines int) bool {
-	return b.full > b.prose && b.full > 2*b.others && (b.full*20 >= lines || b.exact > 1)
+	return b.full > b.prose && b.full > 2*b.others && (b.full*50 >= lines || b.exact > 1)
 }
 
 // clips reports whether a pager has cut lines at the width. Many lines then have exactly that width, although they end differently.
@@ -156,26 +177,51 @@ func isProse(row []byte) bool {
 	return capital && len(word) < len(row) || len(row) < widthMin && at(row, len(row)-1) == ':' || isRemark(row)
 }
 
-// endsAtWord reports whether a break is probably between two words. Without a dictionary, only numbers and frequent words show it.
-func endsAtWord(row, next []byte) bool {
-	const frequent = " at to from the of for in is with on and has not term leader follower candidate became peer member request "
-	last, first := row[bytes.LastIndexAny(row, ` "`)+1:], next[:skip(next, 0, isLetter)]
-	if len(last) == 0 || isSpace(at(next, 0)) {
-		return false
+// frequent are words that many logs have.
+const frequent = " at to from the of for in is with on and has not no term index leader follower candidate became peer member request " +
+	"vote cast sent received starting election failed lost stream message connection error remote local "
+
+func isFrequent(word []byte) bool { return strings.Contains(frequent, " "+string(word)+" ") }
+
+// spaceBetween returns 1 if a space probably was between two rows, -1 if there probably was none, and 0 if nothing shows it.
+func (w wrapping) spaceBetween(row, next []byte) int {
+	end, start := row[max(len(row)-4, 0):], next[:min(len(next), 4)]
+	if at(end, len(end)-1) <= ' ' || at(start, 0) <= ' ' {
+		return -1
 	}
-	return len(first) > 2 && at(next, len(first)) <= '"' && strings.Contains(frequent, " "+string(first)+" ") ||
-		len(last) > 1 && strings.Contains(frequent, " "+string(last)+" ") ||
-		skip(last, 0, isDigit) == len(last) && len(first) > 2 && len(bytes.Trim(first, "abcdef")) > 0
+	joined := bytes.Contains(w.examples, slices.Concat(end, start))
+	if apart := bytes.Contains(w.examples, slices.Concat(end, []byte(" "), start)); apart && !joined {
+		return 1
+	} else if joined && !apart {
+		return -1
+	}
+	last, first := row[bytes.LastIndexAny(row, ` "`)+1:], next[:skip(next, 0, isLetter)]
+	whole, final := at(next, len(first)) <= '"' || at(next, len(first)) == '(', row[len(row)-1]
+	switch {
+	case len(last) == 0, final == '/', strings.IndexByte(`":,.)]}`, next[0]) >= 0, whole && isFrequent(slices.Concat(last, first)):
+		return -1
+	case whole && len(first) > 2 && isFrequent(first), len(last) > 2 && isFrequent(last), whole && isFrequent(first) && isFrequent(last):
+		return 1
+	case len(last) > 1 && isLetter(last[0]) && (final == ',' || final == ':' && isFrequent(bytes.TrimSuffix(last, []byte(":")))):
+		return 1
+	case next[0] == '[' && (isDigit(final) || isLetter(final)), final == ']' && len(first) > 0:
+		return 1
+	case isDigit(final) && len(last)-len(bytes.TrimRight(last, "0123456789"))+skip(next, 0, isDigit) > len("18446744073709551615"):
+		return 1
+	case skip(last, 0, isDigit) == len(last) && len(first) > 2 && len(bytes.Trim(first, "abcdef")) > 0: // a number and a word
+		return 1
+	}
+	return 0
 }
 
 // isFull reports whether a row had no room for what the next one begins with.
 func (w wrapping) isFull(row, next []byte) bool {
 	n := utf8.RuneCount(row)
 	if w.hard { // A space at the end of the row may have been removed.
-		return n == w.width || n == w.width-1 && !isRemark(next)
+		return n == w.width && !has(next, 0, "[WARN") || n == w.width-1 && !isRemark(next)
 	}
 	// Some programs count the space after a word.
-	return n+1+utf8.RuneCount(next[:wordEnd(next, 0)]) >= w.width && !isRemark(next)
+	return n+1+utf8.RuneCount(next[:wordEnd(next, 0)]) >= w.filled && !isRemark(next)
 }
 
 // join returns the line that was wrapped into rows.
@@ -184,25 +230,12 @@ func (w wrapping) join(q *rows) []byte {
 		return q.text
 	}
 	text := append(make([]byte, 0, len(q.text)+q.len()), q.row(0)...)
-	// A program that keeps the spaces at which it wraps has broken a word wherever there is none.
-	spaced := false
-	for i := range q.len() - 1 {
-		spaced = spaced || !w.wholeWords && bytes.HasSuffix(q.row(i), []byte(" "))
-	}
 	for i := 1; i < q.len(); i++ {
 		before, row := q.row(i-1), q.row(i)[margin(q.row(0), q.row(i)):]
-		width, word := utf8.RuneCount(before), before[bytes.LastIndexByte(before, ' ')+1:]
 		if !w.hard && has(row, 0, "  ") {
 			row = row[skip(row, 0, isSpace):]
 		}
-		switch {
-		case w.hard && width >= w.width:
-		case w.hard:
-			text = append(text, ' ')
-		case spaced || len(word) == 0:
-		case word[len(word)-1] == '-' && isLetter(at(word, len(word)-2)):
-		case !w.wholeWords && width == w.width && len(word)+wordEnd(row, 0) > w.width:
-		default:
+		if w.hasLostSpace(before, row) {
 			text = append(text, ' ')
 		}
 		text = append(text, row...)
@@ -210,19 +243,38 @@ func (w wrapping) join(q *rows) []byte {
 	return text
 }
 
+// hasLostSpace reports whether wrapping has removed a space between two rows.
+func (w wrapping) hasLostSpace(row, next []byte) bool {
+	width, word := utf8.RuneCount(row), row[bytes.LastIndexByte(row, ' ')+1:]
+	switch {
+	case len(word) == 0:
+		return false
+	case w.hard:
+		return width < w.width
+	case w.spaced || at(next, 0) == ' ' || word[len(word)-1] == '-' && isLetter(at(word, len(word)-2)):
+		return false
+	case width == w.width && len(word)+wordEnd(next, 0) > w.width: // A word that is too long for a row may have been broken.
+		return w.spaceBetween(row, next) > 0
+	}
+	return true
+}
+
 // wrappingOf guesses how a single line was wrapped.
-func wrappingOf(q *rows) wrapping {
-	w := wrapping{hard: true}
-	for i := range q.len() {
-		w.width = max(w.width, utf8.RuneCount(q.row(i)))
+func wrappingOf(q *rows, examples []byte) wrapping {
+	run := make([][]byte, q.len())
+	for i := range run {
+		run[i] = q.row(i)
 	}
-	for i := range q.len() - 1 {
-		w.hard = w.hard && w.isFull(q.row(i), nil)
+	w := widthsOf([][][]byte{run}, examples)
+	spaces := 0
+	for i, row := range run[:len(run)-1] {
+		switch width := utf8.RuneCount(row); {
+		case width < w.width-1:
+			return w
+		case width == w.width && i < 4:
+			spaces += w.spaceBetween(row, run[i+1][margin(run[0], run[i+1]):])
+		}
 	}
-	if q.len() == 2 {
-		w.width = utf8.RuneCount(q.row(0))
-		w.hard = !endsAtWord(q.row(0), q.row(1))
-	}
-	w.wholeWords = !w.hard
+	w.hard = spaces <= 0
 	return w
 }

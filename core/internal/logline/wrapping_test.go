@@ -127,3 +127,31 @@ func TestAnyWrappingInAnyPiecesGivesTheSameLines(t *testing.T) {
 		}
 	}
 }
+
+func TestNoCutGivesAFalseMessageOrField(t *testing.T) {
+	const fields = `,"n":123,"id":"a1b2","list":[12,34]}`
+	for _, whole := range []string{
+		zap[:len(zap)-1] + fields,
+		tikv + ` [to="[12, 34]"] [region_id=123]`,
+		`time="2026-04-07T09:00:01.5Z" level=info msg="at term 12" id="a1b2"`,
+		fmt.Sprintf(`{"log":%q}`, zap[:len(zap)-1]+fields),
+	} {
+		full := readAll(whole) + " "
+		for end := range len(whole) {
+			r := NewReader(now, func(l *Line) {
+				if l.Format == Bare {
+					return
+				}
+				wrong := len(l.Message) > 0 && !strings.Contains(full, "<"+string(l.Message)+">")
+				for key, value := range l.Fields() {
+					wrong = wrong || len(value) > 0 && !strings.Contains(full, fmt.Sprintf(" %s=%s ", key, value))
+				}
+				if wrong {
+					t.Errorf("%s: %s", whole[:end], describe(l))
+				}
+			})
+			r.Write([]byte(whole[:end]))
+			r.Close()
+		}
+	}
+}

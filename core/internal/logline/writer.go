@@ -111,12 +111,14 @@ func (r *Reader) pass(e *entry, s surroundings) {
 		if !r.sampled && time.at != 0 && !time.noYear {
 			r.latest = time.at
 		}
-		r.started = r.started || e.time.at != 0 || e.Format == JSON || e.Level == Fatal
-		r.ended = e.Format == JSON && !e.Cut && e.time.at != 0
-		r.prefixed = s.time.at != 0 || len(s.origin) > len(r.file.origin) && (e.Format == Bare || r.started)
+		r.shape.started = r.shape.started || e.time.at != 0 || e.Format == JSON || e.Level == Fatal
+		r.shape.ended = e.Format == JSON && !e.Cut && e.time.at != 0
+		if e.Format == Bare || r.shape.started {
+			r.notePrefix(&s)
+		}
 		return
 	}
-	if e.Format == Bare && w.tracing && isTrace(e.Message, e.indented, e.Level) {
+	if e.Format == Bare && w.tracing && e.Level == NoLevel && isTrace(e.Message) {
 		if r.holding {
 			r.held.Lines = r.place.number + r.place.lines - r.held.Number
 		}
@@ -148,10 +150,7 @@ func (r *Reader) release() {
 }
 
 // isTrace reports whether a bare line can be part of a stack trace of Go.
-func isTrace(text []byte, indented bool, level Level) bool {
-	if level == Fatal {
-		return indented // a panic during a panic
-	}
+func isTrace(text []byte) bool {
 	for _, start := range [...]string{"goroutine ", "created by ", "[signal ", "runtime stack:", "exit status ", "...", "panic("} {
 		if has(text, 0, start) {
 			return true
