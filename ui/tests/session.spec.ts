@@ -126,7 +126,7 @@ test("a run and a recording open in each other's dialog, however they were saved
     cases: { name: string; file: string }[];
   };
   const choose = (buffer: Buffer) =>
-    page.getByRole("dialog").locator("input[type=file]").setInputFiles({ name: "saved", mimeType: "", buffer });
+    page.getByRole("dialog").locator("input[type=file]").first().setInputFiles({ name: "saved", mimeType: "", buffer });
   const chooseCase = (name: string) => choose(Buffer.from(cases.find((c) => c.name === name)!.file, "base64"));
   await playground.open();
   await playground.button("Share").click();

@@ -11,6 +11,7 @@
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
+  import { openedRecording } from "../live/openedRecording.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
@@ -62,7 +63,7 @@
     const rows: Row[] = [
       ["content", messageDetail(m)],
       // TiKV's raft library has other names.
-      ...(session.hello?.live?.hidden.includes("TiKV") ? [] : [["etcd/raft type", messageTypeName(m.type)] as const]),
+      ...(openedRecording.isOfTiKV ? [] : [["etcd/raft type", messageTypeName(m.type)] as const]),
       ...(m.term > 0 ? [["term", m.term] as const] : []),
       ...(session.regions.length > 1 && m.regionId > 0 ? [["region", m.regionId] as const] : []),
     ];

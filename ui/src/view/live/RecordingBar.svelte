@@ -35,7 +35,7 @@
   <span class="chip">{isFromLogs ? "From logs" : "Recording"}</span>
   <span class="name">{session.activity.title}</span>
   {#if opened!.clusters.length > 1}
-    <select class="field" aria-label={titles[0].startsWith("region ") ? "Region" : "Cluster"} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
+    <select class="field" aria-label={openedRecording.isOfTiKV ? "Region" : "Cluster"} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
       {#each opened!.clusters as cluster, at (at)}
         <option selected={cluster === shown}>{titles[at]}</option>
       {/each}

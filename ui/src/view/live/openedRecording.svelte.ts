@@ -30,6 +30,7 @@ class OpenedRecording {
   /** That of the recording that is shown, with the page's numbers for its events. */
   answer = $state.raw<Answer | null>(null);
   readonly isFromLogs = $derived(this.answer !== null || (this.shown?.notes.length ?? 0) > 0);
+  readonly isOfTiKV = $derived(/^region \d+$/.test(this.answer?.title ?? ""));
   readonly hasEvents = $derived(this.shown !== null && hasEvents(this.shown));
   readonly hasTimes = $derived(!hasNote(this.answer, "have no times"));
   readonly hasDate = $derived(this.hasTimes && !hasNote(this.answer, "state no year"));

@@ -33,7 +33,7 @@ export function storeLines(store: Store, peer: Peer | undefined, regionId: numbe
   const { elapsedTicks, timeoutTicks } = peer.timer;
   if (peer.role === Role.PRE_CANDIDATE) lines.push("asks whether it could win an election, and starts one only then");
   if (isLearner(peer)) lines.push("a learner, which has no vote");
-  else lines.push(`${peer.role === Role.LEADER ? "quorum check" : "election timer"} at ${elapsedTicks} of ${timeoutTicks} ticks`);
+  else if (timeoutTicks > 0) lines.push(`${peer.role === Role.LEADER ? "quorum check" : "election timer"} at ${elapsedTicks} of ${timeoutTicks} ticks`);
   if (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE) {
     lines.push(describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE));
   }
