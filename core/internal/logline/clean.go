@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 )
 
 const escape = 0x1b
@@ -27,12 +28,8 @@ func isPlain(text []byte) bool {
 	return found&(0x80*ones) == 0
 }
 
-var (
-	spaces   = strings.NewReplacer("\ufeff", "", "\u200b", "", "\u00a0", " ", "\u202f", " ")
-	quotes   = strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "″", `"`, "‘", "'", "’", "'")
-	entities = strings.NewReplacer("&quot;", `"`, "&#34;", `"`, "&#x22;", `"`, "&#39;", "'", "&#039;", "'", "&#x27;", "'", "&apos;", "'",
-		"&lt;", "<", "&gt;", ">", "&nbsp;", " ", "&amp;", "&")
-)
+var entities = strings.NewReplacer("&quot;", `"`, "&#34;", `"`, "&#x22;", `"`, "&#39;", "'", "&#039;", "'", "&#x27;", "'", "&apos;", "'",
+	"&lt;", "<", "&gt;", ">", "&nbsp;", " ", "&amp;", "&")
 
 // clean undoes what terminals, editors and web pages do to a row. It returns a copy if anything changes.
 func clean(row []byte) []byte {
@@ -48,11 +45,7 @@ func clean(row []byte) []byte {
 		row = withoutControls(row)
 	}
 	if wide {
-		row = []byte(spaces.Replace(string(row)))
-		// A few typographic quotes among straight ones are the program's own.
-		if bytes.Count(row, []byte("“"))+bytes.Count(row, []byte("”")) > bytes.Count(row, []byte(`"`))/2 {
-			row = []byte(quotes.Replace(string(row)))
-		}
+		row = withoutTypography(row)
 	}
 	if i := bytes.IndexByte(row, '&'); i >= 0 && bytes.IndexByte(row[i:], ';') > 0 {
 		row = []byte(entities.Replace(string(row)))
@@ -79,6 +72,32 @@ func tidy(row []byte) (_ []byte, changed bool) {
 		row, changed = bytes.ReplaceAll(row, []byte("#011"), []byte("\t")), true
 	}
 	return row, changed
+}
+
+// withoutTypography removes byte order marks, and replaces special spaces and quotes by those of ASCII.
+func withoutTypography(row []byte) []byte {
+	// A few typographic quotes among straight ones are the program's own.
+	quotes := bytes.Count(row, []byte("“"))+bytes.Count(row, []byte("”")) > bytes.Count(row, []byte(`"`))/2
+	out := make([]byte, 0, len(row))
+	for i, size := 0, 0; i < len(row); i += size {
+		if size = 1; row[i] < utf8.RuneSelf {
+			out = append(out, row[i])
+			continue
+		}
+		var c rune
+		switch c, size = utf8.DecodeRune(row[i:]); {
+		case c == '\ufeff' || c == '\u200b':
+		case c == '\u00a0' || c == '\u202f':
+			out = append(out, ' ')
+		case quotes && (c == '“' || c == '”' || c == '„' || c == '″'):
+			out = append(out, '"')
+		case quotes && (c == '‘' || c == '’'):
+			out = append(out, '\'')
+		default:
+			out = append(out, row[i:i+size]...)
+		}
+	}
+	return out
 }
 
 // withoutControls removes escape sequences and control characters other than white space.

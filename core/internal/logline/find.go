@@ -205,11 +205,13 @@ func (r *Reader) readLineAt(text []byte, i int, s *surroundings) int {
 	if e := &r.entries[s.depth]; r.header(e, text, i) {
 		return r.readText(e, text, i, *s)
 	}
-	if end := keyEnd(text[:min(len(text), i+11)], i); end > 0 && roleOf(text[i:end]) < roles {
+	if end := keyEnd(text[:min(len(text), i+11)], i); end > 0 && beginsLogfmt(roleOf(text[i:end])) {
 		return r.readLogfmt(text, i, *s)
 	}
 	return 0
 }
+
+func beginsLogfmt(key role) bool { return key <= levelRole || key >= messageRole && key < roles }
 
 // readText reads a line of which e has the header.
 func (r *Reader) readText(e *entry, text []byte, start int, s surroundings) int {

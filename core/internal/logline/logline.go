@@ -4,7 +4,7 @@
 // Text passes through these steps:
 //
 //   - reader.go splits it into the rows of the file, and clean.go removes what terminals and web pages have added.
-//   - join.go joins rows that belong together, and table.go picks the line from a row of CSV.
+//   - join.go joins rows that belong together, wrap.go guesses where they were wrapped, and table.go picks the line from a row of CSV.
 //   - find.go looks for a line at each word of a row, and prefix.go reads the words before it.
 //   - text.go, record.go and json.go read the formats. A line inside a quoted string goes back to find.go.
 //   - writer.go decides who wrote a line and when, and passes it on.

@@ -55,10 +55,22 @@ func (e *entry) afterTime(s stamp, text []byte, end int) bool {
 		e.time = s
 		return true
 	}
+	if colon := callerEnd(text, i); colon > 0 && has(text, colon, ": [") { // TiKV 1, and PD of that time with etcd's lines
+		end = skip(text, colon+3, isLetter)
+		if level := levelOf(text[colon+3 : end]); level != NoLevel && at(text, end) == ']' {
+			e.begin(OldTiKV, level, s, end+1)
+			if e.Caller = text[i:colon]; bytes.Contains(e.Caller, []byte(".go:")) {
+				e.Format = Capnslog
+			}
+			return true
+		}
+	}
 	// etcd 2.0 and gRPC write a package after the time of Go's logger, which has whole seconds.
 	if colon := loggerEnd(text, i, false); colon > 0 && !s.fine && at(text, end-len("/01/02 15:04:05")) == '/' && !isRuntimes(text, i) {
-		e.begin(Standard, NoLevel, s, colon+1)
-		e.Logger = text[i:colon]
+		e.begin(Bare, NoLevel, s, colon+1)
+		if e.Logger = text[i:colon]; string(e.Logger) == "raft" {
+			e.Format = Standard
+		}
 		return true
 	}
 	end = skip(text, i, isLetter)
@@ -165,6 +177,9 @@ func (e *entry) readBody(text []byte) (open bool) {
 	case Capnslog, Hclog:
 		if end := loggerEnd(body, 0, e.Format == Hclog); end > 0 {
 			e.Logger, body = body[:end], trim(body[end+1:])
+		}
+		if e.Caller != nil && at(body, 0) == '[' && body[len(body)-1] == ']' { // PD
+			body = body[1 : len(body)-1]
 		}
 	}
 	e.Message = body

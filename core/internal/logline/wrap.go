@@ -23,9 +23,34 @@ type wrapping struct {
 	// spaced means that the space at which a line is wrapped stays in the row.
 	spaced bool
 	// clipped means that rows are not continued: what is past the width is missing.
-	clipped bool
-	// examples is some of the file. It shows which words there are.
-	examples []byte
+	clipped  bool
+	examples *examples
+}
+
+// examples is some of the file. It shows which words there are.
+type examples struct {
+	text []byte
+	// answers are those of spaceBetween, because like lines are wrapped at like places.
+	answers map[string]int
+}
+
+// spaceBetween returns 1 if the text has end and start only with a space between them, -1 if only without one, and otherwise 0.
+func (e *examples) spaceBetween(end, start []byte) int {
+	apart := slices.Concat(end, []byte(" "), start)
+	answer, known := e.answers[string(apart)]
+	if known {
+		return answer
+	}
+	if bytes.Contains(e.text, apart) {
+		answer++
+	}
+	if bytes.Contains(e.text, slices.Concat(end, start)) {
+		answer--
+	}
+	if len(e.answers) < examplesBytesMax {
+		e.answers[string(apart)] = answer
+	}
+	return answer
 }
 
 // margin returns how much of a row is the indentation or the quoting that the first row of its line has too.
@@ -58,9 +83,9 @@ func (r *Reader) measure(q *rows) wrapping {
 			current = nil
 		}
 	}
-	var examples []byte
-	for i := 0; i < q.len() && len(examples) < examplesBytesMax; i++ {
-		examples = append(append(examples, q.row(i)[:min(len(q.row(i)), widthMax)]...), '\n')
+	examples := &examples{answers: map[string]int{}}
+	for i := 0; i < q.len() && len(examples.text) < examplesBytesMax; i++ {
+		examples.text = append(append(examples.text, q.row(i)[:min(len(q.row(i)), widthMax)]...), '\n')
 	}
 	soft := widthsOf(runs, examples)
 	hard := soft
@@ -78,7 +103,7 @@ func (r *Reader) measure(q *rows) wrapping {
 }
 
 // widthsOf returns a wrapping at spaces that is just wide enough for the lines. The last row of a run may be something else.
-func widthsOf(runs [][][]byte, examples []byte) wrapping {
+func widthsOf(runs [][][]byte, examples *examples) wrapping {
 	w, spaces := wrapping{examples: examples}, 0
 	for _, run := range runs {
 		for i, row := range run[:max(len(run)-1, 1)] {
@@ -189,11 +214,8 @@ func (w wrapping) spaceBetween(row, next []byte) int {
 	if at(end, len(end)-1) <= ' ' || at(start, 0) <= ' ' {
 		return -1
 	}
-	joined := bytes.Contains(w.examples, slices.Concat(end, start))
-	if apart := bytes.Contains(w.examples, slices.Concat(end, []byte(" "), start)); apart && !joined {
-		return 1
-	} else if joined && !apart {
-		return -1
+	if space := w.examples.spaceBetween(end, start); space != 0 {
+		return space
 	}
 	last, first := row[bytes.LastIndexAny(row, ` "`)+1:], next[:skip(next, 0, isLetter)]
 	whole, final := at(next, len(first)) <= '"' || at(next, len(first)) == '(', row[len(row)-1]
@@ -260,7 +282,7 @@ func (w wrapping) hasLostSpace(row, next []byte) bool {
 }
 
 // wrappingOf guesses how a single line was wrapped.
-func wrappingOf(q *rows, examples []byte) wrapping {
+func wrappingOf(q *rows, examples *examples) wrapping {
 	run := make([][]byte, q.len())
 	for i := range run {
 		run[i] = q.row(i)

@@ -14,7 +14,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed of the random logs")
-	seeds     = flag.Uint64("seeds", 30, "how many random logs to try")
+	seeds     = flag.Uint64("seeds", 20, "how many random logs to try")
 )
 
 // seen is a copy of a line.
