@@ -201,7 +201,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   const teacher = await device();
   await teacher.goto("./");
   await drop(teacher, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
-  const change = (page: Page) => page.getByRole("region", { name: "Why the leader changed" });
+  const change = (page: Page) => page.getByRole("region", { name: "What the logs show" });
   await expect(change(teacher)).toBeVisible();
   await button(teacher, "Classroom").click();
   await button(teacher, "Open a class").click();

@@ -83,7 +83,7 @@ test.describe(() => {
     await page.reload();
     await playground.button("Play").waitFor();
     await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
-    await expect(page.getByRole("region", { name: "Why the leader changed" })).toContainText("m2 took over from m1", { timeout: 60_000 });
+    await expect(page.getByRole("region", { name: "What the logs show" })).toContainText("m2 took over from m1", { timeout: 60_000 });
   });
 });
 

@@ -38,8 +38,8 @@ func setLogReader() {
 	})
 }
 
-// finish returns {recordings, unrecognized}: an encoded recording for each cluster or region, and the names of files without lines
-// of etcd or TiKV.
+// finish returns {recordings, unrecognized, unsupported}: an encoded recording for each cluster or region, the names of files without
+// lines of etcd or TiKV, and a sentence if some are logs of another raft.
 func finish(logs *etcdlog.Logs) map[string]any {
 	recordings, unrecognized := []any{}, []any{}
 	for _, recording := range logs.Recordings(logs.Changes()) {
@@ -55,5 +55,5 @@ func finish(logs *etcdlog.Logs) map[string]any {
 	for _, name := range logs.Unrecognized() {
 		unrecognized = append(unrecognized, name)
 	}
-	return map[string]any{"recordings": recordings, "unrecognized": unrecognized}
+	return map[string]any{"recordings": recordings, "unrecognized": unrecognized, "unsupported": logs.Unsupported()}
 }

@@ -14,7 +14,7 @@ const scope = globalThis as unknown as {
     /** Returns the limit that the logs are past, if any. endsFile: other files can still be read. */
     write(piece: Uint8Array): { reason: string; endsFile: boolean } | null;
     close(): void;
-    finish(): { recordings: Uint8Array[]; unrecognized: string[] };
+    finish(): { recordings: Uint8Array[]; unrecognized: string[]; unsupported: string };
   };
 };
 
@@ -86,9 +86,17 @@ async function explain(module: WebAssembly.Module, files: readonly File[]): Prom
     walk.file(file.name, slices(file, report));
     bytesBefore += file.size;
   }
-  const { recordings, unrecognized } = raftplayLogs.finish();
+  const { recordings, unrecognized, unsupported } = raftplayLogs.finish();
   const plain = files.filter(({ name, size }) => textBytes.get(name) === size).map(({ name }) => name);
-  respond({ kind: "done", recordings, plain, failures, ignored: [...unrecognized, ...ignored], hasLines: unrecognized.length < texts });
+  respond({
+    kind: "done",
+    recordings,
+    unsupported,
+    plain,
+    failures,
+    ignored: [...unrecognized, ...ignored],
+    hasLines: unrecognized.length < texts,
+  });
 }
 
 /** Responds with a part of one text. The page then ends the worker, so it does not matter that the walk goes on. */

@@ -17,6 +17,8 @@ interface Read<Encoding> extends UnusedFiles {
   /** The files that are their own text: neither packed nor in another encoding. */
   readonly plain: readonly string[];
   readonly hasLines: boolean;
+  /** Which files are logs of a raft that cannot be read, as the command line says it; "" if none are. */
+  readonly unsupported: string;
 }
 
 export type ReadLogs = Read<Recording>;

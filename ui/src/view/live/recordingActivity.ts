@@ -1,5 +1,5 @@
 /** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
-import { showClockTimes } from "../../model/format";
+import { showClockTimes, toSentence } from "../../model/format";
 import type { Route } from "../../model/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
@@ -95,10 +95,11 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem = "
   } finally {
     if (!signal.aborted) end();
   }
-  const { recordings, plain, ignored, failures, hasLines } = result;
+  const { recordings, plain, ignored, failures, hasLines, unsupported } = result;
   const unused = describeUnused(result);
   if (recordings.length > 0) return { clusters: recordings, ...unused, readRange: (...range) => readRange(files, plain, ...range) };
   if (hasLines) return "These logs have no line that shows a member or a leader. Add logs from before the change.";
+  if (unsupported) return toSentence(unsupported);
   const { name } = files[0];
   if (name === pastedName && files.length === 1) return "There are no lines of etcd or TiKV in the text that you pasted.";
   // Of a single file, more is known than that it has no lines.
