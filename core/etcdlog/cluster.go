@@ -22,6 +22,7 @@ type cluster struct {
 	events  []*event // of all members, by the common clock
 	// slowSyncs and refusals are some of them, which may explain a change long before.
 	slowSyncs, refusals []*event
+	removals            []*tally
 	histories           [][]*leadership
 	voters              int
 	timeout             int64
@@ -106,6 +107,11 @@ func (c *cluster) prepare() {
 	}
 	for _, m := range c.byName {
 		m.addImplied()
+		for _, t := range m.tallies {
+			if (t.trouble == removedPeer || t.trouble == removedMember) && len(c.removals) < talliesMax {
+				c.removals = append(c.removals, t)
+			}
+		}
 		c.events = append(c.events, m.events...)
 	}
 	slices.SortStableFunc(c.events, byTime)
@@ -166,27 +172,33 @@ func (e *event) received() message {
 	return message{}
 }
 
+// inTermOf tells the requests of one election from those of the next. The term of a pre-vote differs from member to member.
+func (m message) inTermOf(e *event) message {
+	if !m.preVote {
+		m.term = e.term
+	}
+	return m
+}
+
 // alignClocks computes how far each clock is off. A message cannot arrive before it was sent, which gives a lower bound for the difference
 // of two clocks, and an answer gives an upper one. Without answers, at least one message should have arrived within a minute. Clocks that
 // may be right are left alone; the others follow the majority.
 func (c *cluster) alignClocks() {
 	const tolerance, slowest = second / 20, 60 * second
-	sent, received := map[message]int64{}, map[message]int64{}
+	sent, received, repeated := map[message]int64{}, map[message]int64{}, int64(0)
 	for _, m := range c.members {
+		// Pre-votes repeat. Which is the first one is only known after a line that shows the time before.
+		sawBeginning := false
 		for _, e := range m.events {
-			coarse := int64(0)
-			if e.coarse {
-				coarse = second
+			if sawBeginning = sawBeginning || e.isLandmark(); e.preVote && !sawBeginning || e.kind == ignored && !e.preVote {
+				continue
 			}
-			if id := e.sent(); id.kind != 0 {
-				if at, ok := sent[id]; !ok || e.at < at {
-					sent[id] = e.at
-				}
+			if id := e.sent().inTermOf(e); id.kind != 0 {
+				sent[id] = cmp.Or(sent[id], e.at)
+				repeated = max(repeated, e.at-sent[id])
 			}
-			if id := e.received(); id.kind != 0 {
-				if at, ok := received[id]; !ok || e.at+coarse < at {
-					received[id] = e.at + coarse
-				}
+			if id := e.received().inTermOf(e); id.kind != 0 {
+				received[id] = cmp.Or(received[id], e.at+second*int64(oneIf(e.coarse)))
 			}
 		}
 	}
@@ -218,7 +230,7 @@ func (c *cluster) alignClocks() {
 	}
 	agree := func(a, b *member) bool {
 		for _, pair := range [][2]uint64{{a.id, b.id}, {b.id, a.id}} {
-			if forward, ok := least[pair]; ok && (forward > tolerance || forward < -slowest) {
+			if forward, ok := least[pair]; ok && (forward > tolerance || forward < -slowest-repeated) {
 				return false
 			}
 		}

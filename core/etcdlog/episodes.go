@@ -88,6 +88,10 @@ func (m *member) episodes() []*episode {
 
 // isOpen reports whether the member is still without a leader when its log ends. If it were for long, it would have campaigned again.
 func (e *episode) isOpen() bool {
+	history := e.member.cluster.histories[len(e.member.cluster.histories)-1]
+	if n := len(history); n > 0 && history[n-1].won != nil && history[n-1].at > e.last.at {
+		return false // Other logs go on.
+	}
 	return e.end == nil && (e.stop != nil || e.member.last-e.last.at < 30*e.member.cluster.timeout)
 }
 
@@ -119,7 +123,7 @@ func (m *member) leaderAt(at int64) (uint64, *event) {
 
 // hasNoMajority reports whether so many members are without a leader or not running, when the logs end, that the others cannot have one.
 func (c *cluster) hasNoMajority() bool {
-	out, end := 0, c.last()
+	out, witnessed, end := 0, false, c.last()
 	for _, m := range c.sorted() {
 		leader, line := m.leaderAt(end)
 		gone, _ := (&situation{cluster: c, old: &leadership{}, at: end}).down(m.id, end)
@@ -129,11 +133,11 @@ func (c *cluster) hasNoMajority() bool {
 			})
 		})
 		switch {
-		case leader == 0 && line != nil && line.kind != missing && (m.last >= end-3*c.timeout || line.kind == signaled || line.kind == crashed):
-			out++
+		case leader == 0 && line != nil && line.kind != missing && (m.last >= end-2*c.timeout || line.kind == signaled || line.kind == crashed):
+			out, witnessed = out+1, witnessed || m.last >= end-2*c.timeout
 		case gone != nil && gone.failure != wasReset && gone.failure != otherFailure || isRefusing:
 			out++
 		}
 	}
-	return c.voters > 1 && c.voters-out <= c.voters/2 && out > 1
+	return c.voters > 1 && c.voters-out <= c.voters/2 && out > 1 && witnessed
 }

@@ -101,14 +101,13 @@ func (l *Logs) Changes() []Change {
 // lostForGood returns the time of the last line if nobody knew a leader any more.
 func (c *cluster) lostForGood(last *leadership) (end int64) {
 	without := map[uint64]bool{}
-	for _, e := range c.events {
-		switch e.kind {
-		case found, becameLeader:
+	for _, e := range since(c.events, last.at) {
+		switch {
+		case e.kind == found || e.kind == becameLeader:
 			delete(without, e.member)
-		case lost:
+		case e.kind == lost && e.peer == last.leader:
 			without[e.member] = true
 		}
-		end = max(end, e.at)
 	}
 	for _, m := range c.members {
 		end = max(end, m.last)
@@ -151,7 +150,9 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 		}
 		for _, rule := range tried {
 			if result := rule.applies(s); result != nil {
-				f = result
+				if f = result; rule.needsLog && !s.sawBeginning() {
+					f.causes, f.reason = append(f.causes, Unknown), f.reason+", as far as these lines show"
+				}
 				break
 			}
 		}
@@ -187,7 +188,9 @@ func (c *cluster) evidence(lines ...*event) []Evidence {
 	})
 	var evidence []Evidence
 	for i, e := range lines {
-		if slices.ContainsFunc(lines[:i], func(old *event) bool { return old.source == e.source && old.line == e.line && old.text == e.text }) {
+		if slices.ContainsFunc(lines[:i], func(old *event) bool {
+			return old.source == e.source && old.line == e.line && old.at == e.at && old.text == e.text
+		}) {
 			continue
 		}
 		line := Evidence{File: e.source.file.name, Line: e.line, At: e.at, Text: e.text, event: e}
@@ -199,22 +202,41 @@ func (c *cluster) evidence(lines ...*event) []Evidence {
 	return evidence
 }
 
+// sawBeginning reports whether the old leader's log begins before its trouble, and another line shows when that was.
+func (s *situation) sawBeginning() bool {
+	begin := s.lastContact()
+	if e := s.first(higherTerm); e != nil {
+		begin = min(begin, e.at-s.timeout)
+	}
+	return s.from.first <= begin && (s.next == nil || s.next.won.member != s.from.id || s.next.leader == s.from.id || !s.isSeenLater() || s.noticed == nil)
+}
+
 // isSeenLater reports whether the next leader may have been elected long before the line that shows it.
 func (s *situation) isSeenLater() bool {
-	if s.next == nil || s.next.won.kind != found {
+	if s.next == nil {
+		return false
+	}
+	if s.from != nil && s.noticed != nil && s.next.term > s.old.term+1 && !slices.ContainsFunc(s.sorted(), func(m *member) bool {
+		return m.hasLog() && m.first <= s.noticed.at && m.last >= s.next.at-s.timeout/10 && !m.hasGap(s.noticed.at, s.next.at)
+	}) {
+		return true // There may have been another leader in between.
+	}
+	if s.next.won.kind != found {
 		return false
 	}
 	reporter := s.members[s.next.won.member]
-	if s.from != nil && s.restarted(reporter.id) && !s.observed() {
+	if s.from != nil && !s.observed() && (s.restarted(reporter.id) || reporter == s.from && s.first(transferring) == nil) {
 		return true
 	}
+	if n := s.noticed; n != nil && n.member == reporter.id && n.at < s.next.at-3*s.timeout/2 && !s.observed() {
+		return true // The votes may have waited in the network, too.
+	}
 	for _, e := range s.since(s.events, s.next.at-2*s.timeout) {
-		if e.at <= s.at && e.term == s.next.term && !e.preVote && (e.kind == granted || e.kind == becameCandidate && !s.restarted(e.member)) {
+		if e.at <= s.at && e.term == s.next.term && !e.preVote && (e.kind == granted || e.kind == refused || e.isVote() || e.kind == becameCandidate && !s.restarted(e.member)) {
 			return false
 		}
 	}
-	return s.restarted(reporter.id) || reporter.id == s.old.leader && s.first(transferring) == nil ||
-		s.noticed == nil || s.noticed.at < s.next.at-2*s.timeout
+	return true
 }
 
 // findNotice finds the moment when members noticed that they had no leader, and what the old leader wrote around it.

@@ -112,7 +112,7 @@ func (f *finder) findChanges(c *cluster, changes []*Change, episodes []*episode)
 		if e := ended[change.next.won]; e != nil && e.campaigns > 1 && change.Causes[0] == Unknown {
 			why, lines := f.why(c, e, nil)
 			found.Text = paragraph(found.Text, sentencef("Before that, %s had %s.", e.member.called, e.asking(f.clock)), why)
-			found.Evidence = c.evidence(append(lines, e.begin, change.next.won)...)
+			found.Evidence, found.rank = c.evidence(append(lines, e.begin, change.next.won)...), min(found.rank, electionRank)
 		}
 		f.add(found)
 	}
@@ -146,6 +146,8 @@ type like struct {
 	cause  Cause
 	leader string
 	count  int
+	// unsure is how many of them have other possible causes.
+	unsure int
 	last   *Change
 }
 
@@ -178,6 +180,7 @@ func likes(changes []*Change, leader func(*Change) string) []*like {
 			all = append(all, groups[k])
 		}
 		groups[k].count++
+		groups[k].unsure += oneIf(len(c.Causes) > 1)
 		groups[k].last = c
 	}
 	slices.SortStableFunc(all, func(a, b *like) int { return cmp.Compare(b.count, a.count) })
@@ -207,6 +210,9 @@ func (f *finder) pattern(changes []*Change, what string, leader func(*Change) st
 		}
 		if g.cause != Unknown {
 			why = fmt.Sprintf(afterCause[g.cause], g.leader)
+		}
+		if g.cause != Unknown && g.unsure > g.count/2 {
+			why = "most likely " + why
 		}
 		parts, rest = append(parts, share+" "+why), rest-g.count
 	}

@@ -191,7 +191,11 @@ func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event)
 	}
 	var clauses []string
 	for _, words := range order {
-		clauses = append(clauses, list(names[words])+" "+choose(len(names[words]), words[0], words[1]))
+		clause := choose(len(names[words]), words[0], words[1])
+		if e.end != nil {
+			clause = pastTense(clause)
+		}
+		clauses = append(clauses, list(names[words])+" "+clause)
 	}
 	if len(clauses) == 0 {
 		return "", nil

@@ -49,10 +49,18 @@ func (m *member) awakeUntil() int64 {
 // findSteady says who leads a cluster whose logs show no change, and for what time they show that.
 func (f *finder) findSteady(c *cluster) {
 	history := c.histories[len(c.histories)-1]
-	if len(history) != 1 || history[0].shown.kind != found && history[0].shown.kind != becameLeader {
+	if len(history) != 1 {
 		return
 	}
-	l, leader := history[0], c.members[history[0].leader].called
+	l, leader := *history[0], c.members[history[0].leader].called
+	isFirstSign := l.shown.kind == found || l.shown.kind == becameLeader
+	if !isFirstSign {
+		i := slices.IndexFunc(c.events, func(e *event) bool { return e.kind == found && e.peer == l.leader && e.term == l.term })
+		if i < 0 {
+			return
+		}
+		l.shown, l.at = c.events[i], c.events[i].at
+	}
 	// A minority notices only after two timeouts that the others have elected another leader.
 	end, ends := int64(0), []int64(nil)
 	for _, m := range c.sorted() {
@@ -72,6 +80,8 @@ func (f *finder) findSteady(c *cluster) {
 		}
 		found.Text = paragraph(fmt.Sprintf("These logs show no change of leader between %s and %s.", f.clock.stamp(found.First), f.clock.stamp(found.Last)),
 			sentencef("%s leads in term %d.", leader, l.term))
+	case !isFirstSign:
+		return
 	case l.first && l.won != nil:
 		found.Text = sentencef("%s%s became the first leader of a new cluster, in term %d.", f.clock.opening(l.at), leader, l.term)
 	default:
@@ -163,7 +173,7 @@ func (f *finder) unwanted(c *cluster, m *member) (Finding, bool) {
 	}
 	count, voter := counts[last.member], c.members[last.member].called
 	why := fmt.Sprintf("%s still hears a leader, so it ignores that. %s", voter,
-		sentencef("%s does not hear the leader: it is cut off or stalled, or is no member any more.", m.called))
+		sentencef("%s does not hear the leader: it is cut off, one of the two has stalled, or it is no member any more.", m.called))
 	if last.kind == refused {
 		why = voter + " refuses, because it has voted for another or has a higher term."
 		if slices.Compare(last.lastLog[:], last.ownLog[:]) < 0 {

@@ -15,16 +15,21 @@ import (
 
 // incident is what truth.json says about the logs in its folder.
 type incident struct {
-	Incident     string
-	StartedAt    string `json:"started_at"`
-	LeaderBefore string `json:"leader_before"`
-	Leaders      []struct {
-		Term       uint64
-		Leader, At string
-	} `json:"leaders_in_logs"`
-	Parts []struct {
+	Incident          string
+	StartedAt         string         `json:"started_at"`
+	LeaderBefore      string         `json:"leader_before"`
+	Leaders           []leaderInLogs `json:"leaders_in_logs"`
+	Members           []string
+	MemberIDs         map[string]string `json:"member_ids"`
+	EndsWithoutLeader bool              `json:"ends_without_leader"`
+	Parts             []struct {
 		StartedAt string `json:"started_at"`
 	}
+}
+
+type leaderInLogs struct {
+	Term       uint64
+	Leader, At string
 }
 
 // expectedCauses are the causes of the changes in each incident.
@@ -39,7 +44,11 @@ var expectedCauses = map[string][]Cause{
 // readIncident returns the contents of the logs by name.
 func readIncident(t testing.TB, name string) (incident, map[string][]byte) {
 	t.Helper()
-	folder := filepath.Join("testdata", "incidents", name)
+	return readFolder(t, filepath.Join("testdata", "incidents", name))
+}
+
+func readFolder(t testing.TB, folder string) (incident, map[string][]byte) {
+	t.Helper()
 	var truth incident
 	content, err := os.ReadFile(filepath.Join(folder, "truth.json"))
 	if err == nil {

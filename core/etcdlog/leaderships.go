@@ -22,6 +22,8 @@ type standing struct {
 	term, before uint64
 	// fresh: it has started without a log, and has not had a leader yet.
 	fresh bool
+	// isNew: it has been in term 1, in which a new cluster begins, and has not had a leader yet.
+	isNew bool
 }
 
 // succession follows who leads.
@@ -48,6 +50,9 @@ func (c *cluster) leaderships() [][]*leadership {
 			*m = standing{term: e.term, fresh: e.empty}
 		case higherTerm:
 			m.term = e.before
+		case missing:
+			m.fresh, m.isNew = false, false
+			continue
 		case campaigned:
 			m.term = e.term
 		case becameCandidate:
@@ -72,6 +77,7 @@ func (c *cluster) leaderships() [][]*leadership {
 			*m = standing{term: e.term}
 		}
 		s.lower(m.term, m)
+		m.isNew = m.isNew || e.kind != found && e.kind != becameLeader && (m.term == 1 || m.before == 1)
 	}
 	return append(s.all, s.history)
 }
@@ -94,7 +100,7 @@ func (s *succession) led(l *leadership) {
 	current := s.current()
 	if current == nil {
 		s.history = append(s.history, l)
-	} else if l.term > current.term && !l.atMost && l.leader != current.leader {
+	} else if l.term > current.term+uint64(oneIf(l.atMost)) && l.leader != current.leader {
 		l.at = current.at
 		s.history = append(s.history, l)
 	}
@@ -117,7 +123,7 @@ func (s *succession) leads(e *event, m *standing) {
 		} else if e.kind == found && (s.lowest == 0 || s.lowest >= e.term || m.fresh) {
 			next.won = nil
 		}
-		next.first = m.fresh || s.lowest == 1 // A new cluster begins in term 1, without a leader.
+		next.first = m.fresh || m.isNew
 		s.history = append(s.history, next)
 	case e.term > current.term:
 		s.history = append(s.history, next)
@@ -125,7 +131,7 @@ func (s *succession) leads(e *event, m *standing) {
 		current.leader, current.at, current.won = next.leader, e.at, e
 	case e.term == current.term && next.leader == current.leader && (e.kind == found || current.won == nil || current.won.kind == found):
 		if e.kind == becameLeader {
-			current.won, current.first = e, current.first || m.fresh
+			current.won, current.first = e, current.first || m.fresh || m.isNew
 		}
 	case m.fresh && (e.kind == becameLeader || e.term < current.term): // all data is gone: a new cluster
 		next.first = true

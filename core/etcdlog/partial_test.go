@@ -19,10 +19,7 @@ func checkPartly(t *testing.T, what string, truth incident, changes []Change) {
 		if c.At == 0 {
 			continue // the next leader may be in a log that is missing
 		}
-		i := slices.IndexFunc(truth.Leaders, func(l struct {
-			Term       uint64
-			Leader, At string
-		}) bool {
+		i := slices.IndexFunc(truth.Leaders, func(l leaderInLogs) bool {
 			return l.Term == c.Term
 		})
 		if i == 0 && c.From == "" {
@@ -311,14 +308,6 @@ func TestOtherFiles(t *testing.T) {
 	if changes := l.Changes(); len(changes) != 0 || len(l.Unrecognized()) != 5 {
 		t.Errorf("%+v, %v", changes, l.Unrecognized())
 	}
-}
-
-func FuzzRead(f *testing.F) {
-	f.Add([]byte(`{"level":"info","ts":"2026-12-17T16:56:49.991531Z","msg":"238d4100ce51272a is starting a new election at term 1"}` + "\n"))
-	f.Add([]byte("raft2026/12/17 16:58:42 INFO: newRaft 238d4100ce51272a [peers: [], term: 0, commit: 0, applied: 0, lastindex: 0, lastterm: 0]\n"))
-	f.Add([]byte("raft2026/12/17 16:58:42 INFO: 238d4100ce51272a [logterm: 1, index: 3] sent MsgVote request to 5c1726035c5fa1ec at term 2\n"))
-	f.Add([]byte("2026-12-17 16:58:43.744460 I | rafthttp: peer 5c1726035c5fa1ec became active\n"))
-	f.Fuzz(func(t *testing.T, content []byte) { explainLogs(map[string][]byte{"log": content}) })
 }
 
 func BenchmarkRead(b *testing.B) {

@@ -289,22 +289,12 @@ func (r *recorder) merge(start int64) []*sessionpb.Event {
 	slices.SortStableFunc(r.queues[0], func(a, b *item) int { return cmp.Compare(a.at, b.at) })
 	var events []*sessionpb.Event
 	now, down := start, map[uint64]bool{}
-	for {
-		best, ready := -1, false
-		for i, q := range r.queues {
-			if len(q) == 0 {
-				continue
-			}
-			canCome := q[0].after == nil || q[0].after.placed
-			if best < 0 || canCome && !ready || canCome == ready && q[0].at < r.queues[best][0].at {
-				best, ready = i, canCome
-			}
+	var place func(next *item)
+	place = func(next *item) {
+		if next == nil || next.placed {
+			return
 		}
-		if best < 0 {
-			return events
-		}
-		next := r.queues[best][0]
-		r.queues[best] = r.queues[best][1:]
+		place(next.after) // If times contradict each other, it has not come yet.
 		now = max(now, next.at)
 		next.placed, next.event.TimeMicros = true, now-start
 		switch b := next.event.Body.(type) {
@@ -320,5 +310,22 @@ func (r *recorder) merge(start int64) []*sessionpb.Event {
 			}
 		}
 		events = append(events, next.event)
+	}
+	for {
+		best, ready := -1, false
+		for i, q := range r.queues {
+			if len(q) == 0 {
+				continue
+			}
+			canCome := q[0].after == nil || q[0].after.placed
+			if best < 0 || canCome && !ready || canCome == ready && q[0].at < r.queues[best][0].at {
+				best, ready = i, canCome
+			}
+		}
+		if best < 0 {
+			return events
+		}
+		place(r.queues[best][0])
+		r.queues[best] = r.queues[best][1:]
 	}
 }

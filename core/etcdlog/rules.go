@@ -34,6 +34,8 @@ type diagnosis struct {
 type rule struct {
 	name    string
 	applies func(*situation) *diagnosis
+	// needsLog means that the diagnosis is only certain if the old leader's log covers the change, and rules out other causes.
+	needsLog bool
 }
 
 // rules are tried in this order, and the first one that applies gives the diagnosis. They follow from what etcd does:
@@ -47,20 +49,20 @@ type rule struct {
 //     ("lease is not expired") but sends no heartbeats.
 //   - A member that has campaigned alone comes back with a higher term. A healthy leader learns of it from a response, and steps down.
 var rules = []rule{
-	{"the leader was removed from the cluster", wasRemoved},
-	{"the leader was told to stop", wasStopped},
-	{"the leader handed over its leadership", handedOver},
-	{"a member voted without having been asked in advance", votedAtOnce},
-	{"the leader's process has ended", hasEnded},
-	{"a majority was not running", lostQuorum},
-	{"a write of the leader took too long", wroteSlowly},
-	{"a response had a higher term", wasDisturbed},
-	{"a member whose log is far behind had a higher term", wasChallenged},
-	{"the leader ran but heard no majority", heardNobody},
-	{"the leader reacted late", reactedLate},
-	{"the leader was late with its heartbeats", sentLate},
-	{"the leader answered vote requests but sent no heartbeats", sentNothing},
-	{"nothing is known about the leader", leaderIsSilent},
+	{"the leader was removed from the cluster", wasRemoved, false},
+	{"the leader was told to stop", wasStopped, false},
+	{"the leader handed over its leadership", handedOver, false},
+	{"a member voted without having been asked in advance", votedAtOnce, false},
+	{"the leader's process has ended", hasEnded, false},
+	{"a majority was not running", lostQuorum, false},
+	{"a write of the leader took too long", wroteSlowly, true},
+	{"a response had a higher term", wasDisturbed, true},
+	{"a member whose log is far behind had a higher term", wasChallenged, false},
+	{"the leader ran but heard no majority", heardNobody, false},
+	{"the leader reacted late", reactedLate, true},
+	{"the leader was late with its heartbeats", sentLate, true},
+	{"the leader answered vote requests but sent no heartbeats", sentNothing, true},
+	{"nothing is known about the leader", leaderIsSilent, false},
 }
 
 func wasRemoved(s *situation) *diagnosis {
@@ -70,6 +72,11 @@ func wasRemoved(s *situation) *diagnosis {
 		}
 		if e.kind == removed && e.peer == s.from.id {
 			return &diagnosis{[]Cause{Removed}, "had been removed from the cluster", []*event{e}, e.at}
+		}
+	}
+	for _, t := range s.removals {
+		if (t.peer == s.from.id || t.trouble == removedMember && t.member == s.from.id) && t.first > s.old.at && t.first <= s.at {
+			return &diagnosis{[]Cause{Removed}, "had been removed from the cluster", []*event{t.earliest}, t.first}
 		}
 	}
 	return nil
@@ -131,17 +138,20 @@ func (s *situation) handedOver(order *event) *diagnosis {
 		}
 	}
 	// Without the old leader's log, its connections tell whether it went on running.
-	if s.from.first == 0 || s.from.first > order.at || s.next != nil && s.from.last < s.next.at {
+	if s.from.first == 0 || s.from.first > order.at || s.from.last < order.at+s.timeout {
 		if gone := s.disconnected(s.from.id, s.at+5*s.timeout); gone != nil && gone.at > order.at {
 			return &diagnosis{[]Cause{Stopped}, "handed over its leadership and then ended its connections, as etcd does when it is told to stop",
 				[]*event{order, gone}, order.at}
 		}
 	}
-	if !s.logsConnections || s.from.hasGap(s.lastContact(), s.at+s.timeout) {
+	if !s.logsConnections || s.from.hasGap(s.lastContact(), s.at+s.timeout) || s.from.last < order.at+s.timeout/2 && !s.outlasts(order) {
 		return &diagnosis{[]Cause{Transferred, Stopped}, "handed over its leadership, because it had been asked to, or was told to stop", []*event{order}, order.at}
 	}
 	return &diagnosis{[]Cause{Transferred}, "had been asked to hand over its leadership, and kept running", []*event{order}, order.at}
 }
+
+// outlasts reports whether a line's log goes on for long enough to show that a member has stopped soon after it.
+func (s *situation) outlasts(e *event) bool { return s.members[e.member].last > e.at+s.timeout/2 }
 
 // votedAtOnce recognises a transfer in the log of a member that only voted.
 func votedAtOnce(s *situation) *diagnosis {
@@ -204,7 +214,7 @@ func lostQuorum(s *situation) *diagnosis {
 			continue
 		}
 		missing = append(missing, m.called)
-		if sign == nil && len(m.events) == 0 && !s.refusedConnections(m.id) {
+		if sign == nil && (len(m.events) == 0 || m.first > at || m.hasGap(gone.at, s.at)) && !s.refusedConnections(m.id) {
 			proven, reset = false, reset || gone.failure == wasReset
 		}
 		evidence = append(evidence, gone, sign)
@@ -326,6 +336,9 @@ func heardNobody(s *situation) *diagnosis {
 		return &diagnosis{[]Cause{Frozen, Network}, "heard no majority in time, and had itself been " + rounded(beat.took) + " late with a heartbeat",
 			[]*event{beat, e}, 0}
 	}
+	if !s.logged(s.from.id) || s.from.first > e.at-2*s.timeout { // Its connections would have shown whether the others had ended.
+		return &diagnosis{[]Cause{Network, QuorumLost}, "was running but could not reach a majority: the others were cut off, or not running", []*event{e}, 0}
+	}
 	return &diagnosis{[]Cause{Network}, "was running but could not reach a majority", []*event{e}, 0}
 }
 
@@ -391,20 +404,38 @@ func sentLate(s *situation) *diagnosis {
 }
 
 func leaderIsSilent(s *situation) *diagnosis {
-	if !s.observed() {
+	if !s.observed() || s.noticed == nil || !s.sawTimeout() {
 		return nil
 	}
 	if gone := s.disconnected(s.from.id, s.at+10*s.timeout); gone != nil {
+		if !gone.failure.isSilence() {
+			return nil
+		}
 		return &diagnosis{[]Cause{Network, Frozen}, "did not answer any more: the network was interrupted, or the whole machine stood still", []*event{gone}, 0}
 	}
+	if e := s.first(higherTerm); !s.logsConnections && e != nil && s.first(started, restored) == nil {
+		return &diagnosis{[]Cause{Network, Disk, Frozen},
+			"was running, but was not heard any more: the network lost what it sent, or its disk or its process had stalled", []*event{e}, 0}
+	}
 	if !s.logsConnections {
-		return &diagnosis{[]Cause{Killed, Frozen, Network}, "was not heard any more: its process had ended or stood still, or the network was interrupted", nil, 0}
+		return &diagnosis{[]Cause{Killed, Frozen, Network, Disk},
+			"was not heard any more: its process had ended, it or its disk had stalled, or the network was interrupted", nil, 0}
 	}
 	f := &diagnosis{[]Cause{Disk, Frozen, Network}, "sent no heartbeats any more, although its connections stayed open: its disk or its process had stalled, or the network lost what it sent", nil, 0}
 	if !s.preVote && (s.next == nil || !s.logged(s.next.leader)) { // an election looks like a transfer then
 		f.causes, f.reason = []Cause{Unknown}, "had lost its leadership without losing its connections"
 	}
 	return f
+}
+
+// sawTimeout reports whether a member began to campaign by itself, and not because the leader had asked it to.
+func (s *situation) sawTimeout() bool {
+	for _, e := range s.since(s.events, s.noticed.at-s.timeout/10) {
+		if e.at <= s.at && (e.preVote || e.kind == becamePre || !s.preVote && e.kind == campaigned && s.members[e.member].first < e.at) {
+			return true
+		}
+	}
+	return false
 }
 
 // logged reports whether a member's log covers the change.
@@ -416,7 +447,7 @@ func (s *situation) logged(id uint64) bool {
 // observed reports whether a member was running and writing a log when the leader was lost.
 func (s *situation) observed() bool {
 	for id, m := range s.members {
-		if id == s.from.id || len(m.events) == 0 || m.first > s.lastContact() {
+		if id == s.old.leader || len(m.events) == 0 || m.first > s.lastContact() || m.last < s.lastContact()+s.timeout {
 			continue
 		}
 		if !s.restarted(id) {
@@ -474,7 +505,7 @@ func (s *situation) down(id uint64, at int64) (gone, sign *event) {
 			}
 			return gone, e
 		}
-		if e.kind == missing {
+		if e.kind == missing || s.members[id].first > at {
 			break
 		}
 		return nil, nil // it was running

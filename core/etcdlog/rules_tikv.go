@@ -2,12 +2,12 @@ package etcdlog
 
 // tikvRules are fewer, because TiKV logs less: nothing about heartbeats, and connections only by store.
 var tikvRules = []rule{
-	{"the leader handed over its leadership", handedOver},
-	{"the leader's store has ended", storeEnded},
-	{"a peer voted without having been asked in advance", votedAtOnce},
-	{"the leader's store was slow", storeStalled},
-	{"a response had a higher term", wasDisturbed},
-	{"the leader ran but heard no majority", heardNoPeer},
+	{"the leader handed over its leadership", handedOver, false},
+	{"the leader's store has ended", storeEnded, false},
+	{"a peer voted without having been asked in advance", votedAtOnce, false},
+	{"the leader's store was slow", storeStalled, false},
+	{"a response had a higher term", wasDisturbed, false},
+	{"the leader ran but heard no majority", heardNoPeer, false},
 }
 
 func storeEnded(s *situation) *diagnosis {

@@ -44,7 +44,7 @@ type source struct {
 	// last is the time of the last line, which need not be the newest one. rising counts how often time has gone forward in a row.
 	last, first, newest int64
 	rising              int
-	// lastSilence is the last one after which the process complained, as it does when it has been frozen.
+	// lastSilence is the last one that a line other than a routine one has ended, as when it has been frozen.
 	quiet, lastSilence silence
 	// paused is the time of the last line before the latest pause, or 0. The first lines of a process follow each other at once.
 	paused int64
@@ -94,7 +94,10 @@ func (s *source) read(line *logline.Line, f *fact) {
 	s.lines += max(line.Lines, 1)
 	s.isTiKV = s.isTiKV || f.program == tikv
 	s.info = s.info || line.Level == logline.Info || line.Level == logline.Debug || f.wording != nil && f.kind > 0 && f.kind < missing
-	e := event{at: s.tick(line), coarse: line.Coarse, source: s, line: line.Number, offset: line.Offset}
+	// raft's own logger has whole seconds. A finer time around it may only repeat those, or the time of the line before.
+	line.Coarse = line.Coarse || line.Format == logline.Standard && (line.At%second == 0 || line.At == s.last)
+	isRoutine := line.Level == logline.Info && (f.wording == nil || f.kind == 0 && f.trouble == 0 && !bytes.HasPrefix(line.Message, []byte("trace[")))
+	e := event{at: s.tick(line, isRoutine), coarse: line.Coarse, source: s, line: line.Number, offset: line.Offset}
 	if f.wording == nil {
 		if line.Level < logline.Warning {
 			return
@@ -167,7 +170,7 @@ func (s *source) understandError(text []byte) (trouble, failure) {
 }
 
 // tick notes the time of a line and returns it. A line without one is as old as the line before it.
-func (s *source) tick(line *logline.Line) int64 {
+func (s *source) tick(line *logline.Line, isRoutine bool) int64 {
 	at := line.At
 	switch {
 	case !isTime(at) && isTime(s.last):
@@ -199,7 +202,7 @@ func (s *source) tick(line *logline.Line) int64 {
 		if at-s.last > s.quiet.length() {
 			s.quiet = silence{s.last, at}
 		}
-		if at-s.last > second && (line.Level != logline.Info || bytes.HasPrefix(line.Message, []byte("trace["))) {
+		if at-s.last > second && !isRoutine {
 			s.lastSilence = silence{s.last, at}
 		}
 	}

@@ -247,7 +247,7 @@ var errorWordings = []struct {
 	{text: "cannot allocate memory", trouble: outOfMemory},
 	{text: "cluster ID mismatch", trouble: wrongCluster},
 	{text: "permanently removed from the cluster", trouble: removedMember},
-	{text: "failed to find local ID in cluster members", trouble: removedMember},
+	{text: "failed to find local ID", trouble: removedMember},
 	{text: "has already been bootstrapped", trouble: alreadyBootstrapped},
 	{text: "error validating peerURLs", trouble: wrongMembers},
 	{text: "couldn't find local name", trouble: wrongMembers},

@@ -1,6 +1,7 @@
 package etcdlog
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -60,6 +61,21 @@ func choose(n int, one, several string) string {
 		return one
 	}
 	return several
+}
+
+var pastForms = map[string]string{
+	"refuses": "refused", "refuse": "refused", "times": "timed", "time": "timed", "has": "had", "have": "had", "does": "did", "do": "did",
+	"gives": "gave", "give": "gave", "resets": "reset", "gets": "got", "get": "got", "hears": "heard", "hear": "heard", "cannot": "could not",
+	"is": "was", "are": "were", "fails": "failed",
+}
+
+// pastTense converts what whyNot says about a member.
+func pastTense(clause string) string {
+	words := strings.Fields(clause)
+	for i, word := range words {
+		words[i] = cmp.Or(pastForms[word], word)
+	}
+	return strings.Join(words, " ")
 }
 
 // ownWords may stand where a name does. A name keeps its case at the beginning of a sentence, and these do not.

@@ -16,12 +16,17 @@ import (
 func main() {
 	rounds := flag.Int("rounds", 5, "measurements of each kind, one after the other in turn")
 	length := flag.Duration("length", 700*time.Millisecond, "how long one measurement of messages takes")
+	onlyLogs := flag.Bool("logs", false, "only measure how logs are explained")
 	flag.Parse()
 	if runtime.GOOS == "js" {
 		// The same setting as in wasm/main_js.go.
 		debug.SetGCPercent(400)
 	}
-	if err := run(*rounds, *length); err != nil {
+	measure := run
+	if *onlyLogs {
+		measure = func(rounds int, _ time.Duration) error { return printLogs(rounds) }
+	}
+	if err := measure(*rounds, *length); err != nil {
 		fmt.Fprintf(os.Stderr, "bench: %v\n", err)
 		os.Exit(1)
 	}
@@ -44,6 +49,9 @@ func run(rounds int, length time.Duration) error {
 	r.print()
 	if runtime.GOOS == "js" {
 		return nil
+	}
+	if err := printLogs(min(rounds, 5)); err != nil {
+		return err
 	}
 	if err := printRegions(rounds, length); err != nil {
 		return err
