@@ -27,7 +27,7 @@ describe("the answer as Markdown", () => {
 
   it("lets nothing from logs become markup, a link or a mention", () => {
     const words = ["`", "``", "```", " ", "\n", "\r", "\\", "- ", "1. ", "# ", "@team", "#12", "<img src=x>", "[a](b)", "*a*", "&lt;"];
-    words.push("https://example.com/", "www.example.com", "~~~", "|");
+    words.push("https://example.com/", "www.example.com", "~~~", "|", "_a_");
     const markdown = new MarkdownIt({ html: true });
     for (const text of words.flatMap((a) => words.flatMap((b) => words.map((c) => `${a}${b}${c}x`)))) {
       const findings = [{ text, evidence: [{ file: text, text }], advice: [text] }];

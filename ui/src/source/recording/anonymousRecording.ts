@@ -2,7 +2,7 @@
 import { clone, fromBinary, toBinary, type DescMessage, type Message } from "@bufbuild/protobuf";
 import { AnswerSchema, LeaderChangeSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
-import { Anonymizer } from "./anonymousText";
+import { Anonymizer, isCommon } from "./anonymousText";
 
 type Fields = Record<string, unknown>;
 
@@ -36,7 +36,7 @@ function removeNames(root: Message, stores: { id: bigint; name: string }[]): voi
   visit(root, (message) => {
     if (typeof message.name === "string" && typeof message.id === "bigint") {
       stores.push({ id: message.id, name: message.name });
-      message.name = "";
+      if (!isCommon.test(message.name)) message.name = "";
     }
     if (typeof message.file === "string") files.add(message.file);
     if (message.$typeName === AnswerSchema.typeName) for (const name of (message as Answer).names.splice(0)) others.push(name);

@@ -19,7 +19,7 @@ const candidates = [
 const isNoHost =
   /\.(go|rs|log|gz|zip|tar|txt|json|ya?ml|toml|conf|crt|key|pem|db|wal|snap|tmp|sst|md|service|sock)$|^(raft|raftstore|raft-engine|storage|rocksdb|raftdb|log|server|security|schedule)\.[\w-]+$|^(e\.g|i\.e|go\.etcd\.io|github\.com|app\.kubernetes\.io)$|^(runtime|main|zap)\./;
 /** Names that identify nobody, and that the sentences also use as words. */
-const isCommon = /^(.?|\d+|(peer|store|node|region) \d+|(etcd|tikv|pd|k3s)(\.log)?|default|leader|member)$/i;
+export const isCommon = /^(.?|\d+|(peer|store|node|region) \d+|(etcd|tikv|pd|k3s)(\.log)?|default|leader|member)$/i;
 
 const anyOf = (words: Iterable<string>): string =>
   [...words]

@@ -13,6 +13,10 @@
 
 <style>
   code {
+    padding: 0.05rem 0.25rem;
+    border-radius: 0.3rem;
+    background: var(--raised);
+    color: var(--text);
     font: 0.925rem/1.4 var(--mono);
   }
 </style>

@@ -7,7 +7,7 @@
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import AdviceText from "./AdviceText.svelte";
-  import { frameElection, playElection, simulateChange, type Change } from "./elections";
+  import { frameElection, isSmallScreen, playElection, simulateChange, type Change } from "./elections";
   import { openedRecording } from "./openedRecording.svelte";
 
   interface Props {
@@ -33,7 +33,7 @@
     const seq = seqOf(line);
     if (seq > 0) void session.seek(seq);
     // On a small screen, the event's details would cover the lines of the log.
-    if (seq > 0 && matchMedia("(min-width: 861px)").matches) sharedSelection.select({ kind: "event", seq });
+    if (seq > 0 && !isSmallScreen()) sharedSelection.select({ kind: "event", seq });
     reading.abort();
     const { signal } = (reading = new AbortController());
     const readRange = openedRecording.opened?.readRange;

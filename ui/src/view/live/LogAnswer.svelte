@@ -71,7 +71,7 @@
     <h2 id="answer-title">What the logs show</h2>
     <CopyAnswer />
   </header>
-  {#if findings.length > 1}<p class="muted">There are {findings.length} findings. The most important one comes first.</p>{/if}
+  {#if findings.length > 1}<p class="muted">{findings.length} findings, the most important one first:</p>{/if}
   {#each findings as finding, at (at)}
     {#if findings.length === 1 && !hasOtherChanges}
       <p class="sentence">{finding.text}</p>

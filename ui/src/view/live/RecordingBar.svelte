@@ -49,7 +49,7 @@
   <span class="gap"></span>
   {#if !session.contributed("follows")}
     {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>Save recording…</button>{/if}
-    <button class="btn" type="button" onclick={() => (dialogs.files = true)}>Open…</button>
+    <button class="btn open" type="button" onclick={() => (dialogs.files = true)}>Open…</button>
   {/if}
 </section>
 
@@ -76,5 +76,12 @@
   p {
     margin: 0;
     max-width: 30rem;
+  }
+
+  /* It would take a row, and the top bar leads to the same dialog. */
+  @media (max-width: 640px) {
+    .open {
+      display: none;
+    }
   }
 </style>

@@ -11,6 +11,9 @@ import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
 
 export type Change = LeaderChange & { readonly sentence: string; readonly seq: number; readonly timeMicros: number };
 
+/** The page is one column, as App.svelte lays it out. */
+export const isSmallScreen = (): boolean => matchMedia("(max-width: 860px)").matches;
+
 const explainedAfterMicros = 4e6;
 const electionEventsMax = 200;
 
@@ -51,6 +54,8 @@ export async function playElection({ evidence, seq, timeMicros, withoutLeaderMic
     : session.run.events?.summary.marks.find((mark) => mark.timeMicros >= began);
   const first = election?.seq ?? Math.min(...evidence.map((line) => seq + Number(line.eventsAfter)), seq);
   await session.seek(Math.max(1, first - 1));
+  // On a small screen, the stage is below the explanation.
+  if (isSmallScreen()) document.querySelector("main")?.scrollIntoView({ block: "center" });
   session.play();
 }
 
