@@ -46,7 +46,7 @@ export function storeAppearance(
     roleText,
     roleTextShort: describeRoleShort(store, role, roleText, snapshot),
     twoLines: role === "none" ? ["no peer of", `region ${regionId}`] : role === "waiting" ? ["waits for", "a snapshot"] : null,
-    term: peer && !peer.uninitialized ? peer.term : null,
+    term: peer && !peer.uninitialized && !(store.logMissing && peer.term === 0) ? peer.term : null,
     isCandidate,
     quorum: only?.needed ?? 0,
     votes: only?.got.length ?? 0,
