@@ -187,10 +187,10 @@ func (c *cluster) alignClocks() {
 	const tolerance, slowest = second / 20, 60 * second
 	sent, received, repeated := map[message]int64{}, map[message]int64{}, int64(0)
 	for _, m := range c.members {
-		// Pre-votes repeat. Which is the first one is only known after a line that shows the time before.
+		// Pre-votes repeat. Which is the first one is only known after a line that shows the time before, and never for their answers.
 		sawBeginning := false
 		for _, e := range m.events {
-			if sawBeginning = sawBeginning || e.isLandmark(); e.preVote && !sawBeginning || e.kind == ignored && !e.preVote {
+			if sawBeginning = sawBeginning || e.isLandmark(); e.preVote && (!sawBeginning || e.kind == answered) || e.kind == ignored && !e.preVote {
 				continue
 			}
 			if id := e.sent().inTermOf(e); id.kind != 0 {

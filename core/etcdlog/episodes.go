@@ -123,6 +123,9 @@ func (m *member) leaderAt(at int64) (uint64, *event) {
 
 // hasNoMajority reports whether so many members are without a leader or not running, when the logs end, that the others cannot have one.
 func (c *cluster) hasNoMajority() bool {
+	if len(c.members) > 4*membersMax {
+		return false // These are not the members of one time.
+	}
 	out, witnessed, end := 0, false, c.last()
 	for _, m := range c.sorted() {
 		leader, line := m.leaderAt(end)

@@ -60,6 +60,7 @@ type situation struct {
 	noticed *event
 	// reaction is what the old leader wrote from shortly before noticed on, until it followed the next leader.
 	reaction []*event
+	near     []*member
 }
 
 // Changes explains the changes of leader in all logs, in order of time. Call it after all files.
@@ -318,7 +319,7 @@ func (s *situation) lastContact() int64 {
 // that found the old leader afterwards do not count.
 func (s *situation) majorityStopped() int64 {
 	last, stopped := int64(0), 0
-	for _, m := range s.members {
+	for _, m := range s.sorted() {
 		after := s.since(m.events, s.old.at)
 		untilChange := after[:len(after)-len(since(after, s.at+1))]
 		i := slices.IndexFunc(untilChange, func(e *event) bool { return e.kind == started })
@@ -345,8 +346,28 @@ const earlierMax, laterMax = 3000, 300
 
 // since returns the events from a time on, as far as they are near the change.
 func (s *situation) since(events []*event, at int64) []*event {
-	change := len(events) - len(since(events, s.at+1))
-	return since(events[max(change-earlierMax, 0):min(change+laterMax, len(events))], at)
+	change, earlier := len(events)-len(since(events, s.at+1)), earlierMax
+	if s.old != nil && s.at-s.old.at < 2*s.timeout {
+		earlier = laterMax
+	}
+	return since(events[max(change-earlier, 0):min(change+laterMax, len(events))], at)
+}
+
+// sorted returns the members that a change may be about: all, unless the logs know more than a cluster has at one time.
+func (s *situation) sorted() []*member {
+	if len(s.byName) <= membersMax {
+		return s.byName
+	}
+	if s.near == nil {
+		for _, e := range s.since(s.events, s.old.at) {
+			for _, id := range [...]uint64{e.member, e.peer} {
+				if m := s.members[id]; e.at <= s.at && m != nil && len(s.near) < membersMax && !slices.Contains(s.near, m) {
+					s.near = append(s.near, m)
+				}
+			}
+		}
+	}
+	return s.near
 }
 
 // first returns the first line with one of the kinds that the old leader wrote around the change.

@@ -152,7 +152,7 @@ func (f *finder) addFragment(c *cluster, events []*event) {
 
 // findUnwanted says who asks for votes in vain, as far as only the logs of those whom it asks show it.
 func (f *finder) findUnwanted(c *cluster) {
-	for _, m := range c.sorted() {
+	for _, m := range c.sorted()[:min(len(c.members), membersMax)] {
 		if found, ok := f.unwanted(c, m); ok {
 			f.add(found)
 		}

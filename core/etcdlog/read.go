@@ -108,7 +108,7 @@ func (f *File) line(line *logline.Line) {
 	if f.lines == 0 && packageClause.Match(line.Message) {
 		f.isCode = true
 	}
-	f.lines += max(line.Lines, 1)
+	f.lines++
 	f.foreign += int64(max(lineBytesMin-len(line.Message), 0))
 	if f.isCode {
 		return

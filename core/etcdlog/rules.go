@@ -413,7 +413,7 @@ func leaderIsSilent(s *situation) *diagnosis {
 		}
 		return &diagnosis{[]Cause{Network, Frozen}, "did not answer any more: the network was interrupted, or the whole machine stood still", []*event{gone}, 0}
 	}
-	if e := s.first(higherTerm); !s.logsConnections && e != nil && s.first(started, restored) == nil {
+	if e := s.first(higherTerm, lost, found); !s.logsConnections && e != nil && s.first(started, restored) == nil {
 		return &diagnosis{[]Cause{Network, Disk, Frozen},
 			"was running, but was not heard any more: the network lost what it sent, or its disk or its process had stalled", []*event{e}, 0}
 	}
@@ -446,11 +446,11 @@ func (s *situation) logged(id uint64) bool {
 
 // observed reports whether a member was running and writing a log when the leader was lost.
 func (s *situation) observed() bool {
-	for id, m := range s.members {
-		if id == s.old.leader || len(m.events) == 0 || m.first > s.lastContact() || m.last < s.lastContact()+s.timeout {
+	for _, m := range s.sorted() {
+		if m.id == s.old.leader || len(m.events) == 0 || m.first > s.lastContact() || m.last < s.lastContact()+s.timeout {
 			continue
 		}
-		if !s.restarted(id) {
+		if !s.restarted(m.id) {
 			return true
 		}
 	}

@@ -91,7 +91,7 @@ func (f *File) newSource(line *logline.Line, before *source) *source {
 
 // read keeps what matters of a line. f has no wording if the line's is not known.
 func (s *source) read(line *logline.Line, f *fact) {
-	s.lines += max(line.Lines, 1)
+	s.lines++
 	s.isTiKV = s.isTiKV || f.program == tikv
 	s.info = s.info || line.Level == logline.Info || line.Level == logline.Debug || f.wording != nil && f.kind > 0 && f.kind < missing
 	// raft's own logger has whole seconds. A finer time around it may only repeat those, or the time of the line before.
@@ -140,10 +140,10 @@ var (
 // errorOf says what the error in a line means. Where the wording has no place for one, the message may be one.
 func (s *source) errorOf(line *logline.Line, f *fact) (trouble, failure) {
 	if f.values[errorSlot] == nil {
-		f.values[errorSlot] = line.Field("error")
+		f.setField(part{slot: errorSlot}, line.Field("error"))
 	}
-	if f.values[errorSlot] == nil && line.Format != logline.Capnslog && f.trouble != slowRequests {
-		f.values[errorSlot] = line.Field("err")
+	if f.values[errorSlot] == nil && f.trouble != slowRequests {
+		f.setField(part{slot: errorSlot}, line.Field("err"))
 	}
 	text := f.values[errorSlot]
 	if f.text == "" {

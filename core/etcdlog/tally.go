@@ -98,21 +98,25 @@ const textBytesMax, nameBytesMax = 500, 253
 
 // quote returns a line as evidence: its message, and the fields that its wording uses.
 func quote(line *logline.Line, f *fact) string {
-	var text strings.Builder
-	text.Write(line.Message[:min(len(line.Message), textBytesMax+1)])
+	text := append(make([]byte, 0, textBytesMax), line.Message[:min(len(line.Message), textBytesMax+1)]...)
 	add := func(name string, value []byte) {
-		if len(value) > 0 && !bytes.Contains(line.Message, value[:min(len(value), textBytesMax)]) || len(value) > 0 && len(value) < 3 {
-			text.WriteString(" " + name + "=")
-			text.Write(value[:min(len(value), textBytesMax)])
+		if len(value) > 0 {
+			text = append(append(append(append(text, ' '), name...), '='), value[:min(len(value), textBytesMax)]...)
 		}
 	}
 	for _, p := range f.fieldParts {
-		if isSetting := p.slot == nameSlot || p.slot >= timeoutSlot || p.slot == listSlot && f.kind != requested; !isSetting && p.slot != errorSlot {
-			add(p.name, line.Field(p.name))
+		isSetting := p.slot == nameSlot || p.slot >= timeoutSlot || p.slot == listSlot && f.kind != requested
+		if f.isField[p.slot] && !isSetting && p.slot != errorSlot {
+			add(p.name, f.values[p.slot])
 		}
 	}
-	add("error", f.values[errorSlot])
-	return shortened(printable(text.String()), textBytesMax)
+	if f.isField[errorSlot] {
+		add("error", f.values[errorSlot])
+	}
+	if len(text) <= textBytesMax && !slices.ContainsFunc(text, func(c byte) bool { return c < ' ' || c > '~' }) {
+		return string(text)
+	}
+	return shortened(printable(string(text)), textBytesMax)
 }
 
 // printable replaces what could move the cursor of a terminal, or change the order in which text is shown.

@@ -71,6 +71,14 @@ type fact struct {
 	program program
 	region  uint64
 	values  [slotCount][]byte
+	isField [slotCount]bool
+}
+
+// setField sets a value that the message does not have.
+func (f *fact) setField(p part, value []byte) {
+	if f.values[p.slot] == nil {
+		f.values[p.slot], f.isField[p.slot] = value, true
+	}
 }
 
 // table finds wordings by their first word. Of those that fit a message, the first one counts.
@@ -113,8 +121,8 @@ func firstWord(text []byte) []byte {
 	return text[:min(len(text), bytesMax)]
 }
 
-// match reports whether the table has a message, and sets the wording and the values of f if so.
-func (t table) match(message []byte, line *logline.Line, f *fact) bool {
+// match reports whether the table has a message. If so, it sets the wording of f, and the values that are in the message.
+func (t table) match(message []byte, f *fact) bool {
 	for _, w := range t[string(firstWord(message))] {
 		if !bytes.HasPrefix(message, w.parts[0].text) {
 			continue
@@ -124,11 +132,6 @@ func (t table) match(message []byte, line *logline.Line, f *fact) bool {
 			continue
 		}
 		f.wording = w
-		for _, p := range w.fieldParts {
-			if f.values[p.slot] == nil {
-				f.values[p.slot] = line.Field(p.name)
-			}
-		}
 		return true
 	}
 	return false
@@ -175,10 +178,10 @@ func digits(text []byte, isID bool) int {
 
 // number reads the decimal number at the beginning of text. It returns 0 if there is none.
 func number(text []byte) uint64 {
-	if len(text) == 0 {
-		return 0
+	value := uint64(0)
+	for _, c := range text[:digits(text, false)] {
+		value = 10*value + uint64(c-'0')
 	}
-	value, _ := strconv.ParseUint(string(text[:digits(text, false)]), 10, 64)
 	return value
 }
 
@@ -271,5 +274,11 @@ func understandMessage(message []byte, line *logline.Line, f *fact) bool {
 		f.program = tikv
 		return understandTiKV(message, line, f)
 	}
-	return understandRaft(message, line, f) || etcdTable.match(message, line, f)
+	if !understandRaft(message, f) && !etcdTable.match(message, f) {
+		return false
+	}
+	for _, p := range f.fieldParts {
+		f.setField(p, line.Field(p.name))
+	}
+	return true
 }

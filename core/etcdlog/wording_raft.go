@@ -65,12 +65,12 @@ const (
 var raftTable = newTable(raftWordings)
 
 // understandRaft reads a message that begins with the ID of the member.
-func understandRaft(message []byte, line *logline.Line, f *fact) bool {
+func understandRaft(message []byte, f *fact) bool {
 	for _, prefix := range [...]string{"raft.node: ", "newRaft "} {
 		message = bytes.TrimPrefix(message, []byte(prefix))
 	}
 	end := digits(message, true)
-	if end == 0 || end == len(message) || message[end] != ' ' || !raftTable.match(message[end+1:], line, f) {
+	if end == 0 || end == len(message) || message[end] != ' ' || !raftTable.match(message[end+1:], f) {
 		return false
 	}
 	f.values[memberSlot] = message[:end]

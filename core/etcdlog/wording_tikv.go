@@ -78,18 +78,25 @@ func understandTiKV(message []byte, line *logline.Line, f *fact) bool {
 	if end := digits(message, false); end > 0 && end < len(message) && message[end] == ' ' {
 		peer, message = message[:end], message[end+1:]
 	}
-	if !raftTable.match(bytes.TrimPrefix(message, []byte("newRaft ")), line, f) || string(f.values[typeSlot]) == "vote" {
-		if f.wording, f.values = nil, [slotCount][]byte{}; !tikvTable.match(message, line, f) {
+	if !raftTable.match(bytes.TrimPrefix(message, []byte("newRaft ")), f) || string(f.values[typeSlot]) == "vote" {
+		if f.wording, f.values = nil, [slotCount][]byte{}; !tikvTable.match(message, f) {
 			return false
 		}
 	}
-	for _, field := range [...]string{"raft_id", "peer_id"} {
-		if peer == nil {
-			peer = line.Field(field)
+	for name, value := range line.Fields() {
+		switch string(name) {
+		case "raft_id", "peer_id":
+			if peer == nil {
+				peer = value
+			}
+		case "region_id":
+			f.region = number(value)
 		}
-	}
-	if f.region == 0 {
-		f.region = number(line.Field("region_id"))
+		for _, p := range f.fieldParts {
+			if p.name == string(name) {
+				f.setField(p, value)
+			}
+		}
 	}
 	f.values[memberSlot] = peer
 	return true
