@@ -3,6 +3,8 @@ package etcdlog
 import (
 	"fmt"
 	"maps"
+	"math/rand/v2"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -283,6 +285,13 @@ func TestLogsOfSeveralMembersInOnePaste(t *testing.T) {
 	a.check(t, "slow_disk no_change", "$C had one slow sync", "2 of 6 lines were not understood")
 }
 
+func TestRotatedFilesAreOfOneMember(t *testing.T) {
+	answerAbout(map[string][]byte{
+		"pod/etcd/0.log.20260504-100000": []byte(zap(`1 warn slow fdatasync| "took":"2s"`)), "pod/etcd/0.log": []byte(zap(`5 warn slow fdatasync| "took":"2s"`)),
+		"pod/etcd/1.log": []byte(zap("9 info raft.node: $C elected leader $B at term 2")),
+	}).check(t, "slow_disk leader", "$C had two slow syncs")
+}
+
 func TestLinesWithoutTimesGetNone(t *testing.T) {
 	a := answerTo(ids.Replace("raft.node: $A lost leader $B at term 3\n$A became candidate at term 4\n$A became leader at term 4\n"))
 	a.check(t, "leader_changed", "$A took over from $B in term 4", "have no times", "!1970", "!00:00")
@@ -371,6 +380,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(tikvElection(1, 10, 11, 12, 7))
 	f.Add("raft2026/12/17 16:58:42 INFO: 1 switched to configuration voters=(1 2)&&(1) learners=(3)\n1 became leader at term 2\n")
 	f.Add("2026-12-17 16:58:43.744460 W | rafthttp: failed to read 5c1726035c5fa1ec on stream Message (EOF)\n")
+	f.Add("1234567812345678901 changed leader from 2 to 1 at term 0")
 	f.Fuzz(func(t *testing.T, log string) {
 		a := answerTo(log)
 		a.logs.AllFindings(a.changes)
@@ -379,4 +389,52 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("%d findings, %d recordings: %q", len(a.findings), len(recordings), a.report)
 		}
 	})
+}
+
+// TestAnyOrderOfKnownLinesGetsAnAnswer mixes lines that make no sense together.
+func TestAnyOrderOfKnownLinesGetsAnAnswer(t *testing.T) {
+	values := map[slot][]string{
+		typeSlot: {"MsgVote", "MsgPreVote", "MsgVoteResp", "MsgAppResp", "MsgHeartbeat"}, tookSlot: {"2s", "20s"}, listSlot: {"(1 2 3)", "(1)", "()"},
+		errorSlot: {"EOF", "unexpected EOF", "refused", "timeout", "tls: bad certificate"}, voteSlot: {"rejection"},
+	}
+	pool := slices.Concat(raftWordings[:22], raftWordings[:12], textWordings[:1], textWordings[8:20], tikvWordings[15:19])
+	for round := range uint64(*rounds * 80) {
+		random, logs := rand.New(rand.NewPCG(*seed, round)), map[string][]byte{}
+		prefix := []string{"2026-05-04 10:%02d:%02d.5 I | raft: ", "2026/05/04 10:%02d:%02d.500 INFO raft.rs:1: [region 5] "}[round%2]
+		for i, at := 0, 0; i < 2+int(round%40); i, at = i+1, at+random.IntN(3)*random.IntN(8) {
+			w, member := pool[random.IntN(len(pool))], fmt.Sprint(1+random.IntN(3))
+			line := fmt.Sprintf(prefix, at/60, at%60)
+			if w.kind < missing {
+				line += member + " "
+			}
+			for _, p := range w.parts {
+				if line += string(p.text); values[p.slot] != nil {
+					line += values[p.slot][random.IntN(len(values[p.slot]))]
+				} else if p.slot != noSlot {
+					line += fmt.Sprint(random.IntN(5))
+				}
+			}
+			name := member[:round/2%2]
+			logs[name] = append(logs[name], line+"\n"...)
+		}
+		t.Run(fmt.Sprint(round), func(t *testing.T) { // To replay, add /ROUND to -run.
+			a := answerAbout(logs)
+			a.logs.AllFindings(a.changes)
+			if len(a.logs.Recordings(a.changes)) == 0 && len(a.logs.Unrecognized()) == 0 || strings.Contains(a.report, "%!") {
+				t.Errorf("%s", a.report)
+			}
+		})
+	}
+}
+
+func TestDocsListEachKindOfTrouble(t *testing.T) {
+	docs, err := os.ReadFile("../../docs/logs.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range descriptions {
+		if !strings.Contains(string(docs), "`"+d.kind+"`") {
+			t.Errorf("docs/logs.md does not have %s", d.kind)
+		}
+	}
 }

@@ -183,7 +183,7 @@ func (m *member) addImplied() {
 				imply(e, lost, leader)
 			}
 			imply(e, found, cause.peer)
-		case m.heardLeader(i) && e.term == term:
+		case m.heardLeader(i) && e.term == term && last != 0:
 			imply(e, found, last)
 		case e.kind == granted && m.decidedElection(i):
 			imply(e, found, e.peer)

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -184,7 +186,12 @@ func (s *source) writer() string {
 	if s.origin != "" {
 		return "origin " + s.origin
 	}
-	return "file " + s.file.name
+	folder, name := path.Split(strings.ReplaceAll(s.file.name, `\`, "/"))
+	name, _, _ = strings.Cut(name, ".log") // Rotated files have more after it.
+	if name == "current" || name == "previous" || strings.HasSuffix(folder, "/etcd/") && digits([]byte(name), false) == len(name) {
+		name = "" // The folder has the logs of one container.
+	}
+	return "file " + folder + name
 }
 
 // attribute finds the member for events that do not name it: the one that wrote the lines around them. If lines of several members are

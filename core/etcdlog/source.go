@@ -111,20 +111,18 @@ func (s *source) read(line *logline.Line, f *fact) {
 		s.isServer = true
 	}
 	e.kind = f.kind
-	if f.kind == 0 || f.kind > missing {
-		if f.program != tikv && f.values[memberSlot] == nil && f.trouble != slowRequests {
-			f.values[memberSlot] = line.Field("local-member-id")
-		}
-		if f.trouble != 0 {
-			e.trouble, e.failure = s.errorOf(line, f)
-		}
+	if f.program != tikv && f.values[memberSlot] == nil && f.trouble != slowRequests {
+		f.values[memberSlot] = line.Field("local-member-id")
+	}
+	if f.trouble != 0 {
+		e.trouble, e.failure = s.errorOf(line, f)
 	}
 	e.member, e.peer, e.took = f.id(memberSlot), f.id(peerSlot), f.duration(tookSlot)
 	renamed := s.learn(&e, f)
 	if f.trouble != 0 {
 		s.count(&e, line, f)
 	}
-	if e.kind != 0 && e.kind <= launched {
+	if e.kind > missing && e.kind <= launched || e.kind != 0 && e.kind < missing && e.member != 0 {
 		s.keep(e, line, f)
 	}
 	if renamed && f.program != tikv {

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -91,6 +92,52 @@ func TestExplainPrintsJSONLines(t *testing.T) {
 	// Nothing has changed.
 	if code, stdout, stderr := runProgram(t, "explain", "--json", incident("control", "m1")); code != exitFine || stdout != "" || stderr != "" {
 		t.Errorf("code %d, stderr %q\n%s", code, stderr, stdout)
+	}
+}
+
+func writeLog(t *testing.T, lines ...string) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "excerpt.log")
+	if err := os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+func TestExplainPrintsFindingsAndRegions(t *testing.T) {
+	lines := []string{`[2026/05/04 18:00:00.000 +08:00] [WARN] [write.rs:7] ["[store 4] async write too slow"] [takes=2500]`}
+	for region := range 6 {
+		lines = append(lines, fmt.Sprintf(`[2026/05/04 18:00:01.000 +08:00] [INFO] [raft.rs:7] ["became leader at term 7"] [raft_id=%d1] [region_id=%[1]d0]`, region+1))
+	}
+	log := writeLog(t, lines...)
+	code, stdout, stderr := runProgram(t, "explain", "--json", log)
+	if first, _, _ := strings.Cut(stdout, "\n"); code != exitFine || stderr != "" || strings.Count(stdout, "\n") != 6 ||
+		!strings.Contains(first, `"from":null,"to":"11","term":7`) || !strings.HasSuffix(first, `"region":10}`) {
+		t.Errorf("code %d, stderr %q\n%s", code, stderr, stdout)
+	}
+
+	_, stdout, _ = runProgram(t, "explain", "--findings", log)
+	var findings []findingJSON
+	if err := json.Unmarshal([]byte("["+strings.ReplaceAll(strings.TrimSpace(stdout), "\n", ",")+"]"), &findings); err != nil || len(findings) != 2 {
+		t.Fatalf("%v\n%s", err, stdout)
+	}
+	if many, slow := findings[0], findings[1]; many.Kind != "leader_changes" || many.Count != 6 || len(many.Regions) != 6 ||
+		slow.Kind != "slow_store" || slow.Worst != 2500 || *slow.First != "2026-05-04T10:00:00.000Z" || slow.Members[0] != "store 4" || slow.Evidence[0].Line != 1 {
+		t.Errorf("%s", stdout)
+	}
+
+	if _, stdout, _ = runProgram(t, "explain", "--all", log); strings.Count(stdout, "became leader in term 7") != 6 {
+		t.Errorf("--all:\n%s", stdout)
+	}
+	if code, _, stderr = runProgram(t, "explain", "--json", "--findings", log); code != exitUsage || !strings.Contains(stderr, "choose one") {
+		t.Errorf("both forms: code %d, %s", code, stderr)
+	}
+}
+
+func TestExplainSaysThatHashicorpsRaftIsNotSupported(t *testing.T) {
+	code, stdout, stderr := runProgram(t, "explain", writeLog(t, "2026-05-04T10:00:01.000Z [WARN]  agent.server.raft: heartbeat timeout reached, starting election"))
+	if code != exitUsage || stdout != "" || !strings.Contains(stderr, "HashiCorp's raft (Consul, Vault, Nomad), which is not supported") {
+		t.Errorf("code %d, printed %q, %s", code, stdout, stderr)
 	}
 }
 
