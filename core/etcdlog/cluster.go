@@ -7,9 +7,10 @@ import (
 	"time"
 )
 
-// The election timeouts of etcd and TiKV, unless they were changed.
+// The election timeouts of etcd, PD and TiKV, unless they were changed.
 const (
 	defaultTimeout = time.Second
+	pdTimeout      = 3 * time.Second
 	tikvTimeout    = 10 * time.Second
 )
 

@@ -208,9 +208,9 @@ func (f *finder) troubleText(key troubleKey, t *total) string {
 func (f *finder) againstTimeout(worst time.Duration) string {
 	timeout := "the election timeout of " + rounded(f.timeout)
 	if f.timeout == 0 {
-		timeout = "the default election timeout of " + rounded(defaultTimeout)
+		timeout = "the default election timeout of " + rounded(f.electionTimeout())
 	}
-	if worst > cmp.Or(f.timeout, defaultTimeout) {
+	if worst > f.electionTimeout() {
 		return ", which is more than " + timeout + ". A leader that stalls for so long can lose its leadership."
 	}
 	return ", which is within " + timeout + "."

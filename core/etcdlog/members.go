@@ -93,14 +93,6 @@ func (s *source) move(by int64) {
 
 func (e *event) move(by int64) { e.at, e.quiet = e.at+by, silence{e.quiet.from + by, e.quiet.to + by} }
 
-// inOrder returns the events with the oldest first, also if the file began with the newest line.
-func (s *stream) inOrder() []*event {
-	if n := len(s.events); n > 0 && s.events[0].at > s.events[n-1].at {
-		slices.Reverse(s.events)
-	}
-	return s.events
-}
-
 func (s *source) sortedTallies() []*tally {
 	return slices.SortedFunc(maps.Values(s.tallies), func(a, b *tally) int {
 		return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.earliest.line, b.earliest.line), cmp.Compare(a.subject, b.subject))
@@ -249,9 +241,10 @@ func (l *Logs) etcdClusters() []*cluster {
 	}
 	byRoot, used, writers := map[uint64]*cluster{}, map[string]int{}, 0
 	var clusters []*cluster
+	timeout := l.electionTimeout().Microseconds()
 	for _, m := range r.order {
 		if byRoot[root(m.id)] == nil {
-			clusters = append(clusters, &cluster{program: otherProgram, timeout: cmp.Or(l.timeout, defaultTimeout).Microseconds()})
+			clusters = append(clusters, &cluster{program: otherProgram, timeout: timeout})
 			byRoot[root(m.id)] = clusters[len(clusters)-1]
 		}
 		byRoot[root(m.id)].add(m)
@@ -280,6 +273,14 @@ func (l *Logs) etcdClusters() []*cluster {
 		}
 	}
 	return clusters
+}
+
+// electionTimeout returns that of the logs, or else the default.
+func (l *Logs) electionTimeout() time.Duration {
+	if l.timeout == 0 && slices.ContainsFunc(l.sources, (*source).isPD) {
+		return pdTimeout
+	}
+	return cmp.Or(l.timeout, defaultTimeout)
 }
 
 // etcdIDDigits is about how many digits the ID of a member of etcd has at least.
@@ -323,63 +324,4 @@ func (m *member) eachMentioned(visit func(id uint64)) {
 			}
 		}
 	}
-}
-
-// tikvClusters returns a cluster for each region, and finds the stores.
-func (l *Logs) tikvClusters() []*cluster {
-	regions, stores := map[uint64]*roster{}, map[string]*member{}
-	for _, s := range l.sources {
-		if !s.isTiKV {
-			continue
-		}
-		keys := slices.SortedFunc(maps.Keys(s.peers), func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
-		store := stores["name "+s.name]
-		for _, key := range keys {
-			if regions[key[0]] == nil {
-				regions[key[0]] = &roster{}
-			}
-			store = cmp.Or(store, regions[key[0]].get(key[1]).store) // A peer never moves.
-		}
-		if store == nil && s.before == nil && (s.name == "" || stores[s.writer()] != nil && stores[s.writer()].name == "") {
-			store = stores[s.writer()]
-		}
-		if store == nil {
-			store = &member{id: ^uint64(len(l.stores)), anonymous: true}
-			l.stores = append(l.stores, store)
-		}
-		if stores[s.writer()] = store; s.name != "" {
-			store.name, stores["name "+s.name] = "store "+s.name, store
-		}
-		store.covers(s)
-		store.events, store.tallies = append(store.events, s.own.inOrder()...), append(store.tallies, s.sortedTallies()...)
-		for _, key := range keys {
-			m := regions[key[0]].get(key[1])
-			m.store, m.events = store, append(m.events, s.peers[key].inOrder()...)
-		}
-	}
-	for _, store := range l.stores {
-		store.name = cmp.Or(store.name, store.described("store", len(l.stores)))
-		store.called = store.name
-		store.sortEvents()
-		(&cluster{program: tikv, timeout: tikvTimeout.Microseconds()}).add(store)
-		for _, t := range store.tallies {
-			t.member = store.id
-		}
-	}
-	var clusters []*cluster
-	for _, region := range slices.Sorted(maps.Keys(regions)) {
-		r := regions[region]
-		for _, m := range slices.Clone(r.order) {
-			m.first, m.last = m.store.first, m.store.last
-			m.eachMentioned(func(id uint64) { r.get(id) })
-		}
-		c := &cluster{program: tikv, region: region, timeout: tikvTimeout.Microseconds(), preVote: true}
-		for _, m := range r.order {
-			m.name = strconv.FormatUint(m.id, 10)
-			m.called = "peer " + m.name
-			c.add(m)
-		}
-		clusters = append(clusters, c)
-	}
-	return clusters
 }

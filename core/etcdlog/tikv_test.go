@@ -187,5 +187,5 @@ func TestTiKVTroubles(t *testing.T) {
 func TestPDIsReadAsEtcd(t *testing.T) {
 	answerTo(`[2026/05/04 18:00:01.000 +08:00] [WARN] [wal.go:7] ["slow fdatasync"] [took=4.5s] [expected-duration=1s]
 [2026/05/04 18:00:01.100 +08:00] [INFO] [server.go:7] ["no longer a leader because lease has expired, pd leader will step down"]
-`).check(t, "slow_disk pd_lease_expired", "4.5 s")
+`).check(t, "slow_disk pd_lease_expired", "4.5 s, which is more than the default election timeout of 3 s")
 }

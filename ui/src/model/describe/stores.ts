@@ -10,7 +10,8 @@ export function describeRole(store: Store, regionId: number): string {
   const role = displayRole(store, peer);
   const label = displayRoleLabel(role, regionId);
   if (store.paused) return `paused · ${label}`;
-  return peer && role !== "waiting" ? `${label} · term ${peer.term}` : label;
+  const hasNoTerm = store.logMissing && peer?.term === 0;
+  return peer && role !== "waiting" && !hasNoTerm ? `${label} · term ${peer.term}` : label;
 }
 
 export function describeStopped(store: Store): string {
