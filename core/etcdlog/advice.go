@@ -76,7 +76,7 @@ var otherCauseAdvice = map[Cause]advice{
 	Disk:        {"Look at the latency of the disk at that moment, and at what else writes to it.", ""},
 	Network:     {"Check that the other nodes were running, and look for packet loss or firewall changes between them at that moment.", ""},
 	QuorumLost:  {"Find out why several nodes were down at once.", ""},
-	Disturbed:   {"Find out why that node had been cut off. Raft's PreVote prevents such elections.", ""},
+	Disturbed:   {"Find out why that node had been cut off. If the program can turn on raft's pre-vote, that prevents such elections.", ""},
 	Unknown:     causeAdvice[Unknown],
 }
 

@@ -120,7 +120,7 @@ func TestExcerptsAboutLeaders(t *testing.T) {
 			"$A has no leader", "three times in 3 s", "$B refuses connections, and $C has a name that cannot be resolved", "!there is no leader",
 		}},
 		{"its requests are rejected", slices.Concat(campaign(1, 4), campaign(2.5, 4), []string{"2.6 info $A received MsgPreVoteResp rejection from $B at term 4"}),
-			"no_leader", []string{"$B refuses its vote", "$C does not answer"}},
+			"no_leader", []string{"$B refuses its vote", "$C has not answered"}},
 		{"it campaigns, and finds the same leader", slices.Concat([]string{"1 info raft.node: $A lost leader $B at term 4"}, campaign(1, 4), campaign(3, 4),
 			[]string{"4 info $A became follower at term 4", "4 info raft.node: $A elected leader $B at term 4"}),
 			"lost_contact", []string{"$A heard no leader for 3 s", "found $B again"}},
@@ -135,12 +135,22 @@ func TestExcerptsAboutLeaders(t *testing.T) {
 			"1 info $A [logterm: 4, index: 90, vote: $B] ignored MsgPreVote from $C [logterm: 4, index: 20] at term 4: lease is not expired (remaining ticks: 9)",
 			"3 info $A [logterm: 4, index: 95, vote: $B] ignored MsgPreVote from $C [logterm: 4, index: 20] at term 4: lease is not expired (remaining ticks: 9)",
 		}, "votes_in_vain", []string{"$C asked for votes in vain twice", "still hears a leader"}},
+		{"its one campaign is the last of many", []string{"1 info $A [logterm: 70, index: 9] sent MsgVote request to $B at term 77"},
+			"no_leader", []string{"six terms have passed"}},
+		{"it is rejected, and ignores the leader", []string{
+			"1 info $A received MsgVoteResp rejection from $B at term 9", "1 info $A received MsgVoteResp rejection from $C at term 9",
+			"1 info $A became follower at term 9", "1.1 info $A [term: 9] ignored a MsgApp message with lower term from $B [term: 8]",
+		}, "no_leader leader_ignored", []string{"$B and $C refuse their votes"}},
+		{"a longer log is behind", []string{"1 info $A [logterm: 9, index: 50, vote: 0] rejected MsgVote from $C [logterm: 4, index: 80] at term 10"},
+			"votes_in_vain", []string{"its last entry is of term 4, against 9"}},
+		{"its disk is why", []string{"1 info $A no leader at term 7; dropping index reading msg", `1.1 warn slow fdatasync| "took":"1.5s"`},
+			"no_leader slow_disk", []string{"A likely cause is the disk of $A"}},
 		{"it only votes", []string{"1 info $A [logterm: 4, index: 90, vote: 0] cast MsgVote for $C [logterm: 4, index: 90] at term 5"},
 			"election", []string{"$A gave its vote to $C"}},
 		{"it drops requests", []string{"1 info $A no leader at term 7; dropping index reading msg", "2 info $A no leader at term 7; dropping proposal"},
 			"no_leader", []string{"$A had no leader", "two lines"}},
 		{"nothing happens", []string{`1 info compact tree index| "revision":5`, `301 info finished scheduled compaction| "took":"3ms"`},
-			"nothing", []string{"These two lines show no election and no trouble", "!no change", "journalctl"}},
+			"nothing", []string{"show no election, and no trouble", "!no change", "journalctl"}},
 		{"a leader stays", []string{"1 info raft.node: $A elected leader $B at term 8", `301 info compact tree index| "revision":5`},
 			"no_change", []string{"no change of leader between 2026-05-04T10:00:01.000Z and 2026-05-04T10:04:59.000Z"}},
 	} {
@@ -160,6 +170,13 @@ func TestExcerptsAboutTroubles(t *testing.T) {
 		{text + `I | embed: rejected connection from "[2001:db8::1]:4000" (error "tls: first record does not look like a TLS handshake", ServerName "")`,
 			"tls_mismatch", []string{"from 2001:db8::1 at"}},
 		{zap(`1 warn rejected connection on client endpoint| "remote-addr":"127.0.0.1:5000","error":"EOF"`), "rejected_connections", []string{"health check"}},
+		{text + `I | etcdmain: rejected connection from "198.51.100.8:4000" (tls: "198.51.100.8" does not match any of DNSNames ["a"])`, "certificate_name", nil},
+		{zap(`1 warn request stats| "time spent":"7s"`, `1 warn apply request took too long| "took":"200ms"`), "slow_requests", []string{"up to 7 s"}},
+		{"E0504 10:00:01.000001 1 join.go:7] cannot promote: etcdserver: can only promote a learner member which is in sync with leader", "learner_behind", nil},
+		{"Error from server: etcdserver: request timed out", "client_errors", []string{"kubectl"}},
+		{text + "W | wal: sync duration of 2s, expected less than 1s\n" + text + "W | etcdserver: failed to send out heartbeat on ti", "slow_disk", nil},
+		{zap(`1 info closing etcd server| "name":"m7"`), "stopped", []string{"m7 shut down", "!was stopped by a signal"}},
+		{zap(`1 info stopping remote peer| "remote-peer-id":"$B"`, `1 info stopping remote peer| "remote-peer-id":"$C"`), "stopped", []string{"with $B and $C"}},
 		{zap(`1 warn slow fdatasync| "took":"3.25s"`, `5 warn slow fdatasync| "took":"1.1s"`), "slow_disk",
 			[]string{"two slow syncs", "3.2 s, which is more than the default election timeout"}},
 		{zap(`0 info starting an etcd server| "name":"m1","election-timeout":"5s"`, `9 warn slow fdatasync| "took":"3.25s"`), "slow_disk",
@@ -334,6 +351,12 @@ func TestOtherProgramsOnEtcdsRaft(t *testing.T) {
 			answerTo(log).check(t, "leader_changed", "1 took over from node 2 in term 7", "!etcdctl")
 		})
 	}
+}
+
+func TestShortIDsAfterATimeAreNoHosts(t *testing.T) {
+	answerTo("May 04 10:00:01.100 | n1 | zero | a [logterm: 3, index: 9] sent MsgPreVote request to b at term 3\n"+
+		"May 04 10:00:01.102 | n2 | zero | b [logterm: 3, index: 70, vote: c] rejected MsgPreVote from a [logterm: 3, index: 9] at term 3\n",
+	).check(t, "election", "Node b refuses its vote, because it has a newer log", "!not understood")
 }
 
 func TestWordingsOfEtcd30(t *testing.T) {

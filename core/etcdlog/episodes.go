@@ -10,9 +10,9 @@ type episode struct {
 	member *member
 	// last is its latest sign of having none. end is nil if it lasts until the log ends.
 	begin, last, end *event
-	// campaign is the beginning of the last one, or nil.
-	campaign  *event
-	campaigns int
+	// campaign is the beginning of the last one, and request its last request for a vote; or nil.
+	campaign, request *event
+	campaigns         int
 	// leader is the one that it had lost, or 0.
 	leader uint64
 	asked  []uint64
@@ -46,7 +46,7 @@ func (m *member) episodes() []*episode {
 	}
 	for i, e := range m.events {
 		isCampaign := e.kind == campaigned || e.kind == becamePre || e.kind == becameCandidate || e.kind == requested
-		if now == nil && (isCampaign || e.kind == lost || e.kind == steppedDown) {
+		if now == nil && (isCampaign || e.kind == lost || e.kind == steppedDown || e.kind == answered && i == 0) {
 			now, counts = &episode{member: m, begin: e, last: e}, nil
 			all = append(all, now)
 		}
@@ -64,14 +64,16 @@ func (m *member) episodes() []*episode {
 			if now.campaign == nil || e.kind == campaigned || e.at-now.campaign.at > m.cluster.timeout/2 {
 				now.campaign = e
 			}
-			if e.kind == requested && !slices.Contains(now.asked, e.peer) && len(now.asked) < membersMax {
-				now.asked = append(now.asked, e.peer)
+			if e.kind == requested {
+				now.ask(e.peer)
+				now.request = e
 			}
 			now.last, now.vote, now.stop = e, nil, nil
 		case e.kind == lost:
 			now.leader = cmp.Or(now.leader, e.peer)
 		case e.kind == answered && e.peer != m.id:
-			now.answers = put(now.answers, e.peer, e)
+			now.answers, now.campaign, now.campaigns = put(now.answers, e.peer, e), cmp.Or(now.campaign, e), max(now.campaigns, 1)
+			now.ask(e.peer)
 		case e.kind == granted && !e.preVote:
 			now.vote = e
 		case e.kind == signaled || e.kind == crashed:
@@ -96,7 +98,27 @@ func (e *episode) isOpen() bool {
 }
 
 // isStuck reports whether the member has been without a leader for longer than an election takes.
-func (e *episode) isStuck() bool { return e.campaigns > 2 || e.campaigns == 2 && e.vote == nil }
+func (e *episode) isStuck() bool {
+	rejections := 0
+	for _, answer := range e.answers {
+		rejections += oneIf(answer.rejected)
+	}
+	return e.campaigns > 2 || e.vote == nil && (e.campaigns == 2 || rejections > 1 || e.emptyTerms() > 2)
+}
+
+// emptyTerms returns how many terms have passed since the member's last entry. Each leader adds one at once, so it has heard none of theirs.
+func (e *episode) emptyTerms() int {
+	if r := e.request; r != nil && r.termBefore() > r.lastLog[0] && r.lastLog[0] != 0 {
+		return int(min(r.termBefore()-r.lastLog[0], 1<<30))
+	}
+	return 0
+}
+
+func (e *episode) ask(peer uint64) {
+	if !slices.Contains(e.asked, peer) && len(e.asked) < membersMax {
+		e.asked = append(e.asked, peer)
+	}
+}
 
 // asking continues "it has".
 func (e *episode) asking(clock clock) string {

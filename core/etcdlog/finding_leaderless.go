@@ -55,9 +55,13 @@ func (f *finder) findLeaderless(c *cluster, loss *Change, episodes []*episode) {
 	default:
 		found.Text = sentencef("%s has no leader. It has %s without winning.", e.member.called, e.asking(f.clock))
 	}
+	if n := e.emptyTerms(); n > e.campaigns {
+		why = paragraph(why, fmt.Sprintf("That began before these lines: %s have passed without a new entry in its log.", counted(n, "term")))
+	}
 	found.Text, found.Evidence = paragraph(found.Text, why), c.evidence(append(lines, e.begin, e.campaign)...)
 	switch cause := f.blocker(c, e); {
 	case cause == 0:
+		found.Text = paragraph(found.Text, f.slowDiskDuring(e.begin.at, e.last.at))
 	case leader != nil || e.stop != nil && e.stop.kind == crashed || cause == wrongCluster && !c.hasNoMajority():
 		found.rank = restartsRank // The cause is the news.
 	case causeWords[cause] != "":
@@ -124,7 +128,7 @@ func (f *finder) addElection(c *cluster, e *episode) {
 	}
 	f.add(Finding{
 		Kind: "election", Text: paragraph(text, why, end), First: e.begin.at, Last: e.last.at, Evidence: c.evidence(lines...), rank: electionRank,
-		advice: advice{"Take the lines after these, and those of the other members. One election is normal when a leader stops.", ""}, cluster: c, isUndecided: true,
+		advice: advice{"The lines after these show whether the election succeeds, and those of the other members why it began.", ""}, cluster: c, isUndecided: true,
 	})
 }
 
@@ -161,7 +165,7 @@ var failureWords = map[failure][2]string{
 	noName:         {"has a name that cannot be resolved", "have names that cannot be resolved"},
 	wasReset:       {"resets connections", "reset connections"},
 	endedAbruptly:  {"has dropped its connections", "have dropped their connections"},
-	endedInOrder:   {"has closed its connections", "have closed their connections"},
+	endedInOrder:   {"closes the connection", "close the connection"},
 	otherFailure:   {"cannot be reached", "cannot be reached"},
 }
 
@@ -208,6 +212,11 @@ func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event)
 
 func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) ([2]string, *event) {
 	from, to := e.last.at-10*c.timeout, e.last.at+c.timeout
+	for _, line := range slices.Backward(since(peer.events, from)) {
+		if line.kind == refused && line.peer == e.member.id && line.at <= to && line.behind() != "" {
+			return [2]string{"refuses its vote, because it has a newer log", "refuse their votes, because they have newer logs"}, line
+		}
+	}
 	if answer := e.answers[peer.id]; answer != nil && answer.at >= e.last.at-4*c.timeout {
 		if !answer.rejected {
 			return [2]string{"gives its vote", "give their votes"}, answer
@@ -239,9 +248,9 @@ func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) (
 		return failureWords[t.failure], t.latest
 	}
 	if slices.ContainsFunc(open, func(other *episode) bool { return other.member == peer }) {
-		return [2]string{"has no leader either, and does not answer", "have no leader either, and do not answer"}, nil
+		return [2]string{"has no leader either, and has not answered", "have no leader either, and have not answered"}, nil
 	}
-	return [2]string{"does not answer", "do not answer"}, nil
+	return [2]string{"has not answered", "have not answered"}, nil
 }
 
 // failureWith returns the tally that says most about why a member could not reach a peer during an episode, or nil.

@@ -65,6 +65,13 @@ func (f *finder) findRestarts(m *member) {
 			rank: stopRank, advice: stopAdvice[m.cluster.program], cluster: m.cluster,
 		})
 	}
+	if i := slices.IndexFunc(m.events, func(e *event) bool { return e.kind == closed }); i >= 0 && len(runs) == 1 && runs[0].end == nil && !f.told[m.events[i]] {
+		e := m.events[i]
+		f.add(Finding{
+			Kind: "stopped", Text: sentencef("%s shut down%s. No line shows a signal, so it may have ended by itself.", m.called, f.often(1, e.at, e.at)),
+			First: e.at, Evidence: m.cluster.evidence(e), rank: stopRank, advice: descriptions[stoppedPeers].advice, cluster: m.cluster,
+		})
+	}
 	if n := len(silent); n > 0 {
 		text := sentencef("%s started again%s, and no line shows an orderly stop before. It was killed, its machine went down, or lines are missing.",
 			m.called, f.often(n, silent[0].at, silent[n-1].at))

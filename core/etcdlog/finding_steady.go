@@ -98,8 +98,7 @@ func (f *finder) findNothing() {
 	for _, s := range f.sources {
 		lines += s.lines
 	}
-	what := choose(lines, "This line shows", fmt.Sprintf("These %s lines show", numeral(lines)))
-	text := what + " no election and no trouble that raftplay knows"
+	what := choose(lines, "This line", fmt.Sprintf("These %s lines", numeral(lines))) + f.clock.during(f.clock.first, f.clock.last) + choose(lines, " shows", " show")
 	for _, c := range f.found {
 		if i := slices.IndexFunc(c.events, func(e *event) bool {
 			return e.kind >= granted && e.kind <= transferring && !c.members[e.member].anonymous
@@ -110,7 +109,7 @@ func (f *finder) findNothing() {
 	}
 	f.add(Finding{
 		Kind: "nothing", Count: lines, First: f.clock.first, Last: f.clock.last, rank: steadyRank, isUndecided: true,
-		Text: text + f.clock.during(f.clock.first, f.clock.last) + ". Nothing in them says who leads, because raft logs that only when it changes.",
+		Text: what + " no election, and no trouble that raftplay knows. Nothing says who leads, because raft logs that only when it changes.",
 	})
 }
 
@@ -173,11 +172,11 @@ func (f *finder) unwanted(c *cluster, m *member) (Finding, bool) {
 	}
 	count, voter := counts[last.member], c.members[last.member].called
 	why := fmt.Sprintf("%s still hears a leader, so it ignores that. %s", voter,
-		sentencef("%s does not hear the leader: it is cut off, one of the two has stalled, or it is no member any more.", m.called))
+		sentencef("%s does not hear the leader: it is cut off, one of the two has stalled, or it is no longer a member.", m.called))
 	if last.kind == refused {
 		why = voter + " refuses, because it has voted for another or has a higher term."
-		if slices.Compare(last.lastLog[:], last.ownLog[:]) < 0 {
-			why = fmt.Sprintf("%s refuses, because the log of %s is behind its own (index %d against %d).", voter, m.called, last.lastLog[1], last.ownLog[1])
+		if behind := last.behind(); behind != "" {
+			why = fmt.Sprintf("%s refuses, because the log of %s is behind its own (%s).", voter, m.called, behind)
 		}
 	}
 	text := sentencef("%s%s asked for votes in vain%s.", c.opening(clock{}, 0), m.called, f.often(count, first, last.at))
@@ -185,6 +184,17 @@ func (f *finder) unwanted(c *cluster, m *member) (Finding, bool) {
 		Kind: "votes_in_vain", Text: paragraph(text, sentencef("%s", why)), Count: count, First: first, Last: last.at, Evidence: c.evidence(last),
 		rank: troubleRank, advice: advice{"Read the log of the one that asks. If it has been removed from the cluster, stop it.", ""}, cluster: c, isUndecided: true,
 	}, true
+}
+
+// behind says by how much the log of a candidate is behind that of a voter. It is empty if it is not.
+func (e *event) behind() string {
+	switch {
+	case e.lastLog[0] < e.ownLog[0] && e.lastLog[1] >= e.ownLog[1]:
+		return fmt.Sprintf("its last entry is of term %d, against %d", e.lastLog[0], e.ownLog[0])
+	case slices.Compare(e.lastLog[:], e.ownLog[:]) < 0:
+		return fmt.Sprintf("index %d against %d", e.lastLog[1], e.ownLog[1])
+	}
+	return ""
 }
 
 // requestsOf returns the lines about a member's requests for votes that were turned down since the last leader was elected.

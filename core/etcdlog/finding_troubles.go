@@ -79,6 +79,9 @@ func (f *finder) findTroubles() {
 		for _, m := range t.members {
 			found.Members = append(found.Members, m.name)
 		}
+		if key.trouble == noLeader {
+			found.Text = paragraph(found.Text, cmp.Or(f.slowDiskDuring(t.first, t.last), "These lines do not show why."))
+		}
 		found.Evidence, found.Regions = t.evidence(), t.regions()
 		found.Regions = found.Regions[:min(len(found.Regions), regionsListedMax)]
 		if c := t.members[0].cluster; len(c.histories) > 0 {
@@ -106,7 +109,11 @@ func (f *finder) isRepetition(key troubleKey, t *total) bool {
 	case noLeader, notJoined:
 		return has("no_leader", "member_without_leader", "leader_lost", "election", "member_removed")
 	case unreachablePeer:
-		return has("no_leader") || len(f.findings) > 0 && t.count < 20 && !slices.ContainsFunc(t.tallies, func(t *tally) bool { return t.failure >= connectRefused })
+		return has("no_leader") || len(f.findings) > 0 && t.count < 20 && !slices.ContainsFunc(t.tallies, func(t *tally) bool { return t.failure >= connectRefused || t.subject != "" })
+	case stoppedPeers:
+		return slices.ContainsFunc(f.findings, func(found Finding) bool { return found.rank <= steadyRank })
+	case ignoredLeader: // A few such messages cross every election.
+		return len(f.changes) > 0 && t.last-t.first < 10*second
 	case certificateRefused: // The other end has said why.
 		return has("certificate_expired", "certificate_untrusted", "certificate_name", "certificate_usage")
 	case lateHeartbeats, slowRequests, slowReads, failedRequests:
@@ -202,6 +209,15 @@ func (f *finder) troubleText(key troubleKey, t *total) string {
 		text += " The alarm was disarmed" + cmp.Or(f.clock.during(end.last, end.last), " afterwards") + "."
 	}
 	return sentencef("%s", text)
+}
+
+// slowDiskDuring is a sentence about slow syncs that may explain why there was no leader at a time, or is empty.
+func (f *finder) slowDiskDuring(first, last int64) string {
+	t := f.totals[troubleKey{trouble: slowDisk}]
+	if t == nil || t.first > last+t.worst.took.Microseconds() || t.last < first-10*second {
+		return ""
+	}
+	return "A likely cause is the disk of " + t.who() + ", whose syncs took up to " + rounded(t.worst.took) + "."
 }
 
 // againstTimeout compares a wait with the election timeout.

@@ -131,7 +131,9 @@ func (f *File) line(line *logline.Line) {
 		s = s.restarted(line)
 	}
 	if f.current = s; certain {
-		s.certain, s.format, f.foreign = true, line.Format, 0
+		if s.certain, f.foreign = true, 0; f.fact.wording != &clientError {
+			s.format = line.Format
+		}
 	}
 	s.read(line, &f.fact)
 }

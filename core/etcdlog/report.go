@@ -26,7 +26,7 @@ func (l *Logs) WriteFindings(out io.Writer, findings []Finding) error {
 		if f.advice.next != "" {
 			fmt.Fprintf(&text, "\nNext: %s\n", f.advice.next)
 		}
-		if a := f.advice.documentation; strings.Contains(a, etcdDocs) {
+		if a := f.advice.documentation; strings.Contains(a, "https://etcd.io/") {
 			fmt.Fprintf(&text, "etcd's documentation: %s\n", a)
 		} else if a != "" {
 			fmt.Fprintf(&text, "TiKV's documentation: %s\n", a)
@@ -105,10 +105,15 @@ func (l *Logs) Notes(findings []Finding) []string {
 	} else if len(l.stores) > 0 {
 		program = tikv
 	}
-	if !slices.ContainsFunc(l.sources, func(s *source) bool { return s.info }) {
-		notes = append(notes, "These lines do not show who leads, because elections are logged at level info. Complete logs would. "+collecting[program])
+	collect := collecting[program]
+	if program == etcd && slices.ContainsFunc(l.sources, (*source).isPD) {
+		collect = strings.NewReplacer("Each store", "Each member of PD", "tikv", "pd").Replace(collecting[tikv])
+	}
+	isDecided := len(findings) > 0 && findings[0].rank == blockingRank
+	if !isDecided && !slices.ContainsFunc(l.sources, func(s *source) bool { return s.info }) {
+		notes = append(notes, "These lines do not show who leads, because elections are logged at level info. Complete logs would. "+collect)
 	} else if isMissing || slices.ContainsFunc(findings, func(f Finding) bool { return f.isUndecided && f.rank <= steadyRank }) {
-		notes = append(notes, "The answer is most certain with complete logs from before the trouble. "+collecting[program])
+		notes = append(notes, "The answer is most certain with complete logs from before the trouble. "+collect)
 	}
 	if slices.ContainsFunc(findings, func(f Finding) bool {
 		return f.Kind == "leader_changes" || f.Count > 1 && len(f.Regions) > listedChangesMax && f.cluster != nil
@@ -143,7 +148,7 @@ func (l *Logs) clusterNotes(c *cluster) (notes []string, isMissing bool) {
 		}
 	}
 	if len(missing) > 0 {
-		notes = append(notes, "There is no log of "+list(missing)+".")
+		notes = append(notes, "There is no log of "+strings.Replace(list(missing), " and ", " or ", 1)+".")
 	}
 	return notes, len(missing) > 0
 }

@@ -318,12 +318,12 @@ func wasDisturbed(s *situation) *diagnosis {
 func wasChallenged(s *situation) *diagnosis {
 	const farEntries = 1000 // A leader has a few entries that others do not have yet.
 	e, vote := s.first(higherTerm), s.first(refused)
-	if e == nil || vote == nil || !e.isVote() || vote.peer != e.peer || vote.term != e.term || e.at > s.at || s.veryLateBeat() != nil ||
+	if e == nil || vote == nil || vote.behind() == "" || !e.isVote() || vote.peer != e.peer || vote.term != e.term || e.at > s.at || s.veryLateBeat() != nil ||
 		vote.lastLog[0] >= e.before && vote.lastLog[1]+farEntries > vote.ownLog[1] || s.next != nil && s.next.leader == e.peer {
 		return nil
 	}
-	reason := fmt.Sprintf("was disturbed: %s, whose log is far behind (index %d against %d), came with a higher term, %d, which makes even a healthy leader step down",
-		s.members[e.peer].called, vote.lastLog[1], vote.ownLog[1], e.term)
+	reason := fmt.Sprintf("was disturbed: %s, whose log is far behind (%s), came with a higher term, %d, which makes even a healthy leader step down",
+		s.members[e.peer].called, vote.behind(), e.term)
 	return &diagnosis{[]Cause{Disturbed}, reason, []*event{e, vote}, e.at}
 }
 

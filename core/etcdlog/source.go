@@ -91,7 +91,7 @@ func (s *source) read(line *logline.Line, f *fact) {
 	isRoutine := line.Level == logline.Info && (f.wording == nil || f.kind == 0 && f.trouble == 0 && !bytes.HasPrefix(line.Message, []byte("trace[")))
 	e := event{at: s.tick(line, isRoutine), coarse: line.Coarse, source: s, line: line.Number, offset: line.Offset}
 	if f.wording == nil {
-		if line.Level < logline.Warning {
+		if line.Level < logline.Warning || line.Level != logline.Fatal && (line.Cut || etcdTable.hasBeginning(line.Message)) {
 			return
 		}
 		f.wording = &unknownWarning

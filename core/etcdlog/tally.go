@@ -42,7 +42,7 @@ func (s *source) count(e *event, line *logline.Line, f *fact) {
 		key.member = 0
 	}
 	switch {
-	case f.trouble == clientErrors && e.trouble != noSpace: // It may be the client's own fault.
+	case f.trouble == clientErrors && e.trouble != noSpace && e.trouble != learnerBehind: // It may be the client's own fault.
 	case e.trouble != 0:
 		key.trouble = e.trouble
 	case f.trouble == unreachablePeer:

@@ -72,7 +72,7 @@ func TestTiKVWordingsOfEachAge(t *testing.T) {
 	for name, log := range map[string]string{
 		"2018": "2018/05/04 10:00:01.000 INFO raft.rs:7: [region 10] 11 is starting a new election at term 6\n" +
 			"2018/05/04 10:00:01.001 INFO raft.rs:7: [region 10] 11 [logterm: 6, index: 40] sent MsgRequestVote request to 12 at term 7\n" +
-			"2018/05/04 10:00:01.002 INFO raft.rs:7: [region 10] 11 received MsgRequestVoteResponse from 12 at term 7\n" +
+			"2018/05/04 10:00:01.002 INFO <unknown>:7: [region 10] 11 received MsgRequestVoteResponse from 12 at term 7\n" +
 			"2018/05/04 10:00:01.003 INFO raft.rs:7: [region 10] 11 became leader at term 7\n",
 		"2019": tikvLine(1, "INFO", "[region 10] 11 [logterm: 6, index: 40] sent MsgRequestVote request to 12 at term 7", "") +
 			tikvLine(1.002, "INFO", "[region 10] 11 received MsgRequestVoteResponse from 12 at term 7", "") +

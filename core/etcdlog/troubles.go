@@ -40,6 +40,8 @@ const (
 	fileLimit
 	removedPeer
 	unknownPeer
+	ignoredLeader
+	learnerBehind
 	slowDisk
 	slowStore
 	missedTicks
@@ -59,6 +61,7 @@ const (
 	failedRequests
 
 	// These are of little interest beside any other finding.
+	stoppedPeers
 	pdLeaderChanged
 	clientErrors
 	rejectedConnections
@@ -99,15 +102,15 @@ var descriptions = map[trouble]description{
 		replaceMember}},
 	corruption: {"corruption", "The members do not have the same data: {who} reported a hash mismatch or the CORRUPT alarm{often}. " +
 		"While the alarm is on, etcd refuses reads and writes.", advice{
-		"`etcdctl alarm list` names the member, and `etcdctl endpoint hashkv --cluster` shows whose hash differs. Save a snapshot of a good " +
-			"member, replace the one that differs, and then run `etcdctl alarm disarm`.",
-		"There are three ways to restore a corrupted member: " + etcdDocs + "op-guide/data_corruption/"}},
+		"`etcdctl alarm list` names the member if etcd can tell. `etcdctl endpoint hashkv --cluster --rev REVISION` shows whose hash differs; " +
+			"without the same revision, healthy members differ too. Save a snapshot of a good member, replace the bad one, and run `etcdctl alarm disarm`.",
+		"There are three ways to restore a corrupted member: https://etcd.io/docs/v3.5/op-guide/data_corruption/"}},
 	damagedData: {"damaged_data", "{who} cannot read its own files{often}: its log, snapshot or database is damaged or incomplete. " +
 		"This usually follows a power cut, a full disk, or a disk that does not honour fsync.", advice{
 		"Keep a copy of the data directory. If the other members have a majority, remove this one with `etcdctl member remove` and add it " +
-			"again with an empty directory. Otherwise, restore a snapshot with `etcdutl snapshot restore`.",
+			"again with an empty directory. Only if a majority cannot come back, restore all members from the same snapshot.",
 		"How to restore a cluster: " + etcdDocs + "op-guide/recovery/"}},
-	diskFull: {"disk_full", "{who} has run out of disk space{often}.", advice{
+	diskFull: {"disk_full", "{who} had little or no disk space left{often}.", advice{
 		"Run `df -h` and `df -i` on its data directory. Free space elsewhere or enlarge the disk. Do not delete files in member/wal or member/snap.", ""}},
 	diskError: {"disk_error", "{who} got errors from its disk{often}: reads or writes failed, or the file system has become read-only.", advice{
 		"Look at `journalctl -k` on that machine, and at the health of the disk or the volume.", ""}},
@@ -126,8 +129,9 @@ var descriptions = map[trouble]description{
 			"with `--initial-cluster-state=existing`.", replaceMember}},
 	wrongCluster: {"cluster_id_mismatch", "Members disagree about which cluster they are in: {who} reported a cluster ID mismatch{ with peers}{often}. " +
 		"They ignore each other's messages. Usually one was started as a new cluster or with another --initial-cluster or token, or has the data of an older cluster.", advice{
-		"`etcdctl endpoint status -w json` on each member shows its cluster_id. Stop the one that differs and keep a copy of its data. Then run " +
-			"`etcdctl member remove` and `etcdctl member add`, and start it with an empty directory and `--initial-cluster-state=existing`.",
+		"`etcdctl endpoint status -w json` on each member shows its cluster_id. Stop the one that differs and keep a copy of its data. If it " +
+			"should be a member and the others have a majority, run `etcdctl member remove` and `etcdctl member add`, and start it with an empty " +
+			"directory and `--initial-cluster-state=existing`.",
 		"It also happens when a new cluster reuses the peer addresses of an old one that still runs: " + etcdDocs + "faq/"}},
 	wrongMembers: {"wrong_members", "{who} refused to start{often}: its --initial-cluster does not match its own name and peer URL, or the cluster's members.", advice{
 		"Compare `--name`, `--initial-advertise-peer-urls` and `--initial-cluster` with `etcdctl member list`. A new member needs " +
@@ -154,7 +158,7 @@ var descriptions = map[trouble]description{
 		"Check the certificates at both ends with `openssl x509 -noout -dates -in FILE`, or with `kubeadm certs check-expiration`, and the " +
 			"clocks with `date -u`. Renew what has expired, and restart what uses it.", tlsDocs}},
 
-	noLeader: {"no_leader", "{who} had no leader{ in regions}, and failed requests or health checks for that reason{often}. These lines do not show why.", advice{
+	noLeader: {"no_leader", "{who} had no leader{ in regions}, and failed requests or health checks for that reason{often}.", advice{
 		"`etcdctl endpoint status --cluster -w table` shows which members answer, and who leads now.",
 		"Without a majority of its members, a cluster accepts no writes: " + etcdDocs + "op-guide/failures/"}},
 	leaderMissing: {"no_leader", "{who} has not heard of a leader for a long time{ in regions}{often}.", advice{}},
@@ -166,7 +170,7 @@ var descriptions = map[trouble]description{
 		"`openssl x509 -noout -ext subjectAltName -in FILE` shows its names. A peer's certificate must also have the address that its connections come from.", tlsDocs}},
 	certificateUsage: {"certificate_usage", "A certificate may not be used for this end of a connection: TLS failed for {who}{ on connections}{often}.", advice{
 		"`openssl x509 -noout -ext extendedKeyUsage -in FILE` must show both server and client authentication for the certificates of members.", tlsDocs}},
-	certificateRefused: {"certificate_refused", "The other end refused the certificate of {who}{ on connections}{often}. Only its own log says why.", advice{
+	certificateRefused: {"certificate_refused", "The other end refused the certificate of {who}{ on connections}{often}. Only the log of that end says why.", advice{
 		"Look at the log of the other end. Usually the certificate has expired, lacks the address, or is from another authority: " +
 			"`openssl x509 -noout -text -in FILE` shows all three.", tlsDocs}},
 	certificateMissing: {"certificate_missing", "A client showed no certificate where one is required: TLS failed for {who}{ on connections}{often}.", advice{
@@ -184,6 +188,14 @@ var descriptions = map[trouble]description{
 	unknownPeer: {"unknown_peer", "{who} got connections from a member that it does not know, or that took it for another one{often}. " +
 		"This passes if a member has just been added. Otherwise, the members disagree about who is in the cluster.", advice{
 		"Compare `etcdctl member list` on each member. One may have been started with an empty data directory, or at the address of another.", replaceMember}},
+	ignoredLeader: {"leader_ignored", "{who} ignored messages{ from peers}, which leads in a lower term{often}. " +
+		"It has raised its own term in elections that it did not win.", advice{
+		"Find out why it did not hear the leader before. As soon as the leader learns of the higher term, there is another election.",
+		"--pre-vote, the default since etcd 3.5, prevents that: " + etcdDocs + "op-guide/configuration/"}},
+	learnerBehind: {"learner_behind", "A new member is still a learner, because it has not caught up with the leader{often}. " +
+		"Until it has, it cannot be promoted, and by default no other learner can be added. For a short time, that is normal.", advice{
+		"`etcdctl member list -w table` shows the learner and its peer URL. Read its own log, and check that the leader reaches that URL. " +
+			"If it will not start, remove it with `etcdctl member remove`.", "How a learner is added and promoted: " + etcdDocs + "op-guide/runtime-configuration/"}},
 	slowDisk: {"slow_disk", "", advice{
 		"Look at etcd_disk_wal_fsync_duration_seconds, and with `iostat -x 1` at what else writes to the same disk. A process that was paused " +
 			"during a write reports the same.", slowFsync}},
@@ -205,7 +217,7 @@ var descriptions = map[trouble]description{
 		"Compare `timedatectl` or `chronyc tracking` on the machines, and let all of them follow the same time servers.", ""}},
 	unreachablePeer: {"unreachable", "", advice{
 		"A refused connection means that nothing listens there, so read the log of that member. A timeout points to its machine, a firewall or " +
-			"the network. Try `nc -vz HOST 2380` with the peer URL from `etcdctl member list`.",
+			"the network, and a connection that ends at once to TLS or a proxy. Try `nc -vz HOST 2380` with the peer URL from `etcdctl member list`.",
 		"The cluster works as long as a majority can reach each other: " + etcdDocs + "op-guide/failures/"}},
 	unreachableStore: {"unreachable", "{who} could not reach{ stores}{often}.", advice{}},
 	unreachablePD:    {"pd_unreachable", "{who} could not reach PD{ at subjects}{often}.", advice{}},
@@ -224,9 +236,12 @@ var descriptions = map[trouble]description{
 		"99 % of the commits of the database should take less than 25 ms: " + etcdDocs + "faq/"}},
 	slowReads: {"slow_reads", "{who} waited too long for the leader to confirm reads{often}. The leader was slow or gone, or did not reach a majority.", advice{
 		"Look at the leader's log and its disk at that time, and at etcd_network_peer_round_trip_time_seconds.", ""}},
-	failedRequests: {"failed_requests", "Requests or health checks failed on {who}{often}. A timeout means that no majority answered in time.", advice{
-		"`etcdctl endpoint status --cluster -w table` shows which members answer, who leads, and any alarm.", ""}},
+	failedRequests: {"failed_requests", "Requests or health checks failed on {who}{often}.", advice{
+		"A timeout means that no majority answered in time, or that the disk is slow. " +
+			"`etcdctl endpoint status --cluster -w table` shows which members answer, who leads, and any alarm.", ""}},
 
+	stoppedPeers: {"stopped", "{who} ended its connections{ with peers}{often}, as it does when it shuts down, or when members are removed. " +
+		"These lines do not show why.", advice{"Look at the lines before these for a signal, an error or a removal.", ""}},
 	pdLeaderChanged: {"pd_leader_changed", "PD's own leader changed, as {who} reported{often}. It follows the leader of PD's etcd.", advice{}},
 	clientErrors: {"client_errors", "A client of etcd got errors{often}. The cause is in the logs of etcd's members.", advice{
 		"`etcdctl endpoint status --cluster -w table` shows which members answer, who leads, and any alarm.", ""}},
@@ -234,7 +249,7 @@ var descriptions = map[trouble]description{
 		"If the error is EOF, it is usually a health check that only opens the port, which does no harm.", advice{
 		"Find out what runs at that address. Health checks can use `--listen-metrics-urls` instead.", ""}},
 	defragmented:  {"defragmented", "{who} was defragmented{often}. A member answers no requests during that time.", advice{}},
-	otherWarnings: {"other_warnings", "There are also warnings or errors from {who} that raftplay does not know{often}.", advice{}},
+	otherWarnings: {"other_warnings", "There are also warnings or errors from {who}{often}, whose wording raftplay does not know.", advice{}},
 }
 
 // tikvAdvice replaces the advice for etcd.
@@ -261,7 +276,8 @@ var tikvAdvice = map[trouble]advice{
 }
 
 var (
-	tikvRepair = advice{"Keep a copy of the store's data. If the other stores are healthy, replace this one. `tikv-ctl bad-regions` lists the damaged regions.",
+	tikvRepair = advice{"Keep a copy of the store's data. If the other stores are healthy, replace this one. " +
+		"With the store stopped, `tikv-ctl --data-dir DIR bad-regions` lists the damaged regions.",
 		"See \"TiKV panics and fails to start\": " + tikvTroubles}
 	tikvNoLeader = advice{"`pd-ctl region ID` shows the peers and the leader of a region, and `pd-ctl store` which stores are down. " +
 		"A peer that is not in the region any more is only left over.", ""}

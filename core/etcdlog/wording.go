@@ -2,6 +2,7 @@ package etcdlog
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -81,6 +82,9 @@ func (f *fact) setField(p part, value []byte) {
 	}
 }
 
+// distinctBytesMin is the length from which words are unlikely to occur by chance.
+const distinctBytesMin = 18
+
 // table finds wordings by their first word. Of those that fit a message, the first one counts.
 type table map[string][]*wording
 
@@ -135,6 +139,14 @@ func (t table) match(message []byte, f *fact) bool {
 		return true
 	}
 	return false
+}
+
+// hasBeginning reports whether a message that fits no wording begins like one, as it does when it has been cut.
+func (t table) hasBeginning(message []byte) bool {
+	return len(message) >= distinctBytesMin && slices.ContainsFunc(t[string(firstWord(message))], func(w *wording) bool {
+		text := w.parts[0].text
+		return bytes.HasPrefix(text, message) || len(text) >= distinctBytesMin && bytes.HasPrefix(message, text)
+	})
 }
 
 func (w *wording) match(message []byte, values *[slotCount][]byte) bool {
@@ -250,11 +262,19 @@ func understand(line *logline.Line, f *fact) bool {
 	if understandMessage(line.Message, line, f) {
 		return true
 	}
-	if line.Format != logline.Bare && !bytes.HasPrefix(line.Message, []byte("[")) {
-		return false
+	if (line.Format == logline.Bare || bytes.HasPrefix(line.Message, []byte("["))) && understandAfterPrefix(line, f) {
+		return true
 	}
-	// Something unknown is before the message. Short wordings also occur inside other sentences.
-	const prefixBytesMax, distinctBytesMin = 300, 18
+	*f = fact{}
+	if i := bytes.Index(line.Message, []byte(clientError.text)); i > 0 && line.Level != logline.Fatal && line.Level != logline.Info && !isEtcd(line) {
+		f.wording, f.values[errorSlot] = &clientError, line.Message[i:]
+	}
+	return f.wording != nil
+}
+
+// understandAfterPrefix looks for a wording after something unknown. Short ones also occur inside other sentences.
+func understandAfterPrefix(line *logline.Line, f *fact) bool {
+	const prefixBytesMax = 300
 	for i, c := range line.Message[:min(len(line.Message), prefixBytesMax)] {
 		if c != ' ' && c != '\t' && c != '"' {
 			continue
@@ -265,7 +285,6 @@ func understand(line *logline.Line, f *fact) bool {
 			return true
 		}
 	}
-	*f = fact{}
 	return false
 }
 

@@ -34,6 +34,7 @@ var errorWordings = []struct {
 	{text: "found data inconsistency", trouble: corruption},
 	{text: "o space left on device", trouble: diskFull},
 	{text: "nput/output error", trouble: diskError},
+	{text: "structure needs cleaning", trouble: diskError},
 	{text: "ead-only file system", trouble: diskError},
 	{text: "oo many open files", trouble: fileLimit},
 	{text: "out of memory", trouble: outOfMemory},
@@ -80,6 +81,8 @@ var errorWordings = []struct {
 	{text: "duplicated store address", trouble: duplicateStore},
 	{text: "server_is_busy", trouble: storeBusy},
 	{text: "ServerIsBusy", trouble: storeBusy},
+	{text: "can only promote a learner member", trouble: learnerBehind},
+	{text: "too many learner members", trouble: learnerBehind},
 	{text: "RAFT NO LEADER", trouble: noLeader},
 	{text: "etcdserver: no leader", trouble: noLeader},
 

@@ -40,6 +40,7 @@ var zapWordings = []wording{
 	{text: "leader failed to send out heartbeat on time", fields: "peer=to,took=exceeded-duration", kind: lateBeat, trouble: lateHeartbeats},
 	{text: "slow fdatasync", fields: "took=took", kind: slowSync, trouble: slowDisk},
 	{text: "apply request took too long", fields: "took=took", trouble: slowRequests},
+	{text: "request stats", fields: "took=time spent", trouble: slowRequests},
 	{text: "waiting for ReadIndex response took too long", trouble: slowReads},
 	{text: "timed out waiting for read index response", trouble: slowReads},
 	{text: "ignored out-of-date read index response", trouble: slowReads},
@@ -73,6 +74,9 @@ var zapWordings = []wording{
 	{text: "failed to find remote peer in cluster", fields: "subject=remote-peer-id-from", trouble: unknownPeer},
 	{text: "ignored streaming request; ID mismatch", fields: "subject=remote-peer-id-from", trouble: unknownPeer},
 	{text: "rejecting member ", trouble: refusedChange},
+	{text: "rejecting promote learner: learner is not ready", trouble: learnerBehind},
+	{text: "stopping remote peer", fields: "peer=remote-peer-id", trouble: stoppedPeers},
+	{text: "failed to preallocate space when creating a new WAL", trouble: diskError},
 	{text: "80% of file descriptors are used", trouble: fileLimit},
 	{text: "db file is flocked by another process", trouble: dataLocked},
 	{text: "failed to find [SNAPSHOT-INDEX].snap.db", trouble: damagedData},
@@ -141,6 +145,8 @@ var textWordings = []wording{
 	{text: "not enough started members, rejecting ", trouble: refusedChange},
 	{text: "reconfigure breaks active quorum, rejecting ", trouble: refusedChange},
 	{text: "80% of the file descriptor limit is used", trouble: fileLimit},
+	{text: "stopping peer {peer}...", trouble: stoppedPeers},
+	{text: "failed to allocate space when creating {} ({error}", trouble: diskError},
 	{text: "another etcd process is ", trouble: dataLocked},
 	{text: "member {} has already been bootstrapped", kind: crashed, trouble: alreadyBootstrapped},
 	{text: "error verifying flags, {error}", kind: crashed, trouble: crash},
@@ -150,14 +156,14 @@ var textWordings = []wording{
 var earlyWordings = []wording{
 	{text: "added member {peer} [{list}] to cluster ", kind: located},
 	{text: "removed member {peer} from cluster ", kind: removed},
-	{text: "rejected connection from \"{subject}\" (error \"{error}", trouble: rejectedConnections},
+	{text: "rejected connection from \"{subject}\" ({error}", trouble: rejectedConnections},
 	{text: "failed to apply request \"{} err is {error}", trouble: failedRequests},
 }
 
 // routineWordings show that a log is etcd's, and nothing else. Some are warnings that every healthy member writes, or that only
 // repeat the line before them.
 var routineWordings = []wording{
-	{text: "trace[{}] "}, {text: "request stats"}, {text: "compact tree index"}, {text: "finished scheduled compaction"},
+	{text: "trace[{}] "}, {text: "compact tree index"}, {text: "finished scheduled compaction"},
 	{text: "storing new hash"}, {text: "store.index: compact "}, {text: "triggering snapshot"}, {text: "saved snapshot", weak: true},
 	{text: "compacted Raft logs"}, {text: "compacted raft log at "}, {text: "ready to serve client requests"}, {text: "serving client traffic "},
 	{text: "serving insecure client requests"}, {text: "peer became active"}, {text: "peer {} became active"}, {text: "peer {} became inactive"},
@@ -186,6 +192,7 @@ var surroundingWordings = []wording{
 	{text: "no longer a leader because lease has expired", trouble: pdLeaseExpired},
 	{text: "etcd leader changed, resigns ", trouble: pdLeaderChanged},
 	{text: "pd leader has changed, try to re-campaign", trouble: pdLeaderChanged},
+	{text: "PD leader has changed, try to re-campaign", trouble: pdLeaderChanged},
 	{text: "PD leader is ready to serve"},
 	{text: "PD cluster leader is ready to serve"},
 	{text: "etcd.service: Main process exited, code=killed, status=9", trouble: killed},
@@ -194,6 +201,9 @@ var surroundingWordings = []wording{
 	{text: "Out of memory: Kill{} (etcd)", trouble: outOfMemory},
 	{text: "Memory cgroup out of memory: Kill{} (etcd)", trouble: outOfMemory},
 }
+
+// clientError is any line of another program that passes on an error of etcd.
+var clientError = wording{text: "etcdserver: ", trouble: clientErrors}
 
 var etcdTable = newTable(earlyWordings, zapWordings, textWordings, routineWordings, surroundingWordings)
 

@@ -64,9 +64,9 @@ func choose(n int, one, several string) string {
 }
 
 var pastForms = map[string]string{
-	"refuses": "refused", "refuse": "refused", "times": "timed", "time": "timed", "has": "had", "have": "had", "does": "did", "do": "did",
+	"refuses": "refused", "refuse": "refused", "times": "timed", "time": "timed", "has": "had", "have": "had",
 	"gives": "gave", "give": "gave", "resets": "reset", "gets": "got", "get": "got", "hears": "heard", "hear": "heard", "cannot": "could not",
-	"is": "was", "are": "were", "fails": "failed",
+	"is": "was", "are": "were", "fails": "failed", "closes": "closed", "close": "closed",
 }
 
 // pastTense converts what whyNot says about a member.

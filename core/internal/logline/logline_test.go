@@ -3,6 +3,7 @@ package logline
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -137,6 +138,10 @@ func TestPrefixesNameTheWriter(t *testing.T) {
 			t.Errorf("a bare line after %q: %s", prefix, got)
 		}
 	}
+}
+
+func TestAKeyOfJSONIsNoWriter(t *testing.T) {
+	check(t, ` "message" : `+strconv.Quote(zap)+",", zapRead)
 }
 
 func TestRemarksAroundLinesAreNoWriters(t *testing.T) {

@@ -284,6 +284,9 @@ func (p *prefixReader) readWord(c *calendar, text []byte) {
 		p.name(word)
 		p.end++
 		p.confirm()
+	case at(text, i-1) == '"' && next == '"' && at(text, skip(text, end+1, isSpace)) == ':': // a key of JSON
+	case at(text, i-1) == '[': // no program
+		p.name(word)
 	default:
 		p.name(word)
 		p.readProgramEnd(text)

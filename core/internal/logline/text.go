@@ -90,7 +90,7 @@ func (e *entry) afterTime(s stamp, text []byte, end int) bool {
 // callerEnd returns the end of a place in the source at text[i:], such as raft.go:12, or 0.
 func callerEnd(text []byte, i int) int {
 	colon := skip(text[:min(len(text), i+200)], i, func(c byte) bool { return c > ' ' && c != ':' && c != '"' })
-	if at(text, colon) != ':' || !isDigit(at(text, colon+1)) || !has(text, colon-3, ".go") && !has(text, colon-3, ".rs") {
+	if at(text, colon) != ':' || !isDigit(at(text, colon+1)) || !has(text, colon-3, ".go") && !has(text, colon-3, ".rs") && !has(text, i, "<unknown>:") {
 		return 0
 	}
 	return skip(text, colon+1, isDigit)
