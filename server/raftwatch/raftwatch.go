@@ -1,5 +1,5 @@
 // Package raftwatch lets a program on go.etcd.io/raft show itself on raftplay's page: roles, log and messages, as they happen. It works
-// with a Node and with a RawNode, and costs nothing while nobody watches. docs/raftwatch.md shows how to use it.
+// with a Node and with a RawNode, and costs next to nothing while nobody watches. docs/raftwatch.md shows how to use it.
 package raftwatch
 
 import (
@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -36,7 +39,8 @@ type Config struct {
 	// Status is the method of the program's Node or RawNode, and Storage what raft reads its log from.
 	Status  func() raft.Status
 	Storage raft.Storage
-	// Describe returns what the data of a log entry says, in a few words. Without it, the page shows only the size.
+	// Describe returns what the data of a log entry says, in a few words. Without it, the page shows only the size. It may return
+	// any bytes. It is called from any goroutine, but not from two at once.
 	Describe func(data []byte) string
 }
 
@@ -45,8 +49,8 @@ const (
 	regionID  = 1
 	// idMax is the highest ID that the page can show.
 	idMax = 1<<53 - 1
-	// logEntriesMax is how many of the newest entries are shown.
-	logEntriesMax = 1_000
+	// textBytesMax is where the program's texts are cut.
+	textBytesMax = 256
 )
 
 // Watched is a node that can be watched. Saving and Saved are called from the loop that handles Ready, Received from any goroutine.
@@ -56,8 +60,11 @@ type Watched struct {
 	server      *grpc.Server
 	api         *api.Server
 
-	mu       sync.Mutex
-	watchers []*watcher
+	mu         sync.Mutex
+	watchers   []*watcher
+	remembered remembered
+	// missedSaving says that nobody watched when the last Ready began to be saved.
+	missedSaving bool
 	// cluster has the state of this node as its events describe it, while somebody watches.
 	cluster                  event.Cluster
 	entries                  record.EntryCache
@@ -101,14 +108,19 @@ func (w *Watched) Close() {
 func (w *Watched) Saving(rd raft.Ready) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(w.watchers) == 0 {
+	if w.remembered.status == nil {
+		w.remembered.load(&w.cfg)
+		if len(w.watchers) > 0 {
+			w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{
+				Store: w.rememberedState(), Reason: "raft has started",
+			}}})
+		}
+	}
+	if w.missedSaving = len(w.watchers) == 0; w.missedSaving {
 		w.cluster = event.Cluster{}
 		return
 	}
 	status := w.cfg.Status()
-	if len(w.cluster.Stores) == 0 {
-		w.cluster.SetStore(&sessionpb.StoreState{Id: w.cfg.ID, Up: true, Peers: []*sessionpb.PeerState{w.load(&status)}})
-	}
 	w.followMembers(&status)
 	w.followRole(&status)
 	if !raft.IsEmptySnap(rd.Snapshot) {
@@ -131,8 +143,16 @@ func (w *Watched) Saving(rd raft.Ready) {
 func (w *Watched) Saved(rd raft.Ready) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.remembered.status == nil {
+		return
+	}
+	w.remembered.saved(&rd, &w.cfg)
 	if len(w.cluster.Stores) == 0 {
 		return
+	}
+	if w.missedSaving {
+		w.missedSaving = false
+		w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: w.rememberedState()}}})
 	}
 	if len(w.cluster.Stores[0].Writes) > 0 {
 		w.add(&sessionpb.Event{Body: &sessionpb.Event_Synced{Synced: &sessionpb.Synced{WriteId: w.writes}}})
@@ -204,25 +224,6 @@ func markOf(m *raftpb.Message) (id, incarnation uint64) {
 
 func (w *Watched) peer() *sessionpb.PeerState { return w.cluster.Stores[0].Peers[0] }
 
-// load describes the node from what raft has saved.
-func (w *Watched) load(status *raft.Status) *sessionpb.PeerState {
-	p := &sessionpb.PeerState{
-		Region: regionOf(status, nil), PeerId: w.cfg.ID, Role: roles[status.RaftState], Term: status.GetTerm(), Vote: status.GetVote(), Leader: status.Lead,
-		Commit: status.GetCommit(), Applied: status.Applied,
-	}
-	p.FirstIndex, _ = w.cfg.Storage.FirstIndex()
-	p.LastIndex, _ = w.cfg.Storage.LastIndex()
-	p.SyncedIndex = p.LastIndex
-	from := max(p.FirstIndex, p.LastIndex+1-min(p.LastIndex+1, logEntriesMax))
-	if from <= p.LastIndex {
-		entries, _ := w.cfg.Storage.Entries(from, p.LastIndex+1, 1<<20)
-		if n := len(entries); n > 0 && entries[n-1].GetIndex() == p.LastIndex {
-			p.Entries = w.describe(entries)
-		}
-	}
-	return p
-}
-
 // describe converts entries. Their data is the program's own.
 func (w *Watched) describe(entries []*raftpb.Entry) []*sessionpb.LogEntry {
 	converted := slices.Clone(w.entries.All(regionID, entries))
@@ -234,10 +235,29 @@ func (w *Watched) describe(entries []*raftpb.Entry) []*sessionpb.LogEntry {
 		if e.Type == sessionpb.EntryType_ENTRY_TYPE_CONF_CHANGE {
 			converted[i].Text = describeChange(entries[i])
 		} else if w.cfg.Describe != nil {
-			converted[i].Text = w.cfg.Describe(entries[i].GetData())
+			converted[i].Text = printable(w.cfg.Describe(entries[i].GetData()))
 		}
 	}
 	return converted
+}
+
+// printable returns the beginning of a program's text, with escapes for control characters and for bytes that are not UTF-8, which
+// protobuf would refuse to send.
+func printable(text string) string {
+	var b strings.Builder
+	for text != "" && b.Len() < textBytesMax {
+		r, size := utf8.DecodeRuneInString(text)
+		if r == utf8.RuneError && size == 1 || unicode.IsControl(r) {
+			b.WriteString(strings.Trim(strconv.Quote(text[:size]), `"`))
+		} else {
+			b.WriteRune(r)
+		}
+		text = text[size:]
+	}
+	if text != "" {
+		b.WriteString("…")
+	}
+	return b.String()
 }
 
 var changeVerbs = map[raftpb.ConfChangeType]string{

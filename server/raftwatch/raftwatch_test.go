@@ -4,6 +4,7 @@ import (
 	"io"
 	"log"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"go.etcd.io/raft/v3"
@@ -49,12 +50,26 @@ func newTestNode(t *testing.T, id uint64, voters []uint64) *testNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(n.watched.Close)
+	n.watch(t)
+	return n
+}
+
+// watch replaces the watcher by a new one.
+func (n *testNode) watch(t *testing.T) {
+	t.Helper()
+	n.leave()
 	w, err := served{n.watched}.Watch(0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.watcher = w.(*watcher)
-	return n
+	n.watcher, n.shown = w.(*watcher), event.Cluster{}
+}
+
+func (n *testNode) leave() {
+	if n.watcher != nil {
+		n.watcher.Close()
+		n.watcher = nil
+	}
 }
 
 // handle does what a program does with Ready, and returns the messages.
@@ -86,7 +101,13 @@ func (n *testNode) handle(t *testing.T) []*raftpb.Message {
 		}
 		n.raft.Advance(rd)
 	}
+	if n.watcher == nil {
+		return messages
+	}
 	for r := n.watcher.take(); r != nil; r = n.watcher.take() {
+		if _, err := proto.Marshal(r); err != nil {
+			t.Fatal(err)
+		}
 		for _, o := range r.GetEvents() {
 			n.shown.Apply(o.Event)
 		}
@@ -148,6 +169,10 @@ func TestAWatcherKnowsTheStateOfEachNode(t *testing.T) {
 					_, _ = n.storage.CreateSnapshot(status.Applied, n.state, nil) // It fails if there is a newer one.
 					_ = n.storage.Compact(status.Applied - 2)
 				}
+			case r == 38 && n.watcher != nil:
+				n.leave()
+			case r == 39 && n.watcher == nil:
+				n.watch(t)
 			case len(flying) > 0:
 				i := random.IntN(len(flying))
 				m := flying[i]
@@ -167,12 +192,46 @@ func TestAWatcherKnowsTheStateOfEachNode(t *testing.T) {
 			}
 		}
 		for _, n := range nodes {
-			if len(n.shown.Stores) > 0 {
+			if n.watcher == nil {
+				n.watch(t)
+			}
+			if n.handle(t); len(n.shown.Stores[0].Peers) > 0 {
 				n.check(t)
 			}
 		}
 		if t.Failed() {
 			t.Fatalf("with seed %d", seed)
+		}
+	}
+}
+
+func TestAnIdleNodeIsShownWithAnyBytesInItsLog(t *testing.T) {
+	n := newTestNode(t, 1, []uint64{1})
+	n.watched.cfg.Addresses[2] = "\xff:1"
+	n.watch(t)
+	if n.handle(t); len(n.shown.Stores) != 1 || !n.shown.Stores[0].GetUp() {
+		t.Fatalf("before its first Ready, the node is shown as %v", n.shown.Stores)
+	}
+	n.leave()
+	_ = n.raft.Campaign() // The checks below notice if these fail.
+	n.handle(t)
+	want := map[string]string{"京\xff\x00\n": `京\xff\x00\n`, strings.Repeat("京", 1_000): strings.Repeat("京", 86) + "…"}
+	for data := range want {
+		_ = n.raft.Propose([]byte(data))
+	}
+	n.handle(t)
+
+	n.watch(t)
+	n.handle(t)
+	n.check(t)
+	p := event.Peer(n.shown.Stores[0], regionID)
+	if len(p.GetEntries()) != 3 {
+		t.Fatalf("the idle node is shown as %v", p)
+	}
+	stored, _ := n.storage.Entries(3, 5, 1<<20)
+	for i, e := range p.Entries[1:] {
+		if e.GetText() != want[string(stored[i].GetData())] {
+			t.Errorf("entry %d says %q", e.GetIndex(), e.GetText())
 		}
 	}
 }

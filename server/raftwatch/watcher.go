@@ -35,7 +35,7 @@ func (s served) Describe(uint64) *rpcpb.DescribeResponse {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
 	d := &rpcpb.DescribeResponse{ClusterId: clusterID, StoreId: s.w.cfg.ID, Stores: s.w.addresses()}
-	if len(s.w.cluster.Stores) > 0 {
+	if len(s.w.cluster.Stores) > 0 && s.w.remembered.status != nil {
 		d.Regions = []*rpcpb.RegionInfo{{Region: s.w.peer().Region, Term: s.w.peer().GetTerm()}}
 		if leader := s.w.peer().GetLeader(); leader != 0 {
 			d.Regions[0].Leader = &metapb.Peer{Id: leader, StoreId: leader}
@@ -54,7 +54,7 @@ func (s served) Export([]byte) iter.Seq2[*rpcpb.ExportResponse, error] {
 func (w *Watched) addresses() []*rpcpb.StoreAddress {
 	var list []*rpcpb.StoreAddress
 	for id, address := range w.cfg.Addresses {
-		list = append(list, &rpcpb.StoreAddress{StoreId: id, Address: address})
+		list = append(list, &rpcpb.StoreAddress{StoreId: id, Address: printable(address)})
 	}
 	return list
 }
@@ -66,6 +66,9 @@ func (s served) Watch(perSecond uint32) (api.Watcher, error) {
 	v := &watcher{w: s.w, ready: make(chan struct{}, 1), closed: make(chan struct{}), needsState: true, reason: "the viewer has just connected"}
 	v.limit(perSecond, 0)
 	v.hello = &rpcpb.WatchHello{ClusterId: clusterID, StoreId: s.w.cfg.ID, Incarnation: s.w.incarnation, Stores: s.w.addresses(), Hidden: hidden}
+	if len(s.w.cluster.Stores) == 0 {
+		s.w.cluster.SetStore(s.w.rememberedState())
+	}
 	s.w.watchers = append(s.w.watchers, v)
 	return v, nil
 }
@@ -127,7 +130,7 @@ func (v *watcher) take() *rpcpb.WatchResponse {
 	defer v.w.mu.Unlock()
 	now := time.Now()
 	resumes := v.needsState && len(v.queue) == 0 && (v.count < v.perSecond || now.Sub(v.began) >= max(time.Second, v.pause))
-	if known := len(v.w.cluster.Stores) > 0; known && (resumes || !v.needsState && v.stateRequest != 0) {
+	if resumes || !v.needsState && v.stateRequest != 0 {
 		reported := &sessionpb.StoreStateReported{Store: event.CopyStore(v.w.cluster.Stores[0])}
 		if v.needsState {
 			reported.Reason, reported.EventsLeftOut = v.reason, v.leftOut
