@@ -24,7 +24,9 @@ var formats = []struct {
 	{"shiviz", newShiViz},
 	{"perfetto", newPerfetto},
 	{"porcupine", newPorcupinePage},
-	{"jepsen", newJepsen},
+	{"jepsen", newJepsen(plain)},
+	{"elle", newJepsen(elle)},
+	{"knossos", newJepsen(knossos)},
 }
 
 // Formats returns the names of all formats.

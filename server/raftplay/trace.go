@@ -39,14 +39,16 @@ func (p *Program) traceCommand() *cobra.Command {
 			"  shiviz     a log with vector clocks for ShiViz\n" +
 			"  perfetto   a trace for ui.perfetto.dev: roles, terms, messages, disks and clients over time\n" +
 			"  porcupine  a web page by porcupine: the operations of clients, and the order that explains their responses\n" +
-			"  jepsen     the operations of clients as in Jepsen's history.edn, as transactions for Elle and Knossos\n\n" +
+			"  jepsen     the operations of clients as in Jepsen's history.edn, with their own values, for a checker of your own\n" +
+			"  elle       the same for Elle's rw-register test, with a number for each write\n" +
+			"  knossos    the same for Knossos's multi-register model\n\n" +
 			"Every line of JSON has the fields seq, time_micros (on the recording's clock), store (0 if the event concerns no particular\n" +
 			"store) and event. The other fields follow the session protocol. Where a store has a name, as members of etcd do, a field such as\n" +
 			"store_name follows its ID. Keys and values that are not text are objects with a base64 field. In a recording, a line with the\n" +
 			"event keyframe begins each segment, which has no gaps, and counts the events missing before it.\n\n" +
 			"Events are selected if they match all of the given flags. --type accepts types of events and types of messages. A type of\n" +
 			"messages selects everything that happens to these messages. mermaid and shiviz leave out heartbeats unless --type selects them.\n\n" +
-			"A recording need not contain all operations of clients. In porcupine and jepsen, values that were read but that no operation wrote\n" +
+			"A recording need not contain all operations of clients. In the last four formats, values that were read but that no operation wrote\n" +
 			"count as written before the others, with an unknown outcome.\n\n" +
 			"The exit code is 2 if the file is neither a recording nor a run, or if it ends before --from.",
 		Example: "  raftplay trace seen.raftplay\n" +

@@ -3,7 +3,7 @@ import wasmUrl from "../../../build/tools.wasm?url";
 import { compileModule } from "../simulation/loadWasm";
 
 /** The names are those of `raftplay trace --format`. */
-export type DataFormat = "json" | "mermaid" | "shiviz" | "perfetto" | "porcupine" | "jepsen";
+export type DataFormat = "json" | "mermaid" | "shiviz" | "perfetto" | "porcupine" | "jepsen" | "elle" | "knossos";
 
 export interface ExportRequest {
   readonly module: WebAssembly.Module;

@@ -11,7 +11,9 @@
     { name: "shiviz", label: "Log for ShiViz", file: "shiviz.log", hint: "Shows which event could influence which." },
     { name: "perfetto", label: "Trace for Perfetto", file: "pftrace", hint: "Open it at ui.perfetto.dev, which is good for long runs." },
     { name: "porcupine", label: "Client history for a browser", file: "html", hint: "porcupine's page shows in which order the operations took effect." },
-    { name: "jepsen", label: "Client history for Jepsen's tools", file: "edn", hint: "Elle and Knossos can check it." },
+    { name: "jepsen", label: "Client history as in Jepsen", file: "edn", hint: "With faults and the real values, for a checker of your own." },
+    { name: "elle", label: "Client history for Elle", file: "elle.edn", hint: "For its rw-register test." },
+    { name: "knossos", label: "Client history for Knossos", file: "knossos.edn", hint: "For its multi-register model." },
   ];
 
   const events = session.knownEvents;
