@@ -12,7 +12,6 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -30,54 +29,50 @@ import (
 // answerWait is how long a member may take to answer.
 const answerWait = 2 * time.Second
 
-// endpoint is a member's client URL.
+// endpoint is a connection to a member's client URL. One goroutine uses it at a time.
 type endpoint struct {
 	url  string
 	conn *grpc.ClientConn
 	http *http.Client
-	// grpcOnly says that the member did not serve /debug/vars here when it was last connected.
-	grpcOnly atomic.Bool
+	// grpcOnly says that the member does not serve /debug/vars here.
+	grpcOnly bool
+	// metricsURL is where its metrics were found, or empty. searched is when they were last looked for.
+	metricsURL string
+	searched   time.Time
 }
 
-func newEndpoint(address string, tlsConfig func() *tls.Config) (*endpoint, error) {
+// dial returns an endpoint, which connects when it is used.
+func (c *Cluster) dial(address string) (*endpoint, error) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, err
 	}
-	// Compressing its metrics would cost a member more than sending them.
-	transport := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 1, IdleConnTimeout: time.Minute}
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if c.tls != nil {
+		config = c.tls()
+	}
 	secure := insecure.NewCredentials()
 	if u.Scheme == "https" {
-		config := &tls.Config{MinVersion: tls.VersionTLS12}
-		if tlsConfig != nil {
-			config = tlsConfig()
-		}
-		transport.TLSClientConfig, secure = config, credentials.NewTLS(config)
+		secure = credentials.NewTLS(config)
 	}
-	conn, err := grpc.NewClient("passthrough:///"+u.Host, grpc.WithTransportCredentials(secure), grpc.WithNoProxy())
+	conn, err := grpc.NewClient("passthrough:///"+u.Host, grpc.WithTransportCredentials(secure), grpc.WithNoProxy(), grpc.WithUnaryInterceptor(c.withToken(address)))
 	if err != nil {
 		return nil, err
 	}
+	// Compressing its metrics would cost a member more than sending them.
+	transport := &http.Transport{TLSClientConfig: config, DisableCompression: true, MaxIdleConnsPerHost: 1, IdleConnTimeout: time.Minute}
 	return &endpoint{url: address, conn: conn, http: &http.Client{Transport: transport, Timeout: answerWait}}, nil
 }
 
-func (e *endpoint) close() error {
-	e.http.CloseIdleConnections()
-	return e.conn.Close()
-}
-
-// identify returns the ID of the member, or 0 if it does not answer.
-func (e *endpoint) identify(ctx context.Context) uint64 {
-	status, err := e.status(ctx)
-	if err != nil {
-		return 0
+// close does nothing to nil.
+func (e *endpoint) close() {
+	if e != nil {
+		e.http.CloseIdleConnections()
+		_ = e.conn.Close() // It fails only if it is closed.
 	}
-	return status.GetHeader().GetMemberId()
 }
 
 func (e *endpoint) status(ctx context.Context) (*etcdserverpb.StatusResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWait)
-	defer cancel()
 	answer, err := etcdserverpb.NewMaintenanceClient(e.conn).Status(ctx, &etcdserverpb.StatusRequest{})
 	if err != nil {
 		return nil, describeError(err)
@@ -102,7 +97,7 @@ type progress struct {
 
 // raftStatus asks the member for its state.
 func (e *endpoint) raftStatus(ctx context.Context) (*raftStatus, error) {
-	if !e.grpcOnly.Load() {
+	if !e.grpcOnly {
 		var notServed *notServedError
 		s, err := e.debugStatus(ctx)
 		if !errors.As(err, &notServed) {
@@ -113,7 +108,7 @@ func (e *endpoint) raftStatus(ctx context.Context) (*raftStatus, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.grpcOnly.Store(true) // The member answers, but not with HTTP.
+	e.grpcOnly = true // The member answers, but not with HTTP.
 	s := &raftStatus{
 		id: answer.GetHeader().GetMemberId(), term: answer.GetRaftTerm(), leader: answer.GetLeader(), role: sessionpb.Role_ROLE_FOLLOWER,
 		commit: answer.GetRaftIndex(), applied: answer.GetRaftAppliedIndex(),
@@ -140,7 +135,7 @@ func (id *hexID) UnmarshalText(text []byte) error {
 
 // debugStatus reads /debug/vars.
 func (e *endpoint) debugStatus(ctx context.Context) (*raftStatus, error) {
-	body, err := e.get(ctx, "/debug/vars")
+	body, err := e.get(ctx, e.url+"/debug/vars")
 	if err != nil {
 		return nil, err
 	}
@@ -174,21 +169,23 @@ func (e *endpoint) debugStatus(ctx context.Context) (*raftStatus, error) {
 	return s, nil
 }
 
+// flag returns the value of a flag on the member's command line, or the given one.
+func (s *raftStatus) flag(name, value string) string {
+	for i, argument := range s.command {
+		if given, ok := strings.CutPrefix(strings.TrimLeft(argument, "-"), name); ok && strings.HasPrefix(given, "=") {
+			value = given[1:]
+		} else if ok && given == "" && i+1 < len(s.command) {
+			value = s.command[i+1]
+		}
+	}
+	return value
+}
+
 // timing returns the timeouts of a member: those that it was started with, or etcd's defaults. Its configuration may be elsewhere, but that
 // cannot be seen.
 func (s *raftStatus) timing(version string) *rpcpb.RaftTiming {
-	flag := func(name, value string) string {
-		for i, argument := range s.command {
-			if given, ok := strings.CutPrefix(strings.TrimLeft(argument, "-"), name); ok && strings.HasPrefix(given, "=") {
-				value = given[1:]
-			} else if ok && given == "" && i+1 < len(s.command) {
-				value = s.command[i+1]
-			}
-		}
-		return value
-	}
 	millis := func(name string, value int64) int64 {
-		if given, err := strconv.ParseInt(flag(name, ""), 10, 64); err == nil && given > 0 {
+		if given, err := strconv.ParseInt(s.flag(name, ""), 10, 64); err == nil && given > 0 {
 			return given
 		}
 		return value
@@ -196,7 +193,7 @@ func (s *raftStatus) timing(version string) *rpcpb.RaftTiming {
 	heartbeat := millis("heartbeat-interval", 100)
 	return &rpcpb.RaftTiming{
 		BaseTickMicros: heartbeat * 1_000, HeartbeatTicks: 1, ElectionTicksMin: uint32(max(millis("election-timeout", 1_000)/heartbeat, 2)),
-		PreVote: flag("pre-vote", strconv.FormatBool(!strings.HasPrefix(version, "3.4."))) != "false", CheckQuorum: true,
+		PreVote: s.flag("pre-vote", strconv.FormatBool(!strings.HasPrefix(version, "3.4."))) != "false", CheckQuorum: true,
 	}
 }
 
@@ -208,8 +205,8 @@ func (e *notServedError) Error() string { return e.reason }
 // responseBytesMax bounds a response. The metrics of a member take about 200 kB.
 const responseBytesMax = 16 << 20
 
-func (e *endpoint) get(ctx context.Context, path string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, e.url+path, nil)
+func (e *endpoint) get(ctx context.Context, address string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -242,8 +239,10 @@ func describeError(err error) error {
 	var network net.Error
 	text := oserr.InUnixWords(status.Convert(err).Message())
 	switch {
-	case errors.Is(err, context.Canceled):
+	case errors.Is(err, context.Canceled), errors.Is(err, ErrLogin):
 		return err
+	case strings.Contains(text, "not supported for learner"):
+		return errLearner
 	case strings.Contains(text, "connection refused"):
 		return errRefused
 	case errors.As(err, &network) && network.Timeout(), status.Code(err) == codes.DeadlineExceeded:
@@ -267,5 +266,6 @@ func describeError(err error) error {
 
 var (
 	errRefused = errors.New("the connection was refused")
+	errLearner = errors.New("it is a learner")
 	errSilent  = fmt.Errorf("it has not answered for %v", answerWait)
 )

@@ -3,6 +3,7 @@ package etcd
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -18,11 +19,19 @@ const explainAfter = 2 * time.Second
 // slowSyncMicros is how long a sync must have taken to explain a change: half of etcd's default election timeout.
 const slowSyncMicros = 500_000
 
+// stallMin is how late an answer must be to explain a change: etcd's default election timeout.
+const stallMin = time.Second
+
 // sighting is what is known about a member from its answers.
 type sighting struct {
-	// err is why it does not answer at present, and back is when it last began to answer again.
-	err  error
-	back time.Time
+	// status is its last answer while it answers, and err is why it does not. reached says that it has ever answered.
+	status  *raftStatus
+	err     error
+	reached bool
+	// lost is when it last stopped answering, and back when it last began to answer again.
+	lost, back time.Time
+	// stalled is when it last answered after a silence of at least stallMin.
+	stalled time.Time
 	// measured are the newest measurements, oldest first.
 	measured []*measurement
 	// transferee is to whom it was last seen to transfer its leadership of a term.
@@ -36,6 +45,14 @@ func (s *sighting) add(m *measurement) {
 	if s.measured = append(s.measured, m); len(s.measured) > measurementsMax {
 		s.measured = append(s.measured[:0:0], s.measured[1:]...)
 	}
+}
+
+// newest returns the last measurement, which is empty if there is none.
+func (s *sighting) newest() *measurement {
+	if len(s.measured) == 0 {
+		return &measurement{}
+	}
+	return s.measured[len(s.measured)-1]
 }
 
 // leadership is the latest one that any member knows.
@@ -88,7 +105,7 @@ func (c *Cluster) explainChange(now time.Time) *sessionpb.Event {
 		return nil
 	}
 	causes, reason := c.reasonOf(from, to)
-	if silent := from.last.err != nil && !errors.Is(from.last.err, errRefused); c.logs != nil && silent {
+	if silent := from.last.reached && from.last.err != nil && !errors.Is(from.last.err, errRefused); c.logs != nil && silent {
 		// It writes why only when it runs again.
 		c.leader.from = from.id
 		if c.leader.told {
@@ -121,23 +138,33 @@ func (c *Cluster) explainChange(now time.Time) *sessionpb.Event {
 // reasonOf returns what the metrics allow to say about why a leader lost its leadership.
 func (c *Cluster) reasonOf(from, to *member) ([]etcdlog.Cause, string) {
 	var before, after *measurement
-	if n := len(from.last.measured); n > 0 {
-		before, after = from.last.measured[0], from.last.measured[n-1]
+	if read := slices.DeleteFunc(slices.Clone(from.last.measured), func(m *measurement) bool { return !m.hasMetrics }); len(read) > 0 {
+		before, after = read[0], read[len(read)-1]
 	}
-	isMember := false
-	for _, p := range c.region.GetPeers() {
-		isMember = isMember || p.GetStoreId() == from.storeID
-	}
+	connected, known := c.isConnected(from)
+	stalled, stallReason := from.last.stalled.After(c.leader.at), "did not answer here for a second or more at that time: it may have been paused, or had no CPU"
+	stallCauses := []etcdlog.Cause{etcdlog.Frozen, etcdlog.Network, etcdlog.Disk, etcdlog.Transferred}
 	switch {
-	case !isMember:
+	case !c.isMember(from):
 		return []etcdlog.Cause{etcdlog.Removed}, "is no longer a member"
+	case from.last.err != nil && connected:
+		return []etcdlog.Cause{etcdlog.Unknown}, "cannot be reached from here, but is connected to other members"
+	case from.last.err != nil && !from.last.reached && known:
+		return []etcdlog.Cause{etcdlog.Killed, etcdlog.Stopped, etcdlog.Network, etcdlog.Frozen},
+			"cannot be reached from here, nor from the members that answer"
+	case from.last.err != nil && !from.last.reached:
+		return []etcdlog.Cause{etcdlog.Unknown}, "cannot be reached from here"
 	case errors.Is(from.last.err, errRefused):
 		return []etcdlog.Cause{etcdlog.Killed, etcdlog.Stopped}, "is not running any more"
 	case from.last.err != nil:
 		return []etcdlog.Cause{etcdlog.Frozen, etcdlog.Network}, fmt.Sprintf("cannot be reached from here either: %v", from.last.err)
 	case from.last.transferee == to.id && from.last.transferTerm == c.leader.fromTerm:
 		return []etcdlog.Cause{etcdlog.Transferred}, "handed over its leadership and still runs"
-	case before == nil || after == before:
+	case stalled && after == before:
+		return stallCauses, stallReason
+	case after == nil:
+		return []etcdlog.Cause{etcdlog.Unknown}, "is running. Its metrics may say why, but could not be read: name their URL with --etcd-metrics"
+	case after == before || after.at.Before(c.leader.at):
 		return []etcdlog.Cause{etcdlog.Unknown}, "still runs"
 	case after.started != before.started:
 		return []etcdlog.Cause{etcdlog.Killed, etcdlog.Stopped}, "has been restarted"
@@ -152,6 +179,9 @@ func (c *Cluster) reasonOf(from, to *member) ([]etcdlog.Cause, string) {
 	}
 	if n := after.disconnected - before.disconnected; after.disconnected > before.disconnected {
 		return []etcdlog.Cause{etcdlog.Network, etcdlog.Frozen}, fmt.Sprintf("had lost its connections to other members %d times", n)
+	}
+	if stalled {
+		return stallCauses, stallReason
 	}
 	return []etcdlog.Cause{etcdlog.Transferred, etcdlog.Network, etcdlog.Frozen, etcdlog.Disk},
 		"still runs, and whose metrics show no trouble: it may have handed over its leadership"

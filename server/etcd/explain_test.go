@@ -38,7 +38,7 @@ func twoMembers(t *testing.T) *Cluster {
 
 func TestOneLongSyncAmongManyExplainsAChange(t *testing.T) {
 	c := twoMembers(t)
-	c.members[0].last.measured = []*measurement{{syncs: syncs(1_000, 0)}, {syncs: syncs(2_000, 1)}}
+	c.members[0].last.measured = []*measurement{{hasMetrics: true, syncs: syncs(1_000, 0)}, {hasMetrics: true, syncs: syncs(2_000, 1)}}
 	causes, reason := c.reasonOf(c.members[0], c.members[1])
 	if causes[0] != etcdlog.Disk || reason != "needed more than 8s to sync its log to disk" {
 		t.Errorf("the causes are %v: %s", causes, reason)
@@ -46,6 +46,44 @@ func TestOneLongSyncAmongManyExplainsAChange(t *testing.T) {
 	c.members[0].last.measured[1].syncs = syncs(2_000, 0)
 	if causes, reason := c.reasonOf(c.members[0], c.members[1]); !strings.Contains(reason, "no trouble") || !slices.Contains(causes, etcdlog.Disk) {
 		t.Errorf("without a long sync, the causes are %v: %s", causes, reason)
+	}
+}
+
+func TestNothingIsSaidAboutMetricsThatWereNotRead(t *testing.T) {
+	c := twoMembers(t)
+	c.leader.at = time.Now()
+	before, after := c.leader.at.Add(-time.Second), c.leader.at.Add(time.Second)
+	for _, each := range []struct {
+		measured []*measurement
+		want     string
+	}{
+		{[]*measurement{{at: before}, {at: after}}, "--etcd-metrics"},
+		{[]*measurement{{at: before, hasMetrics: true, started: 7}, {at: after}}, "still runs"},
+		{[]*measurement{{at: before, hasMetrics: true}, {at: before, hasMetrics: true}}, "still runs"},
+	} {
+		c.members[0].last.measured = each.measured
+		if causes, reason := c.reasonOf(c.members[0], c.members[1]); causes[0] != etcdlog.Unknown || !strings.HasSuffix(reason, each.want) {
+			t.Errorf("the causes are %v: %s", causes, reason)
+		}
+	}
+}
+
+func TestALeaderThatDidNotAnswerIsNotCalledHealthy(t *testing.T) {
+	c := twoMembers(t)
+	c.members[0].last.stalled = time.Now()
+	for _, hasMetrics := range []bool{false, true} {
+		c.members[0].last.measured = []*measurement{{hasMetrics: hasMetrics}, {hasMetrics: hasMetrics}}
+		if causes, reason := c.reasonOf(c.members[0], c.members[1]); causes[0] != etcdlog.Frozen || strings.Contains(reason, "metrics") {
+			t.Errorf("the causes are %v: %s", causes, reason)
+		}
+	}
+}
+
+func TestOnlyTheUsualPortOfMetricsIsGuessed(t *testing.T) {
+	for client, want := range map[string][]string{"https://[::1]:2379": {"http://[::1]:2381"}, "https://[::1]:12379": {}} {
+		if got := metricsCandidates(client, nil)[1:]; !slices.Equal(got, want) {
+			t.Errorf("for %s, it tries %v", client, got)
+		}
 	}
 }
 

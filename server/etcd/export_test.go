@@ -1,5 +1,33 @@
 package etcd
 
+import (
+	"context"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+)
+
+// ReadKey makes a call that needs a login in every version. It may log in at once.
+func (c *Cluster) ReadKey(ctx context.Context) error {
+	c.login.mu.Lock()
+	c.login.tried = time.Time{}
+	c.login.mu.Unlock()
+	e, err := c.dial(c.configured[0])
+	if err != nil {
+		return err
+	}
+	defer e.close()
+	_, err = etcdserverpb.NewKVClient(e.conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte("city")})
+	return err
+}
+
+// SetToken replaces the token.
+func (c *Cluster) SetToken(token string) {
+	c.login.mu.Lock()
+	defer c.login.mu.Unlock()
+	c.login.token = token
+}
+
 // Measurements returns how many measurements of a member's metrics are kept.
 func (c *Cluster) Measurements(name string) int {
 	c.mu.Lock()

@@ -3,8 +3,11 @@ package etcd
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -33,11 +36,10 @@ const (
 	releaseInterval = 20 * time.Millisecond
 )
 
-// stream observes one member. Its methods do the work: it has no goroutine.
+// stream observes one member. Its methods do the work: it has a goroutine only while the member is out of reach.
 type stream struct {
 	c      *Cluster
 	m      *member
-	e      *endpoint
 	ctx    context.Context
 	cancel context.CancelFunc
 
@@ -45,10 +47,14 @@ type stream struct {
 	stateRequest atomic.Uint64
 	wake         chan struct{}
 
+	// connected delivers the connection to a member that was out of reach.
+	connected chan connection
+
 	// logged are events that the logs have shown. The cluster's mutex guards them.
 	logged []*rpcpb.ObservedEvent
 
 	// These are only used by Recv.
+	e      *endpoint   // nil while the member is out of reach
 	first  *raftStatus // until the first response
 	region *metapb.Region
 	name   string
@@ -65,10 +71,21 @@ type stream struct {
 
 var _ gateway.Stream = (*stream)(nil)
 
-func newStream(ctx context.Context, c *Cluster, m *member, e *endpoint, first *raftStatus) *stream {
-	s := &stream{c: c, m: m, e: e, first: first, wake: make(chan struct{}, 1)}
+func newStream(ctx context.Context, c *Cluster, m *member, found connection) *stream {
+	s := &stream{c: c, m: m, first: found.first, wake: make(chan struct{}, 1), connected: make(chan connection)}
 	s.ctx, s.cancel = context.WithCancel(ctx)
+	if found.endpoint != nil {
+		s.use(found.endpoint)
+	} else {
+		go s.keepTrying()
+	}
 	return s
+}
+
+// use makes a connection that of the stream, until it ends.
+func (s *stream) use(e *endpoint) {
+	s.e = e
+	context.AfterFunc(s.ctx, e.close)
 }
 
 // RequestState implements gateway.Stream.
@@ -91,6 +108,7 @@ func (s *stream) Close() {
 	defer s.c.mu.Unlock()
 	if s.c.streams[s.m.storeID] == s {
 		delete(s.c.streams, s.m.storeID)
+		s.m.last.status = nil
 	}
 }
 
@@ -133,21 +151,19 @@ func (s *stream) begin(status *raftStatus) (*rpcpb.WatchResponse, error) {
 	}
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
-	if s.m.last.err != nil {
-		s.m.last.err, s.m.last.back = nil, s.asked
-	}
 	if s.ctx.Err() == nil {
 		s.c.streams[s.m.storeID] = s
 	}
-	s.c.observe(status)
+	s.observe(status)
 	s.describe(status)
 	state := s.state("")
+	hello := &rpcpb.WatchHello{ClusterId: s.c.id, StoreId: s.m.storeID, Incarnation: s.c.incarnation}
+	if s.e != nil {
+		hello.Version, hello.Timing = strings.TrimSpace("etcd "+s.version), status.timing(s.version)
+	}
 	state.Event.TimeMicros -= s.delay().Microseconds()
 	s.shown.Apply(state.Event)
-	return &rpcpb.WatchResponse{
-		Hello:  &rpcpb.WatchHello{ClusterId: s.c.id, StoreId: s.m.storeID, Incarnation: s.c.incarnation, Version: "etcd " + s.version, Timing: status.timing(s.version)},
-		Events: []*rpcpb.ObservedEvent{state},
-	}, nil
+	return &rpcpb.WatchResponse{Hello: hello, Events: []*rpcpb.ObservedEvent{state}}, nil
 }
 
 // delay is how long after it happened an event is passed on.
@@ -159,9 +175,9 @@ func (s *stream) delay() time.Duration {
 }
 
 func (s *stream) failed(err error) error {
-	if s.ctx.Err() == nil {
+	if s.ctx.Err() == nil && s.e != nil {
 		s.c.mu.Lock()
-		s.m.last.err = err
+		s.m.last.fail(err)
 		s.c.mu.Unlock()
 	}
 	return err
@@ -170,7 +186,8 @@ func (s *stream) failed(err error) error {
 // ask asks the member for its state, and adds what has changed to the pending events.
 func (s *stream) ask() error {
 	s.asked = time.Now()
-	status, err := s.e.raftStatus(s.ctx)
+	wasOutOfReach := s.e == nil
+	status, err := s.status()
 	if err == nil && (s.asked.Sub(s.measured) >= measureInterval || s.c.wantsMeasurement(s.asked, s.measured)) {
 		err = s.measure()
 	}
@@ -179,14 +196,51 @@ func (s *stream) ask() error {
 	}
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
-	s.c.observe(status)
-	s.pending = append(s.pending, s.changes(status)...)
+	s.observe(status)
+	if wasOutOfReach && s.e != nil {
+		s.describe(status)
+		s.pending = append(s.pending, s.state("it can be reached from here now"))
+	} else {
+		s.pending = append(s.pending, s.changes(status)...)
+	}
 	if status.leader == s.m.id {
 		if explained := s.c.explainChange(s.asked); explained != nil {
 			s.pending = append(s.pending, observed(explained))
 		}
 	}
 	return nil
+}
+
+// status returns the member's answer, or what the others report of it while it is out of reach.
+func (s *stream) status() (*raftStatus, error) {
+	if s.e != nil {
+		return s.e.raftStatus(s.ctx)
+	}
+	select {
+	case found := <-s.connected:
+		s.use(found.endpoint)
+		return found.first, nil
+	default:
+	}
+	s.c.mu.Lock()
+	defer s.c.mu.Unlock()
+	return s.c.reportedStatus(s.m)
+}
+
+// observe records a status, if it is the member's own answer. The caller holds the cluster's mutex.
+func (s *stream) observe(status *raftStatus) {
+	if s.e == nil || s.ctx.Err() != nil {
+		return
+	}
+	last := &s.m.last
+	if errors.Is(last.err, errSilent) || time.Since(s.asked) >= stallMin {
+		last.stalled = time.Now()
+	}
+	if last.err != nil {
+		last.err, last.back = nil, s.asked
+	}
+	last.status, last.reached = status, true
+	s.c.observe(status)
 }
 
 // release returns what is due, or nil.
@@ -220,8 +274,12 @@ func (s *stream) release(now time.Time) *rpcpb.WatchResponse {
 		response.Metrics = &rpcpb.StoreMetrics{
 			WallMicros: due, Applied: s.peer.GetApplied(), LeaderChanges: s.elected, Events: s.events, Member: s.metrics,
 		}
-		if measured := s.m.last.measured; len(measured) > 0 {
-			response.Metrics.SyncBuckets = measured[len(measured)-1].syncs
+		if s.e != nil {
+			response.Metrics.SyncBuckets = s.m.last.newest().syncs
+		} else if len(s.m.urls) > 0 { // Otherwise only a learner answers, and says so.
+			response.Metrics.Member = &sessionpb.MemberMetrics{StoreId: s.m.storeID, Problems: []string{
+				fmt.Sprintf("%s cannot be reached from here (%v), and is shown as the others report it", s.m.name, s.m.last.err),
+			}}
 		}
 	}
 	if len(response.Events) == 0 && response.Metrics == nil {
@@ -245,7 +303,10 @@ func (s *stream) isNews(c *sessionpb.RoleChanged) bool {
 
 // measure asks the member for its metrics.
 func (s *stream) measure() error {
-	now, err := s.e.measure(s.ctx, s.m.id)
+	if s.e == nil {
+		return nil
+	}
+	now, err := s.c.measure(s.ctx, s.e, s.m.id)
 	if err != nil {
 		return err
 	}
@@ -303,6 +364,9 @@ func (s *stream) describe(status *raftStatus) {
 		Region: c.region, PeerId: s.m.storeID, Role: status.role, Term: status.term, Vote: c.storeOf(status.vote), Leader: c.storeOf(status.leader),
 		Commit: min(status.commit, last), Applied: min(status.applied, last), FirstIndex: 1, LastIndex: last, SyncedIndex: last, Entries: c.log.between(0, last),
 	}
+	if s.e == nil {
+		s.peer.FirstIndex, s.peer.LastIndex, s.peer.SyncedIndex, s.peer.Entries = 0, 0, 0, nil // The log is not known.
+	}
 	for _, id := range slices.Sorted(maps.Keys(status.progress)) {
 		p := status.progress[id]
 		if store := c.storeOf(id); store != 0 {
@@ -317,7 +381,7 @@ func (s *stream) describe(status *raftStatus) {
 // state returns an event with the whole state of the member.
 func (s *stream) state(reason string) *rpcpb.ObservedEvent {
 	return observed(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{
-		Store:  &sessionpb.StoreState{Id: s.m.storeID, Name: s.name, Up: true, Peers: []*sessionpb.PeerState{proto.CloneOf(s.peer)}},
+		Store:  &sessionpb.StoreState{Id: s.m.storeID, Name: s.name, Up: true, OutOfReach: s.e == nil, Peers: []*sessionpb.PeerState{proto.CloneOf(s.peer)}},
 		Reason: reason,
 	}}})
 }
@@ -371,6 +435,9 @@ func (s *stream) changes(status *raftStatus) []*rpcpb.ObservedEvent {
 
 // continues reports whether a log still has the last entry that it had before.
 func continues(before, now *sessionpb.PeerState) bool {
+	if before.LastIndex == 0 && now.LastIndex == 0 {
+		return true
+	}
 	for _, e := range now.Entries {
 		if e.GetIndex() == before.LastIndex {
 			return len(before.Entries) > 0 && before.Entries[len(before.Entries)-1].GetTerm() == e.GetTerm()

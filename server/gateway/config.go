@@ -96,7 +96,7 @@ func DefaultLimits() Limits {
 		SenderWait: 250 * time.Millisecond, OrderWait: 50 * time.Millisecond, LostAfter: 3 * time.Second,
 		RoundInterval: 250 * time.Millisecond, RoundWait: time.Second,
 		Linger: 5 * time.Second, IdleMax: 30 * time.Second, CommandWait: 15 * time.Second, SilenceMax: 5 * time.Second,
-		BackoffMin: 100 * time.Millisecond, BackoffMax: 3 * time.Second,
+		BackoffMin: 100 * time.Millisecond, BackoffMax: time.Second,
 	}
 }
 

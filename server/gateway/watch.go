@@ -136,14 +136,17 @@ func (w *watch) discoverStores() {
 		cancel()
 		pause := discoverInterval
 		if err != nil {
-			w.g.log.Warn("cannot list the stores of the cluster", "error", err)
 			pause = time.Second
 		}
 		w.mu.Lock()
+		before := w.failure
 		w.addStores(stores)
 		w.discovered = true
 		if w.failure = ""; err != nil {
 			w.failure = strings.ToValidUTF8(err.Error(), "?")
+			if w.failure != before && w.ctx.Err() == nil {
+				w.g.log.Warn("cannot list the stores of the cluster", "error", err)
+			}
 		}
 		w.mu.Unlock()
 		if !w.sleep(pause) {

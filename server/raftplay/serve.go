@@ -27,7 +27,6 @@ import (
 	"raftplay/server/cluster"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
-	"raftplay/server/etcd"
 	"raftplay/server/gateway"
 	"raftplay/server/internal/tempdir"
 	"raftplay/server/transport"
@@ -42,9 +41,6 @@ const (
 // slowDeviceTimeout is how long a student's phone may take to load the part of the page for live clusters.
 const slowDeviceTimeout = 30 * time.Second
 
-// etcdWait is how long `serve --etcd` waits for an answer before it says that there is none. It tries again later.
-const etcdWait = 3 * time.Second
-
 // serveOptions holds the flags of `raftplay serve`.
 type serveOptions struct {
 	listen       string
@@ -54,9 +50,7 @@ type serveOptions struct {
 	storeListen  string
 	attach       []string
 	tls          tlsFlags
-	etcd         []string
-	etcdTLS      transport.TLSFiles
-	etcdLogs     []string
+	etcd         etcdFlags
 	httpsCert    string
 	httpsKey     string
 	tokens       tokenFlags
@@ -114,11 +108,7 @@ func (p *Program) serveCommand() *cobra.Command {
 	flags.StringVar(&o.storeListen, "store-listen", "", "`host:port` of the first store; the others use the following ports (default free ports)")
 	flags.StringSliceVar(&o.attach, "attach", nil, "show a cluster that is already running, given by the `host:port` of one or more stores, instead of starting one")
 	o.tls.addFlags(flags, "with --attach: `file` with the authorities that have signed the certificates of the stores", "with --attach: `file` with the client certificate for the stores")
-	flags.StringSliceVar(&o.etcd, "etcd", nil, "show a running etcd cluster, given by the client `URLs` of one or more members; it is only read")
-	flags.StringVar(&o.etcdTLS.CA, "etcd-cacert", "", "with --etcd: `file` with the authorities that have signed the certificates of the members")
-	flags.StringVar(&o.etcdTLS.Cert, "etcd-cert", "", "with --etcd: `file` with the client certificate for the members")
-	flags.StringVar(&o.etcdTLS.Key, "etcd-key", "", "with --etcd: `file` with the private key of --etcd-cert")
-	flags.StringArrayVar(&o.etcdLogs, "etcd-log", nil, "with --etcd: a member's log, as a `file` or a command such as 'kubectl logs -f …'; shows elections message by message")
+	o.etcd.addFlags(flags)
 	flags.StringVar(&o.httpsCert, "https-cert", "", "`file` with the certificate of the page; enables HTTPS")
 	flags.StringVar(&o.httpsKey, "https-key", "", "`file` with the private key of --https-cert")
 	o.tokens.addFlags(flags)
@@ -152,7 +142,7 @@ func (o *serveOptions) openToClass(flags *pflag.FlagSet) {
 func (o *serveOptions) hasCluster() bool { return o.stores > 0 || o.observes() }
 
 // observes reports whether the page shows a cluster that is already running.
-func (o *serveOptions) observes() bool { return len(o.attach) > 0 || len(o.etcd) > 0 }
+func (o *serveOptions) observes() bool { return len(o.attach) > 0 || len(o.etcd.endpoints) > 0 }
 
 func (o *serveOptions) check(flags *pflag.FlagSet) error {
 	switch _, err := logLevel(o.logLevel); {
@@ -162,12 +152,10 @@ func (o *serveOptions) check(flags *pflag.FlagSet) error {
 		return errors.New("--listen must not be empty: name the host and port of the page, as in " + listenDefault)
 	case o.stores < 0:
 		return fmt.Errorf("--stores must not be negative, but is %d", o.stores)
-	case len(o.attach) > 0 && len(o.etcd) > 0:
+	case len(o.attach) > 0 && len(o.etcd.endpoints) > 0:
 		return errors.New("--attach and --etcd cannot be used together: the page shows one cluster")
 	case o.observes() && (o.dataDir.path != "" || o.storeListen != ""):
 		return errors.New("--data-dir and --store-listen cannot be used with --attach and --etcd, which start no stores")
-	case (o.etcdTLS != transport.TLSFiles{} || len(o.etcdLogs) > 0) && len(o.etcd) == 0:
-		return errors.New("--etcd-cacert, --etcd-cert, --etcd-key and --etcd-log require --etcd")
 	case o.nats != "" && !o.classroom:
 		return errors.New("--nats requires --classroom")
 	case (o.httpsCert == "") != (o.httpsKey == ""):
@@ -176,7 +164,7 @@ func (o *serveOptions) check(flags *pflag.FlagSet) error {
 		return errors.New("--tls-ca, --tls-cert and --tls-key require --attach; for the page, use --https-cert and --https-key")
 	}
 	return cmp.Or(
-		checkTiming(o.timing), o.checkEmbedded(), o.checkPageOptions(), checkNATS(o.nats),
+		o.etcd.check(), checkTiming(o.timing), o.checkEmbedded(), o.checkPageOptions(), checkNATS(o.nats),
 		requireTLS(flags, o.httpsCert != "", "--https-cert and --https-key", "listen"),
 		requireTLS(flags, o.tls.set(), "--tls-ca", "attach"),
 		requireTLS(flags, false, "`raftplay store`", "store-listen"),
@@ -399,8 +387,8 @@ func (p *Program) watchCertificates(t *transport.TLS, role string, registry *pro
 // openCluster starts or attaches to the cluster that the page shows.
 func (p *Program) openCluster(o *serveOptions, tokens *auth.Tokens, registry *prometheus.Registry, log *slog.Logger) (*gateway.Gateway, error) {
 	config := gateway.Config{Version: core.Version, Logger: log}
-	if len(o.etcd) > 0 {
-		return p.openEtcd(o, config, registry)
+	if len(o.etcd.endpoints) > 0 {
+		return p.openEtcd(&o.etcd, config, registry)
 	}
 	reach := client.Config{Endpoints: o.attach, Token: tokens.First}
 	if len(o.attach) == 0 {
@@ -436,31 +424,6 @@ func (p *Program) openGateway(config gateway.Config) (*gateway.Gateway, error) {
 	}
 	p.closers = append(p.closers, func(context.Context) error { return g.Close() })
 	return g, nil
-}
-
-// openEtcd attaches to a cluster of etcd.
-func (p *Program) openEtcd(o *serveOptions, config gateway.Config, registry *prometheus.Registry) (*gateway.Gateway, error) {
-	reach := etcd.Config{Endpoints: o.etcd, Logs: o.etcdLogs, Logger: config.Logger}
-	if o.etcdTLS != (transport.TLSFiles{}) {
-		clientTLS, err := transport.LoadClientTLS(o.etcdTLS)
-		if err != nil {
-			return nil, &usageError{err}
-		}
-		p.watchCertificates(clientTLS, "etcd", registry, config.Logger)
-		reach.TLS = clientTLS.Client()
-	}
-	c, err := etcd.Open(reach)
-	if err != nil {
-		return nil, &usageError{fmt.Errorf("--etcd: %w", err)}
-	}
-	p.closers = append(p.closers, func(context.Context) error { return c.Close() })
-	config.Cluster, config.Hidden = c, c.Hidden()
-	ctx, cancel := context.WithTimeout(context.Background(), etcdWait)
-	defer cancel()
-	if _, err := c.Stores(ctx); err != nil {
-		p.notes += fmt.Sprintf("etcd does not answer yet: %v\n", err)
-	}
-	return p.openGateway(config)
 }
 
 // openEmbedded starts a cluster in this process.

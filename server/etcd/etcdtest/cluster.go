@@ -7,7 +7,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -22,16 +21,18 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
 
 	"raftplay/server/loopback"
 )
 
-// Cluster is a cluster of three members, m1 to m3. Their connections to each other go through proxies, which can cut them.
+// Cluster is a cluster of the members m1, m2 and so on. Their connections to each other go through proxies, which can cut them.
 type Cluster struct {
 	t       testing.TB
 	Members []*Member
-	initial string
+	initial []string
+	options Options
 
 	mu  sync.Mutex
 	cut map[string]bool // members that are cut off, by ID in hexadecimal
@@ -42,41 +43,38 @@ type Cluster struct {
 // Member is one of them.
 type Member struct {
 	Name, ClientURL, LogFile string
+	MetricsURL               string
+	advertisedClientURL      string
+	clusterState             string // new, or existing if it joins
 	ID                       uint64
 	conn                     *grpc.ClientConn
 	listen, advertised, dir  string
 	process                  *exec.Cmd
 }
 
-// Start starts the members, waits for a leader, and stops them after the test.
+// Options describe a cluster.
+type Options struct {
+	Members int
+	// WrongClientURLs makes members advertise URLs at which nothing listens, as they seem to from outside of Docker.
+	WrongClientURLs bool
+}
+
+// Start starts three members, waits for a leader, and stops them after the test.
 func Start(t testing.TB) *Cluster {
+	t.Helper()
+	return StartWith(t, Options{Members: 3})
+}
+
+// StartWith is Start for other clusters.
+func StartWith(t testing.TB, options Options) *Cluster {
 	t.Helper()
 	if _, err := exec.LookPath("etcd"); err != nil {
 		t.Skip("etcd is not installed; `make test` installs it")
 	}
-	c := &Cluster{t: t, cut: map[string]bool{}, connections: map[net.Conn][2]string{}}
-	dir := t.TempDir()
-	var initial []string
-	for i := range 3 {
-		addresses := loopback.Addresses(t, 2)
-		m := &Member{Name: fmt.Sprintf("m%d", i+1), ClientURL: "http://" + addresses[0], listen: addresses[1]}
-		m.dir, m.LogFile = filepath.Join(dir, m.Name), filepath.Join(dir, m.Name+".log")
-		m.advertised = c.proxy(m)
-		conn, err := grpc.NewClient(strings.TrimPrefix(m.ClientURL, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.conn = conn
-		initial = append(initial, m.Name+"=http://"+m.advertised)
-		c.Members = append(c.Members, m)
+	c := &Cluster{t: t, options: options, cut: map[string]bool{}, connections: map[net.Conn][2]string{}}
+	for range options.Members {
+		c.addMember()
 	}
-	c.initial = strings.Join(initial, ",")
-	t.Cleanup(func() {
-		for _, m := range c.Members {
-			c.Kill(m)
-			_ = m.conn.Close()
-		}
-	})
 	for _, m := range c.Members {
 		c.Run(m)
 	}
@@ -93,6 +91,30 @@ func Start(t testing.TB) *Cluster {
 	return c
 }
 
+// addMember prepares a member, and stops it after the test.
+func (c *Cluster) addMember() *Member {
+	dir, addresses := c.t.TempDir(), loopback.Addresses(c.t, 4)
+	m := &Member{Name: fmt.Sprintf("m%d", len(c.Members)+1), ClientURL: "http://" + addresses[0], listen: addresses[1], MetricsURL: "http://" + addresses[2]}
+	m.dir, m.LogFile = filepath.Join(dir, m.Name), filepath.Join(dir, m.Name+".log")
+	m.advertised = c.accept(func(conn net.Conn) { c.forward(conn, m) })
+	m.advertisedClientURL, m.clusterState = m.ClientURL, "new"
+	if c.options.WrongClientURLs {
+		m.advertisedClientURL = "http://" + addresses[3]
+	}
+	// A test must not wait for gRPC's backoff when a member returns.
+	quickly := grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, MaxDelay: 50 * time.Millisecond}, MinConnectTimeout: awaitMax})
+	var err error
+	if m.conn, err = grpc.NewClient(addresses[0], grpc.WithTransportCredentials(insecure.NewCredentials()), quickly); err != nil {
+		c.t.Fatal(err)
+	}
+	c.initial, c.Members = append(c.initial, m.Name+"=http://"+m.advertised), append(c.Members, m)
+	c.t.Cleanup(func() {
+		c.Kill(m)
+		_ = m.conn.Close()
+	})
+	return m
+}
+
 // Run starts a member that is not running.
 func (c *Cluster) Run(m *Member) {
 	c.t.Helper()
@@ -102,9 +124,9 @@ func (c *Cluster) Run(m *Member) {
 	}
 	defer log.Close()
 	m.process = exec.Command("etcd", "--name", m.Name, "--data-dir", m.dir, "--logger", "zap",
-		"--listen-client-urls", m.ClientURL, "--advertise-client-urls", m.ClientURL,
+		"--listen-client-urls", m.ClientURL, "--advertise-client-urls", m.advertisedClientURL, "--listen-metrics-urls", m.MetricsURL,
 		"--listen-peer-urls", "http://"+m.listen, "--initial-advertise-peer-urls", "http://"+m.advertised,
-		"--initial-cluster", c.initial, "--strict-reconfig-check=false",
+		"--initial-cluster", strings.Join(c.initial, ","), "--initial-cluster-state", m.clusterState, "--strict-reconfig-check=false",
 		"--heartbeat-interval=300", "--election-timeout=3600") // long enough for a busy machine
 	m.process.Stderr = log
 	if err := m.process.Start(); err != nil {
@@ -153,7 +175,7 @@ func (c *Cluster) AwaitLeader(not *Member) *Member {
 			if err != nil || status.GetLeader() == 0 {
 				continue
 			}
-			if known[status.GetLeader()]++; known[status.GetLeader()] < 2 {
+			if known[status.GetLeader()]++; known[status.GetLeader()] <= c.options.Members/2 {
 				continue
 			}
 			for _, leader := range c.Members {
@@ -170,31 +192,19 @@ func (c *Cluster) AwaitLeader(not *Member) *Member {
 // Put writes a key through a member.
 func (c *Cluster) Put(m *Member, key, value string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), awaitMax)
-	defer cancel()
-	if _, err := etcdserverpb.NewKVClient(m.conn).Put(ctx, &etcdserverpb.PutRequest{Key: []byte(key), Value: []byte(value)}); err != nil {
-		c.t.Fatal(err)
-	}
+	must(c, etcdserverpb.NewKVClient(m.conn).Put, &etcdserverpb.PutRequest{Key: []byte(key), Value: []byte(value)})
 }
 
 // MoveLeader transfers the leadership.
 func (c *Cluster) MoveLeader(from, to *Member) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), awaitMax)
-	defer cancel()
-	if _, err := etcdserverpb.NewMaintenanceClient(from.conn).MoveLeader(ctx, &etcdserverpb.MoveLeaderRequest{TargetID: to.ID}); err != nil {
-		c.t.Fatal(err)
-	}
+	must(c, etcdserverpb.NewMaintenanceClient(from.conn).MoveLeader, &etcdserverpb.MoveLeaderRequest{TargetID: to.ID})
 }
 
 // AddLearner adds a member that is never started.
 func (c *Cluster) AddLearner(through *Member, peerURL string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), awaitMax)
-	defer cancel()
-	if _, err := etcdserverpb.NewClusterClient(through.conn).MemberAdd(ctx, &etcdserverpb.MemberAddRequest{PeerURLs: []string{peerURL}, IsLearner: true}); err != nil {
-		c.t.Fatal(err)
-	}
+	must(c, etcdserverpb.NewClusterClient(through.conn).MemberAdd, &etcdserverpb.MemberAddRequest{PeerURLs: []string{peerURL}, IsLearner: true})
 }
 
 // CutOff cuts all connections between a member and the others. Clients still reach it.
@@ -214,27 +224,6 @@ func (c *Cluster) Heal() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	clear(c.cut)
-}
-
-// proxy returns an address at which the other members reach m.
-func (c *Cluster) proxy(m *Member) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.t.Cleanup(func() { _ = l.Close() })
-	go func() {
-		for {
-			conn, err := l.Accept()
-			if errors.Is(err, net.ErrClosed) {
-				return
-			}
-			if err == nil {
-				go c.forward(conn, m)
-			}
-		}
-	}()
-	return l.Addr().String()
 }
 
 // forward passes on a connection unless one of its ends is cut off. Members name themselves in a header.

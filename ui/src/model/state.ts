@@ -57,6 +57,8 @@ export interface Store {
   readonly paused: boolean;
   /** In recordings of an etcd cluster: the member's log has nothing about this time, and its state is what the others' logs suggest. */
   readonly logMissing?: boolean;
+  /** In a live etcd cluster: the server cannot reach the member, and its state is what the others report. */
+  readonly outOfReach?: boolean;
   /** The disk's active or scheduled fault. */
   readonly diskFault: DiskFault;
   /** When the store will crash, if a crash is scheduled, and which unsynced writes survive it. */

@@ -3600,7 +3600,9 @@ type StoreState struct {
 	// The name that its cluster has given it; empty: none.
 	Name string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
 	// Of a cluster whose logs are read: that of this member has nothing about this time. Its state is what the others suggest.
-	LogMissing    bool `protobuf:"varint,14,opt,name=log_missing,json=logMissing,proto3" json:"log_missing,omitempty"`
+	LogMissing bool `protobuf:"varint,14,opt,name=log_missing,json=logMissing,proto3" json:"log_missing,omitempty"`
+	// Of a live etcd cluster: this member cannot be reached from the server. Its state is what the others report.
+	OutOfReach    bool `protobuf:"varint,15,opt,name=out_of_reach,json=outOfReach,proto3" json:"out_of_reach,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3715,6 +3717,13 @@ func (x *StoreState) GetName() string {
 func (x *StoreState) GetLogMissing() bool {
 	if x != nil {
 		return x.LogMissing
+	}
+	return false
+}
+
+func (x *StoreState) GetOutOfReach() bool {
+	if x != nil {
+		return x.OutOfReach
 	}
 	return false
 }
@@ -4303,7 +4312,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x0fTransferStarted\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12\x17\n" +
-	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\xc5\x04\n" +
+	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\xe7\x04\n" +
 	"\n" +
 	"StoreState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x0e\n" +
@@ -4323,7 +4332,9 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\flocal_micros\x18\f \x01(\x03R\vlocalMicros\x12\x12\n" +
 	"\x04name\x18\r \x01(\tR\x04name\x12\x1f\n" +
 	"\vlog_missing\x18\x0e \x01(\bR\n" +
-	"logMissing\"\xba\x05\n" +
+	"logMissing\x12 \n" +
+	"\fout_of_reach\x18\x0f \x01(\bR\n" +
+	"outOfReach\"\xba\x05\n" +
 	"\tPeerState\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
 	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12&\n" +

@@ -903,7 +903,7 @@ type MemberMetrics struct {
 	DatabaseBytesUsed uint64 `protobuf:"varint,3,opt,name=database_bytes_used,json=databaseBytesUsed,proto3" json:"database_bytes_used,omitempty"`
 	// From this size on, etcd accepts no writes. 0: unknown.
 	DatabaseBytesMax uint64 `protobuf:"varint,4,opt,name=database_bytes_max,json=databaseBytesMax,proto3" json:"database_bytes_max,omitempty"`
-	// What an operator should see to, such as an alarm.
+	// Sentences about what an operator should see to, such as an alarm. Several members may report the same one.
 	Problems []string `protobuf:"bytes,5,rep,name=problems,proto3" json:"problems,omitempty"`
 	// 99% of the syncs of its log, and of the commits of its database, took at most so long. 0: there were none.
 	SyncP99Micros   int64        `protobuf:"varint,6,opt,name=sync_p99_micros,json=syncP99Micros,proto3" json:"sync_p99_micros,omitempty"`

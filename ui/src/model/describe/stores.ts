@@ -15,6 +15,7 @@ export function describeRole(store: Store, regionId: number): string {
 }
 
 export function describeStopped(store: Store): string {
+  if (store.outOfReach) return "It cannot be reached from here.";
   return store.stoppedReason || "Its process is not running. Its disk keeps everything that was synced.";
 }
 

@@ -158,6 +158,7 @@ export function storeFromProto(s: StoreState, peerStores: ReadonlyMap<number, nu
     snapshots: s.snapshots.map((t) => snapshotTransferFromProto(t, id)),
     paused: s.paused,
     logMissing: s.logMissing,
+    outOfReach: s.outOfReach,
     diskFault: s.diskFault,
     crashMoment: s.crashMoment,
     crashDurability: s.crashDurability,

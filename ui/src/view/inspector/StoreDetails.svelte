@@ -60,7 +60,7 @@
     </span>
     <WhyLink about={{ kind: "store", id: store.id }} />
   </h2>
-  {#if !store.up}
+  {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store)}</p>
   {/if}
   {#if !peer || peer.uninitialized}

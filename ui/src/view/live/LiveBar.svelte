@@ -39,6 +39,9 @@
   const replacement = $derived(live?.replacement);
   const replicas = $derived(redundancy(session.cluster, session.regions));
 
+  /** Alarms of etcd, and members that are out of reach. With these, nothing is said about replicas. */
+  const problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));
+
   let lackedReplica = false;
   $effect(() => {
     if (!replicas) return;
@@ -83,12 +86,10 @@
         <button class="btn" type="button" onclick={() => void session.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? "Dismiss" : "Stop replacing"}</button>
       {/if}
     {/if}
-    {#if replicas && (!replacement || replacement.ended)}
+    {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
       <span class="notice" class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
     {/if}
-    {#each liveConnection.metrics.at(-1)?.members ?? [] as { storeId, problems } (storeId)}
-      {#each problems as problem (problem)}<span class="notice bad">{storeName(Number(storeId))}: {problem}</span>{/each}
-    {/each}
+    {#each problems as problem (problem)}<span class="notice bad">{problem}</span>{/each}
     {#if leaderChanged && !liveConnection.explained}
       <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>Why did the leader change?</button>
     {/if}

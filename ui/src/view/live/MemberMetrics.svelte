@@ -15,7 +15,7 @@
   const size = (bytes: bigint) => formatSize(Number(bytes));
 </script>
 
-{#if member}
+{#if member?.databaseBytes}
   <section aria-label="Metrics of {storeName(storeId)}">
     <h2>Metrics</h2>
     <dl class="property-list short">

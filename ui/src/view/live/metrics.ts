@@ -82,7 +82,7 @@ export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
         title: "Log syncs",
         unit: "ms",
         whole: false,
-        now: disk ? `99% within ${formatDuration(Number(disk.syncP99Micros))}` : "none",
+        now: disk ? `99% within ${formatDuration(Number(disk.syncP99Micros))}` : "none seen",
         seconds,
         series: [series("median", "--follower", (p) => millis(p.syncP50Micros), { sparse: true }), series("99%", "--leader", (p) => millis(p.syncP99Micros), { dashed: true, sparse: true })],
       },

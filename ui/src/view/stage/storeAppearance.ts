@@ -65,11 +65,12 @@ export function storeAppearance(
 /** The text above the circle: a stopped process and a wrong clock come first, after the owner of the device that runs a store of a class. */
 export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros: number, owner?: string): readonly string[] {
   const clock = describeClock(store.clock, nowMicros) ? [`clock ${formatClock(store.clock, nowMicros)}`] : [];
-  return [...(owner ? [owner] : []), ...(store.paused ? ["paused"] : []), ...(store.logMissing ? ["no log"] : []), ...clock, ...appearance.above];
+  return [...(owner ? [owner] : []), ...(store.paused ? ["paused"] : []), ...(store.logMissing ? ["no log"] : store.outOfReach ? ["out of reach"] : []), ...clock, ...appearance.above];
 }
 
 function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {
   if (!store.up && store.stoppedReason) return "stopped";
+  if (!store.up && store.outOfReach) return "unknown";
   return peer && role !== "down" && role !== "learner" && role !== "waiting" ? roleLabel(peer.role) : displayRoleLabel(role, regionId);
 }
 

@@ -24,7 +24,7 @@ export function describeStoreFaults(store: Store): readonly string[] {
 }
 
 export function storeLines(store: Store, peer: Peer | undefined, regionId: number, nowMicros: number): readonly string[] {
-  if (!store.up) return [describeStopped(store), ...describeStoreFaults(store)];
+  if (!store.up || store.outOfReach) return [describeStopped(store), ...describeStoreFaults(store)];
   const lines = [...(store.paused ? ["paused: it does not tick, receive or send"] : []), ...describeStoreFaults(store)];
   if (store.logMissing) lines.push("its log has nothing about this time: its role is what the others’ logs suggest");
   const clock = describeClock(store.clock, nowMicros);

@@ -356,7 +356,7 @@ export type MemberMetrics = Message<"sessionpb.v1.MemberMetrics"> & {
   databaseBytesMax: bigint;
 
   /**
-   * What an operator should see to, such as an alarm.
+   * Sentences about what an operator should see to, such as an alarm. Several members may report the same one.
    *
    * @generated from field: repeated string problems = 5;
    */
