@@ -87,7 +87,7 @@ func (c *cluster) prepare() {
 		}
 		for _, e := range m.events {
 			c.preVote = c.preVote || e.preVote
-			c.logsConnections = c.logsConnections || e.kind > named && e.kind < lateBeat
+			c.logsConnections = c.logsConnections || e.kind >= disconnected && e.kind <= unreachable
 			if e.kind == configured && len(e.config.voters) > 0 && e.at >= configuredAt {
 				c.voters, configuredAt = len(e.config.voters), e.at
 			}

@@ -77,6 +77,7 @@ const (
 	noRoute                // no route to host
 	noName                 // the DNS does not have the host, or does not answer
 	localStop              // context canceled: the member itself is stopping
+	inactive               // there was no connection to send a message on
 )
 
 // isSilence reports whether nothing came back from the other machine, so that its process may be running.

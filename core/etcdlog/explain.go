@@ -15,7 +15,8 @@ type Change struct {
 	Term     uint64
 	// Region is that of TiKV, or 0.
 	Region uint64
-	// WithoutLeader is the time between the last moment when the old leader could serve and At, or the end of the logs.
+	// WithoutLeader is the time between the last moment when the old leader could serve and At, or the end of the logs. It is 0
+	// if no line shows it.
 	WithoutLeader time.Duration
 	// Estimated is set if no line shows when that time began: followers notice only after an election timeout.
 	Estimated bool
@@ -29,6 +30,8 @@ type Change struct {
 	old, next *leadership // or nil
 	// seenLater is set if no log is from a member that followed the change: one found the new leader when it ran again, or was reached again.
 	seenLater bool
+	// lostStore is a store of TiKV that could not be reached just before, or is empty.
+	lostStore string
 	// noticed is the first sign that members had no leader, or nil.
 	noticed *event
 	// atMost: WithoutLeader is the longest time that the logs allow.
@@ -142,6 +145,9 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 			}
 		}
 	}
+	if t := s.lostStore(); t != nil && c.program == tikv && (old == nil || f.causes[0] == Killed || f.causes[0] == Unknown) {
+		change.lostStore, f.evidence = "store "+plainName([]byte(t.subject)), append(f.evidence, t.earliest)
+	}
 	change.Causes, change.Reason = f.causes, f.reason
 	since := f.since
 	if since == 0 {
@@ -150,7 +156,7 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 		since = cmp.Or(since, s.lastContact())
 	}
 	change.seenLater, change.noticed = s.isSeenLater(), s.noticed
-	change.WithoutLeader = duration(max(at-max(since, s.old.at), 0) * int64(oneIf(isTime(at))))
+	change.WithoutLeader = duration(max(at-max(since, s.old.at), 0) * int64(oneIf(isTime(at) && (old != nil || s.noticed != nil))))
 
 	lines := append(f.evidence, s.noticed)
 	if next != nil {

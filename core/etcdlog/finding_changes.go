@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -46,14 +47,16 @@ func (c *Change) sentence(clock clock) string {
 	to, witness := c.calledTo(), c.cluster.members[c.next.won.member].called
 	var text string
 	switch {
+	case c.old == nil && c.lostStore != "":
+		text = sentencef("%s%s became leader in term %d, after %s had become unreachable.", opening, to, c.Term, c.lostStore)
 	case c.old == nil && c.seenLater:
 		return sentencef("%s%s learned that %s leads in term %d. The logs do not show who led before, nor when and why that changed.", opening, witness, to, c.Term)
 	case c.old == nil:
 		text = sentencef("%s%s became leader in term %d. The logs begin too late to show why.", opening, to, c.Term)
 	case c.seenLater && c.From == c.To:
-		return sentencef("%s%s had already been elected again, in term %d. Before, it %s.", opening, to, c.Term, c.Reason)
+		return sentencef("%s%s was leader again, in term %d. Before, it %s.", opening, to, c.Term, c.Reason)
 	case c.seenLater:
-		return sentencef("%s%s had already taken over from %s, which %s.", opening, to, c.calledFrom(), c.Reason)
+		return sentencef("%s%s had already taken over from %s, which %s.", strings.Replace(opening, "At ", "By ", 1), to, c.calledFrom(), c.Reason)
 	case c.From == c.To:
 		text = sentencef("%s%s was elected again. Before, it %s.", opening, to, c.Reason)
 	case c.Reason == unknownReason:
@@ -136,7 +139,7 @@ func (f *finder) ofChange(c *Change) Finding {
 // afterCause says what came before changes. %s is the former leader.
 var afterCause = map[Cause]string{
 	Killed: "after the process of %s had ended", Stopped: "after %s was told to stop", Transferred: "when %s handed over its leadership",
-	Removed: "after %s was removed", Frozen: "after %s had stood still", Disk: "after slow syncs on %s",
+	Removed: "after %s was removed", Frozen: "after %s had been frozen", Disk: "after slow syncs on %s",
 	Network: "after %s had lost contact with a majority", QuorumLost: "after %s had lost its majority",
 	Disturbed: "after a higher term had disturbed %s",
 }
@@ -228,7 +231,7 @@ func (f *finder) pattern(changes []*Change, what string, leader func(*Change) st
 	if without >= 100*time.Millisecond && c.Region == 0 && isTime(found.First) {
 		found.Text += fmt.Sprintf(" Writes were not possible for about %s in all, and for %s at the longest.", span(without.Microseconds()), span(found.Worst.Microseconds()))
 	}
-	found.Text += " For example: " + c.sentence(f.clock)
+	found.Text += " For example: " + strings.TrimSuffix(strings.TrimSuffix(c.sentence(f.clock), " The logs do not show why."), " The logs begin too late to show why.")
 	found.Causes, found.Evidence, found.advice = []Cause{example.cause}, c.Evidence, c.cluster.program.adviceFor(example.cause)
 	found.cluster, found.change, found.isUndecided = c.cluster, c, groups[0].cause == Unknown
 	return found

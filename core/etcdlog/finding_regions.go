@@ -9,14 +9,21 @@ import (
 
 // findInRegions answers for each region of TiKV. What more than a few regions have in common is one finding for their store.
 func (f *finder) findInRegions(byCluster map[*cluster][]*Change) {
-	changes, stuck, unwanted := map[*member][]*Change{}, map[*member][]*episode{}, map[*member][]*cluster{}
-	campaigning := map[*member][]*episode{}
+	changes, stuck, unwanted := map[regionGroup][]*Change{}, map[*member][]*episode{}, map[*member][]*cluster{}
+	campaigning, groups := map[*member][]*episode{}, []regionGroup(nil)
 	for _, c := range f.found {
 		if c.program != tikv {
 			continue
 		}
 		for _, change := range byCluster[c] {
-			changes[change.store()] = append(changes[change.store()], change)
+			group := regionGroup{lostStore: change.lostStore}
+			if group.lostStore == "" {
+				group = regionGroup{store: change.store(), isFirst: change.old == nil}
+			}
+			if changes[group] == nil {
+				groups = append(groups, group)
+			}
+			changes[group] = append(changes[group], change)
 			for _, e := range change.Evidence {
 				f.told[e.event] = f.told[e.event] || e.event.kind < missing
 			}
@@ -38,12 +45,22 @@ func (f *finder) findInRegions(byCluster map[*cluster][]*Change) {
 			}
 		}
 	}
+	for _, group := range groups {
+		f.addRegionChanges(group, changes[group])
+	}
 	for _, store := range f.stores {
-		f.addRegionChanges(store, changes[store])
 		f.addLeaderlessRegions(store, stuck[store])
 		f.addLeaderlessRegions(store, campaigning[store])
 		f.addUnwantedPeers(store, unwanted[store])
 	}
+}
+
+// regionGroup is what changes in many regions have in common: the store that could not be reached before, or else the store that they
+// are about, and whether the logs show a leader before.
+type regionGroup struct {
+	lostStore string
+	store     *member
+	isFirst   bool
 }
 
 // store returns the store that a change is about: the one that has lost the leader, or else the one whose log shows it.
@@ -65,7 +82,7 @@ func regionsOf[T any](all []T, region func(T) uint64) []uint64 {
 	return slices.Sorted(maps.Keys(set))
 }
 
-func (f *finder) addRegionChanges(store *member, changes []*Change) {
+func (f *finder) addRegionChanges(group regionGroup, changes []*Change) {
 	if len(changes) <= listedChangesMax || f.listsAll {
 		for _, c := range changes {
 			f.add(f.ofChange(c))
@@ -77,6 +94,7 @@ func (f *finder) addRegionChanges(store *member, changes []*Change) {
 	if len(regions) == 1 {
 		where = fmt.Sprint("region ", regions[0])
 	}
+	store := cmp.Or(group.store, changes[0].store())
 	what := fmt.Sprintf("%s had %s in %s", store.called, counted(len(changes), "change of leader", "changes of leader"), where)
 	found := f.pattern(changes, what, func(c *Change) string {
 		if c.cluster.members[c.old.leader].store == store {
@@ -85,7 +103,14 @@ func (f *finder) addRegionChanges(store *member, changes []*Change) {
 		return "another store"
 	})
 	found.Members, found.Regions = []string{store.name}, regions[:min(len(regions), regionsListedMax)]
-	if !slices.ContainsFunc(changes, func(c *Change) bool { return c.Causes[0] != Transferred }) {
+	switch {
+	case group.lostStore != "":
+		found.Members, found.advice = nil, tikvAdvice[unreachableStore]
+		found.Text = sentencef("%s elected a new leader%s, after %s had become unreachable. It had gone down or was cut off. For example: %s",
+			where, f.clock.during(found.First, found.Last), group.lostStore, found.change.sentence(f.clock))
+	case group.isFirst:
+		found.rank = electionRank
+	case !slices.ContainsFunc(changes, func(c *Change) bool { return c.Causes[0] != Transferred }):
 		found.rank = steadyRank // PD does that all day.
 	}
 	f.add(found)

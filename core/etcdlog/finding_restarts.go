@@ -3,6 +3,7 @@ package etcdlog
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // run is one process of a member. start is nil if it began before the log, and end if no line shows how it ended.
@@ -46,7 +47,8 @@ func (f *finder) findRestarts(m *member) {
 			loop = now
 		}
 	}
-	if len(loop) >= loopStartsMin {
+	isMixed := m.anonymous && len(m.sources) == 0 // The starts may be those of several members.
+	if len(loop) >= loopStartsMin && !isMixed && loop[len(loop)-1].start.at-loop[0].start.at > second {
 		f.addLoop(m, loop)
 		return
 	}
@@ -54,12 +56,15 @@ func (f *finder) findRestarts(m *member) {
 	for i, r := range runs {
 		if r.end != nil && r.end.kind == signaled && !f.told[r.end] {
 			stops = append(stops, r.end)
-		} else if r.end == nil && i+1 < len(runs) && !f.told[runs[i+1].start] {
+		} else if r.end == nil && i+1 < len(runs) && !f.told[runs[i+1].start] && !isMixed {
 			silent = append(silent, runs[i+1].start)
 		}
 	}
 	if n := len(stops); n > 0 {
 		text := sentencef("%s was stopped by a signal%s. It did not crash: it was told to stop, and began an orderly shutdown.", m.called, f.often(n, stops[0].at, stops[n-1].at))
+		if strings.Contains(stops[n-1].text, "interrupt") {
+			text += " The signal was an interrupt, which usually is Ctrl-C in a terminal."
+		}
 		f.add(Finding{
 			Kind: "stopped", Text: text, Count: n, First: stops[0].at, Last: stops[n-1].at, Evidence: m.cluster.evidence(stops[0], stops[n-1]),
 			rank: stopRank, advice: stopAdvice[m.cluster.program], cluster: m.cluster,
@@ -108,7 +113,7 @@ func (f *finder) addLoop(m *member, loop []run) {
 	var ends []string
 	for how, n := range []int{signals, crashes, silent} {
 		if n > 0 {
-			ends = append(ends, fmt.Sprintf([]string{"was stopped by a signal %s", "crashed %s", "ended without a word %s, as when it is killed"}[how], times(n)))
+			ends = append(ends, fmt.Sprintf([]string{"was stopped by a signal %s", "crashed %s", "ended without logging why %s, as it does when it is killed"}[how], times(n)))
 		}
 	}
 	found := Finding{

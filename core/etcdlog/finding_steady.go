@@ -84,6 +84,9 @@ func (f *finder) findSteady(c *cluster) {
 		return
 	case l.first && l.won != nil:
 		found.Text = sentencef("%s%s became the first leader of a new cluster, in term %d.", f.clock.opening(l.at), leader, l.term)
+	case l.shown.member == l.leader:
+		found.isUndecided = true
+		found.Text = sentencef("%s%s became leader in term %d. The logs begin too late to show why.", f.clock.opening(l.at), leader, l.term)
 	default:
 		found.isUndecided = true
 		found.Text = sentencef("%s%s learned that %s leads in term %d. The logs do not show whether that is a new leader.",

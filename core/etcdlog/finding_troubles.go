@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,12 +16,12 @@ type troubleKey struct {
 	isTiKV  bool
 }
 
-// addUp adds the tallies of all members, by trouble.
-func (f *finder) addUp() {
+// addUp adds the tallies of all members, by trouble: those that have passed, or the others.
+func (f *finder) addUp(passed bool) {
 	f.totals = map[troubleKey]*total{}
 	for _, m := range f.writers() {
 		for _, t := range m.tallies {
-			if m.hasPassed(t) {
+			if m.hasPassed(t) != passed {
 				continue
 			}
 			key := troubleKey{t.trouble, m.cluster.program == tikv}
@@ -39,10 +40,15 @@ const briefMicros = 30 * second
 func (m *member) hasPassed(t *tally) bool {
 	var end kind
 	switch t.trouble {
-	case unreachablePeer:
-		end = connected
+	case unreachablePeer, droppedMessages:
+		if end = connected; t.trouble == droppedMessages && t.failure != inactive {
+			return false
+		}
 	case noLeader, notJoined:
 		end = found
+	case removal: // A member that starts applies old ones again.
+		near := since(m.events, t.last-5*second)
+		return slices.ContainsFunc(near[:min(len(near), laterMax)], func(e *event) bool { return e.kind == restored && e.at <= t.last })
 	case unknownPeer, rejectedConnections:
 		near := since(m.events, t.first-5*second)
 		return t.last-t.first < 5*second && slices.ContainsFunc(near[:min(len(near), laterMax)], func(e *event) bool {
@@ -82,6 +88,9 @@ func (f *finder) findTroubles() {
 		if key.trouble == noLeader {
 			found.Text = paragraph(found.Text, cmp.Or(f.slowDiskDuring(t.first, t.last), "These lines do not show why."))
 		}
+		if key.trouble == crash && f.slowDiskDuring(t.last, t.last) != "" {
+			found.advice = descriptions[slowDisk].advice
+		}
 		found.Evidence, found.Regions = t.evidence(), t.regions()
 		found.Regions = found.Regions[:min(len(found.Regions), regionsListedMax)]
 		if c := t.members[0].cluster; len(c.histories) > 0 {
@@ -110,6 +119,12 @@ func (f *finder) isRepetition(key troubleKey, t *total) bool {
 		return has("no_leader", "member_without_leader", "leader_lost", "election", "member_removed")
 	case unreachablePeer:
 		return has("no_leader") || len(f.findings) > 0 && t.count < 20 && !slices.ContainsFunc(t.tallies, func(t *tally) bool { return t.failure >= connectRefused || t.subject != "" })
+	case droppedMessages:
+		return f.totals[troubleKey{trouble: unreachablePeer}] != nil && !slices.ContainsFunc(t.tallies, func(t *tally) bool { return t.failure != inactive })
+	case removal:
+		return has("member_removed") || slices.ContainsFunc(f.changes, func(c Change) bool { return c.Causes[0] == Removed })
+	case handover:
+		return len(f.changes) > 0 || has("stopped")
 	case stoppedPeers:
 		return slices.ContainsFunc(f.findings, func(found Finding) bool { return found.rank <= steadyRank })
 	case ignoredLeader: // A few such messages cross every election.
@@ -194,7 +209,9 @@ func (f *finder) troubleText(key troubleKey, t *total) string {
 		regions = " in " + counted(len(all), "region")
 	}
 	text := strings.NewReplacer(
-		"{who}", t.who(), "{often}", f.clock.lines(t.count, t.first, t.last), "{worst}", rounded(t.worst.took), "{ with peers}", with(" with ", peers), "{ for peers}", with(" for ", peers),
+		"{who}", t.who(), "{often}", f.clock.lines(t.count, t.first, t.last), "{peers}", list(peers), "{ to peers}", with(" to ", peers),
+		"{, up to worst}", t.worstAfter(", up to "), "{ of up to worst}", t.worstAfter(" of up to "),
+		"{ with peers}", with(" with ", peers), "{ for peers}", with(" for ", peers),
 		"{ against peers}", with(" against ", peers), "{ from peers}", with(" from ", peers), "{ on connections}", connections,
 		"{ at subjects}", with(" at ", subjects), "{ in regions}", regions,
 		"{ stores}", cmp.Or(with(choose(len(subjects), " store ", " stores "), subjects), " another store"),
@@ -202,13 +219,51 @@ func (f *finder) troubleText(key troubleKey, t *total) string {
 	if len(t.members) > 1 && strings.HasPrefix(descriptions[key.trouble].says, "{who}") {
 		text = strings.Replace(text, t.who(), "Each of "+t.who(), 1)
 	}
+	if key.trouble == removal && len(peers) > 1 {
+		text = strings.Replace(text, " was removed", " were removed", 1)
+	}
 	if len(f.findings) == 0 {
 		text = strings.Replace(text, "There are also ", "There are ", 1)
 	}
 	if end := f.disarmed(key, t); end != nil {
 		text += " The alarm was disarmed" + cmp.Or(f.clock.during(end.last, end.last), " afterwards") + "."
 	}
-	return sentencef("%s", text)
+	return paragraph(sentencef("%s", text), f.particulars(key.trouble, t))
+}
+
+var certificateDate = regexp.MustCompile(`is (after|before) (\d{4}-[\d:TZ+-]+)`)
+
+// particulars is a sentence about what only some lines about a trouble show, or is empty.
+func (f *finder) particulars(trouble trouble, t *total) string {
+	switch trouble {
+	case certificateExpired:
+		if date := certificateDate.FindStringSubmatch(t.worst.text); date != nil && date[1] == "after" {
+			return "It expired at " + date[2] + "."
+		} else if date != nil {
+			return "It is only valid from " + date[2] + " on, so a clock may be wrong."
+		}
+	case wrongCluster:
+		peers := map[*member][]string{}
+		for i, tally := range t.tallies {
+			if tally.peer != 0 {
+				peers[t.writers[i]] = distinct(append(peers[t.writers[i]], f.nameOf(tally.peer)))
+			}
+		}
+		if odd := slices.DeleteFunc(slices.Clone(t.members), func(m *member) bool { return len(peers[m]) < 2 }); len(odd) == 1 {
+			return sentencef("%s differs from several others, so it is probably the one.", odd[0].called)
+		}
+	case crash:
+		return f.slowDiskDuring(t.last, t.last)
+	}
+	return ""
+}
+
+// worstAfter returns words and the longest duration, if the lines have one.
+func (t *total) worstAfter(words string) string {
+	if t.worst.took == 0 {
+		return ""
+	}
+	return words + rounded(t.worst.took)
 }
 
 // slowDiskDuring is a sentence about slow syncs that may explain why there was no leader at a time, or is empty.
@@ -233,13 +288,19 @@ func (f *finder) againstTimeout(worst time.Duration) string {
 }
 
 func (f *finder) slowDiskText(t *total) string {
-	return sentencef("%s had %s%s. %s %s%s", t.who(), counted(t.count, "slow sync")+choose(len(t.members), " of its disk", " of their disks"),
-		f.clock.during(t.first, t.last), choose(t.count, "It took", "The worst"+t.worstOn()+" took"), rounded(t.worst.took), f.againstTimeout(t.worst.took))
+	text := sentencef("%s had %s%s.", t.who(), counted(t.count, "slow sync")+choose(len(t.members), " of its disk", " of their disks"), f.clock.during(t.first, t.last))
+	if t.worst.took == 0 {
+		return text
+	}
+	return text + t.worstAfter(choose(t.count, " It took ", " The worst"+t.worstOn()+" took ")) + f.againstTimeout(t.worst.took)
 }
 
 func (f *finder) lateText(t *total) string {
-	return sentencef("%s sent %s late as leader%s, by %s%s%s", t.who(), counted(t.count, "heartbeat"), f.clock.during(t.first, t.last),
-		choose(t.count, "", "up to "), rounded(t.worst.took), f.againstTimeout(t.worst.took))
+	text := sentencef("%s sent %s late as leader%s", t.who(), counted(t.count, "heartbeat"), f.clock.during(t.first, t.last))
+	if t.worst.took == 0 {
+		return text + "."
+	}
+	return text + t.worstAfter(choose(t.count, ", by ", ", by up to ")) + f.againstTimeout(t.worst.took)
 }
 
 func (f *finder) unreachableText(t *total) string {

@@ -3,6 +3,7 @@ package etcdlog
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -73,7 +74,7 @@ func (l *Logs) AllFindings(changes []Change) []Finding { return l.findings(chang
 
 func (l *Logs) findings(changes []Change, listsAll bool) []Finding {
 	f := &finder{Logs: l, changes: changes, told: map[*event]bool{}, listsAll: listsAll}
-	f.addUp()
+	f.addUp(false)
 	byCluster := changesByCluster(changes)
 	for _, c := range l.found {
 		if c.program != tikv {
@@ -85,6 +86,13 @@ func (l *Logs) findings(changes []Change, listsAll bool) []Finding {
 		f.findRestarts(m)
 	}
 	f.findTroubles()
+	if len(f.findings) == 0 {
+		f.addUp(true)
+		f.findTroubles()
+		for i := range f.findings {
+			f.findings[i].Text = strings.ReplaceAll(f.findings[i].Text, " refuses ", " refused ") + " Later lines show that this has passed."
+		}
+	}
 	if len(l.sources) > 0 && !slices.ContainsFunc(f.findings, func(found Finding) bool { return found.rank <= steadyRank }) {
 		f.findNothing()
 	}

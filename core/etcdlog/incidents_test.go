@@ -141,6 +141,9 @@ func TestIncidents(t *testing.T) {
 			if c.Causes[0] != want[i] && !(onlyListed && slices.Contains(c.Causes, want[i])) {
 				t.Errorf("%s: causes %v, want %v", name, c.Causes, want[i])
 			}
+			if certain := []Cause{Killed, Stopped, Transferred, Removed, QuorumLost}; slices.Contains(certain, want[i]) && len(c.Causes) > 1 {
+				t.Errorf("%s: causes %v, although the logs are complete", name, c.Causes)
+			}
 			started := truth.StartedAt
 			if len(truth.Parts) > 0 {
 				started = truth.Parts[i].StartedAt

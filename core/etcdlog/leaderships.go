@@ -64,6 +64,8 @@ func (c *cluster) leaderships() [][]*leadership {
 			m.before, m.term = m.term, e.term
 		case toldToCampaign:
 			s.led(&leadership{leader: e.peer, term: e.term, shown: e})
+		case transferring:
+			s.led(&leadership{leader: e.member, term: max(e.term, m.term), shown: e})
 		case lost:
 			if !m.fresh {
 				term := e.term
@@ -100,6 +102,8 @@ func (s *succession) led(l *leadership) {
 	current := s.current()
 	if current == nil {
 		s.history = append(s.history, l)
+	} else if current.term == 0 && current.leader == l.leader {
+		current.term, current.atMost = l.term, l.atMost
 	} else if l.term > current.term+uint64(oneIf(l.atMost)) && l.leader != current.leader {
 		l.at = current.at
 		s.history = append(s.history, l)
@@ -125,6 +129,8 @@ func (s *succession) leads(e *event, m *standing) {
 		}
 		next.first = m.fresh || m.isNew
 		s.history = append(s.history, next)
+	case current.term == 0 && current.leader == next.leader && e.kind == found:
+		current.term = e.term
 	case e.term > current.term:
 		s.history = append(s.history, next)
 	case e.term == current.term && current.won != nil && current.won.implied && !e.implied:
@@ -161,7 +167,7 @@ func (m *member) addImplied() {
 			leader, last, term = e.peer, e.peer, e.term
 		case e.kind == becameLeader:
 			leader, last, term = m.id, m.id, e.term
-		case e.kind == lost || e.kind == started || e.kind == restored || e.kind == missing:
+		case e.kind == lost || e.kind == started || e.kind == restored || e.kind == missing && leader != m.id:
 			leader = 0
 		case e.kind == steppedDown || e.kind == transferring && e.term != 0 || e.kind == higherTerm && e.isResponse():
 			leader = m.id

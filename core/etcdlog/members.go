@@ -239,6 +239,11 @@ func (l *Logs) etcdClusters() []*cluster {
 			})
 		}
 	}
+	if parts := fragments(r, root); len(parts) > 1 {
+		for _, part := range parts[1:] {
+			groups[part] = parts[0]
+		}
+	}
 	byRoot, used, writers := map[uint64]*cluster{}, map[string]int{}, 0
 	var clusters []*cluster
 	timeout := l.electionTimeout().Microseconds()
@@ -275,6 +280,42 @@ func (l *Logs) etcdClusters() []*cluster {
 	return clusters
 }
 
+// fragments returns the groups of members that are probably one cluster, although they do not mention each other: no line lists their
+// members, and their leaders follow each other in time.
+func fragments(r *roster, root func(uint64) uint64) []uint64 {
+	const votersMax = 7
+	complete := map[uint64]bool{}
+	for _, m := range r.order {
+		if m.anonymous || slices.ContainsFunc(m.events, func(e *event) bool { return e.kind == configured || e.kind == alone }) {
+			complete[root(m.id)] = true
+		}
+	}
+	var roots []uint64
+	var elections []*event
+	for _, m := range r.order {
+		if complete[root(m.id)] {
+			continue
+		}
+		if roots = append(roots, root(m.id)); len(roots) > votersMax {
+			return nil
+		}
+		for _, e := range m.events {
+			if e.kind == becameLeader || e.kind == found {
+				elections = append(elections, e)
+			}
+		}
+	}
+	slices.SortStableFunc(elections, byTime)
+	for i := 1; i < len(elections); i++ {
+		a, b := elections[i-1], elections[i]
+		if b.term < a.term && root(a.member) != root(b.member) || b.term == a.term && cmp.Or(a.peer, a.member) != cmp.Or(b.peer, b.member) {
+			return nil
+		}
+	}
+	slices.Sort(roots)
+	return slices.Compact(roots)
+}
+
 // electionTimeout returns that of the logs, or else the default.
 func (l *Logs) electionTimeout() time.Duration {
 	if l.timeout == 0 && slices.ContainsFunc(l.sources, (*source).isPD) {
@@ -302,6 +343,8 @@ func (m *member) described(noun string, writers int) string {
 		return "a " + noun
 	case writers == 1:
 		return "the " + noun
+	case strings.Contains(m.sources[0].host, ".log"):
+		return "the " + noun + " in " + plainName([]byte(m.sources[0].host))
 	case m.sources[0].host != "":
 		return plainName([]byte(m.sources[0].host))
 	}

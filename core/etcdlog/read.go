@@ -118,7 +118,7 @@ func (f *File) line(line *logline.Line) {
 		s = f.sources[string(line.Origin)]
 	}
 	known := understand(line, &f.fact)
-	certain := known && !f.fact.weak || f.fact.program == tikv || isEtcd(line)
+	certain := known && (!f.fact.weak || len(f.fact.values[peerSlot]) >= etcdIDDigits) || f.fact.program == tikv || isEtcd(line)
 	// Many lines have nothing but their format to show whose they are.
 	likely := s != nil && s.certain && line.Format == s.format && hasFields(line.Format)
 	if !known && !certain && !likely && line.Level != logline.Fatal {

@@ -118,7 +118,7 @@ func (l *Logs) Notes(findings []Finding) []string {
 	if slices.ContainsFunc(findings, func(f Finding) bool {
 		return f.Kind == "leader_changes" || f.Count > 1 && len(f.Regions) > listedChangesMax && f.cluster != nil
 	}) {
-		notes = append(notes, "`raftplay explain --all` lists each change of leader and each region.")
+		notes = append(notes, "`raftplay explain --all` lists all changes one by one.")
 	}
 	return append(append(notes, l.readingNotes()...), l.timeNote())
 }

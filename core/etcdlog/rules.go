@@ -144,8 +144,14 @@ func (s *situation) handedOver(order *event) *diagnosis {
 				[]*event{order, gone}, order.at}
 		}
 	}
-	if !s.logsConnections || s.from.hasGap(s.lastContact(), s.at+s.timeout) || s.from.last < order.at+s.timeout/2 && !s.outlasts(order) {
-		return &diagnosis{[]Cause{Transferred, Stopped}, "handed over its leadership, because it had been asked to, or was told to stop", []*event{order}, order.at}
+	// A member that is told to stop logs that before it hands over, unless its log has been filtered: then its starts are missing, too.
+	isStarted := func(source *source) bool { return source.starts > 0 }
+	isRestarted := slices.ContainsFunc(s.since(s.from.events, order.at), func(e *event) bool {
+		return e.kind == restored && e.at < order.at+60*s.timeout
+	})
+	if !s.logsConnections || s.from.hasGap(s.lastContact(), s.at+s.timeout) || isRestarted && !slices.ContainsFunc(s.from.sources, isStarted) ||
+		(s.from.first == 0 || s.from.first > order.at-s.timeout || s.from.last < order.at) && !s.outlasts(order) {
+		return &diagnosis{[]Cause{Transferred, Stopped}, "had handed over to another member, because it was asked to or was told to stop", []*event{order}, order.at}
 	}
 	return &diagnosis{[]Cause{Transferred}, "had been asked to hand over its leadership, and kept running", []*event{order}, order.at}
 }
@@ -162,6 +168,9 @@ func votedAtOnce(s *situation) *diagnosis {
 	for _, e := range s.since(s.events, s.old.at+1) {
 		if e.at > s.at {
 			break
+		}
+		if e.member == s.next.leader && e.kind == becamePre {
+			return nil
 		}
 		if e.peer == s.next.leader && (e.kind == granted || e.kind == refused || e.kind == ignored) {
 			if e.preVote {
@@ -189,6 +198,9 @@ func hasEnded(s *situation) *diagnosis {
 	isEndLogged := s.logged(s.from.id) || sign != nil && s.from.first != 0 && s.from.first <= s.lastContact()
 	if gone != nil && gone.failure == endedInOrder || !isEndLogged && (gone == nil || gone.failure != endedAbruptly) {
 		f.causes, f.reason = []Cause{Stopped, Killed}, "had ended, and no log shows how: it was told to stop, or its process was killed"
+	}
+	if f.causes[0] == Killed && !s.logsConnections && len(s.members) > 1 && sign != nil && sign.kind != crashed { // The line about a signal may be filtered out.
+		f.causes, f.reason = []Cause{Killed, Stopped}, "had ended, and no line shows how: its process was killed, or it was told to stop"
 	}
 	if sign == nil && gone.failure == wasReset && !s.refusedConnections(s.from.id) {
 		f.causes, f.reason = []Cause{Killed, Network}, "had lost its connections at once: its process had ended, or a device had cut them"
@@ -377,8 +389,8 @@ func reactedLate(s *situation) *diagnosis {
 		f.causes = []Cause{Frozen, Disk}
 		f.reason = "had been frozen for at least " + rounded(silent) + ": its process was paused or had no CPU, or it waited for its disk"
 		f.evidence = append(f.evidence, s.since(s.from.events, late.at)[i])
-	} else if beat == nil && late.at-s.lastContact() < 5*s.timeout/2 {
-		// A running leader would have stepped down after two timeouts without answers.
+	} else if beat == nil && (late.at-s.lastContact() < 5*s.timeout/2 || !s.logsConnections || s.from.hasGap(s.lastContact(), late.at)) {
+		// A running leader would have stepped down after two timeouts without answers, and a complete log would show that.
 		f.causes = []Cause{Frozen, Network}
 		f.reason = "did not react for at least " + rounded(silent) + ": its process was paused or had no CPU, or the network was interrupted"
 	}

@@ -8,6 +8,7 @@ var tikvRules = []rule{
 	{"the leader's store was slow", storeStalled, false},
 	{"a response had a higher term", wasDisturbed, false},
 	{"the leader ran but heard no majority", heardNoPeer, false},
+	{"the leader's store has fallen silent", storeFellSilent, false},
 }
 
 func storeEnded(s *situation) *diagnosis {
@@ -45,6 +46,41 @@ func storeStalled(s *situation) *diagnosis {
 		}
 	}
 	return nil
+}
+
+func storeFellSilent(s *situation) *diagnosis {
+	if s.noticed == nil || !s.sawTimeout() || s.first(higherTerm, granted, refused, ignored) != nil {
+		return nil
+	}
+	causes := []Cause{Killed, Network, Frozen}
+	if t := s.lostStore(); t != nil {
+		return &diagnosis{causes, "was on a store that had gone down or was cut off", []*event{t.earliest}, 0}
+	}
+	if s.from.store != nil && s.from.last < s.noticed.at-s.timeout/2 {
+		return &diagnosis{append(causes, Unknown), "was on a store whose log had ended: it had gone down, or lines are missing", nil, 0}
+	}
+	return nil
+}
+
+// lostStore returns the lines about the one store that a member could not reach when it had no leader, or nil.
+func (s *situation) lostStore() *tally {
+	if s.next == nil || s.members[s.next.won.member].store == nil {
+		return nil
+	}
+	var lost *tally
+	for _, t := range s.members[s.next.won.member].store.tallies {
+		if t.trouble != unreachableStore || t.subject == "" || t.first > s.at || t.last < s.at-3*s.timeout {
+			continue
+		}
+		if lost != nil && lost.subject != t.subject {
+			return nil
+		}
+		lost = t
+	}
+	if lost != nil && s.from != nil && s.from.store != nil && s.from.store.name != "store "+lost.subject && s.from.last > s.at {
+		return nil
+	}
+	return lost
 }
 
 func heardNoPeer(s *situation) *diagnosis {

@@ -35,7 +35,7 @@ func (s *situation) isSeenLater() bool {
 	if s.next == nil {
 		return false
 	}
-	if s.from != nil && s.noticed != nil && s.next.term > s.old.term+1 && !slices.ContainsFunc(s.sorted(), func(m *member) bool {
+	if s.from != nil && s.noticed != nil && s.old.term != 0 && s.next.term > s.old.term+1 && !slices.ContainsFunc(s.sorted(), func(m *member) bool {
 		return m.hasLog() && m.first <= s.noticed.at && m.last >= s.next.at-s.timeout/10 && !m.hasGap(s.noticed.at, s.next.at)
 	}) {
 		return true // There may have been another leader in between.

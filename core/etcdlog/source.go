@@ -23,7 +23,7 @@ type source struct {
 	isTiKV, isServer bool
 	// info is set if there are lines of level info, such as those about elections. hasYear is set if a line states its year.
 	info, hasYear bool
-	lines         int
+	lines, starts int
 
 	// own has the events, except that those of TiKV's peers are in peers.
 	own     stream
@@ -296,6 +296,7 @@ func (s *source) keep(e event, line *logline.Line, f *fact) {
 			return
 		}
 		start := e
+		s.starts++
 		if s.add(to, &start); f.kind == launched {
 			s.launch = &start
 		}
@@ -315,8 +316,8 @@ func (s *source) keep(e event, line *logline.Line, f *fact) {
 func complete(e *event, line *logline.Line, f *fact) bool {
 	switch e.kind {
 	case restored:
-		const splitTerm = 5 // A region that a split has made begins with this term and index.
-		e.empty = e.term == 0 && e.ownLog[1] == 0 || f.program == tikv && e.term == splitTerm && e.ownLog[1] == splitTerm
+		const splitTerm = 5 // A region that a split has made begins with this term.
+		e.empty = e.term == 0 && e.ownLog[1] == 0 || f.program == tikv && e.term == splitTerm
 	case campaigned:
 		e.campaigns = 1
 	case requested:

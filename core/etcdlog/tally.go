@@ -49,8 +49,8 @@ func (s *source) count(e *event, line *logline.Line, f *fact) {
 		if key.failure = e.failure; e.failure == localStop || f.kind == disconnected && f.values[errorSlot] == nil {
 			return
 		}
-	case f.trouble == droppedMessages && string(f.values[voteSlot]) == "false": // There is no connection, so nothing is overloaded.
-		key.trouble = unreachablePeer
+	case f.trouble == droppedMessages && string(f.values[voteSlot]) == "false":
+		key.failure = inactive
 	case f.trouble == otherWarnings:
 		subject = gist(line.Message)
 	}

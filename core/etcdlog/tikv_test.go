@@ -161,6 +161,18 @@ func TestTiKVSaysOnceWhatManyRegionsSuffer(t *testing.T) {
 	answerTo(log).check(t, "leader_changes", "40 changes of leader in 40 regions")
 }
 
+func TestTiKVNamesTheStoreThatManyRegionsHaveLost(t *testing.T) {
+	gone, voter, winner := "", tikvRoutine(0), tikvRoutine(0)+tikvLine(90, "ERROR", "connection aborted", "[store_id=1]")
+	for region := 10; region <= 400; region += 10 {
+		gone += tikvElection(1, region, region+1, region+2, 7)
+		voter += tikvVote(100, region, region+3, region+2, 8) // The line about its pre-vote has been dropped.
+		winner += tikvElection(100, region, region+2, region+3, 8)
+	}
+	const want = "40 regions elected a new leader at 10:01:40, after store 1 had become unreachable"
+	answerTo(winner).check(t, "leader_changes unreachable", want)
+	answerAbout(map[string][]byte{"1": []byte(gone), "2": []byte(winner), "3": []byte(voter)}).check(t, "leader_changes leader_changes unreachable", want, "!handed over")
+}
+
 func TestTiKVClaimsNothingAboutPeersThatWakeUpOrAreNew(t *testing.T) {
 	woken := tikvCampaign(1, 10, 11, 6) + peerLines(1.01, 10, 11, "became follower at term 6")
 	split := peerLines(2, 20, 21, `newRaft|["last index"=5] [term=5]`) + tikvElection(2.1, 20, 21, 22, 6)

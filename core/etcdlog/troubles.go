@@ -40,6 +40,7 @@ const (
 	fileLimit
 	removedPeer
 	unknownPeer
+	removal
 	ignoredLeader
 	learnerBehind
 	slowDisk
@@ -61,6 +62,7 @@ const (
 	failedRequests
 
 	// These are of little interest beside any other finding.
+	handover
 	stoppedPeers
 	pdLeaderChanged
 	clientErrors
@@ -87,8 +89,8 @@ const (
 // description is what a finding says about a trouble.
 type description struct {
 	kind string
-	// says has {who} for those that have logged it, {peers} and {subjects} for what the lines are about, {connections} for the other
-	// ends of connections, {often} for the number of lines and their time, and {worst} for the longest duration in them.
+	// says has {who} for those that have logged it, and {often} for the number of lines and their time. The other words in braces are
+	// left out if the lines have no such value; see troubleText.
 	says string
 	advice
 }
@@ -119,7 +121,7 @@ var descriptions = map[trouble]description{
 		"`etcdctl endpoint status --cluster -w json` shows the sizes and the revision. Run `etcdctl compact REVISION`, then `etcdctl defrag` on " +
 			"one member after the other, then `etcdctl alarm disarm`. To prevent it, set `--auto-compaction-retention`, or raise `--quota-backend-bytes`.",
 		"The quota is 2 GB by default, and 8 GB is the suggested maximum: " + etcdDocs + "op-guide/maintenance/"}},
-	removedMember: {"member_removed", "{who} has been removed from the cluster, and stopped when it learned that{often}. It cannot run with its old data any more.", advice{
+	removedMember: {"member_removed", "{who} learned{often} that it has been removed from the cluster, and stopped. It cannot run with its old data any more.", advice{
 		"If it should be a member, run `etcdctl member add` against the cluster, move its old data directory away, and start it with " +
 			"`--initial-cluster-state=existing`. Otherwise, keep it from being started again.",
 		"A removed member stops by itself, and its ID is never accepted again: " + etcdDocs + "op-guide/runtime-configuration/"}},
@@ -186,8 +188,10 @@ var descriptions = map[trouble]description{
 		"Stop it. To be a member again, it needs `etcdctl member add` and an empty data directory.",
 		"A removed member stops by itself, and its ID is never accepted again: " + etcdDocs + "op-guide/runtime-configuration/"}},
 	unknownPeer: {"unknown_peer", "{who} got connections from a member that it does not know, or that took it for another one{often}. " +
-		"This passes if a member has just been added. Otherwise, the members disagree about who is in the cluster.", advice{
+		"That is harmless while it shuts down, or just after a member has been added. Otherwise, the members disagree about who is in the cluster.", advice{
 		"Compare `etcdctl member list` on each member. One may have been started with an empty data directory, or at the address of another.", replaceMember}},
+	removal:  {"member_removed", "{peers} was removed from the cluster{often}.", causeAdvice[Removed]},
+	handover: {"leader_changed", "{who} handed over its leadership{ to peers}{often}. It had been asked to, or was told to stop.", advice{}},
 	ignoredLeader: {"leader_ignored", "{who} ignored messages{ from peers}, which leads in a lower term{often}. " +
 		"It has raised its own term in elections that it did not win.", advice{
 		"Find out why it did not hear the leader before. As soon as the leader learns of the higher term, there is another election.",
@@ -199,7 +203,7 @@ var descriptions = map[trouble]description{
 	slowDisk: {"slow_disk", "", advice{
 		"Look at etcd_disk_wal_fsync_duration_seconds, and with `iostat -x 1` at what else writes to the same disk. A process that was paused " +
 			"during a write reports the same.", slowFsync}},
-	slowStore: {"slow_store", "{who} was slow with the writes and messages of raft{often}, for up to {worst}. All of its regions wait during that time.", advice{}},
+	slowStore: {"slow_store", "{who} was slow with the writes and messages of raft{often}{, up to worst}. All of its regions wait during that time.", advice{}},
 	missedTicks: {"missed_ticks", "{who} missed ticks of raft{often}: it was blocked for several seconds, by its disk or for lack of CPU.", advice{
 		"Look at the latency of the disk and at CPU throttling at that time.", slowFsync}},
 	lateHeartbeats: {"late_heartbeats", "", advice{
@@ -212,7 +216,7 @@ var descriptions = map[trouble]description{
 		"The other member is slow or cannot be reached, or the network is overloaded.", advice{
 		"Check whether that member runs and keeps up: `etcdctl endpoint status --cluster -w table`. Then look at the load of the network.",
 		"Traffic between members can be given priority over that of clients: " + etcdDocs + "tuning/"}},
-	clockDifference: {"clock_difference", "The clocks differ: {who} measured up to {worst}{ against peers}{often}. " +
+	clockDifference: {"clock_difference", "The clocks differ: {who} measured a difference{ of up to worst}{ against peers}{often}. " +
 		"Raft does not depend on clocks, but certificates, tokens and logs do. A slow network can look the same.", advice{
 		"Compare `timedatectl` or `chronyc tracking` on the machines, and let all of them follow the same time servers.", ""}},
 	unreachablePeer: {"unreachable", "", advice{
@@ -230,7 +234,7 @@ var descriptions = map[trouble]description{
 		"`etcdctl endpoint health --cluster` shows which member is down. Remove a failed member before you add its replacement.",
 		"See \"Why won't etcd accept my membership changes?\": " + etcdDocs + "faq/"}},
 	storeBusy: {"store_busy", "{who} refused requests because it was too busy{often}.", advice{}},
-	slowRequests: {"slow_requests", "Requests took too long on {who}{often}, up to {worst}.", advice{
+	slowRequests: {"slow_requests", "Requests took too long on {who}{often}{, up to worst}.", advice{
 		"The usual cause is a slow disk (etcd_disk_backend_commit_duration_seconds), the next one a lack of CPU, and then requests for very many " +
 			"keys. Reads are also slow while there is no leader.",
 		"99 % of the commits of the database should take less than 25 ms: " + etcdDocs + "faq/"}},

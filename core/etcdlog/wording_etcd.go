@@ -20,10 +20,12 @@ var zapWordings = []wording{
 	{text: "closed etcd server", fields: "name=name", kind: closed},
 	{text: "skipped leadership transfer for single ", kind: alone},
 	{text: "leadership transfer starting", fields: "peer=transferee-member-id", kind: transferring},
-	{text: "removed member", fields: "peer=removed-remote-peer-id", kind: removed, weak: true},
+	{text: "leadership transfer finished", fields: "peer=new-leader-member-id", trouble: handover},
+	{text: "removed member", fields: "peer=removed-remote-peer-id", kind: removed, trouble: removal, weak: true},
 
 	{text: "lost TCP streaming connection with remote peer", fields: "peer=remote-peer-id", kind: disconnected, trouble: unreachablePeer},
 	{text: "established TCP streaming connection with remote peer", fields: "peer=remote-peer-id", kind: connected},
+	{text: "peer became active", fields: "peer=peer-id", kind: connected},
 	{text: "failed to reach the peer URL", fields: "peer=remote-member-id", kind: unreachable, trouble: unreachablePeer},
 	{text: "prober detected unhealthy status", fields: "peer=remote-peer-id", kind: unreachable, trouble: unreachablePeer},
 	{text: "peer became inactive (message send to peer failed)", fields: "peer=peer-id", trouble: unreachablePeer},
@@ -104,6 +106,7 @@ var textWordings = []wording{
 	{text: "lost the TCP streaming connection with peer {peer} (stream {} reader)", kind: disconnected},
 	{text: "lost the TCP streaming connection with peer "},
 	{text: "established a TCP streaming connection with peer {peer}", kind: connected},
+	{text: "peer {peer} became active", kind: connected},
 	{text: "failed to read {peer} on stream {} ({error}", kind: disconnected, trouble: unreachablePeer},
 	{text: "failed to dial {peer} on stream {} ({error}", trouble: unreachablePeer},
 	{text: "failed to write {peer} on {} ({error}", trouble: unreachablePeer},
@@ -155,7 +158,7 @@ var textWordings = []wording{
 // earlyWordings begin like shorter ones of the other lists, which must not hide them.
 var earlyWordings = []wording{
 	{text: "added member {peer} [{list}] to cluster ", kind: located},
-	{text: "removed member {peer} from cluster ", kind: removed},
+	{text: "removed member {peer} from cluster ", kind: removed, trouble: removal},
 	{text: "rejected connection from \"{subject}\" ({error}", trouble: rejectedConnections},
 	{text: "failed to apply request \"{} err is {error}", trouble: failedRequests},
 }
@@ -166,7 +169,7 @@ var routineWordings = []wording{
 	{text: "trace[{}] "}, {text: "compact tree index"}, {text: "finished scheduled compaction"},
 	{text: "storing new hash"}, {text: "store.index: compact "}, {text: "triggering snapshot"}, {text: "saved snapshot", weak: true},
 	{text: "compacted Raft logs"}, {text: "compacted raft log at "}, {text: "ready to serve client requests"}, {text: "serving client traffic "},
-	{text: "serving insecure client requests"}, {text: "peer became active"}, {text: "peer {} became active"}, {text: "peer {} became inactive"},
+	{text: "serving insecure client requests"}, {text: "peer {} became inactive"},
 	{text: "set message encoder"}, {text: "closed TCP streaming connection"}, {text: "closed an existing TCP streaming connection"},
 	{text: "closed the TCP streaming connection"}, {text: "stopped TCP streaming connection"}, {text: "stopped streaming with peer"},
 	{text: "starting etcd server"}, {text: "restarting local member"}, {text: "starting local member"}, {text: "skipped leadership transfer"},
@@ -218,5 +221,15 @@ func isEtcd(line *logline.Line) bool {
 	folder, _, _ := bytes.Cut(line.Caller, []byte("/"))
 	logger, _, _ := bytes.Cut(line.Logger, []byte("/"))
 	return etcdPackages[string(folder)] || etcdPackages[string(logger)] || line.Format == logline.Standard ||
-		line.Format == logline.Capnslog && string(logger) == "raft"
+		line.Format == logline.Capnslog && string(logger) == "raft" || line.Level == logline.Fatal && isEtcdsCrash(line)
+}
+
+// isEtcdsCrash reports whether the stack or the error of a crash is etcd's.
+func isEtcdsCrash(line *logline.Line) bool {
+	for _, text := range [...][]byte{line.Message, line.Field("error")} {
+		if t, _ := understandError(text); t == logLost || t == corruption || t == damagedData || t >= removedMember && t <= cannotJoin {
+			return true
+		}
+	}
+	return bytes.HasPrefix(line.Caller, []byte("go.etcd.io/")) || bytes.Contains(line.Caller, []byte("/etcd/"))
 }

@@ -52,7 +52,7 @@ var raftWordings = []wording{
 
 	// The server of etcd 3.4 and older begins these with its ID, too.
 	{text: "starts leadership transfer from {} to {peer}", kind: transferring},
-	{text: "finished leadership transfer from "},
+	{text: "finished leadership transfer from {} to {peer}", trouble: handover},
 	{text: "failed to transfer leadership ("},
 	{text: "initialzed peer connection; fast-forwarding"},
 	{text: "initialized peer connection; fast-forwarding"},

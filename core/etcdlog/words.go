@@ -79,7 +79,7 @@ func pastTense(clause string) string {
 }
 
 // ownWords may stand where a name does. A name keeps its case at the beginning of a sentence, and these do not.
-var ownWords = []string{"the", "a", "peer", "node", "store", "in", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"}
+var ownWords = []string{"the", "a", "peer", "node", "store", "region", "in", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"}
 
 func sentencef(format string, args ...any) string {
 	text := fmt.Sprintf(format, args...)

@@ -121,6 +121,10 @@ func (r *Reader) pass(e *entry, s surroundings) {
 	if e.Format == Bare && w.tracing && e.Level == NoLevel && isTrace(e.Message) {
 		if r.holding {
 			r.held.Lines = r.place.number + r.place.lines - r.held.Number
+			if host, _, isModule := bytes.Cut(e.Message, []byte("/")); len(r.held.Caller) == 0 && isModule && bytes.Contains(host, []byte(".")) &&
+				string(host) != "go.uber.org" {
+				r.held.Caller = bytes.Clone(e.Message) // the first function that is not Go's own, or the logger's
+			}
 		}
 		return
 	}
