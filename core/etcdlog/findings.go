@@ -97,6 +97,11 @@ func (l *Logs) findings(changes []Change, listsAll bool) []Finding {
 		f.findNothing()
 	}
 	slices.SortStableFunc(f.findings, func(a, b Finding) int { return cmp.Compare(a.rank, b.rank) })
+	if i := slices.IndexFunc(f.findings, func(found Finding) bool { return found.Kind == "no_change" }); i > 0 && len(changes) == 0 {
+		if first, steady := &f.findings[0], f.findings[i]; first.rank == troubleRank && first.First >= steady.First {
+			first.Text += " The logs show no change of leader until " + l.clock.time(steady.Last) + "."
+		}
+	}
 	given := map[advice]bool{}
 	for i := range f.findings {
 		found := &f.findings[i]

@@ -23,6 +23,8 @@ type member struct {
 	sources   []*source
 	events    []*event
 	tallies   []*tally
+	// lostStores are the tallies of a store about others that it could not reach.
+	lostStores []*tally
 	// first and last are the times of its first and last line.
 	first, last int64
 	shift       int64

@@ -431,7 +431,7 @@ func leaderIsSilent(s *situation) *diagnosis {
 	}
 	if !s.logsConnections {
 		return &diagnosis{[]Cause{Killed, Frozen, Network, Disk},
-			"was not heard any more: its process had ended, it or its disk had stalled, or the network was interrupted", nil, 0}
+			"was not heard any more: its process had ended or stood still, or the network was interrupted", nil, 0}
 	}
 	f := &diagnosis{[]Cause{Disk, Frozen, Network}, "sent no heartbeats any more, although its connections stayed open: its disk or its process had stalled, or the network lost what it sent", nil, 0}
 	if !s.preVote && (s.next == nil || !s.logged(s.next.leader)) { // an election looks like a transfer then

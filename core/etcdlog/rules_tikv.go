@@ -62,20 +62,22 @@ func storeFellSilent(s *situation) *diagnosis {
 	return nil
 }
 
-// lostStore returns the lines about the one store that a member could not reach when it had no leader, or nil.
+// lostStore returns the lines about the one store that the others could not reach before a change, or nil.
 func (s *situation) lostStore() *tally {
-	if s.next == nil || s.members[s.next.won.member].store == nil {
-		return nil
-	}
 	var lost *tally
-	for _, t := range s.members[s.next.won.member].store.tallies {
-		if t.trouble != unreachableStore || t.subject == "" || t.first > s.at || t.last < s.at-3*s.timeout {
+	for _, m := range s.sorted() {
+		if m.store == nil || m == s.from || s.next == nil {
 			continue
 		}
-		if lost != nil && lost.subject != t.subject {
-			return nil
+		for _, t := range m.store.lostStores {
+			if t.first > s.at || t.last < s.at-3*s.timeout {
+				continue
+			}
+			if lost != nil && lost.subject != t.subject {
+				return nil
+			}
+			lost = t
 		}
-		lost = t
 	}
 	if lost != nil && s.from != nil && s.from.store != nil && s.from.store.name != "store "+lost.subject && s.from.last > s.at {
 		return nil

@@ -45,7 +45,9 @@ func (l *Logs) tikvClusters() []*cluster {
 		store.sortEvents()
 		(&cluster{program: tikv, timeout: tikvTimeout.Microseconds()}).add(store)
 		for _, t := range store.tallies {
-			t.member = store.id
+			if t.member = store.id; t.trouble == unreachableStore && t.subject != "" {
+				store.lostStores = append(store.lostStores, t)
+			}
 		}
 	}
 	var clusters []*cluster

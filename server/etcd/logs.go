@@ -183,7 +183,7 @@ func (l *logs) read() (*sessionpb.Recording, time.Time) {
 	logs := &etcdlog.Logs{Now: time.Now().UnixMicro()}
 	for i, s := range l.sources {
 		f := logs.File(s.name)
-		_, _ = f.Write(recent[i]) // It never fails.
+		_, _ = f.Write(recent[i][:bytes.LastIndexByte(recent[i], '\n')+1]) // It never fails. The last line may not be complete yet.
 		_ = f.Close()
 	}
 	recordings := logs.Recordings(logs.Changes())

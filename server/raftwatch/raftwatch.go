@@ -40,7 +40,7 @@ type Config struct {
 	Status  func() raft.Status
 	Storage raft.Storage
 	// Describe returns what the data of a log entry says, in a few words. Without it, the page shows only the size. It may return
-	// any bytes. It is called from any goroutine, but not from two at once.
+	// any bytes. Only Saving and Saved call it.
 	Describe func(data []byte) string
 }
 
@@ -65,6 +65,8 @@ type Watched struct {
 	remembered remembered
 	// missedSaving says that nobody watched when the last Ready began to be saved.
 	missedSaving bool
+	// undescribed says that watchers have got entries without their descriptions.
+	undescribed bool
 	// cluster has the state of this node as its events describe it, while somebody watches.
 	cluster                  event.Cluster
 	entries                  record.EntryCache
@@ -112,13 +114,16 @@ func (w *Watched) Saving(rd raft.Ready) {
 		w.remembered.load(&w.cfg)
 		if len(w.watchers) > 0 {
 			w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{
-				Store: w.rememberedState(), Reason: "raft has started",
+				Store: w.rememberedState(w.cfg.Describe), Reason: "raft has started",
 			}}})
 		}
 	}
 	if w.missedSaving = len(w.watchers) == 0; w.missedSaving {
 		w.cluster = event.Cluster{}
 		return
+	}
+	if w.undescribed {
+		w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: w.rememberedState(w.cfg.Describe)}}})
 	}
 	status := w.cfg.Status()
 	w.followMembers(&status)
@@ -132,7 +137,7 @@ func (w *Watched) Saving(rd raft.Ready) {
 	w.writes++
 	write := &sessionpb.PeerWrite{RegionId: regionID, Term: status.GetTerm(), Vote: status.GetVote(), Commit: status.GetCommit(), LastIndex: w.peer().GetLastIndex()}
 	if n := len(rd.Entries); n > 0 {
-		write.Entries, write.FirstIndex, write.LastIndex = w.describe(rd.Entries), rd.Entries[0].GetIndex(), rd.Entries[n-1].GetIndex()
+		write.Entries, write.FirstIndex, write.LastIndex = w.describe(rd.Entries, w.cfg.Describe), rd.Entries[0].GetIndex(), rd.Entries[n-1].GetIndex()
 	}
 	w.add(&sessionpb.Event{Body: &sessionpb.Event_WriteStarted{WriteStarted: &sessionpb.WriteStarted{
 		WriteId: w.writes, MustSync: true, Peers: []*sessionpb.PeerWrite{write},
@@ -152,7 +157,7 @@ func (w *Watched) Saved(rd raft.Ready) {
 	}
 	if w.missedSaving {
 		w.missedSaving = false
-		w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: w.rememberedState()}}})
+		w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: w.rememberedState(w.cfg.Describe)}}})
 	}
 	if len(w.cluster.Stores[0].Writes) > 0 {
 		w.add(&sessionpb.Event{Body: &sessionpb.Event_Synced{Synced: &sessionpb.Synced{WriteId: w.writes}}})
@@ -170,7 +175,7 @@ func (w *Watched) Saved(rd raft.Ready) {
 	if before := w.peer().GetCommit(); rd.HardState.GetCommit() > before {
 		w.add(&sessionpb.Event{Body: &sessionpb.Event_Committed{Committed: &sessionpb.Committed{RegionId: regionID, Index: rd.HardState.GetCommit(), IndexBefore: before}}})
 	}
-	for _, e := range w.describe(rd.CommittedEntries) {
+	for _, e := range w.describe(rd.CommittedEntries, w.cfg.Describe) {
 		w.applied++
 		w.add(&sessionpb.Event{Body: &sessionpb.Event_Applied{Applied: &sessionpb.Applied{RegionId: regionID, Index: e.Index, Term: e.Term, Type: e.Type, Digest: e.Digest}}})
 	}
@@ -225,7 +230,7 @@ func markOf(m *raftpb.Message) (id, incarnation uint64) {
 func (w *Watched) peer() *sessionpb.PeerState { return w.cluster.Stores[0].Peers[0] }
 
 // describe converts entries. Their data is the program's own.
-func (w *Watched) describe(entries []*raftpb.Entry) []*sessionpb.LogEntry {
+func (w *Watched) describe(entries []*raftpb.Entry, describe func([]byte) string) []*sessionpb.LogEntry {
 	converted := slices.Clone(w.entries.All(regionID, entries))
 	for i, e := range converted {
 		if e.Type == sessionpb.EntryType_ENTRY_TYPE_EMPTY {
@@ -234,8 +239,8 @@ func (w *Watched) describe(entries []*raftpb.Entry) []*sessionpb.LogEntry {
 		converted[i] = &sessionpb.LogEntry{Index: e.Index, Term: e.Term, Type: e.Type, SizeBytes: e.SizeBytes, Digest: e.Digest}
 		if e.Type == sessionpb.EntryType_ENTRY_TYPE_CONF_CHANGE {
 			converted[i].Text = describeChange(entries[i])
-		} else if w.cfg.Describe != nil {
-			converted[i].Text = printable(w.cfg.Describe(entries[i].GetData()))
+		} else if describe != nil {
+			converted[i].Text = printable(describe(entries[i].GetData()))
 		}
 	}
 	return converted

@@ -228,8 +228,14 @@ func TestAnIdleNodeIsShownWithAnyBytesInItsLog(t *testing.T) {
 	if len(p.GetEntries()) != 3 {
 		t.Fatalf("the idle node is shown as %v", p)
 	}
+	if text := p.GetEntries()[1].GetText(); text != "" {
+		t.Errorf("Describe was called outside the loop: %q", text)
+	}
+	_ = n.raft.Propose([]byte("next"))
+	n.handle(t)
+	n.check(t)
 	stored, _ := n.storage.Entries(3, 5, 1<<20)
-	for i, e := range p.Entries[1:] {
+	for i, e := range event.Peer(n.shown.Stores[0], regionID).Entries[1:3] {
 		if e.GetText() != want[string(stored[i].GetData())] {
 			t.Errorf("entry %d says %q", e.GetIndex(), e.GetText())
 		}

@@ -81,13 +81,15 @@ func (r *remembered) append(entries []*raftpb.Entry) {
 }
 
 // rememberedState describes the node. Before its first Ready, it is only known to be running. The caller holds the mutex.
-func (w *Watched) rememberedState() *sessionpb.StoreState {
+// describe is nil outside the program's loop, whose state Config.Describe may use.
+func (w *Watched) rememberedState(describe func([]byte) string) *sessionpb.StoreState {
 	r, state := &w.remembered, &sessionpb.StoreState{Id: w.cfg.ID, Up: true}
+	w.undescribed = describe == nil && w.cfg.Describe != nil && len(r.entries) > 0
 	if r.status != nil {
 		entries := slices.DeleteFunc(slices.Clone(r.entries), func(e *raftpb.Entry) bool { return e.GetIndex() < r.first })
 		state.Peers = []*sessionpb.PeerState{{
 			Region: regionOf(r.status, nil), PeerId: w.cfg.ID, Role: roles[r.status.RaftState], Leader: r.status.Lead, Term: r.term, Vote: r.vote,
-			Commit: r.commit, Applied: r.applied, FirstIndex: r.first, LastIndex: r.last, SyncedIndex: r.last, Entries: w.describe(entries),
+			Commit: r.commit, Applied: r.applied, FirstIndex: r.first, LastIndex: r.last, SyncedIndex: r.last, Entries: w.describe(entries, describe),
 		}}
 	}
 	return state

@@ -67,7 +67,7 @@ func (s served) Watch(perSecond uint32) (api.Watcher, error) {
 	v.limit(perSecond, 0)
 	v.hello = &rpcpb.WatchHello{ClusterId: clusterID, StoreId: s.w.cfg.ID, Incarnation: s.w.incarnation, Stores: s.w.addresses(), Hidden: hidden}
 	if len(s.w.cluster.Stores) == 0 {
-		s.w.cluster.SetStore(s.w.rememberedState())
+		s.w.cluster.SetStore(s.w.rememberedState(nil))
 	}
 	s.w.watchers = append(s.w.watchers, v)
 	return v, nil
