@@ -104,7 +104,7 @@ func (e *Evidence) encode() *etcdpb.Evidence {
 	return &etcdpb.Evidence{File: strings.ToValidUTF8(e.File, "\uFFFD"), Line: uint64(e.Line), Offset: uint64(e.event.offset), Text: e.line()}
 }
 
-// privateNames returns the names of members and hosts, which somebody may want to remove from a report.
+// privateNames returns the names of members, hosts and files, which somebody may want to remove from a report.
 func (l *Logs) privateNames() []string {
 	var names []string
 	for _, name := range l.names {
@@ -116,6 +116,11 @@ func (l *Logs) privateNames() []string {
 		}
 		for _, name := range s.urlNames {
 			names = append(names, name)
+		}
+	}
+	for _, f := range l.files {
+		if f.isLog() || f.isHashicorp {
+			names = append(names, plainName([]byte(f.name)))
 		}
 	}
 	return distinct(names)

@@ -285,6 +285,7 @@ func TestDaysOfCampaignsAreCountedAndNotKept(t *testing.T) {
 		var lines []string
 		for i := range rounds {
 			lines = append(lines, campaign(float64(2*i), 4)...)
+			lines = append(lines, fmt.Sprintf(`%d warn failed to publish local member to cluster through raft| "local-member-id":"$A","local-member-attributes":"{Name:$A ClientURLs"`, 2*i+1))
 			lines = append(lines, fmt.Sprintf(`%d warn prober detected unhealthy status| "remote-peer-id":"$B","error":"dial tcp: i/o timeout"`, 2*i+1))
 		}
 		a := answerTo(zap(lines...))
@@ -304,6 +305,23 @@ func TestALongCutIsNotTakenForAWrongClock(t *testing.T) {
 	answerAbout(map[string][]byte{"a": []byte(zap(lines...)), "b": []byte(zap("0 info raft.node: $B elected leader $B at term 4",
 		"118.01 info $B [logterm: 4, index: 90, vote: $B] ignored MsgPreVote from $A [logterm: 4, index: 70] at term 4: lease is not expired",
 	))}).check(t, "member_without_leader", "although $B leads the others", "!The clock")
+}
+
+func TestOnlyTroublesOfTheSameTimeAreCauses(t *testing.T) {
+	const refused = ` warn prober detected unhealthy status| "remote-peer-id":"$B","error":"connection refused"`
+	answerTo(zap(slices.Concat(
+		[]string{"0" + refused, `1 warn slow fdatasync| "took":"2s"`}, campaign(40_000, 4), campaign(40_002, 4),
+		[]string{`40003 warn rejected connection on client endpoint| "error":"x509: certificate has expired"`},
+	)...)).check(t, "no_leader certificate_expired slow_disk", "$B and $C have not answered", "!likely cause")
+}
+
+func TestAnAlarmIsOnlyDisarmedByItsOwnLine(t *testing.T) {
+	answerTo(zap(`1 warn alarm raised| "alarm":"CORRUPT"`, `9 warn alarm disarmed| "alarm":"NOSPACE"`)).check(t, "corruption", "!was disarmed")
+}
+
+func TestALoopThatHasEndedIsInThePast(t *testing.T) {
+	const start = " info starting an etcd server"
+	answerTo(zap("1"+start, "11"+start, "21"+start, "9000 info received signal; shutting down")).check(t, "restart_loop stopped", "restarted in a loop", "at 12:30:00")
 }
 
 func TestTheSameLinesTwiceCountOnce(t *testing.T) {
@@ -420,6 +438,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(tikvElection(1, 10, 11, 12, 7))
 	f.Add("raft2026/12/17 16:58:42 INFO: 1 switched to configuration voters=(1 2)&&(1) learners=(3)\n1 became leader at term 2\n")
 	f.Add("2026-12-17 16:58:43.744460 W | rafthttp: failed to read 5c1726035c5fa1ec on stream Message (EOF)\n")
+	f.Add(zap(`1 warn slow fdatasync`) + "[pod/b/etcd] " + zap("1 info raft.node: $A changed leader from ffffffffffffffff to $B at term 2"))
 	f.Add("1234567812345678901 changed leader from 2 to 1 at term 0")
 	f.Fuzz(func(t *testing.T, log string) {
 		a := answerTo(log)

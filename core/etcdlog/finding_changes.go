@@ -257,8 +257,8 @@ func (f *finder) findSingleMember(c *cluster, changes []*Change) bool {
 		return false
 	}
 	found := Finding{Kind: "single_member", Count: count, First: first, Last: won.at, Evidence: c.evidence(proof, won), rank: steadyRank, cluster: c}
-	found.Text = sentencef("%s is the only member of its cluster, so it elects itself each time it starts. It did so%s. That election is normal.",
-		m.called, f.often(count, first, won.at))
+	found.Text = sentencef("%s %s the only member of its cluster, so it elects itself each time it starts. It did so%s. That election is normal.",
+		m.called, choose(oneIf(proof.kind == answered), "seems to be", "is"), f.often(count, first, won.at))
 	if count > 1 {
 		found.rank, found.advice = restartsRank, advice{"What matters is why it started again. Look at the last lines before each start.", ""}
 	}

@@ -61,7 +61,7 @@ func (f *finder) findLeaderless(c *cluster, loss *Change, episodes []*episode) {
 	found.Text, found.Evidence = paragraph(found.Text, why), c.evidence(append(lines, e.begin, e.campaign)...)
 	switch cause := f.blocker(c, e); {
 	case cause == 0:
-		found.Text = paragraph(found.Text, f.slowDiskDuring(e.begin.at, e.last.at))
+		found.Text = paragraph(found.Text, f.slowDiskDuring(c, e.begin.at, e.last.at))
 	case leader != nil || e.stop != nil && e.stop.kind == crashed || cause == wrongCluster && !c.hasNoMajority():
 		found.rank = restartsRank // The cause is the news.
 	case causeWords[cause] != "":
@@ -212,8 +212,9 @@ func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event)
 
 func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) ([2]string, *event) {
 	from, to := e.last.at-10*c.timeout, e.last.at+c.timeout
-	for _, line := range slices.Backward(since(peer.events, from)) {
-		if line.kind == refused && line.peer == e.member.id && line.at <= to && line.behind() != "" {
+	before := peer.events[:len(peer.events)-len(since(peer.events, to+1))]
+	for _, line := range slices.Backward(since(before, from)) {
+		if line.kind == refused && line.peer == e.member.id && line.behind() != "" {
 			return [2]string{"refuses its vote, because it has a newer log", "refuse their votes, because they have newer logs"}, line
 		}
 	}
@@ -225,9 +226,8 @@ func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) (
 			"refuses its vote, so it has a newer log or term, or has voted for another", "refuse their votes, so they have a newer log or term, or have voted for another",
 		}, answer
 	}
-	for _, line := range slices.Backward(since(peer.events, e.begin.at-60*c.timeout)) {
+	for _, line := range slices.Backward(since(before, e.begin.at-60*c.timeout)) {
 		switch {
-		case line.at > to:
 		case line.kind == ignored && line.peer == e.member.id && line.at >= from:
 			return [2]string{"gets the requests, but still hears a leader", "get the requests, but still hear a leader"}, line
 		case line.kind == crashed:
@@ -235,7 +235,7 @@ func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) (
 		case line.kind == signaled:
 			return [2]string{"was told to stop", "were told to stop"}, line
 		}
-		if line.at <= to && (line.kind < missing || line.kind == started) {
+		if line.kind < missing || line.kind == started {
 			break
 		}
 	}
@@ -263,7 +263,7 @@ func (f *finder) failureWith(e *episode, peer uint64) *tally {
 	var best *tally
 	for _, t := range e.member.tallies {
 		isTLS := t.trouble == certificateExpired || t.trouble >= certificateUntrusted && t.trouble <= notTLS
-		if t.peer != peer || t.trouble != unreachablePeer && t.trouble != wrongCluster && !isTLS || t.last < e.begin.at-10*timeout || t.first > end {
+		if t.peer != peer || t.trouble != unreachablePeer && t.trouble != wrongCluster && !isTLS || t.sampleIn(e.begin.at-10*timeout, end) == nil {
 			continue
 		}
 		if best == nil || t.isClearerThan(best) {
@@ -293,12 +293,15 @@ func (t *tally) isClearerThan(other *tally) bool {
 func (f *finder) blocker(c *cluster, e *episode) trouble {
 	for t := logLost; t <= notTLS; t++ {
 		total := f.totals[troubleKey{t, c.program == tikv}]
-		if total == nil || total.last < e.begin.at-60*c.timeout || t == noSpace || t == corruption || t == noLeader || t == leaderMissing || t == killed {
+		if total == nil || t == noSpace || t == corruption || t == noLeader || t == leaderMissing || t == killed {
 			continue
 		}
-		// Certificates may be those of clients.
-		if t <= certificateExpired || slices.ContainsFunc(total.tallies, func(t *tally) bool { return t.peer != 0 }) {
-			return t
+		for i, tally := range total.tallies {
+			sample := tally.sampleIn(e.begin.at-60*c.timeout, e.last.at+10*c.timeout)
+			// Certificates may be those of clients.
+			if sample != nil && total.writers[i].mayBeIn(c) && (t < certificateExpired || tally.peer != 0 || strings.Contains(sample.text, "on peer endpoint")) {
+				return t
+			}
 		}
 	}
 	return 0

@@ -50,7 +50,10 @@ func (f *finder) findRestarts(m *member) {
 	isMixed := m.anonymous && len(m.sources) == 0 // The starts may be those of several members.
 	if len(loop) >= loopStartsMin && !isMixed && loop[len(loop)-1].start.at-loop[0].start.at > second {
 		f.addLoop(m, loop)
-		return
+		for i, r := range loop {
+			f.told[r.start] = true
+			f.told[r.end] = f.told[r.end] || r.end != nil && (i+1 < len(loop) || r.end.at-r.start.at < loopPauseMax)
+		}
 	}
 	var stops, silent []*event
 	for i, r := range runs {
@@ -103,7 +106,7 @@ func (f *finder) addLoop(m *member, loop []run) {
 		switch {
 		case r.end == nil && i+1 < len(loop):
 			silent++
-		case r.end == nil:
+		case r.end == nil || r.end.at-r.start.at >= loopPauseMax && i+1 == len(loop):
 		case r.end.kind == signaled:
 			signals, end = signals+1, r.end
 		default:
@@ -120,7 +123,11 @@ func (f *finder) addLoop(m *member, loop []run) {
 		Kind: "restart_loop", Count: len(loop), First: first.at, Last: last.at, Evidence: m.cluster.evidence(first, end, last), rank: restartsRank,
 		advice: m.cluster.program.adviceFor(Killed), cluster: m.cluster,
 	}
-	found.Text = sentencef("%s restarts in a loop: it started%s.", m.called, f.often(len(loop), first.at, last.at))
+	verb := "restarts"
+	if m.last-last.at > loopPauseMax {
+		verb, found.rank = "restarted", stopRank
+	}
+	found.Text = sentencef("%s %s in a loop: it started%s.", m.called, verb, f.often(len(loop), first.at, last.at))
 	if slices.ContainsFunc(m.tallies, func(t *tally) bool { return t.trouble == removedMember && t.last > first.at }) {
 		ends, crashes = nil, len(loop) // It stops by itself.
 	}

@@ -86,9 +86,9 @@ func (f *finder) findTroubles() {
 			found.Members = append(found.Members, m.name)
 		}
 		if key.trouble == noLeader {
-			found.Text = paragraph(found.Text, cmp.Or(f.slowDiskDuring(t.first, t.last), "These lines do not show why."))
+			found.Text = paragraph(found.Text, cmp.Or(f.slowDiskDuring(t.members[0].cluster, t.first, t.last), "These lines do not show why."))
 		}
-		if key.trouble == crash && f.slowDiskDuring(t.last, t.last) != "" {
+		if key.trouble == crash && f.particulars(crash, t) != "" {
 			found.advice = descriptions[slowDisk].advice
 		}
 		found.Evidence, found.Regions = t.evidence(), t.regions()
@@ -159,9 +159,12 @@ func (f *finder) troubleRank(key troubleKey, t *total) rank {
 }
 
 // disarmed returns the lines that have ended an alarm, or nil.
-func (f *finder) disarmed(key troubleKey, t *total) *total {
-	if end := f.totals[troubleKey{trouble: alarmDisarmed}]; end != nil && end.last >= t.last && (key.trouble == noSpace || key.trouble == corruption) {
-		return end
+func (f *finder) disarmed(key troubleKey, t *total) *tally {
+	alarm := map[trouble]string{noSpace: "NOSPACE", corruption: "CORRUPT"}[key.trouble]
+	for _, end := range cmp.Or(f.totals[troubleKey{trouble: alarmDisarmed}], &total{}).tallies {
+		if alarm != "" && end.subject == alarm && end.last >= t.last {
+			return end
+		}
 	}
 	return nil
 }
@@ -253,7 +256,7 @@ func (f *finder) particulars(trouble trouble, t *total) string {
 			return sentencef("%s differs from several others, so it is probably the one.", odd[0].called)
 		}
 	case crash:
-		return f.slowDiskDuring(t.last, t.last)
+		return f.slowDiskDuring(t.members[0].cluster, t.last, t.last)
 	}
 	return ""
 }
@@ -267,12 +270,14 @@ func (t *total) worstAfter(words string) string {
 }
 
 // slowDiskDuring is a sentence about slow syncs that may explain why there was no leader at a time, or is empty.
-func (f *finder) slowDiskDuring(first, last int64) string {
-	t := f.totals[troubleKey{trouble: slowDisk}]
-	if t == nil || t.first > last+t.worst.took.Microseconds() || t.last < first-10*second {
-		return ""
+func (f *finder) slowDiskDuring(c *cluster, first, last int64) string {
+	t := cmp.Or(f.totals[troubleKey{trouble: slowDisk}], &total{})
+	for i, tally := range t.tallies {
+		if e := tally.sampleIn(first-10*second, last); e != nil && t.writers[i].mayBeIn(c) {
+			return "A likely cause is the disk of " + t.writers[i].called + ", whose syncs were slow at that time."
+		}
 	}
-	return "A likely cause is the disk of " + t.who() + ", whose syncs took up to " + rounded(t.worst.took) + "."
+	return ""
 }
 
 // againstTimeout compares a wait with the election timeout.

@@ -36,6 +36,11 @@ type member struct {
 // hasLog reports whether any line is known to be the member's.
 func (m *member) hasLog() bool { return len(m.events) > 0 || len(m.sources) > 0 }
 
+// mayBeIn reports whether a member is in a cluster, or no line says in which one it is.
+func (m *member) mayBeIn(c *cluster) bool {
+	return m.cluster == c || m.anonymous || len(c.members) == 1 && c.sorted()[0].anonymous
+}
+
 // covers notes that all lines of a source are the member's.
 func (m *member) covers(s *source) {
 	m.first, m.last, m.sources = min(cmp.Or(m.first, s.first), s.first), max(m.last, s.newest), append(m.sources, s)
@@ -131,7 +136,17 @@ func (l *Logs) etcdMembers() *roster {
 	for _, id := range slices.Sorted(maps.Keys(l.names)) {
 		known["name "+l.names[id]] = id
 	}
-	r := &roster{}
+	r, taken, unused := &roster{}, map[uint64]bool{}, uint64(0) // Members without an ID get the highest ones that no line has.
+	for _, s := range sources {
+		taken[s.member] = true
+		s.eachEvent(func(e *event) {
+			e.eachID(func(id uint64) {
+				if id>>32 == 1<<32-1 {
+					taken[id] = true
+				}
+			})
+		})
+	}
 	for _, s := range sources {
 		// writer has written what does not say so itself.
 		writer := func() *member {
@@ -144,7 +159,9 @@ func (l *Logs) etcdMembers() *roster {
 				key = "name " + s.name
 			}
 			if known[key] == 0 {
-				known[key] = ^uint64(len(r.order))
+				for unused--; taken[unused]; unused-- {
+				}
+				known[key] = unused
 				r.get(known[key]).anonymous = true
 			}
 			if m := r.get(known[key]); !s.mixed && s.name != "" {
@@ -288,7 +305,7 @@ func fragments(r *roster, root func(uint64) uint64) []uint64 {
 	const votersMax = 7
 	complete := map[uint64]bool{}
 	for _, m := range r.order {
-		if m.anonymous || slices.ContainsFunc(m.events, func(e *event) bool { return e.kind == configured || e.kind == alone }) {
+		if m.anonymous || slices.ContainsFunc(m.events, func(e *event) bool { return e.kind == configured || e.kind == alone || e.kind == requested }) {
 			complete[root(m.id)] = true
 		}
 	}
@@ -353,20 +370,21 @@ func (m *member) described(noun string, writers int) string {
 	return "the " + noun + " in " + plainName([]byte(m.sources[0].file.name))
 }
 
+// eachMentioned visits the members that the lines of one mention, among them itself.
 func (m *member) eachMentioned(visit func(id uint64)) {
 	for _, e := range m.events {
-		if e.peer != 0 {
-			visit(e.peer)
-		}
-		if e.kind == found && e.before != 0 {
-			visit(e.before)
-		}
-		if e.config != nil {
-			for _, id := range e.config.voters {
-				if id != 0 {
-					visit(id)
-				}
-			}
+		e.eachID(visit)
+	}
+}
+
+func (e *event) eachID(visit func(id uint64)) {
+	ids := []uint64{e.member, e.peer, e.before * uint64(oneIf(e.kind == found))}
+	if e.config != nil {
+		ids = append(ids, e.config.voters...)
+	}
+	for _, id := range ids {
+		if id != 0 {
+			visit(id)
 		}
 	}
 }

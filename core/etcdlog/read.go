@@ -38,7 +38,7 @@ type File struct {
 	logs    *Logs
 	name    string
 	reader  *logline.Reader
-	sources map[string]*source // by origin
+	sources map[sourceKey]*source
 	ordered []*source
 	current *source
 	fact    fact
@@ -67,7 +67,7 @@ var ErrNoLines = errors.New("it goes on without a line of etcd or TiKV")
 
 // File begins a file. The name is only used to say where a line is.
 func (l *Logs) File(name string) *File {
-	f := &File{logs: l, name: name, sources: map[string]*source{}}
+	f := &File{logs: l, name: name, sources: map[sourceKey]*source{}}
 	f.reader = logline.NewReader(l.Now, f.line)
 	l.files = append(l.files, f)
 	return f
@@ -113,15 +113,16 @@ func (f *File) line(line *logline.Line) {
 	if f.isCode {
 		return
 	}
-	s := f.current
-	if s == nil || s.origin != string(line.Origin) {
-		s = f.sources[string(line.Origin)]
+	s, known := f.current, understand(line, &f.fact)
+	if isTiKV := f.fact.program == tikv; s == nil || s.origin != string(line.Origin) || s.isTiKV != isTiKV {
+		s = f.sources[sourceKey{string(line.Origin), isTiKV}]
 	}
-	known := understand(line, &f.fact)
 	certain := known && (!f.fact.weak || len(f.fact.values[peerSlot]) >= etcdIDDigits) || f.fact.program == tikv || isEtcd(line)
 	// Many lines have nothing but their format to show whose they are.
 	likely := s != nil && s.certain && line.Format == s.format && hasFields(line.Format)
-	if !known && !certain && !likely && line.Level != logline.Fatal {
+	// A crash ends the whole process. Without an origin, one in klog's format is probably that of another.
+	isCrash := line.Level == logline.Fatal && (line.Format != logline.Glog || len(line.Origin) > 0 || s != nil && s.format == logline.Glog)
+	if !known && !certain && !likely && !isCrash {
 		f.isHashicorp = f.isHashicorp || f.lines < hashicorpLinesMax && isHashicorp(line)
 		return
 	}

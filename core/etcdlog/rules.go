@@ -199,7 +199,8 @@ func hasEnded(s *situation) *diagnosis {
 	if gone != nil && gone.failure == endedInOrder || !isEndLogged && (gone == nil || gone.failure != endedAbruptly) {
 		f.causes, f.reason = []Cause{Stopped, Killed}, "had ended, and no log shows how: it was told to stop, or its process was killed"
 	}
-	if f.causes[0] == Killed && !s.logsConnections && len(s.members) > 1 && sign != nil && sign.kind != crashed { // The line about a signal may be filtered out.
+	// The line about a signal may have been filtered out, or the log cut before it.
+	if f.causes[0] == Killed && (sign == nil && gone.failure == otherFailure || sign != nil && sign.kind != crashed && !s.logsConnections && len(s.members) > 1) {
 		f.causes, f.reason = []Cause{Killed, Stopped}, "had ended, and no line shows how: its process was killed, or it was told to stop"
 	}
 	if sign == nil && gone.failure == wasReset && !s.refusedConnections(s.from.id) {

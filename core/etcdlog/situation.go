@@ -35,8 +35,12 @@ func (s *situation) isSeenLater() bool {
 	if s.next == nil {
 		return false
 	}
-	if s.from != nil && s.noticed != nil && s.old.term != 0 && s.next.term > s.old.term+1 && !slices.ContainsFunc(s.sorted(), func(m *member) bool {
-		return m.hasLog() && m.first <= s.noticed.at && m.last >= s.next.at-s.timeout/10 && !m.hasGap(s.noticed.at, s.next.at)
+	begin := s.next.at - s.timeout
+	if s.noticed != nil {
+		begin = s.noticed.at
+	}
+	if s.from != nil && s.old.term != 0 && s.next.term > s.old.term+1 && !slices.ContainsFunc(s.sorted(), func(m *member) bool {
+		return m.hasLog() && m.first <= begin && m.last >= s.next.at-s.timeout/10 && !m.hasGap(begin, s.next.at)
 	}) {
 		return true // There may have been another leader in between.
 	}
@@ -51,6 +55,9 @@ func (s *situation) isSeenLater() bool {
 		return true // The votes may have waited in the network, too.
 	}
 	for _, e := range s.since(s.events, s.next.at-2*s.timeout) {
+		if e.member == s.old.leader && s.first(steppedDown) != nil {
+			continue // It has been cut off, and gets old requests.
+		}
 		if e.at <= s.at && e.term == s.next.term && !e.preVote && (e.kind == granted || e.kind == refused || e.isVote() || e.kind == becameCandidate && !s.restarted(e.member)) {
 			return false
 		}
@@ -229,7 +236,7 @@ func (s *situation) observed() bool {
 
 // restarted reports whether a member has started again since the old leader was elected.
 func (s *situation) restarted(id uint64) bool {
-	return slices.ContainsFunc(s.since(s.members[id].events, s.old.at), func(e *event) bool { return e.kind == restored && e.at <= s.at })
+	return slices.ContainsFunc(s.since(s.members[id].events, s.old.at), func(e *event) bool { return (e.kind == restored || e.kind == started) && e.at <= s.at })
 }
 
 // disconnected returns the line that reports that all connections to a member had ended and not come back at a time, or nil.

@@ -55,6 +55,12 @@ type source struct {
 	lastFailure failure
 }
 
+// sourceKey keeps the lines of TiKV apart from those of PD, also if nothing around them does.
+type sourceKey struct {
+	origin string
+	isTiKV bool
+}
+
 // partsMax is how many logs may follow each other in a file without anything that tells them apart.
 const partsMax = 32
 
@@ -71,11 +77,11 @@ func (s *source) restarted(line *logline.Line) *source {
 }
 
 func (f *File) newSource(line *logline.Line, before *source) *source {
-	s := &source{file: f, origin: string(line.Origin), host: printable(string(line.Host)), before: before}
+	s := &source{file: f, origin: string(line.Origin), host: printable(string(line.Host)), before: before, isTiKV: f.fact.program == tikv}
 	if before != nil {
 		s.part, s.certain, s.format = before.part+1, before.certain, before.format
 	}
-	f.sources[s.origin] = s
+	f.sources[sourceKey{s.origin, s.isTiKV}] = s
 	f.ordered = append(f.ordered, s)
 	f.logs.kept += 3*eventBytes + int64(2*len(s.origin))
 	return s
@@ -84,7 +90,6 @@ func (f *File) newSource(line *logline.Line, before *source) *source {
 // read keeps what matters of a line. f has no wording if the line's is not known.
 func (s *source) read(line *logline.Line, f *fact) {
 	s.lines++
-	s.isTiKV = s.isTiKV || f.program == tikv
 	s.info = s.info || line.Level == logline.Info || line.Level == logline.Debug || f.wording != nil && f.kind > 0 && f.kind < missing
 	// raft's own logger has whole seconds. A finer time around it may only repeat those, or the time of the line before.
 	line.Coarse = line.Coarse || line.Format == logline.Standard && (line.At%second == 0 || line.At == s.last)
@@ -111,7 +116,7 @@ func (s *source) read(line *logline.Line, f *fact) {
 	}
 	e.member, e.peer, e.took = f.id(memberSlot), f.id(peerSlot), f.duration(tookSlot)
 	renamed := s.learn(&e, f)
-	if f.trouble != 0 {
+	if f.trouble != 0 && line.Level != logline.Debug { // At that level, etcd logs each request as it does a slow one.
 		s.count(&e, line, f)
 	}
 	if e.kind > missing && e.kind <= launched || e.kind != 0 && e.kind < missing && e.member != 0 {

@@ -64,15 +64,20 @@ func (e *event) isLandmark() bool {
 // member stands for the others. It returns how many bytes that has saved.
 func (s *stream) thin(margin int) (saved int64) {
 	begin, end := len(s.events)-s.plain+margin, len(s.events)-margin
-	last := map[uint64]*event{}
+	type key struct {
+		member uint64
+		isName bool
+	}
+	keyOf := func(e *event) key { return key{e.member, e.kind == named} }
+	last := map[key]*event{}
 	for _, e := range s.events[begin:end] {
-		if old := last[e.member]; old != nil {
+		if old := last[keyOf(e)]; old != nil {
 			e.campaigns, e.thinned = e.campaigns+old.campaigns, true
 			saved += old.size()
 		}
-		last[e.member] = e
+		last[keyOf(e)] = e
 	}
-	kept := slices.DeleteFunc(s.events[begin:end], func(e *event) bool { return last[e.member] != e })
+	kept := slices.DeleteFunc(s.events[begin:end], func(e *event) bool { return last[keyOf(e)] != e })
 	s.events = slices.Delete(s.events, begin+len(kept), end)
 	if s.plain = 2*margin + len(kept); len(kept) > margin/2 {
 		s.plain = margin // Each has another member, so trying again would save nothing.

@@ -34,6 +34,20 @@ const talliesMax = 500
 
 func (t *tally) samples() []*event { return slices.Compact([]*event{t.earliest, t.worst, t.latest}) }
 
+// sampleIn returns the worst of the kept lines from a period. If none is, but the lines are so frequent that some must be, it returns
+// the worst of all. Otherwise, it returns nil.
+func (t *tally) sampleIn(from, to int64) *event {
+	for _, e := range [...]*event{t.worst, t.latest, t.earliest} {
+		if e.at >= from && e.at-e.took.Microseconds() <= to {
+			return e
+		}
+	}
+	if t.first <= to && t.last >= from && (t.last-t.first)/int64(t.count) <= min(to-from, 10*second) {
+		return t.worst
+	}
+	return nil
+}
+
 // count adds a line about a trouble to its tally.
 func (s *source) count(e *event, line *logline.Line, f *fact) {
 	key := tallyKey{trouble: f.trouble, member: e.member, peer: e.peer}

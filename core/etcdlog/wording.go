@@ -77,7 +77,7 @@ type fact struct {
 
 // setField sets a value that the message does not have.
 func (f *fact) setField(p part, value []byte) {
-	if f.values[p.slot] == nil {
+	if len(f.values[p.slot]) == 0 && value != nil {
 		f.values[p.slot], f.isField[p.slot] = value, true
 	}
 }
@@ -114,11 +114,11 @@ func newTable(lists ...[]wording) table {
 	return t
 }
 
-// firstWord ends before a space, a bracket or a parenthesis, because a value may follow those at once.
+// firstWord ends before a space, a bracket, a parenthesis or a colon, because a value may follow those at once.
 func firstWord(text []byte) []byte {
 	const bytesMax = 24
 	for i := 1; i < min(len(text), bytesMax); i++ {
-		if c := text[i]; c == ' ' || c == '(' || c == '[' {
+		if c := text[i]; c == ' ' || c == '(' || c == '[' || c == ':' {
 			return text[:i]
 		}
 	}
@@ -197,14 +197,16 @@ func number(text []byte) uint64 {
 	return value
 }
 
-// numbers reads all decimal numbers of a list.
+// numbers reads the decimal IDs of a list.
 func numbers(list []byte) []uint64 {
 	var all []uint64
 	for text := range bytes.FieldsFuncSeq(list, func(r rune) bool { return r < '0' || r > '9' }) {
 		if len(all) == membersMax {
 			break
 		}
-		all = append(all, number(text))
+		if n := number(text); n != 0 {
+			all = append(all, n)
+		}
 	}
 	return all
 }

@@ -33,6 +33,8 @@ var zapWordings = []wording{
 	{text: "failed to get cluster response", fields: "subject=address", trouble: unreachablePeer},
 	{text: "failed hash kv request", fields: "subject=remote-peer-endpoint", trouble: unreachablePeer},
 	{text: "prober found high clock drift", fields: "peer=remote-peer-id,took=clock-drift", trouble: clockDifference},
+	{text: "dropped internal Raft message since receiving", fields: "peer=from", trouble: droppedMessages},
+	{text: "dropped Raft message since receiving", fields: "peer=from", trouble: droppedMessages},
 	{text: "dropped internal Raft message since ", fields: "peer=remote-peer-id,vote=remote-peer-active", trouble: droppedMessages},
 	{text: "dropped Raft message since ", fields: "peer=remote-peer-id,vote=remote-peer-active", trouble: droppedMessages},
 	{text: "rejected connection", fields: "subject=remote-addr", trouble: rejectedConnections},
@@ -60,7 +62,7 @@ var zapWordings = []wording{
 
 	{text: "message exceeded backend quota; raising alarm", trouble: noSpace},
 	{text: "alarm raised", fields: "error=alarm", trouble: otherWarnings},
-	{text: "alarm disarmed", trouble: alarmDisarmed},
+	{text: "alarm disarmed", fields: "subject=alarm", trouble: alarmDisarmed},
 	{text: "found different hash values from remote peer", trouble: corruption},
 	{text: "found hash mismatch", trouble: corruption},
 	{text: "Detected compaction hash mismatch", trouble: corruption},

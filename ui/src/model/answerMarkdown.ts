@@ -36,7 +36,7 @@ function list(items: readonly string[], hasLinks: boolean): string {
 
 /** GitHub finds mentions, issues and addresses even after a backslash, so a word that may mean something becomes code. */
 function words(text: string): string {
-  const isMarkup = /[\\`*[\]<>@#&|~$]|(?<![a-z\d])_|_(?![a-z\d])|:\/\/|www\.|:[a-z+-][\w-]*:|gh-\d/i;
+  const isMarkup = /[\\`*[\]<>@#&|~$]|(?<![a-z\d])_|_(?![a-z\d])|:\/\/|www\.|:[a-z+-][\w-]*:|(?<!\d):\d+:|gh-\d/i;
   const beginsList = /^([-+]+|\d+[.)])$/;
   return text.replace(/\S+/g, (word, at: number) => (isMarkup.test(word) || (at === 0 && beginsList.test(word)) ? code(word) : word));
 }

@@ -26,6 +26,8 @@ it.each([
     "lookup db on 10.96.0.10:53, db:2380, web-1:8080, ip-10-0-1-5",
     "lookup address 1 on address 2:53, address 1:2380, address 3:8080, address 4",
   ],
+  ["main.acme.com:2380 Etcd1.Acme.rs:2380 etcd_one:12380 etcd.10.0.0.1", "address 1:2380 address 2:2380 address 3:12380 etcd.address 4"],
+  ["dial tcp storage.acme:7000: refused at server.go:2380", "dial tcp address 1:7000: refused at server.go:2380"],
   ["ann@acme.com /home/ann/x C:\\Users\\Ann Lee\\x /Users/ann", "address 1 /home/user 1/x C:\\Users\\user 2\\x /Users/user 1"],
 ])("replaces what identifies somebody in %s", (text, want) => {
   expect(new Anonymizer(names).text(text)).toBe(want);

@@ -1,13 +1,16 @@
 /** Replaces names and addresses in text from logs. The same thing gets the same placeholder everywhere, so the text still makes sense. */
 import { isTrustedLink } from "../../model/adviceText";
 
-const ipv4 = String.raw`(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?!\d)`;
+const ipv4 = String.raw`(?<!\d|\d\.)(?:\d{1,3}\.){3}\d{1,3}(?!\d)`;
+const hostWithPort = String.raw`(?<![\w.@-])[a-z][\w.-]*:(?:\d?23(?:77|79|80)|201[68]\d)\b|(?<=\bdial tcp )[a-z][\w.-]*:\d+`;
 /** What may be an address, or the folder of a user. #candidate decides. */
 const candidates = [
   String.raw`\b[a-z][a-z\d+]{0,15}:\/\/(?:\[[\w:.%]*\]|[^\s"'\x60,;[\]()<>\\])+(?<![.:])`,
   String.raw`[/\\](?:home|Users)[/\\]+[^\s/\\"'\x60]+(?: [^\s/\\"'\x60]+(?=[/\\]))?`,
   String.raw`\[[\da-f]*:[\da-f.]*:[\da-f:.]*(?:%[\w.-]+)?\]`,
   String.raw`(?<![\w.])(?:[\da-f]{1,4}|(?=::))(?::[\da-f]{0,4}){2,8}(?:\.\d+){0,3}(?:%[\w-]+)?(?<!\w:)(?!\w)`,
+  // Whatever is before a port of etcd, PD or TiKV, or is dialled, is a host, however it looks.
+  hostWithPort,
   String.raw`(?<![\w-])(?:[\w.+-]{1,64}@)?[\w-]+(?:\.[\w-]+)+`,
   // A host without a domain.
   String.raw`(?<![\w-])[a-z][a-z\d-]*(?=:(?:23(?:77|79|80)|201[68]\d|6?443)\b)`,
@@ -69,6 +72,8 @@ export class Anonymizer {
     if (url) return isTrustedLink(text) || /^[A-Z_]+$/.test(url[1]) ? text : this.#host(url[1] || text) + (url.at(2) ?? "");
     const home = /^([/\\]\w+[/\\]+)(.*)/.exec(text);
     if (home) return home[1] + this.#placeholder("user", home[2]);
+    const dialled = /^([a-z][\w.-]*)(:\d+)$/i.exec(text);
+    if (dialled) return /^[A-Z]+$|\.(go|rs)$/.test(dialled[1]) && !/\..*\./.test(dialled[1]) ? text : this.#host(dialled[1]) + dialled[2];
     if (text.includes(":")) return /[\da-f]::|::[\da-f]|(:.*){7}/i.test(text) ? this.#host(text) : null;
     // Advice has words such as HOST where the user has to fill something in.
     if (!text.includes(".")) return /^[A-Z]+$/.test(text) ? text : this.#host(text);
