@@ -113,9 +113,8 @@ func (c *cluster) prepare() {
 				c.removals = append(c.removals, t)
 			}
 		}
-		c.events = append(c.events, m.events...)
 	}
-	slices.SortStableFunc(c.events, byTime)
+	c.events = mergeEvents(c.byName)
 	for _, e := range c.events {
 		if e.kind == slowSync {
 			c.slowSyncs = append(c.slowSyncs, e)
@@ -124,6 +123,23 @@ func (c *cluster) prepare() {
 		}
 	}
 	c.histories = c.leaderships()
+}
+
+// mergeEvents returns the events of members in order of time, and else in that of the members.
+func mergeEvents(members []*member) []*event {
+	if len(members) == 1 {
+		return members[0].events
+	}
+	a, b := mergeEvents(members[:len(members)/2]), mergeEvents(members[len(members)/2:])
+	merged := make([]*event, 0, len(a)+len(b))
+	for len(a) > 0 && len(b) > 0 {
+		if b[0].at < a[0].at {
+			merged, b = append(merged, b[0]), b[1:]
+		} else {
+			merged, a = append(merged, a[0]), a[1:]
+		}
+	}
+	return append(append(merged, a...), b...)
 }
 
 // move corrects the times of a member whose clock is off.

@@ -80,9 +80,12 @@ func (l *Logs) Changes() []Change {
 			}
 		}
 	}
-	slices.SortStableFunc(changes, func(a, b Change) int {
+	inOrder := func(a, b Change) int {
 		return cmp.Or(oneIf(a.next == nil)-oneIf(b.next == nil), cmp.Compare(a.At, b.At))
-	})
+	}
+	if !slices.IsSortedFunc(changes, inOrder) {
+		slices.SortStableFunc(changes, inOrder)
+	}
 	return changes
 }
 

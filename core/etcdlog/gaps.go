@@ -213,6 +213,9 @@ func (c *cluster) markGaps() {
 		}
 	}
 	for _, m := range c.members {
+		if len(m.gaps) == 0 {
+			continue
+		}
 		slices.SortFunc(m.gaps, func(a, b *event) int { return cmp.Compare(a.at, b.at) })
 		m.events = append(m.events, m.gaps...)
 		slices.SortStableFunc(m.events, func(a, b *event) int { return cmp.Compare(a.at, b.at) })

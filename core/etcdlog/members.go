@@ -252,6 +252,9 @@ func (l *Logs) etcdClusters() []*cluster {
 	for _, m := range slices.Clone(r.order) {
 		if !m.anonymous {
 			m.eachMentioned(func(other uint64) {
+				if other == m.id {
+					return
+				}
 				if a, b := root(m.id), root(r.get(other).id); a != b {
 					groups[b] = a
 				}
@@ -378,12 +381,13 @@ func (m *member) eachMentioned(visit func(id uint64)) {
 }
 
 func (e *event) eachID(visit func(id uint64)) {
-	ids := []uint64{e.member, e.peer, e.before * uint64(oneIf(e.kind == found))}
-	if e.config != nil {
-		ids = append(ids, e.config.voters...)
-	}
-	for _, id := range ids {
+	for _, id := range [...]uint64{e.member, e.peer, e.before * uint64(oneIf(e.kind == found))} {
 		if id != 0 {
+			visit(id)
+		}
+	}
+	for i := 0; e.config != nil && i < len(e.config.voters); i++ {
+		if id := e.config.voters[i]; id != 0 {
 			visit(id)
 		}
 	}

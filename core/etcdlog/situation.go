@@ -1,7 +1,6 @@
 package etcdlog
 
 import (
-	"cmp"
 	"slices"
 )
 
@@ -18,6 +17,7 @@ type situation struct {
 	noticed *event
 	// reaction is what the old leader wrote from shortly before noticed on, until it followed the next leader.
 	reaction []*event
+	windows  []window
 	near     []*member
 }
 
@@ -162,8 +162,21 @@ func (s *situation) majorityStopped() int64 {
 
 // since returns the events from a time on.
 func since(events []*event, at int64) []*event {
-	i, _ := slices.BinarySearchFunc(events, at, func(e *event, at int64) int { return cmp.Compare(e.at, at) })
+	i, end := 0, len(events) // This is the inner loop of all rules, so it calls no function.
+	for i < end {
+		if middle := (i + end) / 2; events[middle].at < at {
+			i = middle + 1
+		} else {
+			end = middle
+		}
+	}
 	return events[i:]
+}
+
+// window is the part of a list of events that is near a change. of is where the list begins.
+type window struct {
+	of     **event
+	events []*event
 }
 
 // So many events before and after a change may explain it. The time for a change must not grow with the logs.
@@ -171,11 +184,20 @@ const earlierMax, laterMax = 3000, 300
 
 // since returns the events from a time on, as far as they are near the change.
 func (s *situation) since(events []*event, at int64) []*event {
+	if len(events) == 0 {
+		return nil
+	}
+	for _, w := range s.windows {
+		if w.of == &events[0] {
+			return since(w.events, at)
+		}
+	}
 	change, earlier := len(events)-len(since(events, s.at+1)), earlierMax
 	if s.old != nil && s.at-s.old.at < 2*s.timeout {
 		earlier = laterMax
 	}
-	return since(events[max(change-earlier, 0):min(change+laterMax, len(events))], at)
+	s.windows = append(s.windows, window{&events[0], events[max(change-earlier, 0):min(change+laterMax, len(events))]})
+	return s.since(events, at)
 }
 
 // sorted returns the members that a change may be about: all, unless the logs know more than a cluster has at one time.

@@ -3,7 +3,6 @@ package etcdlog
 import (
 	"bytes"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -217,9 +216,10 @@ func (f *fact) id(s slot) uint64 {
 	if f.program == tikv || len(text) == 0 {
 		return number(text)
 	}
-	value, err := strconv.ParseUint(string(text[:digits(text, true)]), 16, 64)
-	if err != nil {
-		return 0
+	const digitsMax = 16
+	value, length := uint64(0), digits(text, true)
+	for _, c := range text[:length*oneIf(length <= digitsMax)] {
+		value = value<<4 | uint64(c&15+9*(c>>6))
 	}
 	return value
 }
@@ -232,13 +232,12 @@ func (f *fact) duration(s slot) time.Duration {
 	if len(text) == 0 || len(text) > 40 {
 		return 0
 	}
-	unit := ""
+	var buffer [42]byte
+	written := append(buffer[:0], text...)
 	if last := text[len(text)-1]; last >= '0' && last <= '9' {
-		if unit = "s"; f.program == tikv {
-			unit = "ms"
-		}
+		written = append(written, choose(oneIf(f.program == tikv), "ms", "s")...)
 	}
-	d, _ := time.ParseDuration(string(text) + unit)
+	d, _ := time.ParseDuration(string(written))
 	return d.Abs()
 }
 

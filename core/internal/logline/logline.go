@@ -78,6 +78,7 @@ type Line struct {
 	syntax syntax
 	// taken has the positions in fields at which the values end that Line has on its own.
 	taken [roles]int32
+	index index
 }
 
 // syntax is how fields are written.
@@ -113,6 +114,18 @@ func (l *Line) written(yield func(field) bool) {
 
 // Field returns the value of a field without quotes and escapes, or nil. Numbers, lists and objects are as they were written.
 func (l *Line) Field(name string) []byte {
+	if x := &l.index; x.count > 0 && x.count <= indexMax {
+		for i, length := range x.keyLength[:x.count] {
+			if int(length) != len(name) {
+				continue
+			}
+			f, end := nextMember(l.fields, int(x.begins[i]))
+			if end > 0 && string(f.key[1:len(f.key)-1]) == name && !slices.Contains(l.taken[:], int32(end)) {
+				return unquote(f.value)
+			}
+		}
+		return nil
+	}
 	for f := range l.written {
 		if string(unquote(f.key)) == name {
 			return unquote(f.value)

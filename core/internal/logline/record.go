@@ -1,6 +1,10 @@
 package logline
 
-import "bytes"
+import (
+	"bytes"
+	"math"
+	"slices"
+)
 
 // role is what a key of an object, a label or a column of a table stands for.
 type role uint8
@@ -87,6 +91,26 @@ type record struct {
 	// last is the field in which the text ends, and scanned is how much of the text has been looked at.
 	last    field
 	scanned int
+	index   index
+}
+
+// index says where the members of an object begin, so that one can be found without reading those before it again.
+type index struct {
+	// count is 0 if there is no index, and more than it has room for if it is of no use.
+	count     uint8
+	begins    [indexMax]uint16
+	keyLength [indexMax]uint8
+}
+
+const indexMax = 16
+
+func (x *index) add(key []byte, begin int) {
+	if x.count >= indexMax || begin > math.MaxUint16 || len(key) > math.MaxUint8 || slices.Contains(key, '\\') {
+		x.count = indexMax + 1
+		return
+	}
+	x.begins[x.count], x.keyLength[x.count] = uint16(begin), uint8(len(key))
+	x.count++
 }
 
 func (o *record) add(f field, key []byte, end int) {
@@ -114,6 +138,7 @@ func (o *record) readObject(text []byte) ending {
 		f, end := nextMember(text, o.end)
 		switch {
 		case end > 0:
+			o.index.add(f.key[1:len(f.key)-1], o.end)
 			o.add(f, f.key[1:len(f.key)-1], end)
 		case f.key != nil:
 			o.last, o.scanned = f, len(text)
@@ -301,7 +326,7 @@ func (r *Reader) passRecord(o *record, syntax syntax, text []byte, ending ending
 	e := &r.entries[s.depth]
 	*e = entry{Line: Line{
 		Format: JSON, Level: levelOf(unquote(o.values[levelRole])), Logger: unquote(o.values[loggerRole]), Caller: unquote(o.values[callerRole]),
-		Cut: ending != closed || s.cut && syntax == pairs, fields: text[:o.end], syntax: syntax, taken: o.taken,
+		Cut: ending != closed || s.cut && syntax == pairs, fields: text[:o.end], syntax: syntax, taken: o.taken, index: o.index,
 	}, time: r.value(unquote(o.values[timeRole]))}
 	if syntax == pairs {
 		e.Format = Logfmt

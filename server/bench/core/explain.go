@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"runtime"
@@ -23,7 +24,7 @@ func printLogs(rounds int) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("\n%-66s %12s %14s %8s\n", "explaining logs, on one core", "median", "", "target")
+	fmt.Printf("\n%-66s %12s %14s %8s\n", "explaining logs, on one core", "median", "share of raw", "target")
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for _, c := range []struct {
 		what   string
@@ -33,6 +34,7 @@ func printLogs(rounds int) error {
 		{"etcd's JSON", busy, 100},
 		{"the text of etcd 3.4", text, 100},
 		{"a member that campaigns in vain", campaigns(20_000), 100},
+		{"nothing but 15,000 changes of leader", changes(15_000), 100},
 		{"TiKV, 2,000 regions that campaign in vain", regionLog(2000, 30), 100},
 		{"in journalctl's lines", wrap(busy, func(line string) string { return "Dec 17 16:52:11 node-1 etcd[812]: " + line }), 30},
 		{"in Docker's json-file", wrap(busy, func(line string) string {
@@ -46,13 +48,27 @@ func printLogs(rounds int) error {
 		})...), 30},
 	} {
 		seconds, _ := explainTimes(rounds, c.log)
-		fmt.Printf("%-66s %12.0f %14s %8d\n", c.what+" (MB/s)", float64(len(c.log))/1e6/seconds[0], "", c.target)
+		speed := float64(len(c.log)) / 1e6 / seconds[0]
+		fmt.Printf("%-66s %12.0f %14.2f %8d\n", c.what+" (MB/s)", speed, speed/validationSpeed(rounds, busy), c.target)
 	}
 	seconds, kept := explainTimes(rounds, campaigns(10_000), campaigns(100_000), changes(1500), changes(15_000))
 	fmt.Printf("%-66s %12.1f %14s %8s\n", "time for ten times the lines (ratio)", seconds[1]/seconds[0], "", "12")
 	fmt.Printf("%-66s %12.1f %14s %8s\n", "time for ten times the changes of leader, 15,000 (ratio)", seconds[3]/seconds[2], "", "12")
 	fmt.Printf("%-66s %12.1f %14s %8s\n", "memory for ten times the lines, with the same findings (ratio)", kept[1]/kept[0], "", "")
 	return nil
+}
+
+// validationSpeed returns at how many MB/s encoding/json checks the lines of a log, without reading any value.
+func validationSpeed(rounds int, log []byte) float64 {
+	var speeds []float64
+	for range max(rounds, 1) {
+		began := time.Now()
+		for line := range bytes.Lines(log) {
+			json.Valid(line)
+		}
+		speeds = append(speeds, float64(len(log))/1e6/time.Since(began).Seconds())
+	}
+	return median(speeds)
 }
 
 // explainTimes explains logs in turns. It returns for each the median of the seconds, and the most memory that its answer kept.
