@@ -7,6 +7,7 @@
 package etcdlog
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -46,6 +47,8 @@ type File struct {
 	lines, overlong int
 	// foreign is how many bytes have been read since the last line of etcd or TiKV.
 	foreign int64
+	// keptAt is where the line before begins if it was a landmark, or 0.
+	keptAt int64
 	// isCode is set for source code, which may quote lines but is no log.
 	isCode, isHashicorp bool
 }
@@ -53,17 +56,19 @@ type File struct {
 const (
 	// foreignBytesMax limits how much may follow each other that is no log, so that a file of zeros ends soon however large it is. A
 	// shorter line counts as lineBytesMin, because it takes as long.
-	foreignBytesMax = 512 << 20
+	foreignBytesMax = 256 << 20
 	lineBytesMin    = 32
-	// keptBytesMax limits the memory for the lines that matter. Each takes about eventBytes besides its text.
-	keptBytesMax = 512 << 20
-	eventBytes   = 220
+	// keptBytesMax limits the memory for the lines that matter. Each takes about eventBytes besides its text. What one has beyond
+	// longLineBytes counts as well, although it is not kept, so that the limit also bounds the time.
+	keptBytesMax  = 256 << 20
+	eventBytes    = 170
+	longLineBytes = 8 << 10
 	// membersMax is how many members a line can list.
 	membersMax = 32
 )
 
 // ErrNoLines is wrapped by the error of a file that is no log for too long. Other files can still be read.
-var ErrNoLines = errors.New("it goes on without a line of etcd or TiKV")
+var ErrNoLines = errors.New("it goes on without a line of etcd")
 
 // File begins a file. The name is only used to say where a line is.
 func (l *Logs) File(name string) *File {
@@ -78,7 +83,7 @@ func (f *File) Write(p []byte) (int, error) {
 	if f.reader == nil {
 		return 0, errors.New("it has been closed")
 	}
-	f.foreign += int64(len(p))
+	f.foreign += int64(max(len(p), lineBytesMin*max(bytes.Count(p, []byte("\n")), bytes.Count(p, []byte("\r")))))
 	_, _ = f.reader.Write(p) // It never fails.
 	switch {
 	case f.foreign > foreignBytesMax:
@@ -109,7 +114,9 @@ func (f *File) line(line *logline.Line) {
 		f.isCode = true
 	}
 	f.lines++
-	f.foreign += int64(max(lineBytesMin-len(line.Message), 0))
+	if f.keptAt > 0 {
+		f.logs.kept, f.keptAt = f.logs.kept+max(line.Offset-f.keptAt-longLineBytes, 0), 0
+	}
 	if f.isCode {
 		return
 	}

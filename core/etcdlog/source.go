@@ -280,7 +280,7 @@ func (s *source) keep(e event, line *logline.Line, f *fact) {
 		if to = s.peers[key]; to == nil {
 			to = &stream{}
 			s.peers = put(s.peers, key, to)
-			s.file.logs.kept += 4 * eventBytes // with its cluster
+			s.file.logs.kept += 2 * eventBytes // with its cluster
 		}
 	} else if f.program == tikv {
 		e.member = 0

@@ -29,7 +29,7 @@ func (s *source) add(to *stream, e *event) {
 	to.events = append(to.events, e)
 	s.file.logs.kept += e.size()
 	if to.plain++; e.isLandmark() {
-		to.plain = 0
+		to.plain, s.file.keptAt = 0, e.offset
 	}
 	margin := marginEvents
 	if to != &s.own {

@@ -213,12 +213,11 @@ func TestLogsShowAnElectionMessageByMessage(t *testing.T) {
 	c.Kill(first)
 	second := c.AwaitLeader(first)
 	p.awaitLeader(second)
-	granted := slices.ContainsFunc(p.arrived, func(m *sessionpb.Message) bool {
-		return m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_VOTE_RESPONSE && !m.GetReject() && m.GetToStore() == p.peer(second.Name).GetPeerId()
+	p.await("a vote for the new leader has arrived", func() bool {
+		return slices.ContainsFunc(p.arrived, func(m *sessionpb.Message) bool {
+			return m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_VOTE_RESPONSE && !m.GetReject() && m.GetToStore() == p.peer(second.Name).GetPeerId()
+		})
 	})
-	if !granted {
-		t.Errorf("%s leads, but no vote for it has arrived: %v", second.Name, p.arrived)
-	}
 	p.awaitExplanation(first, second, "killed")
 	if e := p.explained[0]; len(e.Evidence) == 0 || len(e.Advice) == 0 || e.Evidence[0].GetFile() == "" || strings.Contains(e.String(), "tail -n") {
 		t.Errorf("the explanation has no evidence from the logs: %v", e)
