@@ -88,7 +88,7 @@ const noSuccessor = "The logs do not show another leader after that."
 func (c *Change) lossSentence(opening string) string {
 	switch {
 	case c.cluster.hasNoMajority() && c.Region == 0:
-		return "When the logs end, there is no leader. " + sentencef("%s, the last one, %s.", c.calledFrom(), c.Reason)
+		return "When the logs end, there is no leader. " + sentencef("%s, the last leader, %s.", c.calledFrom(), c.Reason)
 	case c.Reason == unknownReason:
 		return paragraph(sentencef("%s%s lost its leadership, for a reason that is not in these lines.", opening, c.calledFrom()), noSuccessor)
 	}

@@ -412,10 +412,3 @@ func (t *total) evidence() []Evidence {
 	slices.SortStableFunc(evidence, func(a, b Evidence) int { return cmp.Compare(a.At, b.At) })
 	return evidence
 }
-
-func oneIf(condition bool) int {
-	if condition {
-		return 1
-	}
-	return 0
-}

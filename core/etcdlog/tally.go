@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"raftplay/core/internal/logline"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
 // tallyKey is what lines must have in common to be counted together.
@@ -158,5 +159,5 @@ func shortened(text string, bytesMax int) string {
 	if len(text) <= bytesMax {
 		return text
 	}
-	return strings.ToValidUTF8(text[:bytesMax], "") + "…"
+	return raftcmdpb.Cut(text, bytesMax) + "…"
 }
