@@ -107,15 +107,20 @@
           playing={session.playing}
           speedPpm={session.speedPpm}
           pointsAt={lessonFocus.pointsAt}
+          named={lessonFocus.named}
           notes={lessonFocus.notes}
           trace={sharedSelection.trace}
           showsKeys={lessonFocus.panels?.has("keys")}
         />
         <Beside onchoose={choose} />
+        {#if sharedSelection.opened > 0}<LazyComponent wanted load={() => import("./view/inside/InsideStore.svelte")} />{/if}
         {#if session.condition.kind === "loading"}
           <p class="loading" role="status">{session.words.starting}</p>
         {/if}
       </div>
+      {#if lessonFocus.panels?.has("logs")}
+        <div class="logs"><LazyComponent wanted load={() => import("./view/logs/LogsPanel.svelte")} /></div>
+      {/if}
       {#if hidden}
         <p class="hidden-note muted">{hidden}.</p>
       {:else if lessonFocus.shows("commands")}<CommandPanel bind:this={controls.commandPanel} brief={opening} />{/if}

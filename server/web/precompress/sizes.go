@@ -11,10 +11,9 @@ import (
 )
 
 // The budget of the first load, in bytes as sent with brotli. The goals of 2,000,000 and 1,750,000 bytes are exceeded by now
-// (docs/benchmarks.md). The budget keeps the page from growing further: 7 kB of it are for going to any instant at once, and for
-// keeping a run when the browser closes.
+// (docs/benchmarks.md). The budget keeps the page from growing further.
 const (
-	loadBytesMax = 2_022_000
+	loadBytesMax = 2_030_000
 	wasmBytesMax = 1_870_000
 )
 

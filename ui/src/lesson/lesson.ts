@@ -110,11 +110,14 @@ export type Part =
   | { readonly kind: "answer" }
   | { readonly kind: "panel"; readonly panel: PanelName };
 
-export const panelNames = ["timeline", "events", "checks", "details", "keys", "clients"] as const;
+/** Something in the picture that a step's text names. */
+export type Named = Extract<Part, { kind: "store" | "entry" }> | { readonly kind: "value"; readonly text: string };
+
+export const panelNames = ["timeline", "events", "checks", "details", "keys", "clients", "logs", "inside", "stage"] as const;
 export type PanelName = (typeof panelNames)[number];
 
 export interface Panel {
   readonly name: PanelName;
-  /** Of the details: the store they are about. */
+  /** Of the details and the inside: the store they are about. */
   readonly storeId: number;
 }

@@ -5,7 +5,10 @@ export type Selection =
   | { readonly kind: "message"; readonly id: number }
   /** Both directions between two stores; a is the smaller id. */
   | { readonly kind: "link"; readonly a: number; readonly b: number }
+  /** storeId 0: on all stores. */
   | { readonly kind: "entry"; readonly storeId: number; readonly regionId: number; readonly index: number }
+  /** A value, wherever it is: at a store, in an entry or with the client. It can only be pointed at. */
+  | { readonly kind: "value"; readonly text: string }
   | { readonly kind: "event"; readonly seq: number }
   | { readonly kind: "operation"; readonly id: number };
 
@@ -30,6 +33,8 @@ export function isSameSelection(a: Selection, b: Selection): boolean {
       return b.kind === "link" && a.a === b.a && a.b === b.b;
     case "entry":
       return b.kind === "entry" && a.storeId === b.storeId && a.regionId === b.regionId && a.index === b.index;
+    case "value":
+      return b.kind === "value" && a.text === b.text;
     case "event":
       return b.kind === "event" && a.seq === b.seq;
     case "operation":

@@ -232,6 +232,8 @@ class Learn {
     lessonFocus.panels = panels;
     lessonFocus.typed = player?.step.typed ?? "";
     lessonFocus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
+    const picture = steps.flatMap((s) => s.shows).findLast((p) => p.name === "inside" || p.name === "stage");
+    if (!player?.wandered) sharedSelection.opened = picture?.name === "inside" ? picture.storeId || 1 : 0;
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);
     if (details && !player?.wandered) sharedSelection.select({ kind: "store", id: details.storeId });
   }

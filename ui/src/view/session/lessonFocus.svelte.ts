@@ -1,11 +1,13 @@
 /** What a lesson shows of the page. Outside lessons, everything is shown and nothing is dimmed. */
-import type { PanelName, Part } from "../../lesson/lesson";
+import type { Named, PanelName, Part } from "../../lesson/lesson";
 
 class LessonFocus {
   /** null: all panels. */
   panels = $state.raw<ReadonlySet<PanelName | "commands"> | null>(null);
   /** The parts of the stage that are not dimmed; empty: all of them. */
   pointsAt = $state.raw<readonly Part[]>([]);
+  /** The stores, entries and values that the step's text names. They are in the picture, and never dimmed. */
+  named = $state.raw<readonly Named[]>([]);
   /** What is written next to stores. */
   notes = $state.raw<ReadonlyMap<number, string>>(new Map());
   /** Whose device runs each store of a class's cluster; empty: none is shown. */

@@ -158,6 +158,7 @@ class Session {
     this.notice = this.#stopOpening = null;
     this.#skipped = lessonFocus.typed = "";
     reference.shown = "none";
+    sharedSelection.opened = 0;
     closeDialogs();
     announcer.clear();
     this.forgetRun();
@@ -549,6 +550,7 @@ class Session {
     this.runNumber++;
     this.#steppedFrom = Infinity;
     this.#regionChosen = 0;
+    if (!this.activity.guided) sharedSelection.opened = 0;
     sharedSelection.select({ kind: "none" });
     sharedSelection.hover({ kind: "none" });
   }

@@ -7,6 +7,8 @@ class SharedSelection {
 
   /** What the details of the selection show. */
   details = $state<"properties" | "why" | "quorum">("properties");
+  /** The store whose inside takes the place of the stage; 0: none. */
+  opened = $state(0);
   trace = $state.raw<Trace | null>(null);
 
   select(selection: Selection): void {

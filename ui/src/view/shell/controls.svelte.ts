@@ -9,6 +9,7 @@ import { reference } from "../session/reference.svelte";
 import { session } from "../session/session.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { dialogs } from "../session/dialogs.svelte";
+import { toggleLogs } from "../timeline/activeTab.svelte";
 import type { MenuItem } from "../widgets/Menu.svelte";
 import { keyAction } from "./keyboardShortcuts";
 
@@ -80,6 +81,8 @@ export function onkeydown(event: KeyboardEvent): void {
     message: () => steps && session.nextMessage(),
     store: () => store && selectOnStage({ kind: "store", id: storeId }),
     region: () => session.showNextRegion(),
+    logs: () => !session.activity.guided && toggleLogs(),
+    inside: () => (sharedSelection.opened = sharedSelection.opened ? 0 : storeId || (session.region?.leader?.storeId ?? session.cluster.stores[0]?.id ?? 0)),
     command: () => controls.commandPanel?.focus(),
     crash: () => store && session.can(Capability.CRASH_STORES) && session.act((store.up ? crashStore : restartStore)(storeId)),
     partition: () => session.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),

@@ -8,6 +8,8 @@ type KeyAction =
   | { readonly kind: "message" }
   | { readonly kind: "store"; readonly id: number }
   | { readonly kind: "region" }
+  | { readonly kind: "logs" }
+  | { readonly kind: "inside" }
   | { readonly kind: "command" }
   | { readonly kind: "crash" }
   | { readonly kind: "partition" }
@@ -22,6 +24,8 @@ export const shortcutHelp: readonly { readonly keys: readonly string[]; readonly
   { keys: ["M"], does: "Run until a message is delivered or lost" },
   { keys: ["1", "…", "9"], does: "Select a store" },
   { keys: ["R"], does: "Show the next region" },
+  { keys: ["L"], does: "Show or hide the logs of all stores" },
+  { keys: ["I"], does: "Look inside the selected store, or close it" },
   { keys: ["C"], does: "Type a command" },
   { keys: ["K"], does: "Crash or restart the selected store" },
   { keys: ["P"], does: "Create a partition: draw a line between the stores, or select them" },
@@ -56,6 +60,10 @@ export function keyAction(event: KeyboardEvent, keysOff: boolean): KeyAction | n
       return { kind: "tick" };
     case "m":
       return { kind: "message" };
+    case "l":
+      return { kind: "logs" };
+    case "i":
+      return { kind: "inside" };
     case "r":
       return { kind: "region" };
     case "c":

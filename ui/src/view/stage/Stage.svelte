@@ -6,7 +6,7 @@
   import { tick } from "svelte";
   import type { Action } from "../../model/actions/builders";
   import type { HasCapability } from "../../model/actions/capabilities";
-  import type { Part } from "../../lesson/lesson";
+  import type { Named, Part } from "../../lesson/lesson";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import type { History } from "../../model/history/history";
   import { resolveSelection } from "../../model/history/resolveSelection";
@@ -65,6 +65,8 @@
     history?: History | null;
     /** The parts that a lesson is about; everything else is dimmed. Empty: nothing is dimmed. */
     pointsAt?: readonly Part[];
+    /** What the lesson's text names. It is shown, and not dimmed. */
+    named?: readonly Named[];
     /** What is written next to stores. */
     notes?: ReadonlyMap<number, string>;
     /** What an explanation is about; everything else is dimmed. */
@@ -93,6 +95,7 @@
     speedPpm = 0,
     history = null,
     pointsAt = [],
+    named = [],
     notes,
     trace = null,
     showsKeys = false,
@@ -100,7 +103,7 @@
   }: Props = $props();
 
   const id = $props.id();
-  const focus = $derived(stageFocus(pointsAt, trace));
+  const focus = $derived(stageFocus(pointsAt.length > 0 ? [...pointsAt, ...named.filter((n) => n.kind !== "value")] : [], trace));
 
   // Size and layout. Larger text enlarges the whole drawing.
   let element: HTMLDivElement | undefined = $state();

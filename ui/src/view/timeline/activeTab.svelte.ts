@@ -1,6 +1,6 @@
 import { preferences } from "../session/preferences.svelte";
 
-export type TimelineTab = "messages" | "clients" | "metrics";
+export type TimelineTab = "logs" | "messages" | "clients" | "metrics";
 
 /** The selected tab, which other views can change. */
 export const activeTab = $state<{ shown: TimelineTab }>({ shown: "messages" });
@@ -9,4 +9,9 @@ export const activeTab = $state<{ shown: TimelineTab }>({ shown: "messages" });
 export function showChart(tab: TimelineTab): void {
   activeTab.shown = tab;
   preferences.setPanel("charts", true);
+}
+
+export function toggleLogs(): void {
+  if (activeTab.shown === "logs" && preferences.panels.charts) preferences.setPanel("charts", false);
+  else showChart("logs");
 }

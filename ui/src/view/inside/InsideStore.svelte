@@ -1,0 +1,1 @@
+<!-- The inside of the opened store, in the place of the stage. -->
