@@ -10,6 +10,7 @@
   import type { Action } from "../../model/actions/builders";
   import { formatSeconds } from "../../model/format";
   import { listRegions } from "../../model/regions";
+  import { lessonFocus } from "../session/lessonFocus.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -67,7 +68,7 @@
         nowMicros={comparison.nowMicros}
         selection={sharedSelection.selected.kind === "store" ? sharedSelection.selected : { kind: "none" }}
         onselect={(selection) => selection.kind === "store" && sharedSelection.select(selection)}
-        hovered={sharedSelection.hovered.kind === "store" ? sharedSelection.hovered : { kind: "none" }}
+        hovered={["store", "link", "entry", "value"].includes(sharedSelection.hovered.kind) ? sharedSelection.hovered : { kind: "none" }}
         onhover={(selection) => selection.kind !== "message" && sharedSelection.hover(selection)}
         reducedMotion={preferences.reducedMotion}
         can={(capability) => !inLesson && session.can(capability)}
@@ -75,6 +76,9 @@
         onchoose={(item) => (item.action ? act(item.action) : onchoose(item))}
         playing={session.playing}
         speedPpm={session.speedPpm}
+        pointsAt={lessonFocus.pointsAt}
+        named={lessonFocus.named}
+        showsKeys={lessonFocus.panels?.has("keys")}
         canExplain={false}
       />
     </div>

@@ -12,15 +12,16 @@
     onchoose: (index: number) => void;
     /** The answers are names, in small boxes without letters. */
     brief?: boolean;
+    linked?: boolean | "neutral";
   }
 
-  const { answers, chosen, disabled, results, onchoose, brief = false }: Props = $props();
+  const { answers, chosen, disabled, results, onchoose, brief = false, linked = false }: Props = $props();
 </script>
 
 <div role="group" class:brief aria-label="Answers">
   {#each answers as { index, text }, at (index)}
     <button class="answer" type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
-      {#if !brief}<span class="letter" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton /></span>
+      {#if !brief}<span class="letter" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
       {#each results as votes, round}
         {@const total = votes.reduce((sum, n) => sum + n, 0)}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">

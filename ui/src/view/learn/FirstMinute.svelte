@@ -38,8 +38,8 @@
 </script>
 
 <div class="opening">
-  <h1 aria-live="polite"><LessonText text={headline} /></h1>
-  {#if guessing && !learn.player?.running}<p>{touch ? "Tap one of them." : "Click one of them, or press its number."}</p>{:else if feedback}<p><LessonText text={feedback} /></p>{/if}
+  <h1 aria-live="polite"><LessonText text={headline} linked /></h1>
+  {#if guessing && !learn.player?.running}<p>{touch ? "Tap one of them." : "Click one of them, or press its number."}</p>{:else if feedback}<p><LessonText text={feedback} linked /></p>{/if}
   {#if learn.player?.atEnd}
     <div class="doors">
       <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>Why does that work?</button>

@@ -5,6 +5,7 @@
   import { untrack } from "svelte";
   import type { Answer, Question } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
+  import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { session } from "../session/session.svelte";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
@@ -26,6 +27,9 @@
   /** The lesson, if its author has dropped it on this page. */
   const own = $derived(learn.file && !follows ? learn.player?.lesson : undefined);
   const waitsForAnswer = $derived(!!step?.question && !!learn.player && learn.player.answer < 0);
+  /** Otherwise, the look of the answers would show which of them name something that exists. */
+  const namedInAnswers = $derived(step?.question ? namedIn(step.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
+  const answersExist = $derived(namedInAnswers.every((thing) => lookOf(thing, session.cluster, session.regionId)));
 
   function shuffle({ text, answers }: Question): readonly { answer: Answer; index: number }[] {
     let state = [...text].reduce((hash, c) => (Math.imul(hash, 31) + c.charCodeAt(0)) | 0, 7) >>> 0;
@@ -68,16 +72,17 @@
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">The cluster is starting…</p>{/if}
     {:else}
       {#if learn.player.stepIndex === 0}<p class="promise"><LessonText text={learn.player.lesson.promise} /></p>{/if}
-      <p class="text"><LessonText text={step.text} /></p>
+      <p class="text"><LessonText text={step.text} linked /></p>
 
       {#if step.question}
         <section class="question" aria-label="Prediction">
-          <h3><LessonText text={step.question.text} inline /></h3>
+          <h3><LessonText text={step.question.text} inline linked /></h3>
           <AnswerList
             answers={answers.map(({ answer, index }) => ({ index, text: answer.text }))}
             chosen={(follows ? classVote?.chosen : learn.player.answer) ?? -1}
             disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && learn.player?.answer !== index))}
             results={classVote?.results ?? []}
+            linked={!waitsForAnswer || (answersExist && "neutral")}
             onchoose={(index) => learn.choose(index)}
           />
           {#if waitsForAnswer && follows}
@@ -87,7 +92,7 @@
           {:else if waitsForAnswer}
             <button class="as-link" type="button" disabled={learn.starting} onclick={() => learn.player?.choose(step.question!.answers.length)}>I don’t know</button>
           {:else}
-            <p class="feedback" role="status" {@attach showToClass}><LessonText text={(chosen ?? right)?.feedback ?? ""} /></p>
+            <p class="feedback" role="status" {@attach showToClass}><LessonText text={(chosen ?? right)?.feedback ?? ""} linked /></p>
           {/if}
         </section>
       {/if}
@@ -97,7 +102,7 @@
           {#if learn.player.solved}
             <p class="done" role="status">Solved{learn.player.actions > 0 ? ` with ${learn.player.actions} ${learn.player.actions === 1 ? "command" : "commands"}` : ""}.</p>
           {:else}
-            {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} /></p>{/each}
+            {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} linked /></p>{/each}
             {#if learn.player.actions === 0}<p class="muted">Type a command below the stage, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
             <div class="help">
               <button class="btn icon" type="button" aria-label={session.playing ? "Pause" : "Play"} onclick={() => learn.togglePlay()}>

@@ -1,8 +1,10 @@
 <!-- A lesson's text, which is Markdown. -->
 <script lang="ts">
   import { linkAddress } from "../../lesson/lessonAddress";
-  import { parseBlocks, parseInline, type RichNode } from "../../lesson/richText";
+  import { linkedWords, linkMentions, nameOf, type LinkedNode } from "../../lesson/mentions";
+  import { parseBlocks, parseInline } from "../../lesson/richText";
   import LessonImage from "./LessonImage.svelte";
+  import LinkedWord from "./LinkedWord.svelte";
   import { learn } from "./learn.svelte";
 
   interface Props {
@@ -11,22 +13,36 @@
     inline?: boolean;
     /** The text is on a button, which can have no links. */
     onButton?: boolean;
+    /** Stores, entries and values are linked to the picture. neutral: without the colours of roles and terms. */
+    linked?: boolean | "neutral";
   }
-  const { text, inline = false, onButton = false }: Props = $props();
+  const { text, inline = false, onButton = false, linked = false }: Props = $props();
 
   const references = $derived(learn.player?.lesson.references);
-  const tree = $derived.by(() => {
+  const parsed = $derived.by(() => {
     if (inline) return parseInline(text, references);
     // The caller has the element for the first paragraph.
     const [first = "", ...others] = parseBlocks(text, references);
     return [...(typeof first !== "string" && first.tag === "p" ? first.children : [first]), ...others];
   });
+  const tree: readonly LinkedNode[] = $derived(linked ? linkMentions(parsed, learn.written) : parsed);
+
+  /** Tab stops once at each thing, and only at the first few, so that the way on stays near. */
+  const tabStopsMax = 4;
+  const tabStops = $derived.by(() => {
+    const words = linkedWords(tree);
+    const names = words.map(({ things }) => nameOf(things[0]));
+    return words.filter((_, at) => names.indexOf(names[at]) === at).slice(0, tabStopsMax);
+  });
 </script>
 
-{#snippet show(nodes: readonly RichNode[])}
+{#snippet show(nodes: readonly LinkedNode[])}
   {#each nodes as node, at (at)}
     {#if typeof node === "string"}
       {node}
+    {:else if "things" in node}
+      {@const tabindex = onButton ? undefined : tabStops.includes(node) ? 0 : -1}
+      {#key nameOf(node.things[0])}<LinkedWord text={node.text} thing={node.things[0]} {tabindex} neutral={linked === "neutral"} />{/key}
     {:else if node.tag === "img"}
       <LessonImage src={node.attributes.src ?? ""} alt={node.children.join("")} title={node.attributes.title} />
     {:else if node.tag === "a"}
@@ -67,6 +83,11 @@
     font-size: 0.92em;
     overflow-wrap: anywhere;
     white-space: pre-wrap;
+  }
+
+  code:has(:global([data-mention])) {
+    padding: 0;
+    font-size: 1em;
   }
 
   em {

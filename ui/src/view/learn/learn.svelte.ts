@@ -1,10 +1,10 @@
 /** The lesson that is open, and the list of all lessons. */
 import { lessonsFolder, parseCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
+import type { Written } from "../../lesson/mentions";
 import { parseLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
-import { isClientRequest } from "../../lesson/script";
-import type { PanelName } from "../../lesson/lesson";
+import { namedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
 import { lessonRoute, type Route } from "../../model/route";
 import { isStaticSite, loadAdvice } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison";
@@ -80,6 +80,13 @@ class Learn {
   /** The first lesson that is not finished. */
   readonly nextUnfinished = $derived(this.items.find((i) => !this.progress.finished.includes(i.name)));
 
+  readonly #lesson = $derived(this.current?.player.lesson);
+  readonly #writtenInLesson = $derived(this.#lesson ? writtenInLesson(this.#lesson) : []);
+  /** As text, which stays equal while the run goes on. */
+  readonly #writtenInRun = $derived(JSON.stringify(writtenInRun(session.cluster)));
+  /** The values that the lesson's words can name. */
+  readonly written = $derived([...this.#writtenInLesson, ...(JSON.parse(this.#writtenInRun) as Written[])]);
+
   /** Its fields are plain: reading it here makes a view follow them. */
   get player(): LessonPlayer | undefined {
     return this.current?.player;
@@ -96,7 +103,7 @@ class Learn {
     signal.addEventListener("abort", () => {
       this.player?.stop();
       Object.assign(this, { current: null, name: "", file: null, images: undefined });
-      Object.assign(lessonFocus, { panels: null, pointsAt: [] });
+      Object.assign(lessonFocus, { panels: null, pointsAt: [], named: [] });
       this.#remember({});
     });
     this.#updateFocus();
@@ -218,18 +225,12 @@ class Learn {
 
   #shownStep: object | null = null;
 
-  /** Shows the panels that the lesson has introduced so far. */
+  /** Shows the panels that the lesson has introduced so far, and what its words name. */
   #updateFocus(): void {
     const player = this.current?.player;
     const steps = player?.lesson.steps.slice(0, player.stepIndex + 1) ?? [];
-    const panels = new Set<PanelName | "commands">();
-    for (const { shows, script, scene, task, typed } of steps) {
-      for (const { name } of shows) panels.add(name);
-      if (task || typed || [...script, ...(scene?.script ?? [])].some(isClientRequest)) panels.add("commands");
-    }
-    // The first minute shows the command line only for a command and its answer.
-    if (this.opening && !steps.slice(-2).some((s) => s.typed)) panels.clear();
-    lessonFocus.panels = panels;
+    lessonFocus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
+    lessonFocus.named = player ? namedAt(player.lesson, player, this.written) : [];
     lessonFocus.typed = player?.step.typed ?? "";
     lessonFocus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     const picture = steps.flatMap((s) => s.shows).findLast((p) => p.name === "inside" || p.name === "stage");

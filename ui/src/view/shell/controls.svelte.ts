@@ -82,7 +82,10 @@ export function onkeydown(event: KeyboardEvent): void {
     store: () => store && selectOnStage({ kind: "store", id: storeId }),
     region: () => session.showNextRegion(),
     logs: () => !session.activity.guided && toggleLogs(),
-    inside: () => (sharedSelection.opened = sharedSelection.opened ? 0 : storeId || (session.region?.leader?.storeId ?? session.cluster.stores[0]?.id ?? 0)),
+    inside: () =>
+      (sharedSelection.opened = sharedSelection.opened
+        ? 0
+        : storeId || (session.region?.leader?.storeId ?? session.cluster.stores[0]?.id ?? 0)),
     command: () => controls.commandPanel?.focus(),
     crash: () => store && session.can(Capability.CRASH_STORES) && session.act((store.up ? crashStore : restartStore)(storeId)),
     partition: () => session.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),

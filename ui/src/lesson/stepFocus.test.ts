@@ -1,0 +1,45 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import type { Lesson } from "./lesson";
+import { nameOf } from "./mentions";
+import { parseLesson } from "./parseLesson";
+import { namedAt, panelsAt } from "./stepFocus";
+
+const block = (lines: string): string => `\n\n\`\`\`\n${lines}\n\`\`\``;
+const lessonOf = (...steps: string[]): Lesson =>
+  parseLesson(`# Title\n\nSummary.\n\n\`\`\`scene\nput city Oslo\n\`\`\`\n\n${steps.join("\n\n---\n\n")}`);
+const question = (feedback: string): string => `Look.\n\n## Has S1 got Oslo?\n\n- [ ] S2\n  Ask S4.\n- [x] S3\n  ${feedback}`;
+
+test.each([
+  "S1 has entry 2.",
+  "Look at the *logs*.",
+  "It is on three disks.",
+  `Look.${block("point at S1's log")}`,
+  `Look.${block("point at S1's disk")}`,
+  `Look.${block("point at entry 2")}`,
+  `Look.${block("show logs")}`,
+  question("It has entry 2."),
+])("the table of logs appears with %j, and stays", (step) => {
+  const lesson = lessonOf("A catalog of logic.", step, "The end.");
+  expect([0, 1, 2].map((at) => panelsAt(lesson, at).has("logs"))).toEqual([false, true, true]);
+});
+
+test("a disk that only feedback mentions needs no table", () => {
+  expect(panelsAt(lessonOf(question("A slow disk does that.")), 0).has("logs")).toBe(false);
+});
+
+test("the first minute has no table, and the command line only for a command and its answer", () => {
+  const lesson = parseLesson(readFileSync("public/lessons/en/first-minute.md", "utf8"));
+  const panels = lesson.steps.map((_, at) => [...panelsAt(lesson, at, true)].join());
+  expect(panels).toEqual(["", "", "", "commands", "commands", "commands", "commands"]);
+});
+
+test("feedback and hints name things only once they are shown", () => {
+  const lesson = lessonOf(question("It has entry 2."), `Crash one.\n\n> Try S4.\n\n> Or S5.${block("check a store is down")}`);
+  const named = (stepIndex: number, answer: number, hints = 0): string =>
+    namedAt(lesson, { stepIndex, answer, hints }).map(nameOf).join(", ");
+  expect(named(0, -1)).toBe("S1, value Oslo, S2, S3");
+  expect(named(0, 0)).toBe("S1, value Oslo, S2, S3, S4");
+  expect(named(0, 2)).toBe("S1, value Oslo, S2, S3, entry 2");
+  expect([0, 1].map((hints) => named(1, -1, hints))).toEqual(["", "S4"]);
+});

@@ -1,0 +1,107 @@
+/** What the page shows at a step of a lesson: its panels, and the things that its words name. None of this needs a browser. */
+import { displayRole, type DisplayRole } from "../model/members";
+import { formatBytes } from "../model/format";
+import { findEntry, findPeer } from "../model/regions";
+import type { Cluster } from "../model/state";
+import type { Lesson, Named, PanelName, Part, Step } from "./lesson";
+import { linkedWords, linkMentions, namedValue, nameOf, writtenBy, type Written } from "./mentions";
+import { parseBlocks, plainText } from "./richText";
+import { isClientRequest } from "./script";
+
+/** How far the reader is within a step; LessonPlayer has these fields. */
+export interface Reading {
+  readonly stepIndex: number;
+  /** -1: none yet. */
+  readonly answer: number;
+  readonly hints: number;
+}
+
+/** What the lesson's own commands write, in any step. */
+export function writtenInLesson({ steps }: Lesson): Written[] {
+  const lines = steps.flatMap(({ scene, script, task }) => [...(scene?.script ?? []), ...script, ...(task?.solution ?? [])]);
+  return [...lines.map(({ text }) => text), ...steps.map(({ typed }) => typed)].flatMap(writtenBy);
+}
+
+/** What the reader and the lesson have written so far, without the clients of a workload. */
+export function writtenInRun({ operations }: Cluster): Written[] {
+  const decoder = new TextDecoder();
+  return operations
+    .flatMap(({ workloadClient, request }) => (workloadClient === 0 ? request.requests : []))
+    .flatMap(({ request }) =>
+      request.case === "put" ? [{ key: decoder.decode(request.value.key), value: decoder.decode(request.value.value) }] : [],
+    );
+}
+
+/** Each thing once, in the order of the texts. */
+export function namedIn(texts: readonly string[], { references }: Lesson, written: readonly Written[]): Named[] {
+  const things = texts.flatMap((text) => linkedWords(linkMentions(parseBlocks(text, references), written))).flatMap((w) => w.things);
+  return [...new Map(things.map((thing) => [nameOf(thing), thing])).values()];
+}
+
+function textsAtFirst({ text, question }: Step): string[] {
+  return [text, ...(question ? [question.text, ...question.answers.map((answer) => answer.text)] : [])];
+}
+
+/** What the words name that the reader sees. Feedback and hints count only once they are shown. */
+export function namedAt(lesson: Lesson, { stepIndex, answer, hints }: Reading, written = writtenInLesson(lesson)): Named[] {
+  const step = lesson.steps[stepIndex];
+  const answers = answer < 0 ? [] : (step.question?.answers ?? []);
+  const feedback = (answers[answer] ?? answers.find(({ right }) => right))?.feedback ?? "";
+  return namedIn([...textsAtFirst(step), feedback, ...(step.task?.hints.slice(0, hints) ?? [])], lesson, written);
+}
+
+function isInLogs(part: Part | Named): boolean {
+  if (part.kind === "store") return part.part === "log" || part.part === "disk";
+  return part.kind === "entry" || (part.kind === "panel" && part.panel === "logs");
+}
+
+/** In feedback and hints, only an entry with a number counts: a disk that they mention in passing needs no table. */
+function isAboutLogs(step: Step, lesson: Lesson): boolean {
+  const later = [...(step.question?.answers.map(({ feedback }) => feedback) ?? []), ...(step.task?.hints ?? [])];
+  const words = textsAtFirst(step).map((text) => plainText(parseBlocks(text, lesson.references)));
+  return [...step.pointsAt, ...namedIn(later, lesson, [])].some(isInLogs) || /\b(entry|entries|logs?|disks?)\b/i.test(words.join(" "));
+}
+
+/** The panels that the lesson has introduced up to a step. opening: it is the first minute. */
+export function panelsAt(lesson: Lesson, stepIndex: number, opening = false): Set<PanelName | "commands"> {
+  const steps = lesson.steps.slice(0, stepIndex + 1);
+  const panels = new Set<PanelName | "commands">();
+  // The first minute shows the command line only for a command and its answer.
+  if (opening) return steps.slice(-2).some(({ typed }) => typed) ? panels.add("commands") : panels;
+  for (const step of steps) {
+    const { shows, script, scene, task, typed } = step;
+    for (const { name } of shows) panels.add(name);
+    if (task || typed || [...script, ...(scene?.script ?? [])].some(isClientRequest)) panels.add("commands");
+    if (!panels.has("logs") && isAboutLogs(step, lesson)) panels.add("logs");
+  }
+  return panels;
+}
+
+/** How a thing looks in the picture. */
+export interface Look {
+  readonly role?: DisplayRole;
+  /** Of an entry; none if the logs have different entries at its index. */
+  readonly term?: number;
+  readonly committed?: boolean;
+}
+
+/** null if the thing does not exist at this instant. A value exists at a store, in a log, or in the client's latest command. */
+export function lookOf(thing: Named, cluster: Cluster, regionId: number): Look | null {
+  const stores = cluster.stores.filter(({ id }) => thing.kind === "value" || thing.storeId === 0 || thing.storeId === id);
+  const peers = stores.flatMap((store) => findPeer(store, regionId) ?? []);
+  if (thing.kind === "store") return stores[0] ? { role: displayRole(stores[0], peers[0]) } : null;
+  if (thing.kind === "entry") {
+    const holders = peers.filter((peer) => findEntry(peer, thing.index));
+    const [term, other] = new Set(holders.map((peer) => findEntry(peer, thing.index)!.term));
+    if (holders.length === 0) return null;
+    return other === undefined ? { term, committed: holders.some(({ commit }) => commit >= thing.index) } : {};
+  }
+  const bare = thing.text.replace(/^["']|["']$/g, "");
+  const writesIt = (command: string): boolean =>
+    command.includes(bare) && writtenBy(command).some(({ value }) => nameOf(namedValue(value)) === nameOf(thing));
+  const requests = cluster.operations.findLast(({ workloadClient }) => workloadClient === 0)?.request.requests ?? [];
+  const exists =
+    peers.some(({ keys, entries }) => keys.some(({ value }) => value === thing.text) || entries.some((e) => writesIt(e.description))) ||
+    requests.some(({ request }) => request.case === "put" && formatBytes(request.value.value) === thing.text);
+  return exists ? {} : null;
+}
