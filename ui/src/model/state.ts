@@ -153,7 +153,15 @@ export interface Entry {
   readonly type: EntryType;
   /** For example "put city Kyoto" or "new term". */
   readonly description: string;
+  /** What it writes; absent if its command is not known, or puts nothing. */
+  readonly puts?: readonly Put[];
   readonly sizeBytes: number;
+}
+
+/** Both are formatted as in a KeyRecord. */
+export interface Put {
+  readonly key: string;
+  readonly value: string;
 }
 
 export interface Progress {

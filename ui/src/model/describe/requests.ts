@@ -15,32 +15,43 @@ import {
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, type LogEntry } from "../../pb/sessionpb/v1/event_pb";
 import { formatBytes, formatSize } from "../format";
+import type { Entry, Put } from "../state";
 
 /** Events leave out the commands of entries longer than this. */
 const commandBytesMax = 1024;
-const descriptionsByDigest = new Map<bigint, string>();
+type EntryContent = Pick<Entry, "description" | "puts">;
+const contentsByDigest = new Map<bigint, EntryContent>();
 
-/** "put city Kyoto", "new term". Equal digests mean equal entries, so each description is created once for all stores. */
+/** "put city Kyoto", "new term". */
 export function describeEntry(entry: LogEntry): string {
-  if (entry.text) return entry.text;
-  if (entry.type === EntryType.EMPTY) return "new term";
-  if (entry.type === EntryType.UNSPECIFIED) return "content unknown";
+  return entryContent(entry).description;
+}
+
+/** Equal digests mean equal entries, so each command is decoded once for all stores. */
+export function entryContent(entry: LogEntry): EntryContent {
+  if (entry.text) return { description: entry.text };
+  if (entry.type === EntryType.EMPTY) return { description: "new term" };
+  if (entry.type === EntryType.UNSPECIFIED) return { description: "content unknown" };
   // An entry without a command leaves a joint configuration, unless the command was too long to include.
   if (entry.type === EntryType.CONF_CHANGE && entry.command.length === 0) {
-    return entry.sizeBytes > commandBytesMax ? "membership change" : "leave the joint configuration";
+    return { description: entry.sizeBytes > commandBytesMax ? "membership change" : "leave the joint configuration" };
   }
-  if (entry.command.length === 0) return `command of ${formatSize(entry.sizeBytes)}`;
-  const known = descriptionsByDigest.get(entry.digest);
+  if (entry.command.length === 0) return { description: `command of ${formatSize(entry.sizeBytes)}` };
+  const known = contentsByDigest.get(entry.digest);
   if (known !== undefined) return known;
-  let description: string;
+  let content: EntryContent;
   try {
-    description = formatRequest(fromBinary(RaftCommandRequestSchema, entry.command), true);
+    const request = fromBinary(RaftCommandRequestSchema, entry.command);
+    const puts = request.requests.flatMap(({ request: r }): Put[] =>
+      r.case === "put" ? [{ key: formatBytes(r.value.key), value: formatBytes(r.value.value) }] : [],
+    );
+    content = { description: formatRequest(request, true), puts: puts.length > 0 ? puts : undefined };
   } catch {
-    description = `command of ${formatSize(entry.sizeBytes)}`;
+    content = { description: `command of ${formatSize(entry.sizeBytes)}` };
   }
-  if (descriptionsByDigest.size > 10_000) descriptionsByDigest.clear();
-  if (entry.digest !== 0n) descriptionsByDigest.set(entry.digest, description);
-  return description;
+  if (contentsByDigest.size > 10_000) contentsByDigest.clear();
+  if (entry.digest !== 0n) contentsByDigest.set(entry.digest, content);
+  return content;
 }
 
 /** inLog: the request is from a log entry, in which new peers have ids. */

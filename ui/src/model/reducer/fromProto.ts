@@ -15,7 +15,7 @@ import type {
 } from "../../pb/sessionpb/v1/event_pb";
 import { HoldReason, Role } from "../../pb/sessionpb/v1/event_pb";
 import { trueTime } from "../clock";
-import { describeEntry } from "../describe/requests";
+import { entryContent } from "../describe/requests";
 import { formatBytes, compareBytes } from "../format";
 import { heldPosition } from "../messagePosition";
 import { regionFromProto } from "../regions";
@@ -101,7 +101,8 @@ export function timerFromProto(t: PeerTimer): Timer {
 }
 
 export function entryFromProto(e: LogEntry): Entry {
-  return { index: Number(e.index), term: Number(e.term), type: e.type, description: describeEntry(e), sizeBytes: e.sizeBytes };
+  const { description, puts } = entryContent(e);
+  return { index: Number(e.index), term: Number(e.term), type: e.type, description, puts, sizeBytes: e.sizeBytes };
 }
 
 export function keyRecordFromProto(change: KeyChange): KeyRecord {

@@ -232,8 +232,12 @@ export class Comparison {
     this.#remove();
     this.target = "both";
     const other = () => (this.target === "other" ? this.state.cluster : undefined);
+    const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, title: this.title, ownTitle: this.ownTitle });
     this.#remove = session.use({
       ...this.views,
+      get compared() {
+        return compared();
+      },
       act: (action, send) => (this.target === "this" ? send() : this.act(action, this.target === "both" ? send : undefined)),
       get cluster() {
         return other();

@@ -14,6 +14,8 @@ export interface Extension {
   readonly bar?: Component;
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction) => void }>;
+  /** The run on the second stage, and the titles of both. */
+  readonly compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
   /** Next to the command line: where commands go. */
   readonly chooser?: Component;
   /** The cluster that gets them, if it is not the one on the stage. */

@@ -1,4 +1,4 @@
-<!-- The charts along time, as tabs: messages between stores, client operations, and metrics of a live cluster. -->
+<!-- The tabs below the stage: the logs, messages between stores, client operations, and metrics of a live cluster. -->
 <script lang="ts">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { untrack } from "svelte";
@@ -21,6 +21,8 @@
   const visiblePart = 0.002;
 
   const tabs = $derived.by((): readonly { readonly tab: TimelineTab; readonly name: string }[] => [
+    // A lesson has the logs directly below the stage.
+    ...(session.activity.guided ? [] : [{ tab: "logs", name: "Logs" } as const]),
     { tab: "messages", name: "Messages" },
     { tab: "clients", name: "Clients" },
     ...(session.activity.metrics ? [{ tab: "metrics", name: "Metrics" } as const] : []),
@@ -122,7 +124,7 @@
       onclick={() => running && (dialogs.recovery = true)}>Will it recover?</button
     >{/if}
   </div>
-  <div class="chart" id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open}>
+  <div class="chart" class:logs={shown === "logs"} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open}>
     {#if shown === "messages"}
       <LazyComponent wanted={open} load={() => import("./messages/MessageDiagram.svelte")}>
         {#snippet children(MessageDiagram)}
@@ -147,6 +149,8 @@
       </LazyComponent>
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
+    {:else if shown === "logs"}
+      <LazyComponent wanted load={() => import("../logs/LogsPanel.svelte")} />
     {:else if shown === "metrics" && session.activity.metrics}
       <LazyComponent wanted load={session.activity.metrics} />
     {:else}
@@ -261,6 +265,12 @@
     display: flex;
     height: clamp(140px, 19dvh, 260px);
     min-width: 0;
+  }
+
+  .chart.logs:not([hidden]) {
+    display: block;
+    height: auto;
+    min-height: clamp(140px, 19dvh, 260px);
   }
 
   .operations {

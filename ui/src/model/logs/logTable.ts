@@ -1,0 +1,177 @@
+/** The logs side by side: a row for each store, and in it a cell for each column, with its state and its text. */
+import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { EntryType } from "../../pb/sessionpb/v1/event_pb";
+import { storeName } from "../describe/names";
+import { entriesMax } from "../reducer/logEvents";
+import type { Entry } from "../state";
+import type { Column } from "./logColumns";
+import { entryAt, firstKept, isSameEntry, type StoreLog } from "./storeLogs";
+
+export interface LogTable {
+  readonly columns: readonly Column[];
+  readonly rows: readonly Row[];
+  /** The stores that are up and take themselves for leaders, the one with the highest term first. */
+  readonly leaders: readonly number[];
+}
+
+export interface Row {
+  readonly storeId: number;
+  readonly role: StoreLog["role"];
+  /** One word: the role, "down" or "paused". Empty for a store whose cell says what it is. */
+  readonly status: string;
+  readonly cells: readonly Cell[];
+  /** What each of the table's leaders believes about this log; null if it does not track it. */
+  readonly progress: readonly (FollowerProgress | null)[];
+}
+
+export interface FollowerProgress {
+  readonly leaderId: number;
+  readonly match: number;
+  readonly next: number;
+  readonly text: string;
+}
+
+export interface Cell {
+  /**
+   * entry: one entry. elided: the store has entries here that the table leaves out. snapshot: a snapshot has replaced some or all of
+   * them. unknown: the store has them, and the page does not. absent: the log ends before. note: its text says why there is nothing.
+   */
+  readonly kind: "entry" | "elided" | "snapshot" | "unknown" | "absent" | "note";
+  readonly first: number;
+  readonly last: number;
+  /** The number of its columns. Only a note has more than one. */
+  readonly span: number;
+  readonly entry: Entry | null;
+  /** The state of the entry at this store. */
+  readonly synced: boolean;
+  readonly committed: boolean;
+  readonly applied: boolean;
+  /** The snapshot's last index, if it is in this cell; otherwise 0. */
+  readonly snapshotEnd: number;
+  /** The log's last index, if it is among this cell's elided entries; otherwise 0. */
+  readonly logEnd: number;
+  /** For the leader that this store follows, the match index is this cell's last one, or the next index is the one after that. */
+  readonly matchAfter: boolean;
+  readonly nextAfter: boolean;
+  /** All of this in sentences. */
+  readonly text: string;
+}
+
+/** isReported: the logs are those of a real cluster, which reports only some of its entries. */
+export function buildTable(logs: readonly StoreLog[], columns: readonly Column[], isReported = false): LogTable {
+  const leaders = logs.filter((log) => log.role === "leader").sort((a, b) => b.term - a.term);
+  const rows = logs.map((log): Row => {
+    const progress = leaders.map((leader) => followerProgress(leader, log.storeId));
+    const followed = progress.find((of) => of?.leaderId === log.leader) ?? progress.find((of) => of !== null) ?? null;
+    const note = findNote(log, leaders);
+    const own = note ? columns.filter((column) => column.first <= log.lastIndex) : columns;
+    const cells = own.map((column) => buildCell(logs, log, column, followed, isReported));
+    const rest = columns.slice(own.length);
+    if (note && (rest.length > 0 || columns.length === 0)) {
+      cells.push({
+        ...blank,
+        kind: "note",
+        first: rest[0]?.first ?? 1,
+        last: rest.at(-1)?.last ?? 1,
+        span: Math.max(1, rest.length),
+        text: note,
+      });
+    }
+    const status = log.condition ?? (log.role === "none" || log.role === "waiting" ? "" : log.role);
+    return { storeId: log.storeId, role: log.role, status, cells, progress };
+  });
+  return { columns, rows, leaders: leaders.map((leader) => leader.storeId) };
+}
+
+function followerProgress(leader: StoreLog, storeId: number): FollowerProgress | null {
+  const found = leader.progress.findLast((of) => of.storeId === storeId);
+  if (!found || storeId === leader.storeId) return null;
+  const { match, next } = found;
+  const [name, follower] = [storeName(leader.storeId), storeName(storeId)];
+  const text =
+    match > 0
+      ? `${name} knows that ${follower}'s log matches its own up to entry ${match}. The next entry to send is ${next}.`
+      : `${name} does not know yet how far ${follower}'s log matches its own. The next entry to send is ${next}.`;
+  return { leaderId: leader.storeId, match, next, text };
+}
+
+function findNote(log: StoreLog, leaders: readonly StoreLog[]): string {
+  if (log.lack === "no peer") return "No peer of this region";
+  if (log.lack === "not reported") return "No log is known";
+  const isSent = leaders[0]?.progress.some(
+    (of) => of.storeId === log.storeId && of.state === ProgressState.SNAPSHOT && of.pendingSnapshot > log.lastIndex,
+  );
+  if (log.lack === "uninitialized" || (isSent && log.role !== "down")) return "Waits for a snapshot";
+  return log.lastIndex === 0 ? "No entries yet" : "";
+}
+
+const blank = {
+  span: 1,
+  entry: null,
+  synced: false,
+  committed: false,
+  applied: false,
+  snapshotEnd: 0,
+  logEnd: 0,
+  matchAfter: false,
+  nextAfter: false,
+};
+
+function buildCell(
+  logs: readonly StoreLog[],
+  log: StoreLog,
+  { first, last, elided }: Column,
+  progress: FollowerProgress | null,
+  isReported: boolean,
+): Cell {
+  const isHere = (index: number): boolean => index >= first && index <= last;
+  const place = { ...blank, first, last, matchAfter: progress?.match === last, nextAfter: progress?.next === last + 1 };
+  const entry = elided ? undefined : entryAt(log, first);
+  if (entry) {
+    const state = { entry, synced: first <= log.syncedIndex, committed: first <= log.commit, applied: first <= log.applied };
+    return { ...place, ...state, kind: "entry", text: describeEntryCell(logs, log.storeId, state) };
+  }
+  const name = storeName(log.storeId);
+  const isDropped = !isReported || log.entries.length >= entriesMax;
+  const parts: readonly [Cell["kind"], number, number, (entries: string) => string][] = [
+    ["snapshot", 1, log.firstIndex - 1, (entries) => `On ${name}, a snapshot has replaced ${entries}.`],
+    [
+      "unknown",
+      log.firstIndex,
+      firstKept(log) - 1,
+      (entries) => (isDropped ? `${name} has ${entries}, but the page keeps only newer ones.` : `${name} has not reported ${entries}.`),
+    ],
+    ["elided", firstKept(log), log.lastIndex, (entries) => `${name} has ${entries}, not shown here.`],
+    ["absent", log.lastIndex + 1, last, (entries) => `${name} does not have ${entries}.`],
+  ];
+  const present = parts.flatMap(([kind, from, to, describe]) => {
+    const [a, b] = [Math.max(first, from), Math.min(last, to)];
+    return a <= b ? [{ kind, text: describe(nameEntries(a, b)) }] : [];
+  });
+  const kinds = present.map((part) => part.kind);
+  return {
+    ...place,
+    kind: kinds[0] === "unknown" && kinds.includes("elided") ? "elided" : kinds[0],
+    snapshotEnd: isHere(log.firstIndex - 1) ? log.firstIndex - 1 : 0,
+    logEnd: elided && isHere(log.lastIndex) && log.lastIndex >= log.firstIndex ? log.lastIndex : 0,
+    text: present.map((part) => part.text).join(" "),
+  };
+}
+
+export function nameEntries(first: number, last: number): string {
+  return first === last ? `entry ${first}` : `entries ${first} to ${last}`;
+}
+
+type EntryState = Pick<Cell, "synced" | "committed" | "applied"> & { readonly entry: Entry };
+
+/** "Entry 9 on S3, term 4: put city Kyoto; committed, applied, synced". */
+function describeEntryCell(logs: readonly StoreLog[], storeId: number, { entry, synced, committed, applied }: EntryState): string {
+  const mayBeCommitted = logs.some((log) => log.commit >= entry.index && isSameEntry(entryAt(log, entry.index) ?? entry, entry));
+  const states = [
+    committed ? "committed" : mayBeCommitted ? "not known here to be committed" : "not committed",
+    ...(applied ? ["applied"] : []),
+    synced ? "synced" : "not synced: a crash would lose it",
+  ];
+  const command = entry.type === EntryType.EMPTY ? `empty (${entry.description})` : entry.description;
+  return `Entry ${entry.index} on ${storeName(storeId)}, term ${entry.term}: ${command}; ${states.join(", ")}`;
+}

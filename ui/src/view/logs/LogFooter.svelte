@@ -1,0 +1,142 @@
+<!-- The line below the table of logs: its key or a sentence about one cell, and the way to older entries and back. -->
+<script lang="ts">
+  import ChevronLeft from "@lucide/svelte/icons/chevron-left";
+  import ChevronRight from "@lucide/svelte/icons/chevron-right";
+  import ChevronsRight from "@lucide/svelte/icons/chevrons-right";
+  import "./entryLooks.css";
+
+  interface Props {
+    explanation: string;
+    isNarrow: boolean;
+    hasEntries: boolean;
+    /** Where the buttons lead; null: nowhere. */
+    older: number | null;
+    newer: number | null;
+    onturn: (until: number) => void;
+  }
+  const { explanation, isNarrow, hasEntries, older, newer, onturn }: Props = $props();
+</script>
+
+{#snippet turn(name: string, Icon: typeof ChevronLeft, until: number | null)}
+  <button type="button" aria-label={name} title={name} aria-disabled={until === null} onclick={() => until !== null && onturn(until)}>
+    <Icon aria-hidden="true" />
+  </button>
+{/snippet}
+
+<div class="footer" class:narrow={isNarrow}>
+  {@render turn("Older entries", ChevronLeft, older)}
+  <!-- Screen readers find all of this in the cells. -->
+  <div class="key" aria-hidden="true">
+    {#if explanation}
+      <p>{explanation}</p>
+    {:else if hasEntries}
+      <div class="items">
+        {#if !isNarrow}<span><i class="log-box entry"></i>not committed</span>{/if}
+        <span><i class="log-box entry committed"></i>committed</span>
+        <span><i class="log-box entry committed applied"></i>applied</span>
+        <span><i class="log-box entry unsynced"></i>not synced</span>
+        <span><i class="mark log-match"></i>match</span>
+        <span><i class="mark log-next"></i>next</span>
+        <span><i class="log-box snapshot"></i>snapshot</span>
+        <span>t1: term 1</span>
+      </div>
+    {/if}
+  </div>
+  {@render turn("Newer entries", ChevronRight, newer)}
+  {@render turn("Follow the newest entries", ChevronsRight, newer === null ? null : 0)}
+</div>
+
+<style>
+  .footer {
+    position: relative;
+    display: flex;
+    height: calc(24 * var(--px));
+    contain: size layout;
+    color: var(--muted);
+  }
+
+  /* A long sentence covers what is below the table. */
+  .footer:has(p) {
+    z-index: 5;
+  }
+
+  .key {
+    flex: 1;
+    min-width: 0;
+  }
+
+  p {
+    margin: 0;
+    padding: calc(4 * var(--px)) 3px;
+    background: var(--panel);
+    color: var(--text);
+    line-height: calc(16 * var(--px));
+    white-space: normal;
+    overflow-wrap: anywhere;
+    pointer-events: none;
+  }
+
+  /* Items that do not fit are left out whole. */
+  .items {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 0 calc(14 * var(--px));
+    height: 100%;
+    padding-left: 3px;
+    overflow: hidden;
+  }
+
+  .narrow .items {
+    column-gap: calc(7 * var(--px));
+  }
+
+  span {
+    display: flex;
+    align-items: center;
+    gap: calc(4 * var(--px));
+    height: 100%;
+  }
+
+  i {
+    --tint: var(--muted);
+    position: relative;
+    width: calc(13 * var(--px));
+    height: calc(12 * var(--px));
+  }
+
+  .mark {
+    width: calc(3 * var(--px));
+    height: calc(16 * var(--px));
+  }
+
+  .log-next {
+    margin-right: calc(3 * var(--px));
+  }
+
+  button {
+    display: grid;
+    place-items: center;
+    align-self: center;
+    width: calc(26 * var(--px));
+    height: 100%;
+    padding: 0;
+    border: 0;
+    background: none;
+    color: var(--link);
+    outline-offset: -2px;
+  }
+
+  button[aria-disabled="true"] {
+    color: var(--edge);
+    cursor: default;
+
+    &:not(:focus) {
+      display: none;
+    }
+  }
+
+  button :global(svg) {
+    width: calc(16 * var(--px));
+    height: calc(16 * var(--px));
+  }
+</style>

@@ -1,0 +1,139 @@
+/** Fits the table of logs into a width, for the page and for exported pictures. Lengths are pixels at the normal text size. */
+import { shortStoreName } from "../../model/describe/names";
+import { chooseColumns, type Column, type Wanted } from "../../model/logs/logColumns";
+import { buildTable, type Cell, type LogTable, type Row } from "../../model/logs/logTable";
+import { newestIndex, type StoreLog } from "../../model/logs/storeLogs";
+import type { Entry } from "../../model/state";
+import { EntryType } from "../../pb/sessionpb/v1/event_pb";
+
+export interface TableLayout extends LogTable {
+  readonly isNarrow: boolean;
+  readonly headerWidth: number;
+  /** Of each column. */
+  readonly widths: readonly number[];
+  /** How many leaders have a column with their match and next indexes, and the width of each. */
+  readonly progressColumns: number;
+  readonly progressWidth: number;
+}
+
+/** Of the monospace font at 12 px. */
+export const characterWidth = 7.25;
+/** Between two cells, where the marks for match and next are. */
+export const cellGap = 9;
+/** A cell's border and padding, on both sides together. */
+const cellInset = 8;
+const narrowWidthMax = 560;
+const entryWidthMax = 168;
+
+export function isNarrow(width: number): boolean {
+  return width <= narrowWidthMax;
+}
+
+export function layoutTable(logs: readonly StoreLog[], width: number, wanted: Wanted = {}, isReported = false): TableLayout {
+  const narrow = isNarrow(width);
+  const newest = newestIndex(logs);
+  const digits = String(newest).length;
+  const termDigits = String(Math.max(...logs.map((log) => log.entries.at(-1)?.term ?? 0), 1)).length;
+  const cellWidth = (characters: number): number => Math.ceil(characters * characterWidth) + cellInset + cellGap;
+
+  const headerWidth = Math.max(2, ...logs.map((log) => shortStoreName(log.storeId).length)) * 8.5 + (narrow ? 48 : 90);
+  // The column stays while there is no leader, so that an election moves nothing.
+  const leaders = logs.filter((log) => log.role === "leader").length;
+  const progressColumns = narrow || newest === 0 ? 0 : Math.min(Math.max(1, leaders), Math.floor(width / 320));
+  const progressWidth = Math.max(leaders > 1 ? 116 : 88, cellWidth(2 * digits + 3));
+  const available = Math.max(1, width - headerWidth - Math.max(cellGap / 2, progressColumns * progressWidth));
+
+  // "t1 Kyoto" always fits, and "t1 city Kyoto" if there is room.
+  const entryWidthMin = cellWidth(termDigits + (narrow ? 7 : 12));
+  const elidedWidth = cellWidth(digits + 1);
+  // The first elided column has room for the word "snapshot".
+  const snapshotWidth = logs.some((log) => log.firstIndex > 1) ? Math.max(0, cellWidth(narrow ? 8 : digits + 10) - elidedWidth) : 0;
+  const fitsWhole = newest * cellWidth(termDigits + 7) <= available;
+  const room = { columns: fitsWhole ? newest : (available - snapshotWidth) / entryWidthMin, elidedWidth: elidedWidth / entryWidthMin };
+  const columns = chooseColumns(logs, room, wanted);
+
+  const fixedWidth = (column: Column): number => (column.elided ? elidedWidth + (column.first === 1 ? snapshotWidth : 0) : 0);
+  const fixed = columns.reduce((sum, column) => sum + fixedWidth(column), 0);
+  const entries = columns.filter((column) => !column.elided).length;
+  // If entries have to be shown that do not fit, the elided columns give way first.
+  const squeeze = fixed > 0 ? Math.min(1, Math.max(0.3, (available - entries * cellWidth(termDigits + 7)) / fixed)) : 1;
+  const entryWidth = Math.min(entryWidthMax, Math.max(cellGap, Math.floor((available - fixed * squeeze) / entries)));
+  const widths = columns.map((column) => (column.elided ? Math.floor(fixedWidth(column) * squeeze) : entryWidth));
+  return { ...buildTable(logs, columns, isReported), isNarrow: narrow, headerWidth, widths, progressColumns, progressWidth };
+}
+
+/** What is written in a cell, in this order. */
+export interface Label {
+  readonly term: string;
+  readonly words: string;
+  /** The value that the entry writes, or its beginning. */
+  readonly value: string;
+}
+
+/** The longest label that fits. The value is the last thing to go. */
+export function labelCell(cell: Cell, width: number): Label {
+  const characters = Math.floor((width - cellGap - cellInset) / characterWidth);
+  if (cell.entry) return labelEntry(cell.entry, characters);
+  return {
+    term: "",
+    words: otherLabels(cell).find((words) => words.length <= characters) ?? (cell.kind === "elided" ? "…" : ""),
+    value: "",
+  };
+}
+
+function otherLabels({ kind, first, last, snapshotEnd, logEnd }: Cell): readonly string[] {
+  if (logEnd > 0) return [...(snapshotEnd > 0 ? [`≤${snapshotEnd} …${logEnd}`] : []), `…${logEnd}`];
+  if (snapshotEnd > 0 && first > 1) return [`up to ${snapshotEnd}`, `≤${snapshotEnd}`];
+  if (snapshotEnd > 0) return [`snapshot ≤${snapshotEnd}`, snapshotEnd === last ? "snapshot" : `snap ≤${snapshotEnd}`, `≤${snapshotEnd}`];
+  if (kind === "snapshot" && first === 1) return ["snapshot"];
+  return kind === "unknown" ? ["?"] : [];
+}
+
+function labelEntry({ term: number, type, description, puts }: Entry, characters: number): Label {
+  const term = `t${number}`;
+  const room = characters - term.length - 1;
+  const put = puts?.[0];
+  if (!put) {
+    const words = type === EntryType.EMPTY ? "empty" : type === EntryType.UNSPECIFIED ? "" : description;
+    return { term, words: cut(words, room), value: "" };
+  }
+  const isPlain = description === `put ${put.key} ${put.value}`;
+  if (!isPlain && textWidth(description) <= room) return { term, words: description, value: "" };
+  // A condition or a second write is left out.
+  const more = isPlain ? "" : "…";
+  const value = put.value + (put.value.endsWith("…") ? "" : more);
+  const words = [`put ${put.key}`, put.key].find((before) => textWidth(`${before} ${value}`) <= room) ?? "";
+  return room >= Math.min(4, textWidth(value))
+    ? { term, words, value: cut(value, room) }
+    : { term: "", words, value: cut(value, characters) };
+}
+
+const wideCharacters = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
+
+/** In characters of the monospace font. */
+function textWidth(text: string): number {
+  return [...text].length + (text.match(wideCharacters)?.length ?? 0);
+}
+
+function cut(text: string, characters: number): string {
+  if (textWidth(text) <= characters) return text;
+  const kept = [...text].slice(0, Math.max(0, characters - 1));
+  while (kept.length > 0 && textWidth(kept.join("")) >= characters) kept.pop();
+  return kept.length > 0 ? `${kept.join("").trimEnd()}…` : "";
+}
+
+export function labelColumn({ first, last, elided, conflict }: Column, width: number): string {
+  const labels = elided && first < last ? [`${first}–${last}`, "…"] : [String(first), "…"];
+  const marked = conflict ? [`${labels[0]} ≠`, "≠"] : labels;
+  return marked.find((label) => label.length * characterWidth <= width - cellGap) ?? marked[1];
+}
+
+/** A narrow table names only the roles that stand out. */
+export function labelStatus({ status, role }: Row, narrow: boolean): string {
+  if (!narrow || status !== role) return status;
+  return role === "follower" ? "" : role === "candidate" ? "cand." : role === "pre-candidate" ? "pre-c." : status;
+}
+
+export function labelProgressColumn({ leaders }: LogTable, column: number): string {
+  return leaders.length > 1 ? `${shortStoreName(leaders[column])}: match, next` : "match, next";
+}
