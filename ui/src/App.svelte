@@ -109,6 +109,7 @@
           pointsAt={lessonFocus.pointsAt}
           named={lessonFocus.named}
           notes={lessonFocus.notes}
+          ownOperations={session.contributed("operations")}
           trace={sharedSelection.trace}
           showsKeys={lessonFocus.panels?.has("keys")}
         />

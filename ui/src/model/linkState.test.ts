@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { PartitionKind } from "../pb/sessionpb/v1/fault_pb";
-import { findNewPartition, findPartition, linkKey, type LinkState, type NetworkPartition } from "./linkState";
+import { findNewPartition, findPartition, findSides, linkKey, type LinkState, type NetworkPartition } from "./linkState";
 
 /** Numbers from 0 to 1, the same in each run of the test (mulberry32). */
 function randomNumbers(seed: number): () => number {
@@ -74,4 +74,17 @@ test("only a change that cuts all links of a partition creates it", () => {
   expect(findNewPartition(pairs([1, 2], [1, 3], [1, 4]), one, five)).toBeNull();
   expect(findNewPartition(pairs([1, 2], [1, 3], [1, 4], [1, 5], [2, 3]), one, five)).toBeNull();
   expect(findNewPartition(pairs([2, 1], [2, 3], [2, 4], [2, 5]), one, five)?.sides).toEqual([[1], [2, 3, 4, 5]]);
+});
+
+test("the sides of a partition stay when more links are cut within one, and a bridge has none", () => {
+  const stores = [1, 2, 3, 4, 5];
+  const between = (kind: PartitionKind, ...sides: number[][]) => [...cutLinks({ kind, sides })];
+  const split = between(PartitionKind.SYMMETRIC, [1, 3], [2, 4, 5]);
+  const sides = [[1, 3], [2, 4, 5]];
+  expect(findSides(cutsOf(split), stores)).toEqual({ sides, oneWay: false });
+  expect(findSides(cutsOf([...split, linkKey(2, 4), linkKey(4, 2), linkKey(1, 3)]), stores)).toEqual({ sides, oneWay: false });
+  expect(findSides(cutsOf(split.slice(1)), stores)).toBeNull();
+  expect(findSides(cutsOf(between(PartitionKind.ONE_WAY, [1, 3], [2, 4, 5])), stores)).toEqual({ sides, oneWay: true });
+  expect(findSides(cutsOf(between(PartitionKind.BRIDGE, [3], [1, 2], [4, 5])), stores)).toBeNull();
+  expect(findSides([], stores)).toBeNull();
 });

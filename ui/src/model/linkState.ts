@@ -41,6 +41,25 @@ export function findPartition(links: readonly LinkState[], storeIds: readonly nu
   return symmetricPartition(storeIds, isCutBothWays, isOpenBothWays) ?? oneWayPartition(storeIds, cuts) ?? ringPartition(storeIds, isCutBothWays, isOpenBothWays) ?? bridgePartition(storeIds, isCutBothWays, isOpenBothWays);
 }
 
+/** Sides that a boundary separates. oneWay: messages still pass from the second side to the first. */
+export interface Sides {
+  readonly sides: readonly (readonly number[])[];
+  readonly oneWay: boolean;
+}
+
+/** The groups of stores between which no message passes, whatever else is cut within them; null if there is only one. */
+export function findSides(links: readonly LinkState[], storeIds: readonly number[]): Sides | null {
+  const cuts = new Set(links.filter((l) => l.cut).map((l) => linkKey(l.from, l.to)));
+  let sides: number[][] = [];
+  for (const id of storeIds) {
+    const isLinked = (side: readonly number[]): boolean => side.some((other) => !cuts.has(linkKey(id, other)) || !cuts.has(linkKey(other, id)));
+    sides = [...sides.filter((side) => !isLinked(side)), [...sides.filter(isLinked).flat(), id].sort((a, b) => a - b)];
+  }
+  if (sides.length > 1) return { sides: sides.sort((a, b) => a[0] - b[0]), oneWay: false };
+  const oneWay = cuts.size > 0 && oneWayPartition(storeIds, cuts);
+  return oneWay ? { sides: oneWay.sides, oneWay: true } : null;
+}
+
 /** The partition that a change of the links has created; null if it has only added some cuts to others, or repaired some. */
 export function findNewPartition(before: readonly LinkState[], now: readonly LinkState[], storeIds: readonly number[]): NetworkPartition | null {
   const cutsOf = (links: readonly LinkState[]) => new Set(links.filter((l) => l.cut).map((l) => linkKey(l.from, l.to)));

@@ -256,6 +256,8 @@ export interface Operation {
   readonly id: number;
   /** 0: the client waits for a leader, or the store is unknown. */
   readonly toStore: number;
+  /** The store that had the command before, if the client has moved on from one. */
+  readonly triedStore?: number;
   /** The client looks for the leader. Otherwise it sends the command to one store, once. */
   readonly anyStore: boolean;
   readonly request: RaftCommandRequest;

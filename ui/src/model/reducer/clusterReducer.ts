@@ -114,7 +114,9 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       const id = Number(body.value.id);
       const at = cluster.operations.findLastIndex((o) => o.id === id);
       if (at < 0) return cluster;
-      return { ...cluster, operations: replaceAt(cluster.operations, at, { ...cluster.operations[at], toStore: Number(body.value.toStore) }) };
+      const before = cluster.operations[at];
+      const sent = { ...before, toStore: Number(body.value.toStore), triedStore: before.toStore || before.triedStore };
+      return { ...cluster, operations: replaceAt(cluster.operations, at, sent) };
     }
     case "operationEnded": {
       const id = Number(body.value.id);

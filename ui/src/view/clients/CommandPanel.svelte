@@ -266,7 +266,7 @@
   }
 </script>
 
-<section aria-label="Client">
+<section aria-label="Client" class:guided={session.activity.guided}>
   <div class="row" class:several={severalRegions}>
     <Chooser />
     <form
@@ -307,21 +307,19 @@
       {#if !session.lacks(Capability.READ) && !brief}<button class="btn" type="button" aria-expanded={reference.shown === "commands"} onclick={() => toggleReference("commands")}>Commands</button>{/if}
     </form>
     <div class="answers">
-      <div class="box">
-        {#if error}
-          <p id="command-wrong">
-            <span class="bad" role="alert">{error}</span>
-            <span class="muted offer" aria-live="polite">{#if offer}Press Enter to send <button class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/if}</span>
-          </p>
-        {:else if confirmation}
-          <p class="muted">{confirmation}</p>
-        {/if}
-        <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(session.act(propose(storeId, request)))} />
-        {#if suggestion}
-          {@const { sentence, command } = suggestion}
-          <p class="muted suggestion">Try this: <button class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button></p>
-        {/if}
-      </div>
+      {#if error}
+        <p id="command-wrong">
+          <span class="bad" role="alert">{error}</span>
+          <span class="muted offer" aria-live="polite">{#if offer}Press Enter to send <button class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/if}</span>
+        </p>
+      {:else if confirmation}
+        <p class="muted">{confirmation}</p>
+      {/if}
+      <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(session.act(propose(storeId, request)))} />
+      {#if suggestion}
+        {@const { sentence, command } = suggestion}
+        <p class="muted suggestion">Try this: <button class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button></p>
+      {/if}
     </div>
   </div>
 </section>
@@ -377,28 +375,20 @@
     color: var(--muted);
   }
 
-  /* There is room for two lines. Longer answers grow upwards over the stage, so that nothing moves. */
+  /* There is room for two lines, so that the stage stays as it is. Nothing covers it, or the logs. */
   .answers {
     position: relative;
-    flex: 3 1 20rem;
-    min-width: 0;
-    height: 1.7rem;
-  }
-
-  .box {
-    position: absolute;
-    z-index: 3;
-    inset: auto -0.5rem -0.6rem;
     display: grid;
+    flex: 3 1 20rem;
     grid-template-columns: minmax(0, 1fr) auto;
     column-gap: 1rem;
     align-content: safe center;
-    min-height: 3rem;
-    max-height: 45dvh;
-    padding: 0 0.5rem;
+    min-width: 0;
+    min-height: 2.9rem;
+    max-height: 25dvh;
+    margin: -0.45rem -0.3rem;
+    padding: 0 0.3rem;
     overflow: auto;
-    border-radius: 0.55rem 0.55rem 0 0;
-    background: var(--panel);
   }
 
   .offer {
@@ -413,12 +403,18 @@
   @container client (max-width: 44rem) {
     .answers {
       flex-basis: 100%;
-      height: 3rem;
+      align-content: safe end;
+      margin-block: 0;
     }
 
-    .box {
-      bottom: 0;
-      align-content: safe end;
+    /* A lesson needs the room for its picture. */
+    .guided .answers {
+      min-height: 0;
+    }
+
+    .guided .answers > :global([aria-expanded="false"]:not(:focus)) {
+      height: 0;
+      overflow: hidden;
     }
 
     /* The newest answer stays next to the command line. */

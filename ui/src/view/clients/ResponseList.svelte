@@ -1,4 +1,5 @@
-<!-- The user's commands and their responses, newest first. Operations of workload clients are in the operations chart. -->
+<!-- The user's commands and their responses, newest first. The client on the stage shows the newest one, so it only
+     appears here if there is more to it. Operations of workload clients are in the operations chart. -->
 <script lang="ts">
   import { create } from "@bufbuild/protobuf";
   import { untrack } from "svelte";
@@ -23,7 +24,8 @@
   const { enabled, message, route, onsend }: Props = $props();
 
   const shownMax = 50;
-  /** The newest response is always visible, earlier ones only on request. */
+  /** A longer response may not fit on the stage. */
+  const lengthOnStageMax = 40;
   let allShown = $state(false);
   const severalRegions = $derived(session.regions.length > 1);
   const listed = $derived(session.contributed("operations"));
@@ -51,6 +53,15 @@
     return now !== operation.toStore ? now : 0;
   }
 
+  /** Reports whether the list has more to say or to offer about a command than the client on the stage. */
+  function addsToStage(operation: Operation, response: ResponseDescription | null): boolean {
+    if (sharedSelection.opened > 0) return true;
+    return response !== null && (response.text.length > lengthOnStageMax || response.leader > 0 || response.region > 0 || findNewLeader(operation) > 0);
+  }
+
+  const isNewestShown = $derived(operations.length > 0 && operations[0].id !== readId && addsToStage(operations[0], describeOutcome(operations[0])));
+  const waitsForPlay = $derived(operations.length > 0 && !operations[0].response && !session.playing && session.activity.ownsRun);
+
   function describeTarget(operation: Operation): string {
     // A live cluster does not say where its client is.
     const storeId = operation.toStore || (session.simulation ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
@@ -73,7 +84,7 @@
 </script>
 
 {#if operations.length === 0}
-  {#if !message}<p class="muted">
+  {#if !message && !session.activity.guided}<p class="muted">
     {#if !session.lacks(Capability.READ) || session.condition.kind === "loading"}
       Type a command and press Enter.
     {:else}
@@ -81,13 +92,14 @@
     {/if}
   </p>{/if}
 {:else}
-  {#if operations.length > 1 || readId > 0}
+  {#if waitsForPlay && !message && !allShown && !isNewestShown}<p class="muted" aria-hidden="true">Your command waits. Press Play to continue.</p>{/if}
+  {#if operations.length > 1 || !isNewestShown}
     <button class="as-link" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? "Hide" : "Show"} earlier</button>
   {/if}
   <ol class="mono" aria-label="Responses">
     {#each operations as operation, at (operation.id)}
       {@const response = describeOutcome(operation)}
-      {@const shown = allShown || (at === 0 && operation.id !== readId)}
+      {@const shown = allShown || (at === 0 && isNewestShown)}
       <li class:visually-hidden={!shown}>
         {#if !listed}
           <button class="command" type="button" title="Follow this command" tabindex={shown ? 0 : -1} onclick={() => sharedSelection.select({ kind: "operation", id: operation.id })}><b>{formatCommand(operation)}</b></button>

@@ -19,6 +19,8 @@
     /** One of its stores is down or not a member of the region. */
     idle: boolean;
     outside: boolean;
+    /** It crosses the boundary of a partition, and only appears when it is selected or has the focus. */
+    across: boolean;
     selected: boolean;
     tabbable: boolean;
     onselect: () => void;
@@ -36,6 +38,7 @@
     avoid,
     idle,
     outside,
+    across,
     selected,
     tabbable,
     onselect,
@@ -90,6 +93,7 @@
   class="link"
   class:idle
   class:outside
+  class:across
   class:selected
   role="button"
   tabindex={tabbable ? 0 : -1}
@@ -133,6 +137,12 @@
     outline: none;
     touch-action: manipulation;
     -webkit-touch-callout: none;
+  }
+  .across:not(.selected, :focus-visible) {
+    opacity: 0;
+  }
+  .across .hit {
+    pointer-events: none;
   }
   path {
     fill: none;

@@ -3,7 +3,8 @@
   import type { Selection } from "../../model/selection";
   import type { Config } from "../../pb/sessionpb/v1/run_pb";
   import LinkFigure from "./LinkFigure.svelte";
-  import { curvePath, type Layout, type Point, type Curve } from "./geometry";
+  import { curvePath, type Point, type Curve } from "./geometry";
+  import type { Layout } from "./stageLayout";
   import { linkAppearance, linkCentreCurve, type StageLink, type LinkAppearance } from "./linkAppearance";
   import { findElement, arrowKeyStep } from "./stageElements";
 
@@ -15,6 +16,8 @@
     scale: number;
     isUp: ReadonlySet<number>;
     isMember: ReadonlySet<number>;
+    /** Reports whether a boundary runs between two stores. It shows what is cut there. */
+    isAcross: (a: number, b: number) => boolean;
     curveBetween: (from: number, to: number) => Curve;
     selection: Selection;
     /** The path of the message under the pointer. */
@@ -23,9 +26,9 @@
     onpoint: (of: Selection, inside: boolean) => void;
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
-  let { links, config, positions, layout, scale, isUp, isMember, curveBetween, selection, highlighted, onselect, onpoint, onmenu }: Props = $props();
+  let { links, config, positions, layout, scale, isUp, isMember, isAcross, curveBetween, selection, highlighted, onselect, onpoint, onmenu }: Props = $props();
 
-  const avoid = $derived(layout.placements.flatMap((p) => [p.circle, p.strip, ...(p.caption ? [p.caption] : [])]));
+  const avoid = $derived(layout.placements.flatMap((p) => [p.circle, p.values, ...(p.caption ? [p.caption] : [])]));
   let group: SVGGElement | undefined = $state();
   let current = $state(0);
   const tabbable = $derived(links.some((l) => l.key === current) ? current : (links[0]?.key ?? 0));
@@ -60,6 +63,7 @@
       {avoid}
       idle={!isUp.has(link.a) || !isUp.has(link.b)}
       outside={!isMember.has(link.a) || !isMember.has(link.b)}
+      across={isAcross(link.a, link.b)}
       selected={selection.kind === "link" && selection.a === link.a && selection.b === link.b}
       tabbable={link.key === tabbable}
       onselect={() => onselect(of)}

@@ -7,7 +7,8 @@
   import { partition, type Action } from "../../model/actions/builders";
   import { storeName, storeNames } from "../../model/describe";
   import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
-  import type { StorePlacement, Point } from "./geometry";
+  import type { Point } from "./geometry";
+  import type { StorePlacement } from "./stageLayout";
   import { splitByLine } from "./partitionSides";
 
   interface Props {

@@ -1,5 +1,5 @@
 <!--
-  The stage: stores on a ring, their logs, and the messages between them at one instant. It draws the cluster that it
+  The stage: stores with their values, the client, and the messages between them at one instant. It draws the cluster that it
   is given and keeps no state of it.
 -->
 <script lang="ts">
@@ -8,25 +8,34 @@
   import type { HasCapability } from "../../model/actions/capabilities";
   import type { Named, Part } from "../../lesson/lesson";
   import type { MenuAction } from "../../model/actions/membershipActions";
+  import { describeClient } from "../../model/client";
   import type { History } from "../../model/history/history";
   import { resolveSelection } from "../../model/history/resolveSelection";
-  import { changedLinks, findPartition } from "../../model/linkState";
+  import { changedLinks, findSides } from "../../model/linkState";
   import { memberOn } from "../../model/members";
   import { messagesOfRegion, findPeer, type RegionView } from "../../model/regions";
   import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/selection";
-  import type { Cluster, Message, Store } from "../../model/state";
+  import { chooseKeys } from "../../model/shownKeys";
+  import type { Cluster, Message, Operation, Store } from "../../model/state";
+  import { findVoterSets } from "../../model/voterSets";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { lessonFocus } from "../session/lessonFocus.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import Menu, { whyItem } from "../widgets/Menu.svelte";
+  import Menu, { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import ClientFigure from "./ClientFigure.svelte";
   import LinkLayer from "./LinkLayer.svelte";
   import MessageLayer from "./MessageLayer.svelte";
-  import PartitionOutline from "./PartitionOutline.svelte";
+  import PartitionBoundary from "./PartitionBoundary.svelte";
   import StoreCaptions from "./StoreCaptions.svelte";
   import StoreLayer from "./StoreLayer.svelte";
   import SvgDefs from "./SvgDefs.svelte";
   import Tooltip from "./Tooltip.svelte";
-  import { pointOnCurve, layoutStage, type StorePlacement, type Point } from "./geometry";
+  import VoterSets, { voterRowHeight } from "./VoterSets.svelte";
+  import { slide } from "./animateAlone";
+  import { pointOnCurve, type Point } from "./geometry";
+  import { layoutStage, type StorePlacement } from "./stageLayout";
   import { layoutHeldMessages } from "./heldMessageLayout";
   import { layoutLinks } from "./linkAppearance";
   import { linkMidpoint, LinkCurves } from "./linkCurves";
@@ -34,9 +43,8 @@
   import { keepTime, type RunningTime } from "./messageMotion";
   import { LaneAssigner, messageProgress } from "./messageShape";
   import { StageMenu } from "./openMenu.svelte";
-  import { describeKeys } from "./keyLines";
   import { stageFocus } from "./stageFocus";
-  import { tooltipContent, type PointedCell } from "./tooltipContent";
+  import { tooltipContent } from "./tooltipContent";
 
   interface Props {
     cluster: Cluster;
@@ -71,9 +79,11 @@
     notes?: ReadonlyMap<number, string>;
     /** What an explanation is about; everything else is dimmed. */
     trace?: Trace | null;
-    /** Each store's keys are below its log. */
+    /** Even a small stage has room for two keys of each store. */
     showsKeys?: boolean;
-    /** The inspector can explain what is on this stage. */
+    /** The user's commands, if the cluster's list does not say which those are. */
+    ownOperations?: readonly Operation[];
+    /** The inspector can explain what is on this stage, and its stores can be opened. */
     canExplain?: boolean;
   }
   let {
@@ -99,11 +109,12 @@
     notes,
     trace = null,
     showsKeys = false,
+    ownOperations,
     canExplain = true,
   }: Props = $props();
 
   const id = $props.id();
-  const focus = $derived(stageFocus(pointsAt.length > 0 ? [...pointsAt, ...named.filter((n) => n.kind !== "value")] : [], trace));
+  const focus = $derived(stageFocus(pointsAt, named, trace));
 
   // Size and layout. Larger text enlarges the whole drawing.
   let element: HTMLDivElement | undefined = $state();
@@ -133,19 +144,36 @@
   /** The members of the region; its links run only between them. */
   const memberIds = $derived(idsOf(stores.filter((s) => findPeer(s, regionId) || (region && memberOn(region.region, s.id)))));
   const isMember = $derived(toSet(memberIds));
-  /** The longest term, as a cell of a log shows it: "t12". */
-  const termLabelLength = $derived(1 + String(stores.reduce((most, s) => Math.max(most, findPeer(s, regionId)?.term ?? 0), 0)).length);
-  const count = $derived(stores.length);
-  const keyLines = $derived(showsKeys ? Math.max(1, ...stores.map((s) => describeKeys(findPeer(s, regionId)).length)) : 0);
-  const layout = $derived(
-    layoutStage(count, width, height, { bottom: bottomHeight / zoom + 12, top: 12, termLabelLength, keyLines }),
-  );
-  const scale = $derived(Math.min(1.5, Math.max(0.9, layout.radius / 56)));
   const ids = $derived(idsOf(stores));
-  const positions = $derived.by(() => {
-    const list = ids === "" ? [] : ids.split(" ").map(Number);
-    return new Map<number, Point>(list.map((store, i) => [store, layout.placements[i]]));
+  const storeIds = $derived(ids === "" ? [] : ids.split(" ").map(Number));
+
+  const { operations } = $derived(cluster);
+  const keys = $derived.by(() => {
+    const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
+    const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
+    return chooseKeys(peers, ownOperations ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || height > 400 ? 2 : 1);
   });
+  const valueLines = $derived(Math.max(1, keys.length));
+  const hasClient = $derived(stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands"))));
+  const client = $derived(describeClient(cluster, ownOperations, nowMicros));
+
+  const partition = $derived(findSides(changedLinks(config?.links ?? []), storeIds));
+  const voterSets = $derived(findVoterSets(cluster, regionId, partition?.sides ?? []));
+  const top = $derived(8 + voterSets.length * (voterRowHeight + 1));
+  const layout = $derived.by(() => {
+    const sides = partition?.sides.map((side) => side.map((store) => storeIds.indexOf(store)));
+    return layoutStage(storeIds.length, width, height, { bottom: bottomHeight / zoom + (small ? 5 : 12), top, valueLines, hasClient, sides });
+  });
+  /** The side of a store; -1 while the stage shows no sides. */
+  const sideOf = (store: number) => (layout.cells.length > 0 ? (partition?.sides.findIndex((side) => side.includes(store)) ?? -1) : -1);
+  const isAcross = (a: number, b: number) => sideOf(a) !== sideOf(b);
+
+  // Stores slide to their new places, unless the stage itself has changed its size.
+  let resizedMillis = 0;
+  $effect.pre(() => void (width + height && (resizedMillis = performance.now())));
+  const slideTo = slide(() => performance.now() - resizedMillis > 100);
+  const scale = $derived(Math.min(1.5, Math.max(0.9, layout.radius / 56)));
+  const positions = $derived(new Map<number, Point>(storeIds.map((store, i) => [store, layout.placements[i]])));
 
   // Links, and the curves and lanes of messages.
   const middle = $derived({ x: width / 2, y: height / 2 });
@@ -154,7 +182,11 @@
   const lanes = new LaneAssigner();
   const curveOf = $derived.by(() => {
     lanes.assign(messages, (from, to) => curves.between(from, to).length);
-    return (message: Message) => curves.between(message.from, message.to, lanes.lane(message.id));
+    return (message: Message) => {
+      const { id, from, to, willBeLost } = message;
+      const curve = curves.between(from, to, lanes.lane(id));
+      return willBeLost && isAcross(from, to) ? curves.toBoundary(message, curve, layout.cells[sideOf(from)]) : curve;
+    };
   });
 
   const heldLayout = $derived(layoutHeldMessages(messages, (from, to) => curves.between(from, to).length));
@@ -164,8 +196,7 @@
     return (timeBefore = passes ? keepTime(timeBefore, { nowMicros, millis: performance.now(), speed: speedPpm / 1000 }) : null);
   });
   const positionOf = (m: Message) => pointOnCurve(curveOf(m), heldLayout.positions.get(m.id) ?? messageProgress(m, nowMicros));
-  const partition = $derived(findPartition(changedLinks(config?.links ?? []), stores.map((s) => s.id)));
-  const placements = $derived(new Map<number, StorePlacement>(stores.flatMap((s, i) => (layout.placements[i] ? [[s.id, layout.placements[i]] as const] : []))));
+  const placements = $derived(new Map<number, StorePlacement>(storeIds.map((store, i) => [store, layout.placements[i]])));
 
   // The hovered item and everything related to it is highlighted.
   const hovered = $derived(resolveSelection(hoveredRaw, history));
@@ -189,17 +220,16 @@
     const timer = setTimeout(() => (settled = true), 450);
     return () => clearTimeout(timer);
   });
-  let pointedCell = $state.raw<PointedCell | null>(null);
   const tooltip = $derived.by(() => {
     if (menu.open) return null;
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
-    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positions, cell: pointedCell, positionOf });
+    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positions, positionOf });
   });
 
   const visibleBoxes = $derived(
-    layout.placements.flatMap((p) => [p.circle, p.strip].map((b) => ({
+    layout.placements.flatMap((p) => [p.circle, p.values].map((b) => ({
       x: b.x * zoom,
       y: b.y * zoom,
       width: b.width * zoom,
@@ -224,6 +254,15 @@
     const of = menu.open?.of;
     if (of?.kind === "message" && !messages.some((m) => m.id === of.id)) void menu.close(null);
   });
+
+  const open = (storeId: number) => (sharedSelection.opened = storeId);
+  const followCommand = () => client.operation && onselect({ kind: "operation", id: client.operation.id });
+
+  function questionsAbout(of: Selection): MenuItem[] {
+    if (of.kind === "link" || !canExplain) return [];
+    const inside = of.kind === "store" ? [{ name: "Look inside", detail: "its event loop at this instant", refusal: "", action: null, run: () => open(of.id) }] : [];
+    return [...inside, whyItem(of)];
+  }
 
   // The partition tool opens with its button, its key, or by drawing a line with Shift.
   let lineStart = $state.raw<Point | null>(null);
@@ -262,10 +301,8 @@
   <svg viewBox="0 0 {width} {height}" role="group" aria-label="Stores and links">
     <SvgDefs {id} />
 
-    {#if partition}
-      <PartitionOutline {partition} {placements} radius={layout.radius} outlines />
-    {/if}
-    <g class:dimmed={focus.dims("links")}>
+    {#if partition && layout.cells.length > 0}<PartitionBoundary {partition} {placements} {layout} />{/if}
+    <g class:dimmed={focus.dimsLinks}>
       <LinkLayer
         {links}
         {config}
@@ -274,6 +311,7 @@
         {scale}
         {isUp}
         {isMember}
+        {isAcross}
         curveBetween={(from, to) => curves.between(from, to)}
         {selection}
         highlighted={hoveredMessage ? curveOf(hoveredMessage) : null}
@@ -287,8 +325,9 @@
       {focus}
       {cluster}
       {regionId}
-      {region}
       {layout}
+      {slideTo}
+      {keys}
       {nowMicros}
       {selection}
       {hovered}
@@ -298,15 +337,25 @@
       stage={element}
       {onselect}
       onpoint={pointAt}
-      onpointcell={(cell) => (pointedCell = cell)}
+      {onhover}
+      onopen={canExplain ? open : undefined}
       onmenu={menu.show}
     />
 
-    {#if partition}
-      <PartitionOutline {partition} {placements} radius={layout.radius} />
+    {#if layout.client}
+      <ClientFigure
+        {client}
+        room={layout.client}
+        {positions}
+        edge={layout.edge}
+        pointedAt={pointsAt.some((p) => p.kind === "answer")}
+        {hovered}
+        onselect={client.operation && !ownOperations && canExplain && lessonFocus.shows("details") ? followCommand : undefined}
+        onpoint={pointAt}
+      />
     {/if}
   </svg>
-  <div class="messages" class:dimmed={focus.dims("messages")} style:transform={zoom === 1 ? null : `scale(${zoom})`}>
+  <div class="messages" style:transform={zoom === 1 ? null : `scale(${zoom})`}>
     <MessageLayer
       {focus}
       {cluster}
@@ -328,7 +377,8 @@
     />
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
-    <StoreCaptions {focus} {cluster} {regionId} {region} {layout} {nowMicros} {notes} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} />
+    <VoterSets sets={voterSets} {positions} edge={layout.edge} {width} />
   </svg>
 
   {#if tooltip}
@@ -349,7 +399,7 @@
     {#snippet children(PartitionTool)}
       {#if partitioning && canPartition}
         <PartitionTool
-          storeIds={stores.map((s) => s.id)}
+          {storeIds}
           placements={layout.placements}
           radius={layout.radius}
           {width}
@@ -365,7 +415,7 @@
     {/snippet}
   </LazyComponent>
   {#if menu.open}
-    <Menu title={menu.open.title} items={menu.open.of.kind === "link" || !canExplain ? menu.actions : [...menu.actions, whyItem(menu.open.of)]} anchor={menu.open.anchor} onclose={(chosen) => void menu.close(chosen)} />
+    <Menu title={menu.open.title} items={[...menu.actions, ...questionsAbout(menu.open.of)]} anchor={menu.open.anchor} onclose={(chosen) => void menu.close(chosen)} />
   {/if}
 </div>
 
@@ -388,12 +438,10 @@
     width: 100%;
     height: 100%;
   }
-  svg :global(.dimmed),
-  .messages.dimmed {
+  svg :global(.dimmed) {
     opacity: 0.4;
   }
-  svg :global(g),
-  .messages {
+  svg :global(g) {
     transition: opacity 250ms;
   }
   .messages {

@@ -1,12 +1,15 @@
 <!--
-  The text around the stores: below a small circle its role and term, and above a circle anything unusual. It is in front of
-  links and messages, which would make it unreadable. Screen readers get it from StoreFigure.
+  The text around the stores: below a small circle its role and term, then its values, and above a circle anything unusual. It is
+  in front of links and messages, which would make it unreadable. Screen readers get it from StoreFigure.
 -->
 <script lang="ts">
-  import { findPeer, findSnapshotTo, type RegionView } from "../../model/regions";
-  import type { Cluster } from "../../model/state";
+  import { findPeer, findSnapshotTo } from "../../model/regions";
+  import type { Selection } from "../../model/selection";
+  import type { Cluster, KeyRecord } from "../../model/state";
   import { lessonFocus } from "../session/lessonFocus.svelte";
-  import type { Layout } from "./geometry";
+  import StoreValues from "./StoreValues.svelte";
+  import type { Slide } from "./animateAlone";
+  import type { Layout } from "./stageLayout";
   import type { StageFocus } from "./stageFocus";
   import { linesAbove, storeAppearance } from "./storeAppearance";
 
@@ -14,35 +17,42 @@
     focus: StageFocus;
     cluster: Cluster;
     regionId: number;
-    region: RegionView | undefined;
     layout: Layout;
+    slideTo: Slide;
+    keys: readonly KeyRecord[];
+    hovered: Selection;
+    onpoint: (what: Selection, inside: boolean) => void;
     nowMicros: number;
     notes?: ReadonlyMap<number, string>;
   }
-  let { focus, cluster, regionId, region, layout, nowMicros, notes }: Props = $props();
+  let { focus, cluster, regionId, layout, slideTo, keys, hovered, onpoint, nowMicros, notes }: Props = $props();
 
   const captions = $derived(
     cluster.stores.flatMap((store, i) => {
       const placement = layout.placements[i];
       if (!placement) return [];
-      const appearance = storeAppearance(store, findPeer(store, regionId), regionId, region?.region, findSnapshotTo(cluster, regionId, store.id));
-      return [{ store, placement, appearance }];
+      const peer = findPeer(store, regionId);
+      const appearance = storeAppearance(store, peer, regionId, findSnapshotTo(cluster, regionId, store.id));
+      return [{ store, peer, placement, appearance }];
     }),
   );
 </script>
 
 <g aria-hidden="true">
-  {#each captions as { store, placement, appearance } (store.id)}
-    {@const dimmed = focus.dimsFigure(store.id)}
-    {#if placement.caption}
-      <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 13}
-        >{appearance.roleTextShort}{#if layout.mode === "small"}{#if appearance.half}<tspan class="half">&nbsp;· {appearance.half}</tspan>{:else if appearance.term !== null && appearance.snapshotFraction === null}&nbsp;<tspan class="term">t{appearance.term}</tspan>{/if}{/if}</text
-      >
-    {/if}
-    {#if placement.above}
-      <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)).join(" · ")}</text>
-    {/if}
-    {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
+  {#each captions as { store, peer, placement, appearance } (store.id)}
+    {@const dimmed = focus.dimsStore(store.id)}
+    <g {@attach slideTo(placement.x, placement.y)}>
+      {#if placement.caption}
+        <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12}
+          >{appearance.roleTextShort}{#if layout.mode === "small" && appearance.term !== null && appearance.snapshotFraction === null}&nbsp;<tspan class="term">t{appearance.term}</tspan>{/if}</text
+        >
+      {/if}
+      {#if placement.above}
+        <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)).join(" · ")}</text>
+      {/if}
+      {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
+      {#if peer && !peer.uninitialized}<StoreValues {peer} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
+    </g>
   {/each}
 </g>
 
@@ -68,9 +78,6 @@
     font-size: 16px;
     font-weight: 650;
     text-anchor: start;
-  }
-  .half {
-    fill: var(--text);
   }
   .term {
     fill: var(--muted);

@@ -1,14 +1,14 @@
-<!-- One store: a circle in its role's colour, and its pointer and keyboard actions. LogStrip draws its log,
-     StoreCaptions the text around it. -->
+<!-- One store: a circle in its role's colour, and its pointer and keyboard actions. StoreCaptions draws the text around it. -->
 <script lang="ts">
   import { skewMicros } from "../../model/clock";
   import { describeClock, shortStoreName, storeName } from "../../model/describe";
-  import type { Peer, Region, SnapshotTransfer, Store } from "../../model/state";
+  import { valueAt } from "../../model/shownKeys";
+  import type { KeyRecord, Peer, SnapshotTransfer, Store } from "../../model/state";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import StoreBadges from "./StoreBadges.svelte";
   import StoreLabel from "./StoreLabel.svelte";
   import StoreRing from "./StoreRing.svelte";
-  import type { Layout, StorePlacement } from "./geometry";
+  import type { Layout, StorePlacement } from "./stageLayout";
   import { longPress } from "./longPress";
   import { linesAbove, storeAppearance } from "./storeAppearance";
   import { describeStoreFaults } from "./tooltipText";
@@ -18,10 +18,9 @@
     /** The store's peer of the current region. */
     peer: Peer | undefined;
     regionId: number;
-    /** The region as its leader knows it. */
-    region: Region | undefined;
     /** A snapshot being sent to the store. */
     snapshot: SnapshotTransfer | undefined;
+    keys: readonly KeyRecord[];
     placement: StorePlacement;
     layout: Layout;
     selected: boolean;
@@ -30,7 +29,9 @@
     glow: string;
     hatch: string;
     onselect: () => void;
+    onopen: () => void;
     onpoint: (inside: boolean) => void;
+    onfocuschange: (inside: boolean) => void;
     onmenu: (x: number, y: number) => void;
     onkey: (event: KeyboardEvent) => void;
   }
@@ -38,8 +39,8 @@
     store,
     peer,
     regionId,
-    region,
     snapshot,
+    keys,
     placement,
     layout,
     selected,
@@ -48,12 +49,14 @@
     glow,
     hatch,
     onselect,
+    onopen,
     onpoint,
+    onfocuschange,
     onmenu,
     onkey,
   }: Props = $props();
 
-  const appearance = $derived(storeAppearance(store, peer, regionId, region, snapshot));
+  const appearance = $derived(storeAppearance(store, peer, regionId, snapshot));
   const role = $derived(appearance.role);
   const clock = $derived(describeClock(store.clock, nowMicros));
   const label = $derived(
@@ -63,6 +66,10 @@
       ...(appearance.term !== null ? [`term ${appearance.term}`] : []),
       ...linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)),
       ...describeStoreFaults(store),
+      ...keys.flatMap((key) => {
+        const value = peer && valueAt(peer, key);
+        return value ? [`${key.key} = ${value}`] : [];
+      }),
     ].join(", "),
   );
 
@@ -83,6 +90,7 @@
   data-store-id={store.id}
   transform="translate({placement.x} {placement.y})"
   onclick={onselect}
+  ondblclick={onopen}
   onkeydown={onkey}
   oncontextmenu={(event) => {
     event.preventDefault();
@@ -90,6 +98,8 @@
   }}
   onpointerenter={() => onpoint(true)}
   onpointerleave={() => onpoint(false)}
+  onfocus={() => onfocuschange(true)}
+  onblur={() => onfocuschange(false)}
   {@attach longPress((x, y) => onmenu(x, y))}
 >
   {#if role === "leader"}
@@ -162,9 +172,10 @@
     opacity: 0;
     transition: opacity 120ms;
   }
-  .highlighted .pointed,
-  .store:hover .pointed {
-    opacity: 0.35;
+  .highlighted .pointed {
+    stroke: var(--focus);
+    stroke-width: 2;
+    opacity: 1;
   }
   .selected .pointed {
     opacity: 0.9;

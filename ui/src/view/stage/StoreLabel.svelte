@@ -1,6 +1,6 @@
 <!-- What is inside a store's circle: its name, a leader's crown, a candidate's votes, and if there is room its role and term. -->
 <script lang="ts">
-  import type { Layout } from "./geometry";
+  import type { Layout } from "./stageLayout";
   import type { StoreAppearance } from "./storeAppearance";
 
   interface Props {

@@ -1,28 +1,26 @@
-<!-- The stores, each with its log, its disk, and a mark if a violation names it. -->
+<!-- The stores, each with its disk, and a mark if a violation names it. -->
 <script lang="ts">
   import { describeStore } from "../../model/describe";
-  import { keepEqual } from "../../model/keepEqual";
-  import { findPeer, findSnapshotTo, type RegionView } from "../../model/regions";
-  import type { Selection } from "../../model/selection";
-  import type { Cluster, Message, Peer, Store } from "../../model/state";
+  import { findPeer, findSnapshotTo } from "../../model/regions";
+  import { noSelection, type Selection } from "../../model/selection";
+  import type { Cluster, KeyRecord, Message, Store } from "../../model/state";
   import { CrashMoment, DiskFault } from "../../pb/sessionpb/v1/fault_pb";
   import DiskBadge from "./DiskBadge.svelte";
-  import LogStrip from "./LogStrip.svelte";
   import StoreFigure from "./StoreFigure.svelte";
   import ViolationMark from "./ViolationMark.svelte";
-  import { keyLineHeight, type Layout } from "./geometry";
-  import { describeKeys } from "./keyLines";
-  import { chooseWindow, type LogWindow } from "./logStripLayout";
+  import type { Slide } from "./animateAlone";
+  import type { Layout } from "./stageLayout";
   import { findElement, arrowKeyStep } from "./stageElements";
   import type { StageFocus } from "./stageFocus";
-  import type { PointedCell } from "./tooltipContent";
 
   interface Props {
     focus: StageFocus;
     cluster: Cluster;
     regionId: number;
-    region: RegionView | undefined;
     layout: Layout;
+    slideTo: Slide;
+    /** The keys whose values the stage shows. */
+    keys: readonly KeyRecord[];
     nowMicros: number;
     selection: Selection;
     hovered: Selection;
@@ -33,15 +31,18 @@
     stage: Element | undefined;
     onselect: (selection: Selection) => void;
     onpoint: (what: Selection, inside: boolean) => void;
-    onpointcell: (cell: PointedCell | null) => void;
+    onhover: (what: Selection) => void;
+    /** None if stores cannot be opened here. */
+    onopen?: (storeId: number) => void;
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
   let {
     focus,
     cluster,
     regionId,
-    region,
     layout,
+    slideTo,
+    keys,
     nowMicros,
     selection,
     hovered,
@@ -51,16 +52,12 @@
     stage,
     onselect,
     onpoint,
-    onpointcell,
+    onhover,
+    onopen,
     onmenu,
   }: Props = $props();
 
   const stores = $derived(cluster.stores);
-  const peers = $derived(stores.map((s) => findPeer(s, regionId)).filter((p): p is Peer => p !== undefined));
-  const keepWindow = keepEqual<LogWindow>();
-  const window = $derived(keepWindow(chooseWindow(peers, layout.cells, layout.cell.width)));
-  const commit = $derived(Math.max(0, ...peers.map((p) => p.commit)));
-  const highlightedIndex = $derived(hovered.kind === "entry" ? hovered.index : selection.kind === "entry" ? selection.index : 0);
 
   function isHighlighted(store: number): boolean {
     if (hovered.kind === "store" && hovered.id === store) return true;
@@ -97,13 +94,13 @@
   {@const peer = findPeer(store, regionId)}
   {#if placement}
     {@const of = { kind: "store", id: store.id } as const}
-    <g class:dimmed={focus.dimsFigure(store.id)}>
+    <g class:dimmed={focus.dimsStore(store.id)} {@attach slideTo(placement.x, placement.y)}>
       <StoreFigure
         {store}
         {peer}
         {regionId}
-        region={region?.region}
         snapshot={findSnapshotTo(cluster, regionId, store.id)}
+        {keys}
         {placement}
         {layout}
         selected={selection.kind === "store" && selection.id === store.id}
@@ -112,40 +109,14 @@
         glow="{id}-glow"
         hatch="{id}-cross"
         onselect={() => onselect(of)}
+        onopen={() => onopen?.(store.id)}
         onpoint={(inside) => onpoint(of, inside)}
+        onfocuschange={(inside) => onhover(inside ? of : noSelection)}
         onmenu={(x, y) => onmenu(of, describeStore(store, regionId), x, y)}
         onkey={(event) => onkey(event, store)}
       />
     </g>
     {#if violatingStores.includes(store.id)}<ViolationMark {placement} {layout} />{/if}
-    {#if peer && !peer.uninitialized}
-      {@const entry = (index: number) => ({ kind: "entry", storeId: store.id, regionId: peer.regionId, index }) as const}
-      <g class:dimmed={focus.dimsLog(store.id)}>
-        <LogStrip
-          entriesInFocus={focus.entries(store.id)}
-          {peer}
-          {placement}
-          {layout}
-          {window}
-          {commit}
-          {selection}
-          {highlightedIndex}
-          hatch="{id}-hatch"
-          onselect={(index) => onselect(entry(index))}
-          onpoint={(cell, x) => {
-            onpointcell(cell && { cell, x });
-            onpoint(entry(cell?.index ?? 0), cell !== null);
-          }}
-        />
-      </g>
-    {/if}
-    {#if placement.keys.height > 0}
-      <g class="keys" class:dimmed={focus.dimsKeys(store.id)}>
-        {#each describeKeys(peer) as line, i}
-          <text x={placement.x} y={placement.keys.y + keyLineHeight * i + 13}>{line}</text>
-        {/each}
-      </g>
-    {/if}
     {#if hasDiskBadge(store)}
       <DiskBadge
         writes={store.up ? store.writes : []}
@@ -160,11 +131,3 @@
     {/if}
   {/if}
 {/each}
-
-<style>
-  text {
-    fill: var(--text);
-    text-anchor: middle;
-    font-size: 14px;
-  }
-</style>

@@ -1,6 +1,6 @@
 <!-- Marks a store that a violation names, with the same symbol as in the diagram. -->
 <script lang="ts">
-  import type { Layout, StorePlacement } from "./geometry";
+  import type { Layout, StorePlacement } from "./stageLayout";
 
   interface Props {
     placement: StorePlacement;

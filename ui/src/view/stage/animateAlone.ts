@@ -26,19 +26,18 @@ export function appear(keyframes: readonly Keyframe[], durationMillis: number): 
   };
 }
 
-const slideMillis = 220;
+const slideMillis = 450;
 
-/** Returns an attachment for each position of an element. The browser moves it there from where it is. */
-export function slide(): (x: number) => (element: SVGElement) => void {
-  const at = (x: number) => `translate(${x}px, 0px)`;
-  let before: number | null = null;
-  let animation: Animation | null = null;
-  return (x) => (element) => {
-    const isMoving = animation !== null && Number(animation.currentTime) < slideMillis;
-    const from = isMoving ? getComputedStyle(element).transform : at(before ?? x);
-    animation?.cancel();
-    element.style.transform = at(x);
-    animation = before === null || before === x ? null : animateAlone(element, [{ transform: from, easing: "ease-out" }, { transform: at(x) }], slideMillis);
-    before = x;
+/** Returns an attachment for each position of an element. While isMoving, the element slides there from the position before. */
+export function slide(isMoving: () => boolean): (x: number, y: number) => (element: Element) => (() => void) | undefined {
+  const positions = new WeakMap<Element, readonly [number, number]>();
+  return (x, y) => (element) => {
+    const [fromX, fromY] = positions.get(element) ?? [x, y];
+    positions.set(element, [x, y]);
+    if (!isMoving() || (fromX === x && fromY === y)) return;
+    const animation = animateAlone(element, [{ transform: `translate(${fromX - x}px, ${fromY - y}px)`, easing: "ease-in-out" }, { transform: "none" }], slideMillis);
+    return () => animation?.cancel();
   };
 }
+
+export type Slide = ReturnType<typeof slide>;

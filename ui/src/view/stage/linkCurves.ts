@@ -1,7 +1,9 @@
 /** The curves along which messages travel, computed on first use. */
 import { linkKey } from "../../model/linkState";
-import { pointOnCurve, linkCurve, type Point, type Curve } from "./geometry";
-import { linkCentreCurve, type StageLink } from "./linkAppearance";
+import type { Message } from "../../model/state";
+import { pointOnCurve, linkCurve, overlaps, type Box, type Point, type Curve } from "./geometry";
+import { linkCentreCurve, subcurve, type StageLink } from "./linkAppearance";
+import { pathFraction } from "./messageShape";
 
 export class LinkCurves {
   readonly #positions: ReadonlyMap<number, Point>;
@@ -9,6 +11,7 @@ export class LinkCurves {
   readonly #edge: number;
   readonly #scale: number;
   readonly #middle: Point;
+  readonly #stopped = new WeakMap<Message, Curve>();
   readonly #curves = new Map<number, Curve>();
 
   /** edge: how far from a store's centre its curves begin; middle: the stage's centre. */
@@ -28,6 +31,17 @@ export class LinkCurves {
       const at = (store: number) => this.#positions.get(store) ?? this.#middle;
       known = linkCurve(at(from), at(to), this.#edge, lane * this.#scale, bend);
       this.#curves.set(key, known);
+    }
+    return known;
+  }
+
+  /** The curve of a message that a partition will lose. It is stretched, so that the message stops where it leaves its side. */
+  toBoundary(message: Message, curve: Curve, side: Box): Curve {
+    let known = this.#stopped.get(message);
+    if (!known) {
+      let t = 0;
+      while (t < 1 && overlaps(side, { ...pointOnCurve(curve, t), width: 0, height: 0 }, 4)) t += 0.01;
+      this.#stopped.set(message, (known = subcurve(curve, 0, Math.max(t, 0.02) / pathFraction(message))));
     }
     return known;
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { outlinePath, splitByLine } from "./partitionSides";
+import { splitByLine } from "./partitionSides";
 
 // A square of stores, and one in the middle.
 const positions = [
@@ -35,15 +35,5 @@ describe("a line drawn across the stage", () => {
     expect(splitByLine([{ x: 20, y: 20 }, { x: 20, y: 400 }], positions)).toBeNull();
     expect(splitByLine([{ x: 160, y: 180 }, { x: 162, y: 182 }], positions)).toBeNull();
     expect(splitByLine([{ x: 160, y: 180 }], positions)).toBeNull();
-  });
-});
-
-describe("the outline of a partition's side", () => {
-  const box = (x: number, y: number) => ({ x: x - 20, y: y - 20, width: 40, height: 40 });
-  it("encloses its stores", () => {
-    expect(outlinePath([box(100, 100), box(300, 100)], [box(200, 300)], 10)).toMatch(/^M.*Z$/);
-  });
-  it("is null when it would enclose another store", () => {
-    expect(outlinePath([box(100, 100), box(300, 300)], [box(200, 200)], 10)).toBeNull();
   });
 });

@@ -1,8 +1,8 @@
 /** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
 import { describeClock, roleLabel, displayRoleLabel, storeName } from "../../model/describe";
-import { configHalf, isJoint, majorities, memberOn, displayRole, type DisplayRole } from "../../model/members";
-import type { Peer, Region, SnapshotTransfer, Store } from "../../model/state";
-import { configHalfLabel, describeTransfer, describeVotes, formatClock } from "./tooltipText";
+import { majorities, displayRole, type DisplayRole } from "../../model/members";
+import type { Peer, SnapshotTransfer, Store } from "../../model/state";
+import { describeTransfer, describeVotes, formatClock } from "./tooltipText";
 
 export interface StoreAppearance {
   readonly role: DisplayRole;
@@ -18,9 +18,7 @@ export interface StoreAppearance {
   /** The votes that it needs and has; 0 in a joint configuration. */
   readonly quorum: number;
   readonly votes: number;
-  /** "old", "new" or "both" in a joint configuration; otherwise empty. */
-  readonly half: string;
-  /** The lines above the circle: votes, half and snapshot. */
+  /** The lines above the circle: votes, transfer and snapshot. */
   readonly above: readonly string[];
   /** The elapsed part of the election timer, from 0 to 1. */
   readonly timerFraction: number;
@@ -32,14 +30,12 @@ export function storeAppearance(
   store: Store,
   peer: Peer | undefined,
   regionId: number,
-  region: Region | undefined,
   snapshot: SnapshotTransfer | undefined,
 ): StoreAppearance {
   const role = displayRole(store, peer);
   const isCandidate = role === "candidate" || role === "pre-candidate";
   const halves = peer ? majorities(peer.region, peer.votes) : [];
   const [only] = halves.length === 1 ? halves : [];
-  const member = region && isJoint(region) ? memberOn(region, store.id) : undefined;
   const roleText = describeRole(store, peer, role, regionId);
   return {
     role,
@@ -50,11 +46,9 @@ export function storeAppearance(
     isCandidate,
     quorum: only?.needed ?? 0,
     votes: only?.got.length ?? 0,
-    half: member ? configHalf(member.role).replace("none", "") : "",
     above: [
       ...(isCandidate ? [describeVotes(halves, role === "pre-candidate")] : []),
       ...(peer && peer.transferTo > 0 ? [`transfers to ${storeName(peer.transferTo)}`] : []),
-      ...(member ? [configHalfLabel(configHalf(member.role))].filter((w) => w !== "") : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],
     timerFraction: electionTimerFraction(store, peer, role),

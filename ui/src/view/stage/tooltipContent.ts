@@ -3,10 +3,10 @@ import { messageTypeName, describeStore, storeName } from "../../model/describe"
 import { findPeer } from "../../model/regions";
 import type { Selection } from "../../model/selection";
 import type { Cluster, Message } from "../../model/state";
-import type { Layout, Point } from "./geometry";
+import type { Point } from "./geometry";
+import type { Layout } from "./stageLayout";
 import { linkAppearance, type StageLink } from "./linkAppearance";
 import { linkMidpoint } from "./linkCurves";
-import { cellStates, type LogCell } from "./logStripLayout";
 import { messageLines, storeLines } from "./tooltipText";
 
 interface TooltipContent {
@@ -20,12 +20,6 @@ interface TooltipContent {
   readonly distance: number;
 }
 
-/** A log cell and its left edge in the strip. */
-export interface PointedCell {
-  readonly cell: LogCell;
-  readonly x: number;
-}
-
 interface TooltipContext {
   readonly cluster: Cluster;
   readonly regionId: number;
@@ -34,7 +28,6 @@ interface TooltipContext {
   readonly layout: Layout;
   readonly links: readonly StageLink[];
   readonly positions: ReadonlyMap<number, Point>;
-  readonly cell: PointedCell | null;
   positionOf(message: Message): Point;
 }
 
@@ -53,8 +46,6 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
     }
     case "store":
       return storeTooltip(what.id, on);
-    case "entry":
-      return entryTooltip(what.storeId, on);
     default:
       return null;
   }
@@ -67,19 +58,4 @@ function storeTooltip(storeId: number, { cluster, regionId, nowMicros, layout }:
   if (!store || !placement) return null;
   const lines = storeLines(store, findPeer(store, regionId), regionId, nowMicros);
   return { key: `store ${storeId}`, title: describeStore(store, regionId), lines, x: placement.x, y: placement.y, distance: layout.edge + 10 };
-}
-
-function entryTooltip(storeId: number, { cluster, layout, cell: pointed }: TooltipContext): TooltipContent | null {
-  const placement = layout.placements[cluster.stores.findIndex((s) => s.id === storeId)];
-  const entry = pointed?.cell.entry;
-  if (!placement || !pointed || !entry) return null;
-  const { cell, x } = pointed;
-  return {
-    key: `entry ${storeId} ${cell.index}`,
-    title: entry.description,
-    lines: [`entry ${cell.index}, term ${entry.term}`, cellStates(cell).join(", ")],
-    x: placement.strip.x + x + layout.cell.width / 2,
-    y: placement.strip.y + layout.cell.height / 2,
-    distance: layout.cell.width / 2 + 12,
-  };
 }

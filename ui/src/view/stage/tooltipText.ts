@@ -2,7 +2,7 @@
 import { formatClockRate, skewMicros } from "../../model/clock";
 import { describeClock, describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, messageDetail, messageStatus, storeName } from "../../model/describe";
 import { formatDuration, formatSize } from "../../model/format";
-import { isLearner, majorities, type ConfigHalf, type Majority } from "../../model/members";
+import { isLearner, majorities, type Majority } from "../../model/members";
 import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../model/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../pb/sessionpb/v1/fault_pb";
@@ -62,10 +62,6 @@ export function formatClock(clock: StoreClock, nowMicros: number): string {
     ...(Math.abs(skew) >= 50_000 ? [`${skew > 0 ? "+" : "−"}${(Math.abs(skew) / 1e6).toFixed(1)} s`] : []),
   ];
   return parts.join(", ") || "late";
-}
-
-export function configHalfLabel(half: ConfigHalf): string {
-  return half === "both" ? "old and new" : half === "none" ? "" : `${half} only`;
 }
 
 /** "4 of 12 KiB": the received part of a snapshot. */

@@ -1,0 +1,110 @@
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { describe, expect, it } from "vitest";
+import { Outcome } from "../pb/errorpb/v1/errorpb_pb";
+import { RaftCommandRequestSchema, RaftCommandResponseSchema } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { ConfigSchema } from "../pb/sessionpb/v1/run_pb";
+import { describeClient } from "./client";
+import { encodeText } from "./format";
+import { applyEvent } from "./reducer/clusterReducer";
+import { noCluster, type Operation } from "./state";
+import { EventScript, put } from "./testing/eventScript";
+
+type Response = MessageInitShape<typeof RaftCommandResponseSchema>;
+
+const getCity = create(RaftCommandRequestSchema, { requests: [{ request: { case: "get", value: { key: encodeText("city") } } }] });
+
+/** Operation n starts at n seconds, and takes 40 ms. */
+function operation(id: number, request: Operation["request"], response: Response | null, more: Partial<Operation> = {}): Operation {
+  const times = { startedMicros: id * 1e6, endedMicros: response ? id * 1e6 + 40_000 : 0 };
+  const answer = response && create(RaftCommandResponseSchema, response);
+  return { id, request, response: answer, toStore: 1, anyStore: true, workloadClient: 0, retryOf: 0, ...times, ...more };
+}
+
+const write = (id: number, city: string, index: bigint, more: Partial<Operation> = {}) =>
+  operation(id, put("city", city), { header: { regionId: 1n, index }, responses: [{ response: { case: "put", value: {} } }] }, more);
+
+function read(id: number, city: string | null, index: bigint, more: Partial<Operation> = {}, regionId = 1n) {
+  const value = { found: city !== null, value: encodeText(city ?? "") };
+  return operation(id, getCity, { header: { regionId, index }, responses: [{ response: { case: "get", value } }] }, more);
+}
+
+const clientOf = (...operations: Operation[]) =>
+  describeClient({ ...noCluster, operations }, undefined, operations.at(-1)!.startedMicros + 50_000);
+
+describe("a command of the user", () => {
+  it("waits for a leader, is retried at another store, and is answered", () => {
+    const script = new EventScript();
+    const shown = () => {
+      const cluster = script.events.reduce(applyEvent, noCluster);
+      return describeClient(cluster, undefined, cluster.timeMicros);
+    };
+    expect(shown()).toMatchObject({ title: "You", tone: "idle", answer: "no command yet" });
+    script.add(0, { case: "operationStarted", value: { operation: { id: 1n, anyStore: true, request: put("city", "Oslo") } } });
+    expect(shown()).toMatchObject({ command: "put city Oslo", written: "Oslo", note: "waiting for a leader", storeId: 0 });
+    script.add(1, { case: "operationSent", value: { id: 1n, toStore: 1n } });
+    expect(shown()).toMatchObject({ tone: "waiting", note: expect.stringMatching(/^waiting for S1, /), storeId: 1 });
+    script.add(0, { case: "operationSent", value: { id: 1n, toStore: 0n } });
+    script.add(3, { case: "operationSent", value: { id: 1n, toStore: 3n } });
+    expect(shown()).toMatchObject({ note: "retrying at S3 after S1", storeId: 3 });
+    script.add(3, { case: "operationEnded", value: { id: 1n, response: {} } });
+    expect(shown()).toMatchObject({ tone: "good", answer: "ok", note: expect.stringMatching(/^from S3, after /), storeId: 3 });
+  });
+
+  it("is redirected to the leader that a follower names", () => {
+    const error = { reason: { case: "notLeader", value: { leader: { storeId: 3n } } } } as const;
+    const client = clientOf(operation(1, getCity, { header: { error } }, { toStore: 2, anyStore: false }));
+    expect(client).toMatchObject({ command: "@S2 get city", tone: "bad", storeId: 2, redirectedTo: 3 });
+  });
+
+  it("has no answer from any store when the client gives up", () => {
+    const error = { outcome: Outcome.MAY_APPLY, reason: { case: "timeout", value: { waitedMicros: 3_000_000n } } } as const;
+    expect(clientOf(operation(1, put("a", "1"), { header: { error } }))).toMatchObject({ tone: "unsure", note: "", storeId: 0 });
+  });
+});
+
+describe("an answer", () => {
+  const [kyoto, lima] = [write(1, "Kyoto", 2n), write(2, "Lima", 4n)];
+
+  it.each([
+    ["an old value", [kyoto, lima, read(3, "Kyoto", 2n)], "Lima"],
+    ["an old value, asked for at the instant of the ok", [kyoto, lima, read(3, "Kyoto", 2n, { startedMicros: lima.endedMicros })], "Lima"],
+    ["no value", [kyoto, read(2, null, 1n)], "Kyoto"],
+    ["an old value from another region", [kyoto, lima, read(3, "Kyoto", 9n, {}, 2n)], "Lima"],
+    ["an old value after a confirmed write was lost", [kyoto, lima, read(3, "Kyoto", 7n)], "Lima"],
+    ["an old value that the page did not see written", [write(7, "Lima", 4n), read(8, "Kyoto", 2n)], "Lima"],
+  ])("is stale with %s", (_, operations, missed) => {
+    expect(clientOf(...operations)).toMatchObject({ tone: "stale", note: `Stale: ${missed} was already confirmed` });
+  });
+
+  it.each([
+    ["the newest value", [kyoto, lima, read(3, "Lima", 4n)]],
+    ["a write that was confirmed after the read began", [kyoto, { ...lima, endedMicros: 3_010_000 }, read(3, "Kyoto", 2n)]],
+    ["a write without an answer", [kyoto, operation(2, put("city", "Lima"), null), read(3, "Kyoto", 2n)]],
+    ["a slow write that came last", [operation(1, put("city", "Kyoto"), null), lima, read(3, "Kyoto", 5n)]],
+    ["a write whose condition failed", [kyoto, operation(2, put("city", "Lima"), { compareFailed: {} }), read(3, "Kyoto", 2n)]],
+    ["a write that the page did not see", [write(7, "Kyoto", 2n), write(8, "Lima", 4n), read(10, "Kyoto", 5n)]],
+  ])("is not stale with %s", (_, operations) => {
+    expect(clientOf(...operations).tone).toBe("good");
+  });
+});
+
+describe("many clients", () => {
+  const config = create(ConfigSchema, { workloads: [{ clients: 5 }, { clients: 7 }] });
+  const shown = (nowMicros: number, ...operations: Operation[]) =>
+    describeClient({ ...noCluster, config, operations }, undefined, nowMicros);
+
+  it("are one figure, with a line to each store in use", () => {
+    const waiting = [1, 2].map((id) => operation(id, getCity, null, { workloadClient: id, toStore: id + 2 }));
+    expect(shown(4e6, ...waiting)).toMatchObject({ title: "12 clients", answer: "2 commands have no answer yet", busyStores: [3, 4] });
+    expect(shown(4e6, ...waiting, write(3, "Oslo", 2n))).toMatchObject({ title: "You and 12 clients", command: "put city Oslo" });
+  });
+
+  it("show a stale answer that one of them has got", () => {
+    const operations = [
+      write(1, "Lima", 4n, { workloadClient: 1 }),
+      read(2, null, 2n, { workloadClient: 2 }),
+      read(3, "Lima", 4n, { workloadClient: 1 }),
+    ];
+    expect(shown(3.1e6, ...operations)).toMatchObject({ title: "12 clients", tone: "stale", answer: "not found" });
+  });
+});

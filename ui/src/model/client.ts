@@ -1,0 +1,102 @@
+/** What the client on the stage shows: the user's newest command, and all other clients as one figure. */
+import { ReadMode } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { countAllClients } from "./actions/workloadSettings";
+import { describeResponse, formatCommand, storeName } from "./describe";
+import { formatBytes, formatDuration } from "./format";
+import { findMissedWrite, readPairs, writtenPairs } from "./staleRead";
+import type { Cluster, Operation } from "./state";
+
+export interface Client {
+  /** "You", "You and 3 clients". */
+  readonly title: string;
+  /** The command that is shown; null if there is none. */
+  readonly operation: Operation | null;
+  readonly command: string;
+  /** good, bad and unsure as for responses. */
+  readonly tone: "idle" | "waiting" | "good" | "bad" | "unsure" | "stale";
+  /** The answer, or why there is none. */
+  readonly answer: string;
+  /** Who has answered, and what else there is to know. */
+  readonly note: string;
+  /** The value that the command writes, and the one that it has read; empty: none. */
+  readonly written: string;
+  readonly read: string;
+  /** The store that has the command, or has just answered it; 0: none. */
+  readonly storeId: number;
+  /** The leader that a refusal names; 0: none. */
+  readonly redirectedTo: number;
+  /** The stores that other commands are using. */
+  readonly busyStores: readonly number[];
+}
+
+/** For this long after its answer, a command's line to its store stays. */
+const recentMicros = 1_500_000;
+
+/** own: the user's commands, if the cluster's list does not say which those are. */
+export function describeClient(cluster: Cluster, own: readonly Operation[] | undefined, nowMicros: number): Client {
+  const { operations } = cluster;
+  const isRecent = (o: Operation): boolean => !o.response || nowMicros - o.endedMicros < recentMicros;
+  const mine = own?.filter((o) => o.startedMicros <= nowMicros) ?? operations.filter((o) => o.workloadClient === 0);
+  const others = operations.filter((o) => (own ? true : o.workloadClient > 0) && isRecent(o));
+  const clients = countAllClients(cluster.config?.workloads ?? []);
+  const newest = mine.at(-1);
+
+  const areAll = !own && operations.at(-1)?.id === operations.length;
+  const missedBy = (read: Operation): ReturnType<typeof findMissedWrite> =>
+    findMissedWrite(read, own?.includes(read) ? own : operations, areAll);
+  // Of the other clients' answers, only a stale one is worth reading, and only while the user has nothing newer.
+  const operation = (newest && isRecent(newest) ? undefined : others.findLast((o) => isStale(o, missedBy))) ?? newest ?? null;
+
+  const many = clients === 1 ? "1 client" : `${clients} clients`;
+  const isMine = operation === newest;
+  const busyStores = [...new Set(others.map((o) => o.toStore))].filter((id) => id > 0).sort();
+  const title = clients > 0 ? (isMine ? `You and ${many}` : many) : isMine || others.length === 0 ? "You" : "Clients";
+  const idle = { title, operation, command: "", note: "", written: "", read: "", storeId: 0, redirectedTo: 0, busyStores };
+  if (!operation) {
+    const waiting = others.filter((o) => !o.response && nowMicros - o.startedMicros > recentMicros / 3).length;
+    if (waiting > 0)
+      return { ...idle, tone: "waiting", answer: waiting === 1 ? "1 command has no answer yet" : `${waiting} commands have no answer yet` };
+    return { ...idle, tone: "idle", answer: others.length > 0 || clients > 0 ? "sending commands" : "no command yet" };
+  }
+
+  const { toStore, triedStore, response } = operation;
+  const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
+  const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
+  if (!response) {
+    const waited = formatDuration(Math.max(0, nowMicros - operation.startedMicros));
+    const sent = toStore === 0 ? (own ? `sent ${waited} ago` : "waiting for a leader") : `waiting for ${storeName(toStore)}, ${waited}`;
+    const retried = triedStore && toStore > 0 ? `retrying at ${storeName(toStore)} after ${storeName(triedStore)}` : "";
+    return { ...asked, tone: "waiting", answer: "no answer yet", note: retried || sent, storeId: toStore };
+  }
+
+  const { tone, text, leader } = describeResponse(response, cluster.peerStores);
+  const reason = response.header?.error?.reason.case;
+  // The client has given up, and no store has answered.
+  const from = reason === "timeout" || reason === "storeStopped" ? 0 : toStore;
+  const answered = { ...asked, answer: text, read: valueOf(readPairs(operation)[0]?.value), redirectedTo: leader };
+  const missed = missedBy(operation);
+  if (missed) {
+    const note = missed.value ? `Stale: ${formatBytes(missed.value, 20)} was already confirmed` : "Stale: a delete was already confirmed";
+    return { ...answered, tone: "stale", note, storeId: from };
+  }
+  const took = formatDuration(operation.endedMicros - operation.startedMicros);
+  const mayBeStale = response.header?.readMode === ReadMode.STALE;
+  const by = `from ${storeName(from)}`;
+  const note =
+    from === 0
+      ? ""
+      : mayBeStale
+        ? `${by}, may be out of date`
+        : operation.endedMicros > operation.startedMicros
+          ? `${by}, after ${took}`
+          : by;
+  return { ...answered, tone, note, storeId: isRecent(operation) || leader > 0 ? from : 0 };
+}
+
+/** An answer does not change, and each frame asks about the same ones. */
+const staleAnswers = new WeakMap<Operation, boolean>();
+
+function isStale(operation: Operation, missedBy: (read: Operation) => unknown): boolean {
+  if (operation.response && !staleAnswers.has(operation)) staleAnswers.set(operation, missedBy(operation) !== null);
+  return staleAnswers.get(operation) ?? false;
+}

@@ -1,0 +1,43 @@
+/** The two sets of voters that a region has during a change of its members, each of which needs a majority of its own. */
+import { isJoint, quorum, voters, votersOld } from "./members";
+import { findPeer } from "./regions";
+import type { Cluster, Region } from "./state";
+
+export interface VoterSet {
+  readonly half: "old" | "new";
+  readonly voters: readonly number[];
+  readonly needed: number;
+  /** The most voters that are up and on one side of the network. */
+  readonly together: readonly number[];
+  /** The stores that count only these voters. Empty in a joint configuration, in which they count both sets. */
+  readonly countedBy: readonly number[];
+}
+
+/**
+ * The old and the new voters of a joint configuration. Without one, the voters that different stores count, if each set could decide
+ * without the other, which Raft must prevent. Otherwise none.
+ */
+export function findVoterSets(cluster: Cluster, regionId: number, sides: readonly (readonly number[])[]): readonly VoterSet[] {
+  const views = cluster.stores.flatMap((store) => {
+    const peer = findPeer(store, regionId);
+    return peer && !peer.uninitialized ? [{ storeId: store.id, region: peer.region }] : [];
+  });
+  if (views.length === 0) return [];
+  const newest = views.reduce((a, b) => (b.region.confVer > a.region.confVer ? b : a)).region;
+  const setOf = (half: VoterSet["half"], ids: readonly number[], countedBy: readonly number[] = []): VoterSet => {
+    const up = ids.filter((id) => cluster.stores.some((s) => s.id === id && s.up));
+    const groups = sides.length > 0 ? sides.map((side) => up.filter((id) => side.includes(id))) : [up];
+    return { half, voters: ids, needed: quorum(ids.length), together: groups.reduce((a, b) => (b.length > a.length ? b : a)), countedBy };
+  };
+  if (isJoint(newest)) return [setOf("old", votersOld(newest)), setOf("new", voters(newest))];
+
+  const counting = (region: Region): number[] =>
+    views.filter((v) => !isJoint(v.region) && voters(v.region).join() === voters(region).join()).map((v) => v.storeId);
+  const now = voters(newest);
+  const rival = views.find(({ region }) => {
+    const old = voters(region);
+    const canDiffer = quorum(old.length) + quorum(now.length) <= new Set([...old, ...now]).size;
+    return region.confVer < newest.confVer && canDiffer && counting(region).filter((id) => old.includes(id)).length >= quorum(old.length);
+  })?.region;
+  return rival ? [setOf("old", voters(rival), counting(rival)), setOf("new", now, counting(newest))] : [];
+}

@@ -1,0 +1,73 @@
+<!-- A partition: a ground under the stores of each side, and the boundary between the sides. -->
+<script lang="ts">
+  import { storeNames } from "../../model/describe";
+  import type { Sides } from "../../model/linkState";
+  import type { Box } from "./geometry";
+  import type { Layout, StorePlacement } from "./stageLayout";
+
+  interface Props {
+    partition: Sides;
+    /** By store id. */
+    placements: ReadonlyMap<number, StorePlacement>;
+    layout: Layout;
+  }
+  const { partition, placements, layout }: Props = $props();
+
+  const { sides, oneWay } = $derived(partition);
+  const pad = $derived(layout.mode === "small" ? 1 : 6);
+
+  function groundOf(side: readonly number[]): Box {
+    const blocks = side.flatMap((id) => placements.get(id)?.block ?? []);
+    const [x, y] = [Math.min(...blocks.map((b) => b.x)) - pad, Math.min(...blocks.map((b) => b.y)) - pad - 2];
+    return {
+      x,
+      y,
+      width: Math.max(...blocks.map((b) => b.x + b.width)) + pad - x,
+      height: Math.max(...blocks.map((b) => b.y + b.height)) + pad + 2 - y,
+    };
+  }
+
+  const first = $derived(layout.boundaries[0]);
+  /** The label reads upwards on a vertical boundary. */
+  const labelAt = $derived(
+    first.width === 0 ? `translate(${first.x} ${first.y + 6}) rotate(-90)` : `translate(${first.x + first.width - 6} ${first.y})`,
+  );
+  /** Points the way that messages still pass, as seen from the label. */
+  const arrow = $derived(layout.cells[0].x + layout.cells[0].y < layout.cells[1].x + layout.cells[1].y ? "↑" : "↓");
+  const label = $derived(
+    oneWay
+      ? `Network partition: no message from ${storeNames(sides[0])} reaches the others`
+      : `Network partition: ${sides.map((side) => storeNames(side)).join(" | ")}`,
+  );
+</script>
+
+<g role="img" aria-label={label}>
+  {#each sides as side (side[0])}<rect {...groundOf(side)} rx={layout.mode === "small" ? 12 : 26} />{/each}
+  {#each layout.boundaries as { x, y, width, height }, at (at)}<path d="M{x} {y}l{width} {height}" />{/each}
+  <text transform={labelAt} y="4">{oneWay ? `${arrow} messages pass one way only` : "network partition"}</text>
+</g>
+
+<style>
+  g {
+    pointer-events: none;
+  }
+  rect {
+    fill: var(--line);
+    opacity: 0.4;
+  }
+  path {
+    stroke: var(--bad);
+    stroke-width: 2;
+    stroke-dasharray: 8 7;
+  }
+  text {
+    fill: var(--bad);
+    font-size: 12px;
+    font-weight: 600;
+    text-anchor: end;
+    paint-order: stroke;
+    stroke: var(--bg);
+    stroke-width: 9px;
+    stroke-linejoin: round;
+  }
+</style>

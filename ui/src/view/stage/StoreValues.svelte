@@ -1,0 +1,97 @@
+<!-- A store's values, as it has applied them. Screen readers get them from StoreFigure. -->
+<script lang="ts">
+  import { isValue, valueAt } from "../../model/shownKeys";
+  import type { Selection } from "../../model/selection";
+  import type { KeyRecord, Peer } from "../../model/state";
+  import { columnWidth, countColumns, fitText } from "./fitText";
+  import type { Box } from "./geometry";
+  import type { Layout } from "./stageLayout";
+
+  interface Props {
+    peer: Peer;
+    keys: readonly KeyRecord[];
+    box: Box;
+    layout: Layout;
+    hovered: Selection;
+    onpoint: (what: Selection, inside: boolean) => void;
+  }
+  const { peer, keys, box, layout, hovered, onpoint }: Props = $props();
+
+  const pad = 3;
+  const { valueSize, valueHeight } = $derived(layout);
+  const column = $derived(valueSize * columnWidth);
+  const columns = $derived(Math.floor((box.width - 2 * pad) / column));
+  const values = $derived(keys.map((key) => valueAt(peer, key)));
+  const more = $derived(peer.keysTotal - values.filter((value) => typeof value === "string").length);
+
+  /** The value gets the room first, then the key, then the number of other keys. */
+  function fit(key: string, value: string, suffix: string): { key: string; value: string; suffix: string; x: number; width: number } {
+    const shownValue = fitText(value, columns - 3 - Math.min(countColumns(key), layout.mode === "small" ? 3 : 5));
+    const shownKey = `${fitText(key, columns - 3 - countColumns(shownValue))} = `;
+    const [before, own] = [countColumns(shownKey), countColumns(shownValue)];
+    const after = before + own + suffix.length <= columns ? suffix : "";
+    const x = box.x + box.width / 2 + ((before - own - after.length) * column) / 2 - pad;
+    return { key: shownKey, value: shownValue, suffix: after, x, width: own * column + 2 * pad };
+  }
+</script>
+
+{#each keys as { key }, at (key)}
+  {@const value = values[at]}
+  {@const y = box.y + valueHeight * (at + 0.5)}
+  {@const baseline = y + valueSize * 0.35}
+  {#if value === null}
+    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>no {fitText(key, columns - 3)}</text>
+  {:else if value !== undefined}
+    {@const line = fit(key, value, more > 0 && at === keys.length - 1 ? ` +${more}` : "")}
+    {@const of = { kind: "value", text: value } as const}
+    <g
+      class="value"
+      class:pointed={hovered.kind === "value" && isValue(value, hovered.text)}
+      role="presentation"
+      data-value={value}
+      font-size={valueSize}
+      onpointerenter={() => onpoint(of, true)}
+      onpointerleave={() => onpoint(of, false)}
+    >
+      <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
+      {#key value}<rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />{/key}
+      <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>
+      {#if line.suffix}<text class="more" x={line.x + line.width + column / 2} y={baseline}>{line.suffix}</text>{/if}
+    </g>
+  {/if}
+{/each}
+
+<style>
+  text {
+    fill: var(--muted);
+    font-family: var(--mono);
+    text-anchor: middle;
+  }
+  text:not(.own) {
+    paint-order: stroke;
+    stroke: var(--bg);
+    stroke-width: 4px;
+    stroke-linejoin: round;
+  }
+  .key {
+    text-anchor: end;
+  }
+  .more {
+    text-anchor: start;
+  }
+  .own {
+    fill: var(--text);
+    font-weight: 600;
+  }
+  .value {
+    pointer-events: auto;
+  }
+  rect {
+    fill: var(--raised);
+    stroke: var(--line-strong);
+  }
+  .pointed rect {
+    stroke: var(--focus);
+    stroke-width: 2;
+  }
+</style>
