@@ -4,7 +4,7 @@
   import { displayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
   import { session } from "../session/session.svelte";
-  import { termColour } from "../stage/logStripLayout";
+  import { termColour } from "../widgets/termColour";
   import PropertyList from "../widgets/PropertyList.svelte";
 
   const shownMax = 6;

@@ -10,7 +10,7 @@
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { termColour } from "../stage/logStripLayout";
+  import { termColour } from "../widgets/termColour";
   import { describeVotes } from "../stage/tooltipText";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";

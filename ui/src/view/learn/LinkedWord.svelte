@@ -6,7 +6,7 @@
   import { isSameSelection, noSelection, type Selection } from "../../model/selection";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { termColour } from "../stage/logStripLayout";
+  import { termColour } from "../widgets/termColour";
 
   interface Props {
     text: string;
