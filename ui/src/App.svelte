@@ -87,7 +87,7 @@
   {#if !listing}
     <main class="stage" aria-label="Stage" data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
       {#if lessonFocus.shows("details")}<RegionBar onchoose={choose} />{/if}
-      <div class="stage-area" class:two={Beside}>
+      <div class="stage-area" class:two={Beside} class:many={session.cluster.stores.length > 5}>
         <Stage
           cluster={session.cluster}
           regionId={session.regionId}
@@ -180,15 +180,16 @@
     background: var(--panel);
   }
 
+  /* The page fills the window. It only scrolls if the stage would otherwise be too small. */
   .app {
     display: grid;
-    grid-template: auto minmax(0, 1fr) auto / 252px minmax(0, 1fr) 340px;
+    grid-template: auto 1fr auto / 252px minmax(0, 1fr) 340px;
     grid-template-areas:
       "bar bar bar"
       "cluster stage inspector"
       "timeline timeline inspector";
-    height: 100dvh;
-    overflow: hidden;
+    min-height: 100dvh;
+    overflow: clip;
   }
 
   :global([data-text="larger"]) .app:not(.lesson) {
@@ -201,7 +202,7 @@
 
   /* A lesson's card takes the place of the panels on the left, and the stage the place of those that no step has introduced. */
   .app.lesson {
-    grid-template: auto minmax(0, 1fr) auto / clamp(20rem, 27vw, 30rem) minmax(0, 1fr);
+    grid-template: auto 1fr auto / clamp(20rem, 27vw, 30rem) minmax(0, 1fr);
     grid-template-areas:
       "bar bar"
       "card stage"
@@ -209,7 +210,7 @@
   }
 
   .app.lesson.wide {
-    grid-template: auto minmax(0, 1fr) auto / clamp(20rem, 27vw, 30rem) minmax(0, 1fr) 20rem;
+    grid-template: auto 1fr auto / clamp(20rem, 27vw, 30rem) minmax(0, 1fr) 20rem;
     grid-template-areas:
       "bar bar bar"
       "card stage inspector"
@@ -225,7 +226,7 @@
 
   /* The first minute has no other parts than a sentence and the stage. */
   .app.opening {
-    grid-template: auto auto minmax(0, 1fr) / minmax(0, 1fr);
+    grid-template: auto auto 1fr / minmax(0, 1fr);
     grid-template-areas:
       "bar"
       "card"
@@ -280,22 +281,32 @@
     display: flex;
     flex-direction: column;
     min-width: 0;
-    min-height: 0;
   }
 
   .stage-area {
     position: relative;
     flex: 1;
-    min-height: 0;
+    min-height: var(--stage-min);
+    contain: size;
+    --stage-min: 290px;
+  }
+
+  .stage-area.many {
+    --stage-min: 380px;
   }
 
   .stage-area.two {
+    min-height: calc(var(--stage-min) + 3rem);
     display: grid;
     grid-template: auto auto minmax(0, 1fr) / minmax(0, 1fr) minmax(0, 1fr);
     grid-template-areas:
       "difference difference"
       "first-title second-title"
       "first second";
+  }
+
+  .app:not(.lesson) .stage-area.two {
+    min-height: calc(var(--stage-min) + 7rem);
   }
 
   .stage-area.two > :global(.stage) {
@@ -387,6 +398,15 @@
     }
   }
 
+  /* These scroll by themselves, and never make the page longer. */
+  @media (min-width: 861px) {
+    .app:not(.opening) > .card,
+    .cluster,
+    .inspector {
+      contain: size;
+    }
+  }
+
   /* The answer about logs is what the user has come for. */
   @media (min-width: 861px) and (max-width: 1180px) {
     .app:has(> .explained :global(#answer-title)) {
@@ -415,18 +435,18 @@
     :global([data-text]) .app {
       display: flex;
       flex-direction: column;
-      height: auto;
-      min-height: 100dvh;
       overflow: visible;
     }
 
     .stage-area {
       flex: none;
-      height: min(100vw, 48dvh);
+      height: var(--stage-height);
+      contain: none;
+      --stage-height: max(min(100vw, 48dvh), var(--stage-min));
     }
 
     .stage-area.two {
-      grid-template: auto auto min(100vw, 48dvh) auto min(100vw, 48dvh) / minmax(0, 1fr);
+      grid-template: auto auto var(--stage-height) auto var(--stage-height) / minmax(0, 1fr);
       grid-template-areas: "difference" "first-title" "first" "second-title" "second";
       height: auto;
     }
@@ -438,6 +458,10 @@
 
     .card {
       border-right: 0;
+    }
+
+    .bar > :global(header) {
+      flex-wrap: wrap;
     }
 
     .charts {
@@ -498,6 +522,22 @@
 
     :is(.stage, .charts, .cluster, .events) :global(:is(button, input, select, [tabindex])) {
       scroll-margin-bottom: var(--covered-height);
+    }
+  }
+
+  /* In a low window, as at a zoom of 200 %, the playback controls would cover the stage. */
+  @media (max-width: 860px) and (max-height: 520px) {
+    .playback-controls {
+      order: 0;
+      position: static;
+    }
+
+    .details {
+      bottom: 0;
+    }
+
+    .app {
+      --covered-height: 0.5rem;
     }
   }
 </style>

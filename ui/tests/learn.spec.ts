@@ -34,7 +34,7 @@ test.describe("the first visit", () => {
     await page.keyboard.press("Enter");
     await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
     await page.keyboard.press("2");
-    await expect(page.getByText("It was S3.")).toBeVisible();
+    await expect(card(page).getByRole("status")).toContainText(/Your answer is wrong\.\s+It was S3\..*The right answer is: S3/s);
     await page.getByRole("button", { name: "Skip" }).press("Enter");
     await expect(page.getByRole("button", { name: "Pause" })).toBeVisible();
     await page.reload();
@@ -97,6 +97,31 @@ test.describe("on a phone", () => {
         expect(await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)).toBeLessThanOrEqual(0);
       },
     );
+  });
+});
+
+test.describe("with a finger", () => {
+  test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+
+  test("a prediction gets its verdict beside the picture, and its words lead to the picture", async ({ page }) => {
+    await page.goto("./#learn/12-figure-8/4");
+    const answer = card(page).getByRole("button", { name: /^Yes, three of five/ });
+    await expect(card(page).locator('h3 [data-mention="value Oslo"]')).toBeVisible();
+    await expect(card(page).getByRole("img", { name: "Right answer" })).toHaveCount(0);
+    await answer.tap();
+    const verdict = card(page).getByRole("status");
+    await expect(verdict).toContainText(/Your answer is wrong.*The right answer is: No, S5 could come back/s);
+    await expect(card(page).getByRole("button", { name: /^No, S5 could.*Right answer$/ })).toBeVisible();
+    const store = page.getByRole("button", { name: /^S5 on the stage/ });
+    for (const part of [verdict, store, card(page).getByRole("button", { name: "Next" })]) await expect(part).toBeInViewport({ ratio: 0.9 });
+    expect(await violations(page)).toEqual([]);
+    const words = card(page).locator('[data-mention="S5"]');
+    await words.last().tap();
+    await expect(words.first()).toHaveCSS("outline-style", "solid");
+    await card(page).getByRole("button", { name: "Back", exact: true }).focus();
+    await expect(words.first()).toHaveCSS("outline-style", "none");
+    await store.focus();
+    await expect(words.first()).toHaveCSS("outline-style", "solid");
   });
 });
 

@@ -26,3 +26,16 @@ test("a late reply to a step that was left does not stop the next one", async ()
   player.watchMet(create(WatchMetSchema, { id: 1 }));
   await begins(3);
 });
+
+test("a question that the reader returns to is still answered", async () => {
+  const asking = parseLesson("# Title\n\nSummary.\n\nLook.\n\n## Who?\n\n- [x] S1\n- [ ] S2\n\n---\n\nThe end.");
+  const send = async (): Promise<null> => null;
+  const player = new LessonPlayer(asking, { state: noSessionState, send, play: send }, () => {});
+  await player.start();
+  expect(player.canContinue).toBe(false);
+  player.choose(1);
+  await player.next();
+  expect([player.stepIndex, player.answer]).toEqual([1, -1]);
+  await player.back();
+  expect([player.stepIndex, player.answer, player.canContinue]).toEqual([0, 1, true]);
+});

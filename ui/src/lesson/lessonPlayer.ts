@@ -62,6 +62,9 @@ export class LessonPlayer {
   /** Why the task did not allow a command of an attempt, which was therefore left out; "" if it allowed all of them. */
   refusal = "";
 
+  /** The answers given so far, by step. A step that the reader returns to shows its answer again. */
+  readonly answers = new Map<number, number>();
+
   readonly #cluster: LessonCluster;
   readonly #changed: () => void;
   /** Carries out everything at once, as tests do. */
@@ -148,6 +151,7 @@ export class LessonPlayer {
 
   choose(answer: number): void {
     this.answer = answer;
+    this.answers.set(this.stepIndex, answer);
     this.#changed();
   }
 
@@ -231,7 +235,7 @@ export class LessonPlayer {
   #begin(index: number): number {
     this.stop();
     this.#target = index;
-    Object.assign(this, { stepIndex: index, running: false, answer: -1, hints: 0, solved: false, wandered: false, mistake: null, actions: 0, refusal: "" });
+    Object.assign(this, { stepIndex: index, running: false, answer: this.answers.get(index) ?? -1, hints: 0, solved: false, wandered: false, mistake: null, actions: 0, refusal: "" });
     this.#hurried = this.#attempting = false;
     return this.#turn;
   }

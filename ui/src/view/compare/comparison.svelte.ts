@@ -105,7 +105,7 @@ export class Comparison {
   /** Compares with any run. own: the configuration of the session's run. without: commands that only the other run has. */
   async withRun(run: Run, own: Config, without: readonly string[] = []): Promise<void> {
     this.#stop();
-    const left = formatList(without.map((name) => `"${name}"`));
+    const left = formatList(without.map((name) => `the ${name} command`));
     this.ownTitle = capitalize(describeOwnSettings(own, run.config!)) || (left ? `Without ${left}` : "This run");
     this.title = capitalize(describeOwnSettings(run.config!, own)) || (left ? `With ${left}` : "The other run");
     this.#isFork = false;

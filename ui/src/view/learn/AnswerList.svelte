@@ -1,11 +1,15 @@
 <!-- The answers to a question, with a letter each, and how a class has voted. -->
 <script lang="ts">
+  import Check from "@lucide/svelte/icons/check";
+  import X from "@lucide/svelte/icons/x";
   import LessonText from "./LessonText.svelte";
 
   interface Props {
     answers: readonly { readonly index: number; readonly text: string }[];
     /** -1: none. */
     chosen: number;
+    /** The right answer, once it has been revealed; otherwise -1. */
+    right?: number;
     disabled: (index: number) => boolean;
     /** The number of votes for each answer, in each round. */
     results: readonly (readonly number[])[];
@@ -15,13 +19,15 @@
     linked?: boolean | "neutral";
   }
 
-  const { answers, chosen, disabled, results, onchoose, brief = false, linked = false }: Props = $props();
+  const { answers, chosen, right = -1, disabled, results, onchoose, brief = false, linked = false }: Props = $props();
 </script>
 
 <div role="group" class:brief aria-label="Answers">
   {#each answers as { index, text }, at (index)}
-    <button class="answer" type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
+    {@const wrong = right >= 0 && index !== right && index === chosen}
+    <button class="answer" class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
       {#if !brief}<span class="letter" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
+      {#if index === right}<Check class="good" role="img" aria-label="Right answer" />{:else if wrong}<X class="bad" role="img" aria-label="Wrong answer" />{/if}
       {#each results as votes, round}
         {@const total = votes.reduce((sum, n) => sum + n, 0)}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">
@@ -42,7 +48,7 @@
   .answer {
     display: grid;
     grid-template-columns: auto 1fr;
-    gap: 0.7rem;
+    gap: 0.3rem 0.7rem;
     padding: 0.6rem 0.8rem;
     border: 1px solid var(--edge);
     border-radius: 0.6rem;
@@ -59,6 +65,25 @@
     box-shadow: inset 0 0 0 1px var(--focus);
   }
 
+  .answer.right,
+  .answer.wrong {
+    --mark: var(--good);
+    grid-template-columns: auto 1fr auto;
+    border-color: var(--mark);
+    box-shadow: inset 0 0 0 1px var(--mark);
+  }
+
+  .answer.wrong {
+    --mark: var(--bad);
+  }
+
+  .answer > :global(svg) {
+    width: 1.3em;
+    height: 1.3em;
+    stroke-width: 3;
+  }
+
+  .answer.right,
   .answer:has(.votes) {
     color: var(--text);
   }
@@ -82,11 +107,23 @@
   }
 
   .votes {
-    grid-column: 2;
+    grid-column: 2 / -1;
     padding: 0.1rem 0.4rem;
     border-radius: 0.3rem;
     background: linear-gradient(var(--line-strong) 0 0) no-repeat 0 0 / var(--share) 100%;
     color: var(--text);
     font-size: 1rem;
+  }
+
+  @media (max-width: 860px), (max-height: 520px) {
+    [role="group"] {
+      gap: 0.3rem;
+      margin-bottom: 0.4rem;
+    }
+
+    .answer {
+      align-items: center;
+      padding: 0.25rem 0.6rem;
+    }
   }
 </style>

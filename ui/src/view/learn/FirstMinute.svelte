@@ -1,16 +1,19 @@
 <!-- What a first visit opens with: a cluster, one sentence and one thing to do. It is a lesson without a card. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import type { Question } from "../../lesson/lesson";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import LessonText from "./LessonText.svelte";
+  import Verdict from "./Verdict.svelte";
   import { learn } from "./learn.svelte";
+  import "./lessonLayout.css";
 
   const touch = matchMedia("(pointer: coarse)").matches;
   const step = $derived(learn.player?.step);
-  /** What came of the visitor's prediction. */
-  let feedback = $state("");
+  /** The visitor's prediction, whose verdict is shown during the step after it. */
+  let prediction = $state.raw<{ question: Question; answer: number; stepIndex: number }>();
 
   const guessing = $derived(!!step?.question && learn.player!.answer < 0);
   const waiting = $derived(session.condition.kind === "failed" ? "" : "A cluster of five computers is starting…");
@@ -18,9 +21,11 @@
 
   // A prediction, and a command that was answered, lead on by themselves.
   $effect(() => {
-    const answer = learn.player?.answer ?? -1;
-    const said = step?.question?.answers[answer]?.feedback;
-    if (said !== undefined || learn.player?.solved) untrack(() => goOn(said ?? ""));
+    const { player } = learn;
+    if (!player) return;
+    const { answer, stepIndex, solved } = player;
+    if (step?.question && answer >= 0) prediction = { question: step.question, answer, stepIndex };
+    if (answer >= 0 || solved) untrack(() => void player.next());
   });
 
   /** The way on has the focus, so that Enter is enough. */
@@ -30,16 +35,17 @@
   });
 
   const openPlayground = () => void router.navigate(router.playground);
-
-  function goOn(said: string): void {
-    feedback = said;
-    void learn.player?.next();
-  }
 </script>
 
-<div class="opening">
+<div class="opening step-card">
   <h1 aria-live="polite"><LessonText text={headline} linked /></h1>
-  {#if guessing && !learn.player?.running}<p>{touch ? "Tap one of them." : "Click one of them, or press its number."}</p>{:else if feedback}<p><LessonText text={feedback} linked /></p>{/if}
+  <p role="status">
+    {#if guessing && !learn.player?.running}
+      {touch ? "Tap one of them." : "Click one of them, or press its number."}
+    {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
+      <Verdict question={prediction.question} answer={prediction.answer} />
+    {/if}
+  </p>
   {#if learn.player?.atEnd}
     <div class="doors">
       <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>Why does that work?</button>
@@ -47,7 +53,7 @@
       <button class="btn" type="button" onclick={() => void learn.open()}>I know Raft</button>
     </div>
   {:else if learn.player && step && !step.question && !step.task && !learn.player.running}
-    <button bind:this={wayOn} class="btn primary" type="button" onclick={() => goOn("")}>{step.button || "Next"}</button>
+    <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.player?.next()}>{step.button || "Next"}</button>
   {/if}
   <button class="as-link skip" type="button" onclick={openPlayground}>Skip</button>
   <button class="as-link skip logs" type="button" onclick={() => (dialogs.files = true)}>Explain logs of etcd or TiKV</button>
@@ -80,6 +86,11 @@
     color: var(--muted);
   }
 
+  p :global(> span) {
+    display: inline-block;
+    margin: 0;
+  }
+
   .btn {
     min-height: 3.2rem;
     padding-inline: 1.6rem;
@@ -108,6 +119,22 @@
   @media (max-width: 640px) {
     .opening {
       padding: 4.2rem 1.2rem 0.5rem;
+    }
+  }
+
+  @media (max-height: 520px) and (min-width: 560px) {
+    .opening {
+      padding: 3.6rem 1rem 0.5rem;
+      font-size: 1.1rem;
+    }
+
+    h1 {
+      font-size: 1.4rem;
+    }
+
+    .skip {
+      top: 0.4rem;
+      font-size: 1rem;
     }
   }
 </style>

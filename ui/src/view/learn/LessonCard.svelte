@@ -2,7 +2,7 @@
 <script lang="ts">
   import Pause from "@lucide/svelte/icons/pause";
   import Play from "@lucide/svelte/icons/play";
-  import { untrack } from "svelte";
+  import { tick, untrack } from "svelte";
   import type { Answer, Question } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
@@ -10,7 +10,10 @@
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
+  import Verdict from "./Verdict.svelte";
+  import { keepPictureInView } from "./keepPictureInView";
   import { learn } from "./learn.svelte";
+  import "./lessonLayout.css";
 
   const step = $derived(learn.player?.step);
   const number = $derived(learn.chapter ? learn.items.indexOf(learn.item!) + 1 : 0);
@@ -20,8 +23,6 @@
 
   /** The same order for everybody, so that a class can vote by letter, but not the author's order. */
   const answers = $derived(step?.question ? shuffle(step.question) : []);
-  const chosen = $derived(learn.player && step?.question && learn.player.answer >= 0 ? (step.question.answers[learn.player.answer] ?? null) : null);
-  const right = $derived(step?.question?.answers.find((a) => a.right));
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
   /** The lesson, if its author has dropped it on this page. */
@@ -42,9 +43,16 @@
     return order;
   }
 
-  /** Whoever follows a class has not chosen this moment, and may be looking at something else. */
-  function showToClass(feedback: HTMLElement): void {
-    if (untrack(() => follows)) feedback.scrollIntoView({ block: "nearest" });
+  /** On a small screen, the verdict is below the fold of the card. */
+  function reveal(verdict: HTMLElement): void {
+    void tick().then(() => card?.scrollBy(0, Math.max(0, verdict.getBoundingClientRect().bottom + 12 - card.getBoundingClientRect().bottom)));
+  }
+
+  async function giveUp(button: HTMLElement): Promise<void> {
+    const hadFocus = document.activeElement === button;
+    learn.choose(step!.question!.answers.length);
+    await tick();
+    if (hadFocus) card?.parentElement?.querySelector<HTMLElement>("footer .primary")?.focus({ preventScroll: true });
   }
 
   const touch = matchMedia("(pointer: coarse)").matches;
@@ -57,11 +65,16 @@
   // A new step is read from its beginning.
   $effect(() => {
     void step;
-    untrack(() => card?.scrollTo({ top: 0 }));
+    untrack(() => {
+      // If the card is too small for everything, the title that the reader already knows goes first.
+      const text = learn.player?.stepIndex ? card?.querySelector<HTMLElement>(".text") : null;
+      card?.scrollTo({ top: text && card.clientHeight < 400 ? text.offsetTop - 8 : 0 });
+    });
   });
+  $effect(() => step && card && keepPictureInView(step, card.parentElement!));
 </script>
 
-<div class="card">
+<div class="card step-card">
   <div class="content" bind:this={card}>
     <nav>
       <button class="as-link" type="button" onclick={() => void learn.open()}>All lessons</button>
@@ -80,19 +93,20 @@
           <AnswerList
             answers={answers.map(({ answer, index }) => ({ index, text: answer.text }))}
             chosen={(follows ? classVote?.chosen : learn.player.answer) ?? -1}
+            right={waitsForAnswer ? -1 : step.question.answers.findIndex((a) => a.right)}
             disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && learn.player?.answer !== index))}
             results={classVote?.results ?? []}
             linked={!waitsForAnswer || (answersExist && "neutral")}
             onchoose={(index) => learn.choose(index)}
           />
-          {#if waitsForAnswer && follows}
-            <p class="feedback" role="status">
-              {#if classVote?.open}{classVote.chosen < 0 ? `What do you think${classVote.results.length > 0 ? " now" : ""}?` : "Your teacher will show the answers. Until then, you can change yours."}{/if}
-            </p>
-          {:else if waitsForAnswer}
-            <button class="as-link" type="button" disabled={learn.starting} onclick={() => learn.player?.choose(step.question!.answers.length)}>I don’t know</button>
-          {:else}
-            <p class="feedback" role="status" {@attach showToClass}><LessonText text={(chosen ?? right)?.feedback ?? ""} linked /></p>
+          <!-- Screen readers announce only what changes in an element that was already there. -->
+          <p class="feedback" role="status">
+            {#if !waitsForAnswer}
+              <span {@attach reveal}><Verdict question={step.question} answer={learn.player.answer} /></span>
+            {:else if follows && classVote?.open}{classVote.chosen < 0 ? `What do you think${classVote.results.length > 0 ? " now" : ""}?` : "Your teacher will show the answers. Until then, you can change yours."}{/if}
+          </p>
+          {#if waitsForAnswer && !follows}
+            <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => giveUp(event.currentTarget)}>I don’t know</button>
           {/if}
         </section>
       {/if}
@@ -103,7 +117,7 @@
             <p class="done" role="status">Solved{learn.player.actions > 0 ? ` with ${learn.player.actions} ${learn.player.actions === 1 ? "command" : "commands"}` : ""}.</p>
           {:else}
             {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} linked /></p>{/each}
-            {#if learn.player.actions === 0}<p class="muted">Type a command below the stage, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
+            {#if learn.player.actions === 0}<p class="muted">Type a command, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
             <div class="help">
               <button class="btn icon" type="button" aria-label={session.playing ? "Pause" : "Play"} onclick={() => learn.togglePlay()}>
                 {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
@@ -165,6 +179,7 @@
   }
 
   .content {
+    position: relative;
     overflow: auto;
     padding: 1.1rem 1.3rem;
   }
@@ -211,6 +226,10 @@
     margin: 0;
   }
 
+  .feedback > span {
+    display: block;
+  }
+
   .task {
     margin-top: 0.4rem;
   }
@@ -251,6 +270,9 @@
   }
 
   footer {
+    position: sticky;
+    bottom: 0;
+    background: var(--panel);
     display: flex;
     flex-wrap: wrap;
     align-items: center;
@@ -279,5 +301,46 @@
 
   .dots .done {
     background: var(--focus);
+  }
+
+  @media (max-width: 860px), (max-height: 520px) {
+    .card {
+      font-size: 1.15rem;
+      line-height: 1.4;
+    }
+
+    .content {
+      padding: 0 0.9rem 0.3rem;
+    }
+
+    nav {
+      min-height: 2.4rem;
+    }
+
+    h2 {
+      margin: 0 0 0.4rem;
+      font-size: 1.25rem;
+    }
+
+    p {
+      margin-bottom: 0.5rem;
+    }
+
+    .question {
+      margin-top: 0;
+      padding: 0;
+      border: 0;
+      background: none;
+    }
+
+    h3 {
+      margin-bottom: 0.4rem;
+      font-size: 1em;
+    }
+
+    footer,
+    .wandered {
+      padding: 0.3rem 0.9rem;
+    }
   }
 </style>

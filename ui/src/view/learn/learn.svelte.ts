@@ -103,7 +103,7 @@ class Learn {
     signal.addEventListener("abort", () => {
       this.player?.stop();
       Object.assign(this, { current: null, name: "", file: null, images: undefined });
-      Object.assign(lessonFocus, { panels: null, pointsAt: [], named: [] });
+      Object.assign(lessonFocus, { step: null, panels: null, pointsAt: [], named: [] });
       this.#remember({});
     });
     this.#updateFocus();
@@ -195,6 +195,8 @@ class Learn {
     if (this.current?.player !== player) return;
     if (this.#wasRunning && !player.running && !this.#hurried) this.#endedMillis = performance.now();
     this.#wasRunning = player.running;
+    // A class can vote again, so only its teacher reveals an answer. In the first minute, an answer leads on by itself.
+    if (this.classVote || this.opening) player.answers.clear();
     const stepBefore = this.#shownStep;
     this.current = { player };
     this.#updateFocus();
@@ -229,6 +231,7 @@ class Learn {
   #updateFocus(): void {
     const player = this.current?.player;
     const steps = player?.lesson.steps.slice(0, player.stepIndex + 1) ?? [];
+    lessonFocus.step = player?.step ?? null;
     lessonFocus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     lessonFocus.named = player ? namedAt(player.lesson, player, this.written) : [];
     lessonFocus.typed = player?.step.typed ?? "";

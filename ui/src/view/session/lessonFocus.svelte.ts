@@ -1,7 +1,9 @@
 /** What a lesson shows of the page. Outside lessons, everything is shown and nothing is dimmed. */
-import type { Named, PanelName, Part } from "../../lesson/lesson";
+import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 
 class LessonFocus {
+  /** null: no lesson is open. */
+  step = $state.raw<Step | null>(null);
   /** null: all panels. */
   panels = $state.raw<ReadonlySet<PanelName | "commands"> | null>(null);
   /** The parts of the stage that are not dimmed; empty: all of them. */
