@@ -28,7 +28,6 @@ import type { Question, Step } from "../model/why/answer";
 import { eventsOf, Past } from "../model/why/past";
 import { questionsAbout } from "../model/why/questions";
 import type { Event } from "../pb/sessionpb/v1/event_pb";
-import { cellStates, chooseWindow, layoutStrip } from "../view/stage/logStripLayout";
 import { describeCrashLoss } from "../view/stage/menuActions";
 import { storeLines } from "../view/stage/tooltipText";
 import { begins, Causality, isReason } from "./causality";
@@ -40,16 +39,15 @@ import { lossForms, voterForms } from "./quorumClaims";
 import { confirmationOf, readForms, type Confirmation } from "./readClaims";
 import type { Situation } from "./situation";
 import { compareState } from "./stateClaims";
+import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
-import { cellForms, crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
+import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
 
-const allForms = { events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms, ...cellForms], regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
+const allForms = { events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
 
 /** Entries around these are explained on every store. */
 const entriesExplained = 2;
 const eventsPerQuestion = 60;
-/** Cells of a log on the stage. */
-const cellsShown = 6;
 
 export class Checker {
   /** How often each form occurred, by subject. */
@@ -86,6 +84,12 @@ export class Checker {
     }
     this.#checkEvents(frame.events);
     compareState(this.#cluster, truth, (form, holds, detail) => this.#note(`state: ${form}`, holds, detail));
+    compareTables(
+      this.#cluster,
+      truth,
+      (form, holds, detail) => this.#note(`table: ${form}`, holds, detail),
+      (what, sentences, forms, context) => this.#checkSentences("table", what, sentences, forms, context),
+    );
     this.#checkStores();
     this.#checkMessages();
     this.#checkEntries();
@@ -139,10 +143,6 @@ export class Checker {
         this.#checkSentences("stores", what, storeLines(shown, shownPeer, regionId, truth.now.timeMicros), storeForms, context);
         if (!peer || !shownPeer) continue;
         this.#checkSentences("stores", what, this.#logSentences(shownPeer), logForms, context);
-        const commit = Math.max(...this.#cluster.stores.map((s) => findPeer(s, regionId)?.commit ?? 0));
-        for (const cell of layoutStrip(shownPeer, chooseWindow([shownPeer], cellsShown, 20), cellsShown, 20, commit).cells) {
-          if (cell.entry) this.#checkSentences("stores", `entry ${cell.index} of ${what}`, cellStates(cell), cellForms, { ...context, index: cell.index });
-        }
       }
     }
   }

@@ -209,26 +209,3 @@ export const redundancyForms: readonly Form<Truth>[] = [
     },
   },
 ];
-
-/** The state of one entry on one store, in its tooltip. */
-export interface CellContext extends StoreContext {
-  readonly index: number;
-}
-
-export const cellForms: readonly Form<CellContext>[] = [
-  { form: "committed", check: (_, c) => wrong(c.index <= c.peer!.commit, "it is not") },
-  { form: "not committed", check: (_, c) => wrong(c.truth.now.stores.every((s) => (findPeer(s, c.regionId)?.commit ?? 0) < c.index), "a store knows that it is") },
-  {
-    form: "not known here to be committed",
-    check: (_, c) => wrong(c.peer!.commit < c.index && c.truth.now.stores.some((s) => (findPeer(s, c.regionId)?.commit ?? 0) >= c.index), "the store knows it, or nobody does"),
-  },
-  { form: "applied", check: (_, c) => wrong(c.index <= c.peer!.applied, "it is not") },
-  { form: "synced", check: (_, c) => wrong(keepsEntry(c), "a crash would lose it") },
-  { form: "not synced: a crash would lose it", check: (_, c) => wrong(!keepsEntry(c), "a crash would keep it") },
-];
-
-function keepsEntry({ truth, regionId, store, peer, index }: CellContext): boolean {
-  const entry = peer!.entries.find((e) => e.index === index);
-  return entry !== undefined && hasEntry(findPeer(truth.durable.stores.find((s) => s.id === store.id), regionId), entry);
-}
-
