@@ -65,6 +65,7 @@ test("a picture, data and an animation of a failover can be downloaded", async (
     }, svg);
     expect(found).toMatchObject({ errors: 0, missing: 0, title: "After <the> failover" });
     expect(found.texts).toEqual(expect.arrayContaining(["S1", "S5", "After <the> failover"]));
+    if (subject === "Stage") expect(found.texts).toEqual(expect.arrayContaining(["t2 empty", "match, next"]));
   }
 
   // The command line exports the same, and the rest of the last step.

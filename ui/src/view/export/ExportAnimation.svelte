@@ -27,6 +27,7 @@
   let speed = $state.raw(story);
   let theme = $state<Theme>(preferences.theme);
   let format = $state<AnimationFormat>("gif");
+  let withLogs = $state(true);
   let ownCaption = $state<string | null>(null);
   let working = $state.raw<AbortController | null>(null);
   let done = $state(0);
@@ -47,7 +48,7 @@
     const controller = new AbortController();
     working = controller;
     try {
-      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption }, controller.signal, (frames) => (done = frames));
+      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, withLogs, isReported: session.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
       if (animation) download(animation, animation.type, `raftplay-${cluster.seq}.${format}`);
       else error = `This browser cannot encode ${format === "mp4" ? "MP4 (H.264)" : "WebM (VP8 or VP9)"} videos. Choose another format.`;
     } catch (thrown) {
@@ -71,6 +72,7 @@
   <label>Format <select class="field" bind:value={format} onchange={() => (error = "")}>{#each Object.entries(formats) as [name, label] (name)}<option value={name}>{label}</option>{/each}</select></label>
   <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
 </fieldset>
+<label><input type="checkbox" disabled={working !== null} bind:checked={withLogs} /> Logs below the stage</label>
 {#if error || problem}
   <p class="bad" role="alert">{error || problem}</p>
 {:else}

@@ -1,11 +1,13 @@
 <!-- A picture of the stage or the timeline at the instant that the page shows. -->
 <script lang="ts">
   import { describeLeadership } from "../../model/describe/summary";
+  import { readLogs } from "../../model/logs/storeLogs";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { download } from "../widgets/download";
+  import { drawLogs, readTheme, stackFigures } from "./logsFigure";
   import { drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
   import { StageFigure, type StageComponent } from "./stageFigure.svelte";
   import { drawTimeline } from "./timelineFigure";
@@ -17,6 +19,7 @@
   let subject = $state<"stage" | "timeline">("stage");
   let theme = $state<Theme>(preferences.theme);
   let format = $state<"png" | "svg">("png");
+  let withLogs = $state(true);
   let caption = $state(describeLeadership(cluster, regionId) + when);
   let message = $state("");
   let figure = $state.raw<Figure | null>(null);
@@ -30,10 +33,12 @@
       return;
     }
     const chosen = theme;
+    const logs = withLogs && readLogs(cluster, regionId);
     // A component cannot be drawn at once inside an effect.
     queueMicrotask(() => {
       const stage = new StageFigure(Stage, chosen);
-      figure = stage.draw(shown);
+      const upper = stage.draw(shown);
+      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: session.hello?.live !== undefined })) : upper;
       stage.remove();
     });
   });
@@ -63,6 +68,7 @@
   <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
   <label>Format <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>
+{#if subject === "stage"}<label><input type="checkbox" bind:checked={withLogs} /> Logs below the stage</label>{/if}
 {#if message}<p role="status">{message}</p>{/if}
 <div class="button-row end">
   <button class="btn" type="button" title="A text for people who cannot see the picture" onclick={() => void copyDescription()}>Copy description</button>

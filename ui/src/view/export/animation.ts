@@ -1,6 +1,8 @@
 /** An animation of the stage, drawn frame by frame next to the one on the page. */
 import { formatSeconds } from "../../model/format";
+import { readLogs } from "../../model/logs/storeLogs";
 import type { Theme } from "../session/preferences.svelte";
+import { drawLogs, readTheme, stackFigures } from "./logsFigure";
 import { drawPicture, paintPicture, type AnimationEncoder, type Picture } from "./picture";
 import { StageFigure, type StageComponent } from "./stageFigure.svelte";
 import type { Instant } from "./stretch";
@@ -17,13 +19,16 @@ interface AnimationOptions {
   readonly theme: Theme;
   readonly regionId: number;
   readonly caption: string;
+  /** The table of logs is below the stage. */
+  readonly withLogs: boolean;
+  readonly isReported: boolean;
 }
 
 /** Resolves with null if the browser cannot encode the format. */
 export async function drawAnimation(
   Stage: StageComponent,
   instants: readonly Instant[],
-  { format, theme, regionId, caption }: AnimationOptions,
+  { format, theme, regionId, caption, withLogs, isReported }: AnimationOptions,
   signal: AbortSignal,
   onprogress: (done: number) => void,
 ): Promise<Blob | null> {
@@ -31,9 +36,12 @@ export async function drawAnimation(
   // The last frame stays, so it is drawn as a picture is: nothing in it is half way through a transition.
   const still = new StageFigure(Stage, theme);
   const canvas = document.createElement("canvas");
+  const themeValues = readTheme(theme);
+  const rowsReserved = Math.max(...instants.map((instant) => instant.cluster.stores.length));
   const draw = (instant: Instant, millis: number): Picture => {
     const figure = (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
-    return drawPicture(figure, caption, formatSeconds(instant.nowMicros));
+    const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported });
+    return drawPicture(logs ? stackFigures(figure, logs) : figure, caption, formatSeconds(instant.nowMicros));
   };
   // Text is small in a video, which has no problem with more pixels.
   const scale = format === "gif" ? 1 : 1.5;
