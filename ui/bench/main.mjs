@@ -1,14 +1,15 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
- *  table with the medians of several rounds. */
+ *  table with the medians of several rounds. With --logs, it measures only the page with the table of logs open. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { executablePath } from "../chromium.js";
 import { reducerSpeeds } from "./reducer.mjs";
 import { coldStart, playback } from "./page.mjs";
-import { followSpeeds, panAndZoom, playLongRun, scrub } from "./timeTravel.mjs";
+import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
-const port = 8379;
+const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
+const onlyLogs = process.argv.includes("--logs");
 const rounds = 7;
 
 export function median(values) {
@@ -28,28 +29,15 @@ async function startServer() {
   return server;
 }
 
-const speeds = await reducerSpeeds();
-printRow("page, Chromium and Node", "median", "target");
-printRow("bare loop of five RawNodes in wasm, same run (messages/s)", Math.round(speeds.bare));
-printRow("checked, recorded, decoded and reduced (messages/s)", Math.round(speeds.whole));
-printRow("share of the bare loop", (speeds.whole / speeds.bare).toFixed(2), "0.20", speeds.whole / speeds.bare >= 0.2);
-printRow("decoded and reduced, share of the bare loop", (speeds.reducer / speeds.bare).toFixed(2), "0.20", speeds.reducer / speeds.bare >= 0.2);
+async function measureReducer() {
+  const speeds = await reducerSpeeds();
+  printRow("bare loop of five RawNodes in wasm, same run (messages/s)", Math.round(speeds.bare));
+  printRow("checked, recorded, decoded and reduced (messages/s)", Math.round(speeds.whole));
+  printRow("share of the bare loop", (speeds.whole / speeds.bare).toFixed(2), "0.20", speeds.whole / speeds.bare >= 0.2);
+  printRow("decoded and reduced, share of the bare loop", (speeds.reducer / speeds.bare).toFixed(2), "0.20", speeds.reducer / speeds.bare >= 0.2);
+}
 
-const server = await startServer();
-const browser = await chromium.launch({
-  executablePath,
-  args: [
-    "--no-sandbox",
-    "--disable-gpu",
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-sync",
-  ],
-});
-try {
-  const url = `http://127.0.0.1:${port}/`;
+async function measurePage(browser, url) {
   const starts = [];
   for (let i = 0; i < rounds; i++) starts.push(await coldStart(browser, url));
   printRow("cold start: first paint (ms)", median(starts.map((s) => s.paintMillis)).toFixed(0));
@@ -83,6 +71,39 @@ try {
   printRow("the core is ready at any of them, median (ms)", median(ready).toFixed(0), "100", median(ready) <= 100);
   printRow("the core is ready at any of them, worst (ms)", Math.max(...ready).toFixed(0), "200", Math.max(...ready) <= 200);
   printRow("a second world starts there, worst (ms)", Math.max(...fork).toFixed(0), "200", Math.max(...fork) <= 200);
+}
+
+async function measureLogs(browser, url) {
+  const { droppedPercent, workMillisP95 } = await playback(browser, url, 1, "Logs");
+  printRow("logs open: playback, dropped frames (%)", droppedPercent.toFixed(1), "under 1", droppedPercent < 1);
+  printRow("logs open: playback, main-thread work per frame, p95 (ms)", workMillisP95.toFixed(1), "8", workMillisP95 <= 8);
+  const longRun = await playLongRun(browser, url);
+  const millis = await stepBack(longRun);
+  printRow("logs open: a step back in 100,000 events, median (ms)", median(millis).toFixed(1), "16", median(millis) <= 16);
+  printRow("logs open: a step back in 100,000 events, worst (ms)", Math.max(...millis).toFixed(1));
+  await longRun.context().close();
+}
+
+printRow("page, Chromium and Node", "median", "target");
+if (!onlyLogs) await measureReducer();
+
+const server = await startServer();
+const browser = await chromium.launch({
+  executablePath,
+  args: [
+    "--no-sandbox",
+    "--disable-gpu",
+    "--disable-quic",
+    "--no-first-run",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+  ],
+});
+try {
+  const url = `http://127.0.0.1:${port}/`;
+  if (!onlyLogs) await measurePage(browser, url);
+  await measureLogs(browser, url);
 } finally {
   await browser.close();
   server.kill("SIGTERM");

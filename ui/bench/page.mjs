@@ -59,13 +59,15 @@ const categories = ["toplevel", "devtools.timeline", "devtools.timeline.frame", 
 const settleMillis = 2_000;
 const traceMillis = 10_000;
 
-/** Measures ten seconds of playback with Chromium's tracing, after the page has settled. slowdown: of the processor, by Chromium. */
-export async function playback(browser, url, slowdown = 1) {
+/** Measures ten seconds of playback with Chromium's tracing, after the page has settled. slowdown: of the processor, by Chromium.
+ *  tab: the name of a tab below the stage that is open meanwhile. */
+export async function playback(browser, url, slowdown = 1, tab = "") {
   const page = await openPage(browser);
   await page.goto(url);
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("Emulation.setCPUThrottlingRate", { rate: slowdown });
   await page.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /, leader, / }).waitFor();
+  if (tab) await page.getByRole("tab", { name: tab }).click();
   await page.waitForTimeout(settleMillis);
   await browser.startTracing(page, { categories });
   const until = Date.now() + traceMillis;

@@ -50,6 +50,27 @@ export async function scrub(page) {
   }, jumps);
 }
 
+/** Steps back with the table of logs open. Returns, for each step, the milliseconds from the key until the page has painted it. */
+export async function stepBack(page) {
+  await page.getByRole("tab", { name: "Logs" }).click();
+  await page.getByRole("table", { name: "Logs" }).waitFor();
+  return page.evaluate(async (count) => {
+    const position = document.querySelector(".position");
+    const millis = [];
+    for (let i = 0; i < count; i++) {
+      const changed = new Promise((resolve) => {
+        const observer = new MutationObserver(() => resolve(observer.disconnect()));
+        observer.observe(position, { subtree: true, characterData: true, childList: true });
+      });
+      const began = performance.now();
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowLeft", bubbles: true, cancelable: true }));
+      await changed;
+      millis.push(performance.now() - began + (await globalThis.frameMillis(() => {})));
+    }
+    return millis;
+  }, jumps);
+}
+
 /**
  * Measures the simulation without the page around it: the milliseconds until the core is ready at a random instant, and until a second
  * world is.
