@@ -167,10 +167,11 @@ test("a store that crashes between write and sync loses what it had not synced",
   await expect(figure(playground, store)).toHaveAccessibleName(/it will crash after its next batch/);
   await playground.order("put city Kyoto");
   await until(playground, new RegExp(`${store} appends entry \\d+ of term`));
-  const entries = playground.stage.getByRole("group", { name: `Log of ${store}` });
-  await expect(entries.getByRole("button", { name: /put city Kyoto; not committed, not synced: a crash would lose it/ })).toBeVisible();
+  await playground.openLogs();
+  const entries = playground.logs.getByRole("row", { name: new RegExp(`^${store}, `) });
+  await expect(entries.getByRole("cell", { name: /put city Kyoto; not committed, not synced: a crash would lose it/ })).toBeVisible();
   await until(playground, new RegExp(`${store} crashes; \\d unsynced batch(es)? \\(\\d+ B\\) (is|are) lost`));
-  await expect(entries.getByRole("button", { name: /Kyoto/ })).toHaveCount(0);
+  await expect(entries.getByRole("cell", { name: /Kyoto/ })).toHaveCount(0);
   await expect(faults(playground)).toHaveText([new RegExp(`^${store} is down`)]);
   await faults(playground).getByRole("button", { name: /^Restart/ }).click();
   await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();

@@ -63,7 +63,7 @@ test.describe("before anybody has used a panel", () => {
 
 test("every symbol and term is explained, by keyboard too", async ({ playground, page }) => {
   await playground.openPaused();
-  await expect(playground.stage.getByRole("group", { name: "Log of S1" })).toBeAttached();
+  await expect(playground.stage.getByRole("button", { name: /^S1 on the stage/ })).toBeAttached();
   await playground.button("Legend").focus();
   await page.keyboard.press("Enter");
   const legend = page.getByRole("region", { name: "Symbols and terms" });
@@ -110,11 +110,12 @@ test.describe("on a phone", () => {
     const store = playground.stage.getByRole("button", { name: /^S3 on the stage/ });
     const things: readonly (readonly [Locator, RegExp])[] = [
       [store, /^Store 3 — /],
-      [playground.stage.getByRole("button", { name: /^Entry 1 on S4/ }), /^Entry 1 on S4/],
       [playground.stage.getByRole("button", { name: /^MsgApp/ }).last(), /^append /],
       [playground.stores.getByRole("button", { name: /^S5, / }), /^Store 5 — /],
+      [playground.logs.getByRole("cell", { name: /^Entry 1 on S4/ }), /^Entry 1 on S4/],
       [playground.events.getByRole("button").nth(2), /^Event /],
     ];
+    await playground.openLogs();
     for (const [thing, title] of things) {
       await test.step(`${title}`, async () => {
         await thing.tap();

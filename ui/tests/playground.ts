@@ -17,6 +17,7 @@ export class Playground {
   readonly command: Locator;
   readonly stage: Locator;
   readonly regions: Locator;
+  readonly logs: Locator;
 
   constructor(page: Page) {
     this.page = page;
@@ -25,11 +26,17 @@ export class Playground {
     this.answers = page.getByRole("list", { name: "Responses" });
     this.command = page.getByRole("textbox", { name: "Command" });
     this.regions = page.getByRole("list", { name: "Regions" });
+    this.logs = page.getByRole("table", { name: "Logs" });
     this.stage = page.getByRole("main", { name: "Stage" });
   }
 
   button(name: string): Locator {
     return this.page.getByRole("button", { name, exact: true });
+  }
+
+  async openLogs(): Promise<void> {
+    await this.page.getByRole("tab", { name: "Logs" }).click();
+    await this.logs.waitFor();
   }
 
   /** Opens the dialog for a new run. */

@@ -67,7 +67,8 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await page.getByRole("button", { name: "Actions for region 2" }).click();
   await page.getByRole("menuitem", { name: "Compact the log" }).click();
   await expect(playground.newest()).toContainText(/compact\s*#2\s*ok: the log begins at entry \d+/);
-  await expect(playground.stage.getByRole("img", { name: /^Entries 1–\d+ compacted on S6$/ })).toBeVisible();
+  await playground.openLogs();
+  await expect(playground.logs.getByRole("cell", { name: /^On S6, a snapshot has replaced entr/ }).first()).toBeVisible();
   const chips = await playground.eventTypes();
   for (const kind of ["Messages", "Heartbeats", "Log", "Disk", "Your commands"]) await chips.getByText(kind, { exact: true }).click();
   await playground.send(`restart ${follower}`);

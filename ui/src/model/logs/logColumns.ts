@@ -99,5 +99,5 @@ export function turnPage(logs: readonly StoreLog[], columns: readonly Column[], 
       .find((index) => index > 0) ?? newest;
   // One column of the next page may go to an entry that has to be shown.
   const last = next + Math.max(0, columns.filter((column) => !column.elided).length - 2);
-  return last >= newest ? 0 : last;
+  return next >= newest ? 0 : Math.min(last, newest - 1);
 }
