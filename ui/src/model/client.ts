@@ -90,7 +90,8 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
         : operation.endedMicros > operation.startedMicros
           ? `${by}, after ${took}`
           : by;
-  return { ...answered, tone, note, storeId: isRecent(operation) || leader > 0 ? from : 0 };
+  const isUp = !cluster.stores.some((s) => s.id === from && !s.up);
+  return { ...answered, tone, note, storeId: isUp && (isRecent(operation) || leader > 0) ? from : 0 };
 }
 
 /** An answer does not change, and each frame asks about the same ones. */

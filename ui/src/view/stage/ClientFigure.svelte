@@ -6,15 +6,14 @@
   import { isValue } from "../../model/shownKeys";
   import { animateAlone } from "./animateAlone";
   import { columnWidth, countColumns, fitText, wrapText } from "./fitText";
-  import { curvePath, detour, pointOnCurve, type Curve, type Point } from "./geometry";
-  import { linkCentreCurve } from "./linkAppearance";
-  import type { Layout } from "./stageLayout";
+  import { curvePath, detour, overlaps, pointOnCurve, type Curve } from "./geometry";
+  import { linkCentreCurve, subcurve } from "./linkAppearance";
+  import type { Layout, StorePlacement } from "./stageLayout";
 
   interface Props {
     client: Client;
     room: NonNullable<Layout["client"]>;
-    positions: ReadonlyMap<number, Point>;
-    edge: number;
+    placements: ReadonlyMap<number, StorePlacement>;
     /** A lesson points at the answer. */
     pointedAt: boolean;
     hovered: Selection;
@@ -22,7 +21,7 @@
     onselect?: () => void;
     onpoint: (what: Selection, inside: boolean) => void;
   }
-  const { client, room, positions, edge, pointedAt, hovered, onselect, onpoint }: Props = $props();
+  const { client, room, placements, pointedAt, hovered, onselect, onpoint }: Props = $props();
 
   interface Line {
     readonly kind: "title" | "command" | "answer" | "note";
@@ -50,7 +49,7 @@
       };
       return [
         ...pair(18, ["title", "command"], title, command, 1),
-        ...pair(37, ["answer", "note"], answer, answer.length > 24 && tone !== "stale" ? "" : note, 0.84),
+        ...pair(37, ["answer", "note"], answer, answer.length > 24 && tone !== "stale" ? "" : note && `· ${note}`, 0.84),
       ];
     }
     let y = 5;
@@ -75,14 +74,20 @@
 
   /** From the edge of the client to that of a store, around the other stores. */
   function curveTo(id: number): Curve | null {
-    const to = positions.get(id);
+    const to = placements.get(id);
     if (!to) return null;
     const from = room.beside
       ? { x: room.x + room.width, y: top + 22 }
       : { x: Math.min(Math.max(to.x, room.x + 40), room.x + room.width - 40), y: top };
-    const others = [...positions.values()].filter((p) => p !== to);
+    const others = [...placements.values()].filter((p) => p !== to);
     const middle = { x: from.x + (room.beside ? 0 : 1), y: from.y - 1 };
-    return { ...linkCentreCurve(from, to, edge + 5, detour(from, to, others, edge + 14, middle)), from };
+    const edge = to.circle.width / 2;
+    const whole = { ...linkCentreCurve(from, to, edge + 5, detour(from, to, others, edge + 14, middle)), from };
+    // From below, it ends before the text under the circle.
+    const text = { x: to.x - edge - 12, y: to.y + edge, width: 2 * edge + 24, height: to.block.y + to.block.height - to.y - edge };
+    let t = 0.1;
+    while (t < 1 && !overlaps(text, { ...pointOnCurve(whole, t + 0.01), width: 0, height: 0 })) t += 0.01;
+    return subcurve(whole, 0, t);
   }
 
   const curve = $derived(curveTo(storeId));
@@ -135,6 +140,7 @@
     onclick={onselect}
     onkeydown={(event) => (event.key === "Enter" || event.key === " ") && (event.preventDefault(), onselect?.())}
   >
+    <title>{[command, answer, note].filter(Boolean).join("\n")}</title>
     <rect class="pointed" x="-4" y="-4" width={room.width + 8} height={height + 8} rx="12" />
     <rect class="body" width={room.width} {height} rx="9" />
     {#each lines as line, at (at)}

@@ -38,7 +38,7 @@
       ],
     },
     {
-      title: "Log, below each store",
+      title: "Entries in the logs",
       items: [
         { term: "entry", symbol: [["cell", cell]] },
         { term: "committed", symbol: [["cell full", cell]] },

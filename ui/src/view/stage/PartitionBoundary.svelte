@@ -44,7 +44,7 @@
 <g role="img" aria-label={label}>
   {#each sides as side (side[0])}<rect {...groundOf(side)} rx={layout.mode === "small" ? 12 : 26} />{/each}
   {#each layout.boundaries as { x, y, width, height }, at (at)}<path d="M{x} {y}l{width} {height}" />{/each}
-  <text transform={labelAt} y="4">{oneWay ? `${arrow} messages pass one way only` : "network partition"}</text>
+  <text transform={labelAt} y="4">{oneWay ? `${arrow} one way only` : "network partition"}</text>
 </g>
 
 <style>

@@ -4,7 +4,7 @@
 -->
 <script lang="ts">
   import { regionActions, type MenuAction } from "../../model/actions/membershipActions";
-  import { describeMembers, describeRegion, storeName, storeNames } from "../../model/describe";
+  import { describeRegion, storeName, storeNames } from "../../model/describe";
   import { formatBytes, formatSize } from "../../model/format";
   import { isJoint, learners, voters } from "../../model/members";
   import { describeKeyRange, peerSizeBytes } from "../../model/regions";
@@ -59,7 +59,7 @@
         {/if}
         {#if severalRegions}<span class="on-stage"><span class="muted">leader</span> {shown.leader ? storeName(shown.leader.storeId) : "none"}</span>{/if}
         {#if joint}
-          <span class="joint"><GlossaryTerm of="joint" label="joint" />{describeMembers(shown.region).slice("joint".length)}</span>
+          <span class="joint"><GlossaryTerm of="joint" label="joint" /></span>
           {#if leave}
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>
           {/if}

@@ -346,8 +346,7 @@
       <ClientFigure
         {client}
         room={layout.client}
-        {positions}
-        edge={layout.edge}
+        {placements}
         pointedAt={pointsAt.some((p) => p.kind === "answer")}
         {hovered}
         onselect={client.operation && !ownOperations && canExplain && lessonFocus.shows("details") ? followCommand : undefined}

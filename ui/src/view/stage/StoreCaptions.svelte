@@ -51,7 +51,7 @@
         <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)).join(" · ")}</text>
       {/if}
       {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
-      {#if peer && !peer.uninitialized}<StoreValues {peer} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
+      {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
     </g>
   {/each}
 </g>

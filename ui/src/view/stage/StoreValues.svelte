@@ -1,5 +1,6 @@
 <!-- A store's values, as it has applied them. Screen readers get them from StoreFigure. -->
 <script lang="ts">
+  import { formatCount } from "../../model/format";
   import { isValue, valueAt } from "../../model/shownKeys";
   import type { Selection } from "../../model/selection";
   import type { KeyRecord, Peer } from "../../model/state";
@@ -9,13 +10,15 @@
 
   interface Props {
     peer: Peer;
+    /** A store that is down may have a key in its log, and apply it again when it starts. */
+    isUp: boolean;
     keys: readonly KeyRecord[];
     box: Box;
     layout: Layout;
     hovered: Selection;
     onpoint: (what: Selection, inside: boolean) => void;
   }
-  const { peer, keys, box, layout, hovered, onpoint }: Props = $props();
+  const { peer, isUp, keys, box, layout, hovered, onpoint }: Props = $props();
 
   const pad = 3;
   const { valueSize, valueHeight } = $derived(layout);
@@ -39,9 +42,9 @@
   {@const value = values[at]}
   {@const y = box.y + valueHeight * (at + 0.5)}
   {@const baseline = y + valueSize * 0.35}
-  {#if value === null}
+  {#if value === null && isUp}
     <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>no {fitText(key, columns - 3)}</text>
-  {:else if value !== undefined}
+  {:else if value}
     {@const line = fit(key, value, more > 0 && at === keys.length - 1 ? ` +${more}` : "")}
     {@const of = { kind: "value", text: value } as const}
     <g
@@ -53,6 +56,7 @@
       onpointerenter={() => onpoint(of, true)}
       onpointerleave={() => onpoint(of, false)}
     >
+      <title>{key} = {value}{more > 0 ? `, one of ${formatCount(peer.keysTotal)} keys` : ""}</title>
       <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
       {#key value}<rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />{/key}
       <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>

@@ -130,8 +130,8 @@ function divideStage(stage: Box, hasClient: boolean): { area: Box; client: Layou
     return { area: { ...stage, height: stage.height - clientRowHeight - (stage.height > 300 ? 14 : 3) }, client };
   }
   const taken = hasClient ? column : 0;
-  const width = Math.min(stage.width - taken, Math.max(640, 1.7 * stage.height));
-  const x = stage.x + (stage.width - taken - width) / 2;
+  const width = Math.min(stage.width - taken, Math.max(760, 1.25 * stage.height));
+  const x = stage.x + Math.max(0, (stage.width - width) / 2 - taken);
   return { area: { ...stage, x: x + taken, width }, client: hasClient ? { ...stage, x, width: clientWidth, beside: true } : null };
 }
 
