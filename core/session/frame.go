@@ -79,6 +79,7 @@ func (s *Session) hello() *sessionpb.Hello {
 			sessionpb.Capability_CAPABILITY_WORKLOADS,
 			sessionpb.Capability_CAPABILITY_GET_HISTORY,
 			sessionpb.Capability_CAPABILITY_WATCH,
+			sessionpb.Capability_CAPABILITY_GET_INSIDE,
 		},
 		ConfigDefault: config,
 		Limits:        sim.Limits(),

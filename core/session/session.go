@@ -62,6 +62,8 @@ type Session struct {
 	commands []*sessionpb.Command
 	// job is the unfinished part of a command. The commands after it wait.
 	job job
+	// inspected is the copy of the run that has answered the last GetInside, or nil.
+	inspected *inspectedWorld
 
 	frame           *sessionpb.Frame
 	branchesChanged bool
@@ -156,7 +158,7 @@ func (s *Session) interrupt() {
 		switch s.job.(type) {
 		case *stepJob, *resumeRunJob, *instantJob:
 			stops = pause || reset
-		case *hashJob, *historyJob, *recoverJob, *watchJob:
+		case *hashJob, *historyJob, *recoverJob, *watchJob, *insideJob:
 			stops = reset
 		}
 		if stops {
@@ -207,6 +209,8 @@ func (s *Session) do(c *sessionpb.Command) error {
 		return s.startRecover(c.GetId(), body.CheckRecovery)
 	case *sessionpb.Command_GetHistory:
 		return s.startHistory(c.GetId())
+	case *sessionpb.Command_GetInside:
+		return s.startInside(c.GetId(), body.GetInside)
 	case *sessionpb.Command_ExportRun:
 		s.reply(&sessionpb.Reply{CommandId: c.GetId(), Result: &sessionpb.Reply_Run{Run: s.Run()}})
 		return errReplied

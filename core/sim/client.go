@@ -67,6 +67,9 @@ func (op *operation) failure() *errorpb.Error {
 
 func (op *operation) isAttempt() bool { return op.command != nil && op.command.op != op }
 
+// isAbandoned reports whether nobody waits for a response to the operation any more.
+func (op *operation) isAbandoned() bool { return op.ended || op.command != nil && op.command.op.ended }
+
 func (c *clients) end(op *operation, now int64, response *raftcmdpb.RaftCommandResponse) {
 	op.ended, op.endedAt, op.response = true, now, response
 	if len(c.recent) == 2*recentMax {
@@ -217,10 +220,13 @@ func (m *machine) deliverCommand(op *operation) {
 				RegionId: op.request.GetHeader().GetRegionId(), StoreIds: []uint64{m.id}})
 			return
 		}
+		m.inspector.called(op, response)
 		w.endOperation(op, response)
 	}
 	m.runGuarded(func() {
+		m.inspector.command(op)
 		m.store.Propose(op.request, callback)
+		m.inspector.amend()
 		m.processReady()
 	})
 }
@@ -251,6 +257,7 @@ func (w *World) endOperation(op *operation, response *raftcmdpb.RaftCommandRespo
 
 // timeOutOperation ends an operation whose client has waited too long: the outcome is unknown.
 func (w *World) timeOutOperation(op *operation) {
+	w.inspector.Touch()
 	waited := w.now - op.started
 	if op.command != nil && !op.isAttempt() {
 		w.endOperation(op, op.command.failed(op.command.timeoutError(w, waited)))

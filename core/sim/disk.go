@@ -25,6 +25,7 @@ type write struct {
 func (m *machine) startWrite(rd store.Ready) {
 	writeMicros, fsyncMicros := m.drawDiskMicros()
 	m.w.lastWriteID++
+	m.inspector.writing(m.w.lastWriteID)
 	m.write = write{busy: true, id: m.w.lastWriteID, ready: rd, writtenDue: m.w.now + writeMicros}
 	if rd.MustSync {
 		m.write.syncedDue = m.write.writtenDue + fsyncMicros
@@ -89,9 +90,9 @@ func (m *machine) sync() error {
 func (m *machine) finishWrite() {
 	waited := m.write.ready.MessagesAfterSync
 	m.write = write{}
-	m.w.send(waited)
+	m.send(waited)
 	m.runGuarded(func() {
-		m.store.Advance()
+		m.advance()
 		m.processReady()
 	})
 }

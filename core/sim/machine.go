@@ -27,6 +27,8 @@ type machine struct {
 	write write
 	// recorder turns what happens in the store into events while the world is observed.
 	recorder record.Recorder
+	// inspector is nil unless somebody looks inside the store.
+	inspector *Inspector
 
 	// reportedFaults are the pending faults of the last event about them.
 	pending, reportedFaults pendingFaults
@@ -51,6 +53,9 @@ func newMachine(w *World, id uint64) *machine {
 		tickJitterDraws: random.New(seed, "late", id), diskDraws: random.New(seed, "disk", id),
 		crashDraws: random.New(seed, "crash", id), corruptionDraws: random.New(seed, "rot", id),
 		clock: newClock(w.config, id),
+	}
+	if w.inspector != nil && w.inspector.storeID == id {
+		m.inspector = w.inspector
 	}
 	m.recorder = record.Recorder{
 		Wanted: func() bool { return w.observed }, Add: func(e *sessionpb.Event) { w.emit(id, e) }, PeerState: m.peerState, Entries: &w.entries,
@@ -135,6 +140,7 @@ func (m *machine) tick() {
 }
 
 func (m *machine) tickStore() {
+	m.inspector.input(0, nil)
 	if m.w.observed {
 		m.recorder.Tick(m.store.RegionIDs())
 	} else {
@@ -148,20 +154,20 @@ func (m *machine) tickStore() {
 func (m *machine) processReady() {
 	for !m.write.busy {
 		rd, ok := m.store.Ready()
-		if !ok {
+		if m.inspector.ready(&rd, ok); !ok {
 			break
 		}
-		m.w.send(rd.Messages)
+		m.send(rd.Messages)
 		if m.bugs.Has(store.BugSendBeforeSync) {
-			m.w.send(rd.MessagesAfterSync)
+			m.send(rd.MessagesAfterSync)
 			rd.MessagesAfterSync = nil
 		}
 		if rd.MustSync || rd.Batch != nil && rd.Batch.Len() > 0 {
 			m.startWrite(rd)
 			break
 		}
-		m.w.send(rd.MessagesAfterSync)
-		m.store.Advance()
+		m.send(rd.MessagesAfterSync)
+		m.advance()
 	}
 	if m.w.observed {
 		for _, id := range m.store.RegionIDs() {
@@ -170,10 +176,23 @@ func (m *machine) processReady() {
 	}
 }
 
+func (m *machine) send(messages []store.Message) {
+	for i := range messages {
+		m.inspector.sending()
+		m.w.sendMessage(&messages[i])
+	}
+}
+
+func (m *machine) advance() {
+	m.inspector.advancing()
+	m.store.Advance()
+}
+
 // stopProcess ends the process without warning and removes its scheduled events. Its clients get no response. A pause or a
 // pending crash ends, too.
 func (m *machine) stopProcess() {
 	m.store, m.write = nil, write{}
+	m.inspector.stopped()
 	m.paused, m.queuedCommands = false, nil
 	m.pending.crashMoment, m.pending.crashDurability = 0, 0
 	m.w.queue.remove(m.isOwnEvent)
@@ -275,6 +294,7 @@ func (w *World) timeOutStore(storeID, regionID uint64) error {
 		return err
 	}
 	position := len(w.outbox)
+	m.inspector.input(regionID, nil)
 	if w.observed {
 		w.emit(storeID, &sessionpb.Event{Body: &sessionpb.Event_TimedOut{TimedOut: &sessionpb.TimedOut{RegionId: regionID}}})
 	}

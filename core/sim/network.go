@@ -99,13 +99,6 @@ func (l *link) transmit(m *store.Message, now int64, bytesPerSecond uint64) (sen
 	return l.sendingUntil, true
 }
 
-// send sends a store's messages.
-func (w *World) send(messages []store.Message) {
-	for i := range messages {
-		w.sendMessage(&messages[i])
-	}
-}
-
 // sendMessage determines when a message arrives, or whether it is lost, and does the same for its duplicate if there is one.
 // The duplicate arrives after the original and delays no other message. Filters and cuts apply to both.
 func (w *World) sendMessage(m *store.Message) {
@@ -173,6 +166,7 @@ func (w *World) deliverOrLose(slot uint32, byUser bool) {
 		w.loseMessage(&f, sessionpb.LossReason_LOSS_REASON_STORE_DOWN, "")
 	default:
 		position := len(w.outbox)
+		to.inspector.input(f.message.RegionID, &f.message)
 		if w.observed {
 			w.emit(f.message.ToStore, record.MessageDelivered(f.id, byUser))
 		}

@@ -61,6 +61,9 @@ func (w *World) Report(v *sessionpb.Violation) {
 func (w *World) emit(storeID uint64, e *sessionpb.Event) {
 	e.Step, e.TimeMicros, e.StoreId = w.steps, w.now, storeID
 	w.outbox = append(w.outbox, e)
+	if w.inspector != nil {
+		w.inspector.emitted(e)
+	}
 }
 
 // retract removes the event at a position of the outbox, because what it reports was refused.
@@ -76,6 +79,7 @@ func (w *World) publish() {
 		return
 	}
 	w.publishing = true
+	w.inspector.amend()
 	for i := 0; i < len(w.outbox); i++ {
 		e := w.outbox[i]
 		w.seq++

@@ -53,6 +53,7 @@ type World struct {
 	publishing    bool
 	entries       record.EntryCache
 	commands      store.CommandCache
+	inspector     *Inspector // or nil
 
 	violatedAssumptions []string
 	// traceRaft is store.Config.TraceRaft.

@@ -201,9 +201,9 @@ func (p *peer) completeProposals(e *raftpb.Entry, resp *response) {
 			p.pendingConfChange = false
 		}
 		if waiting.index == e.GetIndex() && waiting.term == e.GetTerm() {
-			p.s.queueResponse(waiting.callback, resp)
+			p.s.queueResponse(waiting.request, waiting.callback, resp)
 		} else {
-			p.s.queueResponse(waiting.callback, staleCommand())
+			p.s.queueResponse(waiting.request, waiting.callback, staleCommand())
 		}
 	}
 }
@@ -212,7 +212,7 @@ func (p *peer) completeProposals(e *raftpb.Entry, resp *response) {
 // another leader.
 func (p *peer) failPending(with func(errorpb.Outcome) *response) {
 	for _, waiting := range p.proposals {
-		p.s.queueResponse(waiting.callback, with(mayApply))
+		p.s.queueResponse(waiting.request, waiting.callback, with(mayApply))
 	}
 	if p.s.cfg.Bugs.Has(BugCallbackTwice) {
 		p.proposals = p.proposals[:p.indexedProposals]
@@ -221,14 +221,14 @@ func (p *peer) failPending(with func(errorpb.Outcome) *response) {
 	}
 	p.proposalBytes = 0
 	if p.deferredConfChange != nil {
-		p.s.queueResponse(p.deferredConfChange.callback, with(notApplied))
+		p.s.queueResponse(p.deferredConfChange.request, p.deferredConfChange.callback, with(notApplied))
 	}
 	p.pendingConfChange, p.deferredConfChange = false, nil
 	for _, waiting := range p.pendingReads {
-		p.s.queueResponse(waiting.callback, with(notApplied))
+		p.s.queueResponse(waiting.request, waiting.callback, with(notApplied))
 	}
 	for _, waiting := range p.queuedReads {
-		p.s.queueResponse(waiting.callback, with(notApplied))
+		p.s.queueResponse(waiting.request, waiting.callback, with(notApplied))
 	}
 	p.pendingReads, p.queuedReads = nil, nil
 }

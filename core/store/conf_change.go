@@ -69,7 +69,7 @@ func (p *peer) proposeDeferredConfChange() {
 	d := p.deferredConfChange
 	p.pendingConfChange, p.deferredConfChange = false, nil
 	if resp := p.proposeAdmin(d.request, d.callback); resp != nil {
-		p.s.queueResponse(d.callback, resp)
+		p.s.queueResponse(d.request, d.callback, resp)
 	}
 }
 

@@ -284,7 +284,7 @@ func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
 			p.proposals = slices.Delete(p.proposals, p.indexedProposals, p.indexedProposals+1)
 			p.proposalBytes -= refused.sizeBytes
 			p.pendingConfChange = false
-			p.s.queueResponse(refused.callback, confChangePending(p.region, p.region.GetJoint()))
+			p.s.queueResponse(refused.request, refused.callback, confChangePending(p.region, p.region.GetJoint()))
 		}
 		if p.indexedProposals == len(p.proposals) {
 			return

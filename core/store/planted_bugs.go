@@ -222,7 +222,7 @@ func (p *peer) answerBeforeCommit(w *proposal) {
 	if w.request.GetAdmin() != nil || len(w.request.GetCompares()) > 0 {
 		return
 	}
-	p.s.queueResponse(w.callback, resp)
+	p.s.queueResponse(w.request, w.callback, resp)
 	w.callback = func(*response) {}
 }
 

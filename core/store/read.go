@@ -116,7 +116,7 @@ func (p *peer) serveReads() {
 		}
 		resp := p.serveRead(r.request, p.modeServed(r.mode))
 		resp.Header.SoleVoter = r.soleVoter && resp.Header.ReadMode == raftcmdpb.ReadMode_READ_MODE_READ_INDEX
-		p.s.queueResponse(r.callback, resp)
+		p.s.queueResponse(r.request, r.callback, resp)
 	}
 	p.pendingReads = kept
 }

@@ -91,6 +91,7 @@ type Store struct {
 }
 
 type pendingCallback struct {
+	request  *raftcmdpb.RaftCommandRequest
 	callback Callback
 	response *response
 }
@@ -264,24 +265,24 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 		return
 	}
 	if err := CheckRequest(req, s.cfg.Limits); err != nil {
-		s.queueResponse(callback, invalidRequest(err))
+		s.queueResponse(req, callback, invalidRequest(err))
 		return
 	}
 	if req.GetStatus().GetType() == raftcmdpb.StatusType_STATUS_TYPE_STORE_STATS {
-		s.queueResponse(callback, s.storeStats())
+		s.queueResponse(req, callback, s.storeStats())
 		return
 	}
 	req, p := s.routeCommand(req)
 	if req.GetStatus().GetType() == raftcmdpb.StatusType_STATUS_TYPE_PEER {
-		s.queueResponse(callback, s.peerStatus(req.GetHeader().GetRegionId(), p))
+		s.queueResponse(req, callback, s.peerStatus(req.GetHeader().GetRegionId(), p))
 		return
 	}
 	if p == nil {
-		s.queueResponse(callback, regionNotFound(notApplied, s.cfg.StoreID, req.GetHeader().GetRegionId()))
+		s.queueResponse(req, callback, regionNotFound(notApplied, s.cfg.StoreID, req.GetHeader().GetRegionId()))
 		return
 	}
 	if resp := p.propose(req, callback); resp != nil {
-		s.queueResponse(callback, resp)
+		s.queueResponse(req, callback, resp)
 	}
 }
 
@@ -305,8 +306,8 @@ func (s *Store) routeCommand(req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.Raft
 	}, p
 }
 
-func (s *Store) queueResponse(callback Callback, resp *response) {
-	s.pendingCallbacks = append(s.pendingCallbacks, pendingCallback{callback, resp})
+func (s *Store) queueResponse(req *raftcmdpb.RaftCommandRequest, callback Callback, resp *response) {
+	s.pendingCallbacks = append(s.pendingCallbacks, pendingCallback{req, callback, resp})
 }
 
 // queueStoreMessage adds a message of the store itself to the next Ready, to be sent at once.

@@ -110,6 +110,8 @@ const (
 	Capability_CAPABILITY_READ Capability = 24
 	// Playback can pause at conditions.
 	Capability_CAPABILITY_WATCH Capability = 25
+	// get_inside shows what waits inside a store.
+	Capability_CAPABILITY_GET_INSIDE Capability = 26
 )
 
 // Enum value maps for Capability.
@@ -141,6 +143,7 @@ var (
 		23: "CAPABILITY_REPLACE_STORES",
 		24: "CAPABILITY_READ",
 		25: "CAPABILITY_WATCH",
+		26: "CAPABILITY_GET_INSIDE",
 	}
 	Capability_value = map[string]int32{
 		"CAPABILITY_UNSPECIFIED":      0,
@@ -169,6 +172,7 @@ var (
 		"CAPABILITY_REPLACE_STORES":   23,
 		"CAPABILITY_READ":             24,
 		"CAPABILITY_WATCH":            25,
+		"CAPABILITY_GET_INSIDE":       26,
 	}
 )
 
@@ -1357,6 +1361,7 @@ type Command struct {
 	//	*Command_ReplaceStore
 	//	*Command_SetWatches
 	//	*Command_SetBranches
+	//	*Command_GetInside
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1536,6 +1541,15 @@ func (x *Command) GetSetBranches() *BranchList {
 	return nil
 }
 
+func (x *Command) GetGetInside() *GetInside {
+	if x != nil {
+		if x, ok := x.Command.(*Command_GetInside); ok {
+			return x.GetInside
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1606,6 +1620,10 @@ type Command_SetBranches struct {
 	SetBranches *BranchList `protobuf:"bytes,17,opt,name=set_branches,json=setBranches,proto3,oneof"`
 }
 
+type Command_GetInside struct {
+	GetInside *GetInside `protobuf:"bytes,18,opt,name=get_inside,json=getInside,proto3,oneof"`
+}
+
 func (*Command_Reset_) isCommand_Command() {}
 
 func (*Command_Step) isCommand_Command() {}
@@ -1637,6 +1655,8 @@ func (*Command_ReplaceStore) isCommand_Command() {}
 func (*Command_SetWatches) isCommand_Command() {}
 
 func (*Command_SetBranches) isCommand_Command() {}
+
+func (*Command_GetInside) isCommand_Command() {}
 
 // Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
 // the position stored in the run.
@@ -2207,7 +2227,9 @@ type Reply struct {
 	//	*Reply_Act
 	//	*Reply_History
 	//	*Reply_Recovery
-	Result        isReply_Result `protobuf_oneof:"result"`
+	Result isReply_Result `protobuf_oneof:"result"`
+	// The result of GetInside, in order: each is an encoded insidepb.v1.Inside.
+	Insides       [][]byte `protobuf:"bytes,8,rep,name=insides,proto3" json:"insides,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2294,6 +2316,13 @@ func (x *Reply) GetRecovery() *RecoveryResult {
 	return nil
 }
 
+func (x *Reply) GetInsides() [][]byte {
+	if x != nil {
+		return x.Insides
+	}
+	return nil
+}
+
 type isReply_Result interface {
 	isReply_Result()
 }
@@ -2328,6 +2357,55 @@ func (*Reply_History) isReply_Result() {}
 
 func (*Reply_Recovery) isReply_Result() {}
 
+// GetInside asks what the loop of a store holds during some steps of the current branch, in the past or in the future. It changes
+// nothing: the answer comes from a copy of the run. That is quickest if each query begins where the previous one ended.
+type GetInside struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	StoreId uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	// As in Event.step; both inclusive, and at most 1,000 steps.
+	FromStep      uint64 `protobuf:"varint,2,opt,name=from_step,json=fromStep,proto3" json:"from_step,omitempty"`
+	ThroughStep   uint64 `protobuf:"varint,3,opt,name=through_step,json=throughStep,proto3" json:"through_step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetInside) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *GetInside) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *GetInside) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *GetInside) GetFromStep() uint64 {
+	if x != nil {
+		return x.FromStep
+	}
+	return 0
+}
+
+func (x *GetInside) GetThroughStep() uint64 {
+	if x != nil {
+		return x.ThroughStep
+	}
+	return 0
+}
+
 // History holds client operations in the order in which they were started.
 type History struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -2343,7 +2421,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2385,7 +2463,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +2520,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2507,7 +2585,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2574,7 +2652,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2725,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2758,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +2813,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +2935,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3002,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3069,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3039,7 +3117,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3115,7 +3193,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3239,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3292,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3368,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3505,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x1aelection_timeout_ticks_max\x18\n" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
-	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\x9d\a\n" +
+	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\xd7\a\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -3449,7 +3527,9 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\rreplace_store\x18\x0f \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12;\n" +
 	"\vset_watches\x18\x10 \x01(\v2\x18.sessionpb.v1.SetWatchesH\x00R\n" +
 	"setWatches\x12=\n" +
-	"\fset_branches\x18\x11 \x01(\v2\x18.sessionpb.v1.BranchListH\x00R\vsetBranchesB\t\n" +
+	"\fset_branches\x18\x11 \x01(\v2\x18.sessionpb.v1.BranchListH\x00R\vsetBranches\x128\n" +
+	"\n" +
+	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInsideB\t\n" +
 	"\acommand\"W\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
@@ -3495,7 +3575,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"GetHistory\"L\n" +
 	"\rCheckRecovery\x12\x12\n" +
 	"\x04seed\x18\x01 \x01(\x04R\x04seed\x12'\n" +
-	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"\xbd\x02\n" +
+	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"\xd7\x02\n" +
 	"\x05Reply\x12\x1d\n" +
 	"\n" +
 	"command_id\x18\x01 \x01(\x04R\tcommandId\x12\x18\n" +
@@ -3504,8 +3584,13 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x03run\x18\x04 \x01(\v2\x11.sessionpb.v1.RunH\x00R\x03run\x12+\n" +
 	"\x03act\x18\x05 \x01(\v2\x17.sessionpb.v1.ActResultH\x00R\x03act\x121\n" +
 	"\ahistory\x18\x06 \x01(\v2\x15.sessionpb.v1.HistoryH\x00R\ahistory\x12:\n" +
-	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecoveryB\b\n" +
-	"\x06result\"a\n" +
+	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12\x18\n" +
+	"\ainsides\x18\b \x03(\fR\ainsidesB\b\n" +
+	"\x06result\"f\n" +
+	"\tGetInside\x12\x19\n" +
+	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1b\n" +
+	"\tfrom_step\x18\x02 \x01(\x04R\bfromStep\x12!\n" +
+	"\fthrough_step\x18\x03 \x01(\x04R\vthroughStep\"a\n" +
 	"\aHistory\x127\n" +
 	"\n" +
 	"operations\x18\x01 \x03(\v2\x17.sessionpb.v1.OperationR\n" +
@@ -3613,7 +3698,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x17SOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SOURCE_KIND_SIMULATION\x10\x01\x12\x14\n" +
 	"\x10SOURCE_KIND_LIVE\x10\x02\x12\x19\n" +
-	"\x15SOURCE_KIND_RECORDING\x10\x03*\xcd\x05\n" +
+	"\x15SOURCE_KIND_RECORDING\x10\x03*\xe8\x05\n" +
 	"\n" +
 	"Capability\x12\x1a\n" +
 	"\x16CAPABILITY_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -3642,7 +3727,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x18CAPABILITY_FILTER_EVENTS\x10\x16\x12\x1d\n" +
 	"\x19CAPABILITY_REPLACE_STORES\x10\x17\x12\x13\n" +
 	"\x0fCAPABILITY_READ\x10\x18\x12\x14\n" +
-	"\x10CAPABILITY_WATCH\x10\x19*[\n" +
+	"\x10CAPABILITY_WATCH\x10\x19\x12\x19\n" +
+	"\x15CAPABILITY_GET_INSIDE\x10\x1a*[\n" +
 	"\n" +
 	"ViewerRole\x12\x1b\n" +
 	"\x17VIEWER_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -3675,7 +3761,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x16VERDICT_KIND_UNDECIDED\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                // 1: sessionpb.v1.Capability
@@ -3713,43 +3799,44 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*GetHistory)(nil),             // 33: sessionpb.v1.GetHistory
 	(*CheckRecovery)(nil),          // 34: sessionpb.v1.CheckRecovery
 	(*Reply)(nil),                  // 35: sessionpb.v1.Reply
-	(*History)(nil),                // 36: sessionpb.v1.History
-	(*RecoveryResult)(nil),         // 37: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),         // 38: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                // 39: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),             // 40: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),             // 41: sessionpb.v1.HashResult
-	(*ActResult)(nil),              // 42: sessionpb.v1.ActResult
-	(*Status)(nil),                 // 43: sessionpb.v1.Status
-	(*LiveStatus)(nil),             // 44: sessionpb.v1.LiveStatus
-	(*Replacement)(nil),            // 45: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),       // 46: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),              // 47: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),       // 48: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                   // 49: sessionpb.v1.Work
-	(*Branch)(nil),                 // 50: sessionpb.v1.Branch
-	(*BranchList)(nil),             // 51: sessionpb.v1.BranchList
-	(MessageType)(0),               // 52: sessionpb.v1.MessageType
-	(*Keyframe)(nil),               // 53: sessionpb.v1.Keyframe
-	(*Event)(nil),                  // 54: sessionpb.v1.Event
-	(*Config)(nil),                 // 55: sessionpb.v1.Config
-	(*ReplaceStore)(nil),           // 56: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                    // 57: sessionpb.v1.Run
-	(*Action)(nil),                 // 58: sessionpb.v1.Action
-	(*Operation)(nil),              // 59: sessionpb.v1.Operation
-	(*v1.RaftCommandResponse)(nil), // 60: raftcmdpb.v1.RaftCommandResponse
+	(*GetInside)(nil),              // 36: sessionpb.v1.GetInside
+	(*History)(nil),                // 37: sessionpb.v1.History
+	(*RecoveryResult)(nil),         // 38: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),         // 39: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                // 40: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),             // 41: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),             // 42: sessionpb.v1.HashResult
+	(*ActResult)(nil),              // 43: sessionpb.v1.ActResult
+	(*Status)(nil),                 // 44: sessionpb.v1.Status
+	(*LiveStatus)(nil),             // 45: sessionpb.v1.LiveStatus
+	(*Replacement)(nil),            // 46: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),       // 47: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),              // 48: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),       // 49: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                   // 50: sessionpb.v1.Work
+	(*Branch)(nil),                 // 51: sessionpb.v1.Branch
+	(*BranchList)(nil),             // 52: sessionpb.v1.BranchList
+	(MessageType)(0),               // 53: sessionpb.v1.MessageType
+	(*Keyframe)(nil),               // 54: sessionpb.v1.Keyframe
+	(*Event)(nil),                  // 55: sessionpb.v1.Event
+	(*Config)(nil),                 // 56: sessionpb.v1.Config
+	(*ReplaceStore)(nil),           // 57: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                    // 58: sessionpb.v1.Run
+	(*Action)(nil),                 // 59: sessionpb.v1.Action
+	(*Operation)(nil),              // 60: sessionpb.v1.Operation
+	(*v1.RaftCommandResponse)(nil), // 61: raftcmdpb.v1.RaftCommandResponse
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	19, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	8,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	9,  // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	52, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	53, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	15, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	53, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	54, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	54, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	55, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
 	35, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	43, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	51, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	44, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	52, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	12, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	11, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
 	26, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
@@ -3757,7 +3844,7 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	14, // 14: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 15: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 16: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	55, // 17: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	56, // 17: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	18, // 18: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	16, // 19: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	17, // 20: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
@@ -3775,44 +3862,45 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	33, // 32: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
 	34, // 33: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	9,  // 34: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	56, // 35: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	57, // 35: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
 	24, // 36: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	51, // 37: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	57, // 38: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	3,  // 39: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 40: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	25, // 41: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	58, // 42: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 43: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	41, // 44: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	57, // 45: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	42, // 46: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	36, // 47: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	37, // 48: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	59, // 49: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	38, // 50: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 51: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	40, // 52: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 53: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	60, // 54: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	49, // 55: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	44, // 56: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	46, // 57: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	45, // 58: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	15, // 59: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	48, // 60: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	12, // 61: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	53, // 62: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	54, // 63: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	11, // 64: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	57, // 65: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	50, // 66: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	25, // 67: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	52, // 37: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	36, // 38: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	58, // 39: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	3,  // 40: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 41: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	25, // 42: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	59, // 43: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 44: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	42, // 45: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	58, // 46: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	43, // 47: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	37, // 48: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	38, // 49: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	60, // 50: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	39, // 51: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 52: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	41, // 53: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 54: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	61, // 55: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	50, // 56: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	45, // 57: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	47, // 58: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	46, // 59: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	15, // 60: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	49, // 61: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	12, // 62: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	54, // 63: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	55, // 64: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	11, // 65: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	58, // 66: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	51, // 67: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	25, // 68: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	69, // [69:69] is the sub-list for method output_type
+	69, // [69:69] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -3840,6 +3928,7 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_ReplaceStore)(nil),
 		(*Command_SetWatches)(nil),
 		(*Command_SetBranches)(nil),
+		(*Command_GetInside)(nil),
 	}
 	file_sessionpb_v1_session_proto_msgTypes[28].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
@@ -3854,7 +3943,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
