@@ -88,33 +88,36 @@
     <main class="stage" aria-label="Stage" data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
       {#if lessonFocus.shows("details")}<RegionBar onchoose={choose} />{/if}
       <div class="stage-area" class:two={Beside} class:many={session.cluster.stores.length > 5}>
-        <Stage
-          cluster={session.cluster}
-          regionId={session.regionId}
-          region={session.region}
-          history={session.history}
-          nowMicros={session.nowMicros}
-          selection={sharedSelection.selected}
-          onselect={selectOnStage}
-          hovered={sharedSelection.hovered}
-          onhover={(s) => sharedSelection.hover(s)}
-          violatingStores={lessonFocus.shows("checks") ? violatingStores() : []}
-          reducedMotion={preferences.reducedMotion}
-          can={(capability) => session.can(capability)}
-          bind:partitioning={dialogs.partition}
-          onchoose={(item) => (item.action ? act(item.action) : choose(item))}
-          onaction={act}
-          playing={session.playing}
-          speedPpm={session.speedPpm}
-          pointsAt={lessonFocus.pointsAt}
-          named={lessonFocus.named}
-          notes={lessonFocus.notes}
-          ownOperations={session.contributed("operations")}
-          trace={sharedSelection.trace}
-          showsKeys={lessonFocus.panels?.has("keys")}
-        />
+        {#if sharedSelection.opened > 0}
+          <LazyComponent wanted load={() => import("./view/inside/InsideStore.svelte")} />
+        {:else}
+          <Stage
+            cluster={session.cluster}
+            regionId={session.regionId}
+            region={session.region}
+            history={session.history}
+            nowMicros={session.nowMicros}
+            selection={sharedSelection.selected}
+            onselect={selectOnStage}
+            hovered={sharedSelection.hovered}
+            onhover={(s) => sharedSelection.hover(s)}
+            violatingStores={lessonFocus.shows("checks") ? violatingStores() : []}
+            reducedMotion={preferences.reducedMotion}
+            can={(capability) => session.can(capability)}
+            bind:partitioning={dialogs.partition}
+            onchoose={(item) => (item.action ? act(item.action) : choose(item))}
+            onaction={act}
+            playing={session.playing}
+            speedPpm={session.speedPpm}
+            pointsAt={lessonFocus.pointsAt}
+            named={lessonFocus.named}
+            notes={lessonFocus.notes}
+            ownOperations={session.contributed("operations")}
+            trace={sharedSelection.trace}
+            showsKeys={lessonFocus.panels?.has("keys")}
+          />
+        {/if}
         <Beside onchoose={choose} />
-        {#if sharedSelection.opened > 0}<LazyComponent wanted load={() => import("./view/inside/InsideStore.svelte")} />{/if}
         {#if session.condition.kind === "loading"}
           <p class="loading" role="status">{session.words.starting}</p>
         {/if}
@@ -309,7 +312,7 @@
     min-height: calc(var(--stage-min) + 7rem);
   }
 
-  .stage-area.two > :global(.stage) {
+  .stage-area.two > :global(:is(.stage, .inside)) {
     grid-area: first;
   }
 

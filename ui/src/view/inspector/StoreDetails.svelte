@@ -60,6 +60,9 @@
     </span>
     <WhyLink about={{ kind: "store", id: store.id }} />
   </h2>
+  {#if sharedSelection.opened !== store.id}
+    <p><button class="btn" type="button" title="The loop of this store (I)" onclick={() => (sharedSelection.opened = store.id)}>Look inside</button></p>
+  {/if}
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store)}</p>
   {/if}

@@ -62,14 +62,16 @@ export function onkeydown(event: KeyboardEvent): void {
   if (session.contributed("key")?.(event)) return event.preventDefault();
   if (event.key === "Escape" && !event.defaultPrevented) {
     const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]");
-    if (!typing) closeDetails();
+    if (typing) return;
+    if (sharedSelection.opened && reference.shown === "none") sharedSelection.opened = 0;
+    else closeDetails();
     return;
   }
   const action = keyAction(event, preferences.keysOff);
   if (!action || (event.repeat && action.kind !== "next" && action.kind !== "previous")) return;
   event.preventDefault();
   const { selected } = sharedSelection;
-  const storeId = action.kind === "store" ? action.id : selected.kind === "store" ? selected.id : 0;
+  const storeId = action.kind === "store" ? action.id : sharedSelection.opened || (selected.kind === "store" ? selected.id : 0);
   const store = session.cluster.stores.find((s) => s.id === storeId);
   const steps = session.can(Capability.STEP);
   const actions: Record<typeof action.kind, () => unknown> = {
@@ -79,7 +81,7 @@ export function onkeydown(event: KeyboardEvent): void {
     interesting: () => steps && session.nextInteresting(),
     tick: () => steps && session.tick(storeId),
     message: () => steps && session.nextMessage(),
-    store: () => store && selectOnStage({ kind: "store", id: storeId }),
+    store: () => store && (sharedSelection.opened ? (sharedSelection.opened = storeId) : selectOnStage({ kind: "store", id: storeId })),
     region: () => session.showNextRegion(),
     logs: () => !session.activity.guided && toggleLogs(),
     inside: () =>

@@ -1,0 +1,414 @@
+/** The inside of a store at one instant, as a value: what each part holds, in rows of text, and the path that is active. */
+import { LossReason } from "../../pb/sessionpb/v1/event_pb";
+import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { describeResponse, displayRoleLabel, formatRequest, messageTypeLabel, storeName, storeNames } from "../describe";
+import { cutText, formatBytes, formatCount, formatSeconds, formatSize } from "../format";
+import { displayRole, type DisplayRole } from "../members";
+import { describeKeyRange, findEntry, findPeer } from "../regions";
+import type { Cluster, Store } from "../state";
+import { envelope, type Callback, type Envelope, type Input, type Loop, type Outgoing, type Ready, type Some } from "./loop";
+import { partDescriptions, partNames, type PartName } from "./parts";
+import type { Round } from "./round";
+import { plainRow, rowText, spans, type Row, type Span } from "./rows";
+
+/** Why the core's answer is missing. unavailable: the source is no simulation. foreign: its stores are another program's. */
+export type Missing = "asking" | "failed" | "unavailable" | "foreign";
+
+export interface InsideInstant {
+  readonly cluster: Cluster;
+  readonly store: Store;
+  /** The region that the page shows. */
+  readonly regionId: number;
+  readonly round: Round;
+  readonly loop: Loop;
+  /** null: the loop is complete. */
+  readonly missing: Missing | null;
+}
+
+export interface InsideModel {
+  readonly storeId: number;
+  readonly seq: number;
+  readonly timeMicros: number;
+  readonly role: DisplayRole;
+  readonly missing: Missing | null;
+  readonly rows: Readonly<Record<PartName, readonly Row[]>>;
+  /** The parts that have worked in the latest round, in the order of partNames. */
+  readonly active: readonly PartName[];
+  /** The round began with a command, whose callback the peer has taken. */
+  readonly isProposing: boolean;
+}
+
+const shownMax = { queued: 3, peers: 3, regions: 2, messageKinds: 3, applied: 2, keys: 3, callbacks: 4 };
+const commandLengthMax = 48;
+const valueLengthMax = 20;
+const reasonLengthMax = 110;
+
+export function insideModel(instant: InsideInstant): InsideModel {
+  const { cluster, store, regionId, round, loop, missing } = instant;
+  const active = new Set(store.paused ? [] : round.parts);
+  const roundMicros = Number(round.events[0]?.timeMicros ?? -1);
+  // A command that is sent to the same store again has no event.
+  const isProposing = !store.paused && loop.input?.kind === "command" && (active.has("inputs") || loop.input.micros >= roundMicros);
+  if (isProposing) active.add("inputs").add("peers");
+  if (isProposing ? !missing : active.has("apply") && loop.waiting.items.some((c) => c.awaits === "advance")) active.add("callbacks");
+  if (loop.isBuilding) active.add("ready");
+  const rows = {
+    inputs: inputRows(instant, active.has("inputs")),
+    peers: peerRows(instant, active.has("inputs")),
+    ready: readyRows(instant),
+    network: networkRows(instant),
+    disk: diskRows(instant),
+    apply: applyRows(instant),
+    callbacks: callbackRows(instant),
+  };
+  const role = displayRole(store, findPeer(store, regionId));
+  return {
+    storeId: store.id,
+    seq: cluster.seq,
+    timeMicros: cluster.timeMicros,
+    role,
+    missing,
+    rows,
+    active: partNames.filter((p) => active.has(p)),
+    isProposing,
+  };
+}
+
+/** For people who cannot see the picture. */
+export function describePart({ rows }: InsideModel, part: PartName): string {
+  return `${partDescriptions[part].title}: ${rows[part].map(rowText).join("; ")}.`;
+}
+
+// Inputs and peers.
+
+function inputRows({ store, round, loop }: InsideInstant, isActive: boolean): Row[] {
+  const { input, queued } = loop;
+  if (store.paused) {
+    const waiting = first(queued, shownMax.queued);
+    return [
+      plainRow("paused: inputs queue up", "waiting"),
+      ...waiting.items.map((i): Row => ({ spans: inputSpans(i), card: "plain" })),
+      ...moreRow(waiting.more),
+    ];
+  }
+  const end = store.up ? undefined : round.events.at(-1)?.body;
+  const current = isActive && store.up ? input : null;
+  const card = (name: string, ...kinds: Input["kind"][]): Row =>
+    current && kinds.includes(current.kind)
+      ? { spans: inputSpans(current), card: "active" }
+      : { ...plainRow(name, "muted"), card: "plain" };
+  const stop: Row = end?.case === "storeStopped" ? { ...plainRow("stop"), card: "active" } : card("stop");
+  const rows = [card("base tick", "tick", "campaign"), card("raft message", "message"), card("command", "command"), stop];
+  const begin = round.events[0]?.body;
+  if (end?.case === "storeCrashed") rows.push(plainRow("crashed, with no time for a stop", "bad"));
+  else if (!store.up) rows.push(plainRow(cut(store.stoppedReason, reasonLengthMax) || (store.outOfReach ? "out of reach" : "down"), "bad"));
+  else if (current && begin?.case === "messageLost" && begin.value.reason === LossReason.REFUSED)
+    rows.push(plainRow(`refused: ${cut(begin.value.detail, reasonLengthMax)}`, "bad"));
+  else if (current && input?.isLate) rows.push(plainRow("its work waits for the next Ready", "waiting"));
+  return rows;
+}
+
+function inputSpans(input: Input): Span[] {
+  switch (input.kind) {
+    case "tick":
+      return spans`base tick`;
+    case "campaign":
+      return spans`forced election timeout`;
+    case "message":
+      return spans`${symbol(input.message)} ${messageTypeLabel(input.message.type)} from ${storeName(input.message.from)}`;
+    case "command":
+      return spans`${command(input.request)} with its callback`;
+  }
+}
+
+function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): Row[] {
+  if (!store.up) return [plainRow("none while the store is down", "muted")];
+  const input = isActive ? loop.input : null;
+  const target = input && input.kind !== "tick" ? input.regionId : 0;
+  const rank = (id: number): number => (id === target ? 0 : id === regionId ? 1 : 2);
+  const shown = new Set(store.peers.toSorted((a, b) => rank(a.regionId) - rank(b.regionId)).slice(0, shownMax.peers));
+  const { items: asleep, more: asleepUnnamed } = loop.hibernating;
+  const rows = store.peers
+    .filter((peer) => shown.has(peer))
+    .map((peer): Row => {
+      const role = displayRole(store, peer);
+      const hibernates = asleep.includes(peer.regionId);
+      const isAwake = !hibernates && (asleepUnnamed === 0 || peer.regionId < asleep.at(-1)!);
+      const name = `region ${peer.regionId} · ${displayRoleLabel(role, peer.regionId)}`;
+      const timer = hibernates ? "hibernates" : `timer ${peer.timer.elapsedTicks} of ${peer.timer.timeoutTicks} ticks`;
+      const details = [
+        `term ${peer.term}, ${describeKeyRange(peer.region)}`,
+        ...(hibernates || (role !== "leader" && role !== "learner" && peer.timer.timeoutTicks > 0) ? [timer] : []),
+      ];
+      return {
+        ...plainRow([name, ...(peer.uninitialized ? [] : details)].join("\n")),
+        role,
+        card: peer.regionId === target || (input?.kind === "tick" && isAwake) ? "active" : "plain",
+      };
+    });
+  if (target > 0 && !findPeer(store, target)) rows.push(plainRow(`no peer of region ${target}`, "bad"));
+  return rows.length > 0 ? [...rows, ...moreRow(store.peers.length - shown.size)] : [plainRow("none yet", "muted")];
+}
+
+// The Ready, and where its work goes.
+
+function readyRows(instant: InsideInstant): Row[] {
+  const { store, loop, missing } = instant;
+  const { ready } = loop;
+  if (!store.up) return [plainRow("none while the store is down", "muted")];
+  if (loop.isBuilding) return [plainRow("being collected from the peers", "waiting")];
+  if (!ready)
+    return [
+      missing ? missingRow(missing, "Its messages are not known: events do not show those that wait.") : plainRow("none yet", "muted"),
+    ];
+  const { atOnce, afterSync, batch } = ready;
+  const rows = [
+    ready.isAdvanced ? plainRow(missing ? "the last batch, done:" : "the last one, done:", "muted") : plainRow("in flight:", "waiting"),
+    ...batchRows(instant, ready),
+  ];
+  if (total(atOnce) > 0) rows.push(plainRow(`send ${countMessages(atOnce)} at once`));
+  if (total(afterSync) > 0) {
+    const messages = countMessages(afterSync);
+    rows.push(
+      plainRow(
+        !batch
+          ? `send ${messages}, with no write to wait for`
+          : batch.mustSync
+            ? `hold ${messages} for the sync`
+            : `hold ${messages} for the write`,
+      ),
+    );
+  }
+  if (missing) rows.push(missingRow(missing, "Events do not show messages that wait."));
+  return rows;
+}
+
+function batchRows({ cluster, store }: InsideInstant, { batch, writes, applyStates }: Ready): Row[] {
+  if (!batch) return [plainRow("nothing to write")];
+  const regionIds = [...new Set([...writes.items.map((w) => Number(w.regionId)), ...applyStates.items.map((a) => a.regionId)])];
+  const rows = regionIds.slice(0, shownMax.regions).flatMap((regionId) => {
+    const write = writes.items.findLast((w) => Number(w.regionId) === regionId);
+    const applied = applyStates.items.find((a) => a.regionId === regionId);
+    const ofRegion: Row[] = store.peers.length > 1 ? [plainRow(`for region ${regionId}:`, "muted")] : [];
+    if (write && write.firstIndex > 0n) {
+      const [from, to] = [write.firstIndex, write.lastIndex].map((index) =>
+        entry(store, regionId, Number(index), batch.writeId > 0n ? undefined : 0),
+      );
+      ofRegion.push({ spans: write.firstIndex === write.lastIndex ? spans`write ${from}` : spans`write ${from} to ${to}` });
+    }
+    if (write) {
+      const voter = cluster.peerStores.get(Number(write.vote));
+      const vote = write.vote === 0n ? "no vote" : voter ? `vote ${storeName(voter)}` : `vote for peer ${write.vote}`;
+      ofRegion.push(plainRow(`write hard state: term ${write.term}, ${vote}, commit ${write.commit}`));
+    }
+    if (applied) ofRegion.push(plainRow(`write applied state, up to index ${applied.index}`));
+    return ofRegion;
+  });
+  if (regionIds.length > shownMax.regions) rows.push(plainRow("and more for other regions", "muted"));
+  return rows.length > 0 ? rows : [plainRow(`write ${formatSize(batch.sizeBytes)}`)];
+}
+
+function networkRows({ store, round, loop, missing }: InsideInstant): Row[] {
+  const { ready } = loop;
+  const rows: Row[] = [];
+  const add = (messages: readonly Envelope[], say: (what: Span[]) => Span[], tone?: Row["tone"]): void => {
+    for (const type of new Set(messages.map((m) => m.type))) {
+      const to = [...new Set(messages.filter((m) => m.type === type).map((m) => m.to))].sort((a, b) => a - b);
+      rows.push({ spans: say(spans`${symbol({ type })} ${messageTypeLabel(type)} to ${storeNames(to)}`), tone });
+    }
+  };
+  if (missing) {
+    const sent = round.events.flatMap(({ body }) =>
+      body.case === "messageSent" && body.value.message ? [envelope(body.value.message)] : [],
+    );
+    add(sent, (what) => spans`${what}: sent`);
+  } else if (ready) {
+    const { atOnce, afterSync, batch } = ready;
+    const isWriting = batch !== null && (batch.writeId === 0n || store.writes.some((w) => w.id === Number(batch.writeId)));
+    const sent = (list: Some<Outgoing>, isSent: boolean): Outgoing[] => list.items.filter((m) => m.isSent === isSent);
+    if (isWriting) {
+      add(
+        sent(afterSync, false),
+        (what) => (batch.mustSync ? spans`${what}: waits for the sync` : spans`${what}: waits for the write`),
+        "waiting",
+      );
+      add(sent(afterSync, true), (what) => spans`${what}: left too early`, "bad");
+    } else {
+      add(sent(afterSync, true), (what) => (batch ? spans`${what}: left after the disk` : spans`${what}: left`));
+    }
+    add(sent(atOnce, true), (what) => spans`${what}: left at once`);
+    add([...sent(atOnce, false), ...(isWriting ? [] : sent(afterSync, false))], (what) => spans`${what}: about to leave`, "muted");
+    if (atOnce.more + afterSync.more > 0) return [...rows.slice(0, shownMax.messageKinds), plainRow("and more", "muted")];
+  }
+  if (rows.length > shownMax.messageKinds) return [...rows.slice(0, shownMax.messageKinds), plainRow("and more", "muted")];
+  return rows.length > 0 ? rows : [plainRow(missing ? "nothing sent in this round" : "nothing to send", "muted")];
+}
+
+function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): Row[] {
+  const rows: Row[] = [];
+  const write = store.writes.at(-1);
+  const begin = round.events[0]?.body.case;
+  if (write) {
+    const size = formatSize(write.sizeBytes);
+    rows.push(
+      plainRow(
+        write.written ? `${size} written, not synced` : write.mustSync ? `writing ${size}, then a sync` : `writing ${size}, without a sync`,
+        "waiting",
+      ),
+    );
+    const due = write.mustSync ? write.syncedDueMicros : write.writtenDueMicros;
+    if (due > cluster.timeMicros && !store.paused) rows.push(plainRow(`due at ${formatSeconds(due)}`, "muted"));
+  } else if (store.up && (begin === "synced" || begin === "written")) {
+    rows.push(plainRow(begin === "synced" ? "written and synced" : "written, no sync needed", "good"));
+  } else {
+    rows.push(missing === "foreign" ? plainRow("no write is reported", "muted") : plainRow("idle", "muted"));
+  }
+  const peer = findPeer(store, regionId);
+  if (peer && peer.firstIndex > 0 && peer.syncedIndex > 0) {
+    const last = entry(store, regionId, peer.syncedIndex);
+    rows.push({
+      spans: store.peers.length > 1 ? spans`region ${regionId} is synced up to ${last}` : spans`synced up to ${last}`,
+      tone: "muted",
+    });
+  }
+  return rows;
+}
+
+// Apply and callbacks.
+
+function applyRows({ store, regionId: shownRegionId, round }: InsideInstant): Row[] {
+  const applied = round.events.flatMap(({ body }) => (body.case === "applied" ? [body.value] : []));
+  const peer = findPeer(store, applied.length > 0 ? Number(applied.at(-1)!.regionId) : shownRegionId) ?? store.peers.at(0);
+  if (!peer || peer.uninitialized) return [plainRow("nothing to apply", "muted")];
+  const { regionId, commit } = peer;
+  const rows = applied.slice(-shownMax.applied).map(({ regionId, index, term, refused }): Row => {
+    const cell = entry(store, Number(regionId), Number(index), Number(term));
+    const known = findEntry(findPeer(store, Number(regionId)), Number(index));
+    if (refused) return { spans: spans`${cell} is refused: ${cut(refused, reasonLengthMax)}`, card: "active", tone: "bad" };
+    return { spans: known?.term === Number(term) ? spans`${cell} ${code(known.description)}` : [cell], card: "active" };
+  });
+  const progress = `committed up to ${commit}, applied up to ${peer.applied}`;
+  rows.push(plainRow(store.peers.length > 1 ? `region ${regionId}: ${progress}` : progress, commit > peer.applied ? "waiting" : "muted"));
+  const newest = peer.keys.toSorted((a, b) => b.revision - a.revision).slice(0, shownMax.keys);
+  for (const key of peer.keys.filter((k) => newest.includes(k)))
+    rows.push({ spans: spans`${code(key.key, valueLengthMax)} = ${value(key.value)}` });
+  return [...rows, ...moreRow(peer.keysTotal - newest.length)];
+}
+
+function callbackRows(instant: InsideInstant): Row[] {
+  const { cluster, store, loop, missing } = instant;
+  if (missing) return [missingRow(missing, "Events do not show callbacks. Only a simulated store can be asked for them.")];
+  if (!store.up) return [plainRow("none: those that waited ended with the process, and are never called", "muted")];
+  const waiting = first(loop.waiting, shownMax.callbacks);
+  const rows = waiting.items.map((callback): Row => {
+    const what = waitingSpans(instant, callback);
+    const said =
+      callback.operationId === 0 ? spans`${what} (the store's own)` : callback.isAbandoned ? spans`${what} (the client gave up)` : what;
+    return { spans: said, card: "active" };
+  });
+  if (rows.length === 0) rows.push(plainRow("none is waiting", "muted"));
+  rows.push(...moreRow(waiting.more));
+  for (const { request, response, calledMicros, isAbandoned } of loop.called
+    .toReversed()
+    .slice(0, Math.max(1, shownMax.callbacks - rows.length))) {
+    const { text, hasFailed } = answer(cluster, response!);
+    const said = spans`${command(request)} was called back at ${formatSeconds(calledMicros)}: ${text}`;
+    rows.push({ spans: isAbandoned ? spans`${said} (the client gave up)` : said, tone: hasFailed ? "bad" : "good" });
+  }
+  return rows;
+}
+
+function waitingSpans({ cluster, store }: InsideInstant, { awaits, request, regionId, index, term, response }: Callback): Span[] {
+  const what = store.peers.length > 1 ? spans`${command(request)} in region ${regionId}` : command(request);
+  switch (awaits) {
+    case "raft":
+      return spans`${what} waits until the leader can propose it`;
+    case "ready":
+      return spans`${what} waits for the next Ready, which tells its index`;
+    case "entry":
+      return spans`${what} waits for ${entry(store, regionId, index, term)} of term ${term}`;
+    case "quorum":
+      return spans`${what} waits for its read index, until a quorum confirms the leader`;
+    case "read index":
+      return spans`${what} waits for its read index, ${entry(store, regionId, index)}`;
+    default:
+      return spans`${what} waits for Advance, with its answer: ${answer(cluster, response!).text}`;
+  }
+}
+
+function answer(cluster: Cluster, response: RaftCommandResponse): { readonly text: string; readonly hasFailed: boolean } {
+  const { text, tone } = describeResponse(response, cluster.peerStores);
+  const isLeftOut =
+    !response.header?.error && response.responses.length === 0 && !response.compareFailed && !response.admin && !response.status;
+  return { text: isLeftOut ? "an answer of more than 1 KiB" : cut(text, reasonLengthMax), hasFailed: tone !== "good" };
+}
+
+// Pieces.
+
+function missingRow(missing: Missing, unavailable: string): Row {
+  if (missing === "asking") return plainRow("Asking the store…", "muted");
+  if (missing === "failed") return plainRow("The store could not be asked. Close it and open it again.", "bad");
+  return plainRow(unavailable, "muted");
+}
+
+function moreRow(count: number): Row[] {
+  return count > 0 ? [plainRow(`and ${formatCount(count)} more`, "muted")] : [];
+}
+
+function total({ items, more }: Some<unknown>): number {
+  return items.length + more;
+}
+
+function first<Item>(list: Some<Item>, count: number): Some<Item> {
+  const items = list.items.slice(0, count);
+  return { items, more: total(list) - items.length };
+}
+
+/** "1 append", "4 appends", "6 messages". */
+function countMessages(list: Some<Envelope>): string {
+  const isOneType = list.more === 0 && list.items.every((m) => m.type === list.items[0].type);
+  const name = isOneType ? messageTypeLabel(list.items[0].type) : "message";
+  return total(list) === 1 ? `1 ${name}` : `${formatCount(total(list))} ${name}s`;
+}
+
+function cut(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${cutText(text, lengthMax - 1)}…` : text;
+}
+
+function code(text: string, lengthMax = commandLengthMax): Span {
+  return { kind: "code", text: cut(text, lengthMax) };
+}
+
+function value(text: string): Span {
+  return { kind: "value", text: cut(text, valueLengthMax), value: text };
+}
+
+function symbol({ type }: Pick<Envelope, "type">): Span {
+  return { kind: "message", text: "", type };
+}
+
+function command(request: RaftCommandRequest): Span[] {
+  const { requests, compares, admin, status } = request;
+  if (requests.length === 0 && !admin && !status) return spans`a command of more than 1 KiB`;
+  const only = requests.length === 1 && compares.length === 0 ? requests[0].request : undefined;
+  if (only?.case !== "put") return [code(formatRequest(request))];
+  return spans`${code(`put ${formatBytes(only.value.key, valueLengthMax)}`)} ${value(formatBytes(only.value.value))}`;
+}
+
+/** knownTerm: for an entry that may not be in the log yet, where another one may still have its index. */
+function entry(store: Store, regionId: number, index: number, knownTerm?: number): Span {
+  const peer = findPeer(store, regionId);
+  const loggedTerm = findEntry(peer, index)?.term ?? 0;
+  const term = knownTerm ?? loggedTerm;
+  const isSynced = index <= (peer?.syncedIndex ?? 0) && term === loggedTerm;
+  return {
+    kind: "entry",
+    text: `entry ${index}`,
+    regionId,
+    index,
+    term,
+    isCommitted: index <= (peer?.commit ?? 0),
+    isApplied: index <= (peer?.applied ?? 0),
+    isSynced,
+  };
+}

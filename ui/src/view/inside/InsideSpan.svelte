@@ -1,0 +1,135 @@
+<!-- Some words, an entry, a value or the symbol of a message, as they look everywhere else. -->
+<script lang="ts">
+  import { noSelection, type Selection } from "../../model/selection";
+  import { messageShape, shapePath } from "../stage/messageShape";
+  import { termColour } from "../widgets/termColour";
+  import type { PlacedSpan } from "./insideLayout";
+
+  interface Props {
+    placed: PlacedSpan;
+    lineHeight: number;
+    storeId: number;
+    /** The id of the pattern for what is not synced. */
+    hatch: string;
+    hovered: Selection;
+    onhover?: (selection: Selection) => void;
+  }
+
+  const { placed, lineHeight, storeId, hatch, hovered, onhover }: Props = $props();
+  const { span, text, x, y, width } = $derived(placed);
+  const baseline = $derived(y + lineHeight / 2 + 4.2);
+  const cell = $derived({ x, y: y + 1, width, height: lineHeight - 2 });
+  const symbolSizeMax = 5.5;
+</script>
+
+{#if span.kind === "entry"}
+  {@const { regionId, index } = span}
+  <g
+    class="entry"
+    class:committed={span.isCommitted}
+    class:hovered={hovered.kind === "entry" &&
+      hovered.index === index &&
+      hovered.regionId === regionId &&
+      [0, storeId].includes(hovered.storeId)}
+    style:--tint={span.term > 0 ? termColour(span.term) : "var(--muted)"}
+    data-entry-index={index}
+    data-entry-store={storeId}
+    role="presentation"
+    onpointerenter={() => onhover?.({ kind: "entry", storeId, regionId, index })}
+    onpointerleave={() => onhover?.(noSelection)}
+  >
+    <rect class="cell" {...cell} rx="4" />
+    {#if !span.isSynced}<rect {...cell} rx="4" fill="url(#{hatch})" />{/if}
+    <text x={x + width / 2} y={baseline}>{text}</text>
+    {#if span.isApplied}<path class="applied" d="M{x + 3} {y + lineHeight + 0.5}h{width - 6}" />{/if}
+  </g>
+{:else if span.kind === "value"}
+  {@const { value } = span}
+  <g
+    class="value"
+    class:hovered={hovered.kind === "value" && hovered.text === value}
+    data-value={value}
+    role="presentation"
+    onpointerenter={() => onhover?.({ kind: "value", text: value })}
+    onpointerleave={() => onhover?.(noSelection)}
+  >
+    <rect class="cell" {...cell} rx="8" />
+    <text x={x + width / 2} y={baseline}>{text}</text>
+  </g>
+{:else if span.kind === "message"}
+  {@const { shape, size, colour, hollow } = messageShape(span.type)}
+  <path
+    class="symbol tint-{colour}"
+    class:hollow
+    d={shapePath(shape, Math.min(size, symbolSizeMax))}
+    transform="translate({x + width / 2} {y + lineHeight / 2})"
+  />
+{:else}
+  <text class={span.kind} {x} y={baseline}>{text}</text>
+{/if}
+
+<style>
+  .words,
+  .code {
+    fill: var(--ink);
+  }
+
+  .code,
+  .value text {
+    font-family: var(--mono);
+  }
+
+  g text {
+    text-anchor: middle;
+  }
+
+  .value .cell {
+    fill: var(--raised);
+    stroke: var(--line-strong);
+  }
+
+  .entry {
+    --fill: var(--bg);
+
+    &.committed {
+      --fill: var(--tint);
+
+      text {
+        fill: var(--on-term);
+      }
+    }
+
+    .cell {
+      fill: var(--fill);
+      stroke: var(--tint);
+      stroke-width: 1.5;
+    }
+
+    text {
+      paint-order: stroke;
+      stroke: var(--fill);
+      stroke-width: 3px;
+      stroke-linejoin: round;
+    }
+  }
+
+  g.hovered .cell {
+    stroke: var(--focus);
+    stroke-width: 2;
+  }
+
+  .applied {
+    stroke: var(--good);
+    stroke-width: 1.5;
+    stroke-linecap: round;
+  }
+
+  .symbol {
+    fill: var(--tint);
+    stroke: var(--tint);
+
+    &.hollow {
+      fill: none;
+    }
+  }
+</style>

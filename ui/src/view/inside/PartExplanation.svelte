@@ -1,0 +1,78 @@
+<!-- What one part of the loop does, and its names. All explanations take the same room, so that nothing moves when another is shown. -->
+<script lang="ts">
+  import { partDescriptions, partNames, type PartName } from "../../model/inside/parts";
+
+  interface Props {
+    part: PartName | null;
+    /** Shown without a part. */
+    hint: string;
+    idOf: (part: PartName) => string;
+  }
+
+  const { part, hint, idOf }: Props = $props();
+</script>
+
+{#snippet names(label: string, list: readonly string[], where: readonly string[] = [])}
+  <span class="names">
+    <span class="muted">{label}</span>
+    <code translate="no">{list.join(", ")}</code>
+    {#if where.length > 0}<span class="muted files" translate="no">({where.join(", ")})</span>{/if}
+  </span>
+{/snippet}
+
+<div class="explanation">
+  <p class="muted" class:shown={!part}>{hint}</p>
+  {#each partNames as name (name)}
+    {@const { title, sentence, here, files, first, today } = partDescriptions[name]}
+    <div id={idOf(name)} class:shown={part === name}>
+      <p><strong>{title}.</strong> {sentence}</p>
+      <p>
+        {@render names("Here:", here, files)}
+        {@render names("TiKV's first raftserver:", first)}
+        {@render names("TiKV today:", today)}
+      </p>
+    </div>
+  {/each}
+</div>
+
+<style>
+  .explanation {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    font-size: 0.925rem;
+    line-height: 1.35;
+
+    > * {
+      grid-area: 1 / 1;
+      visibility: hidden;
+    }
+
+    > .shown {
+      visibility: visible;
+    }
+  }
+
+  p {
+    margin: 0;
+  }
+
+  code {
+    padding: 0;
+    border: 0;
+    background: none;
+    font: inherit;
+    font-family: var(--mono);
+    overflow-wrap: anywhere;
+  }
+
+  .names {
+    display: inline-block;
+    margin-right: 0.6rem;
+  }
+
+  @container (width < 700px) {
+    .files {
+      display: none;
+    }
+  }
+</style>

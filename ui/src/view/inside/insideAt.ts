@@ -1,0 +1,60 @@
+/** The inside of a store at any event that the page knows. */
+import { insideModel, type InsideModel, type Missing } from "../../model/inside/insideModel";
+import { loopFromEvents, loopFromItems } from "../../model/inside/loop";
+import { positionOf } from "../../model/inside/position";
+import { latestRound } from "../../model/inside/round";
+import type { Cluster } from "../../model/state";
+import type { InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { InsideQuery } from "../../source/simulation/insideQuery";
+import { session } from "../session/session.svelte";
+
+export interface InsideAt {
+  /** The complete model, if the core need not be asked for it. */
+  readonly known: InsideModel | undefined;
+  /** What the events show. */
+  partial(missing: Missing): InsideModel;
+  /** Never rejects: a failure is in the model. */
+  complete(): Promise<InsideModel>;
+}
+
+/** One for each activity. */
+const queries = new WeakMap<AbortSignal, InsideQuery>();
+
+function currentQuery(): InsideQuery {
+  const { signal } = session;
+  if (!queries.has(signal)) {
+    const query = new InsideQuery();
+    queries.set(signal, query);
+    signal.addEventListener("abort", () => query.stop());
+  }
+  return queries.get(signal)!;
+}
+
+/** cluster: a state of the branch that the page shows. Returns null if it has no such store. */
+export function insideAt(cluster: Cluster, storeId: number, regionId: number): InsideAt | null {
+  const store = cluster.stores.find((s) => s.id === storeId);
+  if (!store) return null;
+  const { events } = session.run;
+  const past = events ?? { startSeq: cluster.seq, eventsBetween: () => [] };
+  const canAsk = session.capabilities.has(Capability.GET_INSIDE);
+  const instant = { cluster, store, regionId, round: latestRound(past, cluster.seq, storeId, canAsk) };
+  const fromItems = (items: readonly InsideItem[]): InsideModel => insideModel({ ...instant, loop: loopFromItems(items), missing: null });
+  const fromEvents = (missing: Missing): InsideModel =>
+    insideModel({ ...instant, loop: loopFromEvents(store, instant.round.recent, (e) => events!.clusterAt(Number(e.seq) - 1)), missing });
+
+  const run = session.branches.find((b) => b.id === session.status?.branchId)?.run;
+  const position = canAsk && positionOf(past, cluster.seq);
+  if (!run || !position) {
+    const known = fromEvents(canAsk && !events ? "asking" : store.name ? "foreign" : "unavailable");
+    return { known, partial: () => known, complete: () => Promise.resolve(known) };
+  }
+  const query = currentQuery();
+  const question = { run, storeId, ...position };
+  const items = query.known(question);
+  return {
+    known: items && fromItems(items),
+    partial: fromEvents,
+    complete: () => query.ask(question).then(fromItems, () => insideModel({ ...instant, loop: loopFromItems([]), missing: "failed" })),
+  };
+}
