@@ -51,7 +51,7 @@ const rangeLengthMax = 20;
 const ordinary =
   /^(?:[\P{L}]*|.|\p{sc=Latin}{2}|the|and|but|for|not|yes|off|one|two|three|all|any|new|old|now|you|are|has|can|its|that|this|with|log|term|entry|store|leader|value)$/iu;
 
-/** What a command, or the description of an entry, writes. */
+/** What a command writes. */
 export function writtenBy(command: string): Written[] {
   try {
     const words = tokenize(command);
@@ -66,7 +66,7 @@ export function writtenBy(command: string): Written[] {
 }
 
 /** A value is named as the page shows it: "New York" has its quotes. */
-export const namedValue = (value: string): Named => ({ kind: "value", text: formatBytes(encodeText(value)) });
+const namedValue = (value: string): Named => ({ kind: "value", text: formatBytes(encodeText(value)) });
 
 const escape = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
 

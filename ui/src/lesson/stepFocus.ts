@@ -1,10 +1,11 @@
 /** What the page shows at a step of a lesson: its panels, and the things that its words name. None of this needs a browser. */
 import { displayRole, type DisplayRole } from "../model/members";
 import { formatBytes } from "../model/format";
+import { writesValue } from "../model/logs/storeLogs";
 import { findEntry, findPeer } from "../model/regions";
 import type { Cluster } from "../model/state";
 import type { Lesson, Named, PanelName, Part, Step } from "./lesson";
-import { linkedWords, linkMentions, namedValue, nameOf, writtenBy, type Written } from "./mentions";
+import { linkedWords, linkMentions, nameOf, writtenBy, type Written } from "./mentions";
 import { parseBlocks, plainText } from "./richText";
 import { isClientRequest } from "./script";
 
@@ -96,12 +97,9 @@ export function lookOf(thing: Named, cluster: Cluster, regionId: number): Look |
     if (holders.length === 0) return null;
     return other === undefined ? { term, committed: holders.some(({ commit }) => commit >= thing.index) } : {};
   }
-  const bare = thing.text.replace(/^["']|["']$/g, "");
-  const writesIt = (command: string): boolean =>
-    command.includes(bare) && writtenBy(command).some(({ value }) => nameOf(namedValue(value)) === nameOf(thing));
   const requests = cluster.operations.findLast(({ workloadClient }) => workloadClient === 0)?.request.requests ?? [];
   const exists =
-    peers.some(({ keys, entries }) => keys.some(({ value }) => value === thing.text) || entries.some((e) => writesIt(e.description))) ||
+    peers.some(({ keys, entries }) => keys.some(({ value }) => value === thing.text) || entries.some((e) => writesValue(e, thing.text))) ||
     requests.some(({ request }) => request.case === "put" && formatBytes(request.value.value) === thing.text);
   return exists ? {} : null;
 }

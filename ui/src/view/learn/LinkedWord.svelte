@@ -4,6 +4,7 @@
   import { nameOf } from "../../lesson/mentions";
   import { lookOf } from "../../lesson/stepFocus";
   import { isSameSelection, noSelection, type Selection } from "../../model/selection";
+  import { isValue } from "../../model/shownKeys";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { termColour } from "../widgets/termColour";
@@ -26,6 +27,7 @@
   });
   const highlighted = $derived.by(() => {
     const { hovered } = sharedSelection;
+    if (hovered.kind === "value" && thing.kind === "value") return isValue(thing.text, hovered.text);
     if (hovered.kind !== "entry" || thing.kind !== "entry") return isSameSelection(hovered, counterpart);
     return hovered.index === thing.index && (hovered.storeId === thing.storeId || hovered.storeId === 0 || thing.storeId === 0);
   });
