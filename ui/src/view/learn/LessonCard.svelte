@@ -117,7 +117,7 @@
             <p class="done" role="status">Solved{learn.player.actions > 0 ? ` with ${learn.player.actions} ${learn.player.actions === 1 ? "command" : "commands"}` : ""}.</p>
           {:else}
             {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} linked /></p>{/each}
-            {#if learn.player.actions === 0}<p class="muted">Type a command, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
+            {#if learn.player.actions === 0}<p class="muted">Type a command below the stage, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
             <div class="help">
               <button class="btn icon" type="button" aria-label={session.playing ? "Pause" : "Play"} onclick={() => learn.togglePlay()}>
                 {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}

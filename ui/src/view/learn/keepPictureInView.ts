@@ -1,4 +1,4 @@
-/** If the window is too small for all panels, scrolls the page to those that a step is about. The card stays where it is. */
+/** If the window is too small for all panels, scrolls the page to those that a step is about. The stage always stays in view. */
 import type { Step } from "../../lesson/lesson";
 
 const panelSelectors: Readonly<Record<string, string>> = {
@@ -17,13 +17,12 @@ function scrollToPicture({ pointsAt, shows, task, typed }: Step, card: HTMLEleme
   const isCardBelow = left + card.offsetWidth > stage.left + 1;
   const panels = pointsAt.flatMap((part) => (part.kind === "panel" ? [part.panel] : []));
   const below = panels.map((name) => panelSelectors[name]).filter((selector) => selector && (box(selector)?.top ?? -Infinity) > stage.top);
-  // Of the long details, the table of members is what lessons are about.
-  const pointed = below.map((selector) => box(`${selector} table`) ?? box(selector)!);
+  const pointed = below.map((selector) => box(selector)!.bottom);
   const picture = task || typed ? box("main.stage") : (box("main.stage > .logs") ?? stage);
   const banner = [...panels, ...shows.map(({ name }) => name)].includes("checks") ? box(".banner") : undefined;
-  const bottom = Math.max(picture!.bottom, ...pointed.map(({ top, height }) => top + Math.min(height, 300)));
+  const bottom = Math.max(picture!.bottom, ...pointed);
   const hidden = bottom - (isCardBelow ? cardTop : innerHeight);
-  scrollBy(0, pointed.length > 0 ? hidden : Math.min((banner ?? stage).top, hidden));
+  scrollBy(0, Math.min((banner ?? stage).top, hidden));
 }
 
 /** Follows the panels as they load and grow, until the reader scrolls or types. Returns a function that ends this. */
