@@ -401,12 +401,18 @@
     }
   }
 
-  /* These scroll by themselves, and never make the page longer. */
+  /* The side panels scroll by themselves, and never make the page longer. If it scrolls, Play stays in reach. */
   @media (min-width: 861px) {
     .app:not(.opening) > .card,
     .cluster,
     .inspector {
       contain: size;
+    }
+
+    .playback-controls {
+      position: sticky;
+      bottom: 0;
+      background: var(--panel);
     }
   }
 
