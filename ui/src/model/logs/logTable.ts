@@ -2,6 +2,7 @@
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe/names";
+import { reuseEqual } from "../keepEqual";
 import { entriesMax } from "../reducer/logEvents";
 import type { Entry } from "../state";
 import type { Column } from "./logColumns";
@@ -81,6 +82,19 @@ export function buildTable(logs: readonly StoreLog[], columns: readonly Column[]
     return { storeId: log.storeId, role: log.role, status, cells, progress };
   });
   return { columns, rows, leaders: leaders.map((leader) => leader.storeId) };
+}
+
+/** Returns the rows, with the cells of earlier rows wherever they are the same. What draws these then has nothing to do. */
+export function reuseCells(before: readonly Row[], rows: readonly Row[]): readonly Row[] {
+  return rows.map((row, i) => ({
+    ...row,
+    cells: row.cells.map((cell) => {
+      const old = before.at(i)?.cells.find((of) => of.first === cell.first);
+      // After a step back, equal entries are other objects.
+      const isSame = old?.entry && cell.entry && isSameEntry(old.entry, cell.entry) && old.entry.puts === cell.entry.puts;
+      return reuseEqual(old, isSame ? { ...cell, entry: old.entry } : cell);
+    }),
+  }));
 }
 
 function followerProgress(leader: StoreLog, storeId: number): FollowerProgress | null {

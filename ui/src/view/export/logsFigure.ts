@@ -53,14 +53,14 @@ export function drawLogs(
 ): Figure {
   const layout = layoutTable(logs, width - 2 * margin, {}, isReported);
   const { columns, rows, widths, headerWidth, progressColumns, progressWidth } = layout;
-  const height = (Math.max(rows.length, rowsReserved) + 2) * rowHeight + 4;
+  const height = (Math.max(rows.length, rowsReserved) + 2) * rowHeight + 10;
   const lefts = widths.map((_, i) => widths.slice(0, i).reduce((sum, of) => sum + of, margin + headerWidth));
   const progressRight = (i: number): number => width - margin - (progressColumns - 1 - i) * progressWidth;
   const line = (i: number, ...parts: SVGElement[]): SVGElement => newElement("g", { transform: `translate(0 ${i * rowHeight})` }, ...parts);
   const muted = theme("--muted");
 
   const header = [
-    text(margin, muted, "Entry"),
+    text(margin, muted, "Log entry"),
     ...columns.map((column, i) =>
       text(lefts[i] + widths[i] / 2, column.conflict ? theme("--text") : muted, labelColumn(column, widths[i]), {
         "text-anchor": "middle",

@@ -66,6 +66,7 @@
   .note {
     overflow: hidden;
     color: var(--muted);
+    font-family: var(--font);
     text-overflow: ellipsis;
   }
 
@@ -78,7 +79,7 @@
     padding: 0 calc(2.5 * var(--px));
     overflow: hidden;
     font-family: var(--mono);
-    line-height: calc((var(--row-height) - 6) * var(--px));
+    line-height: calc((var(--row-height) - 7.5) * var(--px));
     text-overflow: ellipsis;
   }
 
@@ -88,6 +89,11 @@
   }
 
   /* The cells that one snapshot has replaced form one band. */
+  .snapshot {
+    position: relative;
+    z-index: 1;
+  }
+
   .continued {
     margin-right: calc(-14 * var(--px));
     border-right: 0;
@@ -95,13 +101,12 @@
   }
 
   :global(td:has(> .continued)) + td > .snapshot {
-    position: relative;
     border-left-color: transparent;
     border-top-left-radius: 0;
     border-bottom-left-radius: 0;
   }
 
-  .entry:not(.committed) .term {
+  .entry:not(.committed, .unsynced) .term {
     color: var(--tint);
   }
 
@@ -123,6 +128,7 @@
   }
 
   td:focus-visible .log-box {
+    z-index: 2;
     outline-width: 3px;
   }
 </style>

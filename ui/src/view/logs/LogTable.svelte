@@ -2,8 +2,9 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { shortStoreName, storeName } from "../../model/describe/names";
+  import { keepEqual } from "../../model/keepEqual";
   import { turnPage, type Column } from "../../model/logs/logColumns";
-  import { nameEntries, type Cell, type Row } from "../../model/logs/logTable";
+  import { nameEntries, reuseCells, type Cell, type Row } from "../../model/logs/logTable";
   import { indexesOfValue, nearestKept, newestIndex, writesValue, type StoreLog } from "../../model/logs/storeLogs";
   import type { Named, Part } from "../../lesson/lesson";
   import { noSelection, type Selection } from "../../model/selection";
@@ -18,7 +19,7 @@
     /** In pixels at the normal text size. */
     width: number;
     /** The table has the height of this many rows, for as long as its rows fit into that. */
-    rowsReserved?: number;
+    rowsReserved: number;
     isReported?: boolean;
     selection: Selection;
     hovered: Selection;
@@ -47,7 +48,7 @@
     readonly storeId: number;
     readonly index: number;
   }
-  const rowHeightMin = 16;
+  const rowHeightMin = 18;
 
   let element = $state<HTMLTableElement>();
   let until = $state(0);
@@ -65,9 +66,11 @@
     );
     return layoutTable(logs, width, { until, indexes: [pinned, selectedEntry?.index ?? 0, ...ofLesson] }, isReported);
   });
-  const { columns, rows, widths, leaders, progressColumns } = $derived(layout);
-  const rowHeight = $derived(Math.max(rowHeightMin, (isNarrow(width) ? 19 : 24) * Math.min(1, (rowsReserved ?? Infinity) / logs.length)));
-  const bodyHeight = $derived(Math.max(rowHeight * logs.length, (isNarrow(width) ? 19 : 24) * (rowsReserved ?? 0)));
+  const { columns, widths, progressColumns } = $derived(layout);
+  let rowsBefore: readonly Row[] = [];
+  const rows = $derived.by(() => (rowsBefore = reuseCells(rowsBefore, layout.rows)));
+  const rowHeight = $derived(Math.max(rowHeightMin, (isNarrow(width) ? 19 : 24) * Math.min(1, rowsReserved / Math.max(1, logs.length))));
+  const bodyHeight = $derived(Math.max(rowHeight * logs.length, (isNarrow(width) ? 19 : 24) * rowsReserved));
   const older = $derived(turnPage(logs, columns, until, -1));
   const newer = $derived(turnPage(logs, columns, until, 1));
 
@@ -81,10 +84,11 @@
   const isPointedAt = (storeId: number, cell: Cell): boolean =>
     isLogPointedAt(storeId) || pointsAt.some((part) => part.kind === "entry" && isAt(part, storeId, cell));
 
+  const keepTabStop = keepEqual<Place>();
   const tabStop = $derived.by((): Place => {
     const row = findRow(focused) ?? rows[0];
     const cell = focused?.index === 0 ? undefined : (findCell(focused) ?? row?.cells.findLast((of) => of.entry));
-    return { storeId: row?.storeId ?? 0, index: cell?.first ?? 0 };
+    return keepTabStop({ storeId: row?.storeId ?? 0, index: cell?.first ?? 0 });
   });
 
   const explanation = $derived.by(() => {
@@ -229,7 +233,7 @@
       <thead>
         <tr>
           <th scope="col" class="corner" style:--width={layout.headerWidth}>
-            <span aria-hidden="true">Entry</span><span class="visually-hidden">Store</span>
+            <span aria-hidden="true">Log entry</span><span class="visually-hidden">Store</span>
           </th>
           {#each columns as column, i (column.elided ? -column.first : column.first)}
             <th
@@ -274,10 +278,11 @@
               </span>
             </th>
             {#each row.cells as cell, i (columns[i]?.elided ? -cell.first : cell.first)}
+              {@const cellWidth = widths[i] ?? 0}
               <LogCell
                 {cell}
                 {storeId}
-                width={widths[i] ?? 0}
+                width={cellWidth}
                 isTabStop={tabStop.storeId === storeId && tabStop.index === cell.first}
                 isSelected={cell.entry !== null && isAt(selectedEntry, storeId, cell)}
                 isHovered={hovered.kind === "value"
@@ -289,7 +294,7 @@
             {#if columns.length > 0 && row.cells.at(-1)?.kind !== "note"}<td aria-hidden="true"></td>{/if}
             {#each { length: progressColumns }, i (i)}
               {@const progress = row.progress[i]}
-              <td class="progress" class:stale={i > 0 && leaders.length > 1}>{progress ? `${progress.match}, ${progress.next}` : ""}</td>
+              <td class="progress" class:stale={i > 0}>{progress ? `${progress.match}, ${progress.next}` : ""}</td>
             {/each}
           </tr>
         {/each}

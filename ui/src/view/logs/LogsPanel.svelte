@@ -19,9 +19,13 @@
   const own = $derived.by(() => (ownBefore = readLogs(session.cluster, session.regionId, ownBefore)));
   const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, session.regionId, otherBefore)));
 
+  /** More stores get lower rows, to leave room for the stage. */
+  const fullRowsMax = 7;
   // A store that a lesson adds does not change the size of its stage.
   let storesAtStart = 0;
-  const rowsReserved = $derived.by(() => (session.activity.guided ? (storesAtStart ||= own.length) || 5 : undefined));
+  const rowsReserved = $derived.by(() =>
+    session.activity.guided ? (storesAtStart ||= own.length) || 5 : Math.min(own.length, fullRowsMax),
+  );
 
   $effect(() => canvasTheme.watch());
   let panel = $state<HTMLElement>();

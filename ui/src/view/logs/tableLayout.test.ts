@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { turnPage } from "../../model/logs/logColumns";
+import { reuseCells } from "../../model/logs/logTable";
 import { indexesOfValue, readLogs, type StoreLog } from "../../model/logs/storeLogs";
 import { applyEvent } from "../../model/reducer/clusterReducer";
 import { noCluster, type Entry, type Progress } from "../../model/state";
@@ -139,6 +140,14 @@ describe("the table of logs", () => {
       expect(kept.filter((index) => !seen.has(index))).toEqual([]);
     }
     expect(until).toBe(0);
+  });
+
+  it("replaces only the cells that have changed", () => {
+    const rows = (commit: number): TableLayout["rows"] => layoutTable([log(1, [empty(1, 1), empty(2, 1)], { commit })], laptop).rows;
+    const before = rows(2);
+    const after = reuseCells(before, rows(1));
+    expect(after).toEqual(rows(1));
+    expect(after[0].cells[0]).toBe(before[0].cells[0]);
   });
 
   it("has nothing to do for an event that changes no log", () => {

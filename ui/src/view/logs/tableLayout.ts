@@ -36,7 +36,7 @@ export function layoutTable(logs: readonly StoreLog[], width: number, wanted: Wa
   const termDigits = String(Math.max(...logs.map((log) => log.entries.at(-1)?.term ?? 0), 1)).length;
   const cellWidth = (characters: number): number => Math.ceil(characters * characterWidth) + cellInset + cellGap;
 
-  const headerWidth = Math.max(2, ...logs.map((log) => shortStoreName(log.storeId).length)) * 8.5 + (narrow ? 48 : 90);
+  const headerWidth = Math.max(2, ...logs.map((log) => shortStoreName(log.storeId).length)) * 8.5 + (narrow ? 48 : 100);
   // The column stays while there is no leader, so that an election moves nothing.
   const leaders = logs.filter((log) => log.role === "leader").length;
   const progressColumns = narrow || newest === 0 ? 0 : Math.min(Math.max(1, leaders), Math.floor(width / 320));
@@ -100,7 +100,7 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
   const isPlain = description === `put ${put.key} ${put.value}`;
   if (!isPlain && textWidth(description) <= room) return { term, words: description, value: "" };
   // A condition or a second write is left out.
-  const more = isPlain ? "" : "…";
+  const more = isPlain ? "" : " …";
   const value = put.value + (put.value.endsWith("…") ? "" : more);
   const words = [`put ${put.key}`, put.key].find((before) => textWidth(`${before} ${value}`) <= room) ?? "";
   return room >= Math.min(4, textWidth(value))
