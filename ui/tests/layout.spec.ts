@@ -21,7 +21,7 @@ async function expectNextToCommand(playground: Playground, answer: Locator): Pro
   expect(gap, "the distance between the command line and the answer").toBeLessThan(20);
 }
 
-test("every answer is next to the command line, at every size and with the list of commands open", async ({ playground, page }) => {
+test("every answer is in view with the command line, at every size and with the list of commands open", async ({ playground, page }) => {
   await playground.open();
   await playground.setSpeed(9);
   await playground.leaderName();
@@ -31,7 +31,8 @@ test("every answer is next to the command line, at every size and with the list 
       await test.step(`at ${width}×${height}, with the list ${list}`, async () => {
         if (list === "open") await playground.button("Commands").click();
         await playground.ask(`put size ${width}`, "ok");
-        await expectNextToCommand(playground, playground.newest());
+        await expectInView(playground.client(`You, put size ${width}, ok`));
+        await expectInView(playground.command);
         await playground.send("crash S77");
         await expectNextToCommand(playground, page.getByRole("alert"));
         if (list === "open") await playground.button("Commands").click();

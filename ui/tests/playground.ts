@@ -115,6 +115,11 @@ export class Playground {
     await expect(this.newest()).toContainText(response, { timeout: 20_000 });
   }
 
+  /** The client on the stage, by the beginning of what it shows. */
+  client(shows: string): Locator {
+    return this.stage.getByLabel(`Client on the stage: ${shows}`);
+  }
+
   /** The response to the newest command. */
   newest(): Locator {
     return this.answers.getByRole("listitem").first();

@@ -101,19 +101,18 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   expect(output.hash).toBe(await hash.textContent());
 });
 
-test("a joint configuration stays until it is left, and the page shows both halves", async ({ playground, page }) => {
+test("a joint configuration stays until it is left, and the page shows both halves", async ({ playground }) => {
   await playground.open();
   await playground.setSpeed(9);
   const leader = await playground.leaderName();
   const leaving = leader === "S2" ? "S1" : "S2";
   await playground.ask(`change add S6 remove ${leaving} --explicit`, "joint: old S1, S2, S3, S4, S5");
-  await expect(page.getByRole("region", { name: "Regions" })).toContainText("old S1, S2, S3, S4, S5, new");
-  await expect(playground.stage.getByRole("button", { name: /^S6 on the stage.*new only/ })).toBeVisible();
-  await expect(playground.stage.getByRole("button", { name: new RegExp(`^${leaving} on the stage.*old only`) })).toBeVisible();
+  await expect(playground.stage.getByRole("img", { name: "old voters: S1, S2, S3, S4, S5; 3 needed" })).toBeVisible();
+  await expect(playground.stage.getByRole("img", { name: /^new voters: S\d, S3, S4, S5, S6; 3 needed$/ })).toBeVisible();
   await playground.ask("add S7", /joint/);
   await playground.button("Leave the joint configuration").click();
   await expect(playground.store(`${leaving}, no peer of region 1`)).toBeVisible();
-  await expect(playground.stage.getByText("old and new")).toHaveCount(0);
+  await expect(playground.stage.getByRole("img", { name: /voters/ })).toHaveCount(0);
 });
 
 test("each region error is explained in a sentence", async ({ playground, page }) => {

@@ -38,6 +38,7 @@ import { contentForms, fateForms } from "./messageClaims";
 import { lossForms, voterForms } from "./quorumClaims";
 import { confirmationOf, readForms, type Confirmation } from "./readClaims";
 import type { Situation } from "./situation";
+import { checkStaleness, compareValues } from "./stageClaims";
 import { compareState } from "./stateClaims";
 import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
@@ -90,6 +91,7 @@ export class Checker {
       (form, holds, detail) => this.#note(`table: ${form}`, holds, detail),
       (what, sentences, forms, context) => this.#checkSentences("table", what, sentences, forms, context),
     );
+    compareValues(this.#cluster, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
     this.#checkStores();
     this.#checkMessages();
     this.#checkEntries();
@@ -122,6 +124,7 @@ export class Checker {
         const began = this.#log.findLast(({ event: e }) => e.kind === "operationStarted" && e.context.operation?.id === id)?.before ?? before;
         const read = { cluster: before, began, operation: context.operation, response, confirmations: this.#confirmations };
         if (readDetail) this.#checkSentences("reads", `operation ${id}`, [readDetail], readForms, read);
+        checkStaleness(id, after, this.#log, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
       }
       sameStep.push(event);
       this.#cluster = after;

@@ -1,7 +1,10 @@
 /** What the client on the stage shows: the user's newest command, and all other clients as one figure. */
 import { ReadMode } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { countAllClients } from "./actions/workloadSettings";
-import { describeResponse, formatCommand, storeName } from "./describe";
+import { storeName } from "./describe/names";
+import { formatCommand } from "./describe/operations";
+import { formatRequest } from "./describe/requests";
+import { describeResponse } from "./describe/responses";
 import { formatBytes, formatDuration } from "./format";
 import { findMissedWrite, readPairs, writtenPairs } from "./staleRead";
 import type { Cluster, Operation } from "./state";
@@ -59,7 +62,11 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
     return { ...idle, tone: "idle", answer: others.length > 0 || clients > 0 ? "sending commands" : "no command yet" };
   }
 
-  const { toStore, triedStore, response } = operation;
+  const { triedStore, response } = operation;
+  // Only the events of a live cluster say which store its client has chosen.
+  const isSame = (o: Operation): boolean =>
+    o.workloadClient === 0 && o.startedMicros >= operation.startedMicros && formatRequest(o.request) === formatRequest(operation.request);
+  const toStore = operation.toStore || (own && operations.findLast(isSame)?.toStore) || 0;
   const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
   const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
   if (!response) {

@@ -148,14 +148,15 @@
   const storeIds = $derived(ids === "" ? [] : ids.split(" ").map(Number));
 
   const { operations } = $derived(cluster);
+  const own = $derived(can(Capability.READ) ? ownOperations : undefined);
   const keys = $derived.by(() => {
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
-    return chooseKeys(peers, ownOperations ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || height > 400 ? 2 : 1);
+    return chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || height > 400 ? 2 : 1);
   });
   const valueLines = $derived(Math.max(1, keys.length));
   const hasClient = $derived(stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands"))));
-  const client = $derived(describeClient(cluster, ownOperations, nowMicros));
+  const client = $derived(describeClient(cluster, own, nowMicros));
 
   const partition = $derived(findSides(changedLinks(config?.links ?? []), storeIds));
   const voterSets = $derived(findVoterSets(cluster, regionId, partition?.sides ?? []));
@@ -349,7 +350,7 @@
         {placements}
         pointedAt={pointsAt.some((p) => p.kind === "answer")}
         {hovered}
-        onselect={client.operation && !ownOperations && canExplain && lessonFocus.shows("details") ? followCommand : undefined}
+        onselect={client.operation && !own && canExplain && lessonFocus.shows("details") ? followCommand : undefined}
         onpoint={pointAt}
       />
     {/if}

@@ -96,5 +96,3 @@ export function linkPath(a: Point, b: Point, around: number): string {
   const bend = { x: (a.x + b.x) / 2 + vx * around * 2, y: (a.y + b.y) / 2 + vy * around * 2 };
   return curvePath({ from: a, bend, to: b, length: distance });
 }
-
-export const digitWidth = 7.4;
