@@ -37,6 +37,6 @@ test("a store that is cut off keeps its old value, the client shows its stale an
 
   await client.press("Enter");
   await expect(
-    page.getByRole("complementary", { name: "Inspector and events" }).getByRole("heading", { name: /get city --stale/ }),
+    page.getByRole("complementary", { name: "Inspector and events" }).getByRole("heading", { name: /^Why did this take/ }),
   ).toBeVisible();
 });

@@ -14,6 +14,7 @@
     client: Client;
     room: NonNullable<Layout["client"]>;
     placements: ReadonlyMap<number, StorePlacement>;
+    hasValues: boolean;
     /** A lesson points at the answer. */
     pointedAt: boolean;
     hovered: Selection;
@@ -21,7 +22,7 @@
     onselect?: () => void;
     onpoint: (what: Selection, inside: boolean) => void;
   }
-  const { client, room, placements, pointedAt, hovered, onselect, onpoint }: Props = $props();
+  const { client, room, placements, hasValues, pointedAt, hovered, onselect, onpoint }: Props = $props();
 
   interface Line {
     readonly kind: "title" | "command" | "answer" | "note";
@@ -84,7 +85,12 @@
     const edge = to.circle.width / 2;
     const whole = { ...linkCentreCurve(from, to, edge + 5, detour(from, to, others, edge + 14, middle)), from };
     // From below, it ends before the text under the circle.
-    const text = { x: to.x - edge - 12, y: to.y + edge, width: 2 * edge + 24, height: to.block.y + to.block.height - to.y - edge };
+    const text = {
+      x: to.x - edge - 12,
+      y: to.y + edge,
+      width: 2 * edge + 24,
+      height: to.values.y + (hasValues ? to.values.height : 0) - to.y - edge,
+    };
     let t = 0.1;
     while (t < 1 && !overlaps(text, { ...pointOnCurve(whole, t + 0.01), width: 0, height: 0 })) t += 0.01;
     return subcurve(whole, 0, t);

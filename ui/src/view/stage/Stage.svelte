@@ -348,6 +348,7 @@
         {client}
         room={layout.client}
         {placements}
+        hasValues={keys.length > 0}
         pointedAt={pointsAt.some((p) => p.kind === "answer")}
         {hovered}
         onselect={client.operation && !own && canExplain && lessonFocus.shows("details") ? followCommand : undefined}

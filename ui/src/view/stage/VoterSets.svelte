@@ -17,24 +17,31 @@
   const { sets, positions, edge, width }: Props = $props();
 
   const all = $derived([...new Set(sets.flatMap((set) => set.voters))].sort((a, b) => a - b));
-  const step = $derived(Math.min(29, (width - 150) / all.length));
-  const isWide = $derived(width - all.length * step > 420);
-  const left = $derived(Math.max(6, (width - all.length * step - (isWide ? 340 : 150)) / 2));
+  const needs = ({ needed, countedBy }: VoterSet): string =>
+    countedBy.length > 0 ? `${needed} needed by ${storeNames(countedBy)}` : `${needed} needed`;
+  const verdict = (set: VoterSet): string =>
+    set.together.length < set.needed ? `${needs(set)}, only ${set.together.length} together` : needs(set);
 
-  const verdict = ({ needed, together }: VoterSet): string =>
-    together.length < needed ? `${needed} needed, only ${together.length} together` : `${needed} needed`;
-  const counted = ({ countedBy }: VoterSet): string => (countedBy.length > 0 ? ` · counted by ${storeNames(countedBy)}` : "");
+  const nameWidth = 78;
+  const step = $derived(Math.min(29, (width - 150) / all.length));
+  /** The longest wording that fits. */
+  const wording = $derived([verdict, needs].find((say) => widthOf(say) <= width) ?? (({ needed }: VoterSet): string => `${needed} needed`));
+  const left = $derived(Math.max(6, (width - widthOf(wording)) / 2));
+
+  function widthOf(say: (set: VoterSet) => string): number {
+    return nameWidth + all.length * step + 12 + 6.6 * Math.max(...sets.map((set) => say(set).length));
+  }
 </script>
 
 {#each sets as set, row (set.half)}
   {@const y = 5 + voterRowHeight * (row + 0.5)}
   {@const name = set.half === "old" ? "old voters" : "new voters"}
   {@const lacks = set.together.length < set.needed}
-  <g class={set.half} role="img" aria-label="{name}: {storeNames(set.voters)}; {verdict(set)}{counted(set)}">
+  <g class={set.half} role="img" aria-label="{name}: {storeNames(set.voters)}; {verdict(set)}">
     <text class="name" x={left} y={y + 4}>{name}</text>
     {#each set.voters as id (id)}
       {@const place = positions.get(id)}
-      <g class:together={set.together.includes(id)} transform="translate({left + 78 + (all.indexOf(id) + 0.5) * step} {y})">
+      <g class:together={set.together.includes(id)} transform="translate({left + nameWidth + (all.indexOf(id) + 0.5) * step} {y})">
         <rect x={1 - step / 2} y="-9.5" width={step - 2} height="19" rx="9" />
         <text y="4.2">{shortStoreName(id)}</text>
       </g>
@@ -45,9 +52,7 @@
         </g>
       {/if}
     {/each}
-    <text class="verdict" class:lacks x={left + 84 + all.length * step} y={y + 4}>
-      {isWide ? verdict(set) + counted(set) : `${set.needed} needed`}
-    </text>
+    <text class="verdict" class:lacks x={left + nameWidth + 6 + all.length * step} y={y + 4}> {wording(set)}</text>
   </g>
 {/each}
 
