@@ -1,5 +1,6 @@
 /** Which keys the stage shows below the stores. All stores show the same ones, so that their values can be compared. */
-import { compareBytes, formatBytes } from "./format";
+import { firstIndexWhere } from "./binarySearch";
+import { compareBytes } from "./format";
 import { readPairs, writtenPairs } from "./staleRead";
 import type { KeyRecord, Operation, Peer } from "./state";
 
@@ -38,8 +39,8 @@ export function isValue(formatted: string, text: string): boolean {
 }
 
 function findKey(peer: Peer, key: Uint8Array): KeyRecord | undefined {
-  const text = formatBytes(key);
-  return peer.keys.find((k) => k.key === text && compareBytes(k.keyBytes, key) === 0);
+  const found = peer.keys.at(firstIndexWhere(peer.keys, (k) => compareBytes(k.keyBytes, key) >= 0));
+  return found && compareBytes(found.keyBytes, key) === 0 ? found : undefined;
 }
 
 /** A store's value of a key. null: it has no such key. undefined: the page only knows its first keys, and this one would come later. */

@@ -39,10 +39,12 @@ export function findMissedWrite(read: Operation, operations: readonly Operation[
   const header = read.response?.header;
   if (!header || writtenPairs(read).length > 0) return null;
   for (const { key, value } of readPairs(read)) {
-    const writes = operations.flatMap((operation) => {
-      const pair = writtenPairs(operation).findLast((p) => isSame(p.key, key));
-      return pair && operationOutcome(operation) !== "refused" ? [{ operation, pair }] : [];
-    });
+    const writes = operations
+      .filter((o) => o.request.requests.some(({ request: r }) => (r.case === "put" || r.case === "delete") && isSame(r.value.key, key)))
+      .flatMap((operation) => {
+        const pair = writtenPairs(operation).findLast((p) => isSame(p.key, key));
+        return pair && operationOutcome(operation) !== "refused" ? [{ operation, pair }] : [];
+      });
     const sources = writes.filter((w) => isSame(w.pair.value, value));
     const missed = writes.findLast(({ operation: write, pair }) => {
       if (!endedBefore(write, read) || isSame(pair.value, value)) return false;

@@ -1,5 +1,5 @@
 /** What a picture of the cluster shows at one instant, for its caption and for people who cannot see it. */
-import { describeClient } from "../client";
+import { describeClient } from "./client";
 import { formatCount, formatList } from "../format";
 import { changedLinks, findSides } from "../linkState";
 import { displayRole, type DisplayRole } from "../members";

@@ -1,7 +1,7 @@
 <!-- The client, with its command and the answer, and its line to the store that has the command. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import type { Client } from "../../model/client";
+  import type { Client } from "../../model/describe/client";
   import type { Selection } from "../../model/selection";
   import { isValue } from "../../model/shownKeys";
   import { animateAlone } from "./animateAlone";

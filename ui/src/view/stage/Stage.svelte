@@ -8,7 +8,7 @@
   import type { HasCapability } from "../../model/actions/capabilities";
   import type { Named, Part } from "../../lesson/lesson";
   import type { MenuAction } from "../../model/actions/membershipActions";
-  import { describeClient } from "../../model/client";
+  import { describeClient } from "../../model/describe/client";
   import type { History } from "../../model/history/history";
   import { resolveSelection } from "../../model/history/resolveSelection";
   import { changedLinks, findSides } from "../../model/linkState";

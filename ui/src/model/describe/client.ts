@@ -1,13 +1,12 @@
 /** What the client on the stage shows: the user's newest command, and all other clients as one figure. */
-import { ReadMode } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { countAllClients } from "./actions/workloadSettings";
-import { storeName } from "./describe/names";
-import { formatCommand } from "./describe/operations";
-import { formatRequest } from "./describe/requests";
-import { describeResponse } from "./describe/responses";
-import { formatBytes, formatDuration } from "./format";
-import { findMissedWrite, readPairs, writtenPairs } from "./staleRead";
-import type { Cluster, Operation } from "./state";
+import { ReadMode } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { storeName } from "./names";
+import { formatCommand } from "./operations";
+import { formatRequest } from "./requests";
+import { describeResponse } from "./responses";
+import { formatBytes, formatDuration } from "../format";
+import { findMissedWrite, readPairs, writtenPairs, type Pair } from "../staleRead";
+import type { Cluster, Operation } from "../state";
 
 export interface Client {
   /** "You", "You and 3 clients". */
@@ -35,20 +34,26 @@ export interface Client {
 /** For this long after its answer, a command's line to its store stays. */
 const recentMicros = 1_500_000;
 
+/** An answer stays stale when the write that it has missed is forgotten, and each frame asks about the same ones. */
+const missedWrites = new WeakMap<Operation, Pair | null>();
+
 /** own: the user's commands, if the cluster's list does not say which those are. */
 export function describeClient(cluster: Cluster, own: readonly Operation[] | undefined, nowMicros: number): Client {
   const { operations } = cluster;
   const isRecent = (o: Operation): boolean => !o.response || nowMicros - o.endedMicros < recentMicros;
   const mine = own?.filter((o) => o.startedMicros <= nowMicros) ?? operations.filter((o) => o.workloadClient === 0);
   const others = operations.filter((o) => (own ? true : o.workloadClient > 0) && isRecent(o));
-  const clients = countAllClients(cluster.config?.workloads ?? []);
+  const clients = cluster.config?.workloads.reduce((sum, workload) => sum + workload.clients, 0) ?? 0;
   const newest = mine.at(-1);
 
   const areAll = !own && operations.at(-1)?.id === operations.length;
-  const missedBy = (read: Operation): ReturnType<typeof findMissedWrite> =>
-    findMissedWrite(read, own?.includes(read) ? own : operations, areAll);
+  const missedBy = (read: Operation): Pair | null => {
+    if (read.response && !missedWrites.has(read))
+      missedWrites.set(read, findMissedWrite(read, own?.includes(read) ? own : operations, areAll));
+    return missedWrites.get(read) ?? null;
+  };
   // Of the other clients' answers, only a stale one is worth reading, and only while the user has nothing newer.
-  const operation = (newest && isRecent(newest) ? undefined : others.findLast((o) => isStale(o, missedBy))) ?? newest ?? null;
+  const operation = (newest && isRecent(newest) ? undefined : others.findLast(missedBy)) ?? newest ?? null;
 
   const many = clients === 1 ? "1 client" : `${clients} clients`;
   const isMine = operation === newest;
@@ -99,12 +104,4 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
           : by;
   const isUp = !cluster.stores.some((s) => s.id === from && !s.up);
   return { ...answered, tone, note, storeId: isUp && (isRecent(operation) || leader > 0) ? from : 0 };
-}
-
-/** An answer does not change, and each frame asks about the same ones. */
-const staleAnswers = new WeakMap<Operation, boolean>();
-
-function isStale(operation: Operation, missedBy: (read: Operation) => unknown): boolean {
-  if (operation.response && !staleAnswers.has(operation)) staleAnswers.set(operation, missedBy(operation) !== null);
-  return staleAnswers.get(operation) ?? false;
 }

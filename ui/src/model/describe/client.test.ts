@@ -1,13 +1,13 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
-import { Outcome } from "../pb/errorpb/v1/errorpb_pb";
-import { RaftCommandRequestSchema, RaftCommandResponseSchema } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { ConfigSchema } from "../pb/sessionpb/v1/run_pb";
+import { Outcome } from "../../pb/errorpb/v1/errorpb_pb";
+import { RaftCommandRequestSchema, RaftCommandResponseSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { ConfigSchema } from "../../pb/sessionpb/v1/run_pb";
 import { describeClient } from "./client";
-import { encodeText } from "./format";
-import { applyEvent } from "./reducer/clusterReducer";
-import { noCluster, type Operation } from "./state";
-import { EventScript, put } from "./testing/eventScript";
+import { encodeText } from "../format";
+import { applyEvent } from "../reducer/clusterReducer";
+import { noCluster, type Operation } from "../state";
+import { EventScript, put } from "../testing/eventScript";
 
 type Response = MessageInitShape<typeof RaftCommandResponseSchema>;
 
