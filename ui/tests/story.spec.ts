@@ -75,7 +75,7 @@ test("a split vote is compared with what could have been, explained, and shown t
   await expect(theirs.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /^S2, leader/ })).toBeVisible();
   await friend.close();
 
-  // In the first run, the next election decides. This is also the README's animation, which only changes on request.
+  // In the first run, the next election decides. This is also the animation in docs/playground.md, which only changes on request.
   await playground.button("Branches").click();
   await tree.getByRole("button", { name: /^The first run/ }).click();
   await page.keyboard.press("Escape");

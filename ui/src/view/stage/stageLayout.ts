@@ -236,7 +236,7 @@ function separate(
     );
     const points: Point[] = [];
     const fits = ordered.every((side, at) => {
-      const places = arrange(side.length, cells[at], figure, sideShapes, figure.width * (0.4 + side.length / 5));
+      const places = arrange(side.length, cells[at], figure, sideShapes, figure.width * 0.3 * (1 + side.length));
       for (const [i, store] of side.entries()) if (places) points[store] = nearestOrder(places, side, homes)[i];
       return places !== null;
     });
