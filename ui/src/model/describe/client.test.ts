@@ -56,6 +56,15 @@ describe("a command of the user", () => {
     expect(client).toMatchObject({ command: "@S2 get city", tone: "bad", storeId: 2, redirectedTo: 3 });
   });
 
+  it("is answered by a live cluster when the picture has got there", () => {
+    const own = [write(1, "Oslo", 2n, { toStore: 0 })];
+    const shown = (...operations: Operation[]) => describeClient({ ...noCluster, operations }, own, 1.2e6);
+    const seen = { ...own[0], id: 70, toStore: 3, startedMicros: 1.1e6 };
+    expect(shown({ ...seen, response: null })).toMatchObject({ tone: "waiting", storeId: 3 });
+    expect(shown(seen)).toMatchObject({ answer: "ok", storeId: 3 });
+    expect(shown()).toMatchObject({ answer: "ok", storeId: 0 });
+  });
+
   it("has no answer from any store when the client gives up", () => {
     const error = { outcome: Outcome.MAY_APPLY, reason: { case: "timeout", value: { waitedMicros: 3_000_000n } } } as const;
     expect(clientOf(operation(1, put("a", "1"), { header: { error } }))).toMatchObject({ tone: "unsure", note: "", storeId: 0 });

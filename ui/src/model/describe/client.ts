@@ -67,11 +67,12 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
     return { ...idle, tone: "idle", answer: others.length > 0 || clients > 0 ? "sending commands" : "no command yet" };
   }
 
-  const { triedStore, response } = operation;
-  // Only the events of a live cluster say which store its client has chosen.
+  // A live cluster answers before its picture, which is slowed down, has got there. Only its events say which store has the command.
   const isSame = (o: Operation): boolean =>
     o.workloadClient === 0 && o.startedMicros >= operation.startedMicros && formatRequest(o.request) === formatRequest(operation.request);
-  const toStore = operation.toStore || (own && operations.findLast(isSame)?.toStore) || 0;
+  const seen = own && isMine ? operations.findLast(isSame) : undefined;
+  const { triedStore, response } = seen && !seen.response ? seen : operation;
+  const toStore = seen?.toStore || operation.toStore;
   const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
   const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
   if (!response) {

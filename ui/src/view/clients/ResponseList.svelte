@@ -55,7 +55,8 @@
 
   /** Reports whether the list has more to say or to offer about a command than the client on the stage. */
   function addsToStage(operation: Operation, response: ResponseDescription | null): boolean {
-    if (sharedSelection.opened > 0) return true;
+    // The stage is covered, or a live cluster has gone on without it.
+    if (sharedSelection.opened > 0 || (listed && !session.playing)) return true;
     return response !== null && (response.text.length > lengthOnStageMax || response.leader > 0 || response.region > 0 || findNewLeader(operation) > 0);
   }
 

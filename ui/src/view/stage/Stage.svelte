@@ -152,7 +152,7 @@
   const keys = $derived.by(() => {
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
-    return chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || height > 400 ? 2 : 1);
+    return chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || height > Math.max(400, 65 * stores.length) ? 2 : 1);
   });
   const valueLines = $derived(Math.max(1, keys.length));
   const hasClient = $derived(stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands"))));

@@ -118,7 +118,7 @@ function figureOf(mode: FigureMode, radius: number, valueLines: number): Figure 
 function divideStage(stage: Box, hasClient: boolean): { area: Box; client: Layout["client"] } {
   const clientWidth = stage.width > 900 ? 210 : 176;
   const column = clientWidth + 28;
-  if (hasClient && stage.width - column < Math.max(360, 0.95 * stage.height)) {
+  if (hasClient && stage.width - column < Math.max(360, 0.87 * stage.height)) {
     const width = Math.min(stage.width, 420);
     const client = {
       x: stage.x + (stage.width - width) / 2,
