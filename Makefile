@@ -27,6 +27,7 @@ site     := static/dist/index.html
 raftplay := bin/raftplay
 checker  := ui/build/claims/main.js
 lessons  := ui/build/lessons/main.js
+pictures := ui/build/pictures/lessonsMain.js
 commit   := bin/commit
 go_build := go build -ldflags='-s -w'
 build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"
@@ -118,8 +119,9 @@ claims: bin/claims $(checker) ## compare what the page says in random situations
 	@bin/claims $(SEED) $$(($(SEED) + $(or $(RUNS),2000) - 1)) | node $(checker) --verbose
 
 .PHONY: lessons
-lessons: $(wasm) $(wasm_js) $(lessons) ## play lessons without a browser and check them: make lessons [FILES=my-lesson.md]
+lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a browser and check them: make lessons [FILES=my-lesson.md]
 	@node $(lessons) $(or $(FILES),$(wildcard ui/public/lessons/en/*.md))
+	@node $(pictures) $(or $(FILES),--strict $(wildcard ui/public/lessons/en/*.md))
 
 .PHONY: torture
 torture: need-go $(site) ## kill, suspend, replace and upgrade real stores and browsers under load and check all responses: make torture CYCLES=200 [SEED=7]
@@ -204,6 +206,10 @@ $(checker): $(ui_files) $(modules)
 
 $(lessons): $(ui_files) $(modules)
 	cd ui && node_modules/.bin/vite build --ssr src/lesson/main.ts --outDir build/lessons --logLevel warn
+	@touch $@
+
+$(pictures): $(ui_files) $(modules)
+	cd ui && node_modules/.bin/vite build --ssr src/claims/lessonsMain.ts --outDir build/pictures --logLevel warn
 	@touch $@
 
 bin/bench: $(core_files) $(wildcard server/bench/core/*.go) go.mod go.sum | need-go

@@ -261,7 +261,7 @@ var uiMayImport = map[string][]string{
 	"lesson": {"pb", "source", "model"},
 	"view":   {"pb", "source", "model", "lesson"},
 	// Not part of the page: it checks what the page says.
-	"claims": {"pb", "model", "view"},
+	"claims": {"pb", "model", "lesson", "view"},
 	// Not part of the page: it runs the linters.
 	"lint": {},
 }

@@ -78,6 +78,13 @@ export function panelsAt(lesson: Lesson, stepIndex: number, opening = false): Se
   return panels;
 }
 
+/** The store whose inside takes the place of the stage; 0: none. */
+export function openedAt({ steps }: Lesson, stepIndex: number): number {
+  const shown = steps.slice(0, stepIndex + 1).flatMap(({ shows }) => shows);
+  const picture = shown.findLast(({ name }) => name === "inside" || name === "stage");
+  return picture?.name === "inside" ? picture.storeId || 1 : 0;
+}
+
 /** How a thing looks in the picture. */
 export interface Look {
   readonly role?: DisplayRole;

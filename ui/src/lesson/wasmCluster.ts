@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { applyFrame, noSessionState, type SessionState } from "../model/history/sessionState";
+import type { Event } from "../pb/sessionpb/v1/event_pb";
 import { CommandSchema, FrameSchema, Pace, RequestSchema, type Command, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
 import type { LessonCluster } from "./lessonPlayer";
@@ -17,6 +18,7 @@ const budgetMicros = 8000n;
 export class WasmCluster implements LessonCluster {
   state: SessionState = noSessionState;
   onWatchMet: (met: WatchMet) => void = () => {};
+  onEvents: (events: readonly Event[]) => void = () => {};
   /** After this time, by performance.now(), commands get no reply. */
   deadlineMillis = Infinity;
   #commandId = 0n;
@@ -52,6 +54,7 @@ export class WasmCluster implements LessonCluster {
     const request = create(RequestSchema, { commands, budgetMicros });
     const frame = fromBinary(FrameSchema, globalThis.raftplayHandle(toBinary(RequestSchema, request)));
     this.state = applyFrame(this.state, frame, reset);
+    this.onEvents(frame.events);
     for (const met of frame.watchesMet) this.onWatchMet(met);
     return frame.replies;
   }

@@ -4,7 +4,7 @@ import { LessonPlayer } from "../../lesson/lessonPlayer";
 import type { Written } from "../../lesson/mentions";
 import { parseLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
-import { namedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
+import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
 import { lessonRoute, type Route } from "../../model/route";
 import { isStaticSite, loadAdvice } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison";
@@ -230,14 +230,12 @@ class Learn {
   /** Shows the panels that the lesson has introduced so far, and what its words name. */
   #updateFocus(): void {
     const player = this.current?.player;
-    const steps = player?.lesson.steps.slice(0, player.stepIndex + 1) ?? [];
     lessonFocus.step = player?.step ?? null;
     lessonFocus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     lessonFocus.named = player ? namedAt(player.lesson, player, this.written) : [];
     lessonFocus.typed = player?.step.typed ?? "";
     lessonFocus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
-    const picture = steps.flatMap((s) => s.shows).findLast((p) => p.name === "inside" || p.name === "stage");
-    if (!player?.wandered) sharedSelection.opened = picture?.name === "inside" ? picture.storeId || 1 : 0;
+    if (!player?.wandered) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);
     if (details && !player?.wandered) sharedSelection.select({ kind: "store", id: details.storeId });
   }

@@ -5,12 +5,12 @@
   import { keepEqual } from "../../model/keepEqual";
   import { turnPage, type Column } from "../../model/logs/logColumns";
   import { nameEntries, reuseCells, type Cell, type Row } from "../../model/logs/logTable";
-  import { indexesOfValue, nearestKept, newestIndex, writesValue, type StoreLog } from "../../model/logs/storeLogs";
+  import { nearestKept, newestIndex, writesValue, type StoreLog } from "../../model/logs/storeLogs";
   import type { Named, Part } from "../../lesson/lesson";
   import { noSelection, type Selection } from "../../model/selection";
   import LogCell from "./LogCell.svelte";
   import LogFooter from "./LogFooter.svelte";
-  import { isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable } from "./tableLayout";
+  import { indexesOfLesson, isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable } from "./tableLayout";
 
   interface Props {
     logs: readonly StoreLog[];
@@ -61,9 +61,7 @@
   const selectedEntry = $derived(entryIn(selection));
   const hoveredEntry = $derived(entryIn(hovered));
   const layout = $derived.by(() => {
-    const ofLesson = [...pointsAt, ...named].flatMap((part) =>
-      part.kind === "entry" ? part.index : part.kind === "value" ? indexesOfValue(logs, part.text) : [],
-    );
+    const ofLesson = indexesOfLesson(logs, [...pointsAt, ...named]);
     return layoutTable(logs, width, { until, indexes: [pinned, selectedEntry?.index ?? 0, ...ofLesson] }, isReported);
   });
   const { columns, widths, progressColumns } = $derived(layout);

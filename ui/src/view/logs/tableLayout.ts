@@ -1,8 +1,9 @@
 /** Fits the table of logs into a width, for the page and for exported pictures. Lengths are pixels at the normal text size. */
+import type { Named, Part } from "../../lesson/lesson";
 import { shortStoreName } from "../../model/describe/names";
 import { chooseColumns, type Column, type Wanted } from "../../model/logs/logColumns";
 import { buildTable, type Cell, type LogTable, type Row } from "../../model/logs/logTable";
-import { newestIndex, type StoreLog } from "../../model/logs/storeLogs";
+import { indexesOfValue, newestIndex, type StoreLog } from "../../model/logs/storeLogs";
 import type { Entry } from "../../model/state";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
 
@@ -27,6 +28,11 @@ const entryWidthMax = 168;
 
 export function isNarrow(width: number): boolean {
   return width <= narrowWidthMax;
+}
+
+/** The indexes of the entries and values that a lesson points at or names. */
+export function indexesOfLesson(logs: readonly StoreLog[], parts: readonly (Part | Named)[]): number[] {
+  return parts.flatMap((part) => (part.kind === "entry" ? part.index : part.kind === "value" ? indexesOfValue(logs, part.text) : []));
 }
 
 export function layoutTable(logs: readonly StoreLog[], width: number, wanted: Wanted = {}, isReported = false): TableLayout {
