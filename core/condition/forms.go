@@ -64,6 +64,7 @@ var forms = []form{
 	{words: "two stores have replaced an entry", of: replacedEntry},
 	{words: "the store with the longest log is refused", of: refusals},
 	{words: "a leader has committed no entry of its term", holds: leaderWithoutCommit},
+	{words: "a leader has committed an entry before its own sync", holds: leaderCommitsBeforeSync},
 	{words: "S1's next is two ahead of its match", holds: nextIsAhead},
 	{words: "a next is two ahead of its match", holds: nextIsAhead},
 
@@ -76,6 +77,7 @@ var forms = []form{
 	{words: "two command/put/get/delete succeed", of: successes},
 	{words: "the answer is nothing/error/unknown/outdated", holds: answerIs},
 	{words: "the answer is Kyoto", holds: answerIs},
+	{words: "the answer is a stale epoch", holds: answerIsStaleEpoch},
 	{words: "Two reads within 1s disagree", holds: readsDisagree},
 	{words: "a put without an ok is on no disk", holds: failedPutIsGone},
 
@@ -196,6 +198,15 @@ func leaderWithoutCommit(p *phrase) bool {
 	return false
 }
 
+func leaderCommitsBeforeSync(p *phrase) bool {
+	for id := range p.of {
+		if v := &p.of[id]; v[leading] != 0 && v[committed] > v[synced] {
+			return true
+		}
+	}
+	return false
+}
+
 func nextIsAhead(p *phrase) bool {
 	for _, s := range p.Stores {
 		for _, of := range peer(s).Progress {
@@ -251,6 +262,11 @@ func answerIs(p *phrase) bool {
 		return op.err.GetTimeout() != nil || op.err.GetOutcome() == errorpb.Outcome_OUTCOME_MAY_APPLY
 	}
 	return op.outdated
+}
+
+func answerIsStaleEpoch(p *phrase) bool {
+	op := p.answered
+	return op != nil && op.ended > p.since.seq && op.err.GetStaleEpoch() != nil
 }
 
 func readsDisagree(p *phrase) bool {

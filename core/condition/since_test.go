@@ -156,6 +156,10 @@ var happenings = []struct {
 	{condition: "the answer is nothing", actions: []proto.Message{get(1, "city", 0)}, is: ended, n: 1},
 	{condition: "the answer is Kyoto", before: func(c *cluster) { c.until("the client is answered", put(1, "city", "Kyoto")) },
 		actions: []proto.Message{get(1, "river", 0), get(1, "city", 0)}, is: ended, n: 2},
+	{condition: "the answer is a stale epoch", n: 3, is: ended, actions: []proto.Message{
+		put(3, "city", "Kyoto"),
+		admin(&raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: []byte("m")}}}),
+		put(1, "city", "Oslo")}},
 	{condition: "the client gives up", actions: []proto.Message{split(1, 2), &sessionpb.PauseStore{StoreId: 1}, put(1, "city", "Kyoto")}, is: ended, n: 1},
 	{condition: "the answer is outdated", n: 1, is: ended,
 		before: func(c *cluster) {
@@ -175,6 +179,10 @@ var happenings = []struct {
 		is: func(e *sessionpb.Event) bool { return e.StoreId == 2 && e.GetSynced() != nil }},
 	{condition: "an uncommitted entry is on the leader's disk", n: 1, actions: []proto.Message{put(1, "city", "Oslo")}, is: s1Syncs},
 	{condition: "a leader has committed no entry of its term", n: 1, actions: []proto.Message{split(1, 2)}, is: becomesLeader},
+	{condition: "a leader has committed an entry before its own sync", n: 1,
+		actions: []proto.Message{
+			&sessionpb.SetDisk{StoreId: 1, Disk: &sessionpb.Disk{WriteMicros: 1_000, FsyncMicros: 300_000}}, put(1, "city", "Oslo")},
+		is: func(e *sessionpb.Event) bool { return e.GetCommitted() != nil }},
 	{condition: "S1's log is S3's", n: 2, before: uncommittedOnS1AndS2, actions: []proto.Message{&sessionpb.Heal{}},
 		is: func(e *sessionpb.Event) bool { return replaces(e, 2) }},
 	{condition: "S5's next is 4 ahead of its match", n: 3, is: func(e *sessionpb.Event) bool { return e.GetProgressChanged() != nil },
