@@ -24,6 +24,16 @@ test.each([
   expect([0, 1, 2].map((at) => panelsAt(lesson, at).has("logs"))).toEqual([false, true, true]);
 });
 
+test("while a store is open, the table appears only on request", () => {
+  const lesson = lessonOf(
+    `Entry 2.${block("show inside of S1")}`,
+    `Out.${block("show stage")}`,
+    `In.${block("show inside of S2")}`,
+    `Both.${block("show logs")}`,
+  );
+  expect([0, 1, 2, 3].map((at) => panelsAt(lesson, at).has("logs"))).toEqual([false, true, false, true]);
+});
+
 test("a disk that only feedback mentions needs no table", () => {
   expect(panelsAt(lessonOf(question("A slow disk does that.")), 0).has("logs")).toBe(false);
 });

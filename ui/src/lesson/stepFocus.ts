@@ -69,11 +69,13 @@ export function panelsAt(lesson: Lesson, stepIndex: number, opening = false): Se
   const panels = new Set<PanelName | "commands">();
   // The first minute shows the command line only for a command and its answer.
   if (opening) return steps.slice(-2).some(({ typed }) => typed) ? panels.add("commands") : panels;
+  // An opened store shows its own entries, and needs the room.
+  const isOpened = openedAt(lesson, stepIndex) > 0;
   for (const step of steps) {
     const { shows, script, scene, task, typed } = step;
     for (const { name } of shows) panels.add(name);
     if (task || typed || [...script, ...(scene?.script ?? [])].some(isClientRequest)) panels.add("commands");
-    if (!panels.has("logs") && isAboutLogs(step, lesson)) panels.add("logs");
+    if (!isOpened && !panels.has("logs") && isAboutLogs(step, lesson)) panels.add("logs");
   }
   return panels;
 }

@@ -62,7 +62,8 @@
     lessonFocus.pointsAt.flatMap((p) => inLesson.filter((name) => p.kind === "store" && p.part === name)).at(0),
   );
   let pointed = $state<PartName | null>(null);
-  let chosen = $derived<PartName | undefined>(firstInLesson);
+  // The explanation could give away the answer to a question.
+  let chosen = $derived<PartName | undefined>(lessonFocus.step?.question ? undefined : firstInLesson);
   const explained = $derived(pointed ?? chosen ?? null);
   const hint = $derived.by(() => {
     if (model?.missing === "foreign")
