@@ -107,6 +107,7 @@ func (i *Inspector) command(op *operation) {
 		i.input(op.request.Header.RegionId, nil)
 		i.loop.input.operation = op
 		i.loop.open = append(i.loop.open, op)
+		i.amend()
 	}
 }
 

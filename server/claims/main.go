@@ -33,6 +33,8 @@ type situation struct {
 	// last instant of a run.
 	Lost      []uint64 `json:"lost"`
 	AfterLoss []byte   `json:"afterLoss"`
+	// Inside is only set at the last instant of a run.
+	Inside *insideStretch `json:"inside"`
 }
 
 // appliedEntry is the sessionpb.LogEntry that an Applied event is about.

@@ -91,6 +91,9 @@ func play(seed uint64, emit func(*situation) error) error {
 		// What follows without intervention is seen in another world at the same position, except at the last instant.
 		undisturbed := w
 		if instant == instantsPerRun-1 {
+			if s.Inside, err = p.lookInside(seed); err != nil {
+				return err
+			}
 			if s.Lost, s.AfterLoss, err = p.loseStores(&draw); err != nil {
 				return err
 			}
@@ -121,6 +124,8 @@ type position struct {
 	player        *sim.Player
 	moves         int
 	interventions []intervention
+	// beforeMove is called before each move, unless nil.
+	beforeMove func()
 }
 
 type intervention struct {
@@ -137,6 +142,9 @@ func (p *position) start(observers ...sim.Observer) (*sim.World, error) {
 }
 
 func (p *position) move() error {
+	if p.beforeMove != nil {
+		p.beforeMove()
+	}
 	p.moves++
 	_, err := p.player.Next()
 	return err
@@ -155,20 +163,25 @@ func (p *position) replay() (*sim.World, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, next := range p.interventions {
-		for again.moves < next.afterMoves {
-			if err := again.move(); err != nil {
-				return nil, err
+	return w, again.catchUp(p)
+}
+
+// catchUp plays a run that has just started up to the position of another.
+func (p *position) catchUp(other *position) error {
+	for _, next := range other.interventions {
+		for p.moves < next.afterMoves {
+			if err := p.move(); err != nil {
+				return err
 			}
 		}
-		again.intervene(next.action)
+		p.intervene(next.action)
 	}
-	for again.moves < p.moves {
-		if err := again.move(); err != nil {
-			return nil, err
+	for p.moves < other.moves {
+		if err := p.move(); err != nil {
+			return err
 		}
 	}
-	return w, nil
+	return nil
 }
 
 // loseStores loses a minority of the stores in another world at the same position, ends all faults of the others, and lets them

@@ -34,6 +34,7 @@ import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
 import { eventForms } from "./eventClaims";
 import { matchForms, type Form } from "./forms";
+import { compareInside } from "./insideClaims";
 import { contentForms, fateForms } from "./messageClaims";
 import { lossForms, voterForms } from "./quorumClaims";
 import { confirmationOf, readForms, type Confirmation } from "./readClaims";
@@ -92,6 +93,7 @@ export class Checker {
       (what, sentences, forms, context) => this.#checkSentences("table", what, sentences, forms, context),
     );
     compareValues(this.#cluster, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
+    if (situation.inside) compareInside(situation.inside, (form, holds, detail) => this.#note(`inside: ${form}`, holds, detail));
     this.#checkStores();
     this.#checkMessages();
     this.#checkEntries();

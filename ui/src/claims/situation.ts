@@ -1,6 +1,7 @@
 /** A situation from bin/claims: what a viewer knows at one instant, and what is true. */
 import { deepStrictEqual } from "node:assert";
 import { fromBinary } from "@bufbuild/protobuf";
+import { InsideSchema, type Inside } from "../pb/insidepb/v1/insidepb_pb";
 import { decodeFrame } from "../pb/sessionpb/v1/decoder_pb";
 import { KeyframeSchema, LogEntrySchema, type Event, type Keyframe, type LogEntry } from "../pb/sessionpb/v1/event_pb";
 import { FrameSchema, type Frame } from "../pb/sessionpb/v1/session_pb";
@@ -20,6 +21,7 @@ interface Line {
   readonly future: string;
   readonly lost: readonly number[] | null;
   readonly afterLoss: string | null;
+  readonly inside: { store: number; frame: string; insides: readonly string[] | null } | null;
 }
 
 export interface Situation {
@@ -31,6 +33,8 @@ export interface Situation {
   readonly truth: Truth;
   /** Some stores, and what the others make of it if these are lost. Only at the last instant of a run. */
   readonly loss: { readonly lost: readonly number[]; readonly after: Cluster } | null;
+  /** What the core says about one store during the latest events. Only at the last instant of a run. */
+  readonly inside: { readonly storeId: number; readonly frame: Frame; readonly insides: readonly Inside[] } | null;
 }
 
 const bytes = (text: string) => Buffer.from(text, "base64");
@@ -52,6 +56,11 @@ export function parseSituation(text: string): Situation {
     applied: new Map((line.applied ?? []).map((a) => [a.seq, fromBinary(LogEntrySchema, bytes(a.entry))])),
     truth: new Truth(keyframe(line.now), keyframe(line.durable), keyframe(line.later), fromBinary(FrameSchema, bytes(line.future)).events),
     loss: line.lost && line.afterLoss ? { lost: line.lost, after: clusterFromKeyframe(keyframe(line.afterLoss)) } : null,
+    inside: line.inside && {
+      storeId: line.inside.store,
+      frame: parseFrame(bytes(line.inside.frame)),
+      insides: (line.inside.insides ?? []).map((text) => fromBinary(InsideSchema, bytes(text))),
+    },
   };
 }
 

@@ -123,7 +123,7 @@ type Inside struct {
 	// The event is the one that completes this many events of that step. Violations do not count.
 	Step   uint64 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
 	Events uint32 `protobuf:"varint,2,opt,name=events,proto3" json:"events,omitempty"`
-	// By kind. Within a kind, they are oldest first, and callbacks and writes are by region.
+	// By kind, and at most 16 of each.
 	Items         []*InsideItem `protobuf:"bytes,3,rep,name=items,proto3" json:"items,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

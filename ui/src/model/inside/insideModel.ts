@@ -39,6 +39,8 @@ export interface InsideModel {
 }
 
 const shownMax = { queued: 3, peers: 3, regions: 2, messageKinds: 3, applied: 2, keys: 3, callbacks: 4 };
+/** Of inputs, peers and callbacks, if there is little room. */
+const tightMax = 2;
 const commandLengthMax = 48;
 const valueLengthMax = 20;
 const reasonLengthMax = 110;
@@ -76,7 +78,8 @@ export function insideModel(instant: InsideInstant): InsideModel {
 
 /** For people who cannot see the picture. */
 export function describePart({ rows }: InsideModel, part: PartName): string {
-  return `${partDescriptions[part].title}: ${rows[part].map(rowText).join("; ")}.`;
+  const texts = rows[part].filter((row) => row.only !== "tight").map(rowText);
+  return `${partDescriptions[part].title}: ${texts.join("; ").replaceAll(":;", ":").replaceAll("\n", ", ")}.`;
 }
 
 // Inputs and peers.
@@ -84,19 +87,15 @@ export function describePart({ rows }: InsideModel, part: PartName): string {
 function inputRows({ store, round, loop }: InsideInstant, isActive: boolean): Row[] {
   const { input, queued } = loop;
   if (store.paused) {
-    const waiting = first(queued, shownMax.queued);
-    return [
-      plainRow("paused: inputs queue up", "waiting"),
-      ...waiting.items.map((i): Row => ({ spans: inputSpans(i), card: "plain" })),
-      ...moreRow(waiting.more),
-    ];
+    const cards = queued.items.slice(0, shownMax.queued).map((i): Row => ({ spans: inputSpans(i), card: "plain" }));
+    return [plainRow("paused: inputs queue up", "waiting"), ...withMore(cards, total(queued))];
   }
   const end = store.up ? undefined : round.events.at(-1)?.body;
   const current = isActive && store.up ? input : null;
   const card = (name: string, ...kinds: Input["kind"][]): Row =>
     current && kinds.includes(current.kind)
       ? { spans: inputSpans(current), card: "active" }
-      : { ...plainRow(name, "muted"), card: "plain" };
+      : { ...plainRow(name, "muted"), card: "plain", only: current ? "roomy" : undefined };
   const stop: Row = end?.case === "storeStopped" ? { ...plainRow("stop"), card: "active" } : card("stop");
   const rows = [card("base tick", "tick", "campaign"), card("raft message", "message"), card("command", "command"), stop];
   const begin = round.events[0]?.body;
@@ -126,28 +125,30 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
   const input = isActive ? loop.input : null;
   const target = input && input.kind !== "tick" ? input.regionId : 0;
   const rank = (id: number): number => (id === target ? 0 : id === regionId ? 1 : 2);
-  const shown = new Set(store.peers.toSorted((a, b) => rank(a.regionId) - rank(b.regionId)).slice(0, shownMax.peers));
+  const ranked = store.peers.toSorted((a, b) => rank(a.regionId) - rank(b.regionId)).slice(0, shownMax.peers);
   const { items: asleep, more: asleepUnnamed } = loop.hibernating;
-  const rows = store.peers
-    .filter((peer) => shown.has(peer))
-    .map((peer): Row => {
-      const role = displayRole(store, peer);
-      const hibernates = asleep.includes(peer.regionId);
-      const isAwake = !hibernates && (asleepUnnamed === 0 || peer.regionId < asleep.at(-1)!);
-      const name = `region ${peer.regionId} · ${displayRoleLabel(role, peer.regionId)}`;
-      const timer = hibernates ? "hibernates" : `timer ${peer.timer.elapsedTicks} of ${peer.timer.timeoutTicks} ticks`;
-      const details = [
-        `term ${peer.term}, ${describeKeyRange(peer.region)}`,
-        ...(hibernates || (role !== "leader" && role !== "learner" && peer.timer.timeoutTicks > 0) ? [timer] : []),
-      ];
-      return {
-        ...plainRow([name, ...(peer.uninitialized ? [] : details)].join("\n")),
-        role,
-        card: peer.regionId === target || (input?.kind === "tick" && isAwake) ? "active" : "plain",
-      };
-    });
+  const cards = ranked.map((peer): Row => {
+    const role = displayRole(store, peer);
+    const hibernates = asleep.includes(peer.regionId);
+    const isAwake = !hibernates && (asleepUnnamed === 0 || peer.regionId < asleep.at(-1)!);
+    const name = `region ${peer.regionId} · ${displayRoleLabel(role, peer.regionId)}`;
+    const timer = hibernates ? "hibernates" : `timer ${peer.timer.elapsedTicks} of ${peer.timer.timeoutTicks} ticks`;
+    const details = [
+      `term ${peer.term}, ${describeKeyRange(peer.region)}`,
+      ...(hibernates || (role !== "leader" && role !== "learner" && peer.timer.timeoutTicks > 0) ? [timer] : []),
+    ];
+    return {
+      ...plainRow([name, ...(peer.uninitialized ? [] : details)].join("\n")),
+      role,
+      card: peer.regionId === target || (input?.kind === "tick" && isAwake) ? "active" : "plain",
+    };
+  });
+  // Which peers are shown depends on the input, but not their order.
+  const order = (row: Row): number => ranked[limited.indexOf(row)]?.regionId ?? Number.MAX_SAFE_INTEGER;
+  const limited = withMore(cards, store.peers.length);
+  const rows = limited.toSorted((a, b) => order(a) - order(b));
   if (target > 0 && !findPeer(store, target)) rows.push(plainRow(`no peer of region ${target}`, "bad"));
-  return rows.length > 0 ? [...rows, ...moreRow(store.peers.length - shown.size)] : [plainRow("none yet", "muted")];
+  return rows.length > 0 ? rows : [plainRow("none yet", "muted")];
 }
 
 // The Ready, and where its work goes.
@@ -183,13 +184,13 @@ function readyRows(instant: InsideInstant): Row[] {
   return rows;
 }
 
-function batchRows({ cluster, store }: InsideInstant, { batch, writes, applyStates }: Ready): Row[] {
+function batchRows({ cluster, store, regionId: shownRegionId }: InsideInstant, { batch, writes, applyStates }: Ready): Row[] {
   if (!batch) return [plainRow("nothing to write")];
   const regionIds = [...new Set([...writes.items.map((w) => Number(w.regionId)), ...applyStates.items.map((a) => a.regionId)])];
   const rows = regionIds.slice(0, shownMax.regions).flatMap((regionId) => {
     const write = writes.items.findLast((w) => Number(w.regionId) === regionId);
     const applied = applyStates.items.find((a) => a.regionId === regionId);
-    const ofRegion: Row[] = store.peers.length > 1 ? [plainRow(`for region ${regionId}:`, "muted")] : [];
+    const ofRegion: Row[] = regionIds.length > 1 || regionId !== shownRegionId ? [plainRow(`for region ${regionId}:`, "muted")] : [];
     if (write && write.firstIndex > 0n) {
       const [from, to] = [write.firstIndex, write.lastIndex].map((index) =>
         entry(store, regionId, Number(index), batch.writeId > 0n ? undefined : 0),
@@ -257,7 +258,7 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
       ),
     );
     const due = write.mustSync ? write.syncedDueMicros : write.writtenDueMicros;
-    if (due > cluster.timeMicros && !store.paused) rows.push(plainRow(`due at ${formatSeconds(due)}`, "muted"));
+    if (due > cluster.timeMicros && !store.paused) rows.push({ ...plainRow(`due at ${formatSeconds(due)}`, "muted"), only: "roomy" });
   } else if (store.up && (begin === "synced" || begin === "written")) {
     rows.push(plainRow(begin === "synced" ? "written and synced" : "written, no sync needed", "good"));
   } else {
@@ -265,11 +266,7 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
   }
   const peer = findPeer(store, regionId);
   if (peer && peer.firstIndex > 0 && peer.syncedIndex > 0) {
-    const last = entry(store, regionId, peer.syncedIndex);
-    rows.push({
-      spans: store.peers.length > 1 ? spans`region ${regionId} is synced up to ${last}` : spans`synced up to ${last}`,
-      tone: "muted",
-    });
+    rows.push({ spans: spans`synced up to ${entry(store, regionId, peer.syncedIndex)}`, tone: "muted", only: write ? "roomy" : undefined });
   }
   return rows;
 }
@@ -288,7 +285,9 @@ function applyRows({ store, regionId: shownRegionId, round }: InsideInstant): Ro
     return { spans: known?.term === Number(term) ? spans`${cell} ${code(known.description)}` : [cell], card: "active" };
   });
   const progress = `committed up to ${commit}, applied up to ${peer.applied}`;
-  rows.push(plainRow(store.peers.length > 1 ? `region ${regionId}: ${progress}` : progress, commit > peer.applied ? "waiting" : "muted"));
+  rows.push(
+    plainRow(regionId !== shownRegionId ? `region ${regionId}: ${progress}` : progress, commit > peer.applied ? "waiting" : "muted"),
+  );
   const newest = peer.keys.toSorted((a, b) => b.revision - a.revision).slice(0, shownMax.keys);
   for (const key of peer.keys.filter((k) => newest.includes(k)))
     rows.push({ spans: spans`${code(key.key, valueLengthMax)} = ${value(key.value)}` });
@@ -299,36 +298,40 @@ function callbackRows(instant: InsideInstant): Row[] {
   const { cluster, store, loop, missing } = instant;
   if (missing) return [missingRow(missing, "Events do not show callbacks. Only a simulated store can be asked for them.")];
   if (!store.up) return [plainRow("none: those that waited ended with the process, and are never called", "muted")];
-  const waiting = first(loop.waiting, shownMax.callbacks);
-  const rows = waiting.items.map((callback): Row => {
+  const cards = loop.waiting.items.slice(0, shownMax.callbacks).map((callback): Row => {
     const what = waitingSpans(instant, callback);
     const said =
       callback.operationId === 0 ? spans`${what} (the store's own)` : callback.isAbandoned ? spans`${what} (the client gave up)` : what;
     return { spans: said, card: "active" };
   });
-  if (rows.length === 0) rows.push(plainRow("none is waiting", "muted"));
-  rows.push(...moreRow(waiting.more));
-  for (const { request, response, calledMicros, isAbandoned } of loop.called
-    .toReversed()
-    .slice(0, Math.max(1, shownMax.callbacks - rows.length))) {
+  const rows = cards.length > 0 ? withMore(cards, total(loop.waiting)) : [plainRow("none is waiting", "muted")];
+  const called = loop.called.toReversed().slice(0, Math.max(1, shownMax.callbacks - cards.length));
+  for (const [at, { request, response, calledMicros, isAbandoned }] of called.entries()) {
     const { text, hasFailed } = answer(cluster, response!);
     const said = spans`${command(request)} was called back at ${formatSeconds(calledMicros)}: ${text}`;
-    rows.push({ spans: isAbandoned ? spans`${said} (the client gave up)` : said, tone: hasFailed ? "bad" : "good" });
+    rows.push({
+      spans: isAbandoned ? spans`${said} (the client gave up)` : said,
+      tone: hasFailed ? "bad" : "good",
+      only: at + cards.length >= tightMax ? "roomy" : undefined,
+    });
   }
   return rows;
 }
 
-function waitingSpans({ cluster, store }: InsideInstant, { awaits, request, regionId, index, term, response }: Callback): Span[] {
-  const what = store.peers.length > 1 ? spans`${command(request)} in region ${regionId}` : command(request);
+function waitingSpans(
+  { cluster, store, regionId: shownRegionId }: InsideInstant,
+  { awaits, request, regionId, index, term, response }: Callback,
+): Span[] {
+  const what = regionId !== shownRegionId ? spans`${command(request)} in region ${regionId}` : command(request);
   switch (awaits) {
     case "raft":
       return spans`${what} waits until the leader can propose it`;
     case "ready":
-      return spans`${what} waits for the next Ready, which tells its index`;
+      return spans`${what} gets its index with the next Ready`;
     case "entry":
       return spans`${what} waits for ${entry(store, regionId, index, term)} of term ${term}`;
     case "quorum":
-      return spans`${what} waits for its read index, until a quorum confirms the leader`;
+      return spans`${what} waits for a quorum to confirm its read index`;
     case "read index":
       return spans`${what} waits for its read index, ${entry(store, regionId, index)}`;
     default:
@@ -359,9 +362,13 @@ function total({ items, more }: Some<unknown>): number {
   return items.length + more;
 }
 
-function first<Item>(list: Some<Item>, count: number): Some<Item> {
-  const items = list.items.slice(0, count);
-  return { items, more: total(list) - items.length };
+/** The first cards of a list, and how many more there are. */
+function withMore(cards: readonly Row[], count: number): Row[] {
+  return [
+    ...cards.map((card, at): Row => (at < tightMax ? card : { ...card, only: "roomy" })),
+    ...moreRow(count - cards.length).map((row): Row => ({ ...row, only: "roomy" })),
+    ...moreRow(count - Math.min(cards.length, tightMax)).map((row): Row => ({ ...row, only: "tight" })),
+  ];
 }
 
 /** "1 append", "4 appends", "6 messages". */

@@ -25,6 +25,8 @@ export interface Row {
   /** It stands for a thing, such as an input, a peer or a callback, and has a border. */
   readonly card?: "plain" | "active";
   readonly role?: DisplayRole;
+  /** The row is only shown if there is much room, or only if there is little. */
+  readonly only?: "roomy" | "tight";
 }
 
 type Piece = string | number | Span | readonly Span[];

@@ -5,6 +5,7 @@
   import { speedLabel, speeds } from "../session/playbackSpeeds";
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
   import { download } from "../widgets/download";
   import { drawAnimation, frameMillis, type AnimationFormat } from "./animation";
   import type { StageComponent } from "./stageFigure.svelte";
@@ -18,6 +19,7 @@
   const { Stage }: { Stage: StageComponent } = $props();
   const id = $props.id();
   const { cluster, regionId, nowMicros } = session;
+  const { opened } = sharedSelection;
   const events = session.knownEvents!;
   const startMicros = events.clusterAt(events.startSeq).timeMicros;
   const toSeconds = (micros: number) => Math.round(micros / 1000) / 1000;
@@ -48,7 +50,7 @@
     const controller = new AbortController();
     working = controller;
     try {
-      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, withLogs, isReported: session.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
+      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, opened, withLogs, isReported: session.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
       if (animation) download(animation, animation.type, `raftplay-${cluster.seq}.${format}`);
       else error = `This browser cannot encode ${format === "mp4" ? "MP4 (H.264)" : "WebM (VP8 or VP9)"} videos. Choose another format.`;
     } catch (thrown) {
@@ -72,7 +74,7 @@
   <label>Format <select class="field" bind:value={format} onchange={() => (error = "")}>{#each Object.entries(formats) as [name, label] (name)}<option value={name}>{label}</option>{/each}</select></label>
   <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
 </fieldset>
-<label><input type="checkbox" disabled={working !== null} bind:checked={withLogs} /> Logs below the stage</label>
+<label><input type="checkbox" disabled={working !== null} bind:checked={withLogs} /> {opened ? "Logs below the opened store" : "Logs below the stage"}</label>
 {#if error || problem}
   <p class="bad" role="alert">{error || problem}</p>
 {:else}

@@ -1,4 +1,4 @@
-<!-- A picture of the stage or the timeline at the instant that the page shows. -->
+<!-- A picture of the stage, the opened store or the timeline at the instant that the page shows. -->
 <script lang="ts">
   import { describeLeadership } from "../../model/describe/summary";
   import { readLogs } from "../../model/logs/storeLogs";
@@ -7,6 +7,7 @@
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { download } from "../widgets/download";
+  import { prepareInsideFigures } from "./insideFigures";
   import { drawLogs, readTheme, stackFigures } from "./logsFigure";
   import { drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
   import { StageFigure, type StageComponent } from "./stageFigure.svelte";
@@ -16,7 +17,8 @@
   const { cluster, regionId, nowMicros } = session;
   const when = session.capabilities.has(Capability.EXPORT_RUN) ? `, ${(nowMicros / 1e6).toFixed(2)} s after the start` : "";
 
-  let subject = $state<"stage" | "timeline">("stage");
+  const { opened } = sharedSelection;
+  let subject = $state<"stage" | "inside" | "timeline">(opened ? "inside" : "stage");
   let theme = $state<Theme>(preferences.theme);
   let format = $state<"png" | "svg">("png");
   let withLogs = $state(true);
@@ -34,13 +36,18 @@
     }
     const chosen = theme;
     const logs = withLogs && readLogs(cluster, regionId);
+    const isInside = subject === "inside";
+    const stopped = new AbortController();
     // A component cannot be drawn at once inside an effect.
-    queueMicrotask(() => {
-      const stage = new StageFigure(Stage, chosen);
-      const upper = stage.draw(shown);
+    queueMicrotask(async () => {
+      const drawInside = isInside && (await prepareInsideFigures([cluster], opened, regionId, chosen));
+      if (stopped.signal.aborted) return;
+      const stage = drawInside ? null : new StageFigure(Stage, chosen);
+      const upper = drawInside ? drawInside(0) : stage!.draw(shown);
       figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: session.hello?.live !== undefined })) : upper;
-      stage.remove();
+      stage?.remove();
     });
+    return () => stopped.abort();
   });
 
   async function save(): Promise<void> {
@@ -64,11 +71,11 @@
 <div class="preview">{#if picture}<img src={pictureUrl(picture)} width={picture.width} height={picture.height} alt={figure?.description} />{/if}</div>
 <div class="fields">
   <label class="wide">Caption <input class="field" bind:value={caption} /></label>
-  <label>Show <select class="field" bind:value={subject}><option value="stage">Stage</option><option value="timeline">Timeline</option></select></label>
+  <label>Show <select class="field" bind:value={subject}><option value="stage">Stage</option>{#if opened}<option value="inside">Inside the store</option>{/if}<option value="timeline">Timeline</option></select></label>
   <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
   <label>Format <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>
-{#if subject === "stage"}<label><input type="checkbox" bind:checked={withLogs} /> Logs below the stage</label>{/if}
+{#if subject !== "timeline"}<label><input type="checkbox" bind:checked={withLogs} /> {subject === "stage" ? "Logs below the stage" : "Logs below the store"}</label>{/if}
 {#if message}<p role="status">{message}</p>{/if}
 <div class="button-row end">
   <button class="btn" type="button" title="A text for people who cannot see the picture" onclick={() => void copyDescription()}>Copy description</button>

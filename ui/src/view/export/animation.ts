@@ -2,6 +2,7 @@
 import { formatSeconds } from "../../model/format";
 import { readLogs } from "../../model/logs/storeLogs";
 import type { Theme } from "../session/preferences.svelte";
+import { prepareInsideFigures } from "./insideFigures";
 import { drawLogs, readTheme, stackFigures } from "./logsFigure";
 import { drawPicture, paintPicture, type AnimationEncoder, type Picture } from "./picture";
 import { StageFigure, type StageComponent } from "./stageFigure.svelte";
@@ -19,6 +20,8 @@ interface AnimationOptions {
   readonly theme: Theme;
   readonly regionId: number;
   readonly caption: string;
+  /** The store whose inside takes the place of the stage; 0: none. */
+  readonly opened: number;
   /** The table of logs is below the stage. */
   readonly withLogs: boolean;
   readonly isReported: boolean;
@@ -28,10 +31,11 @@ interface AnimationOptions {
 export async function drawAnimation(
   Stage: StageComponent,
   instants: readonly Instant[],
-  { format, theme, regionId, caption, withLogs, isReported }: AnimationOptions,
+  { format, theme, regionId, caption, opened, withLogs, isReported }: AnimationOptions,
   signal: AbortSignal,
   onprogress: (done: number) => void,
 ): Promise<Blob | null> {
+  const drawInside = opened > 0 && (await prepareInsideFigures(instants.map((instant) => instant.cluster), opened, regionId, theme, signal));
   const stage = new StageFigure(Stage, theme, true);
   // The last frame stays, so it is drawn as a picture is: nothing in it is half way through a transition.
   const still = new StageFigure(Stage, theme);
@@ -39,7 +43,7 @@ export async function drawAnimation(
   const themeValues = readTheme(theme);
   const rowsReserved = Math.max(...instants.map((instant) => instant.cluster.stores.length));
   const draw = (instant: Instant, millis: number): Picture => {
-    const figure = (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
+    const figure = drawInside ? drawInside(instants.indexOf(instant)) : (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
     const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported });
     return drawPicture(logs ? stackFigures(figure, logs) : figure, caption, formatSeconds(instant.nowMicros));
   };

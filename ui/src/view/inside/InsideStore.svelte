@@ -66,11 +66,10 @@
   let chosen = $derived<PartName | undefined>(lessonFocus.step?.question ? undefined : firstInLesson);
   const explained = $derived(pointed ?? chosen ?? null);
   const hint = $derived.by(() => {
-    if (model?.missing === "foreign")
-      return "This is raftplay's loop, filled in with what another program reports. Its own loop differs, and what it does not report is missing. Point at a part to learn what it does.";
+    if (model?.missing === "foreign") return "This is raftplay's loop, filled in with what another program reports. Its own loop differs.";
     if (model?.missing === "unavailable")
-      return "This store's events show its inputs, writes and applied entries, unless they are filtered out. They do not show what waits. Point at a part to learn what it does.";
-    return "The highlighted path is what the store did last. Point at a part, or tap it, to learn what it does and what it is called here and in TiKV.";
+      return "Events show inputs, writes and applied entries, unless they are filtered out, but not what waits. Point at a part to learn what it does.";
+    return "The highlighted path is what the store did last. Point at a part or tap it to learn what it does, and its names here and in TiKV.";
   });
 
   let scroller = $state<HTMLElement>();
@@ -83,10 +82,13 @@
     scroller.scrollTop = Math.min(markedTop * zoom - 4, (markedTop + markedHeight) * zoom + 4 - height);
   });
 
-  /** The focus comes along if it was on the stage, and goes back when the store is closed. A lesson keeps it. */
+  /** The focus moves here, except in a lesson, and goes back when the store is closed. */
   function takeFocus(element: HTMLElement): () => void {
     const [area, opener] = [element.parentElement, document.activeElement];
-    if (!untrack(() => session.activity.guided)) element.focus({ preventScroll: true });
+    untrack(() => {
+      sharedSelection.hover(noSelection);
+      if (!session.activity.guided) element.focus();
+    });
     let lastId = 0;
     $effect(() => void (lastId = storeId || lastId));
     return () => {
@@ -181,7 +183,7 @@
     padding: 0.45rem 0.6rem;
     outline: none;
     background: var(--bg);
-    container-type: inline-size;
+    container-type: size;
   }
 
   header {

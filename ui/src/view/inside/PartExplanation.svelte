@@ -10,6 +10,8 @@
   }
 
   const { part, hint, idOf }: Props = $props();
+  /** With little room, the names take the place of the sentence on request. */
+  let showsNames = $state(false);
 </script>
 
 {#snippet names(label: string, list: readonly string[], where: readonly string[] = [])}
@@ -20,25 +22,35 @@
   </span>
 {/snippet}
 
-<div class="explanation">
+<div class="explanation" class:with-names={showsNames}>
   <p class="muted" class:shown={!part}>{hint}</p>
   {#each partNames as name (name)}
     {@const { title, sentence, here, files, first, today } = partDescriptions[name]}
     <div id={idOf(name)} class:shown={part === name}>
-      <p><strong>{title}.</strong> {sentence}</p>
-      <p>
+      <p class="sentence"><strong>{title}.</strong> {sentence}</p>
+      <p class="all-names">
         {@render names("Here:", here, files)}
         {@render names("TiKV's first raftserver:", first)}
         {@render names("TiKV today:", today)}
       </p>
     </div>
   {/each}
+  <button
+    class="btn"
+    class:shown={part}
+    type="button"
+    aria-pressed={showsNames}
+    title="What this part is called here and in TiKV"
+    onclick={() => (showsNames = !showsNames)}
+  >
+    Names
+  </button>
 </div>
 
 <style>
   .explanation {
     display: grid;
-    grid-template-columns: minmax(0, 1fr);
+    grid-template-columns: minmax(0, 1fr) auto;
     font-size: 0.925rem;
     line-height: 1.35;
 
@@ -70,8 +82,22 @@
     margin-right: 0.6rem;
   }
 
-  @container (width < 700px) {
-    .files {
+  .explanation > button {
+    display: none;
+    grid-area: 1 / 2;
+    align-self: start;
+    margin-left: 0.4rem;
+    padding-inline: 0.45rem;
+  }
+
+  @container (width < 700px) or (height < 420px) {
+    .explanation > button {
+      display: block;
+    }
+
+    .files,
+    .with-names .sentence,
+    .explanation:not(.with-names) .all-names {
       display: none;
     }
   }

@@ -46,7 +46,7 @@ export function insideAt(cluster: Cluster, storeId: number, regionId: number): I
   const run = session.branches.find((b) => b.id === session.status?.branchId)?.run;
   const position = canAsk && positionOf(past, cluster.seq);
   if (!run || !position) {
-    const known = fromEvents(canAsk && !events ? "asking" : store.name ? "foreign" : "unavailable");
+    const known = fromEvents(canAsk && !events ? "asking" : store.name || session.hello?.live?.hidden ? "foreign" : "unavailable");
     return { known, partial: () => known, complete: () => Promise.resolve(known) };
   }
   const query = currentQuery();

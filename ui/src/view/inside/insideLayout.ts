@@ -37,7 +37,7 @@ export interface Arrow {
 export interface InsideLayout {
   readonly width: number;
   readonly height: number;
-  /** There is room for a function's name below each title. */
+  /** There is room for all rows, and for a function's name below each title. */
   readonly hasNames: boolean;
   readonly parts: readonly PlacedPart[];
   readonly arrows: readonly Arrow[];
@@ -83,7 +83,7 @@ const grids: readonly Grid[] = [
       ["network", "ready", "apply"],
       ["disk", "ready", "apply"],
     ],
-    heights: [132, 64, 64],
+    heights: [122, 64, 64],
   },
   {
     widthMin: 0,
@@ -94,7 +94,7 @@ const grids: readonly Grid[] = [
       ["disk", "ready"],
       ["callbacks", "apply"],
     ],
-    heights: [132, 70, 70, 100],
+    heights: [122, 64, 64, 90],
   },
 ];
 
@@ -125,7 +125,12 @@ export function layoutInside(
     const [top, bottom] = [cells.findIndex((row) => row.includes(name)), cells.findLastIndex((row) => row.includes(name)) + 1];
     const [left, right] = [cells[top].indexOf(name), cells[top].lastIndexOf(name) + 1];
     const partWidth = (right - left) * columnWidth - gap;
-    const rows = placeRows(model.rows[name], partWidth, hasNames ? 44 : 27, measure);
+    const rows = placeRows(
+      model.rows[name].filter((row) => row.only !== (hasNames ? "tight" : "roomy")),
+      partWidth,
+      hasNames ? 44 : 27,
+      measure,
+    );
     return { name, top, bottom, x: margin + left * columnWidth, width: partWidth, rows };
   });
   for (const { top, bottom, rows } of filled.toSorted((a, b) => a.bottom - a.top - (b.bottom - b.top))) {
@@ -181,7 +186,7 @@ function placeRows(rows: readonly Row[], partWidth: number, top: number, measure
   });
 }
 
-/** Breaks spans into lines, between words. What is wider than a line is cut. */
+/** Breaks spans into lines, between words, but not before a number. What is wider than a line is cut. */
 function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSpan[] {
   const placed: PlacedSpan[] = [];
   let [x, y, space] = [0, 0, 0];
@@ -189,7 +194,7 @@ function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSp
     const isText = span.kind === "words" || span.kind === "code";
     const widthOf = (text: string): number =>
       span.kind === "message" ? symbolWidth : measure(text, span.kind === "code" || span.kind === "value") + (isText ? 0 : 2 * pillPadding);
-    for (let text of isText ? span.text.split(/([ \n])/).filter((word) => word !== "") : [span.text]) {
+    for (let text of isText ? span.text.split(/( (?!\d)|\n)/).filter((word) => word !== "") : [span.text]) {
       if (text === " " || text === "\n") {
         [x, y, space] = text === " " ? [x, y, widthOf(" ")] : [0, y + lineHeight, 0];
         continue;

@@ -37,7 +37,7 @@ export type Inside = Message<"insidepb.v1.Inside"> & {
   events: number;
 
   /**
-   * By kind. Within a kind, they are oldest first, and callbacks and writes are by region.
+   * By kind, and at most 16 of each.
    *
    * @generated from field: repeated insidepb.v1.InsideItem items = 3;
    */

@@ -1,0 +1,70 @@
+/** Draws the inside of a store for pictures and animations. */
+import { flushSync, mount, unmount } from "svelte";
+import { describeStore } from "../../model/describe";
+import { describePart } from "../../model/inside/insideModel";
+import { partNames } from "../../model/inside/parts";
+import type { Cluster } from "../../model/state";
+import { insideAt } from "../inside/insideAt";
+import InsideFigure from "../inside/InsideFigure.svelte";
+import { layoutInside } from "../inside/insideLayout";
+import { newMeasure } from "../inside/measureText";
+import type { Theme } from "../session/preferences.svelte";
+import { readTheme } from "./logsFigure";
+import type { Figure } from "./picture";
+import { copyElements, newElement, portableFonts } from "./standaloneSvg";
+
+const width = 840;
+const margin = 12;
+const titleHeight = 40;
+
+/** Asks the core about all instants, in order. The returned function draws one of them; all have the same size. */
+export async function prepareInsideFigures(
+  clusters: readonly Cluster[],
+  storeId: number,
+  regionId: number,
+  theme: Theme,
+  signal?: AbortSignal,
+): Promise<(at: number) => Figure> {
+  const measure = newMeasure();
+  const models = [];
+  let needed: readonly number[] = [];
+  for (const cluster of clusters) {
+    signal?.throwIfAborted();
+    const model = await insideAt(cluster, storeId, regionId)?.complete();
+    if (model) ({ needed } = layoutInside(model, width - 2 * margin, 0, measure, needed));
+    models.push(model);
+  }
+  const layouts = models.map((model) => model && { model, layout: layoutInside(model, width - 2 * margin, 0, measure, needed) });
+  const height = titleHeight + margin + (layouts.find((of) => of)?.layout.height ?? 0);
+  const values = readTheme(theme);
+  const [background, colour, font] = ["--bg", "--text", "--font"].map(values);
+
+  return (at) => {
+    const props = layouts[at];
+    const store = clusters[at].stores.find((s) => s.id === storeId);
+    if (!props || !store) return { content: null, width, height, background, colour, font, description: "The store does not exist yet." };
+    const host = document.createElement("div");
+    host.dataset.theme = theme;
+    Object.assign(host, { inert: true, translate: false });
+    Object.assign(host.style, { position: "fixed", left: "-9999px", top: "0" });
+    document.body.append(host);
+    const figure = mount(InsideFigure, { target: host, props });
+    flushSync();
+    const copy = copyElements(host.children);
+    void unmount(figure);
+    host.remove();
+    const title = `Inside ${describeStore(store, regionId)}`;
+    const content = newElement(
+      "g",
+      {},
+      newElement(
+        "text",
+        { x: margin + 3, y: 28, fill: colour, "font-family": portableFonts(font), "font-size": 15, "font-weight": 600 },
+        title,
+      ),
+      newElement("g", { transform: `translate(${margin} ${titleHeight})` }, copy),
+    );
+    const description = [`${title}.`, ...partNames.map((part) => describePart(props.model, part))].join(" ");
+    return { content, width, height, background, colour, font, description };
+  };
+}
