@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	insidepb "raftplay/core/pb/insidepb/v1"
+	metapb "raftplay/core/pb/metapb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
@@ -73,6 +75,24 @@ func TestInsideFollowsAPutFromItsCommandToItsCallback(t *testing.T) {
 	}
 	if waiting := v.itemsNow(leader, insidepb.InsideKind_INSIDE_KIND_PROPOSAL); len(waiting) > 0 {
 		t.Fatalf("still waiting: %v", waiting)
+	}
+}
+
+func TestInsideKnowsTheClientOfACommandThatTheStoreCompletes(t *testing.T) {
+	for _, request := range []*raftcmdpb.AdminRequest{
+		{Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: []byte("m")}}},
+		{Request: &raftcmdpb.AdminRequest_CompactLog{CompactLog: &raftcmdpb.CompactLogRequest{}}},
+		{Request: &raftcmdpb.AdminRequest_ChangePeers{ChangePeers: &raftcmdpb.ChangePeersRequest{Changes: []*raftcmdpb.PeerChange{
+			{Type: raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER, Peer: &metapb.Peer{StoreId: 6}}}}}},
+	} {
+		v := newViewer(t)
+		leader := v.elect()
+		v.must(act(sim.NewAction(&sessionpb.AddStore{})))
+		v.must(stepTo(v.status.GetNowMicros() + 500_000))
+		id := v.must(admin(request)).GetAct().GetOperationId()
+		if waiting := v.itemsNow(leader, insidepb.InsideKind_INSIDE_KIND_PROPOSAL); len(waiting) != 1 || waiting[0].GetOperation().GetId() != id {
+			t.Errorf("%v is operation %d, but these wait: %v", request, id, waiting)
+		}
 	}
 }
 

@@ -200,7 +200,7 @@ func (i *Inspector) addCallbacks(lists *itemLists, m *machine) {
 		}
 		op := &operation{request: c.Request} // a command of the store itself
 		for _, open := range i.loop.open {
-			if open.request == c.Request {
+			if open.request.Header == c.Request.Header {
 				op = open
 			}
 		}

@@ -86,7 +86,7 @@ func (p *peer) allocatePeerIDs(req *raftcmdpb.RaftCommandRequest) (filled *raftc
 			return req, true
 		}
 		if filled == req {
-			filled = proto.Clone(req).(*raftcmdpb.RaftCommandRequest)
+			filled = cloneCommand(req)
 		}
 		filled.Admin.GetChangePeers().Changes[i].Peer.Id = p.s.cfg.AllocateID(PeerID)
 	}

@@ -25,6 +25,7 @@ const (
 
 // WaitingCallback is a command whose callback has not been called. Read only.
 type WaitingCallback struct {
+	// Request may have been completed by the store. If the command named its region, the header is still the one that Propose got.
 	Request     *raftcmdpb.RaftCommandRequest
 	Awaits      Awaited
 	Index, Term uint64

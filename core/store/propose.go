@@ -8,6 +8,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -263,6 +264,13 @@ func (p *peer) adminRequest(admin *raftcmdpb.AdminRequest) *raftcmdpb.RaftComman
 	return &raftcmdpb.RaftCommandRequest{
 		Header: &raftcmdpb.RequestHeader{RegionId: p.region.GetId(), RegionEpoch: p.region.GetRegionEpoch()}, Admin: admin,
 	}
+}
+
+// cloneCommand returns a copy of a command that may be completed. It shares the header; see WaitingCallback.
+func cloneCommand(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
+	clone := proto.Clone(req).(*raftcmdpb.RaftCommandRequest)
+	clone.Header = req.GetHeader()
+	return clone
 }
 
 // adminResponse returns the response to an applied admin command.

@@ -57,7 +57,7 @@ func (p *peer) proposeSplit(req *raftcmdpb.RaftCommandRequest, callback Callback
 		if refusal := checkSplitKey(p.region, split.GetSplitKey()); refusal != nil {
 			return refusal
 		}
-		req = proto.Clone(req).(*raftcmdpb.RaftCommandRequest)
+		req = cloneCommand(req)
 		split = req.GetAdmin().GetSplit()
 		split.NewRegionId = p.s.cfg.AllocateID(RegionID)
 		for range p.region.GetPeers() {

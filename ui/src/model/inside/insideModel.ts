@@ -78,7 +78,7 @@ export function insideModel(instant: InsideInstant): InsideModel {
 
 /** For people who cannot see the picture. */
 export function describePart({ rows }: InsideModel, part: PartName): string {
-  const texts = rows[part].filter((row) => row.only !== "tight").map(rowText);
+  const texts = rows[part].filter((row) => row.only !== "tight").map((row) => rowText(row).replace(/\.$/, ""));
   return `${partDescriptions[part].title}: ${texts.join("; ").replaceAll(":;", ":").replaceAll("\n", ", ")}.`;
 }
 
@@ -160,7 +160,7 @@ function readyRows(instant: InsideInstant): Row[] {
   if (loop.isBuilding) return [plainRow("being collected from the peers", "waiting")];
   if (!ready)
     return [
-      missing ? missingRow(missing, "Its messages are not known: events do not show those that wait.") : plainRow("none yet", "muted"),
+      missing ? missingRow(missing, "No write was reported lately. Events do not show messages that wait.") : plainRow("none yet", "muted"),
     ];
   const { atOnce, afterSync, batch } = ready;
   const rows = [
@@ -242,7 +242,7 @@ function networkRows({ store, round, loop, missing }: InsideInstant): Row[] {
     if (atOnce.more + afterSync.more > 0) return [...rows.slice(0, shownMax.messageKinds), plainRow("and more", "muted")];
   }
   if (rows.length > shownMax.messageKinds) return [...rows.slice(0, shownMax.messageKinds), plainRow("and more", "muted")];
-  return rows.length > 0 ? rows : [plainRow(missing ? "nothing sent in this round" : "nothing to send", "muted")];
+  return rows.length > 0 ? rows : [plainRow(missing ? "nothing was sent just now" : "nothing to send", "muted")];
 }
 
 function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): Row[] {
@@ -273,10 +273,11 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
 
 // Apply and callbacks.
 
-function applyRows({ store, regionId: shownRegionId, round }: InsideInstant): Row[] {
+function applyRows({ store, regionId: shownRegionId, round, missing }: InsideInstant): Row[] {
   const applied = round.events.flatMap(({ body }) => (body.case === "applied" ? [body.value] : []));
   const peer = findPeer(store, applied.length > 0 ? Number(applied.at(-1)!.regionId) : shownRegionId) ?? store.peers.at(0);
   if (!peer || peer.uninitialized) return [plainRow("nothing to apply", "muted")];
+  if (missing === "foreign" && peer.applied === 0) return [plainRow("no applied entry is reported", "muted")];
   const { regionId, commit } = peer;
   const rows = applied.slice(-shownMax.applied).map(({ regionId, index, term, refused }): Row => {
     const cell = entry(store, Number(regionId), Number(index), Number(term));
