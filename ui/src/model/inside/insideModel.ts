@@ -235,7 +235,9 @@ function networkRows({ store, round, loop, missing }: InsideInstant): Row[] {
       );
       add(sent(afterSync, true), (what) => spans`${what}: left too early`, "bad");
     } else {
-      add(sent(afterSync, true), (what) => (batch ? spans`${what}: left after the disk` : spans`${what}: left`));
+      add(sent(afterSync, true), (what) =>
+        !batch ? spans`${what}: left` : batch.mustSync ? spans`${what}: left after the sync` : spans`${what}: left after the write`,
+      );
     }
     add(sent(atOnce, true), (what) => spans`${what}: left at once`);
     add([...sent(atOnce, false), ...(isWriting ? [] : sent(afterSync, false))], (what) => spans`${what}: about to leave`, "muted");

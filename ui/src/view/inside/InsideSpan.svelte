@@ -27,6 +27,7 @@
   <g
     class="entry"
     class:committed={span.isCommitted}
+    class:unsynced={!span.isSynced}
     class:hovered={hovered.kind === "entry" &&
       hovered.index === index &&
       hovered.regionId === regionId &&
@@ -105,7 +106,7 @@
       stroke-width: 1.5;
     }
 
-    text {
+    &.unsynced text {
       paint-order: stroke;
       stroke: var(--fill);
       stroke-width: 3px;
