@@ -116,7 +116,8 @@ func (i *Inspector) ready(rd *store.Ready, ok bool) {
 	if i == nil {
 		return
 	}
-	if i.touched, i.loop.input.late = true, false; !ok {
+	i.touched, i.loop.input.late = true, false
+	if !ok {
 		return
 	}
 	note := readyNote{Ready: *rd, exists: true, micros: i.w.now, sizeBytes: rd.Batch.SizeBytes()}
