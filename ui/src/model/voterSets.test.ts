@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { PeerRole } from "../pb/metapb/v1/metapb_pb";
+import { EntryType } from "../pb/sessionpb/v1/event_pb";
 import { clusterFromKeyframe } from "./reducer/clusterReducer";
-import type { Cluster, Region } from "./state";
+import type { Cluster, Progress, Region } from "./state";
 import { keyframe } from "./testing/eventScript";
 import { findVoterSets } from "./voterSets";
 
@@ -43,6 +44,18 @@ test("stores that count different voters have two majorities if those need not s
     [2, 3],
     [1, 4, 5],
   ]);
+});
+
+test.each([
+  ["only the old voters", [2], ["old", "new"]],
+  ["a majority of the new voters", [2, 4], []],
+])("a leader that has just learnt of the new voters has committed with %s", (_, holders, halves) => {
+  const cluster = knowing(five, three, five, five, five);
+  const entries = [{ index: 1, term: 2, type: EntryType.EMPTY, description: "new term", sizeBytes: 0 }];
+  const progress = [1, 2, 4, 5].map((storeId) => ({ storeId, match: holders.includes(storeId) ? 1 : 0 }) as Progress);
+  const led = { leader: 3, term: 2, commit: 1, firstIndex: 1, lastIndex: 1, entries, progress };
+  const stores = cluster.stores.map((s) => ({ ...s, peers: [{ ...s.peers[0], ...led }] }));
+  expect(findVoterSets({ ...cluster, stores }, 1, sides).map((set) => set.half)).toEqual(halves);
 });
 
 test.each([

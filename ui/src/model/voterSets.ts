@@ -1,7 +1,7 @@
 /** The two sets of voters that a region has during a change of its members, each of which needs a majority of its own. */
 import { isJoint, quorum, voters, votersOld } from "./members";
-import { findPeer } from "./regions";
-import type { Cluster, Region } from "./state";
+import { findEntry, findPeer } from "./regions";
+import type { Cluster, Peer, Region } from "./state";
 
 export interface VoterSet {
   readonly half: "old" | "new";
@@ -20,7 +20,7 @@ export interface VoterSet {
 export function findVoterSets(cluster: Cluster, regionId: number, sides: readonly (readonly number[])[]): readonly VoterSet[] {
   const views = cluster.stores.flatMap((store) => {
     const peer = findPeer(store, regionId);
-    return peer && !peer.uninitialized ? [{ storeId: store.id, region: peer.region }] : [];
+    return peer && !peer.uninitialized ? [{ storeId: store.id, peer, region: peer.region }] : [];
   });
   if (views.length === 0) return [];
   const newest = views.reduce((a, b) => (b.region.confVer > a.region.confVer ? b : a)).region;
@@ -34,10 +34,20 @@ export function findVoterSets(cluster: Cluster, regionId: number, sides: readonl
   const counting = (region: Region): number[] =>
     views.filter((v) => !isJoint(v.region) && voters(v.region).join() === voters(region).join()).map((v) => v.storeId);
   const now = voters(newest);
-  const rival = views.find(({ region }) => {
+  // A leader learns of the new voters as soon as it has committed with the old ones. Its followers still count those.
+  const bypassing = views.filter(({ storeId, peer }) => hasCommittedWithout(storeId, peer, now)).map(({ storeId }) => storeId);
+  const rival = views.find(({ region, peer }) => {
     const old = voters(region);
     const canDiffer = quorum(old.length) + quorum(now.length) <= new Set([...old, ...now]).size;
-    return region.confVer < newest.confVer && canDiffer && counting(region).filter((id) => old.includes(id)).length >= quorum(old.length);
+    const canDecide = counting(region).filter((id) => old.includes(id)).length >= quorum(old.length) || bypassing.includes(peer.leader);
+    return region.confVer < newest.confVer && canDiffer && canDecide;
   })?.region;
   return rival ? [setOf("old", voters(rival), counting(rival)), setOf("new", now, counting(newest))] : [];
+}
+
+/** Reports whether a leader has committed an entry of its term that no majority of these voters has. */
+function hasCommittedWithout(storeId: number, peer: Peer, voterIds: readonly number[]): boolean {
+  if (peer.leader !== storeId || peer.progress.length === 0 || findEntry(peer, peer.commit)?.term !== peer.term) return false;
+  const holders = voterIds.filter((id) => id === storeId || peer.progress.some((of) => of.storeId === id && of.match >= peer.commit));
+  return holders.length < quorum(voterIds.length);
 }
