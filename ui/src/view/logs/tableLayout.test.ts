@@ -43,6 +43,15 @@ const totalWidth = (table: TableLayout): number =>
   table.widths.reduce((sum, width) => sum + width, table.headerWidth + table.progressColumns * table.progressWidth);
 
 describe("the table of logs", () => {
+  it.each([
+    ["add learner S4", ["add learner S4", "learner S4", "+S4"]],
+    ["change promote S4 promote S5", ["promote S4 S5", "↑S4 ↑S5", "↑S4…"]],
+    ["change promote S4 remove S2 --explicit", ["↑S4 −S2", "↑S4 −S2", "↑S4…"]],
+  ])("keeps the store when it shortens %s", (description, expected) => {
+    const [cell] = layoutTable([log(1, [{ ...empty(1, 1), type: EntryType.CONF_CHANGE, description }])], laptop).rows[0].cells;
+    expect([168, 120, 75].map((width) => labelCell(cell, width).words)).toEqual(expected);
+  });
+
   it("shows on a phone who has Oslo in Figure 8, and what S5 has instead", () => {
     const start = [empty(1, 1), put(2, 1, "Kyoto")];
     const oslo = [...start, put(3, 1, "Oslo")];

@@ -101,7 +101,8 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
   const put = puts?.[0];
   if (!put) {
     const words = type === EntryType.EMPTY ? "empty" : type === EntryType.UNSPECIFIED ? "" : description;
-    return { term, words: cut(words, room), value: "" };
+    const forms = type === EntryType.CONF_CHANGE ? shortenChange(description) : [words];
+    return { term, words: forms.find((form) => textWidth(form) <= room) ?? cut(forms.at(-1)!, room), value: "" };
   }
   const isPlain = description === `put ${put.key} ${put.value}`;
   if (!isPlain && textWidth(description) <= room) return { term, words: description, value: "" };
@@ -112,6 +113,16 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
   return room >= Math.min(4, textWidth(value))
     ? { term, words, value: cut(value, room) }
     : { term: "", words, value: cut(value, characters) };
+}
+
+const changeSigns: Readonly<Record<string, string>> = { add: "+", learner: "+", promote: "↑", demote: "↓", remove: "−" };
+
+/** Ever shorter forms of a command that changes members: "add learner S4", "learner S4", "+S4". Each keeps the stores. */
+function shortenChange(command: string): string[] {
+  const changes = [...command.matchAll(/\b(add|learner|promote|demote|remove) (S\d+)/g)];
+  if (changes.length === 0) return [command];
+  const inWords = changes.map(([words, verb, store], at) => (verb === changes[at - 1]?.[1] ? store : words));
+  return [command, inWords.join(" "), changes.map(([, verb, store]) => changeSigns[verb] + store).join(" ")];
 }
 
 const wideCharacters = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
