@@ -87,7 +87,7 @@
   {#if !listing}
     <main class="stage" aria-label="Stage" data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
       {#if lessonFocus.shows("details")}<RegionBar onchoose={choose} />{/if}
-      <div class="stage-area" class:two={Beside} class:many={session.cluster.stores.length > 5}>
+      <div class="stage-area" class:two={Beside} class:many={session.cluster.stores.length > 5} class:most={session.cluster.stores.length > 8}>
         {#if sharedSelection.opened > 0}
           <LazyComponent wanted load={() => import("./view/inside/InsideStore.svelte")} />
         {:else}
@@ -296,6 +296,15 @@
 
   .stage-area.many {
     --stage-min: 380px;
+  }
+
+  /* Nine stores need a fourth row, with room for two values each and for two sets of voters. */
+  .stage-area.most {
+    --stage-min: 440px;
+
+    @media (max-width: 1180px) {
+      --stage-min: 520px;
+    }
   }
 
   .stage-area.two {
