@@ -44,6 +44,11 @@ test("a compared run counts", async () => {
   expect(await check(`Look.${overwritten}\n---\nIt was Kyoto.${repeat}`)).toEqual([unseen("Step 2 names value Kyoto")]);
 });
 
+test("a phone has no room for the tables of two runs", async () => {
+  const repeat = block("same as step 1\npre-vote off", "scene");
+  expect(await check(`Look.\n\n---\nHere is entry 2.${repeat}`)).toEqual([unseen("Step 2 names entry 2", "a phone")]);
+});
+
 test("the inside of a store shows only that store's values", async () => {
   const write = "partition S3\nput city Oslo\n0.3 s";
   expect(await check(`It is Oslo.${block(`${write}\nshow inside of S1\npoint at S1's apply`)}`)).toEqual([]);

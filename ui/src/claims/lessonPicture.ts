@@ -32,7 +32,7 @@ export interface Screen {
   /** In pixels: what the lesson's card leaves, and what the inspector takes of that. */
   readonly width: number;
   readonly inspectorWidth: number;
-  /** Compared runs are side by side. */
+  /** Compared runs are side by side. Otherwise their stages fill the screen, and their tables are out of sight. */
   readonly isWide: boolean;
   readonly tablePadding: number;
 }
@@ -40,7 +40,7 @@ export interface Screen {
 /** Windows of 1440 × 900 and 390 × 844 pixels. */
 export const screens: readonly Screen[] = [
   { name: "a laptop", width: 1051, inspectorWidth: 260, isWide: true, tablePadding: 21 },
-  { name: "a phone", width: 390, inspectorWidth: 0, isWide: false, tablePadding: 11 },
+  { name: "a phone", width: 390, inspectorWidth: 0, isWide: false, tablePadding: 10 },
 ];
 
 export function shownRegion(cluster: Cluster): number {
@@ -51,10 +51,10 @@ export function shownRegion(cluster: Cluster): number {
 export function findShown(picture: Picture, focus: Focus, screen: Screen, runs: number): Named[] {
   const { panels } = focus;
   const room = screen.width - (panels.has("details") || panels.has("events") ? screen.inspectorWidth : 0);
-  const tableWidth = room / (screen.isWide ? runs : 1) - screen.tablePadding;
+  const tableWidth = room / runs - screen.tablePadding;
   return [
     ...(picture.inside ? shownInside(picture.cluster, picture.inside) : shownOnStage(picture, focus)),
-    ...(panels.has("logs") ? shownInTable(picture.cluster, focus, tableWidth) : []),
+    ...(panels.has("logs") && (screen.isWide || runs === 1) ? shownInTable(picture.cluster, focus, tableWidth) : []),
   ];
 }
 
