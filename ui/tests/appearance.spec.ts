@@ -316,6 +316,8 @@ test.describe("lessons", () => {
             await page.goto(`./${place}`);
             await page.reload();
             await expect(place === "#learn" ? page.getByRole("list", { name: "Lessons" }) : page.getByRole("list", { name: /^Step \d+ of/ })).toBeVisible();
+            // The text is there before the cluster, which then plays the earlier steps.
+            if (place !== "#learn") await expect(page.getByRole("button", { name: "Back", exact: true })).toBeEnabled();
             await page.getByRole("button", { name: "Skip ahead" }).waitFor({ state: "hidden" });
             expect(await violations(page)).toEqual([]);
             const name = place.replace(/\W+/g, "-");

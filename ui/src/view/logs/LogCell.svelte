@@ -72,6 +72,7 @@
 
   .pointed-at {
     background: var(--pointed-at);
+    color: var(--text);
   }
 
   .log-box {
