@@ -108,6 +108,18 @@ describe("many clients", () => {
     expect(shown(4e6, ...waiting, write(3, "Oslo", 2n))).toMatchObject({ title: "You and 12 clients", command: "put city Oslo" });
   });
 
+  it("say whether their commands succeed", () => {
+    const [ok, failed] = [
+      write(1, "Oslo", 2n, { workloadClient: 1 }),
+      operation(2, getCity, { header: { error: {} } }, { workloadClient: 2 }),
+    ];
+    expect([shown(2.1e6, ok), shown(2.1e6, ok, failed), shown(3e6, ok, failed)].map((client) => client.answer)).toEqual([
+      "commands succeed",
+      "some commands fail",
+      "all commands fail",
+    ]);
+  });
+
   it("show a stale answer that one of them has got", () => {
     const operations = [
       write(1, "Lima", 4n, { workloadClient: 1 }),

@@ -64,6 +64,10 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
     const waiting = others.filter((o) => !o.response && nowMicros - o.startedMicros > recentMicros / 3).length;
     if (waiting > 0)
       return { ...idle, tone: "waiting", answer: waiting === 1 ? "1 command has no answer yet" : `${waiting} commands have no answer yet` };
+    const ended = others.filter((o) => o.response);
+    const failed = ended.filter((o) => o.response?.header?.error).length;
+    if (failed > 0) return { ...idle, tone: "bad", answer: failed < ended.length ? "some commands fail" : "all commands fail" };
+    if (ended.length > 0) return { ...idle, tone: "good", answer: "commands succeed" };
     return { ...idle, tone: "idle", answer: others.length > 0 || clients > 0 ? "sending commands" : "no command yet" };
   }
 

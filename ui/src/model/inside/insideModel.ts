@@ -134,7 +134,8 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
     const name = `region ${peer.regionId} · ${displayRoleLabel(role, peer.regionId)}`;
     const timer = hibernates ? "hibernates" : `timer ${peer.timer.elapsedTicks} of ${peer.timer.timeoutTicks} ticks`;
     const details = [
-      `term ${peer.term}, ${describeKeyRange(peer.region)}`,
+      `term ${peer.term}, epoch ${peer.region.confVer}.${peer.region.version}`,
+      describeKeyRange(peer.region),
       ...(hibernates || (role !== "leader" && role !== "learner" && peer.timer.timeoutTicks > 0) ? [timer] : []),
     ];
     return {
@@ -344,6 +345,7 @@ function waitingSpans(
 
 function answer(cluster: Cluster, response: RaftCommandResponse): { readonly text: string; readonly hasFailed: boolean } {
   const { text, tone } = describeResponse(response, cluster.peerStores);
+  if (response.header?.error?.reason.case === "staleEpoch") return { text: "stale epoch: the region has changed", hasFailed: true };
   const isLeftOut =
     !response.header?.error && response.responses.length === 0 && !response.compareFailed && !response.admin && !response.status;
   return { text: isLeftOut ? "an answer of more than 1 KiB" : cut(text, reasonLengthMax), hasFailed: tone !== "good" };

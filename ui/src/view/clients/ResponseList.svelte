@@ -25,7 +25,7 @@
 
   const shownMax = 50;
   /** A longer response may not fit on the stage. */
-  const lengthOnStageMax = 40;
+  const lengthOnStageMax = 46;
   let allShown = $state(false);
   const severalRegions = $derived(session.regions.length > 1);
   const listed = $derived(session.contributed("operations"));

@@ -40,7 +40,7 @@
     onpointerleave={() => onhover?.(noSelection)}
   >
     <rect class="cell" {...cell} rx="4" />
-    {#if !span.isSynced}<rect {...cell} rx="4" fill="url(#{hatch})" />{/if}
+    {#if !span.isSynced}<rect {...cell} rx="4" fill="url(#{hatch})" opacity={span.isCommitted ? 0.45 : 1} />{/if}
     <text x={x + width / 2} y={baseline}>{text}</text>
     {#if span.isApplied}<path class="applied" d="M{x + 3} {y + lineHeight + 0.5}h{width - 6}" />{/if}
   </g>

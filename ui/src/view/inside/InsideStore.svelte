@@ -39,10 +39,11 @@
   // Layout. While the run plays, parts only grow, so that they do not jump.
   let width = $state(0);
   let height = $state(0);
+  /** With much room, the text is larger. */
+  const zoom = $derived(Math.max(canvasTheme.zoom, width >= 1000 && height >= 600 ? 1.3 : width >= 820 && height >= 520 ? 1.15 : 1));
   let before = { width: 0, needed: [] as readonly number[] };
   const layout = $derived.by(() => {
     if (!model || width === 0) return null;
-    const { zoom } = canvasTheme;
     const made = layoutInside(
       model,
       Math.floor(width / zoom),
@@ -78,7 +79,6 @@
   const markedHeight = $derived(markedBox?.height ?? 0);
   $effect(() => {
     if (!scroller || markedTop === undefined) return;
-    const { zoom } = canvasTheme;
     scroller.scrollTop = Math.min(markedTop * zoom - 4, (markedTop + markedHeight) * zoom + 4 - height);
   });
 
@@ -157,7 +157,7 @@
       <InsideFigure
         {model}
         {layout}
-        zoom={canvasTheme.zoom}
+        {zoom}
         marked={chosen && !inLesson.includes(chosen) ? [...inLesson, chosen] : inLesson}
         {hovered}
         onhover={(selection) => sharedSelection.hover(selection)}

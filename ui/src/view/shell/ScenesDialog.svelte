@@ -5,6 +5,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { playScene } from "./sceneRun";
 
@@ -41,11 +42,13 @@
     chosen = scene;
     const { signal } = session;
     await attempt(async () => {
-      const { run, typed } = await playScene(scene, await load(scene.name), signal);
+      const { run, typed, opened } = await playScene(scene, await load(scene.name), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
       await session.reset(run, { restorePosition: true, keepPrevious: true, sentence: `${scene.note} ${typed ? "Send the command below, then press Play." : "Press Play."}` });
-      if (!signal.aborted) lessonFocus.typed = typed;
+      if (signal.aborted) return;
+      lessonFocus.typed = typed;
+      sharedSelection.opened = opened;
     });
     chosen = null;
   }

@@ -40,11 +40,12 @@
   const lines = $derived.by((): readonly Line[] => {
     if (!room.beside) {
       const pair = (y: number, [first, second]: Line["kind"][], a: string, b: string, share: number): Line[] => {
-        const text = fitText(a, Math.max(columnsAt(13) - Math.ceil(countColumns(b) * share) - 1, 14));
+        const size = !b && countColumns(a) > columnsAt(13) ? 12 : 13;
+        const text = fitText(a, b ? Math.max(columnsAt(size) - Math.ceil(countColumns(b) * share) - 1, 14) : columnsAt(size));
         const x = pad + (countColumns(text) + 1) * 13 * columnWidth;
         const rest = fitText(b, Math.floor(columnsAt(13, room.width - pad - x) / share));
         return [
-          { kind: first, text, x: pad, y, size: 13 },
+          { kind: first, text, x: pad, y, size },
           { kind: second, text: rest, x, y, size: share < 1 ? 12 : 13 },
         ];
       };
@@ -62,7 +63,7 @@
         y: (y += size + 5),
         size,
       }));
-    const answerSize = tone !== "idle" && countColumns(answer) <= columnsAt(17) ? 17 : 13;
+    const answerSize = command && countColumns(answer) <= columnsAt(17) ? 17 : 13;
     return [
       ...part("title", title, 14, 2),
       ...part("command", command, 13, 3),

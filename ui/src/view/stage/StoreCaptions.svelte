@@ -11,7 +11,7 @@
   import type { Slide } from "./animateAlone";
   import type { Layout } from "./stageLayout";
   import type { StageFocus } from "./stageFocus";
-  import { linesAbove, storeAppearance } from "./storeAppearance";
+  import { linesAbove, smallCaption, storeAppearance } from "./storeAppearance";
 
   interface Props {
     focus: StageFocus;
@@ -41,10 +41,11 @@
 <g aria-hidden="true">
   {#each captions as { store, peer, placement, appearance } (store.id)}
     {@const dimmed = focus.dimsStore(store.id)}
+    {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
     <g {@attach slideTo(placement.x, placement.y)}>
       {#if placement.caption}
         <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12}
-          >{appearance.roleTextShort}{#if layout.mode === "small" && appearance.term !== null && appearance.snapshotFraction === null}&nbsp;<tspan class="term">t{appearance.term}</tspan>{/if}</text
+          >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text
         >
       {/if}
       {#if placement.above}

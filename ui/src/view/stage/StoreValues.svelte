@@ -27,6 +27,8 @@
   const values = $derived(keys.map((key) => valueAt(peer, key)));
   const more = $derived(peer.keysTotal - values.filter((value) => typeof value === "string").length);
 
+  const isInLog = (key: string): boolean => peer.entries.some((e) => e.index > peer.applied && e.puts?.some((put) => put.key === key));
+
   /** The value gets the room first, then the key, then the number of other keys. */
   function fit(key: string, value: string, suffix: string): { key: string; value: string; suffix: string; x: number; width: number } {
     const shownValue = fitText(value, columns - 3 - Math.min(countColumns(key), layout.mode === "small" ? 3 : 5));
@@ -44,6 +46,10 @@
   {@const baseline = y + valueSize * 0.35}
   {#if value === null && isUp}
     <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>no {fitText(key, columns - 3)}</text>
+  {:else if value === null && isInLog(key)}
+    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>
+      {fitText(key, Math.max(4, columns - 11))} in its log
+    </text>
   {:else if value}
     {@const line = fit(key, value, more > 0 && at === keys.length - 1 ? ` +${more}` : "")}
     {@const of = { kind: "value", text: value } as const}

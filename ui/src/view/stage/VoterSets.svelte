@@ -46,8 +46,8 @@
         <text y="4.2">{shortStoreName(id)}</text>
       </g>
       {#if place}
-        <g class="together" transform="translate({place.x + (row === 0 ? -1 : 1) * (edge * 0.85 + 11)} {place.y + edge * 0.5})">
-          <rect x="-17" y="-9" width="34" height="18" rx="9" />
+        <g class="together" transform="translate({place.x + (row === 0 ? -1 : 1) * (edge * 0.8 + 9)} {place.y + edge * 0.5})">
+          <rect x="-16" y="-9" width="32" height="18" rx="9" />
           <text y="4">{set.half}</text>
         </g>
       {/if}

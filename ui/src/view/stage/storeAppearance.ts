@@ -1,4 +1,5 @@
 /** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
+import { formatClockRate } from "../../model/clock";
 import { describeClock, roleLabel, displayRoleLabel, storeName } from "../../model/describe";
 import { majorities, displayRole, type DisplayRole } from "../../model/members";
 import type { Peer, SnapshotTransfer, Store } from "../../model/state";
@@ -60,6 +61,15 @@ export function storeAppearance(
 export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros: number, owner?: string): readonly string[] {
   const clock = describeClock(store.clock, nowMicros) ? [`clock ${formatClock(store.clock, nowMicros)}`] : [];
   return [...(owner ? [owner] : []), ...(store.paused ? ["paused"] : []), ...(store.logMissing ? ["no log"] : store.outOfReach ? ["out of reach"] : []), ...clock, ...appearance.above];
+}
+
+/** A small figure has only one line. A candidate's votes take the place of its role, and a wrong clock that of its term. */
+export function smallCaption(store: Store, appearance: StoreAppearance): readonly [caption: string, detail: string] {
+  const { role, roleTextShort, term, quorum, snapshotFraction } = appearance;
+  const caption = appearance.isCandidate && quorum > 0 && !store.paused ? appearance.above[0] : roleTextShort;
+  if (snapshotFraction !== null || (role === "pre-candidate" && caption !== roleTextShort)) return [caption, ""];
+  if (store.clock.ratePpm !== 1_000_000) return [caption, formatClockRate(store.clock.ratePpm)];
+  return [caption, term === null ? "" : `t${term}`];
 }
 
 function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {
