@@ -163,6 +163,12 @@ test("a class follows a simulated run", async ({ device }) => {
   await command(teacher).press("Enter");
   await expect(stores(student).getByRole("listitem", { name: /^S2, down/ })).toBeHidden();
   await expect(pointedAt).toHaveAttribute("aria-pressed", "true");
+  await teacher.getByRole("tab", { name: "Logs" }).click();
+  await expect(student.getByRole("table", { name: "Logs" })).toBeVisible();
+  await teacher.getByRole("button", { name: /^S3 on the stage/ }).dblclick();
+  await expect(student.getByRole("region", { name: "Inside S3" })).toBeVisible();
+  await button(teacher, "Back to the stage").click();
+  await expect(pointedAt).toBeVisible();
   await button(teacher, "Play").click();
   await expect(button(student, "Pause")).toBeVisible();
   await button(teacher, "Pause").click();

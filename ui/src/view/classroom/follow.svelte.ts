@@ -9,6 +9,8 @@ import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
 import { hasOwnActions } from "../playground/playground";
 import { session } from "../session/session.svelte";
+import { sharedSelection } from "../session/sharedSelection.svelte";
+import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
 import { classPlace } from "./classPlace";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
 import { canOpen, goToInstant, isAtOtherInstant, isShownHere, openShown, placeOf } from "./shownSource.svelte";
@@ -29,6 +31,10 @@ class Following {
   #returns = $state(0);
   readonly #mayWatch = $derived(classroom.role === "student" && classroom.live !== null);
   readonly #begun = $derived((session.seq > 0 || !session.simulation) && session.condition.kind === "running");
+  readonly #position = $derived(classroom.follows && classroom.shown?.lesson === undefined && this.#begun && !session.activity.guided ? classroom.position : null);
+  readonly #region = $derived(session.regions.find((r) => r.id === this.#position?.region)?.id);
+  readonly #store = $derived(this.#position?.opened);
+  readonly #logs = $derived(this.#position?.logs);
 
   /** Must be called while a component is created. */
   start(): void {
@@ -53,6 +59,19 @@ class Following {
     });
     $effect(() => {
       if (classroom.follows && classroom.position && this.#begun) untrack(() => void this.#catchUp());
+    });
+    // The page changes its view when the teacher does. In between, the student can look elsewhere.
+    $effect(() => {
+      void session.runNumber;
+      const [region, store] = [this.#region, this.#store];
+      untrack(() => {
+        if (region) session.showRegion(region);
+        if (store !== undefined) sharedSelection.opened = store;
+      });
+    });
+    $effect(() => {
+      const logs = this.#logs;
+      untrack(() => logs !== undefined && logs !== areLogsOpen() && toggleLogs());
     });
     // Whoever acts tries something of their own.
     $effect(() => {

@@ -26,6 +26,10 @@ export interface Position {
   readonly present?: boolean;
   /** The room's file with the events around an earlier instant of a live cluster, for devices that have not received them. */
   readonly past?: string;
+  /** What the page shows of that instant: a region, the inside of a store (0: the stage), and the table of logs. */
+  readonly region?: number;
+  readonly opened?: number;
+  readonly logs?: boolean;
 }
 
 export interface Question {

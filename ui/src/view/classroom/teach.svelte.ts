@@ -7,7 +7,10 @@ import { encodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
+import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";
+import { sharedSelection } from "../session/sharedSelection.svelte";
+import { areLogsOpen } from "../timeline/activeTab.svelte";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
 import { clusterToken, sharedFile, shownSource, showsOwnCluster } from "./shownSource.svelte";
 
@@ -133,7 +136,8 @@ class Teaching {
     // The present needs no positions.
     const present = live && !live.paused && !live.byHand;
     void sharedFile.keepPast(live && !present ? live : null);
-    const position: Position = present ? { micros: 0, seq: 0, playing, speed, present } : { micros, seq, playing, speed, ...(live && { past: sharedFile.id }) };
+    const instant = present ? { micros: 0, seq: 0, playing, speed, present } : { micros, seq, playing, speed, ...(live && { past: sharedFile.id }) };
+    const position: Position = { ...instant, region: session.regionId, opened: sharedSelection.opened, logs: lessonFocus.panels?.has("logs") ?? areLogsOpen() };
     const text = JSON.stringify(position);
     const now = performance.now();
     if (text === this.#last || (playing && this.#last.includes(`"playing":true`) && now - this.#lastMillis < playingMillis)) return;

@@ -61,7 +61,7 @@
   }
 
   const isNewestShown = $derived(operations.length > 0 && operations[0].id !== readId && addsToStage(operations[0], describeOutcome(operations[0])));
-  const waitsForPlay = $derived(operations.length > 0 && !operations[0].response && !session.playing && session.activity.ownsRun);
+  const waitsForPlay = $derived(operations.length > 0 && !operations[0].response && !session.playing && session.activity.ownsRun && !session.contributed("follows"));
 
   function describeTarget(operation: Operation): string {
     // A live cluster does not say where its client is.

@@ -11,7 +11,11 @@ export function showChart(tab: TimelineTab): void {
   preferences.setPanel("charts", true);
 }
 
+export function areLogsOpen(): boolean {
+  return activeTab.shown === "logs" && preferences.panels.charts === true;
+}
+
 export function toggleLogs(): void {
-  if (activeTab.shown === "logs" && preferences.panels.charts) preferences.setPanel("charts", false);
+  if (areLogsOpen()) preferences.setPanel("charts", false);
   else showChart("logs");
 }
