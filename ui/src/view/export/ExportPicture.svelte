@@ -71,7 +71,7 @@
 <div class="preview">{#if picture}<img src={pictureUrl(picture)} width={picture.width} height={picture.height} alt={figure?.description} />{/if}</div>
 <div class="fields">
   <label class="wide">Caption <input class="field" bind:value={caption} /></label>
-  <label>Show <select class="field" bind:value={subject}><option value="stage">Stage</option>{#if opened}<option value="inside">Inside the store</option>{/if}<option value="timeline">Timeline</option></select></label>
+  <label>Show <select class="field" bind:value={subject}><option value="stage">Stage</option>{#if opened}<option value="inside">Inside</option>{/if}<option value="timeline">Timeline</option></select></label>
   <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
   <label>Format <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>
