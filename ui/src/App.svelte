@@ -289,7 +289,7 @@
   .stage-area {
     position: relative;
     flex: 1;
-    min-height: var(--stage-min);
+    min-height: calc(var(--stage-min) * var(--zoom));
     contain: size;
     --stage-min: 290px;
   }
@@ -460,7 +460,7 @@
       flex: none;
       height: var(--stage-height);
       contain: none;
-      --stage-height: max(min(100vw, 48dvh), var(--stage-min));
+      --stage-height: max(min(100vw, 48dvh), var(--stage-min) * var(--zoom));
     }
 
     .stage-area.two {

@@ -62,7 +62,7 @@ describe("a command of the user", () => {
     const seen = { ...own[0], id: 70, toStore: 3, startedMicros: 1.1e6 };
     expect(shown({ ...seen, response: null })).toMatchObject({ tone: "waiting", storeId: 3 });
     expect(shown(seen)).toMatchObject({ answer: "ok", storeId: 3 });
-    expect(shown()).toMatchObject({ answer: "ok", storeId: 0 });
+    expect(shown()).toMatchObject({ answer: "ok", note: "not in the picture yet", storeId: 0 });
   });
 
   it("has no answer from any store when the client gives up", () => {

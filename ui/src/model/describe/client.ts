@@ -90,23 +90,23 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   const reason = response.header?.error?.reason.case;
   // The client has given up, and no store has answered.
   const from = reason === "timeout" || reason === "storeStopped" ? 0 : toStore;
-  const answered = { ...asked, answer: text, read: valueOf(readPairs(operation)[0]?.value), redirectedTo: leader };
+  const answered = {
+    ...asked,
+    answer: text,
+    read: valueOf(readPairs(operation)[0]?.value),
+    redirectedTo: isRecent(operation) ? leader : 0,
+  };
+  const isUp = !cluster.stores.some((s) => s.id === from && !s.up);
+  const storeId = isUp && isRecent(operation) ? from : 0;
   const missed = missedBy(operation);
   if (missed) {
     const note = missed.value ? `Stale: ${formatBytes(missed.value, 20)} was already confirmed` : "Stale: a delete was already confirmed";
-    return { ...answered, tone: "stale", note, storeId: from };
+    return { ...answered, tone: "stale", note, storeId };
   }
-  const took = formatDuration(operation.endedMicros - operation.startedMicros);
-  const mayBeStale = response.header?.readMode === ReadMode.STALE;
+  if (own && isMine && !seen && tone === "good" && isRecent(operation)) return { ...answered, tone, note: "not in the picture yet" };
+  const { startedMicros, endedMicros } = seen ?? operation;
   const by = `from ${storeName(from)}`;
-  const note =
-    from === 0
-      ? ""
-      : mayBeStale
-        ? `${by}, may be out of date`
-        : operation.endedMicros > operation.startedMicros
-          ? `${by}, after ${took}`
-          : by;
-  const isUp = !cluster.stores.some((s) => s.id === from && !s.up);
-  return { ...answered, tone, note, storeId: isUp && (isRecent(operation) || leader > 0) ? from : 0 };
+  const timed = endedMicros > startedMicros ? `${by}, after ${formatDuration(endedMicros - startedMicros)}` : by;
+  const note = from === 0 ? "" : response.header?.readMode === ReadMode.STALE ? `${by}, may be out of date` : timed;
+  return { ...answered, tone, note, storeId };
 }

@@ -51,6 +51,8 @@ export interface Cell {
   readonly snapshotEnd: number;
   /** The log's last index, if it is among this cell's elided entries; otherwise 0. */
   readonly logEnd: number;
+  /** The cell stands for entries of the log that it does not show. */
+  readonly hasEntries: boolean;
   /** For the leader that this store follows, the match index is this cell's last one, or the next index is the one after that. */
   readonly matchAfter: boolean;
   readonly nextAfter: boolean;
@@ -127,6 +129,7 @@ const blank = {
   applied: false,
   snapshotEnd: 0,
   logEnd: 0,
+  hasEntries: false,
   matchAfter: false,
   nextAfter: false,
 };
@@ -168,6 +171,7 @@ function buildCell(
     kind: kinds[0] === "unknown" && kinds.includes("elided") ? "elided" : kinds[0],
     snapshotEnd: isHere(log.firstIndex - 1) ? log.firstIndex - 1 : 0,
     logEnd: elided && isHere(log.lastIndex) && log.lastIndex >= log.firstIndex ? log.lastIndex : 0,
+    hasEntries: kinds.includes("elided") || kinds.includes("unknown"),
     text: present.map((part) => part.text).join(" "),
   };
 }

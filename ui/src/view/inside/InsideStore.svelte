@@ -33,6 +33,15 @@
     untrack(() => shown.show(wanted));
   });
   $effect(() => () => shown.show(null));
+  // If a store is selected, it is the open one.
+  $effect(() => {
+    const id = storeId;
+    untrack(() => id > 0 && sharedSelection.selected.kind === "store" && sharedSelection.select({ kind: "store", id }));
+  });
+  $effect(() => {
+    const { selected } = sharedSelection;
+    if (selected.kind === "store") sharedSelection.opened = selected.id;
+  });
   // A partition is drawn on the stage.
   $effect(() => void (dialogs.partition && (sharedSelection.opened = 0)));
 
@@ -87,6 +96,8 @@
     const [area, opener] = [element.parentElement, document.activeElement];
     untrack(() => {
       sharedSelection.hover(noSelection);
+      // On a small screen, the details would cover the loop.
+      if (matchMedia("(max-width: 860px)").matches) sharedSelection.select(noSelection);
       if (!session.activity.guided) element.focus();
     });
     let lastId = 0;

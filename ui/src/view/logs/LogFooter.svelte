@@ -31,8 +31,8 @@
       <p>{explanation}</p>
     {:else if hasEntries}
       <div class="items">
-        {#if !isNarrow}<span><i class="log-box entry"></i>not committed</span>{/if}
-        <span><i class="log-box entry committed"></i>committed</span>
+        <span><i class="log-box entry"></i>not committed</span>
+        {#if !isNarrow}<span><i class="log-box entry committed"></i>committed</span>{/if}
         <span><i class="log-box entry committed applied"></i>applied</span>
         <span><i class="log-box entry unsynced"></i>not synced</span>
         <span><i class="mark log-match"></i>match</span>

@@ -84,7 +84,7 @@ describe("the table of logs", () => {
       /^On S1, a snapshot has replaced entries 1 to 3000\. S1 has entries 3001 to 4000, but the page keeps only newer ones\./,
     );
     expect(text(1, true)).toMatch(/^S2 has not reported entries 1 to/);
-    expect(labels(layoutTable(logs, laptop), 0)[0]).toBe("snapshot ≤3000");
+    expect(labels(layoutTable(logs, laptop), 0)[0]).toBe("snap ≤3000 …");
   });
 
   it("marks the progress of the leader that a store follows, and lists that of both leaders", () => {

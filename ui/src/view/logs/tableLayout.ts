@@ -87,8 +87,10 @@ export function labelCell(cell: Cell, width: number): Label {
   };
 }
 
-function otherLabels({ kind, first, last, snapshotEnd, logEnd }: Cell): readonly string[] {
+function otherLabels({ kind, first, last, snapshotEnd, logEnd, hasEntries }: Cell): readonly string[] {
   if (logEnd > 0) return [...(snapshotEnd > 0 ? [`≤${snapshotEnd} …${logEnd}`] : []), `…${logEnd}`];
+  // Entries follow the snapshot within the column.
+  if (snapshotEnd > 0 && snapshotEnd < last && hasEntries) return [`snap ≤${snapshotEnd} …`, `≤${snapshotEnd} …`, "…"];
   if (snapshotEnd > 0 && first > 1) return [`up to ${snapshotEnd}`, `≤${snapshotEnd}`];
   if (snapshotEnd > 0) return [`snapshot ≤${snapshotEnd}`, snapshotEnd === last ? "snapshot" : `snap ≤${snapshotEnd}`, `≤${snapshotEnd}`];
   if (kind === "snapshot" && first === 1) return ["snapshot"];

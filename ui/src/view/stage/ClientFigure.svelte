@@ -5,9 +5,9 @@
   import type { Selection } from "../../model/selection";
   import { isValue } from "../../model/shownKeys";
   import { animateAlone } from "./animateAlone";
+  import { clientCurve } from "./clientCurve";
   import { columnWidth, countColumns, fitText, wrapText } from "./fitText";
-  import { curvePath, detour, overlaps, pointOnCurve, type Curve } from "./geometry";
-  import { linkCentreCurve, subcurve } from "./linkAppearance";
+  import { curvePath, pointOnCurve, type Curve } from "./geometry";
   import type { Layout, StorePlacement } from "./stageLayout";
 
   interface Props {
@@ -74,28 +74,7 @@
   const height = $derived(room.beside ? lines[lines.length - 1].y + 12 : room.height);
   const top = $derived(room.beside ? Math.max(room.y, Math.min(room.y + room.height / 2 - 50, room.y + room.height - height)) : room.y);
 
-  /** From the edge of the client to that of a store, around the other stores. */
-  function curveTo(id: number): Curve | null {
-    const to = placements.get(id);
-    if (!to) return null;
-    const from = room.beside
-      ? { x: room.x + room.width, y: top + 22 }
-      : { x: Math.min(Math.max(to.x, room.x + 40), room.x + room.width - 40), y: top };
-    const others = [...placements.values()].filter((p) => p !== to);
-    const middle = { x: from.x + (room.beside ? 0 : 1), y: from.y - 1 };
-    const edge = to.circle.width / 2;
-    const whole = { ...linkCentreCurve(from, to, edge + 5, detour(from, to, others, edge + 14, middle)), from };
-    // From below, it ends before the text under the circle.
-    const text = {
-      x: to.x - edge - 12,
-      y: to.y + edge,
-      width: 2 * edge + 24,
-      height: to.values.y + (hasValues ? to.values.height : 0) - to.y - edge,
-    };
-    let t = 0.1;
-    while (t < 1 && !overlaps(text, { ...pointOnCurve(whole, t + 0.01), width: 0, height: 0 })) t += 0.01;
-    return subcurve(whole, 0, t);
-  }
+  const curveTo = (id: number): Curve | null => clientCurve({ ...room, y: top }, placements, id, hasValues);
 
   const curve = $derived(curveTo(storeId));
   const redirect = $derived(curveTo(redirectedTo));
@@ -196,7 +175,7 @@
   .line {
     fill: none;
     stroke: var(--tone);
-    stroke-width: 2;
+    stroke-width: 1.5;
   }
   .head {
     fill: var(--tone);

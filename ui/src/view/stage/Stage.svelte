@@ -125,10 +125,9 @@
     if (element) ({ clientWidth, clientHeight } = element);
   });
   $effect(() => canvasTheme.watch());
-  const zoom = $derived(canvasTheme.zoom);
-  const width = $derived((clientWidth || 852) / zoom);
-  const height = $derived((clientHeight || 606) / zoom);
-  const small = $derived(width < 700 || height < 420);
+  const sizeAt = (zoom: number) => [(clientWidth || 852) / zoom, (clientHeight || 606) / zoom] as const;
+  const [roomWidth, roomHeight] = $derived(sizeAt(canvasTheme.zoom));
+  const small = $derived(roomWidth < 700 || roomHeight < 420);
 
   // On a small stage the partition tool is below the stores, on a large one next to them.
   let toolHeight = $state(0);
@@ -152,7 +151,7 @@
   const keys = $derived.by(() => {
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
-    return chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || height > Math.max(400, 65 * stores.length) ? 2 : 1);
+    return chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
   });
   const valueLines = $derived(Math.max(1, keys.length));
   const hasClient = $derived(stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands"))));
@@ -161,10 +160,15 @@
   const partition = $derived(findSides(changedLinks(config?.links ?? []), storeIds));
   const voterSets = $derived(findVoterSets(cluster, regionId, partition?.sides ?? []));
   const top = $derived(8 + voterSets.length * (voterRowHeight + 1));
-  const layout = $derived.by(() => {
+  // A smaller drawing is better than stores on top of each other.
+  const { zoom, layout } = $derived.by(() => {
     const sides = partition?.sides.map((side) => side.map((store) => storeIds.indexOf(store)));
-    return layoutStage(storeIds.length, width, height, { bottom: bottomHeight / zoom + (small ? 5 : 12), top, valueLines, hasClient, sides });
+    for (let zoom = canvasTheme.zoom; ; zoom = zoom > 1 ? 1 : zoom - 0.1) {
+      const layout = layoutStage(storeIds.length, ...sizeAt(zoom), { bottom: bottomHeight / zoom + (small ? 5 : 12), top, valueLines, hasClient, sides });
+      if (layout.fits || zoom < 0.75) return { zoom, layout };
+    }
   });
+  const [width, height] = $derived(sizeAt(zoom));
   /** The side of a store; -1 while the stage shows no sides. */
   const sideOf = (store: number) => (layout.cells.length > 0 ? (partition?.sides.findIndex((side) => side.includes(store)) ?? -1) : -1);
   const isAcross = (a: number, b: number) => sideOf(a) !== sideOf(b);

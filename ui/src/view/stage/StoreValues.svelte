@@ -25,18 +25,21 @@
   const column = $derived(valueSize * columnWidth);
   const columns = $derived(Math.floor((box.width - 2 * pad) / column));
   const values = $derived(keys.map((key) => valueAt(peer, key)));
-  const more = $derived(peer.keysTotal - values.filter((value) => typeof value === "string").length);
+  const hasMore = $derived(peer.keysTotal > values.filter((value) => typeof value === "string").length);
 
   const isInLog = (key: string): boolean => peer.entries.some((e) => e.index > peer.applied && e.puts?.some((put) => put.key === key));
 
-  /** The value gets the room first, then the key, then the number of other keys. */
-  function fit(key: string, value: string, suffix: string): { key: string; value: string; suffix: string; x: number; width: number } {
+  /** The value gets the room first, then the key. */
+  function fit(key: string, value: string): { key: string; value: string; x: number; width: number } {
     const shownValue = fitText(value, columns - 3 - Math.min(countColumns(key), layout.mode === "small" ? 3 : 5));
     const shownKey = `${fitText(key, columns - 3 - countColumns(shownValue))} = `;
     const [before, own] = [countColumns(shownKey), countColumns(shownValue)];
-    const after = before + own + suffix.length <= columns ? suffix : "";
-    const x = box.x + box.width / 2 + ((before - own - after.length) * column) / 2 - pad;
-    return { key: shownKey, value: shownValue, suffix: after, x, width: own * column + 2 * pad };
+    return {
+      key: shownKey,
+      value: shownValue,
+      x: box.x + box.width / 2 + ((before - own) * column) / 2 - pad,
+      width: own * column + 2 * pad,
+    };
   }
 </script>
 
@@ -48,10 +51,10 @@
     <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>no {fitText(key, columns - 3)}</text>
   {:else if value === null && isInLog(key)}
     <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>
-      {fitText(key, Math.max(4, columns - 11))} in its log
+      {fitText(key, Math.max(4, columns - 8))} on disk
     </text>
   {:else if value}
-    {@const line = fit(key, value, more > 0 && at === keys.length - 1 ? ` +${more}` : "")}
+    {@const line = fit(key, value)}
     {@const of = { kind: "value", text: value } as const}
     <g
       class="value"
@@ -62,11 +65,10 @@
       onpointerenter={() => onpoint(of, true)}
       onpointerleave={() => onpoint(of, false)}
     >
-      <title>{key} = {value}{more > 0 ? `, one of ${formatCount(peer.keysTotal)} keys` : ""}</title>
+      <title>{key} = {value}{hasMore ? `, one of ${formatCount(peer.keysTotal)} keys` : ""}</title>
       <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
       {#key value}<rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />{/key}
       <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>
-      {#if line.suffix}<text class="more" x={line.x + line.width + column / 2} y={baseline}>{line.suffix}</text>{/if}
     </g>
   {/if}
 {/each}
@@ -85,9 +87,6 @@
   }
   .key {
     text-anchor: end;
-  }
-  .more {
-    text-anchor: start;
   }
   .own {
     fill: var(--text);

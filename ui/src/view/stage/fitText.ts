@@ -17,7 +17,7 @@ function beginning(text: string, columns: number): string {
 }
 
 export function fitText(text: string, columns: number): string {
-  return countColumns(text) <= columns ? text : `${beginning(text, columns - 1)}…`;
+  return countColumns(text) <= Math.max(0, columns) ? text : `${beginning(text, columns - 1)}…`;
 }
 
 /** Breaks a text at spaces if it can. The last line ends with "…" if there is more. */

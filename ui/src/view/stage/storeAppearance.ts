@@ -48,7 +48,7 @@ export function storeAppearance(
     quorum: only?.needed ?? 0,
     votes: only?.got.length ?? 0,
     above: [
-      ...(isCandidate ? [describeVotes(halves, role === "pre-candidate")] : []),
+      ...(isCandidate ? [only ? describeVotes(halves, role === "pre-candidate") : halves.map((m) => `${Math.min(m.got.length, m.needed)}/${m.needed} ${m.half}`).join(", ")] : []),
       ...(peer && peer.transferTo > 0 ? [`transfers to ${storeName(peer.transferTo)}`] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],
