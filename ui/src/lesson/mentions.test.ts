@@ -40,3 +40,11 @@ test("only a put writes a value, and a command with a mistake writes none", () =
   expect(["get put a b", 'put a "b', "put a", "delete a"].flatMap(writtenBy)).toEqual([]);
   expect(writtenBy("region 2 PUT a put if b = c")).toEqual([{ key: "a", value: "put" }]);
 });
+
+test("a long list, a long text and a long value are only searched within bounds", () => {
+  const numbers = Array.from({ length: 300 }, (_, i) => 100 + i).join(",");
+  expect(linkedWords(link(`entries 99, ${numbers} are gone`)).map((words) => words.text)).toEqual(["entries 99"]);
+  expect(linkedWords(link("See entry 3. ".repeat(50_000))).length).toBeLessThan(400);
+  const value = "x".repeat(40_000);
+  expect(linkedWords(linkMentions([value], [{ key: "a", value }]))).toEqual([]);
+});

@@ -37,7 +37,7 @@ const wordStart = `(?<!${letter})`;
 const wordEnd = `(?!${letter})`;
 const number = String.raw`(?:\d{1,3}(?:,\d{3})+|\d+)${wordEnd}(?!\.\d)`;
 const through = String.raw`\s+(?:to|through)\s+|\s*[-–]\s*`;
-const numbers = String.raw`${number}(?:(?:,\s*${number})*(?:,?\s+(?:and|or)\s+|${through})${number})*`;
+const numbers = String.raw`${number}(?:(?:,\s+${number})*(?:,?\s+(?:and|or)\s+|${through})${number})*`;
 
 const storePattern = new RegExp(`${wordStart}S([1-9])${wordEnd}`, "gu");
 const entryPattern = new RegExp(String.raw`${wordStart}(?:[Ee]ntry\s+${number}|[Ee]ntries\s+${numbers})`, "gu");
@@ -46,6 +46,10 @@ const possessive = /(?:S([1-9])['’]s|\b[Ii]ts)\s+(?:(?:own|new|newer|old|older
 /** Of "entry 3 on S1 and S2", neither is the only owner. */
 const ownerAfter = /^\s+(?:of|on|in|at)\s+S([1-9])(?!\w|(?:['’]s(?: \w+)?)?(?:,| and| or) S\d)/;
 const rangeLengthMax = 20;
+/** These bound the time that any lesson takes. */
+const searchedLengthMax = 5_000;
+const valueLengthMax = 200;
+const valuesMax = 40;
 
 /** Values that a sentence would also contain by chance: numbers, one or two letters, and words that every lesson uses. */
 const ordinary =
@@ -71,7 +75,6 @@ const namedValue = (value: string): Named => ({ kind: "value", text: formatBytes
 const escape = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
 
 function findValues(text: string, { key, value }: Written): Mention[] {
-  if (value.trim() === "" || !text.includes(value)) return [];
   const before = ordinary.test(value) ? String.raw`(?<=${wordStart}${escape(key)}(?:\s*=\s*| is ))` : "";
   const [start, end] = [new RegExp(`^${unspaced}`, "u").test(value) ? "" : wordStart, new RegExp(`${unspaced}$`, "u").test(value)];
   const pattern = new RegExp(before + start + escape(value) + (end ? "" : String.raw`${wordEnd}(?![.,]\d)`), "gu");
@@ -103,13 +106,18 @@ function findEntries(text: string): Mention[] {
 }
 
 /** In the order of the text. Of two that overlap, the one that begins first is kept, or else the longer one. */
-export function findMentions(text: string, written: readonly Written[]): Mention[] {
+export function findMentions(whole: string, written: readonly Written[]): Mention[] {
+  const text = whole.slice(0, searchedLengthMax);
+  const candidates = written.filter(
+    ({ key, value }) => Math.max(key.length, value.length) <= valueLengthMax && value.trim() && text.includes(value),
+  );
+  const values = [...new Map(candidates.map((put) => [`${put.key}\0${put.value}`, put])).values()].slice(0, valuesMax);
   const stores = [...text.matchAll(storePattern)].map(({ 1: id, index }): Mention => ({
     start: index,
     end: index + 2,
     things: [{ kind: "store", storeId: Number(id), part: null }],
   }));
-  const all = [...stores, ...findEntries(text), ...written.flatMap((put) => findValues(text, put))];
+  const all = [...stores, ...findEntries(text), ...values.flatMap((put) => findValues(text, put))];
   const kept: Mention[] = [];
   for (const mention of all.sort((a, b) => a.start - b.start || b.end - a.end)) {
     if (mention.start >= (kept.at(-1)?.end ?? 0)) kept.push(mention);
