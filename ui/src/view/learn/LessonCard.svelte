@@ -7,6 +7,7 @@
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { session } from "../session/session.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
@@ -117,7 +118,9 @@
             <p class="done" role="status">Solved{learn.player.actions > 0 ? ` with ${learn.player.actions} ${learn.player.actions === 1 ? "command" : "commands"}` : ""}.</p>
           {:else}
             {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} linked /></p>{/each}
-            {#if learn.player.actions === 0}<p class="muted">Type a command below the stage, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
+            {#if learn.player.actions === 0 && sharedSelection.opened > 0}
+              <p class="muted">Type a command below the store.</p>
+            {:else if learn.player.actions === 0}<p class="muted">Type a command below the stage, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
             <div class="help">
               <button class="btn icon" type="button" aria-label={session.playing ? "Pause" : "Play"} onclick={() => learn.togglePlay()}>
                 {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}

@@ -230,12 +230,13 @@ class Learn {
   /** Shows the panels that the lesson has introduced so far, and what its words name. */
   #updateFocus(): void {
     const player = this.current?.player;
+    const isNewStep = lessonFocus.step !== (player?.step ?? null);
     lessonFocus.step = player?.step ?? null;
     lessonFocus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     lessonFocus.named = player ? namedAt(player.lesson, player, this.written) : [];
     lessonFocus.typed = player?.step.typed ?? "";
     lessonFocus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
-    if (!player?.wandered) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
+    if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);
     if (details && !player?.wandered) sharedSelection.select({ kind: "store", id: details.storeId });
   }
