@@ -198,11 +198,15 @@ func (i *Inspector) addCallbacks(lists *itemLists, m *machine) {
 			lists[kind].more++
 			return
 		}
-		op := &operation{request: c.Request} // a command of the store itself
+		own := &operation{request: c.Request} // a command of the store itself
+		op := own
 		for _, open := range i.loop.open {
 			if open.request.Header == c.Request.Header {
 				op = open
 			}
+		}
+		if op == own && c.Request.GetAdmin() == nil {
+			return // a client's command, which a planted bug has already answered
 		}
 		lists.add(kind, &insideItem{
 			operation: op, response: c.Response, abandoned: op.isAbandoned(), index: c.Index, term: c.Term, done: c.Awaits == store.AwaitsReadIndex})

@@ -112,7 +112,7 @@
             pointsAt={lessonFocus.pointsAt}
             named={lessonFocus.named}
             notes={lessonFocus.notes}
-            ownOperations={session.contributed("operations")}
+            ownOperations={activity.operations}
             trace={sharedSelection.trace}
             showsKeys={lessonFocus.panels?.has("keys")}
           />

@@ -31,13 +31,17 @@ const isSame = (a: Uint8Array | null, b: Uint8Array | null): boolean => (a && b 
 const endedBefore = (a: Operation, b: Operation): boolean =>
   operationOutcome(a) === "ok" && a.id < b.id && a.endedMicros <= b.startedMicros;
 
+function hasLowerIndex(a: Operation, b: Operation): boolean {
+  const [first, second] = [a.response?.header, b.response?.header];
+  return first !== undefined && first.regionId === second?.regionId && first.index > 0n && first.index < second.index;
+}
+
 /**
  * Returns the newer pair that a read has missed; null if its answer is not known to be stale. The indexes in the responses decide.
  * If the operations are all that the cluster has ever had, their order in time is enough, for example across a split.
  */
 export function findMissedWrite(read: Operation, operations: readonly Operation[], areAll: boolean): Pair | null {
-  const header = read.response?.header;
-  if (!header || writtenPairs(read).length > 0) return null;
+  if (writtenPairs(read).length > 0) return null;
   for (const { key, value } of readPairs(read)) {
     const writes = operations
       .filter((o) => o.request.requests.some(({ request: r }) => (r.case === "put" || r.case === "delete") && isSame(r.value.key, key)))
@@ -48,9 +52,10 @@ export function findMissedWrite(read: Operation, operations: readonly Operation[
     const sources = writes.filter((w) => isSame(w.pair.value, value));
     const missed = writes.findLast(({ operation: write, pair }) => {
       if (!endedBefore(write, read) || isSame(pair.value, value)) return false;
-      const written = write.response?.header;
-      if (header.index > 0n && written?.regionId === header.regionId && written.index > header.index) return true;
-      return areAll && (sources.length > 0 || value === null) && sources.every((source) => endedBefore(source.operation, write));
+      const isBehind = (o: Operation): boolean => hasLowerIndex(o, write);
+      // The value that was read may have been written again.
+      if (!sources.every(({ operation: o }) => endedBefore(o, write) || isBehind(o) || o.startedMicros > read.endedMicros)) return false;
+      return isBehind(read) || (areAll && (value === null || sources.length > 0));
     });
     if (missed) return missed.pair;
   }

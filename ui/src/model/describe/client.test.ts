@@ -29,7 +29,11 @@ function read(id: number, city: string | null, index: bigint, more: Partial<Oper
 }
 
 const clientOf = (...operations: Operation[]) =>
-  describeClient({ ...noCluster, operations }, undefined, operations.at(-1)!.startedMicros + 50_000);
+  describeClient(
+    { ...noCluster, config: create(ConfigSchema, { seed: 1n }), operations },
+    undefined,
+    operations.at(-1)!.startedMicros + 50_000,
+  );
 
 describe("a command of the user", () => {
   it("waits for a leader, is retried at another store, and is answered", () => {
@@ -88,12 +92,17 @@ describe("an answer", () => {
   it.each([
     ["the newest value", [kyoto, lima, read(3, "Lima", 4n)]],
     ["a write that was confirmed after the read began", [kyoto, { ...lima, endedMicros: 3_010_000 }, read(3, "Kyoto", 2n)]],
+    ["an old value that was written again", [kyoto, lima, write(3, "Kyoto", 5n), read(4, "Kyoto", 2n)]],
     ["a write without an answer", [kyoto, operation(2, put("city", "Lima"), null), read(3, "Kyoto", 2n)]],
     ["a slow write that came last", [operation(1, put("city", "Kyoto"), null), lima, read(3, "Kyoto", 5n)]],
     ["a write whose condition failed", [kyoto, operation(2, put("city", "Lima"), { compareFailed: {} }), read(3, "Kyoto", 2n)]],
     ["a write that the page did not see", [write(7, "Kyoto", 2n), write(8, "Lima", 4n), read(10, "Kyoto", 5n)]],
   ])("is not stale with %s", (_, operations) => {
     expect(clientOf(...operations).tone).toBe("good");
+  });
+
+  it("is not stale in a recording that may lack a delete", () => {
+    expect(describeClient({ ...noCluster, operations: [kyoto, read(2, null, 9n)] }, undefined, 2.1e6).tone).toBe("good");
   });
 });
 

@@ -46,7 +46,8 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   const clients = cluster.config?.workloads.reduce((sum, workload) => sum + workload.clients, 0) ?? 0;
   const newest = mine.at(-1);
 
-  const areAll = !own && operations.at(-1)?.id === operations.length;
+  // Only a simulation has a seed. A real store may leave operations out of its events.
+  const areAll = Boolean(cluster.config?.seed) && operations.at(-1)?.id === operations.length;
   const missedBy = (read: Operation): Pair | null => {
     if (read.response && !missedWrites.has(read))
       missedWrites.set(read, findMissedWrite(read, own?.includes(read) ? own : operations, areAll));

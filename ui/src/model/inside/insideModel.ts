@@ -171,15 +171,10 @@ function readyRows(instant: InsideInstant): Row[] {
   if (total(atOnce) > 0) rows.push(plainRow(`send ${countMessages(atOnce)} at once`));
   if (total(afterSync) > 0) {
     const messages = countMessages(afterSync);
-    rows.push(
-      plainRow(
-        !batch
-          ? `send ${messages}, with no write to wait for`
-          : batch.mustSync
-            ? `hold ${messages} for the sync`
-            : `hold ${messages} for the write`,
-      ),
-    );
+    // A planted bug sends them at once.
+    const hold = store.writes.length > 0 && afterSync.items.some((m) => m.isSent) ? "should hold" : "hold";
+    if (!batch) rows.push(plainRow(`send ${messages}, with no write to wait for`));
+    else rows.push(plainRow(batch.mustSync ? `${hold} ${messages} for the sync` : `${hold} ${messages} for the write`));
   }
   if (missing) rows.push(missingRow(missing, "Events do not show messages that wait."));
   return rows;
@@ -269,7 +264,9 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
   }
   const peer = findPeer(store, regionId);
   if (peer && peer.firstIndex > 0 && peer.syncedIndex > 0) {
-    rows.push({ spans: spans`synced up to ${entry(store, regionId, peer.syncedIndex)}`, tone: "muted", only: write ? "roomy" : undefined });
+    const last = entry(store, regionId, peer.syncedIndex);
+    const said = store.peers.length > 1 ? spans`region ${regionId}: synced up to ${last}` : spans`synced up to ${last}`;
+    rows.push({ spans: said, tone: "muted", only: write ? "roomy" : undefined });
   }
   return rows;
 }
@@ -290,7 +287,10 @@ function applyRows({ store, regionId: shownRegionId, round, missing }: InsideIns
   });
   const progress = `committed up to ${commit}, applied up to ${peer.applied}`;
   rows.push(
-    plainRow(regionId !== shownRegionId ? `region ${regionId}: ${progress}` : progress, commit > peer.applied ? "waiting" : "muted"),
+    plainRow(
+      regionId !== shownRegionId || store.peers.length > 1 ? `region ${regionId}: ${progress}` : progress,
+      commit > peer.applied ? "waiting" : "muted",
+    ),
   );
   const newest = peer.keys.toSorted((a, b) => b.revision - a.revision).slice(0, shownMax.keys);
   for (const key of peer.keys.filter((k) => newest.includes(k)))

@@ -2,6 +2,7 @@
 import { reuseEqual } from "../keepEqual";
 import { displayRole, type DisplayRole } from "../members";
 import { findPeer } from "../regions";
+import { isValue } from "../shownKeys";
 import type { Cluster, Entry, Peer, Store } from "../state";
 
 type LogState = Pick<Peer, "term" | "leader" | "entries" | "firstIndex" | "lastIndex" | "syncedIndex" | "commit" | "applied" | "progress">;
@@ -106,8 +107,7 @@ export function firstConflict(logs: readonly StoreLog[], first: number, last: nu
 }
 
 export function writesValue(entry: Entry | null | undefined, value: string): boolean {
-  // A text names the value "New York" without its quotes.
-  return entry?.puts?.some((put) => put.value === value || put.value === `"${value}"`) ?? false;
+  return entry?.puts?.some((put) => isValue(put.value, value)) ?? false;
 }
 
 /** The newest entry of each log that writes a value. */

@@ -36,6 +36,8 @@ export class InsideQuery {
   #stretch: Stretch | null = null;
   #queue: Promise<unknown> = Promise.resolve();
   #isStopped = false;
+  /** How many questions have no answer yet. */
+  pending = 0;
 
   /** The answer, if it is known without asking. */
   known(question: InsideQuestion): readonly InsideItem[] | undefined {
@@ -46,8 +48,9 @@ export class InsideQuery {
 
   /** Rejects if the core fails or the query is stopped. After a failure, the next question starts a new core. */
   ask(question: InsideQuestion): Promise<readonly InsideItem[]> {
+    this.pending++;
     const answer = this.#queue.then(() => this.known(question) ?? this.#fetch(question));
-    this.#queue = answer.catch(() => this.#dropCore());
+    this.#queue = answer.catch(() => this.#dropCore()).finally(() => this.pending--);
     return answer;
   }
 

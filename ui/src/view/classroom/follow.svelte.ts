@@ -66,12 +66,12 @@ class Following {
       const [region, store] = [this.#region, this.#store];
       untrack(() => {
         if (region) session.showRegion(region);
-        if (store !== undefined) sharedSelection.opened = store;
+        if (typeof store === "number" && Number.isInteger(store) && store >= 0) sharedSelection.opened = store;
       });
     });
     $effect(() => {
       const logs = this.#logs;
-      untrack(() => logs !== undefined && logs !== areLogsOpen() && toggleLogs());
+      untrack(() => typeof logs === "boolean" && logs !== areLogsOpen() && toggleLogs());
     });
     // Whoever acts tries something of their own.
     $effect(() => {

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { noSelection, type Selection } from "../../model/selection";
   import { messageShape, shapePath } from "../stage/messageShape";
+  import { pointing } from "../widgets/pointing";
   import { termColour } from "../widgets/termColour";
   import type { PlacedSpan } from "./insideLayout";
 
@@ -35,9 +36,7 @@
     style:--tint={span.term > 0 ? termColour(span.term) : "var(--muted)"}
     data-entry-index={index}
     data-entry-store={storeId}
-    role="presentation"
-    onpointerenter={() => onhover?.({ kind: "entry", storeId, regionId, index })}
-    onpointerleave={() => onhover?.(noSelection)}
+    {@attach pointing((inside) => onhover?.(inside ? { kind: "entry", storeId, regionId, index } : noSelection))}
   >
     <rect class="cell" {...cell} rx="4" />
     {#if !span.isSynced}<rect {...cell} rx="4" fill="url(#{hatch})" opacity={span.isCommitted ? 0.45 : 1} />{/if}
@@ -50,9 +49,7 @@
     class="value"
     class:hovered={hovered.kind === "value" && hovered.text === value}
     data-value={value}
-    role="presentation"
-    onpointerenter={() => onhover?.({ kind: "value", text: value })}
-    onpointerleave={() => onhover?.(noSelection)}
+    {@attach pointing((inside) => onhover?.(inside ? { kind: "value", text: value } : noSelection))}
   >
     <rect class="cell" {...cell} rx="8" />
     <text x={x + width / 2} y={baseline}>{text}</text>

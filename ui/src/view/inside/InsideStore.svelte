@@ -104,6 +104,7 @@
     $effect(() => void (lastId = storeId || lastId));
     return () => {
       void tick().then(() => {
+        sharedSelection.hover(noSelection);
         if (document.activeElement !== document.body) return;
         const onStage = area?.querySelector<SVGElement>(`[data-store-id="${lastId}"][tabindex], [data-store-id="${lastId}"] [tabindex]`);
         (opener instanceof HTMLElement && opener !== document.body && opener.isConnected ? opener : onStage)?.focus({

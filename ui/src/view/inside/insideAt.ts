@@ -18,17 +18,19 @@ export interface InsideAt {
   complete(): Promise<InsideModel>;
 }
 
-/** One for each activity. */
-const queries = new WeakMap<AbortSignal, InsideQuery>();
+/** One for each activity, and the run that it was last asked about. */
+const queries = new WeakMap<AbortSignal, { readonly query: InsideQuery; readonly runNumber: number }>();
 
 function currentQuery(): InsideQuery {
-  const { signal } = session;
-  if (!queries.has(signal)) {
-    const query = new InsideQuery();
-    queries.set(signal, query);
-    signal.addEventListener("abort", () => query.stop());
-  }
-  return queries.get(signal)!;
+  const { signal, runNumber } = session;
+  const before = queries.get(signal);
+  // A new run does not wait until the previous one has been repeated.
+  const isBusy = before && before.runNumber !== runNumber && before.query.pending > 0;
+  if (isBusy) before.query.stop();
+  if (!before) signal.addEventListener("abort", () => queries.get(signal)?.query.stop());
+  const query = before && !isBusy ? before.query : new InsideQuery();
+  queries.set(signal, { query, runNumber });
+  return query;
 }
 
 /** cluster: a state of the branch that the page shows. Returns null if it has no such store. */

@@ -6,6 +6,7 @@ import { buildTable, type Cell, type LogTable, type Row } from "../../model/logs
 import { indexesOfValue, newestIndex, type StoreLog } from "../../model/logs/storeLogs";
 import type { Entry } from "../../model/state";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
+import { countColumns, fitText } from "../widgets/fitText";
 
 export interface TableLayout extends LogTable {
   readonly isNarrow: boolean;
@@ -104,17 +105,17 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
   if (!put) {
     const words = type === EntryType.EMPTY ? "empty" : type === EntryType.UNSPECIFIED ? "" : description;
     const forms = type === EntryType.CONF_CHANGE ? shortenChange(description) : [words];
-    return { term, words: forms.find((form) => textWidth(form) <= room) ?? cut(forms.at(-1)!, room), value: "" };
+    return { term, words: forms.find((form) => countColumns(form) <= room) ?? fitText(forms.at(-1)!, room), value: "" };
   }
   const isPlain = description === `put ${put.key} ${put.value}`;
-  if (!isPlain && textWidth(description) <= room) return { term, words: description, value: "" };
+  if (!isPlain && countColumns(description) <= room) return { term, words: description, value: "" };
   // A condition or a second write is left out.
   const more = isPlain ? "" : " …";
   const value = put.value + (put.value.endsWith("…") ? "" : more);
-  const words = [`put ${put.key}`, put.key].find((before) => textWidth(`${before} ${value}`) <= room) ?? "";
-  return room >= Math.min(4, textWidth(value))
-    ? { term, words, value: cut(value, room) }
-    : { term: "", words, value: cut(value, characters) };
+  const words = [`put ${put.key}`, put.key].find((before) => countColumns(`${before} ${value}`) <= room) ?? "";
+  return room >= Math.min(4, countColumns(value))
+    ? { term, words, value: fitText(value, room) }
+    : { term: "", words, value: fitText(value, characters) };
 }
 
 const changeSigns: Readonly<Record<string, string>> = { add: "+", learner: "+", promote: "↑", demote: "↓", remove: "−" };
@@ -125,20 +126,6 @@ function shortenChange(command: string): string[] {
   if (changes.length === 0) return [command];
   const inWords = changes.map(([words, verb, store], at) => (verb === changes[at - 1]?.[1] ? store : words));
   return [command, inWords.join(" "), changes.map(([, verb, store]) => changeSigns[verb] + store).join(" ")];
-}
-
-const wideCharacters = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
-
-/** In characters of the monospace font. */
-function textWidth(text: string): number {
-  return [...text].length + (text.match(wideCharacters)?.length ?? 0);
-}
-
-function cut(text: string, characters: number): string {
-  if (textWidth(text) <= characters) return text;
-  const kept = [...text].slice(0, Math.max(0, characters - 1));
-  while (kept.length > 0 && textWidth(kept.join("")) >= characters) kept.pop();
-  return kept.length > 0 ? `${kept.join("").trimEnd()}…` : "";
 }
 
 export function labelColumn({ first, last, elided, conflict }: Column, width: number): string {

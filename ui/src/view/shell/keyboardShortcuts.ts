@@ -31,7 +31,7 @@ export const shortcutHelp: readonly { readonly keys: readonly string[]; readonly
   { keys: ["P"], does: "Create a partition: draw a line between the stores, or select them" },
   { keys: ["Shift", "drag"], does: "Draw a partition" },
   { keys: ["+", "−"], does: "In a chart: zoom in or out" },
-  { keys: ["Esc"], does: "Clear the selection, or close a menu or a dialog" },
+  { keys: ["Esc"], does: "Clear the selection, or close a menu, a dialog or an open store" },
   { keys: ["?"], does: "Show this help" },
 ];
 

@@ -2,11 +2,12 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import type { Client } from "../../model/describe/client";
-  import type { Selection } from "../../model/selection";
+  import { noSelection, type Selection } from "../../model/selection";
   import { isValue } from "../../model/shownKeys";
+  import { pointing } from "../widgets/pointing";
   import { animateAlone } from "./animateAlone";
   import { clientCurve } from "./clientCurve";
-  import { columnWidth, countColumns, fitText, wrapText } from "./fitText";
+  import { columnWidth, countColumns, fitText, wrapText } from "../widgets/fitText";
   import { curvePath, pointOnCurve, type Curve } from "./geometry";
   import type { Layout, StorePlacement } from "./stageLayout";
 
@@ -135,13 +136,11 @@
       <text
         class={line.kind}
         class:named={value && hovered.kind === "value" && isValue(value, hovered.text)}
-        role="presentation"
         x={line.x}
         y={line.y}
         font-size={line.size}
         data-value={value}
-        onpointerenter={() => value && onpoint(of, true)}
-        onpointerleave={() => value && onpoint(of, false)}
+        {@attach pointing((inside) => onpoint(inside && value ? of : noSelection, inside))}
       >
         {line.text}
       </text>

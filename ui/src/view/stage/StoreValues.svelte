@@ -2,9 +2,10 @@
 <script lang="ts">
   import { formatCount } from "../../model/format";
   import { isValue, valueAt } from "../../model/shownKeys";
-  import type { Selection } from "../../model/selection";
+  import { noSelection, type Selection } from "../../model/selection";
   import type { KeyRecord, Peer } from "../../model/state";
-  import { columnWidth, countColumns, fitText } from "./fitText";
+  import { columnWidth, countColumns, fitText } from "../widgets/fitText";
+  import { pointing } from "../widgets/pointing";
   import type { Box } from "./geometry";
   import type { Layout } from "./stageLayout";
 
@@ -59,11 +60,9 @@
     <g
       class="value"
       class:pointed={hovered.kind === "value" && isValue(value, hovered.text)}
-      role="presentation"
       data-value={value}
       font-size={valueSize}
-      onpointerenter={() => onpoint(of, true)}
-      onpointerleave={() => onpoint(of, false)}
+      {@attach pointing((inside) => onpoint(inside ? of : noSelection, inside))}
     >
       <title>{key} = {value}{hasMore ? `, one of ${formatCount(peer.keysTotal)} keys` : ""}</title>
       <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>

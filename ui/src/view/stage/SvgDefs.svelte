@@ -11,12 +11,6 @@
     <stop offset="0.5" />
     <stop offset="1" class="clear" />
   </radialGradient>
-  <pattern id="{id}-hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
-    <path class="hatch" d="M0 0V5" />
-  </pattern>
-  <pattern id="{id}-hatch-full" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
-    <path class="hatch full" d="M0 0V5" />
-  </pattern>
   <pattern id="{id}-cross" width="9" height="9" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
     <path class="cross" d="M0 0V9M0 0H9" />
   </pattern>
@@ -29,13 +23,6 @@
   }
   stop.clear {
     stop-opacity: 0;
-  }
-  .hatch {
-    stroke: var(--muted);
-    stroke-width: 2.4;
-  }
-  .hatch.full {
-    stroke: var(--bg);
   }
   .cross {
     stroke: var(--line);

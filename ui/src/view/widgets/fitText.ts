@@ -17,7 +17,9 @@ function beginning(text: string, columns: number): string {
 }
 
 export function fitText(text: string, columns: number): string {
-  return countColumns(text) <= Math.max(0, columns) ? text : `${beginning(text, columns - 1)}…`;
+  if (countColumns(text) <= columns) return text;
+  const kept = beginning(text, columns - 1).trimEnd();
+  return kept && `${kept}…`;
 }
 
 /** Breaks a text at spaces if it can. The last line ends with "…" if there is more. */
