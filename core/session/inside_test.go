@@ -187,3 +187,18 @@ func TestAnInspectedRunKeepsItsHash(t *testing.T) {
 		}
 	}
 }
+
+func TestInsideHasNoWaitingCallbackForAPutThatABugHasAnswered(t *testing.T) {
+	v := &viewer{t: t, s: New("test")}
+	cfg := sim.DefaultConfig()
+	cfg.Bugs = []sessionpb.Bug{sessionpb.Bug_BUG_ANSWER_BEFORE_COMMIT}
+	v.must(reset(&sessionpb.Reset{Run: &sessionpb.Run{Config: cfg}}))
+	leader := v.elect()
+	v.must(stepTo(v.status.GetNowMicros() + 500_000))
+	v.must(put(leader, "city", "Kyoto"))
+	v.stepTo("the response", func(e *sessionpb.Event) bool { return e.GetOperationEnded() != nil })
+	called, waiting := v.itemsNow(leader, insidepb.InsideKind_INSIDE_KIND_CALLED), v.itemsNow(leader, insidepb.InsideKind_INSIDE_KIND_PROPOSAL)
+	if len(called) != 1 || len(waiting) > 0 {
+		t.Fatalf("called back: %v, waiting: %v", called, waiting)
+	}
+}
