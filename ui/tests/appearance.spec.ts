@@ -363,6 +363,7 @@ test("the docs' screenshot can be taken from the page", async ({ playground, pag
 
 test("the docs' picture of a lesson can be taken from the page", async ({ page }) => {
   await page.goto("./#learn/03-network-splits/2");
+  await expect(page.getByRole("img", { name: /^Network partition/ })).toBeVisible();
   await expect(page.getByRole("heading", { name: "What will S1 do with the write?" })).toBeVisible();
   await settle(page);
   await keepPicture(page, "lesson");

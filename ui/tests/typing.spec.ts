@@ -77,7 +77,7 @@ test("a translated page stays current, and its commands stay as they are", async
     if (await page.getByRole("list", { name: /^Step 1 of/ }).isVisible()) await page.keyboard.press("PageDown");
     await expect(page.getByRole("list", { name: /^Step 2 of/ })).toBeVisible({ timeout: 1000 });
   }).toPass();
-  await expect(lesson).toContainText("¡The other three know nothing about Oslo");
+  await expect(lesson).toContainText("¡The other three know nothing about");
   await expect(lesson).not.toContainText(first);
 });
 

@@ -32,7 +32,7 @@ test("a click on a command shows its path, and the quorum view what a loss would
   await playground.button("Play").click();
   await playground.ask("put city Kyoto", "ok");
   await playground.pause();
-  await playground.button("put city Kyoto").click();
+  await playground.client("You, put city Kyoto").click();
   const path = page.getByRole("region", { name: /^Why did this take \d+ ms\?$/ }).getByRole("list").getByRole("button");
   await expect(path.first()).toContainText(`Client sends ${leader}: put city Kyoto.`);
   await expect(path.filter({ hasText: "is committed" })).toHaveCount(1);

@@ -125,7 +125,7 @@
     if (element) ({ clientWidth, clientHeight } = element);
   });
   $effect(() => canvasTheme.watch());
-  const sizeAt = (zoom: number) => [(clientWidth || 852) / zoom, (clientHeight || 606) / zoom] as const;
+  const sizeAt = (zoom: number) => [Math.max(100, clientWidth || 852) / zoom, Math.max(100, clientHeight || 606) / zoom] as const;
   const [roomWidth, roomHeight] = $derived(sizeAt(canvasTheme.zoom));
   const small = $derived(roomWidth < 700 || roomHeight < 420);
 
@@ -159,7 +159,7 @@
 
   const partition = $derived(findSides(changedLinks(config?.links ?? []), storeIds));
   const voterSets = $derived(findVoterSets(cluster, regionId, partition?.sides ?? []));
-  const top = $derived(8 + voterSets.length * (voterRowHeight + 1));
+  const top = $derived((small ? 8 : 14) + voterSets.length * (voterRowHeight + 1));
   // A smaller drawing is better than stores on top of each other.
   const { zoom, layout } = $derived.by(() => {
     const sides = partition?.sides.map((side) => side.map((store) => storeIds.indexOf(store)));

@@ -5,6 +5,7 @@ import { layoutStage } from "./stageLayout";
 
 test.each([
   [852, 690],
+  [852, 500],
   [1050, 620],
   [390, 390],
 ])("on %i×%i, the client's line reaches each of five stores without crossing another", (width, height) => {

@@ -4,7 +4,7 @@ import { linkCentreCurve, subcurve } from "./linkAppearance";
 import type { Layout, StorePlacement } from "./stageLayout";
 
 /** How far a line may bend, as parts of its length; the straightest first. */
-const bends = [0, 0.08, -0.08, 0.16, -0.16, 0.26, -0.26];
+const bends = [0, 0.08, -0.08, 0.16, -0.16, 0.26, -0.26, 0.36, -0.36];
 const samples = Array.from({ length: 50 }, (_, i) => (i + 1) / 50);
 
 /** Of several curves from the client's edge, the one that crosses the fewest stores and their texts. null if there is no such store. */
@@ -21,10 +21,14 @@ export function clientCurve(
     return { x: values.x + values.width * 0.1, y, width: values.width * 0.8, height: values.y + (hasValues ? values.height : 0) - y };
   };
   const all = [...placements.values()];
-  const obstacles = [...all.filter((p) => p !== to).map((p) => p.circle), ...all.map(textOf)];
+  const texts = all.map(textOf);
   const isIn = (box: Box, point: Point): boolean => overlaps(box, { ...point, width: 0, height: 0 }, 3);
   const right = Math.max(client.x + client.width, ...all.map((p) => p.block.x + p.block.width));
   const top = Math.min(...all.map((p) => p.block.y));
+  const costAt = (point: Point): number => {
+    if (all.some((p) => p !== to && Math.hypot(p.x - point.x, p.y - point.y) < p.circle.width / 2 + 3)) return 5;
+    return point.x < 0 || point.x > right || point.y < top || texts.some((box) => isIn(box, point)) ? 1 : 0;
+  };
 
   const starts: Point[] = client.beside
     ? [{ x: client.x + client.width, y: client.y + 22 }]
@@ -39,7 +43,7 @@ export function clientCurve(
       // From below, it ends before the text under the circle.
       const end = client.beside ? -1 : samples.findIndex((t) => isIn(textOf(to), pointOnCurve(whole, t)));
       const points = (end < 0 ? samples : samples.slice(0, end)).map((t) => pointOnCurve(whole, t));
-      const crossed = points.filter((p) => p.x < 0 || p.x > right || p.y < top || obstacles.some((box) => isIn(box, p))).length;
+      const crossed = points.reduce((sum, point) => sum + costAt(point), 0);
       return { curve: end < 0 ? whole : subcurve(whole, 0, Math.max(1, end) / samples.length), cost: crossed + 8 * Math.abs(bend) };
     }),
   );
