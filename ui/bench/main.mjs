@@ -74,7 +74,10 @@ async function measurePage(browser, url) {
 }
 
 async function measureLogs(browser, url) {
-  const { droppedPercent, workMillisP95 } = await playback(browser, url, 1, "Logs");
+  // One percent is only six frames, so single runs vary widely.
+  const runs = [];
+  for (let i = 0; i < rounds; i++) runs.push(await playback(browser, url, 1, "Logs"));
+  const [droppedPercent, workMillisP95] = [median(runs.map((r) => r.droppedPercent)), median(runs.map((r) => r.workMillisP95))];
   printRow("logs open: playback, dropped frames (%)", droppedPercent.toFixed(1), "under 1", droppedPercent < 1);
   printRow("logs open: playback, main-thread work per frame, p95 (ms)", workMillisP95.toFixed(1), "8", workMillisP95 <= 8);
   const longRun = await playLongRun(browser, url);

@@ -61,7 +61,7 @@
     <WhyLink about={{ kind: "store", id: store.id }} />
   </h2>
   {#if sharedSelection.opened !== store.id}
-    <p><button class="btn" type="button" title="The loop of this store (I)" onclick={() => (sharedSelection.opened = store.id)}>Look inside</button></p>
+    <p class="open"><button class="btn" type="button" title="The loop of this store (I)" onclick={() => (sharedSelection.opened = store.id)}>Look inside</button></p>
   {/if}
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store)}</p>
@@ -244,6 +244,10 @@
 <style>
   p {
     margin: 0.3rem 0 0;
+  }
+
+  .open {
+    margin-bottom: 0.5rem;
   }
 
   code {

@@ -311,10 +311,12 @@
     white-space: nowrap;
   }
 
-  /* Nothing that changes in the table makes the browser lay out the page. */
+  /* Nothing that changes in the table makes the browser lay out the page. It is a layer of its own, so that its cells are not
+     sorted into layers again whenever a message moves. */
   .frame {
     height: calc((var(--body-height) + 19) * var(--px));
     contain: strict;
+    will-change: opacity;
   }
 
   table {
