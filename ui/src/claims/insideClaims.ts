@@ -11,7 +11,7 @@ import { latestRound } from "../model/inside/round";
 import { rowText } from "../model/inside/rows";
 import { applyEvent, clusterFromKeyframe } from "../model/reducer/clusterReducer";
 import { findEntry, findPeer } from "../model/regions";
-import type { Cluster, Store } from "../model/state";
+import type { Cluster, Operation, Store } from "../model/state";
 import { EntryType, HoldReason, Role, type Event } from "../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../pb/sessionpb/v1/fault_pb";
 import type { Situation } from "./situation";
@@ -166,7 +166,10 @@ function compareCallbacks({ event, cluster, store, loop, isOwn, same }: Moment, 
       same("only a leader's callbacks wait for an entry or a read", peer?.role, Role.LEADER);
   }
   const isComplete = loop.waiting.more === 0 && loop.queued.items.length === 0;
-  const open = cluster.operations.filter((o) => received.has(o.id) && !o.response);
+  // A transfer of leadership has events of its own before Propose has put its callback anywhere.
+  const isInPropose = (o: Operation): boolean =>
+    event.body.case === "operationStarted" && o === cluster.operations.at(-1) && o.request.admin?.request.case === "transferLeader";
+  const open = cluster.operations.filter((o) => received.has(o.id) && !o.response && !isInPropose(o));
   const waitingIds = loop.waiting.items.map((c) => c.operationId);
   // While callbacks are being called, the store has already let go of all of them.
   if (isComplete && store.writes.length > 0 && open.length > 0)
