@@ -34,7 +34,7 @@ test.describe("the first visit", () => {
     await page.keyboard.press("Enter");
     await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
     await page.keyboard.press("2");
-    await expect(card(page).getByRole("status")).toContainText(/Your answer is wrong\.\s+It was S3\..*The right answer is: S3/s);
+    await expect(card(page).getByRole("status")).toContainText(/Your answer is wrong\.\s+Another store.s ring was full first\..*The right answer is: S3/s);
     await page.getByRole("button", { name: "Skip" }).press("Enter");
     await expect(page.getByRole("button", { name: "Pause" })).toBeVisible();
     await page.reload();

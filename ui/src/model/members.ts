@@ -33,23 +33,6 @@ export function memberOn(region: Region, storeId: number): Member | undefined {
   return region.members.find((m) => m.storeId === storeId);
 }
 
-/** The half of a joint configuration to which a member belongs. */
-export type ConfigHalf = "old" | "new" | "both" | "none";
-
-export function configHalf(role: PeerRole): ConfigHalf {
-  switch (role) {
-    case PeerRole.VOTER:
-      return "both";
-    case PeerRole.INCOMING_VOTER:
-      return "new";
-    case PeerRole.DEMOTING_VOTER:
-    case PeerRole.LEAVING_VOTER:
-      return "old";
-    default:
-      return "none";
-  }
-}
-
 export function quorum(count: number): number {
   return Math.floor(count / 2) + 1;
 }

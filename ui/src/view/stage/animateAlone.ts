@@ -18,14 +18,6 @@ export function animateAlone(element: Element, keyframes: readonly Keyframe[], d
   return animation;
 }
 
-/** An attachment that animates each new element. Without an end, the animation would occupy the page after the element is gone. */
-export function appear(keyframes: readonly Keyframe[], durationMillis: number): (element: Element) => () => void {
-  return (element) => {
-    const animation = animateAlone(element, keyframes, durationMillis);
-    return () => animation?.cancel();
-  };
-}
-
 const slideMillis = 450;
 
 /** Returns an attachment for each position of an element. While isMoving, the element slides there from the position before. */
