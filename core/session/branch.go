@@ -24,6 +24,7 @@ type branch struct {
 	// version is the one that began the run. If it is not this one, the positions of its actions may not fit exactly.
 	version string
 	config  *sessionpb.Config
+	// actions are only appended to, or replaced by a clipped part, because copies of the run share them.
 	actions []*sessionpb.Action
 	// positions are in order. The first is at step 0, just after the run started.
 	positions []position
@@ -70,7 +71,7 @@ func (s *Session) act(id uint64, given *sessionpb.Action) error {
 	if past {
 		w.branch = s.fork(forkSeq)
 	}
-	w.branch.actions = append(w.branch.actions[:w.action:w.action], a)
+	w.branch.actions = append(w.branch.actions, a)
 	w.action++
 	s.frame.ActionSeqs = append(s.frame.ActionSeqs, forkSeq)
 	s.branchesChanged = true
@@ -132,12 +133,12 @@ func (s *Session) setBranches(list *sessionpb.BranchList) error {
 	}
 	branches := make([]*branch, len(given))
 	for i, b := range given {
-		run := b.GetRun()
-		if err := sim.ValidateRun(run); err != nil {
-			return err
+		run, err := completeRun(b, branches[:i])
+		if err == nil {
+			err = sim.ValidateRun(run)
 		}
-		if int(b.GetId()) != i+1 || int(b.GetParentId()) > i || i > 0 && b.GetParentId() == 0 {
-			return fmt.Errorf("branch %d of the list is damaged", i+1)
+		if err != nil {
+			return err
 		}
 		branches[i] = &branch{
 			id: b.GetId(), parent: b.GetParentId(), forkSeq: b.GetForkSeq(), forkMicros: b.GetForkMicros(),
@@ -157,6 +158,7 @@ func (s *Session) setBranches(list *sessionpb.BranchList) error {
 	}
 	to.positions, to.headSeq = w.branch.positions, max(to.headSeq, w.Seq())
 	s.branches, w.branch, s.watches, s.play, s.playNothing = branches, to, watches, nil, false
+	s.markListed()
 	return nil
 }
 

@@ -108,19 +108,3 @@ func (s *Session) status() *sessionpb.Status {
 	}
 	return status
 }
-
-func (s *Session) branchList() *sessionpb.BranchList {
-	list := &sessionpb.BranchList{BranchId: s.world.branch.id}
-	for _, b := range s.branches {
-		list.Branches = append(list.Branches, &sessionpb.Branch{
-			Id: b.id, ParentId: b.parent, ForkSeq: b.forkSeq, ForkMicros: b.forkMicros, Actions: uint32(len(b.actions)),
-			HeadSeq: b.headSeq, Run: &sessionpb.Run{Version: b.version, Config: b.config, Actions: b.actions},
-		})
-	}
-	if s.watches != nil {
-		for _, w := range s.watches.list {
-			list.Watches = append(list.Watches, w.Watch)
-		}
-	}
-	return list
-}

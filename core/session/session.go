@@ -22,6 +22,7 @@ package session
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -67,6 +68,8 @@ type Session struct {
 
 	frame           *sessionpb.Frame
 	branchesChanged bool
+	// listed is the previous list of branches, by ID, from 1.
+	listed []listedRun
 }
 
 // job is a command that can take several requests.
@@ -106,7 +109,7 @@ func (s *Session) Handle(req *sessionpb.Request, more func() bool) *sessionpb.Fr
 	s.frame.Status = s.status()
 	if s.branchesChanged {
 		s.branchesChanged = false
-		s.frame.BranchList = s.branchList()
+		s.showBranches(req.GetOmitKnownActions())
 	}
 	return s.frame
 }
@@ -143,6 +146,7 @@ func (s *Session) work(more func() bool) {
 
 // forgetWork is for when the memory was taken back to a moment at which the session was working on something.
 func (s *Session) forgetWork() {
+	s.listed = nil
 	if j, isSeek := s.job.(*seekJob); !isSeek || j.installed {
 		s.job, s.commands = nil, nil
 	}
@@ -274,7 +278,7 @@ func (s *Session) reset(id uint64, r *sessionpb.Reset) error {
 // Run returns the current branch as a share link holds it: with all actions, and the current position.
 func (s *Session) Run() *sessionpb.Run {
 	return &sessionpb.Run{
-		Version: s.world.branch.version, Config: s.world.branch.config, Actions: s.world.branch.actions,
+		Version: s.world.branch.version, Config: s.world.branch.config, Actions: slices.Clip(s.world.branch.actions),
 		Steps: s.world.Steps(), NowMicros: s.world.Now(), ActionsDone: uint32(s.world.action),
 	}
 }

@@ -461,9 +461,11 @@ type Request struct {
 	// How long the source may spend on this request.
 	BudgetMicros int64 `protobuf:"varint,3,opt,name=budget_micros,json=budgetMicros,proto3" json:"budget_micros,omitempty"`
 	// Live clusters only: opens the session, in the first request.
-	Attach        *Attach `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Attach *Attach `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`
+	// Simulations only: a list of branches in the response leaves out the actions that the viewer has; see Branch.
+	OmitKnownActions bool `protobuf:"varint,5,opt,name=omit_known_actions,json=omitKnownActions,proto3" json:"omit_known_actions,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Request) String() string {
@@ -508,6 +510,13 @@ func (x *Request) GetAttach() *Attach {
 		return x.Attach
 	}
 	return nil
+}
+
+func (x *Request) GetOmitKnownActions() bool {
+	if x != nil {
+		return x.OmitKnownActions
+	}
+	return false
 }
 
 // Attach opens a session with a live cluster.
@@ -3281,10 +3290,15 @@ type Branch struct {
 	ForkMicros int64  `protobuf:"varint,4,opt,name=fork_micros,json=forkMicros,proto3" json:"fork_micros,omitempty"`
 	Actions    uint32 `protobuf:"varint,5,opt,name=actions,proto3" json:"actions,omitempty"`
 	HeadSeq    uint64 `protobuf:"varint,6,opt,name=head_seq,json=headSeq,proto3" json:"head_seq,omitempty"`
-	// The run without a position.
-	Run           *Run `protobuf:"bytes,7,opt,name=run,proto3" json:"run,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The run without a position. With Request.omit_known_actions, it is not set if it is the same as in the previous list: the last
+	// one that the source has sent, or has accepted with set_branches.
+	Run *Run `protobuf:"bytes,7,opt,name=run,proto3" json:"run,omitempty"`
+	// With Request.omit_known_actions, `run` lacks its first actions: so many of the same branch in the previous list, or so many of
+	// its parent in this list. At most one of them is set. set_branches may use the second.
+	ActionsKnown    uint32 `protobuf:"varint,8,opt,name=actions_known,json=actionsKnown,proto3" json:"actions_known,omitempty"`
+	ActionsOfParent uint32 `protobuf:"varint,9,opt,name=actions_of_parent,json=actionsOfParent,proto3" json:"actions_of_parent,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Branch) String() string {
@@ -3352,6 +3366,20 @@ func (x *Branch) GetRun() *Run {
 	return nil
 }
 
+func (x *Branch) GetActionsKnown() uint32 {
+	if x != nil {
+		return x.ActionsKnown
+	}
+	return 0
+}
+
+func (x *Branch) GetActionsOfParent() uint32 {
+	if x != nil {
+		return x.ActionsOfParent
+	}
+	return 0
+}
+
 type BranchList struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Branches []*Branch              `protobuf:"bytes,1,rep,name=branches,proto3" json:"branches,omitempty"`
@@ -3404,12 +3432,13 @@ var File_sessionpb_v1_session_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\n" +
-	"\x1asessionpb/v1/session.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xb6\x01\n" +
+	"\x1asessionpb/v1/session.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xe4\x01\n" +
 	"\aRequest\x121\n" +
 	"\bcommands\x18\x01 \x03(\v2\x15.sessionpb.v1.CommandR\bcommands\x12%\n" +
 	"\x0eelapsed_micros\x18\x02 \x01(\x03R\relapsedMicros\x12#\n" +
 	"\rbudget_micros\x18\x03 \x01(\x03R\fbudgetMicros\x12,\n" +
-	"\x06attach\x18\x04 \x01(\v2\x14.sessionpb.v1.AttachR\x06attach\"\x87\x01\n" +
+	"\x06attach\x18\x04 \x01(\v2\x14.sessionpb.v1.AttachR\x06attach\x12,\n" +
+	"\x12omit_known_actions\x18\x05 \x01(\bR\x10omitKnownActions\"\x87\x01\n" +
 	"\x06Attach\x12)\n" +
 	"\x10protocol_version\x18\x01 \x01(\rR\x0fprotocolVersion\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12<\n" +
@@ -3678,7 +3707,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x04Work\x12 \n" +
 	"\vdescription\x18\x01 \x01(\tR\vdescription\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\x04R\x05total\"\xcb\x01\n" +
+	"\x05total\x18\x03 \x01(\x04R\x05total\"\x9c\x02\n" +
 	"\x06Branch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x1b\n" +
 	"\tparent_id\x18\x02 \x01(\rR\bparentId\x12\x19\n" +
@@ -3687,7 +3716,9 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"forkMicros\x12\x18\n" +
 	"\aactions\x18\x05 \x01(\rR\aactions\x12\x19\n" +
 	"\bhead_seq\x18\x06 \x01(\x04R\aheadSeq\x12#\n" +
-	"\x03run\x18\a \x01(\v2\x11.sessionpb.v1.RunR\x03run\"\x8a\x01\n" +
+	"\x03run\x18\a \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12#\n" +
+	"\ractions_known\x18\b \x01(\rR\factionsKnown\x12*\n" +
+	"\x11actions_of_parent\x18\t \x01(\rR\x0factionsOfParent\"\x8a\x01\n" +
 	"\n" +
 	"BranchList\x120\n" +
 	"\bbranches\x18\x01 \x03(\v2\x14.sessionpb.v1.BranchR\bbranches\x12\x1b\n" +

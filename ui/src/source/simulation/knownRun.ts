@@ -1,12 +1,14 @@
 /** What the page knows of a simulated run: the events of all branches, and where actions were carried out. */
-import { create, equals } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
+import { firstIndexWhere } from "../../model/binarySearch";
 import type { CheckResults } from "../../model/history/violations";
 import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state";
-import { ActionSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, BranchSchema, StatusSchema, type Branch, type BranchList, type Frame, type Status } from "../../pb/sessionpb/v1/session_pb";
 import type { EncodedEvents } from "../events/encodedEvents";
 import { EventLog } from "../events/eventLog";
+import { sharedActions } from "./branchLists";
 
 /** A snapshot of the core's memory; see snapshots.ts. */
 export interface SnapshotMark {
@@ -119,7 +121,7 @@ export class KnownRun {
     if (keyframe && !branch.log.has(Number(keyframe.seq))) branch.log = new EventLog(clusterFromKeyframe(keyframe));
     const done = status ? status.actions - status.actionsAhead : 0;
     const known = branch.actionSeqs;
-    branch.actionSeqs = [...known.slice(0, done - actionSeqs.length), ...actionSeqs.map(Number), ...known.slice(done)];
+    if (actionSeqs.length > 0) branch.actionSeqs = known.slice(0, done - actionSeqs.length).concat(actionSeqs.map(Number), known.slice(done));
     return branch.log.add(events);
   }
 
@@ -142,7 +144,7 @@ export class KnownRun {
     branch.headSeq = Number(status.headSeq);
     // If the future was discarded, the branch ends earlier than before.
     branch.log.truncate(branch.headSeq);
-    branch.actionSeqs = branch.actionSeqs.slice(0, status.actions);
+    if (branch.actionSeqs.length > status.actions) branch.actionSeqs = branch.actionSeqs.slice(0, status.actions);
     branch.snapshots = branch.snapshots.filter((s) => s.seq <= branch.headSeq);
   }
 
@@ -159,9 +161,7 @@ export class KnownRun {
       // One at the fork itself may already contain the other branch's next action.
       branch.snapshots = parent.snapshots.filter((s) => s.seq < forkSeq);
       branch.log = parent.log.fork(forkSeq);
-      const [own, others] = [listed?.run?.actions ?? [], this.run(parent.id)?.actions ?? []];
-      const shared = own.findIndex((action, i) => !others[i] || !equals(ActionSchema, action, others[i]));
-      branch.actionSeqs = parent.actionSeqs.slice(0, shared < 0 ? own.length : shared);
+      branch.actionSeqs = parent.actionSeqs.slice(0, sharedActions(listed?.run?.actions ?? [], this.run(parent.id)?.actions ?? []));
     }
     this.#branches.set(id, branch);
     return branch;
@@ -191,7 +191,7 @@ export class KnownRun {
       steps: log.eventsBetween(seq - 1, seq)[0]?.step,
       branchId: id,
       actions,
-      actionsAhead: actions - actionSeqs.filter((before) => before < seq).length,
+      actionsAhead: actions - firstIndexWhere(actionSeqs, (before) => before >= seq),
       messagesInFlight: messages.length,
     });
   }

@@ -181,13 +181,11 @@ export class Simulation implements Source {
   /** Shows a stored run where it was, before the core has repeated it. Resolves with false if that is not possible. */
   async resume(stored: StoredRun, hello?: Hello): Promise<boolean> {
     const { TimeTravel } = await import("./timeTravel");
+    if (!stored.run.branch(stored.shown.branchId)?.log.has(stored.shown.seq)) return false;
     this.#travel?.stop();
     this.#travel = new TimeTravel(this.#viewer);
     this.#firstFrames = [];
-    if (!this.#travel.resume(stored, hello)) {
-      this.#travel = null;
-      return false;
-    }
+    this.#travel.resume(stored, hello);
     this.#status = this.#travel.status;
     this.#branches = this.#travel.branches;
     this.#stays = true;
@@ -416,7 +414,9 @@ export class Simulation implements Source {
     this.#lastRequestMillis = now;
     this.#sent = commands;
     const elapsedMicros = BigInt(Math.round(elapsedMillis * 1000));
-    const bytes = toBinary(RequestSchema, create(RequestSchema, { commands, elapsedMicros, budgetMicros }));
+    // TimeTravel completes the lists.
+    const omitKnownActions = this.#travel !== null;
+    const bytes = toBinary(RequestSchema, create(RequestSchema, { commands, elapsedMicros, budgetMicros, omitKnownActions }));
     this.#requestPending = true;
     this.#startWatchdog(responseMillisMax);
     this.#post({ kind: "request", bytes, snapshot });

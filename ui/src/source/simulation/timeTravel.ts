@@ -23,6 +23,7 @@ import {
 } from "../../pb/sessionpb/v1/session_pb";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { splitFrame, type EncodedEvents } from "../events/encodedEvents";
+import { BranchLists } from "./branchLists";
 import { KnownRun, type KnownBranch, type StoredRun } from "./knownRun";
 import type { CommandInit, KnownEvents, Viewer } from "../source";
 import { Summarizer } from "../events/summarizer";
@@ -66,6 +67,7 @@ export interface Way {
 export class TimeTravel {
   readonly #viewer: Viewer;
   readonly #summarizer = new Summarizer(() => (this.#state = this.#viewer.update({})));
+  readonly #lists = new BranchLists();
   #run = new KnownRun();
   #state = noSessionState;
   /** Where the core is; null if it does not know the run. */
@@ -93,9 +95,8 @@ export class TimeTravel {
   }
 
   /** Shows a run where it was. The core is not there yet. hello: for a viewer that has none. */
-  resume({ run, shown, checkResults }: StoredRun, hello?: Hello): boolean {
-    const branch = run.branch(shown.branchId);
-    if (!branch?.log.has(shown.seq)) return false;
+  resume({ run, shown, checkResults }: StoredRun, hello?: Hello): void {
+    const branch = run.branch(shown.branchId)!;
     this.#run = run;
     this.#snapshotId = Math.max(0, ...run.snapshots.map((s) => s.id));
     const cluster = branch.log.clusterAt(shown.seq);
@@ -106,7 +107,6 @@ export class TimeTravel {
     this.#state = this.#viewer.update({ checkResults });
     this.#target = this.#shownTarget();
     this.#fill();
-    return true;
   }
 
   /** What is still going on in the background no longer changes what the viewer shows. */
@@ -142,6 +142,7 @@ export class TimeTravel {
   /** Adds a frame that the viewer has received, with the state that it led to. */
   record(bytes: Uint8Array, reset: boolean, state: SessionState): void {
     const { frame, events } = splitFrame(bytes);
+    this.#lists.complete(frame);
     this.#add(frame, events, reset);
     this.#state = state;
     this.#summarize();
@@ -154,6 +155,7 @@ export class TimeTravel {
    */
   receive(bytes: Uint8Array, reset: boolean, isAwaited: boolean, goOn: () => void): Frame {
     const { frame, events } = splitFrame(bytes);
+    this.#lists.complete(frame);
     const target = this.#target;
     const isBeginning = begins(events, frame, reset);
     if (!target || isBeginning) {
@@ -257,6 +259,7 @@ export class TimeTravel {
     if (!core || target.snapshot > 0) commands.push({ case: "setBranches", value: this.#run.branchList(branchId) });
     commands.push({ case: "seek", value: seek });
     const all = commands.map((command) => create(CommandSchema, { id: nextId(), command }));
+    for (const { id, command } of all) if (command.case === "setBranches") command.value = this.#lists.offer(id, command.value);
     // A seek that ends the future is the user's command itself.
     if (target.commandId > 0n) all[all.length - 1].id = target.commandId;
     target.commandId = all[all.length - 1].id;

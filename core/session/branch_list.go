@@ -1,0 +1,96 @@
+package session
+
+import (
+	"fmt"
+	"slices"
+
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+)
+
+// listedRun is the run of a branch as the viewer has it from the previous list.
+type listedRun struct {
+	config  *sessionpb.Config
+	actions []*sessionpb.Action
+}
+
+func (s *Session) branchList() *sessionpb.BranchList {
+	list := &sessionpb.BranchList{BranchId: s.world.branch.id}
+	for _, b := range s.branches {
+		list.Branches = append(list.Branches, &sessionpb.Branch{
+			Id: b.id, ParentId: b.parent, ForkSeq: b.forkSeq, ForkMicros: b.forkMicros, Actions: uint32(len(b.actions)),
+			HeadSeq: b.headSeq, Run: &sessionpb.Run{Version: b.version, Config: b.config, Actions: slices.Clip(b.actions)},
+		})
+	}
+	if s.watches != nil {
+		for _, w := range s.watches.list {
+			list.Watches = append(list.Watches, w.Watch)
+		}
+	}
+	return list
+}
+
+// showBranches sends the list of branches. With omitKnown, it leaves out the actions that the viewer has.
+func (s *Session) showBranches(omitKnown bool) {
+	s.frame.BranchList = s.branchList()
+	if omitKnown {
+		for _, b := range s.frame.BranchList.GetBranches() {
+			s.omitKnown(b)
+		}
+	}
+	s.markListed()
+}
+
+// markListed records that the viewer has the branches as they are now.
+func (s *Session) markListed() {
+	s.listed = s.listed[:0]
+	for _, b := range s.branches {
+		s.listed = append(s.listed, listedRun{config: b.config, actions: b.actions})
+	}
+}
+
+func (s *Session) omitKnown(b *sessionpb.Branch) {
+	run := b.GetRun()
+	// Every run has a configuration of its own, so the same pointer means the same run.
+	switch at := int(b.GetId()) - 1; {
+	case at < len(s.listed) && s.listed[at].config == run.GetConfig():
+		before := s.listed[at].actions
+		known := sharedActions(before, run.GetActions())
+		if known == len(before) && known == len(run.GetActions()) {
+			b.Run = nil
+			return
+		}
+		b.ActionsKnown = uint32(known)
+	case b.GetParentId() > 0:
+		b.ActionsOfParent = uint32(sharedActions(s.branches[b.GetParentId()-1].actions, run.GetActions()))
+	}
+	run.Actions = run.GetActions()[b.GetActionsKnown()+b.GetActionsOfParent():]
+}
+
+// sharedActions returns how many actions two lists have in common at their start. Lists only share an action together with
+// all before it, so the search begins at the end.
+func sharedActions(a, b []*sessionpb.Action) int {
+	n := min(len(a), len(b))
+	for n > 0 && a[n-1] != b[n-1] {
+		n--
+	}
+	return n
+}
+
+// completeRun returns the run of a branch in a viewer's list, with the actions that it takes from its parent. earlier are
+// the branches before it in the list.
+func completeRun(b *sessionpb.Branch, earlier []*branch) (*sessionpb.Run, error) {
+	var ofParent []*sessionpb.Action
+	parent := int(b.GetParentId())
+	if parent > 0 && parent <= len(earlier) {
+		ofParent = earlier[parent-1].actions
+	}
+	if int(b.GetId()) != len(earlier)+1 || parent > len(earlier) || len(earlier) > 0 && parent == 0 ||
+		b.GetActionsKnown() > 0 || uint64(b.GetActionsOfParent()) > uint64(len(ofParent)) {
+		return nil, fmt.Errorf("branch %d of the list is damaged", len(earlier)+1)
+	}
+	run := b.GetRun()
+	return &sessionpb.Run{
+		Version: run.GetVersion(), Config: run.GetConfig(), Actions: slices.Concat(ofParent[:b.GetActionsOfParent()], run.GetActions()),
+		Steps: run.GetSteps(), NowMicros: run.GetNowMicros(), ActionsDone: run.GetActionsDone(), ByTime: run.GetByTime(),
+	}, nil
+}
