@@ -153,22 +153,26 @@ $(raftplay): $(go_files) go.mod go.sum $(site) $(commit)
 	$(build_raftplay) -o $@ ./server/raftplay
 	@touch $@
 
-$(wasm): $(core_files) $(wildcard wasm/*.go wasm/exportglobals/*.go) go.mod go.sum
-	@.ci/need go
-	@mkdir -p $(@D)
-	@rm -f $@ # Go would leave it as it is if it already had the right content, and the exports would be added twice
-	.ci/wasm $(go_build) -o $@ ./wasm
-	go run ./wasm/exportglobals $@
+# Builds the program in the folder $(1) for browsers. Go would keep a file that it has built from the same source, and it would be
+# finished twice.
+define build_wasm
+@.ci/need go
+@mkdir -p $(@D)
+@rm -f $@
+.ci/wasm $(go_build) -o $@ $(1)
+go run ./wasm/finish $@
+endef
 
-$(tools): $(core_files) $(wildcard wasm/tools/*.go) go.mod go.sum
-	@.ci/need go
-	@mkdir -p $(@D)
-	.ci/wasm $(go_build) -o $@ ./wasm/tools
+$(wasm) $(tools) $(store): $(core_files) $(wildcard wasm/finish/*.go) .ci/wasm go.mod go.sum
 
-$(store): $(core_files) $(store_files) go.mod go.sum
-	@.ci/need go
-	@mkdir -p $(@D)
-	.ci/wasm $(go_build) -o $@ ./wasm/store
+$(wasm): $(wildcard wasm/*.go)
+	$(call build_wasm,./wasm)
+
+$(tools): $(wildcard wasm/tools/*.go)
+	$(call build_wasm,./wasm/tools)
+
+$(store): $(store_files)
+	$(call build_wasm,./wasm/store)
 
 # wasm_exec.js must match the compiler's version, so it is copied from there.
 $(wasm_js): $(wasm)

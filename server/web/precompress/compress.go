@@ -19,15 +19,15 @@ import (
 	"github.com/andybalholm/brotli"
 )
 
-// encodings use the highest compression level, because files are compressed once but sent often. For files that are loaded on demand,
-// brotli's is not worth its time: twenty times as long for a tenth of the size.
+// encodings use the highest compression level, because files are compressed once but sent often. For large files that are loaded on
+// demand, brotli's is not worth its time: twenty times as long for a tenth of the size.
 var encodings = []struct {
 	suffix string
-	writer func(w io.Writer, later bool) (io.WriteCloser, error)
+	writer func(w io.Writer, quick bool) (io.WriteCloser, error)
 }{
-	{".br", func(w io.Writer, later bool) (io.WriteCloser, error) {
+	{".br", func(w io.Writer, quick bool) (io.WriteCloser, error) {
 		quality := brotli.BestCompression
-		if later {
+		if quick {
 			quality = 9
 		}
 		return brotli.NewWriterOptions(w, brotli.WriterOptions{Quality: quality, LGWin: 24}), nil
@@ -91,12 +91,13 @@ func compressOne(file, kept string, encoding int, later bool) error {
 	sum := sha256.Sum256(body)
 	suffix := encodings[encoding].suffix
 	keptFile := filepath.Join(kept, hex.EncodeToString(sum[:])+suffix)
-	if later {
+	quick := later && len(body) >= largeBytes
+	if quick {
 		keptFile += "-later"
 	}
 	small, err := readCached(keptFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		if small, err = compress(body, encoding, later); err == nil {
+		if small, err = compress(body, encoding, quick); err == nil {
 			err = writeWhole(keptFile, small)
 		}
 	}
@@ -116,14 +117,14 @@ const largeBytes = 1 << 20
 const brotliInNode = `const { constants: c, createBrotliCompress } = require("zlib");
 process.stdin.pipe(createBrotliCompress({ params: { [c.BROTLI_PARAM_QUALITY]: 11, [c.BROTLI_PARAM_LGWIN]: 24 } })).pipe(process.stdout);`
 
-func compress(body []byte, encoding int, later bool) ([]byte, error) {
-	if encodings[encoding].suffix == ".br" && !later && len(body) >= largeBytes {
+func compress(body []byte, encoding int, quick bool) ([]byte, error) {
+	if encodings[encoding].suffix == ".br" && !quick && len(body) >= largeBytes {
 		command := exec.Command("node", "-e", brotliInNode)
 		command.Stdin = bytes.NewReader(body)
 		return command.Output()
 	}
 	var out bytes.Buffer
-	w, err := encodings[encoding].writer(&out, later)
+	w, err := encodings[encoding].writer(&out, quick)
 	if err != nil {
 		return nil, err
 	}

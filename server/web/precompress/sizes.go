@@ -10,11 +10,14 @@ import (
 	"strings"
 )
 
-// The budget of the first load, in bytes as sent with brotli. The goals of 2,000,000 and 1,750,000 bytes are exceeded by now
-// (docs/benchmarks.md). The budget keeps the page from growing further.
+// The budgets, in bytes as sent with brotli.
 const (
-	loadBytesMax = 2_030_000
-	wasmBytesMax = 1_870_000
+	// visitBytesMax is all that a browser may receive on a first visit until the core runs.
+	visitBytesMax = 2_000_000
+	// openingBytes is set aside for what the page asks for meanwhile: the first lesson, and the scripts that show it.
+	openingBytes = 105_000
+	loadBytesMax = visitBytesMax - openingBytes
+	wasmBytesMax = 1_720_000
 )
 
 // size holds the sizes of one file: uncompressed and compressed.
@@ -65,10 +68,11 @@ func sizeOr(file string, otherwise int64) int64 {
 }
 
 // isLater reports whether the page loads a file on demand. The first load consists of index.html, the files that it names, which
-// include all imports of the entry script, and the simulation's worker.
+// include all imports of the entry script, and the simulation with its worker.
 func isLater(name string, page []byte) bool {
 	base := filepath.Base(name)
-	return name != "index.html" && !strings.HasPrefix(base, "worker-") && !bytes.Contains(page, []byte(base))
+	simulation := strings.HasPrefix(base, "worker-") || strings.HasPrefix(base, "raftplay-") && strings.HasSuffix(base, ".wasm")
+	return name != "index.html" && !simulation && !bytes.Contains(page, []byte(base))
 }
 
 // total adds up the sizes of the selected files.
