@@ -2,7 +2,6 @@
 package main
 
 import (
-	"runtime/debug"
 	"syscall/js"
 	"time"
 
@@ -11,14 +10,12 @@ import (
 	"raftplay/core/session"
 )
 
-// gcPercent lets the heap grow to five times the live data before a collection, because the collector shares the only thread
-// of the worker, and the live data is a few megabytes.
-const gcPercent = 400
-
 func main() {
-	debug.SetGCPercent(gcPercent)
+	var h heap
+	h.setGCPercent(gcPercentMax)
 	s := session.New(core.Version)
 	js.Global().Set("raftplayHandle", js.FuncOf(func(_ js.Value, args []js.Value) any {
+		h.adapt(s.ReportMemory)
 		return handle(s, args[0])
 	}))
 	// This does not use the session: the page calls it in a separate worker, which it can terminate.

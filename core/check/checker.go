@@ -32,8 +32,8 @@ import (
 const (
 	// indexesMax limits the log indexes of a region.
 	indexesMax = 1 << 17
-	// chunksMax limits the chunks of each undo log.
-	chunksMax = 1 << 6
+	// chunksMax limits the chunks of each undo log: 7 MB, for about 100,000 events of a busy cluster.
+	chunksMax = 1 << 3
 	// violationsMax limits the reports of each check: after the first violation of a run, many others follow.
 	violationsMax = 20
 )

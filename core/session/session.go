@@ -66,6 +66,10 @@ type Session struct {
 	// inspected is the copy of the run that has answered the last GetInside, or nil.
 	inspected *inspectedWorld
 
+	memory memoryWatch
+	// notice is for the next frame, and belongs to no command.
+	notice string
+
 	frame           *sessionpb.Frame
 	branchesChanged bool
 	// listed is the previous list of branches, by ID, from 1.
@@ -91,6 +95,10 @@ func (s *Session) Handle(req *sessionpb.Request, more func() bool) *sessionpb.Fr
 	if !s.helloSent {
 		s.helloSent = true
 		s.frame.Hello = s.hello()
+	}
+	if s.notice != "" {
+		s.reply(&sessionpb.Reply{Failure: s.notice})
+		s.notice = ""
 	}
 	if len(req.GetCommands()) > 0 && req.GetCommands()[0].GetSetBranches() != nil {
 		s.forgetWork()
@@ -118,6 +126,9 @@ func (s *Session) Handle(req *sessionpb.Request, more func() bool) *sessionpb.Fr
 func (s *Session) work(more func() bool) {
 	for {
 		for s.job != nil {
+			if _, plays := s.job.(*instantJob); !plays {
+				s.memory.hadCopy = true
+			}
 			done, err := s.job.work(s)
 			if err != nil {
 				s.fail(s.job.command(), err)
@@ -265,7 +276,7 @@ func (s *Session) reset(id uint64, r *sessionpb.Reset) error {
 	j := &resumeRunJob{id: id, run: run, otherVersion: run.GetVersion() != s.version}
 	j.before.branches, j.before.world = s.branches, s.world
 	s.branches, s.branchesChanged = []*branch{b}, true
-	s.world = w
+	s.world, s.memory = w, memoryWatch{hadCopy: true}
 	s.play, s.pending, s.watches = nil, nil, nil
 	s.frame.Events, s.frame.Keyframe, s.frame.ActionSeqs = nil, nil, nil
 	s.show(w.takeEvents())
