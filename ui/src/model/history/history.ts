@@ -241,6 +241,7 @@ class HistoryDraft {
     const oldest = this.#events[this.#events.length - eventsMax].seq;
     this.#states = this.#states.slice(this.#states.findLastIndex((s) => s.seq < oldest));
     const from = this.#states[0].seq + 1;
+    if (this.#events.some((e) => e.kind === "storeStateReported")) this.#operations.dropAbandoned(this.#states[0]);
     this.#events = this.#events.slice(from - this.#events[0].seq);
     const keep = (e: HistoryEvent) => e.seq >= from;
     this.#flights.dropBefore(from);

@@ -1,7 +1,7 @@
 /** Client operations, each from start to response. */
 import type { RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { firstIndexWhere } from "../binarySearch";
-import type { Operation } from "../state";
+import type { Cluster, Operation } from "../state";
 
 /** An operation as an interval from start to response. */
 export interface OperationSpan {
@@ -25,6 +25,15 @@ export function operationsAt(operations: readonly OperationSpan[], seq: number):
 /** The operation as it was before its response. */
 function withoutResponse(span: OperationSpan): OperationSpan {
   return { ...span, operation: { ...span.operation, response: null, endedMicros: 0 }, endedSeq: 0 };
+}
+
+/**
+ * Leaves out the operations that began before a state and have no end, unless the state still waits for them. If events are missing, as
+ * of a busy live cluster, their end may never come.
+ */
+export function withoutAbandoned(operations: readonly OperationSpan[], start: Cluster): OperationSpan[] {
+  const waiting = new Set(start.operations.map((o) => o.id));
+  return operations.filter((o) => o.endedSeq > 0 || o.startedSeq > start.seq || waiting.has(o.id));
 }
 
 /** Collects changes to operations while events are added. */
@@ -54,6 +63,10 @@ export class OperationDraft {
   #change(id: number, change: (span: OperationSpan) => OperationSpan): void {
     const at = firstIndexWhere(this.#operations, (o) => o.id >= id);
     if (this.#operations[at]?.id === id) this.#operations[at] = change(this.#operations[at]);
+  }
+
+  dropAbandoned(start: Cluster): void {
+    this.#operations = withoutAbandoned(this.#operations, start);
   }
 
   /** Drops operations that ended before an event. */

@@ -1,10 +1,11 @@
 /**
  * The events received from a live cluster or a file, and the keyframes between them, renumbered without gaps. A
- * keyframe after a gap is turned into events that report each store's state. Beyond eventsMax the oldest events are
- * dropped.
+ * keyframe after a gap is turned into events that report each store's state. Beyond eventsMax or keyframesMax, the
+ * oldest events are dropped.
  */
 import { clone, create, toBinary } from "@bufbuild/protobuf";
 import { firstIndexWhere } from "../../model/binarySearch";
+import { withoutAbandoned } from "../../model/history/operationSpans";
 import { RunSummary } from "../../model/history/runSummary";
 import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state";
@@ -15,6 +16,8 @@ import { SavedStates } from "./savedStates";
 import type { KnownEvents } from "../source";
 
 export const eventsMax = 60_000;
+/** A keyframe has the logs and keys of all stores. A busy cluster sends one each second, however few of its events the page asks for. */
+export const keyframesMax = 120;
 /** The shortest time in flight. Real messages can be faster than the clock's resolution. */
 export const flightMicrosMin = 60;
 /** A message whose delivery is not reported within this time counts as lost. */
@@ -43,6 +46,7 @@ interface IdOffsets {
 export class EventBuffer implements KnownEvents {
   summary = new RunSummary(noCluster);
   readonly #eventsMax: number;
+  readonly #keyframesMax: number;
   #events: Event[] = [];
   #keyframes: KeyframeMark[] = [];
   #states = new SavedStates(noCluster);
@@ -54,8 +58,9 @@ export class EventBuffer implements KnownEvents {
   #messageMax = 0n;
   #operationMax = 0n;
 
-  constructor(max = eventsMax) {
+  constructor(max = eventsMax, maxKeyframes = keyframesMax) {
     this.#eventsMax = max;
+    this.#keyframesMax = maxKeyframes;
   }
 
   /** 0 while the buffer is empty. */
@@ -312,7 +317,7 @@ export class EventBuffer implements KnownEvents {
   }
 
   #dropOldest(): void {
-    while (this.#events.length > this.#eventsMax) {
+    while (this.#events.length > this.#eventsMax || this.#keyframes.length > this.#keyframesMax) {
       const next = this.#keyframes[1];
       if (next) {
         this.#dropThrough(next.seq, this.#keyframes.slice(1));
@@ -330,6 +335,7 @@ export class EventBuffer implements KnownEvents {
     this.#events = this.#events.slice(seq + 1 - this.firstSeq);
     this.#states.startAt(cluster);
     this.summary = this.summary.lastSeq > seq ? this.summary.between(cluster, this.summary.end) : new RunSummary(cluster);
+    this.summary.operations = withoutAbandoned(this.summary.operations, cluster);
     this.#keyframes = marks;
   }
 }

@@ -112,7 +112,7 @@ export class RecordingSource implements Source {
     this.#viewer = viewer;
     this.#recording = recording;
     // Large enough for every event of a recording, including those that are created for gaps.
-    const buffer = new EventBuffer(2 * eventsMax);
+    const buffer = new EventBuffer(2 * eventsMax, Infinity);
     buffer.addSegments(recording.segments);
     this.playback = new Playback(viewer, listener, false, buffer);
     this.answer = answerOf(recording);
