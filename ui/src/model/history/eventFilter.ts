@@ -36,11 +36,29 @@ export function filterEventsBefore(history: History, filter: EventFilter, seq: n
   return listed;
 }
 
-export function countFilteredEvents(history: History, filter: EventFilter, seq: number): number {
+/** The list is counted after every command, so the counts of whole blocks of events are kept, by the last event of each. */
+const blockEvents = 256;
+const blockCounts = new WeakMap<HistoryEvent, EventFilter & { readonly count: number }>();
+
+function countBlock(events: readonly HistoryEvent[], from: number, to: number, filter: EventFilter): number {
+  const { groups, regionId } = filter;
+  const last = events[to - 1];
+  const detailedFrom = Math.min(Math.max(filter.detailedFrom, events[from].seq), last.seq + 1);
+  const isWhole = to - from === blockEvents;
+  const known = isWhole ? blockCounts.get(last) : undefined;
+  if (known?.groups === groups && known.regionId === regionId && known.detailedFrom === detailedFrom) return known.count;
+  let count = 0;
+  for (let at = from; at < to; at++) if (matchesFilter(events[at], filter)) count++;
+  if (isWhole) blockCounts.set(last, { groups, regionId, detailedFrom, count });
+  return count;
+}
+
+export function countFilteredEvents({ events }: History, filter: EventFilter, seq: number): number {
+  const end = Math.min(events.length, seq + 1 - (events[0]?.seq ?? 0));
   let total = 0;
-  for (const event of history.events) {
-    if (event.seq > seq) break;
-    if (matchesFilter(event, filter)) total++;
+  for (let from = 0, to = 0; from < end; from = to) {
+    to = Math.min(end, from + blockEvents - (events[from].seq % blockEvents));
+    total += countBlock(events, from, to, filter);
   }
   return total;
 }
