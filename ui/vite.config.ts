@@ -49,7 +49,7 @@ function serviceWorker(): Plugin {
 }
 
 /** These tests call vi.mock. */
-const replaceModules = ["src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/timeTravel.test.ts"];
+const replaceModules = ["src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/timeTravel.test.ts"];
 
 const { page: pageLicenses, workers: workerLicenses } = licenses();
 const inline = builtInlineHashes(new URL("../static/dist/index.html", import.meta.url));

@@ -133,21 +133,18 @@ func (s *Session) setBranches(list *sessionpb.BranchList) error {
 	}
 	branches := make([]*branch, len(given))
 	for i, b := range given {
-		run, err := completeRun(b, branches[:i])
-		if err == nil {
-			err = sim.ValidateRun(run)
-		}
+		actions, err := s.completeActions(b, branches[:i])
 		if err != nil {
 			return err
 		}
 		branches[i] = &branch{
 			id: b.GetId(), parent: b.GetParentId(), forkSeq: b.GetForkSeq(), forkMicros: b.GetForkMicros(),
-			version: run.GetVersion(), config: run.GetConfig(), actions: run.GetActions(),
+			version: b.GetRun().GetVersion(), config: b.GetRun().GetConfig(), actions: actions,
 			positions: w.branch.positions[:1:1], headSeq: b.GetHeadSeq(),
 		}
 	}
 	to, done := branches[id-1], w.branch.actions[:w.action]
-	isSame := func(a, b *sessionpb.Action) bool { return proto.Equal(a, b) }
+	isSame := func(a, b *sessionpb.Action) bool { return a == b || proto.Equal(a, b) }
 	if len(to.actions) < w.action || !proto.Equal(to.config, w.branch.config) || !slices.EqualFunc(to.actions[:w.action], done, isSame) ||
 		len(to.actions) > w.action && to.actions[w.action].GetAtMicros() < w.Now() {
 		return fmt.Errorf("branch %d has another past", id)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
 )
 
 // listedRun is the run of a branch as the viewer has it from the previous list.
@@ -76,21 +77,29 @@ func sharedActions(a, b []*sessionpb.Action) int {
 	return n
 }
 
-// completeRun returns the run of a branch in a viewer's list, with the actions that it takes from its parent. earlier are
+// completeActions checks a branch of a viewer's list, and returns its actions together with those that the list leaves out. earlier are
 // the branches before it in the list.
-func completeRun(b *sessionpb.Branch, earlier []*branch) (*sessionpb.Run, error) {
-	var ofParent []*sessionpb.Action
-	parent := int(b.GetParentId())
-	if parent > 0 && parent <= len(earlier) {
-		ofParent = earlier[parent-1].actions
+func (s *Session) completeActions(b *sessionpb.Branch, earlier []*branch) ([]*sessionpb.Action, error) {
+	damaged := func() error { return fmt.Errorf("branch %d of the list is damaged", len(earlier)+1) }
+	parent := uint64(b.GetParentId())
+	if int(b.GetId()) != len(earlier)+1 || parent > uint64(len(earlier)) || len(earlier) > 0 && parent == 0 {
+		return nil, damaged()
 	}
-	if int(b.GetId()) != len(earlier)+1 || parent > len(earlier) || len(earlier) > 0 && parent == 0 ||
-		b.GetActionsKnown() > 0 || uint64(b.GetActionsOfParent()) > uint64(len(ofParent)) {
-		return nil, fmt.Errorf("branch %d of the list is damaged", len(earlier)+1)
+	from, omitted := s.world.branch.actions, b.GetActionsKnown()
+	if b.GetActionsOfParent() > 0 {
+		if omitted > 0 || parent == 0 {
+			return nil, damaged()
+		}
+		from, omitted = earlier[parent-1].actions, b.GetActionsOfParent()
 	}
 	run := b.GetRun()
-	return &sessionpb.Run{
-		Version: run.GetVersion(), Config: run.GetConfig(), Actions: slices.Concat(ofParent[:b.GetActionsOfParent()], run.GetActions()),
-		Steps: run.GetSteps(), NowMicros: run.GetNowMicros(), ActionsDone: run.GetActionsDone(), ByTime: run.GetByTime(),
-	}, nil
+	if uint64(omitted) > uint64(len(from)) || omitted > 0 && int(omitted)+len(run.GetActions()) > sim.ActionsMax {
+		return nil, damaged()
+	}
+	actions := slices.Concat(from[:omitted], run.GetActions())
+	if omitted > 0 {
+		// Those that were left out are valid, and the last of them says how early the others may be.
+		run = &sessionpb.Run{Config: run.GetConfig(), Actions: actions[omitted-1:], Steps: run.GetSteps(), NowMicros: run.GetNowMicros()}
+	}
+	return actions, sim.ValidateRun(run)
 }

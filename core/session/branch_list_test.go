@@ -113,15 +113,16 @@ func TestShortListsSayTheSameAsCompleteOnesWhateverTheViewerDoes(t *testing.T) {
 	}
 }
 
-func TestAViewersListMayOnlyReferToActionsThatTheParentHas(t *testing.T) {
+func TestAViewersListMayOnlyReferToActionsThatTheParentOrTheSessionHas(t *testing.T) {
 	s := New("test")
 	exchange(t, s, newRun(), false)
 	frame, _ := exchange(t, s, put(1, "a", "b"), false)
 	first := frame.GetBranchList().GetBranches()[0]
+	const damaged = "branch 2 of the list is damaged"
 	for _, test := range []struct {
 		ofParent, known uint32
 		failure         string
-	}{{2, 0, "branch 2 of the list is damaged"}, {0, 1, "branch 2 of the list is damaged"}, {1, 0, ""}} {
+	}{{2, 0, damaged}, {0, 2, damaged}, {1, 1, damaged}, {0, 1, ""}, {1, 0, ""}} {
 		second := &sessionpb.Branch{
 			Id: 2, ParentId: 1, ActionsOfParent: test.ofParent, ActionsKnown: test.known, Run: &sessionpb.Run{Config: first.GetRun().GetConfig()}}
 		list := &sessionpb.BranchList{BranchId: 2, Branches: []*sessionpb.Branch{first, second}}

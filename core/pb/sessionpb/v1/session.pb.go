@@ -3294,7 +3294,8 @@ type Branch struct {
 	// one that the source has sent, or has accepted with set_branches.
 	Run *Run `protobuf:"bytes,7,opt,name=run,proto3" json:"run,omitempty"`
 	// With Request.omit_known_actions, `run` lacks its first actions: so many of the same branch in the previous list, or so many of
-	// its parent in this list. At most one of them is set. set_branches may use the second.
+	// its parent in this list. At most one of them is set. In set_branches, the first counts actions of the branch that the
+	// session is on.
 	ActionsKnown    uint32 `protobuf:"varint,8,opt,name=actions_known,json=actionsKnown,proto3" json:"actions_known,omitempty"`
 	ActionsOfParent uint32 `protobuf:"varint,9,opt,name=actions_of_parent,json=actionsOfParent,proto3" json:"actions_of_parent,omitempty"`
 	unknownFields   protoimpl.UnknownFields

@@ -1,14 +1,53 @@
-/** Lists of branches on their way to and from the core, without the actions that the other side has; see docs/protocol.md. */
-import { equals } from "@bufbuild/protobuf";
-import { ActionSchema, type Action } from "../../pb/sessionpb/v1/run_pb";
-import type { Branch, BranchList, Frame } from "../../pb/sessionpb/v1/session_pb";
+/**
+ * Lists of branches on their way to the core, from it, and into storage. A long session has many actions, so each of them is sent, decoded,
+ * compared and encoded only once. docs/protocol.md says what a list leaves out.
+ */
+import { equals, toBinary } from "@bufbuild/protobuf";
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { ActionSchema, ConfigSchema, RunSchema, type Action, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { BranchListSchema, type Branch, type BranchList, type Frame } from "../../pb/sessionpb/v1/session_pb";
 
-/** How many actions two lists have in common at their start. Usually they are the same objects, which takes no time to see. */
+/** For an action, another object that was found to be the same. Actions never change. */
+const twins = new WeakMap<Action, Action>();
+
+function isSame(a: Action, b: Action): boolean {
+  if (a === b || twins.get(a) === b) return true;
+  if (!equals(ActionSchema, a, b)) return false;
+  twins.set(a, b);
+  return true;
+}
+
+/** How many actions two lists have in common at their start. */
 export function sharedActions(a: readonly Action[], b: readonly Action[]): number {
   const end = Math.min(a.length, b.length);
   let shared = 0;
-  while (shared < end && (a[shared] === b[shared] || equals(ActionSchema, a[shared], b[shared]))) shared++;
+  while (shared < end && isSame(a[shared], b[shared])) shared++;
   return shared;
+}
+
+/** Reports whether a run has begun like another one, and has more actions or the same. */
+export function continues(run: Run, before: Run): boolean {
+  const isSameStart = run.version === before.version && equals(ConfigSchema, run.config!, before.config!);
+  return isSameStart && sharedActions(before.actions, run.actions) === before.actions.length;
+}
+
+/** With their length in front. */
+const encodedActions = new WeakMap<Action, Uint8Array>();
+
+function encodeAction(action: Action): Uint8Array {
+  let data = encodedActions.get(action);
+  if (!data) encodedActions.set(action, (data = new BinaryWriter().bytes(toBinary(ActionSchema, action)).finish()));
+  return data;
+}
+
+/** The same bytes as toBinary, for runs without a position. Unknown fields are written as they are, so the actions are passed as such. */
+export function encodeBranchList(list: BranchList): Uint8Array {
+  const no = RunSchema.field.actions.number;
+  const branches = list.branches.map((branch) => {
+    const $unknown = branch.run!.actions.map((action) => ({ no, wireType: WireType.LengthDelimited, data: encodeAction(action) }));
+    return { ...branch, run: { ...branch.run!, actions: [], $unknown } };
+  });
+  return toBinary(BranchListSchema, { ...list, branches });
 }
 
 /** Follows the lists that the page and one core exchange. It has to see every frame. */
@@ -18,13 +57,20 @@ export class BranchLists {
   /** The lists that the core has not accepted yet, by command. */
   readonly #offered = new Map<bigint, readonly Branch[]>();
 
-  /** Returns what a set_branches command says about a list. */
-  offer(commandId: bigint, list: BranchList): BranchList {
+  /** The actions of a branch as the core has them. */
+  actionsOf(branchId: number): readonly Action[] {
+    return this.#previous[branchId - 1]?.run?.actions ?? [];
+  }
+
+  /** Returns what a set_branches command has to say of a list. done: the actions that the core has carried out when it gets the command. */
+  offer(commandId: bigint, list: BranchList, done: readonly Action[]): BranchList {
     this.#offered.set(commandId, list.branches);
     const branches = list.branches.map((branch) => {
       const run = branch.run!;
-      const actionsOfParent = sharedActions(list.branches[branch.parentId - 1]?.run!.actions ?? [], run.actions);
-      return { ...branch, actionsOfParent, run: { ...run, actions: run.actions.slice(actionsOfParent) } };
+      const known = sharedActions(done, run.actions);
+      const ofParent = sharedActions(run.actions, list.branches[branch.parentId - 1]?.run!.actions ?? []);
+      const omitted = known >= ofParent ? { actionsKnown: known } : { actionsOfParent: ofParent };
+      return { ...branch, ...omitted, run: { ...run, actions: run.actions.slice(Math.max(known, ofParent)) } };
     });
     return { ...list, branches };
   }
@@ -37,11 +83,10 @@ export class BranchLists {
     }
     if (!branchList) return;
     for (const branch of branchList.branches) {
-      const { run, actionsKnown, actionsOfParent } = branch;
-      const before = this.#previous[branch.id - 1]?.run;
-      const begin = actionsOfParent > 0 ? branchList.branches[branch.parentId - 1].run : before;
-      if (run) run.actions = (begin?.actions ?? []).slice(0, actionsKnown + actionsOfParent).concat(run.actions);
-      else branch.run = before;
+      const { id, parentId, run, actionsKnown, actionsOfParent } = branch;
+      const begin = actionsOfParent > 0 ? branchList.branches[parentId - 1].run?.actions : this.actionsOf(id);
+      if (run) run.actions = (begin ?? []).slice(0, actionsKnown + actionsOfParent).concat(run.actions);
+      else branch.run = this.#previous[id - 1]?.run;
       branch.actionsKnown = branch.actionsOfParent = 0;
     }
     this.#previous = branchList.branches;

@@ -1,22 +1,16 @@
 /** Lets a simulation go on as another one of the same run did. */
-import { equals } from "@bufbuild/protobuf";
-import { ActionSchema, ConfigSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { Future, StepUnit } from "../../pb/sessionpb/v1/session_pb";
+import { continues } from "./branchLists";
 import type { Simulation } from "./simulation";
-
-/** Reports whether a run has begun like another one, and has more actions or the same. */
-export function continues(run: Run, before: Run): boolean {
-  const isSame = run.version === before.version && equals(ConfigSchema, run.config!, before.config!);
-  return isSame && before.actions.every((a, i) => run.actions[i] && equals(ActionSchema, a, run.actions[i]));
-}
 
 /**
  * Carries out the actions that a paused simulation lacks, and those only. Returns false if its run has another past, so that it has to be
  * replaced.
  */
 export async function followRun(simulation: Simulation, run: Run): Promise<boolean> {
-  const reply = await simulation.send({ case: "exportRun", value: {} });
-  const own = reply?.result.case === "run" ? reply.result.value : null;
+  // With its reply, the core is idle, and where the page is.
+  const own = (await simulation.send({ case: "pause", value: {} })) && simulation.knownPosition?.run;
   if (!own || !continues(run, own)) return false;
   const next = run.actions[own.actions.length];
   if (!next) return true;

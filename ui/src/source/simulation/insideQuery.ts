@@ -2,12 +2,13 @@
  * Asks the core what waits inside a store. The core that answers has a worker of its own, so the run on the page never waits for it and
  * never has to move; see docs/decisions/inside.md.
  */
-import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { itemsAt, type StepPosition } from "../../model/inside/position";
 import { InsideSchema, type Inside, type InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
-import { ActionSchema, ConfigSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { FrameSchema, RequestSchema, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source";
+import { continues } from "./branchLists";
 import { loadWasm } from "./loadWasm";
 import type { FromWorker, ToWorker } from "./workerMessages";
 
@@ -81,8 +82,7 @@ export class InsideQuery {
       known && known.fromStep <= known.throughStep && step > known.throughStep && step <= known.throughStep + stepsBefore ? known : null;
     const fromStep = before ? before.throughStep + 1 : Math.max(0, step - stepsBefore);
     const core = (this.#core ??= new Core());
-    if (core.run !== run) await core.send({ case: "reset", value: { run } });
-    core.run = run;
+    await core.load(run);
     const reply = await core.send({
       case: "getInside",
       value: { storeId: BigInt(storeId), fromStep: BigInt(fromStep), throughStep: BigInt(step) },
@@ -98,17 +98,14 @@ export class InsideQuery {
 
 /** The last step that is certain to be the same in a run and in one that has more actions at its end; -1 for other runs. */
 function lastSharedStep(before: Run, after: Run): number {
-  const isContinued =
-    equals(ConfigSchema, before.config!, after.config!) &&
-    before.actions.every((action, i) => i < after.actions.length && equals(ActionSchema, action, after.actions[i]));
   const added = after.actions.at(before.actions.length);
-  if (!isContinued || added?.byTime) return -1;
+  if (!continues(after, before) || added?.byTime) return -1;
   return added ? Number(added.afterStep) - 1 : Infinity;
 }
 
 /** A core in a worker, which gets one command at a time. */
 class Core {
-  run: Run | null = null;
+  #run: Run | null = null;
   readonly #worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "raftplay inside" });
   readonly #started: Promise<unknown>;
   #receive: (message: FromWorker) => void = () => {};
@@ -123,10 +120,21 @@ class Core {
     this.#started = loadWasm().then((module) => this.#exchange({ kind: "start", module }));
   }
 
+  /** Gives the core a run. Of one that continues the last one, it only gets the further actions. */
+  async load(run: Run): Promise<void> {
+    const before = this.#run;
+    this.#run = run;
+    if (before === run) return;
+    if (!before || !continues(run, before)) return void (await this.send({ case: "reset", value: { run } }));
+    const actions = run.actions.slice(before.actions.length);
+    const branch = { id: 1, actionsKnown: before.actions.length, run: { ...run, actions } };
+    await this.send({ case: "setBranches", value: { branchId: 1, branches: [branch] } });
+  }
+
   async send(command: CommandInit): Promise<Reply> {
     await this.#started;
     for (let commands = [{ id: 1n, command }]; ; commands = []) {
-      const bytes = toBinary(RequestSchema, create(RequestSchema, { commands, budgetMicros }));
+      const bytes = toBinary(RequestSchema, create(RequestSchema, { commands, budgetMicros, omitKnownActions: true }));
       const response = await this.#exchange({ kind: "request", bytes, snapshot: 0 });
       const reply = response.kind === "frame" ? fromBinary(FrameSchema, response.bytes).replies.find((r) => r.commandId === 1n) : undefined;
       if (reply?.failure) throw new Error(reply.failure);

@@ -14,6 +14,8 @@ import { sharedActions } from "./branchLists";
 export interface SnapshotMark {
   readonly id: number;
   readonly seq: number;
+  /** How many actions had been carried out. */
+  readonly actions: number;
 }
 
 export interface KnownBranch {

@@ -2,7 +2,7 @@
  * Keeps the simulated run of this tab with its events, so that it is there again after a reload, a crash or a closed browser. Each tab has
  * a database of its own. It holds a lock as long as it is open, so that the others can tell which runs nobody uses any more.
  */
-import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, equals, fromBinary } from "@bufbuild/protobuf";
 import { clear, createStore, entries, get, set, setMany, type UseStore } from "idb-keyval";
 import type { CheckResults } from "../../model/history/violations";
 import type { SessionState } from "../../model/history/sessionState";
@@ -11,6 +11,7 @@ import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb"
 import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
 import { readEvents } from "../events/encodedEvents";
 import { keepFiles } from "../files/keptFiles";
+import { encodeBranchList } from "./branchLists";
 import { KnownRun, type Shown, type StoredRun } from "./knownRun";
 import { tabKey } from "./savedRun";
 import type { Simulation } from "./simulation";
@@ -22,8 +23,8 @@ const prefix = "raftplay run ";
 const storeName = "run";
 /** The events of longer runs are not stored, so the simulation has to repeat them. */
 const bytesMax = 64 << 20;
-/** While a run plays, its state is saved after this many events. */
-const stateEvents = 5_000;
+/** A state has the logs and keys of all stores, so it is only saved after this many events. Later ones are computed from it. */
+const stateEvents = { playing: 5_000, paused: 1_000 };
 /** Runs of closed tabs that wait to be offered. */
 const abandonedMax = 5;
 
@@ -55,7 +56,8 @@ export class RunStore {
   readonly #store: UseStore;
   #records = 0;
   #bytes = 0;
-  #stateSeq = 0;
+  /** null if the next state has to be saved. */
+  #state: StateRecord | null = null;
   #lastSaved: SessionState | null = null;
   #lastLabels: KnownRun["labels"] | null = null;
   /** The number of the run whose events are stored; see KnownRun. */
@@ -73,7 +75,8 @@ export class RunStore {
     this.#lastLabels = run.labels;
     if (run.runs !== this.#runs) {
       this.#runs = run.runs;
-      this.#records = this.#bytes = this.#stateSeq = 0;
+      this.#records = this.#bytes = 0;
+      this.#state = null;
       await clear(this.#store);
     }
     const { branchId, seq, nowMicros, playing } = status;
@@ -81,7 +84,7 @@ export class RunStore {
       version: hello.version,
       savedMillis: Date.now(),
       shown: { branchId, seq: Number(seq), nowMicros, playing },
-      branches: toBinary(BranchListSchema, run.branchList(branchId)),
+      branches: encodeBranchList(run.branchList(branchId)),
       actionSeqs: new Map(run.known.map((b) => [b.id, b.actionSeqs])),
       labels: run.labels,
     };
@@ -90,11 +93,15 @@ export class RunStore {
       for (const events of this.#bytes < bytesMax ? log.takeUnsaved() : []) {
         changed.push([++this.#records, { branchId: id, seq: events.seq, bytes: events.bytes.slice() } satisfies EventsRecord]);
         this.#bytes += events.bytes.length;
+        // They may replace events that have led to the state.
+        if (id === this.#state?.branchId && events.seq <= this.#state.cluster.seq) this.#state = null;
       }
     }
-    if (!playing || Math.abs(cluster.seq - this.#stateSeq) > stateEvents) {
-      this.#stateSeq = cluster.seq;
-      changed.push(["state", copy({ branchId, cluster, checkResults } satisfies StateRecord)]);
+    const saved = this.#state;
+    const since = saved?.branchId === branchId && saved.checkResults === checkResults ? cluster.seq - saved.cluster.seq : -1;
+    if (since < 0 || since > stateEvents[playing ? "playing" : "paused"]) {
+      this.#state = { branchId, cluster, checkResults };
+      changed.push(["state", copy(this.#state)]);
     }
     await setMany(changed, this.#store);
   }

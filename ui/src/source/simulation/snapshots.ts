@@ -60,13 +60,13 @@ export interface SnapshotCopy extends Omit<Snapshot, "pages"> {
 
 /** Pages of memory that several snapshots can share. Page 0 is empty. */
 export class PagePool {
-  readonly #pagesMax: number;
+  readonly pagesMax: number;
   readonly #slabs: Int32Array[] = [];
   readonly #uses: number[] = [];
   readonly #free: number[] = [];
 
   constructor(bytesMax: number) {
-    this.#pagesMax = Math.floor(bytesMax / (pageWords * 4));
+    this.pagesMax = Math.floor(bytesMax / (pageWords * 4));
     this.add(new Int32Array(pageWords));
   }
 
@@ -82,7 +82,7 @@ export class PagePool {
   /** Adds a page, or returns -1 if the pool is full. */
   add(words: Int32Array): number {
     const page = this.#free.pop() ?? this.#uses.length;
-    if (page >= this.#pagesMax) return -1;
+    if (page >= this.pagesMax) return -1;
     if (page === this.#slabs.length * slabPages) this.#slabs.push(new Int32Array(slabPages * pageWords));
     this.at(page).set(words);
     this.#uses[page] = 1;
@@ -150,9 +150,13 @@ export class Snapshots {
     });
     const words = new Int32Array(memory.buffer);
     const pages = new Uint32Array(words.length / pageWords);
+    const pageAt = (i: number): Int32Array => words.subarray(i * pageWords, (i + 1) * pageWords);
+    // The others are not dropped for one that would not even fit alone.
+    const { pagesMax } = this.#pool;
+    if (pages.length >= pagesMax && pages.filter((_, i) => !isSame(this.#pool.at(0), pageAt(i))).length >= pagesMax) return [id];
     const dropped: number[] = [];
     for (let i = 0; i < pages.length; i++) {
-      const page = words.subarray(i * pageWords, (i + 1) * pageWords);
+      const page = pageAt(i);
       const known = [this.#latest?.pages[i] ?? 0, 0].find((p) => isSame(this.#pool.at(p), page));
       let added = known === undefined ? this.#pool.add(page) : this.#pool.share(known);
       while (added < 0) {

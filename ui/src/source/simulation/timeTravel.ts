@@ -21,7 +21,7 @@ import {
   type Seek,
   type Status,
 } from "../../pb/sessionpb/v1/session_pb";
-import type { Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Action, Run } from "../../pb/sessionpb/v1/run_pb";
 import { splitFrame, type EncodedEvents } from "../events/encodedEvents";
 import { BranchLists } from "./branchLists";
 import { KnownRun, type KnownBranch, type StoredRun } from "./knownRun";
@@ -44,6 +44,8 @@ const snapshotEvents = { paused: 300, fast: 1_000, slow: 3_000, working: 4_000 }
 /** The part of the time that may be spent on snapshots, each of which counts as this long at most. */
 const snapshotShareMax = 0.4;
 const snapshotMillisMax = 60;
+/** After a snapshot has failed, the next one will most likely fail, too. */
+const snapshotRetryMillis = 30_000;
 
 /** An instant that the page shows although the core is elsewhere. */
 interface Target {
@@ -247,7 +249,7 @@ export class TimeTravel {
     const { branchId, seek } = target;
     const core = this.#core;
     const snapshot = this.#run.snapshotBefore(branchId, Number(seek.seq));
-    const isBefore = core?.branchId === branchId && !core.work && core.seq < seek.seq;
+    const isBefore = core?.branchId === branchId && !core.work && (core.seq < seek.seq || isSamePosition(core, this.#state.status!));
     const commands: CommandInit[] = [];
     if (snapshot && !(isBefore && snapshot.seq <= Number(core.seq))) target.snapshot = snapshot.id;
     else if (!core) commands.push({ case: "reset", value: { run: this.#run.run(branchId)! } });
@@ -259,13 +261,19 @@ export class TimeTravel {
     if (!core || target.snapshot > 0) commands.push({ case: "setBranches", value: this.#run.branchList(branchId) });
     commands.push({ case: "seek", value: seek });
     const all = commands.map((command) => create(CommandSchema, { id: nextId(), command }));
-    for (const { id, command } of all) if (command.case === "setBranches") command.value = this.#lists.offer(id, command.value);
+    const done = target.snapshot > 0 ? this.#run.run(branchId)!.actions.slice(0, snapshot!.actions) : this.#actionsDone();
+    for (const { id, command } of all) if (command.case === "setBranches") command.value = this.#lists.offer(id, command.value, done);
     // A seek that ends the future is the user's command itself.
     if (target.commandId > 0n) all[all.length - 1].id = target.commandId;
     target.commandId = all[all.length - 1].id;
     target.requested = true;
     target.forward = !core || target.snapshot > 0 || isBefore;
     return { snapshot: target.snapshot, commands: all };
+  }
+
+  #actionsDone(): readonly Action[] {
+    const core = this.#core;
+    return core && !core.work ? this.#lists.actionsOf(core.branchId).slice(0, core.actions - core.actionsAhead) : [];
   }
 
   /** See Simulation.adopt. */
@@ -309,13 +317,16 @@ export class TimeTravel {
     const since = seq - (branch.snapshots.findLast((s) => s.seq <= seq)?.seq ?? 0);
     // When there is no room for more, they are far apart everywhere.
     const { length } = this.#run.snapshots;
-    const apart = this.#isFull && length > 0 ? branch.log.lastSeq / length / 2 : 0;
+    const { startSeq } = branch.log;
+    const apart = this.#isFull && length > 0 ? (branch.log.lastSeq - startSeq) / length / 2 : 0;
     const now = performance.now();
     const pace = core.work ? "working" : !core.playing && !isMoving ? "paused" : core.fastForward || core.speedPpm >= 1_000_000n ? "fast" : "slow";
     if (since < Math.max(snapshotEvents[pace], apart) || now - this.#savedMillis < this.#saveMillis / snapshotShareMax) return null;
+    // The page cannot show what is before its first event, so one snapshot is enough there.
+    branch.snapshots = branch.snapshots.filter((_, i, all) => (all[i + 1]?.seq ?? Infinity) >= startSeq);
     const others = this.#run.snapshots.map((s) => s.id);
     const id = ++this.#snapshotId;
-    branch.snapshots = [...branch.snapshots, { id, seq }].sort((a, b) => a.seq - b.seq);
+    branch.snapshots = [...branch.snapshots, { id, seq, actions: core.actions - core.actionsAhead }].sort((a, b) => a.seq - b.seq);
     this.#savedMillis = now;
     return { kind: "save", id, branchId: branch.id, seq, others };
   }
@@ -323,7 +334,7 @@ export class TimeTravel {
   /** The snapshot was saved, and others were dropped for it. */
   snapshotSaved(dropped: readonly number[]): void {
     this.#saveMillis = Math.min(performance.now() - this.#savedMillis, snapshotMillisMax);
-    this.#savedMillis = performance.now();
+    this.#savedMillis = performance.now() + (dropped.includes(this.#snapshotId) ? snapshotRetryMillis : 0);
     this.#isFull = dropped.length > 0;
     this.#run.forgetSnapshots((id) => dropped.includes(id));
   }

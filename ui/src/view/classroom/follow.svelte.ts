@@ -3,7 +3,6 @@ import { untrack } from "svelte";
 import { ownRun } from "../../model/route";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../source/simulation/followRun";
-import { decodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
@@ -13,6 +12,7 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
 import { classPlace } from "./classPlace";
 import { classroom, type Position, type Shown } from "./classroom.svelte";
+import { RunReader } from "./runReader";
 import { canOpen, goToInstant, isAtOtherInstant, isShownHere, openShown, placeOf } from "./shownSource.svelte";
 
 type ShownRun = Extract<Shown, { readonly run: string }>;
@@ -160,6 +160,7 @@ class Following {
     this.#returns++;
   }
 
+  readonly #reader = new RunReader();
   #requests = 0;
   #catchingUp = false;
   /** The run that the page has opened, and the last position that it has gone to. */
@@ -192,9 +193,8 @@ class Following {
   async #open(shown: ShownRun): Promise<void> {
     const { signal } = session;
     await session.paused();
-    const [run, ...more] = await Promise.all([shown.run, ...(shown.more ?? [])].map(decodeShareLink));
+    const run = await this.#reader.read([shown.run, ...(shown.more ?? [])]);
     if (!run || signal.aborted || !this.#followed || !("run" in this.#followed)) return;
-    for (const added of more) run.actions.push(...(added?.actions ?? []));
     const isFirst = this.#arrived !== "";
     this.#arrived = "";
     this.#opened = shown;

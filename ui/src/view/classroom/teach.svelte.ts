@@ -1,8 +1,9 @@
 /** Sends what the teacher's page shows to the class. */
 import { create } from "@bufbuild/protobuf";
+import { untrack } from "svelte";
 import { formatRoute } from "../../model/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
-import { continues } from "../../source/simulation/followRun";
+import { continues } from "../../source/simulation/branchLists";
 import { encodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
@@ -99,7 +100,9 @@ class Teaching {
       this.#follow(name);
       return;
     }
-    const run = await session.exportRun();
+    // The page has all actions, so the core is only asked for a run that the class needs as a whole.
+    const shown = untrack(() => session.branches.find((b) => b.id === session.status?.branchId)?.run);
+    const run = shown && this.#actionsAddedTo(shown) ? shown : await session.exportRun();
     const added = run && this.#actionsAddedTo(run);
     const link = run && (await encodeShareLink(added ? create(RunSchema, { config: run.config, actions: added }) : run));
     if (!link || name !== this.#run) return;

@@ -1818,7 +1818,8 @@ export type Branch = Message<"sessionpb.v1.Branch"> & {
 
   /**
    * With Request.omit_known_actions, `run` lacks its first actions: so many of the same branch in the previous list, or so many of
-   * its parent in this list. At most one of them is set. set_branches may use the second.
+   * its parent in this list. At most one of them is set. In set_branches, the first counts actions of the branch that the
+   * session is on.
    *
    * @generated from field: uint32 actions_known = 8;
    */
