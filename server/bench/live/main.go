@@ -1,6 +1,6 @@
-// Command live measures a live cluster of real processes on this machine: puts and gets in comparison with etcd, the cost of
-// viewers, the start of a store with much data, the memory of an idle cluster, and imports of backups. It starts and stops all
-// processes itself and prints tables.
+// Command live measures a live cluster of real processes on this machine: puts and gets in comparison with etcd, puts over many
+// regions, the cost of viewers, the start of a store with much data, the memory of an idle cluster, and imports of backups. It starts
+// and stops all processes itself and prints tables.
 package main
 
 import (
@@ -39,7 +39,7 @@ func main() {
 	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
 	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, viewers, idle or import")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, regions, viewers, idle or import")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, "puts per second while the cost of viewers is measured (default as many as possible)")
@@ -65,7 +65,9 @@ func run(ctx context.Context, p plan) error {
 	parts := []struct {
 		name    string
 		measure func(context.Context, plan) error
-	}{{"load", compareWithEtcd}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports}}
+	}{
+		{"load", compareWithEtcd}, {"regions", measureRegions}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports},
+	}
 	known := p.only == ""
 	for _, part := range parts {
 		if p.only != "" && p.only != part.name {
