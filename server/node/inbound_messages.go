@@ -64,32 +64,13 @@ func (l *loop) step(in *inboundMessage) {
 	}
 	if err == nil {
 		l.n.stats.messagesDelivered.Add(1)
+		l.sender.quickest.observe(&in.message)
 		return
 	}
 	l.n.stats.messagesRefused.Add(1)
 	l.events.retract(built)
 	l.events.messageRefused(in, err)
 	l.n.log.Debug("a message was refused", "from", in.fromStore, "region", in.message.RegionID, "reason", err)
-}
-
-// send passes messages to the transport.
-func (l *loop) send(messages []store.Message) {
-	for i := range messages {
-		m := &messages[i]
-		l.leadership.markChanged(m.RegionID)
-		l.lastMessageID++
-		l.events.messageSent(m, l.lastMessageID)
-		l.n.stats.messagesSent.Add(1)
-		encoded, err := m.Encode()
-		if err == nil {
-			err = l.n.cfg.Transport.Send(m.ToStore, &rpcpb.MessageEnvelope{Id: l.lastMessageID, Message: encoded})
-		}
-		if err != nil {
-			l.n.stats.messagesUnsent.Add(1)
-			l.events.messageUnsent(l.lastMessageID, err)
-			l.n.Unreachable(m.ToStore)
-		}
-	}
 }
 
 // unreachableMax is how many unreachable stores are kept for the loop.

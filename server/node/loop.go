@@ -32,8 +32,9 @@ type loop struct {
 	pending list.List // the commands without a response, oldest first
 	exports []pendingExport
 
-	lastOperationID, lastMessageID, lastWriteID uint64
+	lastOperationID, lastWriteID uint64
 
+	sender      sender
 	events      eventPublisher
 	leadership  leadershipTracker
 	monitor     regionMonitor
@@ -59,6 +60,7 @@ func newLoop(n *Node) (*loop, error) {
 		return nil, err
 	}
 	l.store = s
+	l.sender.init(l)
 	l.events.init(l)
 	l.leadership.init(l)
 	l.monitor.init(l)
@@ -81,6 +83,7 @@ func (l *loop) run() {
 	l.tickTimer = time.NewTimer(time.Duration(l.tickMicros()) * time.Microsecond)
 	err := l.runUntilStopped()
 	l.tickTimer.Stop()
+	l.sender.timer.Stop()
 	l.writer.stop()
 	l.n.slowDisk.end(false) // a killed store may leave a write unfinished
 	l.shutDown(err)
@@ -104,6 +107,7 @@ func (l *loop) runUntilStopped() (err error) {
 			return err
 		}
 	}
+	l.sender.release(true)
 	return nil
 }
 
@@ -123,6 +127,8 @@ func (l *loop) wait() error {
 			return l.finishWrite(result)
 		case <-l.tickTimer.C:
 			l.tickDue = true
+		case <-l.sender.timer.C:
+			l.sender.onTimer()
 		default:
 		}
 		return nil
@@ -133,6 +139,8 @@ func (l *loop) wait() error {
 	case <-l.n.wakeup:
 	case <-l.tickTimer.C:
 		l.tickDue = true
+	case <-l.sender.timer.C:
+		l.sender.onTimer()
 	case <-l.events.tickerC():
 	case result := <-l.writer.results:
 		return l.finishWrite(result)
@@ -166,6 +174,7 @@ func (l *loop) runOnce() error {
 		return err
 	}
 	l.store.Respond() // these responses do not depend on the batch that is being written
+	l.sender.setTimer()
 	l.n.stats.applied.Store(l.store.CommandsApplied())
 	l.leadership.update()
 	l.events.publish()

@@ -1,0 +1,56 @@
+package node
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/core/store"
+)
+
+// quickestFollowers knows, by region, which follower has been the first to confirm a read. Of three voters, the leader and one follower
+// are a quorum, so the other follower can be asked later. The sender forgets all of it after each holdPeriod and with each write, which
+// may keep that follower's disk busy.
+type quickestFollowers map[uint64]confirmationRace
+
+// confirmationRace is a round of read confirmations that went to both followers.
+type confirmationRace struct {
+	round  uint64
+	winner uint64 // a peer id; 0 until one has responded
+}
+
+// readRound returns the round of a heartbeat, or of a response, that confirms reads.
+func readRound(m *store.Message, kind raftpb.MessageType) (round uint64, ok bool) {
+	if context := m.Raft.GetContext(); len(context) == 8 && m.Raft.GetType() == kind {
+		return binary.LittleEndian.Uint64(context), true
+	}
+	return 0, false
+}
+
+// isSpare reports whether a heartbeat of a round goes to the follower that the leader does not need.
+func (q quickestFollowers) isSpare(m *store.Message, round uint64, region *metapb.Region) bool {
+	peers := region.GetPeers()
+	if len(peers) != 3 || region.GetJoint() || slices.ContainsFunc(peers, isNoVoter) {
+		return false
+	}
+	race, started := q[m.RegionID]
+	if !started {
+		q[m.RegionID] = confirmationRace{round: round}
+	}
+	return race.winner != 0 && race.winner != m.ToPeer
+}
+
+func isNoVoter(p *metapb.Peer) bool { return p.GetRole() != metapb.PeerRole_PEER_ROLE_VOTER }
+
+// observe takes a message that the store has accepted.
+func (q quickestFollowers) observe(m *store.Message) {
+	round, confirms := readRound(m, raftpb.MsgHeartbeatResp)
+	if !confirms {
+		return
+	}
+	if race, started := q[m.RegionID]; started && race.winner == 0 && round >= race.round {
+		q[m.RegionID] = confirmationRace{race.round, m.FromPeer}
+	}
+}
