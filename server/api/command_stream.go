@@ -14,7 +14,7 @@ import (
 )
 
 // commandStream is one client's stream of commands. One goroutine receives commands and proposes them, another one sends the
-// responses. The store's loop only adds responses to a list; while the sender is busy they accumulate, and gRPC writes them
+// responses. The store's loop only adds responses to a list; while the sender is busy they accumulate, and are sent
 // together.
 type commandStream struct {
 	server  *Server
@@ -32,6 +32,7 @@ type commandStream struct {
 	inFlight   int
 	completed  []*call
 	earliest   time.Time
+	takesMore  bool // the client reads several responses in one message
 	halfClosed bool // the client has sent all its commands
 	closed     bool
 }
@@ -73,8 +74,21 @@ func (st *commandStream) receive() {
 			}
 			return // the sender sees any other error through the context
 		}
-		st.propose(in)
+		if !st.proposeAll(in) {
+			return
+		}
 	}
+}
+
+// proposeAll proposes the commands of one message. It returns false when the stream has ended.
+func (st *commandStream) proposeAll(in *rpcpb.StreamRequest) bool {
+	st.propose(in)
+	for _, next := range in.GetMore() {
+		if !st.waitForSlot() || !st.proposeAll(next) {
+			return false
+		}
+	}
+	return true
 }
 
 // waitForSlot waits until another command may be in flight. It returns false when the stream has ended.
@@ -106,7 +120,7 @@ func (st *commandStream) propose(in *rpcpb.StreamRequest) {
 	}
 	c := &call{stream: st, id: in.GetId(), request: req, started: time.Now()}
 	c.deadline = c.started.Add(timeout)
-	st.add(c)
+	st.add(c, in.GetTakesMore())
 	if refusal != nil {
 		c.respond(refusal)
 		return
@@ -114,10 +128,11 @@ func (st *commandStream) propose(in *rpcpb.StreamRequest) {
 	st.server.store.Propose(req, c.respond)
 }
 
-func (st *commandStream) add(c *call) {
+func (st *commandStream) add(c *call, takesMore bool) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.inFlight++
+	st.takesMore = st.takesMore || takesMore
 	st.waiting[c] = struct{}{}
 	// One timer serves all commands. It fires at the earliest deadline since it last fired, usually for a command that has
 	// long completed.
@@ -158,18 +173,14 @@ func (st *commandStream) signal() {
 
 // send sends responses until the stream ends, and returns its status.
 func (st *commandStream) send() error {
-	var out rpcpb.StreamResponse
 	var batch []*call
 	for {
 		st.mu.Lock()
 		batch, st.completed = st.completed, batch[:0]
-		over := st.halfClosed && st.inFlight == 0
+		over, takesMore := st.halfClosed && st.inFlight == 0, st.takesMore
 		st.mu.Unlock()
-		for _, c := range batch {
-			out.Id, out.Response = c.id, st.server.limits.limitResponseSize(c.request, c.response)
-			if err := st.rpc.Send(&out); err != nil {
-				return err
-			}
+		if err := st.sendResponses(batch, takesMore); err != nil {
+			return err
 		}
 		if over {
 			return nil
@@ -187,6 +198,38 @@ func (st *commandStream) send() error {
 			return context.Cause(st.ctx)
 		}
 	}
+}
+
+// A message with several responses has at most this many, with this many bytes of keys and values. A larger response is sent by itself.
+const (
+	togetherResponsesMax = 128
+	togetherBytesMax     = 64 << 10
+)
+
+// sendResponses sends as few messages as the client allows.
+func (st *commandStream) sendResponses(calls []*call, takesMore bool) error {
+	all := make([]rpcpb.StreamResponse, len(calls))
+	var first *rpcpb.StreamResponse
+	bytes := 0
+	for i, c := range calls {
+		out := &all[i]
+		out.Id, out.Response = c.id, st.server.limits.limitResponseSize(c.request, c.response)
+		size := responseBytes(out.Response)
+		if first != nil && takesMore && len(first.More)+1 < togetherResponsesMax && bytes+size <= togetherBytesMax {
+			first.More, bytes = append(first.More, out), bytes+size
+			continue
+		}
+		if first != nil {
+			if err := st.rpc.Send(first); err != nil {
+				return err
+			}
+		}
+		first, bytes, out.TakesMore = out, size, takesMore
+	}
+	if first == nil {
+		return nil
+	}
+	return st.rpc.Send(first)
 }
 
 // release lets the client have n more commands in flight.

@@ -164,6 +164,19 @@ func (l *Limits) checkPair(req *raftcmdpb.RaftCommandRequest, key, value []byte,
 
 // limitResponseSize returns the response, or an error response if it is too large.
 func (l *Limits) limitResponseSize(req *raftcmdpb.RaftCommandRequest, response *raftcmdpb.RaftCommandResponse) *raftcmdpb.RaftCommandResponse {
+	bytes := responseBytes(response)
+	if bytes <= l.ResponseBytesMax {
+		return response
+	}
+	refusal := invalidRequest(req, "the response has %d bytes; the limit is %d: request fewer pairs at a time", bytes, l.ResponseBytesMax)
+	if raftcmdpb.IsWriteOrAdmin(req) {
+		refusal.Header.Error.Outcome = errorpb.Outcome_OUTCOME_MAY_APPLY
+	}
+	return refusal
+}
+
+// responseBytes returns the size of the keys and values in a response.
+func responseBytes(response *raftcmdpb.RaftCommandResponse) int {
 	bytes := len(response.GetCompareFailed().GetValue())
 	for _, r := range response.GetResponses() {
 		switch r := r.GetResponse().(type) {
@@ -177,12 +190,5 @@ func (l *Limits) limitResponseSize(req *raftcmdpb.RaftCommandRequest, response *
 			}
 		}
 	}
-	if bytes <= l.ResponseBytesMax {
-		return response
-	}
-	refusal := invalidRequest(req, "the response has %d bytes; the limit is %d: request fewer pairs at a time", bytes, l.ResponseBytesMax)
-	if raftcmdpb.IsWriteOrAdmin(req) {
-		refusal.Header.Error.Outcome = errorpb.Outcome_OUTCOME_MAY_APPLY
-	}
-	return refusal
+	return bytes
 }

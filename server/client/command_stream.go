@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -24,7 +26,9 @@ type commandStream struct {
 	cancel context.CancelFunc
 	wake   chan struct{}
 	lastID atomic.Uint64
-	timer  *time.Timer // fires at or before the earliest deadline in waiting
+	// takesMore is set once the store has said that it reads several commands in one message.
+	takesMore atomic.Bool
+	timer     *time.Timer // fires at or before the earliest deadline in waiting
 
 	mu       sync.Mutex
 	waiting  map[uint64]*call
@@ -66,7 +70,8 @@ func newCommandStream(stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb
 func (s *commandStream) call(ctx context.Context, req *raftcmdpb.RaftCommandRequest, timeout time.Duration) (response *raftcmdpb.RaftCommandResponse, sent bool, err error) {
 	id := s.lastID.Add(1)
 	c := calls.Get().(*call)
-	if c.encoded, err = proto.Marshal(&rpcpb.StreamRequest{Id: id, Request: req, TimeoutMicros: timeout.Microseconds()}); err != nil {
+	request := &rpcpb.StreamRequest{Id: id, Request: req, TimeoutMicros: timeout.Microseconds(), TakesMore: true}
+	if c.encoded, err = proto.Marshal(request); err != nil {
 		return nil, false, err
 	}
 	c.deadline = time.Now().Add(timeout + storeReplyGrace)
@@ -153,8 +158,13 @@ func (s *commandStream) write(ctx context.Context) error {
 		}
 		s.mu.Unlock()
 		clear(batch)
-		for _, request := range out {
-			if err := s.stream.SendMsg(request); err != nil {
+		for rest := out; len(rest) > 0; {
+			message, count := rest[0], 1
+			if s.takesMore.Load() {
+				message, count = joinRequests(rest)
+			}
+			rest = rest[count:]
+			if err := s.stream.SendMsg(message); err != nil {
 				return err
 			}
 		}
@@ -165,6 +175,9 @@ func (s *commandStream) write(ctx context.Context) error {
 		}
 		select {
 		case <-s.wake:
+			if s.takesMore.Load() {
+				runtime.Gosched() // callers that are ready to run add their commands
+			}
 		case <-s.timer.C:
 			s.expire(time.Now())
 		case <-ctx.Done():
@@ -180,14 +193,24 @@ func (s *commandStream) read() error {
 		if err := s.stream.RecvMsg(&in); err != nil {
 			return err
 		}
-		s.mu.Lock()
-		c := s.waiting[in.GetId()]
-		delete(s.waiting, in.GetId())
-		s.mu.Unlock()
-		if c != nil {
-			c.response = in.GetResponse()
-			c.done <- struct{}{}
+		if in.GetTakesMore() {
+			s.takesMore.Store(true)
 		}
+		s.complete(&in)
+		for _, next := range in.GetMore() {
+			s.complete(next)
+		}
+	}
+}
+
+func (s *commandStream) complete(in *rpcpb.StreamResponse) {
+	s.mu.Lock()
+	c := s.waiting[in.GetId()]
+	delete(s.waiting, in.GetId())
+	s.mu.Unlock()
+	if c != nil {
+		c.response = in.GetResponse()
+		c.done <- struct{}{}
 	}
 }
 
@@ -237,6 +260,28 @@ func (s *commandStream) isBroken() bool {
 // encodedRequest is a StreamRequest that its caller has encoded. The goroutine that writes for all callers has less to do,
 // and a caller that gives up may modify its request at once.
 type encodedRequest []byte
+
+// togetherBytesMax limits a message with several commands. A larger command is sent by itself.
+const togetherBytesMax = 64 << 10
+
+var moreField = (&rpcpb.StreamRequest{}).ProtoReflect().Descriptor().Fields().ByName("more").Number()
+
+// joinRequests returns the first request with those after it that fit into its field more, and how many they are in all.
+func joinRequests(requests []encodedRequest) (message encodedRequest, count int) {
+	bytes := len(requests[0])
+	for count = 1; count < len(requests); count++ {
+		next := protowire.SizeTag(moreField) + protowire.SizeBytes(len(requests[count]))
+		if bytes+next > togetherBytesMax {
+			break
+		}
+		bytes += next
+	}
+	message = slices.Grow(requests[0], bytes-len(requests[0]))
+	for _, next := range requests[1:count] {
+		message = protowire.AppendBytes(protowire.AppendTag(message, moreField, protowire.BytesType), next)
+	}
+	return message, count
+}
 
 // encodedRequestCodec is gRPC's protobuf codec that also accepts an encodedRequest.
 type encodedRequestCodec struct{ encoding.CodecV2 }

@@ -998,6 +998,10 @@ type StreamRequest struct {
 	Request *v11.RaftCommandRequest `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`
 	// How long the client waits. After that the store responds that the outcome is unknown. 0: the store's own limit.
 	TimeoutMicros int64 `protobuf:"varint,3,opt,name=timeout_micros,json=timeoutMicros,proto3" json:"timeout_micros,omitempty"`
+	// The client reads StreamResponse.more.
+	TakesMore bool `protobuf:"varint,4,opt,name=takes_more,json=takesMore,proto3" json:"takes_more,omitempty"`
+	// Further commands, as if each had been sent by itself. Only after a response of this stream has had takes_more.
+	More          []*StreamRequest `protobuf:"bytes,5,rep,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1039,10 +1043,28 @@ func (x *StreamRequest) GetTimeoutMicros() int64 {
 	return 0
 }
 
+func (x *StreamRequest) GetTakesMore() bool {
+	if x != nil {
+		return x.TakesMore
+	}
+	return false
+}
+
+func (x *StreamRequest) GetMore() []*StreamRequest {
+	if x != nil {
+		return x.More
+	}
+	return nil
+}
+
 type StreamResponse struct {
-	state         protoimpl.MessageState   `protogen:"open.v1"`
-	Id            uint64                   `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Response      *v11.RaftCommandResponse `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
+	state    protoimpl.MessageState   `protogen:"open.v1"`
+	Id       uint64                   `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Response *v11.RaftCommandResponse `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
+	// The store reads StreamRequest.more. Only set if a request of this stream has had takes_more.
+	TakesMore bool `protobuf:"varint,3,opt,name=takes_more,json=takesMore,proto3" json:"takes_more,omitempty"`
+	// Further responses, which have none of their own. Only after a request of this stream has had takes_more.
+	More          []*StreamResponse `protobuf:"bytes,4,rep,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1073,6 +1095,20 @@ func (x *StreamResponse) GetId() uint64 {
 func (x *StreamResponse) GetResponse() *v11.RaftCommandResponse {
 	if x != nil {
 		return x.Response
+	}
+	return nil
+}
+
+func (x *StreamResponse) GetTakesMore() bool {
+	if x != nil {
+		return x.TakesMore
+	}
+	return false
+}
+
+func (x *StreamResponse) GetMore() []*StreamResponse {
+	if x != nil {
+		return x.More
 	}
 	return nil
 }
@@ -1598,14 +1634,20 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x0eCommandRequest\x12:\n" +
 	"\arequest\x18\x01 \x01(\v2 .raftcmdpb.v1.RaftCommandRequestR\arequest\"P\n" +
 	"\x0fCommandResponse\x12=\n" +
-	"\bresponse\x18\x01 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\x82\x01\n" +
+	"\bresponse\x18\x01 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\xce\x01\n" +
 	"\rStreamRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12:\n" +
 	"\arequest\x18\x02 \x01(\v2 .raftcmdpb.v1.RaftCommandRequestR\arequest\x12%\n" +
-	"\x0etimeout_micros\x18\x03 \x01(\x03R\rtimeoutMicros\"_\n" +
+	"\x0etimeout_micros\x18\x03 \x01(\x03R\rtimeoutMicros\x12\x1d\n" +
+	"\n" +
+	"takes_more\x18\x04 \x01(\bR\ttakesMore\x12+\n" +
+	"\x04more\x18\x05 \x03(\v2\x17.rpcpb.v1.StreamRequestR\x04more\"\xac\x01\n" +
 	"\x0eStreamResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12=\n" +
-	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\x8e\x01\n" +
+	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12\x1d\n" +
+	"\n" +
+	"takes_more\x18\x03 \x01(\bR\ttakesMore\x12,\n" +
+	"\x04more\x18\x04 \x03(\v2\x18.rpcpb.v1.StreamResponseR\x04more\"\x8e\x01\n" +
 	"\fWatchRequest\x12(\n" +
 	"\x10state_request_id\x18\x01 \x01(\x04R\x0estateRequestId\x121\n" +
 	"\x15events_per_second_max\x18\x02 \x01(\rR\x12eventsPerSecondMax\x12!\n" +
@@ -1735,35 +1777,37 @@ var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	33, // 17: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
 	34, // 18: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
 	33, // 19: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	34, // 20: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	25, // 21: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	27, // 22: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	28, // 23: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	17, // 24: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	26, // 25: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	35, // 26: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	36, // 27: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	7,  // 28: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	10, // 29: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	4,  // 30: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	15, // 31: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	19, // 32: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	21, // 33: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	12, // 34: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	23, // 35: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	9,  // 36: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	11, // 37: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	5,  // 38: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	16, // 39: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	20, // 40: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	22, // 41: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	13, // 42: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	24, // 43: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	36, // [36:44] is the sub-list for method output_type
-	28, // [28:36] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	21, // 20: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
+	34, // 21: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	22, // 22: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
+	25, // 23: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	27, // 24: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	28, // 25: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	17, // 26: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	26, // 27: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	35, // 28: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	36, // 29: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	7,  // 30: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	10, // 31: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
+	4,  // 32: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	15, // 33: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	19, // 34: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	21, // 35: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	12, // 36: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	23, // 37: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	9,  // 38: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	11, // 39: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	5,  // 40: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	16, // 41: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	20, // 42: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	22, // 43: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	13, // 44: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	24, // 45: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	38, // [38:46] is the sub-list for method output_type
+	30, // [30:38] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
