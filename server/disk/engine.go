@@ -75,7 +75,7 @@ func open(o Options, folder *Folder) (*Engine, error) {
 	if o.WithoutSync {
 		e.synced = pebble.NoSync
 	}
-	opts := pebbleOptions(&o, &writeGuardFS{f.fs, e.failure}, folder.lock, e.failure)
+	opts := pebbleOptions(&o, &writeGuardFS{logAheadFS{f.fs}, e.failure}, folder.lock, e.failure)
 	// A store that started without its lost data could vote twice in a term, and would miss entries that it has acknowledged.
 	opts.ErrorIfNotExists = id.Starts > 0
 	e.db, err = pebble.Open(f.dir, opts)
