@@ -10,7 +10,6 @@ import (
 	"raftplay/core/engine"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
 // apply applies one committed entry: it adds the writes to the batch and completes the entry's proposal. The result depends
@@ -45,12 +44,11 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 	p.afterStep()
 }
 
-// applyResult allocates an applied command's response and the client's session record together: every store creates one per
+// applyResult allocates an applied command's response and its parts together: every store creates one per
 // command.
 type applyResult struct {
 	response  raftcmdpb.RaftCommandResponse
 	header    raftcmdpb.ResponseHeader
-	record    raftserverpb.ClientRecord
 	responses [1]*raftcmdpb.Response
 }
 
@@ -89,8 +87,7 @@ func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChan
 	a.header.Term, a.header.Index, a.header.ReadMode = e.GetTerm(), e.GetIndex(), raftcmdpb.ReadMode_READ_MODE_LOG
 	a.response.Header = &a.header
 	if once {
-		a.record.Sequence, a.record.Response = sequence, &a.response
-		p.sessions.record(client, &a.record, batch)
+		p.sessions.record(client, sequence, &a.response, batch)
 	}
 	return &a.response, changes
 }

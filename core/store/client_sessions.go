@@ -26,9 +26,10 @@ type clientSessions struct {
 	records  []clientSession // by client
 }
 
+// clientSession keeps its ClientRecord encoded, because only a retry needs the response, and every region has one for every client.
 type clientSession struct {
-	client uint64
-	record *raftserverpb.ClientRecord
+	client, sequence uint64
+	stored           []byte
 }
 
 func (c *clientSessions) find(client uint64) (at int, found bool) {
@@ -36,24 +37,30 @@ func (c *clientSessions) find(client uint64) (at int, found bool) {
 }
 
 // set adds or replaces a record. New clients have the highest ids, so they are usually appended.
-func (c *clientSessions) set(client uint64, record *raftserverpb.ClientRecord) {
-	at, found := c.find(client)
-	if !found {
-		c.records = slices.Insert(c.records, at, clientSession{client: client})
+func (c *clientSessions) set(session clientSession) {
+	if at, found := c.find(session.client); found {
+		c.records[at] = session
+	} else {
+		c.records = slices.Insert(c.records, at, session)
 	}
-	c.records[at].record = record
+}
+
+// setStored is set for a session in its stored form, which it keeps.
+func (c *clientSessions) setStored(client uint64, stored []byte) error {
+	record := &raftserverpb.ClientRecord{}
+	if err := proto.Unmarshal(stored, record); err != nil {
+		return err
+	}
+	c.set(clientSession{client, record.GetSequence(), stored})
+	return nil
 }
 
 func openClientSessions(reader engine.Reader, regionID, floor uint64, limit int) (*clientSessions, error) {
 	c := &clientSessions{regionID: regionID, limit: limit, floor: floor}
 	var broken error
 	err := reader.Ascend(raftKey(regionID, clientSuffix), raftKey(regionID, clientSuffix+1), func(key, value []byte) bool {
-		record := &raftserverpb.ClientRecord{}
-		if broken = proto.Unmarshal(value, record); broken != nil {
-			return false
-		}
-		c.set(lastNumber(key), record)
-		return true
+		broken = c.setStored(lastNumber(key), value)
+		return broken == nil
 	})
 	if err == nil {
 		err = broken
@@ -74,11 +81,9 @@ func (c *clientSessions) deleteAll(batch *engine.Batch) {
 
 // restore adds a session from a snapshot, in its stored form.
 func (c *clientSessions) restore(client uint64, stored []byte, batch *engine.Batch) error {
-	record := &raftserverpb.ClientRecord{}
-	if err := proto.Unmarshal(stored, record); err != nil {
+	if err := c.setStored(client, stored); err != nil {
 		return err
 	}
-	c.set(client, record)
 	batch.Put(clientKey(c.regionID, client), stored)
 	return nil
 }
@@ -98,12 +103,16 @@ func (c *clientSessions) checkDuplicate(client, sequence uint64) *response {
 		}
 		return nil
 	}
-	record := c.records[at].record
+	session := &c.records[at]
 	switch {
-	case sequence > record.GetSequence():
+	case sequence > session.sequence:
 		return nil
-	case sequence < record.GetSequence():
-		return staleSequence(sequence, record.GetSequence())
+	case sequence < session.sequence:
+		return staleSequence(sequence, session.sequence)
+	}
+	record := &raftserverpb.ClientRecord{}
+	if err := proto.Unmarshal(session.stored, record); err != nil {
+		panic(fmt.Sprintf("region %d: the session of client %d: %v", c.regionID, client, err))
 	}
 	first := record.GetResponse()
 	header := first.GetHeader()
@@ -119,9 +128,10 @@ func (c *clientSessions) checkDuplicate(client, sequence uint64) *response {
 
 // record stores a command's response and evicts the sessions with the lowest ids above the limit. The caller writes floor,
 // which is part of the apply state.
-func (c *clientSessions) record(client uint64, record *raftserverpb.ClientRecord, batch *engine.Batch) {
-	c.set(client, record)
-	batch.Put(clientKey(c.regionID, client), encodeClientRecord(record.GetSequence(), record.GetResponse()))
+func (c *clientSessions) record(client, sequence uint64, resp *response, batch *engine.Batch) {
+	stored := encodeClientRecord(sequence, resp)
+	c.set(clientSession{client, sequence, stored})
+	batch.Put(clientKey(c.regionID, client), stored)
 	for len(c.records) > c.limit {
 		oldest := c.records[0].client
 		c.records = slices.Delete(c.records, 0, 1)

@@ -91,7 +91,7 @@ type Limits struct {
 	InflightMessagesMax int    // unacknowledged MsgApps per peer
 	UncommittedBytesMax uint64 // a leader's uncommitted entries, per region
 	ProposalsMax        int    // pending commands, per region
-	EntryCacheBytesMax  int    // newest entries cached, per region
+	EntryCacheBytesMax  int    // newest entries cached, per region; less while many regions are awake
 	ApplyBytesMax       uint64 // entries applied in one Ready, per region
 	ClientSessionsMax   int    // client sessions, per region
 	TermJumpMax         uint64 // how far a message's term may be ahead of the peer's

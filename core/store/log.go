@@ -17,7 +17,6 @@ import (
 type raftLog struct {
 	regionID       uint64
 	reader         engine.Reader
-	cacheBytesMax  int
 	bugs           Bugs
 	createSnapshot func() (*raftpb.Snapshot, error) // peer.createSnapshot
 
@@ -40,8 +39,8 @@ type raftLog struct {
 
 var _ raft.Storage = (*raftLog)(nil)
 
-func openLog(reader engine.Reader, regionID uint64, bytesMax int, bugs Bugs) (*raftLog, *raftserverpb.RaftApplyState, error) {
-	l := &raftLog{regionID: regionID, reader: reader, cacheBytesMax: bytesMax, bugs: bugs}
+func openLog(reader engine.Reader, regionID uint64, bugs Bugs) (*raftLog, *raftserverpb.RaftApplyState, error) {
+	l := &raftLog{regionID: regionID, reader: reader, bugs: bugs}
 	if err := load(reader, raftKey(regionID, raftSuffix), &l.raftState); err != nil {
 		return nil, nil, err
 	}
@@ -252,13 +251,13 @@ func (l *raftLog) append(entries []*raftpb.Entry, batch *engine.Batch) {
 }
 
 // evictCache removes the oldest entries from the cache if it is too large. All entries must be in the engine.
-func (l *raftLog) evictCache(applied uint64) {
-	if l.cacheBytes <= l.cacheBytesMax {
+func (l *raftLog) evictCache(applied uint64, bytesMax int) {
+	if l.cacheBytes <= bytesMax {
 		return
 	}
 	// Evict down to half the limit, so that the copy below is needed only rarely.
 	drop := 0
-	for l.cacheBytes > l.cacheBytesMax/2 && drop < len(l.cache) && l.cacheFirst+uint64(drop) <= applied {
+	for l.cacheBytes > bytesMax/2 && drop < len(l.cache) && l.cacheFirst+uint64(drop) <= applied {
 		l.cacheBytes -= entryMemoryBytes(l.cache[drop])
 		drop++
 	}
@@ -266,6 +265,23 @@ func (l *raftLog) evictCache(applied uint64) {
 		l.cache = append([]*raftpb.Entry(nil), l.cache[drop:]...)
 		l.cacheFirst += uint64(drop)
 	}
+}
+
+// The regions that are awake share the cache of regionsWithFullCache regions, but each gets at least 1/cacheSharesMax of its own limit.
+const (
+	regionsWithFullCache = 2
+	cacheSharesMax       = 128
+)
+
+// entryCacheBytesMax returns how much the region may cache now. Its last entry fits if the limit allows, because every append needs that
+// entry's term.
+func (p *peer) entryCacheBytesMax() int {
+	limit := p.s.cfg.Limits.EntryCacheBytesMax
+	share := limit / min(max(len(p.s.hibernation.awake)/regionsWithFullCache, 1), cacheSharesMax)
+	if n := len(p.log.cache); n > 0 {
+		share = max(share, 2*entryMemoryBytes(p.log.cache[n-1]))
+	}
+	return min(share, limit)
 }
 
 // entryMemoryBytes estimates the memory used by a cached entry.

@@ -99,7 +99,7 @@ func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 	if member == nil || state.GetPeerId() != 0 && member.GetId() != state.GetPeerId() {
 		return nil, fmt.Errorf("region %d has no peer on store %d", r.GetId(), s.cfg.StoreID)
 	}
-	log, apply, err := openLog(s.overlay, r.GetId(), s.cfg.Limits.EntryCacheBytesMax, s.cfg.Bugs)
+	log, apply, err := openLog(s.overlay, r.GetId(), s.cfg.Bugs)
 	if err != nil {
 		return nil, err
 	}
@@ -345,7 +345,7 @@ func (p *peer) advance() {
 		p.rd = raft.Ready{}
 		return
 	}
-	p.log.evictCache(p.applied)
+	p.log.evictCache(p.applied, p.entryCacheBytesMax())
 	if p.readyOutstanding {
 		rd := p.rd
 		p.rd, p.readyOutstanding = raft.Ready{}, false

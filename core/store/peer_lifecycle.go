@@ -40,7 +40,7 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 		Peers: []*metapb.Peer{{Id: m.ToPeer, StoreId: s.cfg.StoreID, Role: metapb.PeerRole_PEER_ROLE_LEARNER}},
 	}
 	log := &raftLog{
-		regionID: regionID, reader: s.overlay, cacheBytesMax: s.cfg.Limits.EntryCacheBytesMax, bugs: s.cfg.Bugs,
+		regionID: regionID, reader: s.overlay, bugs: s.cfg.Bugs,
 		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1,
 	}
 	p, err := newPeer(s, region, m.ToPeer, false, log, &raftserverpb.RaftApplyState{})

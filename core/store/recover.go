@@ -224,7 +224,7 @@ func (r *recovery) deletePeer(regionID uint64) error {
 
 // makeOnlyVoter makes this store's peer the only member of a region, and returns index and term of its last entry, which is applied.
 func (r *recovery) makeOnlyVoter(of *metapb.Region) (index, term uint64, err error) {
-	log, apply, err := openLog(r.overlay, of.GetId(), 0, 0)
+	log, apply, err := openLog(r.overlay, of.GetId(), 0)
 	if err != nil {
 		return 0, 0, err
 	}

@@ -157,7 +157,7 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	apply.ClientFloor = p.sessions.floor
 	put(raftKey(regionID, applySuffix), encode(apply))
 	for _, s := range p.sessions.records {
-		put(clientKey(regionID, s.client), encode(s.record))
+		put(clientKey(regionID, s.client), s.stored)
 	}
 	created, err := openPeer(s, state)
 	if err != nil {

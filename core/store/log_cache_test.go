@@ -1,0 +1,53 @@
+package store
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestManyBusyRegionsShareTheCacheOfEntriesAndKeepTheirLastOne(t *testing.T) {
+	const regions, limit = 32, 64 << 10
+	c := newRegions(t, 3)
+	configure := c.configure
+	c.configure = func(cfg *Config) {
+		configure(cfg)
+		cfg.Limits.EntryCacheBytesMax = limit
+	}
+	for id := range c.stores {
+		c.open(id)
+	}
+	c.elect(1)
+	key := func(i int) string { return fmt.Sprintf("key-%02d", i) }
+	for i := regions - 1; i > 0; i-- {
+		wantDone(t, c.admin(1, splitAt(key(i))))
+	}
+	write := func(bytes int) {
+		for i := range regions {
+			leader := c.leader(c.stores[1].RegionForKey([]byte(key(i))).GetId())
+			request := command(put(key(i), strings.Repeat("x", bytes)))
+			request.Header.RegionId = 0
+			if err := c.call(leader, request).GetHeader().GetError(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for range 30 {
+		write(500)
+	}
+	for id, s := range c.stores {
+		bytes := 0
+		for _, p := range s.peers {
+			bytes += p.log.cacheBytes
+		}
+		if bytes > regionsWithFullCache*limit {
+			t.Errorf("S%d caches %d bytes", id, bytes)
+		}
+	}
+	write(limit / 4)
+	for regionID, p := range c.stores[2].peers {
+		if len(p.log.cache) == 0 {
+			t.Errorf("region %d has not kept its last entry", regionID)
+		}
+	}
+}
