@@ -17,20 +17,23 @@ import (
 // earlierCommit is the earliest version whose stores work together with those of this one. It has no disk ids.
 const earlierCommit = "306df6c"
 
-// buildEarlier builds the program of earlierCommit from the repository's history.
-func buildEarlier(t testing.TB) string {
+// releasedCommit is version 0.2.
+const releasedCommit = "7426f54a"
+
+// buildEarlier builds the program of a commit from the repository's history.
+func buildEarlier(t testing.TB, commit string) string {
 	t.Helper()
-	if exec.Command("git", "cat-file", "-e", earlierCommit+"^{commit}").Run() != nil {
-		t.Skipf("this is a shallow clone without commit %s, whose program the test needs: git fetch --unshallow", earlierCommit)
+	if exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
+		t.Skipf("this is a shallow clone without commit %s, whose program the test needs: git fetch --unshallow", commit)
 	}
 	dir := t.TempDir()
 	program := filepath.Join(dir, "raftplay")
 	build := exec.Command("bash", "-euo", "pipefail", "-c",
 		`mkdir source && git -C "$1" archive "$2" | tar -x -C source && cd source && go build -trimpath -buildvcs=false -o "$3" ./server/raftplay`,
-		"build", repositoryRoot(t), earlierCommit, program)
+		"build", repositoryRoot(t), commit, program)
 	build.Dir = dir
 	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("the program of commit %s is not built: %v\n%s", earlierCommit, err, output)
+		t.Fatalf("the program of commit %s is not built: %v\n%s", commit, err, output)
 	}
 	return program
 }
@@ -48,8 +51,14 @@ func TestARollingUpgradeLosesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
+	for _, commit := range []string{earlierCommit, releasedCommit} {
+		t.Run(commit, func(t *testing.T) { upgradeFrom(t, commit) })
+	}
+}
+
+func upgradeFrom(t *testing.T, commit string) {
 	const stores = 3
-	earlier := buildEarlier(t)
+	earlier := buildEarlier(t, commit)
 	g := newProcessCluster(t, stores)
 	g.programs = map[uint64]string{1: earlier, 2: earlier, 3: earlier}
 	g.startAll()
@@ -64,7 +73,7 @@ func TestARollingUpgradeLosesNothing(t *testing.T) {
 		l.epoch.Add(1)
 	}
 	step("all stores run the earlier version")
-	if _, err := os.Stat(filepath.Join(g.dataDir(1), "stores.json")); err == nil {
+	if _, err := os.Stat(filepath.Join(g.dataDir(1), "stores.json")); err == nil && commit == earlierCommit {
 		t.Fatal("the earlier version writes stores.json: is it this version?")
 	}
 
