@@ -28,6 +28,7 @@ raftplay := bin/raftplay
 checker  := ui/build/claims/main.js
 lessons  := ui/build/lessons/main.js
 pictures := ui/build/pictures/lessonsMain.js
+openings := ui/build/recorder/recordOpenings.js
 commit   := bin/commit
 go_build := go build -ldflags='-s -w'
 build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"
@@ -67,7 +68,7 @@ dist-test: dist ## install and run the archives, the packages and `make install`
 	@go test -count=1 -timeout 0 -v ./server/internal/disttest -dist
 
 .PHONY: wasm
-wasm: $(wasm) $(wasm_js) $(tools) $(store) ## build what runs in the browser: simulation, exporters, reader of logs, live store
+wasm: $(wasm) $(wasm_js) $(tools) $(store) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, live store
 
 .PHONY: ui
 ui: $(site) ## build the page into static/dist
@@ -185,11 +186,18 @@ $(modules): ui/package.json ui/package-lock.json
 	cd ui && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error
 	@touch $@
 
+# The recorder runs as soon as it is built, so it stands for ui/build/openings.
+$(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% src/pb/% src/recordOpenings.ts %/opening.ts %/playbackSpeeds.ts),$(ui_files)) $(wasm) $(wasm_js) $(modules)
+	@.ci/need node
+	cd ui && node_modules/.bin/vite build --ssr src/recordOpenings.ts --outDir build/recorder --logLevel warn
+	@node $@ $(filter-out %/README.md,$(wildcard ui/public/lessons/en/*.md))
+	@touch $@
+
 bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum
 	@.ci/need go
 	$(go_build) -o $@ ./server/web/precompress
 
-$(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(modules) bin/precompress
+$(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(openings) $(modules) bin/precompress
 	@.ci/need go node
 	cd ui && node_modules/.bin/vite build --logLevel warn
 	bin/precompress

@@ -15,7 +15,8 @@ func TestOneFileOfThePageTouchesItsAddress(t *testing.T) {
 	touches := regexp.MustCompile(`\blocation\.\w|\b(push|replace)State\b|\bhistory\.(back|forward|go)\(|hashchange|popstate`)
 	visit(t, os.DirFS(filepath.Join("..", "ui")), "src", []string{".ts", ".svelte"}, func(name string, source []byte) {
 		// startFailure.ts is a script of its own, for when the page's code has not loaded.
-		mayTouch := name == "src/view/navigation/address.ts" || name == "src/startFailure.ts" || strings.HasSuffix(name, ".test.ts")
+		mayTouch := name == "src/view/navigation/address.ts" || name == "src/startFailure.ts" || name == "src/preloadLesson.ts" ||
+			strings.HasSuffix(name, ".test.ts")
 		if found := touches.Find(source); found != nil && !mayTouch {
 			t.Errorf("ui/%s has %q: use the router, or view/navigation/address.ts", name, found)
 		}

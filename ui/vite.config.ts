@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import type { Plugin } from "vite";
@@ -7,17 +7,15 @@ import { defineConfig } from "vitest/config";
 import { builtInlineHashes, inlineCode } from "./inlineCode.ts";
 import { licenses } from "./licenses.ts";
 
-/** Preloads the simulation, which is the largest file, so that its download does not wait for the script. */
-function preloadWasm(): Plugin {
+/** Names the simulation in the page, for programs that measure or check it. A preload would hold up the small files on a slow network. */
+function nameWasm(): Plugin {
   return {
-    name: "preload-wasm",
+    name: "name-wasm",
     transformIndexHtml: {
       order: "post",
       handler(_html, { bundle }) {
         const wasm = Object.keys(bundle ?? {}).find((name) => /\braftplay-.*\.wasm$/.test(name));
-        if (!wasm) return [];
-        const attrs = { rel: "preload", as: "fetch", type: "application/wasm", href: `./${wasm}` };
-        return [{ tag: "link", attrs, injectTo: "head-prepend" }];
+        return wasm ? [{ tag: "meta", attrs: { name: "raftplay-core", content: `./${wasm}` }, injectTo: "head" }] : [];
       },
     },
   };
@@ -48,16 +46,24 @@ function serviceWorker(): Plugin {
   };
 }
 
+/** Each also gets what its modules import, unless an earlier one has that. */
+const chunkGroups = [
+  { name: "page", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
+  { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$/ },
+  { name: "timeTravel", test: /src\/source\/simulation\/timeTravel\.ts$/ },
+];
+
 /** These tests call vi.mock. */
-const replaceModules = ["src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/timeTravel.test.ts"];
+const replaceModules = ["src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/timeTravel.test.ts"];
 
 const { page: pageLicenses, workers: workerLicenses } = licenses();
 const inline = builtInlineHashes(new URL("../static/dist/index.html", import.meta.url));
 
-export default defineConfig({
+export default defineConfig(({ isSsrBuild }) => ({
   // Relative URLs work under any path of a static host.
   base: "./",
-  plugins: [svelte(), preloadWasm(), inlineCode(), serviceWorker(), pageLicenses],
+  plugins: [svelte(), nameWasm(), inlineCode(), serviceWorker(), pageLicenses],
+  define: { WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0 },
   build: {
     outDir: "../static/dist",
     emptyOutDir: true,
@@ -66,8 +72,14 @@ export default defineConfig({
     assetsInlineLimit: 0,
     // What a part needs is mostly loaded before it. To add a link for each file takes longer than it saves.
     modulePreload: { resolveDependencies: (_file, files, { hostType }) => (hostType === "html" ? files : files.filter((f) => f.endsWith(".css"))) },
-    // Only the entry script is called index. Svelte has a module of a similar name.
-    rolldownOptions: { output: { chunkFileNames: ({ name }) => `assets/${name.replace(/^index-/, "svelte-")}-[hash].js` } },
+    rolldownOptions: {
+      output: {
+        // Only the entry script is called index. Svelte has a module of a similar name.
+        chunkFileNames: ({ name }) => `assets/${name.replace(/^index-/, "svelte-")}-[hash].js`,
+        // Browsers fetch six files at a time over HTTP/1.1, and each takes a round trip. So what is needed together is one file.
+        codeSplitting: isSsrBuild ? undefined : { groups: chunkGroups },
+      },
+    },
     // server/web/precompress enforces a budget for the compressed page, wasm included.
     chunkSizeWarningLimit: 600,
   },
@@ -97,4 +109,4 @@ export default defineConfig({
       { extends: true, test: { name: "isolated", include: replaceModules } },
     ],
   },
-});
+}));

@@ -9,6 +9,7 @@
   import StoreList from "./view/cluster/StoreList.svelte";
   import EventList from "./view/inspector/EventList.svelte";
   import { address } from "./view/navigation/address";
+  import { router } from "./view/navigation/router.svelte";
   import { announcer } from "./view/session/announcer.svelte";
   import { dialogs } from "./view/session/dialogs.svelte";
   import { lessonFocus } from "./view/session/lessonFocus.svelte";
@@ -17,6 +18,7 @@
   import { session } from "./view/session/session.svelte";
   import { sharedSelection } from "./view/session/sharedSelection.svelte";
   import { choose, closeDetails, controls, ondrop, onkeydown, onpaste, selectOnStage } from "./view/shell/controls.svelte";
+  import CoreProgress from "./view/shell/CoreProgress.svelte";
   import NoticeBar from "./view/shell/NoticeBar.svelte";
   import TopBar from "./view/shell/TopBar.svelte";
   import RegionBar from "./view/stage/RegionBar.svelte";
@@ -31,7 +33,9 @@
   const { card, explanation: Explanation } = $derived(activity);
   const Beside = $derived(session.contributed("beside"));
   const listing = $derived(card?.layout === "alone");
-  const opening = $derived(card?.layout === "opening");
+  /** The page was opened at a lesson, so the playground’s panels would only flash up. */
+  const awaitsLesson = $derived(!router.hasPlace && router.target.kind === "learn");
+  const opening = $derived(card?.layout === "opening" || awaitsLesson);
   /** On a small screen, details open above the playback controls. */
   let playbackHeight = $state(0);
   const detailsOpen = $derived(reference.shown !== "none" || sharedSelection.selected.kind !== "none");
@@ -73,7 +77,11 @@
     <svelte:element this={listing ? "main" : "section"} class="card" aria-label={card.label}><card.component /></svelte:element>
   {/if}
   <!-- What these parts remember belongs to one place. -->
-  {#key activity}{@render panels()}{/key}
+  {#if awaitsLesson}
+    <main class="stage stage-area"><CoreProgress /></main>
+  {:else}
+    {#key activity}{@render panels()}{/key}
+  {/if}
 </div>
 
 {#snippet panels()}
@@ -118,9 +126,7 @@
           />
         {/if}
         <Beside onchoose={choose} />
-        {#if session.condition.kind === "loading"}
-          <p class="loading" role="status">{session.words.starting}</p>
-        {/if}
+        <CoreProgress />
       </div>
       {#if lessonFocus.panels?.has("logs")}
         <div class="logs"><LazyComponent wanted load={() => import("./view/logs/LogsPanel.svelte")} /></div>
@@ -323,16 +329,6 @@
 
   .stage-area.two > :global(:is(.stage, .inside)) {
     grid-area: first;
-  }
-
-  .loading {
-    position: absolute;
-    inset: 0;
-    display: grid;
-    place-items: center;
-    margin: 0;
-    color: var(--muted);
-    pointer-events: none;
   }
 
   .timeline {

@@ -7,7 +7,7 @@ import { loadWasm } from "./source/simulation/loadWasm";
 import { address } from "./view/navigation/address";
 import { whenIdle } from "./view/widgets/whenIdle";
 
-openAddress();
+const opened = openAddress();
 const target = document.getElementById("app")!;
 mount(App, { target });
 flushSync();
@@ -17,4 +17,7 @@ import("./view/widgets/browser/adapt").catch(() => {}); // The page works withou
 
 // Browsers have service workers only over https and on localhost.
 const keepForOffline = () => navigator.serviceWorker?.register("sw.js").then((registration) => registration.update()).catch(() => {});
-loadWasm().then(() => import.meta.env.PROD && !address.embedded && whenIdle(keepForOffline), () => {});
+// On a slow network, the core would hold up the small files of the first place.
+void opened
+  .then(() => loadWasm({ inAdvance: true }))
+  .then(() => import.meta.env.PROD && !address.embedded && whenIdle(keepForOffline));

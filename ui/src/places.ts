@@ -37,6 +37,6 @@ const findPlace: FindPlace = async (route, signal) => {
   }
 };
 
-export function openAddress(): void {
-  router.start(findPlace, isFirstVisit() && !address.embedded && !hasStoredRun("") ? lessonRoute("first-minute") : ownRun);
+export function openAddress(): Promise<void> {
+  return router.start(findPlace, isFirstVisit() && !address.embedded && !hasStoredRun("") ? lessonRoute("first-minute") : ownRun);
 }

@@ -37,7 +37,7 @@ function writeNextVersion(folder: string): void {
   const assets = join(folder, "assets");
   const names = readdirSync(assets);
   const all = new RegExp(names.join("|").replaceAll(".", "\\."), "g");
-  for (const file of [...names.filter((n) => !n.endsWith(".wasm")).map((n) => join(assets, n)), join(folder, "index.html"), join(folder, "sw.js")]) {
+  for (const file of [...names.filter((n) => !/\.(wasm|opening)$/.test(n)).map((n) => join(assets, n)), join(folder, "index.html"), join(folder, "sw.js")]) {
     const text = readFileSync(file, "utf8").replace(all, "next-$&");
     writeFileSync(file, text.replace("<title>raftplay</title>", "<title>the next version</title>"));
   }

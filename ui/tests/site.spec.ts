@@ -97,8 +97,8 @@ test.describe("a page that cannot start", () => {
     await page.route("**/*.wasm*", (route) => route.abort());
     const failures = [
       [entry, { contentType: "text/plain", body: "0" }, /sends .*index-.*js as text\/plain.* as text\/javascript/],
-      [/assets\/index-.*\.css$/, { contentType: "text/plain", body: "0" }, /sends .*css as text\/plain.* as text\/css/],
-      [/assets\/history-.*\.js$/, { status: 404 }, /does not send .*history-.*js \(status 404\)/],
+      [/assets\/page-.*\.css$/, { contentType: "text/plain", body: "0" }, /sends .*css as text\/plain.* as text\/css/],
+      [/assets\/page-.*\.js$/, { status: 404 }, /does not send .*page-.*js \(status 404\)/],
       [entry, { contentType: "text/javascript", body: "throw new Error('no luck')" }, /script has failed .*no luck/],
     ] as const;
     for (const [file, response, sentence] of failures) {

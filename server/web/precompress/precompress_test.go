@@ -124,7 +124,7 @@ func TestAPageThatExceedsItsBudgetFails(t *testing.T) {
 		want  string
 	}{
 		{map[string]string{"index.html": "a.js", "a.js": noise(1_890_000)}, ""},
-		{map[string]string{"index.html": "a.js", "a.js": noise(1_900_000)}, "the first load weighs 1900.0 kB"},
+		{map[string]string{"index.html": "a.js", "a.js": noise(1_980_000)}, "the first load weighs 1980.0 kB"},
 		{map[string]string{"index.html": "", "worker-1.js": noise(2_100_000)}, "the first load weighs 2100.0 kB"},
 		{map[string]string{"index.html": "a.js", "a.js": "", "b.js": noise(2_100_000)}, ""},
 		{map[string]string{"index.html": "a.wasm", "a.wasm": noise(1_730_000)}, "the wasm weighs 1730.0 kB"},

@@ -14,9 +14,9 @@ import (
 const (
 	// visitBytesMax is all that a browser may receive on a first visit until the core runs.
 	visitBytesMax = 2_000_000
-	// openingBytes is set aside for what the page asks for meanwhile: the first lesson, and the scripts that show it.
-	openingBytes = 105_000
-	loadBytesMax = visitBytesMax - openingBytes
+	// otherBytes is set aside for headers, and for the small files that index.html does not name.
+	otherBytes   = 30_000
+	loadBytesMax = visitBytesMax - otherBytes
 	wasmBytesMax = 1_720_000
 )
 

@@ -8,9 +8,27 @@ import type { CommandInit } from "../source/source";
 import type { LessonCluster } from "./lessonPlayer";
 
 declare const globalThis: {
-  Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };
-  raftplayHandle: (request: Uint8Array) => Uint8Array;
+  Go: new () => { importObject: WebAssembly.Imports; mem: DataView; run(instance: WebAssembly.Instance): Promise<void> };
+  raftplayHandle: Core;
 };
+
+/** Takes an encoded Request, and returns an encoded Frame. */
+export type Core = (request: Uint8Array) => Uint8Array;
+
+/**
+ * folder: the one with raftplay.wasm and wasm_exec.js. stoppedClock: no request uses up its budget, so the frames are the same on any
+ * machine.
+ */
+export async function startCore(folder: URL, { stoppedClock = false } = {}): Promise<Core> {
+  await import(/* @vite-ignore */ new URL("wasm_exec.js", folder).href);
+  const go = new globalThis.Go();
+  // Go's runtime needs a clock that advances, but a nanosecond for each look at it is enough.
+  let nanos = 0n;
+  if (stoppedClock) go.importObject.gojs["runtime.nanotime1"] = (stack: number) => go.mem.setBigInt64((stack >>> 0) + 8, ++nanos, true);
+  const { instance } = await WebAssembly.instantiate(await readFile(new URL("raftplay.wasm", folder)), go.importObject);
+  void go.run(instance);
+  return globalThis.raftplayHandle;
+}
 
 /** No request may take longer; the next one continues the work. */
 const budgetMicros = 8000n;
@@ -22,14 +40,15 @@ export class WasmCluster implements LessonCluster {
   /** After this time, by performance.now(), commands get no reply. */
   deadlineMillis = Infinity;
   #commandId = 0n;
+  readonly #core: Core;
 
-  /** folder: the one with raftplay.wasm and wasm_exec.js. There can be one cluster in a process. */
+  private constructor(core: Core) {
+    this.#core = core;
+  }
+
+  /** folder: see startCore. */
   static async start(folder: URL): Promise<WasmCluster> {
-    await import(/* @vite-ignore */ new URL("wasm_exec.js", folder).href);
-    const go = new globalThis.Go();
-    const { instance } = await WebAssembly.instantiate(await readFile(new URL("raftplay.wasm", folder)), go.importObject);
-    void go.run(instance);
-    const cluster = new WasmCluster();
+    const cluster = new WasmCluster(await startCore(folder));
     cluster.#request([], false);
     return cluster;
   }
@@ -52,7 +71,7 @@ export class WasmCluster implements LessonCluster {
 
   #request(commands: Command[], reset: boolean): readonly Reply[] {
     const request = create(RequestSchema, { commands, budgetMicros });
-    const frame = fromBinary(FrameSchema, globalThis.raftplayHandle(toBinary(RequestSchema, request)));
+    const frame = fromBinary(FrameSchema, this.#core(toBinary(RequestSchema, request)));
     this.state = applyFrame(this.state, frame, reset);
     this.onEvents(frame.events);
     for (const met of frame.watchesMet) this.onWatchMet(met);

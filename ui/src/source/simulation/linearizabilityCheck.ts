@@ -44,10 +44,7 @@ export function checkHistory(history: History): CheckRun {
       event.preventDefault();
       fail(event.message || "its script could not run");
     };
-    loadWasm().then(
-      (module) => post({ kind: "start", module }),
-      (error: unknown) => fail(error instanceof Error ? error.message : String(error)),
-    );
+    void loadWasm().then((module) => post({ kind: "start", module }));
   });
   return { verdict, cancel };
 }

@@ -23,7 +23,7 @@ import type { CommandInit, KnownEvents, RunPosition, Source, Viewer } from "../s
 import type { StoredRun } from "./knownRun";
 import type { SnapshotCopy } from "./snapshots";
 import type { TimeTravel } from "./timeTravel";
-import type { FromWorker, ToWorker } from "./workerMessages";
+import type { CoreWorker, CreateStandIn, FromWorker, ToWorker } from "./workerMessages";
 
 const responseMillisMax = 4000;
 const startMillisMax = 20_000;
@@ -40,8 +40,7 @@ const listItemsMax = 500_000;
 
 export class Simulation implements Source {
   readonly #viewer: Viewer;
-  #module: Promise<WebAssembly.Module> | null = null;
-  #worker: Worker | null = null;
+  #worker: CoreWorker | null = null;
   #queued: Command[] = [];
   /** The commands of the pending request. */
   #sent: Command[] = [];
@@ -90,29 +89,22 @@ export class Simulation implements Source {
     this.#viewer = viewer;
   }
 
-  /** Loads and starts the core. The first frame has its Hello. */
-  start(): void {
+  /** Loads and starts the core. The first frame has its Hello. standIn: answers in place of the worker until its core is there. */
+  start(standIn?: CreateStandIn): void {
     this.#viewer.condition({ kind: "loading" });
     if (typeof WebAssembly !== "object" || typeof Worker !== "function") {
       this.#fail("This browser has no WebAssembly, which the simulation needs. Open the page in a current browser.", false);
       return;
     }
-    this.#module ??= loadWasm();
     // The worker's script loads in parallel with the core.
-    const worker = this.#startWorker();
-    Promise.all([this.#module, this.#snapshot]).then(
-      ([module, snapshot]) => {
-        if (worker !== this.#worker) return;
-        this.#startWatchdog(startMillisMax);
-        this.#post({ kind: "start", module, snapshot });
-        this.#snapshot = null;
-      },
-      (error: unknown) => {
-        this.#module = null;
-        this.#dropWorker();
-        this.#fail(`The simulation could not be loaded (${errorMessage(error)}). Nothing is lost: reload the page to try again.`, false);
-      },
-    );
+    const worker = this.#startWorker(standIn);
+    if (standIn) return;
+    void Promise.all([loadWasm(), this.#snapshot]).then(([module, snapshot]) => {
+      if (worker !== this.#worker) return;
+      this.#startWatchdog(startMillisMax);
+      this.#post({ kind: "start", module, snapshot });
+      this.#snapshot = null;
+    });
   }
 
   /** Queues a command for the next animation frame. Resolves with its reply, or with null if the core was gone before. */
@@ -273,13 +265,14 @@ export class Simulation implements Source {
     this.#waiting.delete(reply.commandId);
   }
 
-  #startWorker(): Worker {
-    const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "raftplay" });
+  #startWorker(standIn?: CreateStandIn): CoreWorker {
+    const real = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "raftplay" });
+    const worker = standIn?.(real) ?? real;
     this.#worker = worker;
     worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
       if (worker === this.#worker) this.#receive(data);
     };
-    worker.onerror = (event) => {
+    real.onerror = (event) => {
       event.preventDefault();
       if (worker === this.#worker) this.#onWorkerDeath(event.message || "its script could not run");
     };
@@ -298,6 +291,9 @@ export class Simulation implements Source {
         this.#lastRequestMillis = performance.now();
         if (this.#replaying) this.#replay();
         else this.#sendNext();
+        break;
+      case "waiting":
+        this.#waitMillisMax = Infinity;
         break;
       case "frame":
         this.#waitMillisMax = Infinity;
@@ -514,8 +510,4 @@ function countListItems(value: unknown): number {
     count += countListItems(part);
   }
   return count;
-}
-
-function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

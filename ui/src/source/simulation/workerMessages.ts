@@ -15,6 +15,8 @@ export type ToWorker =
 
 export type FromWorker =
   | { readonly kind: "ready" }
+  /** The last request waits for the download of the core, however long that takes. */
+  | { readonly kind: "waiting" }
   /** A sessionpb.v1.Frame, the response to the last request. */
   | { readonly kind: "frame"; readonly bytes: Uint8Array }
   /** The last snapshot was saved. dropped: those that no longer exist, which may include it. */
@@ -25,3 +27,12 @@ export type FromWorker =
   | { readonly kind: "verdict"; readonly bytes: Uint8Array }
   /** The Go runtime has ended; the worker no longer responds. */
   | { readonly kind: "died"; readonly reason: string };
+
+/** A worker, or what stands in for it; see standIn.ts. */
+export interface CoreWorker {
+  onmessage: ((event: MessageEvent<FromWorker>) => void) | null;
+  postMessage(message: ToWorker, transfer: Transferable[]): void;
+  terminate(): void;
+}
+
+export type CreateStandIn = (worker: CoreWorker) => CoreWorker;

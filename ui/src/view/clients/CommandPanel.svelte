@@ -37,6 +37,8 @@
   let begun = "";
   /** Increases whenever the line changes. */
   let edits = 0;
+  /** The value of edits for the line that waits for its outcome. */
+  let submitted = -1;
   /** The command that a refused line probably means. */
   let offer = $state("");
   let input: HTMLInputElement;
@@ -44,7 +46,7 @@
   let parser = $state.raw<typeof import("../../model/command/commandLine") | null>(null);
 
   const enabled = $derived(session.can(Capability.READ));
-  const { signal } = session;
+  const { signal, activity } = session;
   const Chooser = $derived(session.contributed("chooser"));
   const cluster = $derived(session.contributed("cluster") ?? session.cluster);
   const stores = $derived(cluster.stores);
@@ -136,12 +138,17 @@
 
   /** The line stays until it is accepted, but is selected, so that whatever is typed next takes its place. */
   async function submit(): Promise<void> {
+    if (submitted === edits) return;
     const text = line.trim();
     if (line !== begun) input.select();
-    const sent = edits;
+    const sent = (submitted = edits);
     addToHistory(text);
+    // What is typed before the cluster is there waits for it.
+    await session.loaded();
+    await activity.begun;
     await run((await loadParser())?.withValue(text, limits, begun) || text);
     if (sent !== edits) return;
+    submitted = -1;
     if (error) offer = parser?.nearestCommand(text, limits, error, begun) ?? "";
     else line = begun = "";
   }
@@ -296,7 +303,7 @@
           autocapitalize="off"
           autocorrect="off"
           spellcheck="false"
-          disabled={!enabled}
+          disabled={!enabled && !(activity.ownsRun && session.condition.kind === "loading")}
           onfocus={() => void loadParser()}
           {onkeydown}
         />

@@ -3,6 +3,7 @@
   import { untrack } from "svelte";
   import type { Question } from "../../lesson/lesson";
   import { router } from "../navigation/router.svelte";
+  import { coreStatus } from "../session/coreStatus.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import LessonText from "./LessonText.svelte";
@@ -16,7 +17,7 @@
   let prediction = $state.raw<{ question: Question; answer: number; stepIndex: number }>();
 
   const guessing = $derived(!!step?.question && learn.player!.answer < 0);
-  const waiting = $derived(session.condition.kind === "failed" ? "" : "A cluster of five computers is starting…");
+  const waiting = $derived(session.condition.kind === "failed" || coreStatus.problem ? "" : "A cluster of five computers is starting…");
   const headline = $derived(step?.question && guessing && !learn.player!.running ? step.question.text : (step?.text ?? waiting));
 
   // A prediction, and a command that was answered, lead on by themselves.
@@ -25,7 +26,7 @@
     if (!player) return;
     const { answer, stepIndex, solved } = player;
     if (step?.question && answer >= 0) prediction = { question: step.question, answer, stepIndex };
-    if (answer >= 0 || solved) untrack(() => void player.next());
+    if ((answer >= 0 || solved) && !learn.starting) untrack(() => void player.next());
   });
 
   /** The way on has the focus, so that Enter is enough. */
@@ -53,7 +54,7 @@
       <button class="btn" type="button" onclick={() => void learn.open()}>I know Raft</button>
     </div>
   {:else if learn.player && step && !step.question && !step.task && !learn.player.running}
-    <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.player?.next()}>{step.button || "Next"}</button>
+    <button bind:this={wayOn} class="btn primary" type="button" disabled={learn.starting} onclick={() => void learn.player?.next()}>{step.button || "Next"}</button>
   {/if}
   <button class="as-link skip" type="button" onclick={openPlayground}>Skip</button>
   <button class="as-link skip logs" type="button" onclick={() => (dialogs.files = true)}>Explain logs of etcd or TiKV</button>

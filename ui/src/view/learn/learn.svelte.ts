@@ -10,6 +10,7 @@ import { isStaticSite, loadAdvice } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison";
 import { router } from "../navigation/router.svelte";
 import { announcer } from "../session/announcer.svelte";
+import { coreStatus } from "../session/coreStatus.svelte";
 import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -64,8 +65,9 @@ class Learn {
   images = $state.raw<LoadedLesson["images"]>();
   /** A new object whenever the player has changed. */
   current = $state.raw<{ readonly player: LessonPlayer } | null>(null);
-  /** The cluster of the open lesson has not arrived yet. */
-  starting = $state(false);
+  #lacksCluster = $state(false);
+  /** The lesson cannot go on: its cluster has not arrived yet, or what the reader has done waits for the core. */
+  readonly starting = $derived(this.#lacksCluster || coreStatus.isNeeded);
   /** What went wrong, in a sentence. */
   error = $state("");
   progress = $state.raw<Progress>(loadProgress());
@@ -166,11 +168,11 @@ class Learn {
     );
     const first = (player.stepIndex = Math.min(step, lesson.steps.length - 1));
     // The text can be read, and a class can vote, before the cluster is there.
-    this.starting = !session.hello;
+    this.#lacksCluster = !session.hello;
     if (!this.opening) this.current = { player };
     await session.loaded();
     if (signal.aborted || (this.current && this.current.player !== player)) return;
-    this.starting = false;
+    this.#lacksCluster = false;
     this.current = { player };
     await player.start(first);
   }

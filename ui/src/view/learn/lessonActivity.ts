@@ -4,7 +4,9 @@ import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/route";
 import { isLessonFile } from "../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
+import { loadOpening } from "../../source/simulation/loadOpening";
 import { Simulation } from "../../source/simulation/simulation";
+import type { CreateStandIn } from "../../source/simulation/workerMessages";
 import { StateViewer } from "../../source/stateViewer";
 import type { Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
@@ -16,6 +18,7 @@ import LessonCard from "./LessonCard.svelte";
 import LessonList from "./LessonList.svelte";
 
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | string> {
+  const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
   // The first minute does not wait for the list.
   const listed = learn.loadCatalog();
   const problem = route.name === firstMinute ? "" : await listed;
@@ -36,11 +39,11 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
     ? (isKnown && (await fetchLesson(name))) || `There is no lesson "${decodeName(name)}". Choose one from the list.`
     : problem;
   const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
-  return { route: found, activity: lessonActivity({ ...route, name }, lesson) };
+  return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
 }
 
 /** lesson: for the list, a sentence about what went wrong, or "". */
-function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string): Activity {
+function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string, standIn?: CreateStandIn): Activity {
   const viewer = new StateViewer();
   const source = new Simulation(viewer);
   const common = { viewer, source, guided: true };
@@ -66,7 +69,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
     pick: (storeId) => learn.pick(storeId),
     key: (event) => lessonKey(event, preferences.keysOff, learn),
     enter(signal) {
-      source.start();
+      source.start(standIn);
       signal.addEventListener("abort", () => source.stop());
       learn.enter(route, lesson, signal);
     },

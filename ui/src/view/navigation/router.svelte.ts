@@ -1,5 +1,6 @@
 /** Takes the page from one place to another. The old one stays until the new one has loaded, and if that fails. */
 import { fileOf, formatRoute, ownRun, parseRoute, type Route } from "../../model/route";
+import { coreDownload } from "../../source/simulation/coreDownload";
 import { loadAdvice } from "../../source/staticSite";
 import type { Activity } from "../session/activity";
 import { session } from "../session/session.svelte";
@@ -30,20 +31,21 @@ class Router {
   playground = ownRun;
   /** The page was opened with an address that names something. */
   readonly wasLinked = address.hash() !== "";
+  /** The first place has loaded. */
+  hasPlace = $state(false);
   #find!: FindPlace;
   #loading = new AbortController();
-  #hasPlace = false;
 
-  /** home: where an address without a hash leads at first. */
-  start(find: FindPlace, home: Route): void {
+  /** home: where an address without a hash leads at first. Resolves when the first place has loaded, or was given up. */
+  async start(find: FindPlace, home: Route): Promise<void> {
     this.#find = find;
     address.onChange(() => {
       const route = parseRoute(address.hash());
-      if (this.#hasPlace && formatRoute(route) === formatRoute(this.route)) this.stay();
+      if (this.hasPlace && formatRoute(route) === formatRoute(this.route)) this.stay();
       else if (session.isHeld()) address.set(formatRoute(this.route), "replace");
       else void this.#go(route, {}, "replace");
     });
-    void this.#go(this.wasLinked ? parseRoute(address.hash()) : home, { led: true }, this.wasLinked && "replace");
+    await this.#go(this.wasLinked ? parseRoute(address.hash()) : home, { led: true }, this.wasLinked && "replace");
   }
 
   /** Resolves with the sentence that says why the page has stayed, if there is one. */
@@ -51,7 +53,7 @@ class Router {
     if (options.led) return this.#go(route, options, "replace");
     if (session.isHeld()) return session.holds;
     // The first minute of a first visit had no address so far.
-    if (this.#hasPlace && this.target === this.route) this.stay();
+    if (this.hasPlace && this.target === this.route) this.stay();
     // A reload leads to the new place from now on. Files get their entry once they have turned out to be a place.
     if (!fileOf(route)) address.set(formatRoute(route), "push");
     return this.#go(route, options, fileOf(route) ? "push" : "replace");
@@ -78,7 +80,7 @@ class Router {
     const place = await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice}`);
     if (signal.aborted) return "";
     if (typeof place === "string") {
-      if (this.#hasPlace) this.stay();
+      if (this.hasPlace) this.stay();
       else await this.#go(ownRun, { led: true }, "replace");
       if (place && !quiet) session.notice = { tone: "bad", sentence: place };
       return place;
@@ -87,7 +89,8 @@ class Router {
     if (how) address.set(formatRoute(place.route), how);
     this.route = this.target = place.route;
     if (place.route.kind === "playground") this.playground = place.route;
-    this.#hasPlace = true;
+    this.hasPlace = true;
+    coreDownload.forgetNeeds();
     session.show(place.activity);
     place.arrived?.();
     return "";

@@ -1,6 +1,8 @@
 <!-- Notices about the page itself: a failure, a replay, a broken link, or an action that can be undone. -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { coreDownload } from "../../source/simulation/coreDownload";
+  import { coreStatus } from "../session/coreStatus.svelte";
   import { session } from "../session/session.svelte";
 
   const condition = $derived(session.condition);
@@ -19,6 +21,11 @@
     {#if condition.canReset}
       <button class="btn" type="button" onclick={() => void session.restartRun()}>Restart the run</button>
     {/if}
+  </div>
+{:else if coreStatus.problem}
+  <div class="page-bar raised bad" role="alert">
+    <span>{coreStatus.problem}</span>
+    <button class="btn" type="button" onclick={() => coreDownload.retry()}>Try again</button>
   </div>
 {:else if condition.kind === "replaying"}
   <div class="page-bar raised" role="status"><span>{condition.sentence}</span></div>

@@ -1,0 +1,27 @@
+/** The download of the core, as far as it concerns the place that the page shows. */
+import { coreDownload } from "../../source/simulation/coreDownload";
+import { session } from "./session.svelte";
+
+class CoreStatus {
+  #download = $state.raw(coreDownload.state);
+  readonly percent = $derived(this.#download.percent);
+  /** Something that the user has asked for has not happened yet. */
+  readonly isNeeded = $derived(this.#download.isNeeded);
+  /** The stage is empty without it. */
+  readonly isMissing = $derived(session.simulation !== null && session.condition.kind === "loading");
+  readonly showsProgress = $derived(this.#download.phase === "loading" && (this.isNeeded || this.isMissing));
+  /** In sentences; "" if there is none. */
+  readonly problem = $derived.by(() => {
+    const { phase, reason, percent } = this.#download;
+    if (!session.simulation && !this.isNeeded) return "";
+    if (phase === "failed")
+      return `The simulation could not be loaded (${reason}). Nothing is lost: check your connection, then try again.`;
+    return phase === "stalled" ? `The download of the simulation has stalled at ${percent}%. Nothing is lost: wait, or try again.` : "";
+  });
+
+  constructor() {
+    coreDownload.subscribe(() => (this.#download = coreDownload.state));
+  }
+}
+
+export const coreStatus = new CoreStatus();
