@@ -1,15 +1,18 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
- *  table with the medians of several rounds. With --logs, it measures only the page with the table of logs open. */
+ *  table with the medians of several rounds. With --logs, it measures only the page with the table of logs open, and with
+ *  --first only a first visit on a slow network. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { executablePath } from "../chromium.js";
+import { addressedLesson, firstMinute, firstVisit } from "./firstVisit.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
 import { coldStart, playback } from "./page.mjs";
 import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
 const onlyLogs = process.argv.includes("--logs");
+const onlyFirst = process.argv.includes("--first");
 const rounds = 7;
 
 export function median(values) {
@@ -87,8 +90,22 @@ async function measureLogs(browser, url) {
   await longRun.context().close();
 }
 
+async function measureFirstVisit(browser) {
+  const visits = [];
+  // The network decides these times, so they vary little.
+  for (let i = 0; i < 3; i++) visits.push(await firstVisit(browser, port, firstMinute));
+  const share = median(visits.map((v) => v.clickMillis / v.wasmMillis));
+  printRow("1.6 Mbit/s, 150 ms: first click (ms)", median(visits.map((v) => v.clickMillis)).toFixed(0));
+  printRow("1.6 Mbit/s, 150 ms: the wasm has arrived (ms)", median(visits.map((v) => v.wasmMillis)).toFixed(0));
+  printRow("first click, share of the time until the wasm has arrived", share.toFixed(2), "0.33", share <= 1 / 3);
+  const lesson = await firstVisit(browser, port, addressedLesson);
+  printRow("the same in a lesson that is opened by its address", (lesson.clickMillis / lesson.wasmMillis).toFixed(2));
+  const megabytes = median(visits.map((v) => v.bytes)) / 1e6;
+  printRow("received on a first visit until the core runs (MB)", megabytes.toFixed(3), "2.0", megabytes <= 2);
+}
+
 printRow("page, Chromium and Node", "median", "target");
-if (!onlyLogs) await measureReducer();
+if (!onlyLogs && !onlyFirst) await measureReducer();
 
 const server = await startServer();
 const browser = await chromium.launch({
@@ -105,8 +122,9 @@ const browser = await chromium.launch({
 });
 try {
   const url = `http://127.0.0.1:${port}/`;
-  if (!onlyLogs) await measurePage(browser, url);
-  await measureLogs(browser, url);
+  if (!onlyLogs) await measureFirstVisit(browser);
+  if (!onlyLogs && !onlyFirst) await measurePage(browser, url);
+  if (!onlyFirst) await measureLogs(browser, url);
 } finally {
   await browser.close();
   server.kill("SIGTERM");
