@@ -226,6 +226,8 @@ export class LessonPlayer {
   /** Shows a step that has already been played, without playing it again. */
   async #revisit(index: number): Promise<void> {
     const turn = this.#begin(index);
+    // The picture goes back at once, but the core may take long to follow.
+    this.#changed();
     await this.#restore(this.#ends[index]);
     if (turn !== this.#turn) return;
     if (this.step.task) await this.#watchTask(this.step.task);
