@@ -1,18 +1,17 @@
 /** All known operations: those in the history, and older ones that a check has returned. */
-import { firstIndexWhere } from "../binarySearch";
 import type { Operation } from "../state";
 import type { OperationSpan } from "./history";
 
-/** In ascending order of start. Remembered operations are newer than checked ones. */
+/** In ascending order of start, as both lists are. Remembered operations are newer than checked ones. */
 export function mergeOperations(remembered: readonly OperationSpan[], checked: ReadonlyMap<number, Operation>): readonly OperationSpan[] {
   if (checked.size === 0) return remembered;
-  const isRemembered = (id: number) => remembered[firstIndexWhere(remembered, (o) => o.id >= id)]?.id === id;
   const older: OperationSpan[] = [];
   const firstId = remembered[0]?.id ?? Infinity;
   for (const [id, operation] of checked) {
     // Newer operations that are not remembered belong to a branch that was left.
-    if (id < firstId && !isRemembered(id)) older.push({ id, operation, startedSeq: 0, endedSeq: 0 });
+    if (id >= firstId) break;
+    older.push({ id, operation, startedSeq: 0, endedSeq: 0 });
   }
   if (older.length === 0) return remembered;
-  return [...older, ...remembered].sort((a, b) => a.id - b.id);
+  return [...older, ...remembered];
 }

@@ -110,6 +110,8 @@ class Session {
   #listedMillis = -Infinity;
   /** The last action of the run that was skipped since the run was opened, in a sentence. */
   #skipped = "";
+  /** The user has been told that the page forgets the oldest events of this run. */
+  #saidForgetting = false;
   #waitingForHello: (() => void)[] = [];
   /** Ends the replay of a run that is being opened, where it has got to. */
   #stopOpening: (() => void) | null = null;
@@ -536,6 +538,10 @@ class Session {
       this.#skipped = toSentence(skipped.failure);
       this.notice = { tone: "info", sentence: this.#skipped };
     }
+    if (this.playing && !this.notice && !this.#saidForgetting && this.simulation?.events?.startSeq) {
+      this.#saidForgetting = true;
+      this.notice = { tone: "info", sentence: "This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete." };
+    }
     const now = performance.now();
     if (!this.playing || reset || now - this.#listedMillis > listMillisMin) {
       this.#listedMillis = now;
@@ -546,7 +552,7 @@ class Session {
 
   /** Nothing that was selected or shown in the previous run exists in this one. */
   forgetRun(): void {
-    this.#runRequestedByUser = false;
+    this.#runRequestedByUser = this.#saidForgetting = false;
     this.runNumber++;
     this.#steppedFrom = Infinity;
     this.#regionChosen = 0;
