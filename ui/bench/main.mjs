@@ -1,18 +1,19 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
- *  table with the medians of several rounds. With --logs, it measures only the page with the table of logs open, and with
- *  --first only a first visit on a slow network. */
+ *  table with the medians of several rounds. With --logs, it measures only the page with the table of logs open, with
+ *  --first only a first visit on a slow network, and with --long only a long session. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstVisit } from "./firstVisit.mjs";
+import { measureLongSession } from "./longSession.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
 import { coldStart, playback } from "./page.mjs";
 import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
-const onlyLogs = process.argv.includes("--logs");
-const onlyFirst = process.argv.includes("--first");
+/** The one subject that is measured; undefined for all. */
+const only = ["--logs", "--first", "--long"].find((flag) => process.argv.includes(flag));
 const rounds = 7;
 
 export function median(values) {
@@ -105,7 +106,7 @@ async function measureFirstVisit(browser) {
 }
 
 printRow("page, Chromium and Node", "median", "target");
-if (!onlyLogs && !onlyFirst) await measureReducer();
+if (!only) await measureReducer();
 
 const server = await startServer();
 const browser = await chromium.launch({
@@ -122,9 +123,10 @@ const browser = await chromium.launch({
 });
 try {
   const url = `http://127.0.0.1:${port}/`;
-  if (!onlyLogs) await measureFirstVisit(browser);
-  if (!onlyLogs && !onlyFirst) await measurePage(browser, url);
-  if (!onlyFirst) await measureLogs(browser, url);
+  if (!only || only === "--first") await measureFirstVisit(browser);
+  if (!only) await measurePage(browser, url);
+  if (!only || only === "--logs") await measureLogs(browser, url);
+  if (!only || only === "--long") await measureLongSession(browser, url, { median, printRow });
 } finally {
   await browser.close();
   server.kill("SIGTERM");

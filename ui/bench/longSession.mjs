@@ -1,0 +1,249 @@
+/** Measures what may grow with a session, in Chromium: the time of a typed command, and the memory of a tab that keeps playing. */
+import { openPage } from "./page.mjs";
+
+/** Positions of the slider for speed. */
+const tenTimes = "10";
+const fastest = "13";
+/** So many commands are timed around the 50th, and around the 900th. */
+const timedCommands = 30;
+const commandsInTurn = 5;
+/** For the commands before those. */
+const commandsAtOnce = 8;
+const playingSeconds = 40;
+/** See docs/limits.md. */
+const megabytesMax = 700;
+
+/**
+ * Runs in the page, and types commands.
+ * @param {{ from: number, count: number, atOnce: number }} commands atOnce: how many are entered without waiting for their responses
+ * @returns {Promise<number[]>} the milliseconds from each last Enter until the page has painted the response
+ */
+async function typeInPage({ from, count, atOnce }) {
+  const input = document.querySelector('input[aria-label="Command"]');
+  const painted = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+  const millis = [];
+  for (let i = from; i < from + count; i++) {
+    input.value = `put key${i} value${i}`;
+    input.dispatchEvent(new InputEvent("input", { bubbles: true }));
+    if (i % atOnce > 0 && i < from + count - 1) {
+      input.form.requestSubmit();
+      continue;
+    }
+    await painted();
+    const answered = new Promise((resolve) => {
+      const observer = new MutationObserver(() => {
+        const newest = document.querySelector('[aria-label="Responses"] li');
+        if (newest?.textContent.includes(`value${i}`) && !newest.querySelector(".wait")) resolve(observer.disconnect());
+      });
+      observer.observe(document.body, { subtree: true, childList: true });
+    });
+    const began = performance.now();
+    input.form.requestSubmit();
+    await answered;
+    await painted();
+    millis.push(performance.now() - began);
+  }
+  return millis;
+}
+
+/** A playground that is paused unless commands are typed, so that it does not disturb another one. */
+class Typist {
+  typed = 0;
+
+  /** @param {import("@playwright/test").Page} page */
+  constructor(page) {
+    this.page = page;
+  }
+
+  /**
+   * @param {import("@playwright/test").Browser} browser
+   * @param {string} url
+   * @returns {Promise<Typist>}
+   */
+  static async open(browser, url) {
+    const page = await openPage(browser);
+    await page.goto(url);
+    await page
+      .getByRole("list", { name: "Stores" })
+      .getByRole("listitem", { name: /, leader, / })
+      .waitFor();
+    await page.getByRole("slider", { name: "Speed" }).fill(tenTimes);
+    await page.getByRole("button", { name: "Pause", exact: true }).click();
+    return new Typist(page);
+  }
+
+  /**
+   * @param {number} count
+   * @param {number} atOnce
+   * @returns {Promise<number[]>} see typeInPage
+   */
+  async type(count, atOnce = 1) {
+    await this.page.getByRole("button", { name: "Play", exact: true }).click();
+    const millis = await this.page.evaluate(typeInPage, { from: this.typed + 1, count, atOnce });
+    this.typed += count;
+    await this.page.getByRole("button", { name: "Pause", exact: true }).click();
+    return millis;
+  }
+
+  /**
+   * Begins a new run in the same page, whose code is warm by then.
+   * @returns {Promise<void>}
+   */
+  async restart() {
+    await this.page.getByRole("button", { name: "Reset", exact: true }).click();
+    await this.page.getByRole("list", { name: "Responses" }).waitFor({ state: "detached" });
+    await this.page.getByRole("button", { name: "Play", exact: true }).click();
+    await this.page
+      .getByRole("list", { name: "Stores" })
+      .getByRole("listitem", { name: /, leader, / })
+      .waitFor();
+    await this.page.getByRole("button", { name: "Pause", exact: true }).click();
+    await this.page.getByRole("button", { name: "Dismiss" }).click();
+    this.typed = 0;
+  }
+}
+
+/**
+ * Two tabs are measured in turns, so that changes of the machine's speed affect both.
+ * @param {import("@playwright/test").Browser} browser
+ * @param {string} url
+ * @returns {Promise<{ early: number[], late: number[] }>} the milliseconds of the commands around the 50th and around the 900th
+ */
+export async function typedCommands(browser, url) {
+  const [early, late] = [await Typist.open(browser, url), await Typist.open(browser, url)];
+  // Both tabs run as much code before they are timed.
+  const warmUp = async () => {
+    await early.type(900, commandsAtOnce);
+    await early.restart();
+    await early.type(50 - timedCommands / 2, commandsAtOnce);
+  };
+  await Promise.all([late.type(900 - timedCommands / 2, commandsAtOnce), warmUp()]);
+  const millis = { early: [], late: [] };
+  while (millis.late.length < timedCommands) {
+    millis.early.push(...(await early.type(commandsInTurn)));
+    millis.late.push(...(await late.type(commandsInTurn)));
+  }
+  for (const { page } of [early, late]) await page.context().close();
+  return millis;
+}
+
+/** @typedef {(method: string, params?: object) => Promise<any>} Send */
+
+/**
+ * Playwright has no DevTools session for workers.
+ * @param {import("@playwright/test").CDPSession} devtools
+ * @param {string} targetId
+ * @returns {Promise<Send>}
+ */
+async function attach(devtools, targetId) {
+  const { sessionId } = await devtools.send("Target.attachToTarget", { targetId });
+  let lastId = 0;
+  return (method, params) =>
+    new Promise((resolve, reject) => {
+      const id = ++lastId;
+      const receive = (received) => {
+        const reply = JSON.parse(received.message);
+        if (received.sessionId !== sessionId || reply.id !== id) return;
+        devtools.off("Target.receivedMessageFromTarget", receive);
+        resolve(reply.result);
+      };
+      devtools.on("Target.receivedMessageFromTarget", receive);
+      devtools.send("Target.sendMessageToTarget", { sessionId, message: JSON.stringify({ id, method, params }) }).catch(reject);
+    });
+}
+
+/**
+ * @param {Send} send
+ * @returns {Promise<{ heap: number, buffers: number }>} what a thread holds after a garbage collection, in MB
+ */
+async function heldBy(send) {
+  await send("HeapProfiler.collectGarbage");
+  const { usedSize, embedderHeapUsedSize, backingStorageSize } = await send("Runtime.getHeapUsage");
+  return { heap: (usedSize + embedderHeapUsedSize) / 1e6, buffers: backingStorageSize / 1e6 };
+}
+
+/**
+ * @param {Send} send
+ * @returns {Promise<number>} the memory of a thread's WebAssembly programs, in MB
+ */
+async function wasmOf(send) {
+  const objectGroup = "memories";
+  const { result: prototype } = await send("Runtime.evaluate", { expression: "WebAssembly.Memory.prototype", objectGroup });
+  const { objects } = await send("Runtime.queryObjects", { prototypeObjectId: prototype.objectId, objectGroup });
+  const functionDeclaration = "function () { return this.reduce((sum, memory) => sum + memory.buffer.byteLength, 0); }";
+  const { result } = await send("Runtime.callFunctionOn", { objectId: objects.objectId, functionDeclaration });
+  await send("Runtime.releaseObjectGroup", { objectGroup });
+  return result.value / 1e6;
+}
+
+/** @typedef {{ seconds: number, events: number, playing: boolean, heap: number, buffers: number, wasm: number, snapshots: number, total: number }} Sample */
+
+/**
+ * Lets a tab play at full speed, and yields its memory in MB from time to time.
+ * @param {import("@playwright/test").Browser} browser
+ * @param {string} url
+ * @param {{ seconds: number, samples: number, commands?: string[] }} options
+ * @returns {AsyncGenerator<Sample>}
+ */
+export async function* playingMemory(browser, url, { seconds, samples, commands = ["clients registers 8"] }) {
+  const page = await openPage(browser);
+  await page.goto(url);
+  await page
+    .getByRole("list", { name: "Stores" })
+    .getByRole("listitem", { name: /, leader, / })
+    .waitFor();
+  const line = page.getByRole("textbox", { name: "Command" });
+  for (const command of commands) {
+    await line.fill(command);
+    await line.press("Enter");
+    await page.waitForFunction((input) => input.value === "", await line.elementHandle());
+  }
+  await page.getByRole("slider", { name: "Speed" }).fill(fastest);
+  const devtools = await page.context().newCDPSession(page);
+  const { targetInfos } = await devtools.send("Target.getTargets");
+  const toWorker = await attach(devtools, targetInfos.find(({ type }) => type === "worker").targetId);
+  const began = performance.now();
+  for (let i = 1; i <= samples; i++) {
+    await page.waitForTimeout(began + (1000 * seconds * i) / samples - performance.now());
+    const { heap, buffers } = await heldBy((method) => devtools.send(method));
+    const [worker, wasm] = [await heldBy(toWorker), await wasmOf(toWorker)];
+    const snapshots = worker.heap + worker.buffers;
+    const events = Number(/event ([\d,]+)/.exec(await page.locator(".position").innerText())[1].replaceAll(",", ""));
+    const playing = await page.getByRole("button", { name: "Pause", exact: true }).isVisible();
+    yield {
+      seconds: (performance.now() - began) / 1000,
+      events,
+      playing,
+      heap,
+      buffers,
+      wasm,
+      snapshots,
+      total: heap + buffers + wasm + snapshots,
+    };
+  }
+  await page.context().close();
+}
+
+/**
+ * Prints the rows of a long session. Memory takes about two minutes to reach its bound; `--seconds 600` shows that it stays there.
+ * @param {import("@playwright/test").Browser} browser
+ * @param {string} url
+ * @param {{ median: (values: number[]) => number, printRow: (what: string, value: string, target?: string, met?: boolean) => void }} table
+ * @returns {Promise<void>}
+ */
+export async function measureLongSession(browser, url, { median, printRow }) {
+  const millis = await typedCommands(browser, url);
+  const [early, late] = [median(millis.early), median(millis.late)];
+  printRow("typed command, until its response is shown: 50th / 900th (ms)", `${early.toFixed(0)} / ${late.toFixed(0)}`);
+  printRow("the 900th typed command, against the 50th", (late / early).toFixed(2), "1.2", late / early <= 1.2);
+  const given = process.argv.indexOf("--seconds");
+  const seconds = given < 0 ? playingSeconds : Number(process.argv[given + 1]);
+  for await (const sample of playingMemory(browser, url, { seconds, samples: Math.max(2, Math.round(seconds / 60)) })) {
+    const what = `memory at full speed, ${sample.seconds.toFixed(0)} s, ${sample.events.toLocaleString("en")} events${sample.playing ? "" : ", paused"} (MB)`;
+    printRow(what, sample.total.toFixed(0), String(megabytesMax), sample.total <= megabytesMax);
+    printRow(
+      "  page's heap / its buffers / wasm / snapshots",
+      [sample.heap, sample.buffers, sample.wasm, sample.snapshots].map(Math.round).join(" / "),
+    );
+  }
+}
