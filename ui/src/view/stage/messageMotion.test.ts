@@ -24,6 +24,11 @@ test("a message that arrives before the next update does not move by itself", ()
   expect(flightAt(sentAt(990_000), { ...slow, speed: 10_000 }, 5000, true)).toBeNull();
 });
 
+test("a message that is already shown moves to its receiver, however soon it arrives", () => {
+  expect(flightAt(sentAt(990_000), { ...slow, speed: 10_000 }, 5000, false)).toEqual({ from: 0.5, to: 1, durationMillis: 1 });
+  expect(flightAt(sentAt(990_000), slow, 6000, false)).toEqual({ from: 1, to: 1, durationMillis: 0 });
+});
+
 test("time goes on as long as it is right", () => {
   const after = (millis: number, micros: number, speed = slow.speed) => keepTime(slow, { nowMicros: slow.nowMicros + micros, millis: slow.millis + millis, speed });
   expect(after(150, 10_000)).toBe(slow);

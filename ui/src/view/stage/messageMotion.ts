@@ -31,11 +31,11 @@ export function microsAt(time: RunningTime, millis: number): number {
   return time.nowMicros + (millis - time.millis) * time.speed;
 }
 
-/** Returns null if the message arrives before the page would show it elsewhere. isFirst: the page has not shown the message yet. */
+/** isFirst: the page has not shown the message yet. Returns null if it then arrives before the page would show it elsewhere. */
 export function flightAt(message: Message, time: RunningTime, millis: number, isFirst: boolean): Flight | null {
   const now = microsAt(time, millis);
-  const durationMillis = (message.dueMicros - now) / time.speed;
-  if (durationMillis < updateMillisMin) return null;
+  const durationMillis = Math.max(0, message.dueMicros - now) / time.speed;
+  if (isFirst && durationMillis < updateMillisMin) return null;
   // One that was sent since the page last changed starts at its sender.
   const isNew = isFirst && now - message.segmentStartMicros < 2 * millisPerUpdate() * time.speed;
   return { from: messageProgress(message, isNew ? message.segmentStartMicros : now), to: messageProgress(message, message.dueMicros), durationMillis };

@@ -1,9 +1,10 @@
 <!-- The whole run in one strip: who led when, faults, requests and violations. Dragging goes to any instant. -->
 <script lang="ts">
-  import { onMount } from "svelte";
+  import { untrack } from "svelte";
   import { formatCount, formatSeconds } from "../../../model/format";
   import { RunSummary } from "../../../model/history/runSummary";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
+  import { millisPerUpdate } from "../../../source/pageUpdates";
   import { preferences } from "../../session/preferences.svelte";
   import { session } from "../../session/session.svelte";
   import { animateAlone } from "../../stage/animateAlone";
@@ -16,13 +17,12 @@
   import { timelineWindow } from "../chart/timeWindow.svelte";
   import { storeName } from "../../../model/describe";
   import { buildOverview, describeOverview, leaderAt, slotPixels } from "./overviewScene";
-  import { overviewHeight, paintOverview } from "./paintOverview";
+  import { drawOverview, overviewHeight } from "./overviewPicture";
 
   /** While a run plays, the strip is painted this often. */
   const paintMillis = 250;
 
   const id = $props.id();
-  let canvas: HTMLCanvasElement | undefined = $state();
   let clientWidth = $state(0);
   let pointerX = $state<number | null>(null);
   let dragging = $state(false);
@@ -33,26 +33,28 @@
   const frame = $derived<ChartFrame>({ width, height: overviewHeight * zoom, left: 0, right: 0, top: 0, bottom: 0 });
 
   let run = $state.raw(session.run);
-  onMount(() => {
-    const timer = setInterval(() => {
-      const { events } = session.run;
-      if (events !== run.events || events?.summary.lastSeq !== paintedSeq) run = session.run;
-    }, paintMillis);
-    return () => clearInterval(timer);
-  });
   let paintedSeq = 0;
+  let paintedMillis = 0;
+  // The strip changes together with the rest of the page, which saves a frame. The timer is for the last change.
+  $effect.pre(() => {
+    const newest = session.run;
+    if (newest.events === untrack(() => run.events) && newest.events?.summary.lastSeq === paintedSeq) return;
+    const show = () => ([run, paintedMillis] = [newest, performance.now()]);
+    const waitMillis = paintedMillis + paintMillis - performance.now();
+    if (waitMillis <= 0) return void show();
+    const timer = setTimeout(show, waitMillis + (session.playing ? 2 * millisPerUpdate() : 0));
+    return () => clearTimeout(timer);
+  });
   const scene = $derived.by(() => {
     const summary = run.events?.summary ?? new RunSummary({ seq: 0, timeMicros: 0 });
     paintedSeq = summary.lastSeq;
     return buildOverview(summary, session.regionId, frame);
   });
-  $effect(() => {
-    const { palette } = canvasTheme;
-    const ctx = canvas && palette && canvasTheme.prepare(canvas, width, frame.height);
-    if (ctx) paintOverview(ctx, scene, frame, { palette, zoom, widthOf: (text) => canvasTheme.widthOf(text) });
-  });
+  const picture = $derived(drawOverview(scene, frame, zoom, (text) => canvasTheme.widthOf(text)));
 
-  const x = (micros: number) => Math.max(0, Math.min(width, timeToX(frame, scene.window, micros)));
+  // They rarely change, so the playhead keeps its animation.
+  const { fromMicros: startMicros, toMicros: endMicros } = $derived(scene.window);
+  const x = (micros: number) => Math.max(0, Math.min(width, timeToX(frame, { fromMicros: startMicros, toMicros: endMicros }, micros)));
   // While a run plays, the browser moves the playhead.
   let timeBefore: RunningTime | null = null;
   const time = $derived.by(() => {
@@ -66,7 +68,7 @@
       return;
     }
     const now = microsAt(time, performance.now());
-    const end = Math.max(now, scene.window.toMicros);
+    const end = Math.max(now, endMicros);
     const animation = animateAlone(element, [{ transform: at(now) }, { transform: at(end) }], (end - now) / time.speed);
     return () => animation?.cancel();
   }
@@ -131,7 +133,10 @@
     onpointercancel={() => (dragging = false)}
     onpointerleave={() => (pointerX = null)}
   >
-    <canvas bind:this={canvas} aria-hidden="true"></canvas>
+    <svg aria-hidden="true" font-size={12 * zoom}>
+      {#each picture.paths as { d, colour, opacity }, at (at)}<path {d} style:fill="var(--{colour})" fill-opacity={opacity} />{/each}
+      {#each picture.labels as { text, x, y }, at (at)}<text {x} {y}>{text}</text>{/each}
+    </svg>
     {#if range}<div class="range" style:transform="translateX({range.left}px)" style:width="{range.width}px"></div>{/if}
     <div class="playhead" {@attach travel}></div>
   </div>
@@ -161,10 +166,17 @@
     outline-offset: 1px;
   }
 
-  canvas {
+  svg {
     display: block;
     width: 100%;
     height: 100%;
+    pointer-events: none;
+    contain: strict;
+  }
+
+  text {
+    fill: var(--text);
+    dominant-baseline: central;
   }
 
   .playhead,
