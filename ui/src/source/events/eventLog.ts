@@ -11,9 +11,9 @@ const chunkEvents = 256;
 /** About a million events. Beyond it, the oldest events are dropped. */
 const bytesMax = 48 << 20;
 
-/** The chunks decoded last, of all logs. */
+/** The chunks decoded last, of all logs. A jump needs five. The garbage collector has to copy them all, and the page waits meanwhile. */
 const decoded = new Map<EncodedEvents, readonly Event[]>();
-const decodedMax = 24;
+const decodedMax = 8;
 
 function decode(chunk: EncodedEvents): readonly Event[] {
   const events = decoded.get(chunk) ?? chunk.decode();

@@ -75,6 +75,10 @@ export class SvgCanvas implements Painter {
     if (this.#path) this.#add("path", { d: this.#path, fill: this.fillStyle });
   }
 
+  fillRect(x: number, y: number, width: number, height: number): void {
+    this.#add("rect", { x: round(x), y: round(y), width: round(width), height: round(height), fill: this.fillStyle });
+  }
+
   stroke(): void {
     const dash: Record<string, string> = this.#dash.length > 0 ? { "stroke-dasharray": this.#dash.join(" ") } : {};
     if (this.#path) this.#add("path", { d: this.#path, fill: "none", ...this.#strokeAttributes(), "stroke-linecap": this.lineCap, ...dash });

@@ -179,12 +179,15 @@
   .message {
     position: absolute;
     border-radius: 50%;
-    will-change: transform;
     outline: none;
     cursor: pointer;
     pointer-events: auto;
     touch-action: manipulation;
     -webkit-touch-callout: none;
+  }
+  /* In a paused run, layers would only have to be made again after each jump. */
+  :global(.playing) :is(.message, .tail) {
+    will-change: transform;
   }
   svg {
     position: absolute;
@@ -196,7 +199,6 @@
   }
   .tail {
     position: absolute;
-    will-change: transform;
     transform-origin: 100% 50%;
     pointer-events: none;
   }

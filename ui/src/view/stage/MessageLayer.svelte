@@ -106,6 +106,14 @@
   const figure = (message: number) => findElement(group, { kind: "message", id: message });
   const titleOf = (m: Message) => `${messageTypeName(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`;
 
+  // After a jump to other messages, the same elements show them, which is faster than creating new ones.
+  let keysBefore = new Map<number, number>();
+  let keysMade = 0;
+  const keys = $derived.by(() => {
+    const free = playing || focused !== 0 || shown.some((m) => keysBefore.has(m.id)) ? [] : [...keysBefore.values()];
+    return (keysBefore = new Map(shown.map((m, at) => [m.id, keysBefore.get(m.id) ?? free[at] ?? ++keysMade])));
+  });
+
   function onFocus(message: number, inside: boolean): void {
     if (inside) {
       current = focused = message;
@@ -158,7 +166,7 @@
   {#each arrivals as arrival (arrival.id)}
     <DeliveredMessageFigure delivered={arrival} />
   {/each}
-  {#each shown as message (message.id)}
+  {#each shown as message (keys.get(message.id))}
     {@const of = { kind: "message", id: message.id } as const}
     {@const isLit = isMessageAbout(message, hovered)}
     <MessageFigure

@@ -35,15 +35,14 @@
   import VoterSets, { voterRowHeight } from "./VoterSets.svelte";
   import { slide } from "./animateAlone";
   import { pointOnCurve, type Point } from "./geometry";
-  import { layoutStage, type StorePlacement } from "./stageLayout";
   import { layoutHeldMessages } from "./heldMessageLayout";
-  import { layoutLinks } from "./linkAppearance";
-  import { linkMidpoint, LinkCurves } from "./linkCurves";
+  import { linkMidpoint } from "./linkCurves";
   import { menuActions } from "./menuActions";
   import { keepTime, type RunningTime } from "./messageMotion";
   import { LaneAssigner, messageProgress } from "./messageShape";
   import { StageMenu } from "./openMenu.svelte";
   import { stageFocus } from "./stageFocus";
+  import { stageGeometry, type StageNeeds } from "./stageGeometry";
   import { tooltipContent } from "./tooltipContent";
 
   interface Props {
@@ -143,32 +142,27 @@
   /** The members of the region; its links run only between them. */
   const memberIds = $derived(idsOf(stores.filter((s) => findPeer(s, regionId) || (region && memberOn(region.region, s.id)))));
   const isMember = $derived(toSet(memberIds));
-  const ids = $derived(idsOf(stores));
-  const storeIds = $derived(ids === "" ? [] : ids.split(" ").map(Number));
 
-  const { operations } = $derived(cluster);
   const own = $derived(can(Capability.READ) ? ownOperations : undefined);
-  const keys = $derived.by(() => {
-    const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
-    const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
-    return chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
-  });
-  const valueLines = $derived(Math.max(1, keys.length));
-  const hasClient = $derived(stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands"))));
   const client = $derived(describeClient(cluster, own, nowMicros));
 
-  const partition = $derived(findSides(changedLinks(config?.links ?? []), storeIds));
-  const voterSets = $derived(findVoterSets(cluster, regionId, partition?.sides ?? []));
-  const top = $derived((small ? 8 : 14) + voterSets.length * (voterRowHeight + 1));
-  // A smaller drawing is better than stores on top of each other.
-  const { zoom, layout } = $derived.by(() => {
-    const sides = partition?.sides.map((side) => side.map((store) => storeIds.indexOf(store)));
-    for (let zoom = canvasTheme.zoom; ; zoom = zoom > 1 ? 1 : zoom - 0.1) {
-      const layout = layoutStage(storeIds.length, ...sizeAt(zoom), { bottom: bottomHeight / zoom + (small ? 5 : 12), top, valueLines, hasClient, sides });
-      if (layout.fits || zoom < 0.75) return { zoom, layout };
-    }
+  // Everything on the stage depends on its geometry, so only this one value leads from the cluster to it; see stageGeometry.ts.
+  const contents = $derived.by(() => {
+    const { stores, operations, config } = cluster;
+    const storeIds = stores.map((s) => s.id);
+    const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
+    const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
+    const keys = chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
+    const hasClient = stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands")));
+    const partition = findSides(changedLinks(config?.links ?? []), storeIds);
+    const voterSets = findVoterSets(cluster, regionId, partition?.sides ?? []);
+    const needs: StageNeeds = { storeIds, partition, topHeight: voterSets.length * (voterRowHeight + 1), valueLines: Math.max(1, keys.length), hasClient };
+    return { keys, voterSets, needs: JSON.stringify(needs) };
   });
-  const [width, height] = $derived(sizeAt(zoom));
+  const { keys, voterSets, needs } = $derived(contents);
+  const { storeIds, partition, zoom, width, height, layout, scale, placements, links, curves } = $derived(
+    stageGeometry(JSON.parse(needs), { sizeAt, zoomMax: canvasTheme.zoom, small, bottomHeight }),
+  );
   /** The side of a store; -1 while the stage shows no sides. */
   const sideOf = (store: number) => (layout.cells.length > 0 ? (partition?.sides.findIndex((side) => side.includes(store)) ?? -1) : -1);
   const isAcross = (a: number, b: number) => sideOf(a) !== sideOf(b);
@@ -177,13 +171,8 @@
   let resizedMillis = 0;
   $effect.pre(() => void (width + height && (resizedMillis = performance.now())));
   const slideTo = slide(() => performance.now() - resizedMillis > 100);
-  const scale = $derived(Math.min(1.5, Math.max(0.9, layout.radius / 56)));
-  const positions = $derived(new Map<number, Point>(storeIds.map((store, i) => [store, layout.placements[i]])));
 
-  // Links, and the curves and lanes of messages.
-  const middle = $derived({ x: width / 2, y: height / 2 });
-  const links = $derived(layoutLinks(positions, layout.edge + 14, middle));
-  const curves = $derived(new LinkCurves(positions, links, layout.edge + 3, scale, middle));
+  // The curves and lanes of messages.
   const lanes = new LaneAssigner();
   const curveOf = $derived.by(() => {
     lanes.assign(messages, (from, to) => curves.between(from, to).length);
@@ -201,7 +190,6 @@
     return (timeBefore = passes ? keepTime(timeBefore, { nowMicros, millis: performance.now(), speed: speedPpm / 1000 }) : null);
   });
   const positionOf = (m: Message) => pointOnCurve(curveOf(m), heldLayout.positions.get(m.id) ?? messageProgress(m, nowMicros));
-  const placements = $derived(new Map<number, StorePlacement>(storeIds.map((store, i) => [store, layout.placements[i]])));
 
   // The hovered item and everything related to it is highlighted.
   const hovered = $derived(resolveSelection(hoveredRaw, history));
@@ -230,7 +218,7 @@
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
-    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positions, positionOf });
+    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positions: placements, positionOf });
   });
 
   const visibleBoxes = $derived(
@@ -246,7 +234,7 @@
     element: () => element,
     actions: (of) => menuActions(of, cluster, regionId, can, nowMicros),
     linkMidpoint: (a, b) => {
-      const at = linkMidpoint(links, positions, a, b, layout.edge + 3);
+      const at = linkMidpoint(links, placements, a, b, layout.edge + 3);
       const box = element?.getBoundingClientRect();
       return at && box ? { x: box.left + at.x * zoom, y: box.top + at.y * zoom } : null;
     },
@@ -311,7 +299,7 @@
       <LinkLayer
         {links}
         {config}
-        {positions}
+        positions={placements}
         {layout}
         {scale}
         {isUp}
@@ -383,7 +371,7 @@
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
     <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} />
-    <VoterSets sets={voterSets} {positions} edge={layout.edge} {width} />
+    <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} />
   </svg>
 
   {#if tooltip}

@@ -44,7 +44,7 @@
   }
 </script>
 
-{#each keys as { key }, at (key)}
+{#each keys as { key }, at (at)}
   {@const value = values[at]}
   {@const y = box.y + valueHeight * (at + 0.5)}
   {@const baseline = y + valueSize * 0.35}
@@ -66,7 +66,7 @@
     >
       <title>{key} = {value}{hasMore ? `, one of ${formatCount(peer.keysTotal)} keys` : ""}</title>
       <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
-      {#key value}<rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />{/key}
+      <rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />
       <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>
     </g>
   {/if}

@@ -6,7 +6,7 @@ import type { ChartFrame, AxisTick } from "./timeAxis";
 export type Painter = Pick<
   CanvasRenderingContext2D,
   | "fillStyle" | "strokeStyle" | "globalAlpha" | "lineWidth" | "lineCap" | "lineJoin" | "setLineDash" | "font" | "textAlign" | "textBaseline"
-  | "beginPath" | "moveTo" | "lineTo" | "arc" | "rect" | "clip" | "fill" | "stroke" | "fillText" | "strokeText" | "clearRect" | "save" | "restore"
+  | "beginPath" | "moveTo" | "lineTo" | "arc" | "rect" | "clip" | "fill" | "fillRect" | "stroke" | "fillText" | "strokeText" | "clearRect" | "save" | "restore"
 >;
 
 export interface PaintOptions {

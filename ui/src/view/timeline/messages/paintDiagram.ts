@@ -179,6 +179,8 @@ function paintDensity(ctx: Painter, { frame, window, lanes }: DiagramScene, dens
   const unit = (spacing * 0.85 - 3) / density.totalMax;
   const before = ctx.globalAlpha;
   ctx.globalAlpha = before * 0.75;
+  // To set a colour takes longer than to fill a bar, so the bars are collected by colour. The last one is for lost messages.
+  const bars = [...messageColours.map((tint) => messageColour(palette, tint)), palette.bad].map((colour) => ({ colour, boxes: [] as number[] }));
   lanes.forEach(({ y }, at) => {
     for (const slot of density.lanes[at]) {
       if (!slot) continue;
@@ -186,24 +188,15 @@ function paintDensity(ctx: Painter, { frame, window, lanes }: DiagramScene, dens
       const width = Math.max(1, timeToX(frame, window, slot.toMicros) - x0 - 0.5);
       if (x0 > to || x0 + width < from) continue;
       let top = y - 2;
-      slot.counts.forEach((count, colour) => {
-        if (count === 0) return;
-        ctx.fillStyle = messageColour(palette, messageColours[colour]);
-        top -= count * unit;
-        fillRect(ctx, x0, top, width, count * unit);
-      });
-      if (slot.lost === 0) continue;
-      ctx.fillStyle = palette.bad;
-      fillRect(ctx, x0, top, width, Math.max(1.5, slot.lost * unit));
+      slot.counts.forEach((count, colour) => count > 0 && bars[colour].boxes.push(x0, (top -= count * unit), width, count * unit));
+      if (slot.lost > 0) bars[messageColours.length].boxes.push(x0, top, width, Math.max(1.5, slot.lost * unit));
     }
   });
+  for (const { colour, boxes } of bars) {
+    ctx.fillStyle = colour;
+    for (let i = 0; i < boxes.length; i += 4) ctx.fillRect(boxes[i], boxes[i + 1], boxes[i + 2], boxes[i + 3]);
+  }
   ctx.globalAlpha = before;
-}
-
-function fillRect(ctx: Painter, x: number, y: number, width: number, height: number): void {
-  ctx.beginPath();
-  ctx.rect(x, y, width, height);
-  ctx.fill();
 }
 
 function strokeLines(ctx: Painter, lines: readonly Line[]): void {
