@@ -1,6 +1,7 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
- *  table with the medians of several rounds. With --logs, it measures only the page with the table of logs open, with
- *  --first only a first visit on a slow network, and with --long only a long session. */
+ *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
+ *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
+ *  --long for a long session, --page for the rest. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -12,8 +13,8 @@ import { coldStart, playback } from "./page.mjs";
 import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
-/** The one subject that is measured; undefined for all. */
-const only = ["--logs", "--first", "--long"].find((flag) => process.argv.includes(flag));
+const flags = process.argv.slice(2);
+const wants = (part) => flags.length === 0 || flags.includes(`--${part}`);
 const rounds = 7;
 
 export function median(values) {
@@ -55,9 +56,6 @@ async function measurePage(browser, url) {
   printRow("playback: tasks over 50 ms", frames.longTasks, "0", frames.longTasks === 0);
   printRow("playback: longest task (ms)", frames.longestMillis.toFixed(0), "50");
   printRow("playback: frames", frames.frames);
-  const slow = await playback(browser, url, 4);
-  printRow("playback on a processor slowed down by 4: dropped frames (%)", slow.droppedPercent.toFixed(1), "under 2", slow.droppedPercent < 2);
-  printRow("playback on a processor slowed down by 4: frames in which nothing moved (%)", slow.stillPercent.toFixed(1));
   const longRun = await playLongRun(browser, url);
   for (const chart of ["Messages", "Clients"]) {
     const millis = await panAndZoom(longRun, chart);
@@ -65,16 +63,34 @@ async function measurePage(browser, url) {
     printRow(`${chart.toLowerCase()} of 100,000 events: pan or zoom, median (ms)`, middle.toFixed(1), "16", middle <= 16);
     printRow(`${chart.toLowerCase()} of 100,000 events: pan or zoom, worst (ms)`, Math.max(...millis).toFixed(1));
   }
-  await longRun.getByRole("tab", { name: "Messages" }).click();
-  const millis = await scrub(longRun);
-  const [middle, worst] = [median(millis), Math.max(...millis)];
-  printRow("any instant of 100,000 events, median (ms)", middle.toFixed(1), "16", middle <= 16);
-  printRow("any instant of 100,000 events, worst (ms)", worst.toFixed(1), "50", worst <= 50);
   await longRun.context().close();
   const { ready, fork } = await followSpeeds(browser);
   printRow("the core is ready at any of them, median (ms)", median(ready).toFixed(0), "100", median(ready) <= 100);
   printRow("the core is ready at any of them, worst (ms)", Math.max(...ready).toFixed(0), "200", Math.max(...ready) <= 200);
   printRow("a second world starts there, worst (ms)", Math.max(...fork).toFixed(0), "200", Math.max(...fork) <= 200);
+}
+
+async function measureSlowPlayback(browser, url) {
+  const runs = [];
+  for (let i = 0; i < 3; i++) runs.push(await playback(browser, url, 4));
+  const [dropped, still, work] = ["droppedPercent", "stillPercent", "workMillisPerSecond"].map((figure) => median(runs.map((r) => r[figure])));
+  printRow("playback on a processor slowed down by 4: dropped frames (%)", dropped.toFixed(1), "under 2", dropped < 2);
+  printRow("the same, only frames in which nothing moved (%)", still.toFixed(1));
+  printRow("the same, main-thread work per second (ms)", work.toFixed(0));
+}
+
+/** Each run has a new page, so that its first jumps count. */
+async function measureJumps(browser, url) {
+  const runs = [];
+  for (let i = 0; i < 3; i++) {
+    const longRun = await playLongRun(browser, url);
+    await longRun.getByRole("tab", { name: "Messages" }).click();
+    runs.push(await scrub(longRun));
+    await longRun.context().close();
+  }
+  const [middle, worst] = [median(runs.map(median)), median(runs.map((millis) => Math.max(...millis)))];
+  printRow("any instant of 100,000 events, median (ms)", middle.toFixed(1), "16", middle <= 16);
+  printRow("any instant of 100,000 events, worst (ms)", worst.toFixed(1), "50", worst <= 50);
 }
 
 async function measureLogs(browser, url) {
@@ -106,7 +122,7 @@ async function measureFirstVisit(browser) {
 }
 
 printRow("page, Chromium and Node", "median", "target");
-if (!only) await measureReducer();
+if (wants("page")) await measureReducer();
 
 const server = await startServer();
 const browser = await chromium.launch({
@@ -123,10 +139,12 @@ const browser = await chromium.launch({
 });
 try {
   const url = `http://127.0.0.1:${port}/`;
-  if (!only || only === "--first") await measureFirstVisit(browser);
-  if (!only) await measurePage(browser, url);
-  if (!only || only === "--logs") await measureLogs(browser, url);
-  if (!only || only === "--long") await measureLongSession(browser, url, { median, printRow });
+  if (wants("first")) await measureFirstVisit(browser);
+  if (wants("page")) await measurePage(browser, url);
+  if (wants("slow")) await measureSlowPlayback(browser, url);
+  if (wants("jumps")) await measureJumps(browser, url);
+  if (wants("logs")) await measureLogs(browser, url);
+  if (wants("long")) await measureLongSession(browser, url, { median, printRow });
 } finally {
   await browser.close();
   server.kill("SIGTERM");
