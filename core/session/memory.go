@@ -30,6 +30,6 @@ func (s *Session) ReportMemory(bytes uint64) {
 	case s.play != nil && bytes > m.pausedBytes+memoryBytesMore:
 		m.pausedBytes, s.play = bytes, nil
 		s.notice = fmt.Sprintf("the run is paused because it needs more than %d MiB of memory, and nothing is lost. "+
-			"Logs grow until they are compacted: type “compact” and play on, or start a new run that compacts them automatically", memoryBytesMax>>20)
+			"Logs grow until they are compacted: type “compact” for each region and play on, or start a new run that compacts them automatically", memoryBytesMax>>20)
 	}
 }

@@ -165,6 +165,39 @@ test.each(["plays", "is paused"])("an action in an animation that %s waits for t
   await visitor.expectOwnRun();
 });
 
+test("a pause that comes after the end of an animation does not wait for the core", async () => {
+  const visitor = new Visitor(firstMinute);
+  await visitor.readTo(1);
+  expect((await visitor.simulation.send({ case: "pause", value: {} }))?.failure).toBe("");
+  await visitor.player.goTo(2);
+  visitor.letCoreArrive();
+  await visitor.expectOwnRun();
+});
+
+test("a worker that is silent although the core has arrived is replaced, and the run goes on", async () => {
+  const silent = class {
+    postMessage(): void {}
+    terminate(): void {}
+  };
+  vi.stubGlobal("Worker", silent);
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const visitor = new Visitor(firstMinute);
+  vi.stubGlobal("Worker", ProcessWorker);
+  await visitor.readTo(1);
+  void visitor.simulation.send({ case: "getHash", value: {} });
+  await until(() => coreDownload.state.isNeeded);
+  vi.advanceTimersByTime(600_000);
+  expect(visitor.viewer.lastCondition.kind).toBe("running");
+  visitor.letCoreArrive();
+  await until(() => (vi.advanceTimersByTime(1000), visitor.viewer.lastCondition.kind !== "running"));
+  vi.useRealTimers();
+  await until(() => visitor.viewer.lastCondition.kind === "running");
+  expect(coreDownload.state.isNeeded).toBe(false);
+  await visitor.player.goTo(2);
+  expect(visitor.player.mistakes).toEqual([]);
+});
+
 test("a reader can skip ahead without the core, and go back with it", async () => {
   const visitor = new Visitor(firstMinute);
   const { player, viewer } = visitor;

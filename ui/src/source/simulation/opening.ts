@@ -98,10 +98,15 @@ export class Opening {
       const { case: kind, value } = command.command;
       const isInstant = kind === "play" && value.pace === Pace.INSTANT;
       const isAtEnd = this.#remaining(at) === 0;
+      // The page may not have shown the last frame yet.
+      if (isAtEnd && kind === "pause") {
+        frame.replies.push(create(ReplySchema, { commandId: command.id }));
+        continue;
+      }
       const expected = this.#exchanges[at.exchange + (isAtEnd ? 1 : 0)]?.command;
       // Where playback ends does not depend on its pace.
       const isExpected = isInstant ? expected?.command.case === "play" : expected && isSame(command, expected);
-      if (!isExpected && (isAtEnd || kind !== "pause")) return null;
+      if (!isExpected && kind !== "pause") return null;
       at.paused = kind === "pause";
       if (isAtEnd) {
         Object.assign(at, { exchange: at.exchange + 1, frames: 0, micros: 0n });

@@ -293,7 +293,7 @@ export class Simulation implements Source {
         else this.#sendNext();
         break;
       case "waiting":
-        this.#waitMillisMax = Infinity;
+        this.#startWatchdog(message.hasArrived ? startMillisMax : Infinity);
         break;
       case "frame":
         this.#waitMillisMax = Infinity;

@@ -21,6 +21,7 @@ export class StandIn implements CoreWorker {
   /** The page's request that has no response yet. */
   #kept: Extract<ToWorker, { kind: "request" }> | null = null;
   #endNeed: (() => void) | null = null;
+  #hasArrived = false;
   #hasHandedOver = false;
   #isTerminated = false;
   /** The hand-over waits for one of these. */
@@ -60,13 +61,15 @@ export class StandIn implements CoreWorker {
     const bytes = this.#opening?.answer(fromBinary(RequestSchema, this.#kept.bytes));
     if (bytes) this.#kept = null;
     else if (this.#opening !== undefined) this.#endNeed ??= coreDownload.need();
-    this.#tell(bytes ? { kind: "frame", bytes } : { kind: "waiting" });
+    this.#tell(bytes ? { kind: "frame", bytes } : { kind: "waiting", hasArrived: this.#hasArrived });
     this.#onRequest();
   }
 
   async #handOver(): Promise<void> {
     const module = await loadWasm({ inAdvance: true });
     if (this.#isTerminated) return;
+    this.#hasArrived = true;
+    if (this.#kept) this.#tell({ kind: "waiting", hasArrived: true });
     await this.#exchange({ kind: "start", module });
     const opening = this.#opening;
     let status: Status | undefined;

@@ -15,8 +15,8 @@ export type ToWorker =
 
 export type FromWorker =
   | { readonly kind: "ready" }
-  /** The last request waits for the download of the core, however long that takes. */
-  | { readonly kind: "waiting" }
+  /** The last request waits for the download of the core, however long that takes, or after that for the core to catch up. */
+  | { readonly kind: "waiting"; readonly hasArrived: boolean }
   /** A sessionpb.v1.Frame, the response to the last request. */
   | { readonly kind: "frame"; readonly bytes: Uint8Array }
   /** The last snapshot was saved. dropped: those that no longer exist, which may include it. */

@@ -15,7 +15,7 @@ class CoreStatus {
     const { phase, reason, percent } = this.#download;
     if (!session.simulation && !this.isNeeded) return "";
     if (phase === "failed")
-      return `The simulation could not be loaded (${reason}). Nothing is lost: check your connection, then try again.`;
+      return `The simulation could not be loaded (${reason}). Nothing is lost: check your connection, then try again. If that does not help, reload the page.`;
     return phase === "stalled" ? `The download of the simulation has stalled at ${percent}%. Nothing is lost: wait, or try again.` : "";
   });
 
