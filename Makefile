@@ -161,10 +161,10 @@ define build_wasm
 @mkdir -p $(@D)
 @rm -f $@
 .ci/wasm $(go_build) -o $@ $(1)
-go run ./wasm/finish $@
+go run ./wasm/exportglobals $@
 endef
 
-$(wasm) $(tools) $(store): $(core_files) $(wildcard wasm/finish/*.go) .ci/wasm go.mod go.sum
+$(wasm) $(tools) $(store): $(core_files) $(wildcard wasm/exportglobals/*.go) .ci/wasm go.mod go.sum
 
 $(wasm): $(wildcard wasm/*.go)
 	$(call build_wasm,./wasm)

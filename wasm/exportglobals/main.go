@@ -1,4 +1,4 @@
-// Command finish makes two changes to a WebAssembly module for which Go's linker has no option.
+// Command exportglobals makes two changes to a WebAssembly module for which Go's linker has no option.
 //
 // It exports each global variable as global0, global1 and so on. Go keeps its stack pointer and the current goroutine there, so a
 // snapshot of a running program needs them; see ui/src/source/simulation/snapshots.ts.
@@ -18,11 +18,11 @@ import (
 
 func main() {
 	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: finish FILE")
+		fmt.Fprintln(os.Stderr, "usage: exportglobals FILE")
 		os.Exit(2)
 	}
 	if err := rewrite(os.Args[1]); err != nil {
-		fmt.Fprintf(os.Stderr, "finish: %v\n", err)
+		fmt.Fprintf(os.Stderr, "exportglobals: %v\n", err)
 		os.Exit(1)
 	}
 }
