@@ -9,7 +9,7 @@ const timedCommands = 30;
 const commandsInTurn = 5;
 /** For the commands before those. */
 const commandsAtOnce = 8;
-const playingSeconds = 40;
+const playingSeconds = 240;
 /** See docs/limits.md. */
 const megabytesMax = 700;
 
@@ -225,7 +225,7 @@ export async function* playingMemory(browser, url, { seconds, samples, commands 
 }
 
 /**
- * Prints the rows of a long session. Memory takes about two minutes to reach its bound; `--seconds 600` shows that it stays there.
+ * Prints the rows of a long session. Memory takes about two minutes to stop growing; `--seconds 600` watches it for longer.
  * @param {import("@playwright/test").Browser} browser
  * @param {string} url
  * @param {{ median: (values: number[]) => number, printRow: (what: string, value: string, target?: string, met?: boolean) => void }} table
