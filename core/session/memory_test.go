@@ -24,7 +24,7 @@ func TestARunThatNeedsTooMuchMemoryPausesAndStaysWhole(t *testing.T) {
 	v := newViewer(t)
 	v.must(put(v.elect(), "a", "b"))
 	v.must(playAt(speedMax))
-	if !v.playsAfter(memoryBytesMax) || !v.playsAfter(memoryBytesMax) {
+	if !v.playsAfter(memoryBytesMax-1) || !v.playsAfter(memoryBytesMax) {
 		t.Fatal("the run has paused within the limit")
 	}
 	if v.playsAfter(memoryBytesMax + 1) {
