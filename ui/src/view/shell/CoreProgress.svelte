@@ -28,13 +28,20 @@
     position: absolute;
     inset: 0.5rem;
     display: grid;
-    place-items: end center;
+    place-items: start end;
     color: var(--muted);
     pointer-events: none;
   }
 
+  /* On a narrow stage, no corner is free of stores. */
+  @media (max-width: 640px) {
+    .place {
+      place-items: end center;
+    }
+  }
+
   .empty {
-    align-items: center;
+    place-items: center;
   }
 
   .panel {
