@@ -225,7 +225,7 @@ export async function* playingMemory(browser, url, { seconds, samples, commands 
 }
 
 /**
- * Prints the rows of a long session. Memory takes about two minutes to stop growing; `--seconds 600` watches it for longer.
+ * Prints the rows of a long session. `--seconds 600` watches the memory for longer.
  * @param {import("@playwright/test").Browser} browser
  * @param {string} url
  * @param {{ median: (values: number[]) => number, printRow: (what: string, value: string, target?: string, met?: boolean) => void }} table
