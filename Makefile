@@ -16,7 +16,7 @@ lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 go_files   := $(lists) $(filter-out wasm,$(shell find core server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/%,$(go_files))
 store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/oserr,server/$(folder)/%) wasm/store/%,$(go_files))
-ui_files   := $(shell find ui/src ui/public ! -name '*.test.ts') $(wildcard ui/*.html ui/*.ts ui/*.js) $(lists)
+ui_files   := $(shell find ui/src ui/public ui/locales ! -name '*.test.ts') $(wildcard ui/*.html ui/*.ts ui/*.js) $(lists)
 
 wasm     := ui/build/raftplay.wasm
 wasm_js  := ui/build/wasm_exec.js

@@ -253,15 +253,19 @@ func listed(names []string, none string) string {
 // uiMayImport is the import table of the page: for each folder of ui/src, the others that it and its subfolders may import.
 // Files directly in ui/src may import everything.
 var uiMayImport = map[string][]string{
-	"pb":    {},
-	"model": {"pb"},
+	"pb": {},
+	// Texts in the user's language.
+	"i18n":  {},
+	"model": {"pb", "i18n"},
 	// Playback of live clusters and recordings needs the state at any event; see docs/decisions/import-rules.md.
-	"source": {"pb", "model"},
+	"source": {"pb", "i18n", "model"},
 	// Lessons: their files, and how they are played.
-	"lesson": {"pb", "source", "model"},
-	"view":   {"pb", "source", "model", "lesson"},
+	"lesson": {"pb", "i18n", "source", "model"},
+	"view":   {"pb", "i18n", "source", "model", "lesson"},
 	// Not part of the page: it checks what the page says.
-	"claims": {"pb", "model", "lesson", "view"},
+	"claims": {"pb", "i18n", "model", "lesson", "view"},
+	// Not part of the page: it collects its texts, and makes the catalogues.
+	"gettext": {"i18n"},
 	// Not part of the page: it runs the linters.
 	"lint": {},
 }

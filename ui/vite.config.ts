@@ -6,6 +6,7 @@ import type { Plugin } from "vite";
 import { defineConfig } from "vitest/config";
 import { builtInlineHashes, inlineCode } from "./inlineCode.ts";
 import { licenses } from "./licenses.ts";
+import { catalogs } from "./src/gettext/vitePlugin.ts";
 
 /** Names the simulation in the page, for programs that measure or check it. A preload would hold up the small files on a slow network. */
 function nameWasm(): Plugin {
@@ -62,7 +63,7 @@ const inline = builtInlineHashes(new URL("../static/dist/index.html", import.met
 export default defineConfig(({ isSsrBuild }) => ({
   // Relative URLs work under any path of a static host.
   base: "./",
-  plugins: [svelte(), nameWasm(), inlineCode(), serviceWorker(), pageLicenses],
+  plugins: [svelte(), nameWasm(), catalogs(), inlineCode(), serviceWorker(), pageLicenses],
   define: { WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0 },
   build: {
     outDir: "../static/dist",

@@ -5,8 +5,10 @@ import App from "./App.svelte";
 import { openAddress } from "./places";
 import { loadWasm } from "./source/simulation/loadWasm";
 import { address } from "./view/navigation/address";
+import { loadLanguage } from "./view/session/language.svelte";
 import { whenIdle } from "./view/widgets/whenIdle";
 
+await loadLanguage(new URLSearchParams(address.with("").split("?")[1]).get("lang") ?? "en");
 const opened = openAddress();
 const target = document.getElementById("app")!;
 mount(App, { target });

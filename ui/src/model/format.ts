@@ -1,4 +1,5 @@
-/** Formats bytes, times and counts. */
+/** Formats bytes, times, counts and lists. */
+import { formatNumber, joinParts, locale, tc } from "../i18n";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const bytesPerCharacterMax = 4;
@@ -61,7 +62,7 @@ export function showClockTimes(from: number): void {
 
 /** "12.430 s": virtual time since the start of the run. Or, from logs, "16:52:12.430". */
 export function formatSeconds(micros: number, decimals = 3): string {
-  if (startMicros === 0) return `${(micros / 1e6).toFixed(decimals)} s`;
+  if (startMicros === 0) return `${formatDecimal(micros / 1e6, decimals)} s`;
   const at = startMicros + Math.round(micros);
   const fraction = String(at % 1_000_000).padStart(6, "0").slice(0, decimals);
   return new Date(at / 1000).toISOString().slice(11, 19) + (fraction && `.${fraction}`);
@@ -75,30 +76,74 @@ export function formatDate(micros: number): string {
 /** Formats a duration: "41 ms", "2.5 ms", "300 µs", "1.2 s". */
 export function formatDuration(micros: number): string {
   if (micros < 1000) return `${Math.round(micros)} µs`;
-  if (micros < 10_000) return `${trimZero((micros / 1000).toFixed(1))} ms`;
+  if (micros < 10_000) return `${formatTenths(micros / 1000)} ms`;
   if (micros < 1_000_000) return `${Math.round(micros / 1000)} ms`;
-  return `${trimZero((micros / 1e6).toFixed(1))} s`;
+  return `${formatTenths(micros / 1e6)} s`;
 }
 
-function trimZero(text: string): string {
-  return text.endsWith(".0") ? text.slice(0, -2) : text;
+/** "1.50", with the decimal separator of the language. Not for commands, which always have a point. */
+export function formatDecimal(n: number, decimals: number): string {
+  return n.toFixed(decimals).replace(".", formatNumber(0.5)[1]);
+}
+
+function formatTenths(n: number): string {
+  return formatDecimal(n, n.toFixed(1).endsWith(".0") ? 0 : 1);
 }
 
 /** Formats a number with separators: "1,284". */
 export function formatCount(n: number): string {
-  return String(Math.trunc(n)).replace(/\B(?=(\d{3})+$)/g, ",");
+  return formatNumber(Math.trunc(n) || 0);
 }
 
 export function formatSize(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
-  if (bytes < 1024 * 1024) return `${trimZero((bytes / 1024).toFixed(1))} KiB`;
-  return `${trimZero((bytes / 1024 / 1024).toFixed(1))} MiB`;
+  if (bytes < 1024 * 1024) return `${formatTenths(bytes / 1024)} KiB`;
+  return `${formatTenths(bytes / 1024 / 1024)} MiB`;
 }
 
 /** "S1, S2 and S3". */
 export function formatList(words: readonly string[]): string {
+  return joinList(words, "conjunction", "long");
+}
+
+/** "S1, S2 or S3". */
+export function formatAlternatives(words: readonly string[]): string {
+  return joinList(words, "disjunction", "long");
+}
+
+/** "S1, S2, S3": names or other items of one kind. */
+export function formatSeries(words: readonly string[]): string {
+  return joinList(words, "conjunction", "narrow");
+}
+
+const listFormats = new Map<string, Intl.ListFormat>();
+
+function joinList(words: readonly string[], type: Intl.ListFormatType, style: Intl.ListFormatStyle): string {
   if (words.length < 2) return words.join("");
-  return `${words.slice(0, -1).join(", ")} and ${words[words.length - 1]}`;
+  const key = `${locale()} ${type} ${style}`;
+  if (!listFormats.has(key)) listFormats.set(key, new Intl.ListFormat(locale(), { type, style }));
+  return joinParts(listFormats.get(key)!.formatToParts(words).flatMap((part) => (part.type === "element" ? ["", part.value] : [part.value, ""])));
+}
+
+type Optional = string | false | null | undefined;
+
+function joinWith(parts: readonly Optional[], join: (first: string, second: string) => string): string {
+  return parts.reduce<string>((first, second) => (first && second ? join(first, second) : first || second || ""), "");
+}
+
+/** "S3, leader, term 4": facts that each stand for themselves. Empty ones are left out, as in the next two functions. */
+export function joinFacts(facts: readonly Optional[]): string {
+  return joinWith(facts, (first, second) => tc("two facts", "{first}, {second}", { first, second }));
+}
+
+/** "S1 is down; S2 is paused". */
+export function joinClauses(clauses: readonly Optional[]): string {
+  return joinWith(clauses, (first, second) => tc("two clauses", "{first}; {second}", { first, second }));
+}
+
+/** Whole sentences, each with its own full stop. */
+export function joinSentences(sentences: readonly Optional[]): string {
+  return joinWith(sentences, (first, second) => joinParts(["", first, " ", second]));
 }
 
 /** Compares bytewise, as the engine orders keys; returns a negative number, 0 or a positive number. */
@@ -112,7 +157,8 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 export function toSentence(words: string): string {
   const text = words.trim();
   if (text === "") return "";
-  return `${text[0].toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? "" : "."}`;
+  const sentence = capitalize(text);
+  return /[.!?。！？]$/.test(text) ? sentence : tc("full stop", "{sentence}.", { sentence });
 }
 
 export function capitalize(text: string): string {

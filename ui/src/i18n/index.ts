@@ -1,0 +1,2 @@
+export { fromCore } from "./coreText";
+export * from "./text";
