@@ -68,11 +68,13 @@ func sizeOr(file string, otherwise int64) int64 {
 }
 
 // isLater reports whether the page loads a file on demand. The first load consists of index.html, the files that it names, which
-// include all imports of the entry script, and the simulation with its worker.
+// include all imports of the entry script, and the simulation with its worker. The page names the catalogues of all languages, but
+// an English one loads none.
 func isLater(name string, page []byte) bool {
 	base := filepath.Base(name)
 	simulation := strings.HasPrefix(base, "worker-") || strings.HasPrefix(base, "raftplay-") && strings.HasSuffix(base, ".wasm")
-	return name != "index.html" && !simulation && !bytes.Contains(page, []byte(base))
+	named := bytes.Contains(page, []byte(base)) && !strings.Contains(base, ".catalog-")
+	return name != "index.html" && !simulation && !named
 }
 
 // total adds up the sizes of the selected files.
