@@ -195,3 +195,14 @@ func (x *Exporter) write(b []byte) {
 
 // ErrNothing is the error of formats that need at least one event.
 var ErrNothing = errors.New("nothing that was selected can be shown in this format")
+
+// TooLongError is the error of a diagram that would be too long to read, or for Mermaid.
+type TooLongError struct {
+	// FitsMicros is how far from the beginning of the recording or run the diagram could have gone.
+	FitsMicros int64
+	Steps      int
+}
+
+func (e *TooLongError) Error() string {
+	return fmt.Sprintf("this is too long for a diagram: it is full after %d messages and notes, at %s", e.Steps, seconds(e.FitsMicros))
+}

@@ -19,17 +19,6 @@ const (
 	mermaidPauseMicros = 50_000
 )
 
-// TooLongError is the error of a diagram that would be too long to read, or for Mermaid.
-type TooLongError struct {
-	// FitsMicros is how far from the beginning of the recording or run the diagram could have gone.
-	FitsMicros int64
-	Steps      int
-}
-
-func (e *TooLongError) Error() string {
-	return fmt.Sprintf("this is too long for a diagram: it is full after %d messages and notes, at %s", e.Steps, seconds(e.FitsMicros))
-}
-
 // mermaid writes a sequence diagram. A message is drawn when it arrives or is lost, so that everything above an arrow happened
 // before its arrival. Heartbeats are only drawn if their type is selected.
 type mermaid struct {

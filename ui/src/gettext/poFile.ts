@@ -27,7 +27,7 @@ export const domains = ["page", "core"] as const;
 export type Domain = (typeof domains)[number];
 
 /** These flags let translators' tools check the placeholders. */
-const formatFlags: Readonly<Record<Domain, string>> = { page: "python-brace-format", core: "" };
+const formatFlags: Readonly<Record<Domain, string>> = { page: "python-brace-format", core: "python-brace-format" };
 
 export const keyOf = ({ context, text }: Entry): string => (context ? `${context}\u0004${text}` : text);
 

@@ -1,4 +1,59 @@
-/** Translates a sentence that Go has made. */
-export function fromCore(text: string): string {
+/**
+ * Translates the sentences that Go makes, by finding the format that each was made from. core/texts_test.go collects the formats in
+ * locales/core.pot. There, {d1} is a number, {q1} a text in quotation marks, {v1} a name or value, and {s1} may be another such sentence.
+ */
+import { catalog, fill, type Catalog } from "./text";
+
+const quoted = '"(?:[^"\\\\]|\\\\.)*"';
+/** Longer texts, and deeper parts of them, stay English. */
+const charactersMax = 4000;
+const depthMax = 12;
+const cachedMax = 2000;
+
+let compiledFor: Catalog | undefined;
+/** The most specific first. */
+let formats: (readonly [format: string, pattern: RegExp])[];
+const cache = new Map<string, string>();
+
+const wordsOf = (format: string): string => format.replace(/\{\w+\}/g, "");
+
+/**
+ * A text of any length ends where the words after it are first found, and never within quotation marks. The lookahead keeps the search
+ * from trying again, so its time is linear.
+ */
+function patternOf(format: string): RegExp {
+  const source = `${format.replace(/[$()*+.?[\\\]^|]/g, "\\$&")}$`
+    .replace(/\{([dq]\d+)\}/g, (_, name: string) => `(?<${name}>${name < "q" ? "-?\\d+" : quoted})`)
+    .replace(/\{(\w+)\}([^{]*)/g, `(?=(?<$1_>(?<$1>(?:${quoted}|[^"])*?)$2))\\k<$1_>`);
+  return new RegExp(`^${source}`);
+}
+
+function translate(text: string, depth: number): string {
+  for (const [format, pattern] of depth < depthMax ? formats : []) {
+    const found = pattern.exec(text);
+    if (!found) continue;
+    const values = { ...found.groups };
+    let hasChanged = /[a-z]/i.test(wordsOf(format));
+    for (const [name, value] of Object.entries(values)) {
+      if (/^s\d+$/.test(name) && (values[name] = translate(value, depth + 1)) !== value) hasChanged = true;
+    }
+    // English that is not known keeps its punctuation, too.
+    return hasChanged ? fill(compiledFor!.core[format] as string, values) : text;
+  }
   return text;
+}
+
+/** Returns a sentence that Go has made in the user's language, or else as it is. */
+export function fromCore(text: string): string {
+  const current = catalog();
+  if (current.tag === "en" || text.length > charactersMax) return text;
+  if (current !== compiledFor || cache.size > cachedMax) cache.clear();
+  if (current !== compiledFor) {
+    compiledFor = current;
+    formats = Object.keys(current.core)
+      .sort((a, b) => wordsOf(b).length - wordsOf(a).length)
+      .map((format) => [format, patternOf(format)]);
+  }
+  if (!cache.has(text)) cache.set(text, translate(text, 0));
+  return cache.get(text)!;
 }
