@@ -1,7 +1,9 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { fromCore, t, tc } from "./i18n";
   import type { Action } from "./model/actions/builders";
   import { storeName } from "./model/describe";
+  import { toSentence } from "./model/format";
   import { messagesOfRegion } from "./model/regions";
   import { violatingStores, shownViolation } from "./view/checks/shownViolation.svelte";
   import CommandPanel from "./view/clients/CommandPanel.svelte";
@@ -86,14 +88,14 @@
 
 {#snippet panels()}
   {#if !card}
-    <aside class="cluster" class:explained={Explanation} aria-label="Cluster">
+    <aside class="cluster" class:explained={Explanation} aria-label={t("Cluster")}>
       <Explanation />
       <StoreList onchoose={choose} />
       <ClusterPanels />
     </aside>
   {/if}
   {#if !listing}
-    <main class="stage" aria-label="Stage" data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
+    <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
       {#if lessonFocus.shows("details")}<RegionBar onchoose={choose} />{/if}
       <div class="stage-area" class:two={Beside} class:many={session.cluster.stores.length > 5} class:most={session.cluster.stores.length > 8}>
         {#if sharedSelection.opened > 0}
@@ -132,20 +134,20 @@
         <div class="logs"><LazyComponent wanted load={() => import("./view/logs/LogsPanel.svelte")} /></div>
       {/if}
       {#if hidden}
-        <p class="hidden-note muted">{hidden}.</p>
+        <p class="hidden-note muted">{toSentence(fromCore(hidden))}</p>
       {:else if lessonFocus.shows("commands")}<CommandPanel bind:this={controls.commandPanel} brief={opening} />{/if}
     </main>
     {#if lessonFocus.shows("timeline")}
-      <section class="timeline" aria-label="Timeline">
+      <section class="timeline" aria-label={t("Timeline")}>
         <div class="charts"><TimelinePanel /></div>
         <div class="playback-controls" bind:offsetHeight={playbackHeight}><PlaybackControls /></div>
       </section>
     {/if}
     {#if showsInspector}
-      <aside class="inspector" class:folded={!detailsOpen && !card && !preferences.panels.leader} aria-label="Inspector and events">
+      <aside class="inspector" class:folded={!detailsOpen && !card && !preferences.panels.leader} aria-label={t("Inspector and events")}>
         <div class="details" class:open={detailsOpen}>
           {#if detailsOpen}
-            <button class="btn icon close" class:wanted={reference.shown !== "none"} type="button" aria-label="Close details" onclick={closeDetails}><X aria-hidden="true" /></button>
+            <button class="btn icon close" class:wanted={reference.shown !== "none"} type="button" aria-label={t("Close details")} onclick={closeDetails}><X aria-hidden="true" /></button>
           {/if}
           <LazyComponent wanted={reference.shown !== "none"} load={() => import("./view/inspector/ReferencePanel.svelte")}>
             {#snippet children(ReferencePanel)}{#if reference.shown !== "none"}<ReferencePanel />{/if}{/snippet}
@@ -157,7 +159,7 @@
               {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
             </LazyComponent>
           {:else}
-            <Panel name="leader" title="Leader" summary={session.region?.leader ? storeName(session.region.leader.storeId) : "none"} load={loadInspector}>
+            <Panel name="leader" title={t("Leader")} summary={session.region?.leader ? storeName(session.region.leader.storeId) : tc("no leader", "none")} load={loadInspector}>
               {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
             </Panel>
           {/if}

@@ -1,5 +1,6 @@
 /** The faults that are active in a cluster now, each with a description and the actions that repair it. */
 import { create } from "@bufbuild/protobuf";
+import { fromCore, t, tc, tn } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { skewMicros } from "../clock";
@@ -48,14 +49,14 @@ function networkFaults(cluster: Cluster): Fault[] {
   const network = cluster.config?.network;
   if (!network) return [];
   const parts = [
-    ...(network.lossPpm > 0 ? [`${formatPercent(network.lossPpm)} of all messages are lost`] : []),
-    ...(network.duplicatePpm > 0 ? [`${formatPercent(network.duplicatePpm)} arrive twice`] : []),
-    ...(network.reorderPpm > 0 ? [`${formatPercent(network.reorderPpm)} arrive out of order`] : []),
-    ...(network.slowPpm > 0 ? [`${formatPercent(network.slowPpm)} are slow`] : []),
+    ...(network.lossPpm > 0 ? [t("{percent} of all messages are lost", { percent: formatPercent(network.lossPpm) })] : []),
+    ...(network.duplicatePpm > 0 ? [t("{percent} arrive twice", { percent: formatPercent(network.duplicatePpm) })] : []),
+    ...(network.reorderPpm > 0 ? [t("{percent} arrive out of order", { percent: formatPercent(network.reorderPpm) })] : []),
+    ...(network.slowPpm > 0 ? [t("{percent} are slow", { percent: formatPercent(network.slowPpm) })] : []),
   ];
   if (parts.length === 0) return [];
   const repaired = create(NetworkSchema, { ...network, lossPpm: 0, duplicatePpm: 0, reorderPpm: 0, slowPpm: 0, slowMicros: 0n });
-  return [{ key: "network", description: formatList(parts), repairLabel: "Repair", actions: [setNetwork(repaired)], storeId: 0 }];
+  return [{ key: "network", description: formatList(parts), repairLabel: t("Repair"), actions: [setNetwork(repaired)], storeId: 0 }];
 }
 
 function linkFaults(cluster: Cluster): Fault[] {
@@ -70,24 +71,24 @@ function linkFaults(cluster: Cluster): Fault[] {
       const back = cuts.find((l) => l.from === link.to && l.to === link.from);
       if (back && link.from > link.to) continue;
       const description = back
-        ? `${storeName(link.from)} and ${storeName(link.to)} cannot reach each other`
-        : `${storeName(link.to)} receives nothing from ${storeName(link.from)}: ${linkLabel(link.from, link.to)} is cut`;
+        ? t("{from} and {to} cannot reach each other", { from: storeName(link.from), to: storeName(link.to) })
+        : t("{to} receives nothing from {from}: {link} is cut", { to: storeName(link.to), from: storeName(link.from), link: linkLabel(link.from, link.to) });
       faults.push(linkFault(`cut ${link.from} ${link.to}`, description, back ? [link, back] : [link], (l) => ({ ...l, cut: false })));
     }
   }
   for (const link of links.filter((l) => l.clogged)) {
-    const description = `${linkLabel(link.from, link.to)} is clogged: messages wait until it is repaired`;
+    const description = t("{link} is clogged: messages wait until it is repaired", { link: linkLabel(link.from, link.to) });
     faults.push(linkFault(`clog ${link.from} ${link.to}`, description, [link], (l) => ({ ...l, clogged: false })));
   }
   for (const link of links.filter((l) => l.network)) {
-    const description = `${linkLabel(link.from, link.to)} has ${describeNetwork(link.network!)}`;
+    const description = t("{link} has {settings}", { link: linkLabel(link.from, link.to), settings: describeNetwork(link.network!) });
     faults.push(linkFault(`own ${link.from} ${link.to}`, description, [link], (l) => ({ ...l, network: null })));
   }
   return faults;
 }
 
 function linkFault(key: string, description: string, links: readonly LinkState[], repaired: (link: LinkState) => LinkState): Fault {
-  return { key, description, repairLabel: "Repair", actions: [setLinks(links.map((l) => linkToProto(repaired(l))))], storeId: 0 };
+  return { key, description, repairLabel: t("Repair"), actions: [setLinks(links.map((l) => linkToProto(repaired(l))))], storeId: 0 };
 }
 
 /** Converts a link to its protobuf form. */
@@ -104,9 +105,9 @@ export function linkToProto(link: LinkState) {
 function filterFaults(cluster: Cluster): Fault[] {
   const filters = cluster.config?.filters ?? [];
   return filters.map((filter, at) => ({
-    key: `filter ${at} ${describeFilter(filter)}`,
+    key: `filter ${at}`,
     description: capitalize(describeFilter(filter)),
-    repairLabel: "Remove",
+    repairLabel: t("Remove"),
     actions: [setFilters(filters.filter((f) => f !== filter))],
     storeId: 0,
   }));
@@ -115,8 +116,8 @@ function filterFaults(cluster: Cluster): Fault[] {
 function heldMessageFaults(cluster: Cluster): Fault[] {
   const held = cluster.messages.filter((m) => m.holdReason === HoldReason.USER || m.holdReason === HoldReason.FILTER);
   if (held.length === 0) return [];
-  const description = held.length === 1 ? "One message is held" : `${held.length} messages are held`;
-  return [{ key: "held", description, repairLabel: "Release", actions: held.map((m) => releaseMessage(m.id)), storeId: 0 }];
+  const description = held.length === 1 ? t("One message is held") : tn(held.length, "{count} message is held", "{count} messages are held");
+  return [{ key: "held", description, repairLabel: t("Release"), actions: held.map((m) => releaseMessage(m.id)), storeId: 0 }];
 }
 
 function storeFaults(cluster: Cluster, store: Store, nowMicros: number): Fault[] {
@@ -129,18 +130,18 @@ function storeFaults(cluster: Cluster, store: Store, nowMicros: number): Fault[]
     storeId: store.id,
   });
   const faults: Fault[] = [];
-  if (!store.up) faults.push(fault("down", store.stoppedReason ? `${who} has stopped: ${store.stoppedReason}` : `${who} is down`, "Restart", restartStore(store.id)));
-  if (store.paused) faults.push(fault("paused", `${who} is paused`, "Resume", resumeStore(store.id)));
+  if (!store.up) faults.push(fault("down", store.stoppedReason ? t("{store} has stopped: {reason}", { store: who, reason: fromCore(store.stoppedReason) }) : t("{store} is down", { store: who }), t("Restart"), restartStore(store.id)));
+  if (store.paused) faults.push(fault("paused", t("{store} is paused", { store: who }), tc("a store", "Resume"), resumeStore(store.id)));
   if (store.diskFault !== DiskFault.UNSPECIFIED) {
-    faults.push(fault("disk", describeDiskFault(`${who}'s`, store.diskFault), "Repair", failDisk(store.id, DiskFault.UNSPECIFIED)));
+    faults.push(fault("disk", describeDiskFault(`${who}'s`, store.diskFault), t("Repair"), failDisk(store.id, DiskFault.UNSPECIFIED)));
   }
   if (store.crashMoment !== CrashMoment.UNSPECIFIED) {
-    faults.push(fault("armed", describeScheduledCrash(who, store.crashDurability), "Cancel", heal([store.id])));
+    faults.push(fault("armed", describeScheduledCrash(who, store.crashDurability), t("Cancel"), heal([store.id])));
   }
   const own = cluster.config?.disks.find((d) => Number(d.storeId) === store.id)?.disk;
-  if (own) faults.push(fault("own disk", `${who}'s disk has its own settings: ${describeDisk(own)}`, "Repair", setDisk(undefined, store.id)));
+  if (own) faults.push(fault("own disk", t("{store}'s disk has its own settings: {settings}", { store: who, settings: describeDisk(own) }), t("Repair"), setDisk(undefined, store.id)));
   const clock = describeClock(store.clock, nowMicros);
   // Sets the rate and corrects the clock by the amount that it is ahead.
-  if (clock) faults.push(fault("clock", `${who}'s clock ${clock}`, "Correct", setClock(store.id, {}, -skewMicros(store.clock, nowMicros))));
+  if (clock) faults.push(fault("clock", t("{store}'s clock {clock}", { store: who, clock }), tc("a clock", "Correct"), setClock(store.id, {}, -skewMicros(store.clock, nowMicros))));
   return faults;
 }

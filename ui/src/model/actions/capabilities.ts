@@ -1,4 +1,5 @@
 /** Which capabilities an action needs. Controls depend on the source's capabilities, never on its kind. */
+import { msg, say, type Message } from "../../i18n";
 import { CrashDurability, CrashMoment } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Action } from "./builders";
@@ -51,28 +52,28 @@ function furtherCapabilityNeeded({ action }: Action): Capability | null {
   }
 }
 
-const unsupportedReasons: Partial<Record<Capability, string>> = {
-  [Capability.PROPOSE]: "commands cannot be sent here",
-  [Capability.READ]: "commands cannot be sent here",
-  [Capability.CRASH_STORES]: "stores cannot be crashed here",
-  [Capability.CONTROL_MESSAGES]: "messages cannot be controlled here",
-  [Capability.TIME_OUT_STORES]: "election timers cannot be changed here",
-  [Capability.CHANGE_NETWORK]: "latency and loss cannot be changed here",
-  [Capability.CHANGE_DISK]: "disk speeds cannot be changed here",
-  [Capability.ADD_STORES]: "stores cannot be added here",
-  [Capability.REPLACE_STORES]: "stores cannot be replaced here",
-  [Capability.CHANGE_REGIONS]: "regions cannot be changed here",
-  [Capability.CHANGE_LINKS]: "links cannot be cut here",
-  [Capability.FAIL_DISKS]: "disk faults cannot be caused here",
-  [Capability.PAUSE_STORES]: "stores cannot be paused here",
-  [Capability.CHANGE_CLOCKS]: "clocks cannot be changed here",
-  [Capability.WORKLOADS]: "workload clients are not available here",
-  [Capability.CHECK_RECOVERY]: "recovery cannot be checked here",
-  [Capability.WATCH]: "only a simulation can pause at a condition",
+const unsupportedReasons: Partial<Record<Capability, Message>> = {
+  [Capability.PROPOSE]: msg("commands cannot be sent here"),
+  [Capability.READ]: msg("commands cannot be sent here"),
+  [Capability.CRASH_STORES]: msg("stores cannot be crashed here"),
+  [Capability.CONTROL_MESSAGES]: msg("messages cannot be controlled here"),
+  [Capability.TIME_OUT_STORES]: msg("election timers cannot be changed here"),
+  [Capability.CHANGE_NETWORK]: msg("latency and loss cannot be changed here"),
+  [Capability.CHANGE_DISK]: msg("disk speeds cannot be changed here"),
+  [Capability.ADD_STORES]: msg("stores cannot be added here"),
+  [Capability.REPLACE_STORES]: msg("stores cannot be replaced here"),
+  [Capability.CHANGE_REGIONS]: msg("regions cannot be changed here"),
+  [Capability.CHANGE_LINKS]: msg("links cannot be cut here"),
+  [Capability.FAIL_DISKS]: msg("disk faults cannot be caused here"),
+  [Capability.PAUSE_STORES]: msg("stores cannot be paused here"),
+  [Capability.CHANGE_CLOCKS]: msg("clocks cannot be changed here"),
+  [Capability.WORKLOADS]: msg("workload clients are not available here"),
+  [Capability.CHECK_RECOVERY]: msg("recovery cannot be checked here"),
+  [Capability.WATCH]: msg("only a simulation can pause at a condition"),
 };
 
 export function unsupportedReason(capability: Capability): string {
-  return unsupportedReasons[capability] ?? "this is not supported here";
+  return say(unsupportedReasons[capability] ?? msg("this is not supported here"));
 }
 
 /** Why the source does not support an action; empty if it does. */

@@ -1,4 +1,5 @@
 /** The actions on a region and its members, each with the reason if it is not possible now. */
+import { t, tn } from "../../i18n";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
@@ -38,26 +39,26 @@ export function memberActions(cluster: Cluster, regionId: number, storeId: numbe
     newMenuAction(name, detail, request, regionId, reason, danger);
   if (!member) {
     return [
-      at("Add as learner", "it receives the data but has no vote", changePeers([addLearner(storeId)])),
-      at("Add as voter", "it counts toward the quorum at once", changePeers([addVoter(storeId)])),
+      at(t("Add as learner"), t("it receives the data but has no vote"), changePeers([addLearner(storeId)])),
+      at(t("Add as voter"), t("it counts toward the quorum at once"), changePeers([addVoter(storeId)])),
     ];
   }
   if (member.role === PeerRole.LEARNER) {
     return [
-      at("Promote to voter", "it then counts toward the quorum", changePeers([promotePeer(storeId)])),
-      at("Remove from the region", "deletes its log and its keys", changePeers([removePeer(storeId)]), refusal, true),
+      at(t("Promote to voter"), t("it then counts toward the quorum"), changePeers([promotePeer(storeId)])),
+      at(t("Remove from the region"), t("deletes its log and its keys"), changePeers([removePeer(storeId)]), refusal, true),
     ];
   }
-  const only = voters(view.region).length === 1 && member.role === PeerRole.VOTER ? "it is the only voter" : "";
+  const only = voters(view.region).length === 1 && member.role === PeerRole.VOTER ? t("it is the only voter") : "";
   return [
     at(
-      "Transfer leadership here",
-      "the leader brings it up to date, then tells it to start an election",
+      t("Transfer leadership here"),
+      t("the leader brings it up to date, then tells it to start an election"),
       transferLeader(storeId),
       transferRefusal(leader, storeId, store.up),
     ),
-    at("Demote to learner", "it keeps the data but loses its vote", changePeers([demotePeer(storeId)]), only || refusal),
-    at("Remove from the region", "deletes its log and its keys", changePeers([removePeer(storeId)]), only || refusal, true),
+    at(t("Demote to learner"), t("it keeps the data but loses its vote"), changePeers([demotePeer(storeId)]), only || refusal),
+    at(t("Remove from the region"), t("deletes its log and its keys"), changePeers([removePeer(storeId)]), only || refusal, true),
   ];
 }
 
@@ -68,15 +69,18 @@ export function replaceAction(cluster: Cluster, storeId: number, newStore: strin
     .filter((s) => s.id !== storeId)
     .map((s): MenuAction => {
       const shared = moved.filter((r) => voters(r.region).includes(s.id)).length;
-      const refusal = !s.up ? "it is down" : shared === moved.length ? "it already has a replica of each region" : "";
-      const detail = shared === 0 ? `receives ${moved.length === 1 ? "its region" : `its ${moved.length} regions`}` : `already has ${shared} of its ${moved.length} regions`;
+      const refusal = !s.up ? t("it is down") : shared === moved.length ? t("it already has a replica of each region") : "";
+      const detail =
+        shared === 0
+          ? tn(moved.length, "receives its region", "receives its {count} regions")
+          : tn(moved.length, "already has {shared} of its {count} region", "already has {shared} of its {count} regions", { shared });
       return { name: storeName(s.id), detail, refusal, action: refusal ? null : replaceStore(storeId, s.id) };
     });
   const newStoreNeeded = submenu.every((s) => s.refusal) ? newStore : "";
   return {
-    name: "Replace with…",
-    detail: "moves its regions to another store, one after the other",
-    refusal: moved.length === 0 ? "no region has a replica on it" : newStoreNeeded,
+    name: t("Replace with…"),
+    detail: t("moves its regions to another store, one after the other"),
+    refusal: moved.length === 0 ? t("no region has a replica on it") : newStoreNeeded,
     action: null,
     submenu,
   };
@@ -87,19 +91,19 @@ export function regionActions(cluster: Cluster, regionId: number): readonly Menu
   const view = listRegions(cluster).find((r) => r.id === regionId);
   if (!view) return [];
   const leader = findLeader(cluster, regionId);
-  const leaderless = leader ? "" : noLeader;
-  const left = leader && leader.firstIndex > leader.applied ? "all applied entries are already compacted" : "";
+  const leaderless = leader ? "" : noLeader();
+  const left = leader && leader.firstIndex > leader.applied ? t("all applied entries are already compacted") : "";
   const actions: MenuAction[] = [
-    { name: "Split…", detail: "at a key, which becomes the first key of a new region", refusal: leaderless, action: null, commandPrefix: "split " },
-    newMenuAction("Compact the log", "drops applied entries; a store that lags behind then needs a snapshot", compactLog(), regionId, leaderless || left),
+    { name: t("Split…"), detail: t("at a key, which becomes the first key of a new region"), refusal: leaderless, action: null, commandPrefix: "split " },
+    newMenuAction(t("Compact the log"), t("drops applied entries; a store that lags behind then needs a snapshot"), compactLog(), regionId, leaderless || left),
   ];
   if (isJoint(view.region)) {
-    const pending = leader && hasPendingChange(leader) ? changePending : "";
-    actions.push(newMenuAction("Leave the joint configuration", "only the new members decide from then on", leaveJoint(), regionId, leaderless || pending));
+    const pending = leader && hasPendingChange(leader) ? changePending() : "";
+    actions.push(newMenuAction(t("Leave the joint configuration"), t("only the new members decide from then on"), leaveJoint(), regionId, leaderless || pending));
   } else {
     actions.push({
-      name: "Change several members…",
-      detail: "at once, through a joint configuration",
+      name: t("Change several members…"),
+      detail: t("at once, through a joint configuration"),
       refusal: changeRefusal(leader),
       action: null,
       commandPrefix: "change add ",
@@ -108,8 +112,8 @@ export function regionActions(cluster: Cluster, regionId: number): readonly Menu
   return actions;
 }
 
-const noLeader = "there is no leader";
-const changePending = "a membership change is in progress";
+const noLeader = (): string => t("there is no leader");
+const changePending = (): string => t("a membership change is in progress");
 
 function newMenuAction(name: string, detail: string, request: RaftCommandRequest, regionId: number, refusal: string, danger = false): MenuAction {
   // Store 0 means the region's leader at the time when the command arrives.
@@ -117,21 +121,21 @@ function newMenuAction(name: string, detail: string, request: RaftCommandRequest
 }
 
 function changeRefusal(leader: Peer | undefined): string {
-  if (!leader) return noLeader;
+  if (!leader) return noLeader();
   if (leader.transferTo > 0) return transferPending(leader);
-  if (isJoint(leader.region)) return "the configuration is joint: leave it first";
-  return hasPendingChange(leader) ? changePending : "";
+  if (isJoint(leader.region)) return t("the configuration is joint: leave it first");
+  return hasPendingChange(leader) ? changePending() : "";
 }
 
 function transferRefusal(leader: Peer | undefined, storeId: number, up: boolean): string {
-  if (!leader) return noLeader;
-  if (leader.storeId === storeId) return "it is already the leader";
+  if (!leader) return noLeader();
+  if (leader.storeId === storeId) return t("it is already the leader");
   if (leader.transferTo > 0) return transferPending(leader);
-  return up ? "" : "it is down";
+  return up ? "" : t("it is down");
 }
 
 function transferPending(leader: Peer): string {
-  return `leadership is being transferred to ${storeName(leader.transferTo)}`;
+  return t("leadership is being transferred to {store}", { store: storeName(leader.transferTo) });
 }
 
 /** Reports whether the leader's log has a membership change that is not applied yet. */

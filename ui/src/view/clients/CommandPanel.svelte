@@ -1,5 +1,6 @@
 <script lang="ts">
   import { tick } from "svelte";
+  import { msg, t } from "../../i18n";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { forRegion } from "../../model/actions/regionRequests";
@@ -7,7 +8,7 @@
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
   import { routeCommand, type CommandTarget } from "../../model/commandRouting";
   import { storeName, describeWorkloads } from "../../model/describe";
-  import { toSentence } from "../../model/format";
+  import { joinSentences, toSentence } from "../../model/format";
   import { suggestCommand } from "../../model/command/suggestion";
   import { listRegions } from "../../model/regions";
   import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
@@ -18,6 +19,7 @@
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { session } from "../session/session.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ResponseList from "./ResponseList.svelte";
 
@@ -74,7 +76,7 @@
     try {
       parser ??= await import("../../model/command/commandLine");
     } catch {
-      error = `A part of the page could not be loaded, so nothing was sent. ${loadAdvice}`;
+      error = joinSentences([t("A part of the page could not be loaded, so nothing was sent."), loadAdvice]);
     }
     return parser;
   }
@@ -125,7 +127,7 @@
     // Show the region that the command is for.
     if (regionId !== session.regionId) {
       session.showRegion(regionId);
-      confirmation = `Now showing region ${regionId}.`;
+      confirmation = t("Now showing region {region}.", { region: regionId });
     }
     // The client finds the region of a key itself, and continues a seek or scan in the next region unless one is named.
     const named = parsed.regionId > 0 || parsed.request.requests.length === 0;
@@ -187,7 +189,7 @@
           return;
         }
         if (cluster !== session.cluster) {
-          error = "Conditions are only checked in this run, not in the other one.";
+          error = t("Conditions are only checked in this run, not in the other one.");
           return;
         }
         if (!(await showOutcome(session.pauseWhen(parsed.condition, parsed.once)))) return;
@@ -196,12 +198,12 @@
         for (const action of [parsed.action, ...parsed.followUps]) {
           const refusal = refusalReason(action, (capability) => session.can(capability));
           if (refusal) {
-            error = `Nothing was done: ${refusal}.`;
+            error = t("Nothing was done: {refusal}.", { refusal });
             return;
           }
           if (!(await showOutcome(session.act(action)))) return;
         }
-        confirmation = `${parsed.description}.`;
+        confirmation = toSentence(parsed.description);
         break;
       case "propose":
         if (!(await sendProposal(parsed))) return;
@@ -219,7 +221,7 @@
     const all = parsed.workload === WorkloadKind.UNSPECIFIED;
     const next = all ? [] : withClients(now, parsed.workload, parsed.clients);
     if (!(await showOutcome(session.act(setWorkloads(next))))) return false;
-    confirmation = `Workload clients: ${describeWorkloads(next)}.`;
+    confirmation = t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) });
     return true;
   }
 
@@ -273,7 +275,7 @@
   }
 </script>
 
-<section aria-label="Client" class:guided={session.activity.guided}>
+<section aria-label={t("Client")} class:guided={session.activity.guided}>
   <div class="row" class:several={severalRegions}>
     <Chooser />
     <form
@@ -284,7 +286,7 @@
     >
       <div class="line">
         {#if candidates.length > 0}
-          <p class="candidates">
+          <p class="candidates" translate="no">
             {#each candidates as name, at (name)}
               <button class="as-link mono" type="button" tabindex="-1" onclick={() => complete(name)}>{name}</button>{at === 0 ? " →" : ""}
             {/each}
@@ -295,7 +297,7 @@
           bind:value={() => line, edit}
           class="field mono"
           type="text"
-          aria-label="Command"
+          aria-label={t("Command")}
           aria-describedby="command-target{error ? ' command-wrong' : ''}"
           aria-invalid={error !== ""}
           placeholder="put city Kyoto"
@@ -307,17 +309,17 @@
           onfocus={() => void loadParser()}
           {onkeydown}
         />
-        <span id="command-target" class="target mono" title="The store that receives the command. To choose another, begin with @S2 or #2"
+        <span id="command-target" class="target mono" title={t("The store that receives the command. To choose another, begin with @S2 or #2")}
           >{#if target.storeId > 0}→ {severalRegions ? `#${target.regionId} ` : ""}{storeName(target.storeId)}{/if}</span
         >
       </div>
-      {#if !session.lacks(Capability.READ) && !brief}<button class="btn" type="button" aria-expanded={reference.shown === "commands"} onclick={() => toggleReference("commands")}>Commands</button>{/if}
+      {#if !session.lacks(Capability.READ) && !brief}<button class="btn" type="button" aria-expanded={reference.shown === "commands"} onclick={() => toggleReference("commands")}>{t("Commands")}</button>{/if}
     </form>
     <div class="answers">
       {#if error}
         <p id="command-wrong">
           <span class="bad" role="alert">{error}</span>
-          <span class="muted offer" aria-live="polite">{#if offer}Press Enter to send <button class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/if}</span>
+          <span class="muted offer" aria-live="polite">{#if offer}<Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no"  class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>{/if}</span>
         </p>
       {:else if confirmation}
         <p class="muted">{confirmation}</p>
@@ -325,7 +327,7 @@
       <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(session.act(propose(storeId, request)))} />
       {#if suggestion}
         {@const { sentence, command } = suggestion}
-        <p class="muted suggestion">Try this: <button class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button></p>
+        <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button>{/snippet}</Rich></p>
       {/if}
     </div>
   </div>

@@ -3,6 +3,7 @@
 <script lang="ts">
   import { create } from "@bufbuild/protobuf";
   import { untrack } from "svelte";
+  import { t } from "../../i18n";
   import type { CommandTarget } from "../../model/commandRouting";
   import { describeResponse, formatCommand, storeName, type ResponseDescription } from "../../model/describe";
   import { formatDuration } from "../../model/format";
@@ -11,6 +12,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { countColumns } from "../widgets/fitText";
 
   interface Props {
     enabled: boolean;
@@ -57,7 +59,7 @@
   function addsToStage(operation: Operation, response: ResponseDescription | null): boolean {
     // The stage is covered, or a live cluster has gone on without it.
     if (sharedSelection.opened > 0 || (listed && !session.playing)) return true;
-    return response !== null && (response.text.length > lengthOnStageMax || response.leader > 0 || response.region > 0 || findNewLeader(operation) > 0);
+    return response !== null && (countColumns(response.text) > lengthOnStageMax || response.leader > 0 || response.region > 0 || findNewLeader(operation) > 0);
   }
 
   const isNewestShown = $derived(operations.length > 0 && operations[0].id !== readId && addsToStage(operations[0], describeOutcome(operations[0])));
@@ -66,7 +68,7 @@
   function describeTarget(operation: Operation): string {
     // A live cluster does not say where its client is.
     const storeId = operation.toStore || (session.simulation ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
-    return storeId > 0 ? `→ ${storeName(storeId)}` : "waiting for a leader";
+    return storeId > 0 ? `→ ${storeName(storeId)}` : t("waiting for a leader");
   }
 
   /** A new request, which gets its own sequence number. */
@@ -87,25 +89,25 @@
 {#if operations.length === 0}
   {#if !message && !session.activity.guided}<p class="muted">
     {#if !session.lacks(Capability.READ) || session.condition.kind === "loading"}
-      Type a command and press Enter.
+      {t("Type a command and press Enter.")}
     {:else}
       {session.words.noCommands}
     {/if}
   </p>{/if}
 {:else}
-  {#if waitsForPlay && !message && !allShown && !isNewestShown}<p class="muted" aria-hidden="true">Your command waits. Press Play to continue.</p>{/if}
+  {#if waitsForPlay && !message && !allShown && !isNewestShown}<p class="muted" aria-hidden="true">{t("Your command waits. Press Play to continue.")}</p>{/if}
   {#if operations.length > 1 || !isNewestShown}
-    <button class="as-link" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? "Hide" : "Show"} earlier</button>
+    <button class="as-link" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
   {/if}
-  <ol class="mono" aria-label="Responses">
+  <ol class="mono" aria-label={t("Responses")}>
     {#each operations as operation, at (operation.id)}
       {@const response = describeOutcome(operation)}
       {@const shown = allShown || (at === 0 && isNewestShown)}
       <li class:visually-hidden={!shown}>
         {#if !listed}
-          <button class="command" type="button" title="Follow this command" tabindex={shown ? 0 : -1} onclick={() => sharedSelection.select({ kind: "operation", id: operation.id })}><b>{formatCommand(operation)}</b></button>
+          <button class="command" type="button" title={t("Follow this command")} tabindex={shown ? 0 : -1} onclick={() => sharedSelection.select({ kind: "operation", id: operation.id })}><b translate="no">{formatCommand(operation)}</b></button>
         {:else}
-          <b>{formatCommand(operation)}</b>
+          <b translate="no">{formatCommand(operation)}</b>
         {/if}
         {#if severalRegions && Number(operation.request.header?.regionId ?? 0n) > 0}
           <span class="muted">#{operation.request.header?.regionId}</span>
@@ -118,13 +120,13 @@
           {#if response.readDetail}<span class="muted served">{response.readDetail}</span>{/if}
           {@const next = response.leader > 0 ? response.leader : findNewLeader(operation)}
           {#if next > 0 && enabled && shown}
-            <button class="as-link" type="button" onclick={() => sendAgain(operation, next)}>Send to {storeName(next)}</button>
+            <button class="as-link" type="button" onclick={() => sendAgain(operation, next)}>{t("Send to {store}", { store: storeName(next) })}</button>
           {:else if enabled && shown && session.regions.some((r) => r.id === response.region)}
-            <button class="as-link" type="button" onclick={() => sendToRegion(operation, response.region)}>Send to region {response.region}</button>
+            <button class="as-link" type="button" onclick={() => sendToRegion(operation, response.region)}>{t("Send to region {region}", { region: response.region })}</button>
           {/if}
         {:else}
-          <span class="wait">pending for {formatDuration(session.nowMicros - operation.startedMicros)}</span>
-          <span class="muted">{describeTarget(operation)}{session.playing || !session.activity.ownsRun ? "" : ". Press Play to continue."}</span>
+          <span class="wait">{t("pending for {duration}", { duration: formatDuration(session.nowMicros - operation.startedMicros) })}</span>
+          <span class="muted">{session.playing || !session.activity.ownsRun ? describeTarget(operation) : t("{destination}. Press Play to continue.", { destination: describeTarget(operation) })}</span>
         {/if}
       </li>
     {/each}

@@ -2,6 +2,7 @@
 <script lang="ts">
   import Minus from "@lucide/svelte/icons/minus";
   import Plus from "@lucide/svelte/icons/plus";
+  import { t } from "../../i18n";
   import { countClients, countAllClients, workloadTiming, withClients, withTiming, workloadKinds, type WorkloadTiming } from "../../model/actions/workloadSettings";
   import { workloadDescriptions } from "../../model/describe";
   import { formatDuration } from "../../model/format";
@@ -41,38 +42,38 @@
   }
 </script>
 
-<div class="kinds" role="group" aria-label="Workload clients">
+<div class="kinds" role="group" aria-label={t("Workload clients")}>
   {#each workloadKinds as kind (kind)}
     {@const clients = countClients(workloads, kind)}
     {@const { name, does } = workloadDescriptions[kind]}
     <span><GlossaryTerm label={name} note="These clients {does}." /></span>
     <span class="count">
-      <button class="step" type="button" aria-label="Remove a client from {name}" title={refusal || undefined} disabled={disabled || clients === 0} onclick={() => setClients(kind, clients - 1)}><Minus aria-hidden="true" /></button>
-      <output class="mono" class:some={clients > 0} aria-label="Clients on {name}">{clients}</output>
-      <button class="step" type="button" aria-label="Add a client to {name}" title={refusal || `These clients ${does}`} disabled={disabled || clientsLeft <= 0} onclick={() => setClients(kind, clients + 1)}><Plus aria-hidden="true" /></button>
+      <button class="step" type="button" aria-label={t("Remove a client from {workload}", { workload: name })} title={refusal || undefined} disabled={disabled || clients === 0} onclick={() => setClients(kind, clients - 1)}><Minus aria-hidden="true" /></button>
+      <output class="mono" class:some={clients > 0} aria-label={t("Clients on {workload}", { workload: name })}>{clients}</output>
+      <button class="step" type="button" aria-label={t("Add a client to {workload}", { workload: name })} title={refusal || t("These clients {does}", { does })} disabled={disabled || clientsLeft <= 0} onclick={() => setClients(kind, clients + 1)}><Plus aria-hidden="true" /></button>
     </span>
   {/each}
 </div>
 <details>
-  <summary>Timing</summary>
+  <summary>{t("Timing")}</summary>
   <div class="more">
-    <label for="{id}-think">Think time</label>
+    <label for="{id}-think">{t("Think time")}</label>
     <select id="{id}-think" class="field" disabled={disabled || none} value={timing.thinkMicros} onchange={(e) => changeTiming({ thinkMicros: Number(e.currentTarget.value) })}>
-      {#each thinkTimes as micros (micros)}<option value={micros}>about {formatDuration(micros)}</option>{/each}
+      {#each thinkTimes as micros (micros)}<option value={micros}>{t("about {duration}", { duration: formatDuration(micros) })}</option>{/each}
     </select>
-    <label for="{id}-timeout">Timeout</label>
+    <label for="{id}-timeout">{t("Timeout")}</label>
     <select id="{id}-timeout" class="field" disabled={disabled || none} value={timing.timeoutMicros} onchange={(e) => changeTiming({ timeoutMicros: Number(e.currentTarget.value) })}>
       {#each timeouts as micros (micros)}<option value={micros}>{formatDuration(micros)}</option>{/each}
     </select>
-    <label for="{id}-attempts">Attempts</label>
+    <label for="{id}-attempts">{t("Attempts")}</label>
     <select id="{id}-attempts" class="field" disabled={disabled || none} value={timing.attemptsMax} onchange={(e) => changeTiming({ attemptsMax: Number(e.currentTarget.value) })}>
-      {#each attempts as n (n)}<option value={n}>{n === 1 ? "1, no retry" : `at most ${n}`}</option>{/each}
+      {#each attempts as n (n)}<option value={n}>{n === 1 ? t("1, no retry") : t("at most {attempts}", { attempts: n })}</option>{/each}
     </select>
   </div>
   <p class="muted">
     {none
-      ? "Add a client first."
-      : "The think time is the pause between a response and the next command. A command without a response is retried with the same request id. After the last attempt, its outcome remains unknown."}
+      ? t("Add a client first.")
+      : t("The think time is the pause between a response and the next command. A command without a response is retried with the same request id. After the last attempt, its outcome remains unknown.")}
   </p>
 </details>
 

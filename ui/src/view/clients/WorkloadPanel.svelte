@@ -1,10 +1,11 @@
 <!-- Starts and stops workload clients. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t, tc, tn } from "../../i18n";
   import { setWorkloads } from "../../model/actions/builders";
   import { unsupportedReason } from "../../model/actions/capabilities";
   import { countAllClients } from "../../model/actions/workloadSettings";
-  import { formatCount, toSentence } from "../../model/format";
+  import { toSentence } from "../../model/format";
   import { operationOutcome } from "../../model/operationOutcome";
   import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -35,6 +36,16 @@
   });
   const anyOperation = $derived(outcomeCounts.open + outcomeCounts.ok + outcomeCounts.refused + outcomeCounts.unknown > 0);
 
+  const outcomes = $derived.by(() => {
+    const { ok, refused, unknown, open } = outcomeCounts;
+    return [
+      { tone: "good", text: tn(ok, "{count} completed", "{count} completed") },
+      { tone: "bad", text: refused > 0 && tn(refused, "{count} failed", "{count} failed") },
+      { tone: "wait", text: unknown > 0 && tn(unknown, "{count} unknown", "{count} unknown") },
+      { tone: "muted", text: open > 0 && tn(open, "{count} pending", "{count} pending") },
+    ].filter(({ text }) => text);
+  });
+
   function change(next: readonly Workload[]): void {
     void session.act(setWorkloads(next));
   }
@@ -44,12 +55,12 @@
 {#if refusal}<p class="muted">{refusal}</p>{/if}
 {#if anyOperation}
   <p class="outcomes">
-    <span class="good">{formatCount(outcomeCounts.ok)} completed</span>{#if outcomeCounts.refused > 0}, <span class="bad">{formatCount(outcomeCounts.refused)} failed</span>{/if}{#if outcomeCounts.unknown > 0}, <span class="wait">{formatCount(outcomeCounts.unknown)} unknown</span>{/if}{#if outcomeCounts.open > 0}, <span class="muted">{formatCount(outcomeCounts.open)} pending</span>{/if}
-  </p>
+    {#each outcomes as { tone, text }, at (tone)}{at > 0 ? tc("between counts", ", ") : ""}<span class={tone}>{text}</span>{/each}
+    </p>
 {/if}
 <div class="links">
-  {#if total > 0}<button class="as-link" type="button" disabled={!canChange} onclick={() => change([])}>Stop all</button>{/if}
-  {#if anyOperation && !(activeTab.shown === "clients" && preferences.panels.charts)}<button class="as-link" type="button" onclick={() => showChart("clients")}>Show chart</button>{/if}
+  {#if total > 0}<button class="as-link" type="button" disabled={!canChange} onclick={() => change([])}>{t("Stop all")}</button>{/if}
+  {#if anyOperation && !(activeTab.shown === "clients" && preferences.panels.charts)}<button class="as-link" type="button" onclick={() => showChart("clients")}>{t("Show chart")}</button>{/if}
 </div>
 
 <style>

@@ -1,5 +1,6 @@
 <!-- What can be done to the whole cluster. Faults come last, so that nothing moves when one appears. -->
 <script lang="ts">
+  import { t, tc, tn } from "../../i18n";
   import { listActiveFaults } from "../../model/actions/activeFaults";
   import { partition } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
@@ -18,21 +19,21 @@
 </script>
 
 {#if !session.lacks(Capability.WORKLOADS)}
-  <Panel name="workloads" title="Workloads" summary={clients === 0 ? "none" : `${clients} running`} load={() => import("../clients/WorkloadPanel.svelte")} />
+  <Panel name="workloads" title={t("Workloads")} summary={clients === 0 ? tc("no workloads", "none") : tn(clients, "{count} running", "{count} running")} load={() => import("../clients/WorkloadPanel.svelte")} />
 {/if}
 {#if !session.lacks(Capability.CHANGE_NETWORK)}
-  <Panel name="network" title="Network and disks" summary={latency === undefined ? "" : formatDuration(Number(latency))} load={() => import("./NetworkPanel.svelte")} />
+  <Panel name="network" title={t("Network and disks")} summary={latency === undefined ? "" : formatDuration(Number(latency))} load={() => import("./NetworkPanel.svelte")} />
 {/if}
 {#if !session.lacks(Capability.CHANGE_LINKS) || !session.lacks(Capability.CRASH_STORES)}
-  <Panel name="faults" title={faults > 0 ? `Faults · ${faults}` : "Faults"} summary="" inUse={faults > 0} load={() => import("./FaultsPanel.svelte")}>
+  <Panel name="faults" title={faults > 0 ? `${t("Faults")} · ${faults}` : t("Faults")} summary="" inUse={faults > 0} load={() => import("./FaultsPanel.svelte")}>
     {#snippet action()}
       <button
         class="as-link"
         type="button"
         aria-pressed={dialogs.partition}
         disabled={partitionRefusal !== ""}
-        title={partitionRefusal || "Draw a line between the stores (P, or Shift and drag)"}
-        onclick={() => (dialogs.partition = !dialogs.partition)}>Partition…</button
+        title={partitionRefusal || t("Draw a line between the stores (P, or Shift and drag)")}
+        onclick={() => (dialogs.partition = !dialogs.partition)}>{t("Partition…")}</button
       >
     {/snippet}
   </Panel>

@@ -1,8 +1,9 @@
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t, tn } from "../../i18n";
   import { setElectionTimeout } from "../../model/actions/builders";
   import { storeName } from "../../model/describe";
-  import { formatDuration } from "../../model/format";
+  import { formatDuration, joinSentences } from "../../model/format";
   import { findPeer } from "../../model/regions";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
@@ -19,6 +20,7 @@
       session.regionId,
     ),
   );
+  const elapsedTicks = $derived(peer?.timer.elapsedTicks ?? 0);
   const tickMicros = $derived(Number(session.config?.raft?.baseTickMicros ?? 0n));
 
   $effect(() => {
@@ -32,12 +34,12 @@
     event.preventDefault();
     const ticksWanted = Number(ticks.trim());
     if (!Number.isInteger(ticksWanted) || ticksWanted < 1 || ticksWanted > ticksMax) {
-      error = `Enter a whole number of ticks from 1 to ${ticksMax}.`;
+      error = t("Enter a whole number of ticks from 1 to {ticksMax}.", { ticksMax });
       return;
     }
     const id = storeId;
     if ((await session.act(setElectionTimeout(id, ticksWanted, session.regionId))) === null) {
-      error = session.notice?.sentence ?? "The simulation refused the change. Nothing has changed.";
+      error = session.notice?.sentence ?? t("The simulation refused the change. Nothing has changed.");
       session.notice = null;
       return;
     }
@@ -45,9 +47,9 @@
   }
 </script>
 
-<Dialog bind:open={() => storeId > 0, () => (dialogs.timeoutStoreId = 0)} title="Election timeout of {storeName(storeId)}">
+<Dialog bind:open={() => storeId > 0, () => (dialogs.timeoutStoreId = 0)} title={t("Election timeout of {store}", { store: storeName(storeId) })}>
   <form onsubmit={set}>
-    <label for="timeout-ticks">Timeout in ticks</label>
+    <label for="timeout-ticks">{t("Timeout in ticks")}</label>
     <input
       id="timeout-ticks"
       class="field mono"
@@ -59,12 +61,16 @@
     />
     {#if error}<p id="timeout-wrong" class="bad" role="alert">{error}</p>{/if}
     <p id="timeout-note" class="muted">
-      {peer?.timer.elapsedTicks ?? 0} ticks have passed{tickMicros > 0 ? `, and each takes ${formatDuration(tickMicros)}` : ""}. The new
-      timeout applies until Raft chooses the next random one.
+      {joinSentences([
+        tickMicros > 0
+          ? tn(elapsedTicks, "{count} tick has passed, and each takes {duration}.", "{count} ticks have passed, and each takes {duration}.", { duration: formatDuration(tickMicros) })
+          : tn(elapsedTicks, "{count} tick has passed.", "{count} ticks have passed."),
+        t("The new timeout applies until Raft chooses the next random one."),
+      ])}
     </p>
     <div class="button-row end">
-      <button class="btn" type="button" onclick={() => (dialogs.timeoutStoreId = 0)}>Cancel</button>
-      <button class="btn primary" type="submit">Set</button>
+      <button class="btn" type="button" onclick={() => (dialogs.timeoutStoreId = 0)}>{t("Cancel")}</button>
+      <button class="btn primary" type="submit">{t("Set")}</button>
     </div>
   </form>
 </Dialog>

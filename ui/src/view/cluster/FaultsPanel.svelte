@@ -1,5 +1,6 @@
 <!-- The active faults, each with a button that repairs it, and one that repairs all of them. -->
 <script lang="ts">
+  import { t, tn } from "../../i18n";
   import { listActiveFaults, type Fault } from "../../model/actions/activeFaults";
   import { heal } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
@@ -20,15 +21,12 @@
   /** Instructions for the faults that this source supports. */
   const instructions = $derived.by(() => {
     const links = !session.lacks(Capability.CHANGE_LINKS);
-    const figures = [
-      ...(session.lacks(Capability.CRASH_STORES) ? [] : ["a store"]),
-      ...(session.lacks(Capability.CONTROL_MESSAGES) ? [] : ["a message"]),
-    ].join(" or ");
-    const methods = [
-      ...(links ? [touch ? "Tap a link" : "Click a link"] : []),
-      ...(figures ? [`${touch ? "press and hold" : "right-click"} ${figures}`] : []),
-    ].join(", or ");
-    return `${methods[0].toUpperCase()}${methods.slice(1)} to cause a fault.`;
+    const stores = !session.lacks(Capability.CRASH_STORES);
+    const messages = !session.lacks(Capability.CONTROL_MESSAGES);
+    if (!stores) return touch ? t("Tap a link to cause a fault.") : t("Click a link to cause a fault.");
+    if (!links) return touch ? t("Press and hold a store to cause a fault.") : t("Right-click a store to cause a fault.");
+    if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
+    return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
   const can = (capability: Capability) => session.can(capability);
   const faults = $derived(listActiveFaults(session.cluster, session.nowMicros));
@@ -58,7 +56,7 @@
   <p class="muted">{instructions}</p>
 {:else}
   <!-- svelte-ignore a11y_no_redundant_roles -->
-  <ul role="list" aria-label="Faults">
+  <ul role="list" aria-label={t("Faults")}>
     {#each faults.slice(0, shownMax) as fault (fault.key)}
       {@const refusal = repairRefusal(fault)}
       <li
@@ -72,17 +70,17 @@
           type="button"
           disabled={refusal !== ""}
           title={refusal || undefined}
-          aria-label="{fault.repairLabel}: {fault.description}"
+          aria-label={t("{action}: {fault}", { action: fault.repairLabel, fault: fault.description })}
           onclick={() => void repair(fault)}>{fault.repairLabel}</button
         >
       </li>
     {/each}
   </ul>
   {#if faults.length > shownMax}
-    <p class="muted">and {faults.length - shownMax} more</p>
+    <p class="muted">{tn(faults.length - shownMax, "and {count} more", "and {count} more")}</p>
   {/if}
   {#if faults.some(canRepair)}
-    <button class="btn" type="button" disabled={healRefusal !== ""} title={healRefusal || undefined} onclick={() => void healAll()}>Heal all</button>
+    <button class="btn" type="button" disabled={healRefusal !== ""} title={healRefusal || undefined} onclick={() => void healAll()}>{t("Heal all")}</button>
   {/if}
 {/if}
 

@@ -2,12 +2,13 @@
 <script lang="ts">
   import { clone, create } from "@bufbuild/protobuf";
   import { untrack } from "svelte";
+  import { t, formatNumber } from "../../i18n";
   import { linkToProto } from "../../model/actions/activeFaults";
   import { setLinks } from "../../model/actions/builders";
   import { CommandSyntaxError } from "../../model/command/tokenizer";
   import { parseBandwidth, parseDuration, parsePercent } from "../../model/command/units";
   import { formatPercent, linkLabel } from "../../model/describe";
-  import { formatDuration, formatSize } from "../../model/format";
+  import { formatDuration, formatSeries, formatSize, toSentence } from "../../model/format";
   import { linkState } from "../../model/linkState";
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { dialogs } from "../session/dialogs.svelte";
@@ -15,15 +16,15 @@
   import Dialog from "../widgets/Dialog.svelte";
 
   type FieldName = "latency" | "jitter" | "loss" | "duplicates" | "reorder" | "bandwidth";
-  const fields: Record<FieldName, { label: string; hint: string }> = {
-    latency: { label: "Latency", hint: "50ms, 2s" },
-    jitter: { label: "Jitter", hint: "5ms" },
-    loss: { label: "Loss", hint: "20%" },
-    duplicates: { label: "Duplicates", hint: "5%" },
-    reorder: { label: "Out of order", hint: "5%" },
-    bandwidth: { label: "Bytes per second", hint: "64KiB; 0 for no limit" },
-  };
-  const order = Object.keys(fields) as FieldName[];
+  const fields: Record<FieldName, { label: string; hint: string }> = $derived({
+    latency: { label: t("Latency"), hint: formatSeries(["50ms", "2s"]) },
+    jitter: { label: t("Jitter"), hint: "5ms" },
+    loss: { label: t("Loss"), hint: "20%" },
+    duplicates: { label: t("Duplicates"), hint: "5%" },
+    reorder: { label: t("Out of order"), hint: "5%" },
+    bandwidth: { label: t("Bytes per second"), hint: t("64KiB; 0 for no limit") },
+  });
+  const order = $derived(Object.keys(fields) as FieldName[]);
   const blank: Record<FieldName, string> = { latency: "", jitter: "", loss: "", duplicates: "", reorder: "", bandwidth: "" };
 
   let error = $state("");
@@ -43,25 +44,26 @@
 
   function fieldsFromNetwork(n: Network | undefined): Record<FieldName, string> {
     if (!n) return { ...blank };
-    const withoutSpace = (text: string) => text.replace(" ", "");
+    // The fields take quantities as commands do, with a decimal point in every language.
+    const asTyped = (text: string) => text.replace(/\s/g, "").replace(formatNumber(0.5)[1], ".");
     return {
-      latency: withoutSpace(formatDuration(Number(n.latencyMicros))),
-      jitter: withoutSpace(formatDuration(Number(n.jitterMicros))),
-      loss: withoutSpace(formatPercent(n.lossPpm)),
-      duplicates: withoutSpace(formatPercent(n.duplicatePpm)),
-      reorder: withoutSpace(formatPercent(n.reorderPpm)),
-      bandwidth: n.bytesPerSecond > 0n ? withoutSpace(formatSize(Number(n.bytesPerSecond))) : "0",
+      latency: asTyped(formatDuration(Number(n.latencyMicros))),
+      jitter: asTyped(formatDuration(Number(n.jitterMicros))),
+      loss: asTyped(formatPercent(n.lossPpm)),
+      duplicates: asTyped(formatPercent(n.duplicatePpm)),
+      reorder: asTyped(formatPercent(n.reorderPpm)),
+      bandwidth: n.bytesPerSecond > 0n ? asTyped(formatSize(Number(n.bytesPerSecond))) : "0",
     };
   }
 
   function networkFromFields(): Network {
     const n = clone(NetworkSchema, session.config?.network ?? create(NetworkSchema));
-    n.latencyMicros = BigInt(parseDuration(typed.latency.trim(), "The latency"));
-    n.jitterMicros = BigInt(parseDuration(typed.jitter.trim(), "The jitter"));
-    n.lossPpm = parsePercent(typed.loss.trim(), "The loss");
-    n.duplicatePpm = parsePercent(typed.duplicates.trim(), "The share of duplicates");
-    n.reorderPpm = parsePercent(typed.reorder.trim(), "The share of reordered messages");
-    n.bytesPerSecond = BigInt(parseBandwidth(typed.bandwidth.trim(), "The bandwidth"));
+    n.latencyMicros = BigInt(parseDuration(typed.latency.trim(), t("The latency")));
+    n.jitterMicros = BigInt(parseDuration(typed.jitter.trim(), t("The jitter")));
+    n.lossPpm = parsePercent(typed.loss.trim(), t("The loss"));
+    n.duplicatePpm = parsePercent(typed.duplicates.trim(), t("The share of duplicates"));
+    n.reorderPpm = parsePercent(typed.reorder.trim(), t("The share of reordered messages"));
+    n.bytesPerSecond = BigInt(parseBandwidth(typed.bandwidth.trim(), t("The bandwidth")));
     return n;
   }
 
@@ -70,7 +72,7 @@
     const directions = bothDirections ? [direction, { from: direction.to, to: direction.from }] : [direction];
     const links = directions.map((w) => linkToProto({ ...linkState(config, w.from, w.to), network }));
     if ((await session.act(setLinks(links))) === null) {
-      error = session.notice?.sentence ?? "The simulation refused the change. Nothing has changed.";
+      error = session.notice?.sentence ?? t("The simulation refused the change. Nothing has changed.");
       session.notice = null;
       return;
     }
@@ -83,12 +85,12 @@
       await set(networkFromFields());
     } catch (thrown) {
       if (!(thrown instanceof CommandSyntaxError)) throw thrown;
-      error = `${thrown.message}.`;
+      error = toSentence(thrown.message);
     }
   }
 </script>
 
-<Dialog bind:open={() => dialogs.link !== null, () => (dialogs.link = null)} title="Link {linkLabel(direction.from, direction.to)}">
+<Dialog bind:open={() => dialogs.link !== null, () => (dialogs.link = null)} title={t("Link {link}", { link: linkLabel(direction.from, direction.to) })}>
   <form onsubmit={submit}>
     <div class="fields">
       {#each order as name (name)}
@@ -105,13 +107,13 @@
         <span id="link-hint-{name}" class="muted">{fields[name].hint}</span>
       {/each}
     </div>
-    <label class="both"><input type="checkbox" bind:checked={bothDirections} />Also for {linkLabel(direction.to, direction.from)}</label>
+    <label class="both"><input type="checkbox" bind:checked={bothDirections} />{t("Also for {link}", { link: linkLabel(direction.to, direction.from) })}</label>
     {#if error}<p id="link-wrong" class="bad" role="alert">{error}</p>{/if}
-    <p class="muted">This applies to new messages on this link. Other links do not change.</p>
+    <p class="muted">{t("This applies to new messages on this link. Other links do not change.")}</p>
     <div class="button-row end">
-      {#if hasOwnSettings}<button class="btn" type="button" onclick={() => void set(null)}>Use common settings</button>{/if}
-      <button class="btn" type="button" onclick={() => (dialogs.link = null)}>Cancel</button>
-      <button class="btn primary" type="submit">Set</button>
+      {#if hasOwnSettings}<button class="btn" type="button" onclick={() => void set(null)}>{t("Use common settings")}</button>{/if}
+      <button class="btn" type="button" onclick={() => (dialogs.link = null)}>{t("Cancel")}</button>
+      <button class="btn primary" type="submit">{t("Set")}</button>
     </div>
   </form>
 </Dialog>

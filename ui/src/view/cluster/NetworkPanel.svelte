@@ -1,5 +1,6 @@
 <script lang="ts">
   import { clone } from "@bufbuild/protobuf";
+  import { t } from "../../i18n";
   import { setDisk, setNetwork } from "../../model/actions/builders";
   import { formatPercent } from "../../model/describe";
   import { formatDuration } from "../../model/format";
@@ -8,6 +9,7 @@
   import { session } from "../session/session.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import type { GlossaryKey } from "../widgets/glossary";
+  import { termName } from "../widgets/termName";
   import { sliderStops, nearestStop } from "./sliderStops";
 
   type Name = "latency" | "jitter" | "loss" | "write" | "fsync";
@@ -105,14 +107,14 @@
 </script>
 
 {#if sliders.length === 0}
-  <p class="muted">The settings will appear when the cluster starts.</p>
+  <p class="muted">{t("The settings will appear when the cluster starts.")}</p>
 {/if}
 {#each sliders as slider (slider.name)}
   <div class="slider">
     <span class="muted"><GlossaryTerm of={slider.term} /></span>
     <input
       type="range"
-      aria-label={slider.name}
+      aria-label={termName(slider.term)}
       aria-valuetext={slider.format(shown(slider))}
       min="0"
       max={slider.stops.length - 1}

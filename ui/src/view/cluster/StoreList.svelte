@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { addStore, crashStore, restartStore } from "../../model/actions/builders";
   import { describeRole, describeStore, storeName } from "../../model/describe";
   import { displayRole, type DisplayRole } from "../../model/members";
@@ -36,12 +37,13 @@
     const actions = storeActions(session.cluster, store, session.regionId, (capability) => session.can(capability), session.nowMicros);
     const why = whyItem({ kind: "store", id: store.id });
     if (!session.can(Capability.STEP)) return [...actions, why];
-    const refusal = store.up ? "" : "it is down";
-    return [...actions, why, { name: "Run to its next tick", detail: "and pause there", refusal, action: null, run: () => void session.tick(store.id) }];
+    const refusal = store.up ? "" : t("it is down");
+    return [...actions, why, { name: t("Run to its next tick"), detail: t("and pause there"), refusal, action: null, run: () => void session.tick(store.id) }];
   }
 
   function crashLabel(store: Store): string {
-    return store.up ? "Crash" : "Restart";
+    const values = { store: storeName(store.id) };
+    return store.up ? t("Crash {store}", values) : t("Restart {store}", values);
   }
 
   function toggle(store: Store): void {
@@ -50,12 +52,12 @@
 </script>
 
 <section aria-labelledby="stores-title">
-  <h2 id="stores-title">Stores</h2>
+  <h2 id="stores-title">{t("Stores")}</h2>
   {#if stores.length === 0}
-    <p class="muted">The stores will appear when the cluster starts.</p>
+    <p class="muted">{t("The stores will appear when the cluster starts.")}</p>
   {/if}
   <!-- svelte-ignore a11y_no_redundant_roles -->
-  <ul role="list" aria-label="Stores">
+  <ul role="list" aria-label={t("Stores")}>
     {#each stores as store (store.id)}
       {@const selected = chosen?.id === store.id}
       {@const description = describeStore(store, session.regionId)}
@@ -78,17 +80,17 @@
           <b>{storeName(store.id)}</b>
           <span class="role muted">{describeRole(store, session.regionId)}</span>
         </button>
-        <MenuButton label="Actions for {storeName(store.id)}" items={menuItems(store)} {onchoose} />
+        <MenuButton label={t("Actions for {store}", { store: storeName(store.id) })} items={menuItems(store)} {onchoose} />
       </li>
     {/each}
   </ul>
   {#if session.capabilities.has(Capability.CRASH_STORES) && !lessonFocus.awaitDevices.includes(chosen?.id ?? 0)}
     <div class="button-row">
       {#if session.capabilities.has(Capability.ADD_STORES)}
-        <button class="btn" type="button" disabled={!canAdd} onclick={() => void session.act(addStore())}>Add store</button>
+        <button class="btn" type="button" disabled={!canAdd} onclick={() => void session.act(addStore())}>{t("Add store")}</button>
       {/if}
-      <button class="btn" type="button" disabled={!canCrash || !chosen} title={chosen ? undefined : "Select a store first"} onclick={() => chosen && toggle(chosen)}>
-        {chosen ? `${crashLabel(chosen)} ${storeName(chosen.id)}` : "Crash"}
+      <button class="btn" type="button" disabled={!canCrash || !chosen} title={chosen ? undefined : t("Select a store first")} onclick={() => chosen && toggle(chosen)}>
+        {chosen ? crashLabel(chosen) : tc("verb", "Crash")}
       </button>
     </div>
   {/if}

@@ -1,5 +1,6 @@
 <!-- The commands that the current source supports, and those it does not, with the reason. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { conditionGroups } from "../../model/command/conditions";
   import { commandManual } from "../../model/command/help";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -9,32 +10,32 @@
 </script>
 
 <div>
-  {#each manual.groups as group (group.title)}
+  {#each manual.groups as group, at (at)}
     <h3>{group.title}</h3>
     <dl>
       {#each group.commands as help (help.usage)}
-        <dt class="mono">{help.usage}</dt>
+        <dt class="mono" translate="no">{help.usage}</dt>
         <dd class="muted">{help.does}</dd>
       {/each}
     </dl>
   {/each}
   {#if !session.lacks(Capability.WATCH)}
-    {#each conditionGroups as group (group.title)}
-      <h3>Conditions: {group.title.toLowerCase()}</h3>
+    {#each conditionGroups as group, at (at)}
+      <h3>{t("Conditions: {topic}", { topic: group.title.toLowerCase() })}</h3>
       <dl>
         {#each group.conditions as { examples, means } (examples[0])}
-          <dt class="mono">{examples.join(" · ")}</dt>
+          <dt class="mono" translate="no">{examples.join(" · ")}</dt>
           {#if means}<dd class="muted">{means}</dd>{/if}
         {/each}
       </dl>
     {/each}
   {/if}
   {#if manual.refused.length > 0}
-    <h3>Not available here</h3>
+    <h3>{t("Not available here")}</h3>
     <dl>
       {#each manual.refused as { reason, usages } (reason)}
         <dt class="muted">{reason}</dt>
-        <dd class="mono muted">{usages.join(" · ")}</dd>
+        <dd class="mono muted" translate="no">{usages.join(" · ")}</dd>
       {/each}
     </dl>
   {/if}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { t } from "../../i18n";
   import { findCommitBlockers } from "../../model/describe/commitBlockers";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -16,14 +17,14 @@
 {#if blockers}
   <section class="explanation" aria-label={blockers.title}>
     <h2>{blockers.title}</h2>
-    {#each blockers.sentences as sentence (sentence)}
+    {#each blockers.sentences as sentence, at (at)}
       <p>{sentence}</p>
     {/each}
     <p class="more">
       {#if blockers.messageIds.length > 0}
-        <button class="as-link" type="button" onclick={() => sharedSelection.select({ kind: "message", id: blockers.messageIds[0] })}>Show message</button> ·
+        <button class="as-link" type="button" onclick={() => sharedSelection.select({ kind: "message", id: blockers.messageIds[0] })}>{t("Show message")}</button> ·
       {/if}
-      <a class="as-link" href="https://raft.github.io/raft.pdf" target="_blank" rel="noreferrer">Raft paper {blockers.section}</a>
+      <a class="as-link" href="https://raft.github.io/raft.pdf" target="_blank" rel="noreferrer">{t("Raft paper {section}", { section: blockers.section })}</a>
     </p>
   </section>
 {/if}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { msg, t, tc } from "../../i18n";
   import { formatSeconds } from "../../model/format";
   import { groupsInDetail } from "../../model/history/eventFilter";
   import { eventGroups, type EventGroup } from "../../model/history/history";
@@ -7,6 +8,7 @@
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { isBadEvent } from "../timeline/messages/eventMarks";
+  import Rich from "../widgets/Rich.svelte";
 
   /** At most this many events are in the page; the others are only counted. */
   const shownMax = 300;
@@ -14,19 +16,19 @@
   const steppedMax = 2000;
   const searchedMax = 20_000;
 
-  const groupLabels: Record<EventGroup, string> = {
-    roles: "Elections",
-    regions: "Regions",
-    snapshots: "Snapshots",
-    messages: "Messages",
-    heartbeats: "Heartbeats",
-    log: "Log",
-    disk: "Disk",
-    client: "Your commands",
-    workloads: "Workloads",
-    faults: "Faults",
-    ticks: "Ticks",
-  };
+  const groupLabels: Record<EventGroup, string> = $derived({
+    roles: tc("type of events", "Elections"),
+    regions: tc("type of events", "Regions"),
+    snapshots: tc("type of events", "Snapshots"),
+    messages: tc("type of events", "Messages"),
+    heartbeats: tc("type of events", "Heartbeats"),
+    log: tc("type of events", "Log"),
+    disk: tc("type of events", "Disk"),
+    client: tc("type of events", "Your commands"),
+    workloads: tc("type of events", "Workloads"),
+    faults: tc("type of events", "Faults"),
+    ticks: tc("type of events", "Ticks"),
+  });
 
   function toggleGroup(group: EventGroup): void {
     const shown = new Set(groups);
@@ -79,41 +81,41 @@
 
 <section aria-labelledby="events-title">
   <div class="head">
-    <h2 id="events-title">Events</h2>
-    <div class="chips" role="group" aria-label="Events shown">
-      {@render toggle("radio", "What matters", groups === null, () => preferences.setEventGroups(null))}
-      {@render toggle("radio", "In detail", isDetailed, () => preferences.setEventGroups(groupsInDetail))}
-      <button class="toggle" type="button" aria-expanded={choosing} onclick={() => (choosing = !choosing)}>Filter</button>
+    <h2 id="events-title">{t("Events")}</h2>
+    <div class="chips" role="group" aria-label={t("Events shown")}>
+      {@render toggle("radio", t("What matters"), groups === null, () => preferences.setEventGroups(null))}
+      {@render toggle("radio", t("In detail"), isDetailed, () => preferences.setEventGroups(groupsInDetail))}
+      <button class="toggle" type="button" aria-expanded={choosing} onclick={() => (choosing = !choosing)}>{tc("the list of events", "Filter")}</button>
     </div>
   </div>
   {#if session.activity.pauseConditions?.list.length}
-    <ul aria-label="Pauses">
+    <ul aria-label={t("Pauses")}>
       {#each session.activity.pauseConditions.list as { id, text, once } (id)}
         <li>
-          {once ? "Plays until" : "Pauses when"} {text}
-          <button class="as-link" type="button" aria-label="Remove: {text}" onclick={() => session.removePauseCondition(id)}>Remove</button>
+          <Rich message={once ? msg("Plays until {condition}") : msg("Pauses when {condition}")}>{#snippet condition()}<span translate="no">{text}</span>{/snippet}</Rich>
+          <button class="as-link" type="button" aria-label={t("Remove: {condition}", { condition: text })} onclick={() => session.removePauseCondition(id)}>{t("Remove")}</button>
         </li>
       {/each}
     </ul>
   {/if}
   {#if choosing}
-    <input class="field" type="search" aria-label="Search the events" placeholder="Search" bind:value={text} />
-    <div class="chips types" role="group" aria-label="Types of events">
+    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={text} />
+    <div class="chips types" role="group" aria-label={t("Types of events")}>
       {#each eventGroups as group (group)}
         {@render toggle("checkbox", groupLabels[group], groups?.has(group) ?? false, () => toggleGroup(group))}
       {/each}
       {#if session.regions.length > 1}
-        {@render toggle("checkbox", "All regions", session.allRegionsListed, () => (session.allRegionsListed = !session.allRegionsListed))}
+        {@render toggle("checkbox", t("All regions"), session.allRegionsListed, () => (session.allRegionsListed = !session.allRegionsListed))}
       {/if}
     </div>
   {/if}
   {#if found?.length === 0}
-    <p class="muted">No event of these types says this.</p>
+    <p class="muted">{t("No event of these types says this.")}</p>
   {:else if items.length === 0}
-    <p class="muted">No events of these types yet. {session.playing ? "Wait" : "Press Play or Next event"}, or select more types.</p>
+    <p class="muted">{session.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Play or Next event, or select more types.")}</p>
   {/if}
   <!-- svelte-ignore a11y_no_redundant_roles, a11y_no_noninteractive_tabindex -->
-  <ol role="list" aria-label="Events" tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
+  <ol role="list" aria-label={t("Events")} tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
     {#each items as event, at (event.seq)}
       {@const selected = sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq}
       <li
@@ -130,7 +132,7 @@
           type="button"
           tabindex={at < 1 || selected ? 0 : -1}
           aria-pressed={selected}
-          title="Event {event.seq} at {formatSeconds(event.timeMicros)}"
+          title={t("Event {number} at {time}", { number: event.seq, time: formatSeconds(event.timeMicros) })}
           onclick={() => {
             if (event.regionId > 0) session.showRegion(event.regionId);
             sharedSelection.select(selected ? { kind: "none" } : { kind: "event", seq: event.seq });
@@ -140,7 +142,7 @@
           <span class="time mono">{formatSeconds(event.timeMicros).replace(" s", "")}</span>
           <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
             {#if session.allRegionsListed && session.regions.length > 1 && event.regionId > 0}
-              <span class="region">region {event.regionId}</span>
+              <span class="region">{t("region {region}", { region: event.regionId })}</span>
             {/if}
             {event.description}
           </span>
@@ -149,7 +151,7 @@
           {#await import("../../model/command/eventCondition") then { eventCondition }}
             {@const condition = eventCondition(event)}
             {#if condition}
-              <button class="as-link again" type="button" onclick={() => void session.pauseWhen(condition, false)}>Pause when this happens again</button>
+              <button class="as-link again" type="button" onclick={() => void session.pauseWhen(condition, false)}>{t("Pause when this happens again")}</button>
             {/if}
           {:catch}{""}{/await}
         {/if}

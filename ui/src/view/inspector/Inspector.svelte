@@ -1,8 +1,9 @@
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { messageActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import { describeMissingEntry, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/describe";
-  import { formatDuration, formatSeconds, formatSize, formatCount } from "../../model/format";
+  import { formatCount, formatDuration, formatSeconds, formatSeries, formatSize } from "../../model/format";
   import { eventAt } from "../../model/history/history";
   import { mergeOperations } from "../../model/history/knownOperations";
   import { findEntry, findLeader, findPeer, storesWithEntry } from "../../model/regions";
@@ -15,8 +16,7 @@
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import PropertyList from "../widgets/PropertyList.svelte";
-  import type { GlossaryKey } from "../widgets/glossary";
+  import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import StoreDetails from "./StoreDetails.svelte";
   import WhyLink from "./WhyLink.svelte";
@@ -27,8 +27,6 @@
   }
 
   const { onchoose }: Props = $props();
-
-  type Row = readonly [name: string, value: string | number, term?: GlossaryKey];
 
   // A selection takes the place of the legend or the list of commands.
   $effect(() => {
@@ -61,37 +59,38 @@
 
   function messageRows(m: Message): Row[] {
     const rows: Row[] = [
-      ["content", messageDetail(m)],
+      [t("content"), messageDetail(m)],
       // TiKV's raft library has other names.
-      ...(openedRecording.isOfTiKV ? [] : [["etcd/raft type", messageTypeName(m.type)] as const]),
-      ...(m.term > 0 ? [["term", m.term] as const] : []),
-      ...(session.regions.length > 1 && m.regionId > 0 ? [["region", m.regionId] as const] : []),
+      ...(openedRecording.isOfTiKV ? [] : [[t("etcd/raft type"), messageTypeName(m.type)] as const]),
+      ...(m.term > 0 ? [termRow("term", m.term)] : []),
+      ...(session.regions.length > 1 && m.regionId > 0 ? [termRow("region", m.regionId)] : []),
     ];
     if (m.type === MessageType.APPEND) {
-      rows.push(["after entry", `${m.index} of term ${m.logTerm}`]);
-      rows.push(["entries", m.entryTerms.length === 0 ? "none" : `${m.index + 1} … ${m.index + m.entryTerms.length}`]);
-      rows.push(["commit", m.commit]);
+      rows.push([t("after entry"), t("{index} of term {term}", { index: m.index, term: m.logTerm })]);
+      rows.push([t("entries"), m.entryTerms.length === 0 ? tc("no entries", "none") : `${m.index + 1} … ${m.index + m.entryTerms.length}`]);
+      rows.push(termRow("commit", m.commit));
     } else if (m.type === MessageType.SNAPSHOT) {
-      rows.push(["snapshot at", `entry ${m.snapshotIndex}`]);
+      rows.push([t("snapshot at"), t("entry {index}", { index: m.snapshotIndex })]);
       if (m.chunk > 0) {
-        rows.push(["chunk", m.lastChunk ? `${m.chunk}, the last` : m.chunk]);
-        rows.push(["sent with it", `${formatSize(m.snapshotBytes)} of ${formatSize(m.snapshotBytesTotal)}`]);
+        rows.push([t("chunk"), m.lastChunk ? t("{chunk}, the last", { chunk: m.chunk }) : m.chunk]);
+        rows.push([t("sent with it"), t("{size} of {total}", { size: formatSize(m.snapshotBytes), total: formatSize(m.snapshotBytesTotal) })]);
       }
     } else {
-      if (m.index > 0) rows.push(["index", m.index]);
-      if (m.logTerm > 0) rows.push(["log term", m.logTerm]);
-      if (m.commit > 0) rows.push(["commit", m.commit]);
+      if (m.index > 0) rows.push([t("index"), m.index]);
+      if (m.logTerm > 0) rows.push([t("log term"), m.logTerm]);
+      if (m.commit > 0) rows.push(termRow("commit", m.commit));
     }
-    if (m.reject) rows.push(["rejected", m.rejectHint > 0 ? `yes, the log can match up to entry ${m.rejectHint}` : "yes"]);
-    if (m.readContext) rows.push(["purpose", "confirms a read"]);
-    if (m.copyOf > 0) rows.push(["copy of", `message ${m.copyOf}`]);
-    rows.push(["size", formatSize(m.sizeBytes)], ["message", m.id], ["sent at", formatSeconds(m.sentMicros)]);
+    if (m.reject) rows.push([tc("property of a message", "rejected"), m.rejectHint > 0 ? t("yes, the log can match up to entry {index}", { index: m.rejectHint }) : t("yes")]);
+    if (m.readContext) rows.push([t("purpose"), t("confirms a read")]);
+    if (m.copyOf > 0) rows.push([t("copy of"), t("message {number}", { number: m.copyOf })]);
+    rows.push([t("size"), formatSize(m.sizeBytes)], [tc("its number", "message"), m.id], [t("sent at"), formatSeconds(m.sentMicros)]);
     if (flight && flight.outcome !== "flying" && flight.endSeq <= session.seq) {
-      rows.push([flight.outcome, `${formatSeconds(flight.endMicros)}, after ${formatDuration(flight.endMicros - m.sentMicros)}`]);
+      const ended = t("{time}, after {duration}", { time: formatSeconds(flight.endMicros), duration: formatDuration(flight.endMicros - m.sentMicros) });
+      rows.push(flight.outcome === "lost" ? termRow("lost", ended) : [tc("at a time", "delivered"), ended]);
     } else {
       const now = messageInFlight ?? m;
       const status = messageStatus(cluster, now, session.nowMicros);
-      rows.push(now.holdReason === HoldReason.UNSPECIFIED ? ["status", status] : ["status", status, "held"]);
+      rows.push(now.holdReason === HoldReason.UNSPECIFIED ? [t("status"), status] : [t("status"), status, "held"]);
     }
     return rows;
   }
@@ -105,13 +104,13 @@
     const entry = findEntry(peer, selected.index);
     if (!peer || !entry) return [];
     return [
-      ["command", entry.description],
-      ["term", entry.term],
-      ["size", formatSize(entry.sizeBytes)],
-      ["synced here", entry.index <= peer.syncedIndex ? "yes" : "not yet"],
-      ["committed", entry.index <= peer.commit ? "yes" : `not known to ${storeName(selected.storeId)}`],
-      ["applied", entry.index <= peer.applied ? "yes" : "not yet"],
-      ["held by", storesWithEntry(cluster, selected.regionId, entry).map((s) => storeName(s.id)).join(", ")],
+      [t("command"), entry.description],
+      termRow("term", entry.term),
+      [t("size"), formatSize(entry.sizeBytes)],
+      [t("synced here"), entry.index <= peer.syncedIndex ? t("yes") : t("not yet")],
+      termRow("committed", entry.index <= peer.commit ? t("yes") : t("not known to {store}", { store: storeName(selected.storeId) })),
+      termRow("applied", entry.index <= peer.applied ? t("yes") : t("not yet")),
+      [t("held by"), formatSeries(storesWithEntry(cluster, selected.regionId, entry).map((s) => storeName(s.id)))],
     ];
   });
 
@@ -137,7 +136,7 @@
     <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)} />
     {#if messageInFlight}
       <div class="button-row">
-        {#each messageActions(messageInFlight, (capability) => session.can(capability), session.nowMicros) as action (action.name)}
+        {#each messageActions(messageInFlight, (capability) => session.can(capability), session.nowMicros) as action, at (at)}
           <button
             class="btn"
             type="button"
@@ -150,30 +149,30 @@
     {/if}
   {:else if selected.kind === "entry"}
     {#if entryRows.length > 0}
-      <PropertyList title="Entry {selected.index} on {storeName(selected.storeId)}" more={why} rows={entryRows} />
+      <PropertyList title={t("Entry {index} on {store}", { index: selected.index, store: storeName(selected.storeId) })} more={why} rows={entryRows} />
       <CommitBlockerList regionId={selected.regionId} storeId={selected.storeId} index={selected.index} />
     {:else}
       <p class="muted">{missingDescription}</p>
     {/if}
   {:else if selected.kind === "event" && event}
     <PropertyList
-      title="Event {formatCount(event.seq)}"
+      title={t("Event {number}", { number: formatCount(event.seq) })}
       more={why}
       rows={[
-        ["description", event.description],
-        ["time", formatSeconds(event.timeMicros)],
-        ["store", event.storeId > 0 ? storeName(event.storeId) : "none"],
-        ...(event.regionId > 0 ? [["region", event.regionId] as const] : []),
-        ["step", formatCount(event.step)],
+        [t("description"), event.description],
+        [t("time"), formatSeconds(event.timeMicros)],
+        termRow("store", event.storeId > 0 ? storeName(event.storeId) : tc("no store", "none")),
+        ...(event.regionId > 0 ? [termRow("region", event.regionId)] : []),
+        [tc("of the simulation", "step"), formatCount(event.step)],
       ]}
     />
     <div class="button-row">
       {#if session.can(Capability.GO_BACK)}
-        <button class="btn" type="button" disabled={event.seq === session.seq} onclick={() => void session.seek(event.seq)}>Go to event</button>
+        <button class="btn" type="button" disabled={event.seq === session.seq} onclick={() => void session.seek(event.seq)}>{t("Go to event")}</button>
       {/if}
       {#if event.message}
         {@const id = event.message.id}
-        <button class="btn" type="button" onclick={() => sharedSelection.select({ kind: "message", id })}>Show message</button>
+        <button class="btn" type="button" onclick={() => sharedSelection.select({ kind: "message", id })}>{t("Show message")}</button>
       {/if}
     </div>
   {/if}
@@ -188,14 +187,14 @@
     {/snippet}
   </LazyComponent>
   {#if selected.kind === "operation" && !operation}
-    <p class="muted">Operation {selected.id} is not known at this time.</p>
+    <p class="muted">{t("Operation {number} is not known at this time.", { number: selected.id })}</p>
   {/if}
   {#if selected.kind !== "none" && selected.kind !== "store"}
-    <p><button class="as-link" type="button" onclick={() => sharedSelection.select({ kind: "none" })}>Show the leader</button></p>
+    <p><button class="as-link" type="button" onclick={() => sharedSelection.select({ kind: "none" })}>{t("Show the leader")}</button></p>
   {:else if store}
     <StoreDetails {store} />
   {:else}
-    <p class="muted">Select a store, a message or a log entry to see its details.</p>
+    <p class="muted">{t("Select a store, a message or a log entry to see its details.")}</p>
   {/if}
 </div>
 

@@ -1,12 +1,16 @@
 <!-- A link in the inspector: the state of both directions, its messages in flight and its actions. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { linkActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
-  import { describeNetwork, storeName, linkLabel } from "../../model/describe";
+  import { formatPercent, storeName, linkLabel } from "../../model/describe";
+  import { formatDuration, formatSize, joinFacts } from "../../model/format";
   import { linkState, type LinkState } from "../../model/linkState";
+  import { type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { session } from "../session/session.svelte";
-  import PropertyList from "../widgets/PropertyList.svelte";
+  import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
+  import { termName } from "../widgets/termName";
   import WhyLink from "./WhyLink.svelte";
 
   interface Props {
@@ -20,35 +24,42 @@
   const directions = $derived([linkState(config, a, b), linkState(config, b, a)]);
   const actions = $derived(linkActions(session.cluster, a, b, (capability: Capability) => session.can(capability)));
 
-  function describeState(link: LinkState): string {
-    const parts = [...(link.cut ? ["cut"] : []), ...(link.clogged ? ["clogged"] : [])];
-    return parts.length > 0 ? parts.join(", ") : "open";
+  function stateRow({ from, to, cut, clogged }: LinkState): Row {
+    const state = joinFacts([cut && termName("cut"), clogged && termName("clogged")]) || tc("a link", "open");
+    return [linkLabel(from, to), state, undefined, cut === clogged ? undefined : cut ? "cut" : "clogged"];
   }
 
-  /** Splits "latency 20 ms ± 5 ms" into name and value. */
-  function splitSetting(text: string): readonly [string, string] {
-    const named = /^(latency|loss) (.*)$/.exec(text);
-    return named ? [named[1], named[2]] : ["other", text];
+  function settingRows(network: Network): Row[] {
+    const others = [
+      network.slowPpm > 0 && t("{percent} delayed by {duration}", { percent: formatPercent(network.slowPpm), duration: formatDuration(Number(network.slowMicros)) }),
+      network.duplicatePpm > 0 && t("{percent} arrive twice", { percent: formatPercent(network.duplicatePpm) }),
+      network.reorderPpm > 0 && t("{percent} out of order", { percent: formatPercent(network.reorderPpm) }),
+      network.bytesPerSecond > 0n && `${formatSize(Number(network.bytesPerSecond))}/s`,
+    ];
+    return [
+      termRow("latency", `${formatDuration(Number(network.latencyMicros))} ± ${formatDuration(Number(network.jitterMicros))}`),
+      termRow("loss", formatPercent(network.lossPpm)),
+      ...others.filter((setting) => setting !== false).map((setting): Row => [tc("setting of a link", "other"), setting]),
+    ];
   }
 
-  function rows(link: LinkState): (readonly [string, string | number])[] {
+  function rows(link: LinkState): Row[] {
     const network = link.network ?? config?.network;
     const messagesInFlight = session.cluster.messages.filter((m) => m.from === link.from && m.to === link.to).length;
     return [
-      [linkLabel(link.from, link.to), describeState(link)],
-      ["settings", link.network ? "only for this link" : "common"],
-      // One setting per line.
-      ...(network ? describeNetwork(network).split(", ").map(splitSetting) : []),
-      ["in flight", messagesInFlight],
+      stateRow(link),
+      [t("settings"), link.network ? t("only for this link") : tc("settings", "common")],
+      ...(network ? settingRows(network) : []),
+      termRow("in flight", messagesInFlight),
     ];
   }
 </script>
 
 {#snippet why()}{#if directions.some((d) => d.cut || d.clogged)}<WhyLink about={{ kind: "link", a, b }} />{/if}{/snippet}
-<PropertyList title="Link {storeName(a)} – {storeName(b)}" more={why} rows={rows(directions[0])} />
-<PropertyList title="Opposite direction" rows={rows(directions[1])} />
+<PropertyList title={t("Link {link}", { link: `${storeName(a)} – ${storeName(b)}` })} more={why} rows={rows(directions[0])} />
+<PropertyList title={t("Opposite direction")} rows={rows(directions[1])} />
 <div class="button-row">
-  {#each actions as action (action.name)}
+  {#each actions as action, at (at)}
     <button
       class="btn"
       type="button"

@@ -1,12 +1,18 @@
 <!-- The members of a region and their roles; for a leader also the replication progress of each. -->
 <script lang="ts">
+  import { msg, t } from "../../i18n";
   import { describeMemberProblem, memberRoleLabel, progressStateLabel, storeName } from "../../model/describe";
+  import { joinFacts } from "../../model/format";
   import { isJoint } from "../../model/members";
   import type { Peer } from "../../model/state";
+  import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
+  import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
+  import Rich from "../widgets/Rich.svelte";
+  import { termName } from "../widgets/termName";
 
   interface Props {
     /** The peer whose view of the members is shown. */
@@ -15,7 +21,7 @@
 
   const { peer }: Props = $props();
   const leads = $derived(peer.role === Role.LEADER && peer.progress.length > 0);
-  const title = $derived(leads ? "Members and their progress" : `Members known to ${storeName(peer.storeId)}`);
+  const title = $derived(leads ? t("Members and their progress") : t("Members known to {store}", { store: storeName(peer.storeId) }));
 
   function showQuorum(): void {
     sharedSelection.select({ kind: "store", id: peer.storeId });
@@ -28,22 +34,22 @@
 </script>
 
 <section aria-label={title}>
-  <h2>{title} <button class="as-link" type="button" onclick={showQuorum}>Quorum</button></h2>
+  <h2>{title} <button class="as-link" type="button" onclick={showQuorum}>{t("Quorum")}</button></h2>
   {#if isJoint(peer.region)}
-    <p><GlossaryTerm of="joint" label="Joint configuration" />: a majority of both the old and the new members must agree.</p>
+    <p><Rich message={msg("<term>Joint configuration</term>: a majority of both the old and the new members must agree.")}>{#snippet term(words)}<GlossaryTerm of="joint" label={words} />{/snippet}</Rich></p>
   {/if}
   <table>
     <thead>
       <tr>
-        <th>Store</th>
+        <th>{t("Store")}</th>
         {#if leads}
           <th><GlossaryTerm of="match" /></th>
           <th><GlossaryTerm of="next" /></th>
           <th><GlossaryTerm of="state" /></th>
           <th><GlossaryTerm of="in flight" /></th>
         {:else}
-          <th>Role</th>
-          <th><span class="visually-hidden">Status</span></th>
+          <th>{t("Role")}</th>
+          <th><span class="visually-hidden">{t("Status")}</span></th>
         {/if}
       </tr>
     </thead>
@@ -61,19 +67,19 @@
             {@const own = member.storeId === peer.storeId}
             <td class="nowrap">{own ? peer.syncedIndex : (progress?.match ?? "–")}</td>
             <td class="nowrap">{own ? "–" : (progress?.next ?? "–")}</td>
-            <td class={own || state === "replicate" ? "" : "wait"}>
-              {own ? "leader" : progress && progress.pendingSnapshot > 0 ? `snapshot at ${progress.pendingSnapshot}` : state}
+            <td class={own || progress?.state === ProgressState.REPLICATE ? "" : "wait"}>
+              {own ? termName("leader") : progress && progress.pendingSnapshot > 0 ? t("snapshot at {index}", { index: progress.pendingSnapshot }) : state}
             </td>
             <td class="nowrap">{own ? "–" : inFlight(member.storeId) || "–"}</td>
           {:else}
-            <td>{what}{member.storeId === peer.leader ? ", leader" : ""}</td>
+            <td>{joinFacts([what, member.storeId === peer.leader && termName("leader")])}</td>
             <td class="wait">{missing}</td>
           {/if}
         </tr>
-        {#if leads && (what !== "voter" || missing)}
+        {#if leads && (member.role !== PeerRole.VOTER || missing)}
           <tr class="more">
             <td></td>
-            <td colspan="4"><span class={what === "learner" ? "learner" : "wait"}>{[...(what !== "voter" ? [what] : []), ...(missing ? [missing] : [])].join(", ")}</span></td>
+            <td colspan="4"><span class={member.role === PeerRole.LEARNER ? "learner" : "wait"}>{joinFacts([member.role !== PeerRole.VOTER && what, missing])}</span></td>
           </tr>
         {/if}
       {/each}

@@ -1,5 +1,6 @@
 <!-- One operation: its client, request and response, and whether a check found it in violation. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { describeResponse, clientName, formatRequest, storeName } from "../../model/describe";
   import { formatCount, formatDuration, formatSeconds } from "../../model/format";
   import type { OperationSpan } from "../../model/history/history";
@@ -8,7 +9,7 @@
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import PropertyList from "../widgets/PropertyList.svelte";
+  import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import Why from "./Why.svelte";
 
   interface Props {
@@ -28,21 +29,21 @@
   const canGo = $derived(session.can(Capability.GO_BACK));
 
   const rows = $derived.by(() => {
-    const list: [string, string | number][] = [
-      ["client", operation.workloadClient > 0 ? `${clientName(operation.workloadClient)}, a workload client` : "you"],
-      ["request", formatRequest(operation.request)],
-      ["outcome", outcomeLabels[outcome]],
+    const list: Row[] = [
+      [t("client"), operation.workloadClient > 0 ? t("{client}, a workload client", { client: clientName(operation.workloadClient) }) : t("you")],
+      [t("request"), formatRequest(operation.request)],
+      [t("outcome"), outcomeLabels[outcome]],
     ];
-    if (response) list.push(["response", response.text]);
-    if (response?.readDetail) list.push(["read", response.readDetail]);
-    if (operation.toStore > 0 || !operation.anyStore) list.push(["sent to", operation.toStore > 0 ? storeName(operation.toStore) : "the leader"]);
-    else if (outcome === "open") list.push(["sent to", "no store yet: waiting for a leader"]);
-    if (session.regions.length > 1 && operation.request.header?.regionId) list.push(["region", Number(operation.request.header.regionId)]);
-    list.push(["started", formatSeconds(operation.startedMicros)]);
-    if (outcome === "open") list.push(["pending for", formatDuration(Math.max(0, session.nowMicros - operation.startedMicros))]);
-    else list.push(["ended", `${formatSeconds(operation.endedMicros)}, after ${formatDuration(operation.endedMicros - operation.startedMicros)}`]);
-    if (attempts.length > 1) list.push(["attempt", `${attempts.findIndex((o) => o.id === operation.id) + 1} of ${attempts.length}`]);
-    if (historyCheck.violatingOperations.has(operation.id)) list.push(["check", "not linearizable"]);
+    if (response) list.push([t("response"), response.text]);
+    if (response?.readDetail) list.push([tc("how it was served", "read"), response.readDetail]);
+    if (operation.toStore > 0 || !operation.anyStore) list.push([t("sent to"), operation.toStore > 0 ? storeName(operation.toStore) : t("the leader")]);
+    else if (outcome === "open") list.push([t("sent to"), t("no store yet: waiting for a leader")]);
+    if (session.regions.length > 1 && operation.request.header?.regionId) list.push(termRow("region", Number(operation.request.header.regionId)));
+    list.push([tc("at a time", "started"), formatSeconds(operation.startedMicros)]);
+    if (outcome === "open") list.push([t("pending for"), formatDuration(Math.max(0, session.nowMicros - operation.startedMicros))]);
+    else list.push([tc("at a time", "ended"), t("{time}, after {duration}", { time: formatSeconds(operation.endedMicros), duration: formatDuration(operation.endedMicros - operation.startedMicros) })]);
+    if (attempts.length > 1) list.push([t("attempt"), tc("attempts", "{number} of {total}", { number: attempts.findIndex((o) => o.id === operation.id) + 1, total: attempts.length })]);
+    if (historyCheck.violatingOperations.has(operation.id)) list.push([tc("noun", "check"), t("not linearizable")]);
     return list;
   });
 
@@ -52,17 +53,17 @@
 </script>
 
 <Why {about} until={span.endedSeq > 0 ? Infinity : session.listSeq} />
-<PropertyList title="Operation {formatCount(operation.id)}" {rows} />
+<PropertyList title={t("Operation {number}", { number: formatCount(operation.id) })} {rows} />
 <div class="button-row">
   {#if span.startedSeq > 0 && canGo}
-    <button class="btn" type="button" disabled={session.seq === span.startedSeq} onclick={() => go(span.startedSeq)}>Go to start</button>
+    <button class="btn" type="button" disabled={session.seq === span.startedSeq} onclick={() => go(span.startedSeq)}>{tc("of an operation", "Go to start")}</button>
   {/if}
   {#if span.endedSeq > 0 && canGo}
-    <button class="btn" type="button" disabled={session.seq === span.endedSeq} onclick={() => go(span.endedSeq)}>Go to response</button>
+    <button class="btn" type="button" disabled={session.seq === span.endedSeq} onclick={() => go(span.endedSeq)}>{t("Go to response")}</button>
   {/if}
   {#each attempts as other, at (other.id)}
     {#if other.id !== operation.id}
-      <button class="btn" type="button" onclick={() => sharedSelection.select({ kind: "operation", id: other.id })}>Attempt {at + 1}</button>
+      <button class="btn" type="button" onclick={() => sharedSelection.select({ kind: "operation", id: other.id })}>{t("Attempt {number}", { number: at + 1 })}</button>
     {/if}
   {/each}
 </div>

@@ -1,5 +1,6 @@
 <!-- Which voters of a region could lead it now, and what would survive if some of them were lost. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { describeLoss, describeVoter } from "../../model/describe/quorum";
   import { votersAll } from "../../model/members";
@@ -32,26 +33,26 @@
 </script>
 
 <section aria-labelledby="quorum-title">
-  <h2 id="quorum-title" tabindex="-1" bind:this={heading}>Quorum of region {session.regionId}</h2>
+  <h2 id="quorum-title" tabindex="-1" bind:this={heading}>{t("Quorum of region {region}", { region: session.regionId })}</h2>
   <table>
     <thead>
-      <tr><th>Voter</th><th>Now</th><th>If lost</th></tr>
+      <tr><th>{t("Voter")}</th><th>{tc("state of a voter", "Now")}</th><th>{t("If lost")}</th></tr>
     </thead>
     <tbody>
       {#each voters as id (id)}
         <tr>
           <td>{storeName(id)}</td>
           <td>{describeVoter(session.cluster, session.regionId, id)}</td>
-          <td><input type="checkbox" aria-label="If {storeName(id)} were lost" checked={gone.includes(id)} onchange={() => toggle(id)} /></td>
+          <td><input type="checkbox" aria-label={t("If {store} were lost", { store: storeName(id) })} checked={gone.includes(id)} onchange={() => toggle(id)} /></td>
         </tr>
       {/each}
     </tbody>
   </table>
   <div aria-live="polite">
-    {#each describeLoss(session.cluster, session.regionId, gone) as sentence (sentence)}<p>{sentence}</p>{/each}
+    {#each describeLoss(session.cluster, session.regionId, gone) as sentence, at (at)}<p>{sentence}</p>{/each}
   </div>
-  <p class="muted">This is about stores that never come back, while the others have no faults.</p>
-  <p><button class="as-link" type="button" onclick={() => (sharedSelection.details = "properties")}>Back to the details</button></p>
+  <p class="muted">{t("This is about stores that never come back, while the others have no faults.")}</p>
+  <p><button class="as-link" type="button" onclick={() => (sharedSelection.details = "properties")}>{t("Back to the details")}</button></p>
 </section>
 
 <style>

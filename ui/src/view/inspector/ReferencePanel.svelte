@@ -1,5 +1,6 @@
 <!-- The legend or the list of commands, next to the stage, so that both can be read while the cluster runs. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Legend from "../stage/Legend.svelte";
   import CommandHelp from "./CommandHelp.svelte";
@@ -11,7 +12,7 @@
     if (sharedSelection.selected !== selectedBefore) reference.shown = "none";
   });
 
-  const title = $derived(reference.shown === "legend" ? "Symbols and terms" : "Commands");
+  const title = $derived(reference.shown === "legend" ? t("Symbols and terms") : t("Commands"));
 </script>
 
 <section aria-label={title}>

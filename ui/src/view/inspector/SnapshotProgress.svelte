@@ -1,5 +1,6 @@
 <!-- Snapshots being sent from or to a store, with their progress. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { formatSize } from "../../model/format";
   import type { SnapshotTransfer } from "../../model/state";
@@ -12,12 +13,13 @@
   const { transfers, storeId }: Props = $props();
 </script>
 
-{#each transfers as t (`${t.from}/${t.id}`)}
-  {@const direction = t.from === storeId ? `To ${storeName(t.to)}` : `From ${storeName(t.from)}`}
+{#each transfers as { id, from, to, index, bytesDone, bytesTotal } (`${from}/${id}`)}
   <div class="transfer">
-    <label for="snapshot-{t.from}-{t.id}">{direction}: state at entry {t.index}</label>
-    <progress id="snapshot-{t.from}-{t.id}" max={Math.max(1, t.bytesTotal)} value={t.bytesDone}></progress>
-    <span class="mono muted">{formatSize(t.bytesDone)} of {formatSize(t.bytesTotal)} received</span>
+    <label for="snapshot-{from}-{id}">
+      {from === storeId ? t("To {store}: state at entry {index}", { store: storeName(to), index }) : t("From {store}: state at entry {index}", { store: storeName(from), index })}
+    </label>
+    <progress id="snapshot-{from}-{id}" max={Math.max(1, bytesTotal)} value={bytesDone}></progress>
+    <span class="mono muted">{t("{size} of {total} received", { size: formatSize(bytesDone), total: formatSize(bytesTotal) })}</span>
   </div>
 {/each}
 

@@ -1,7 +1,8 @@
 <script lang="ts">
+  import { msg, t, tc, tn } from "../../i18n";
   import { describeEmptyLog, describeEntryState, describeMissingState, describeStopped, describeSynced, displayRoleLabel, storeName, storeNames } from "../../model/describe";
   import { firstUncommitted } from "../../model/describe/commitBlockers";
-  import { formatSize } from "../../model/format";
+  import { formatSize, joinFacts } from "../../model/format";
   import { majorities, displayRole, memberOn } from "../../model/members";
   import { findPeer, describeKeyRange } from "../../model/regions";
   import type { Store } from "../../model/state";
@@ -10,9 +11,11 @@
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import { termColour } from "../widgets/termColour";
   import { describeVotes } from "../stage/tooltipText";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
+  import { termName } from "../widgets/termName";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
   import SnapshotProgress from "./SnapshotProgress.svelte";
@@ -35,14 +38,14 @@
   );
   const log = $derived(peer ? peer.entries.slice(-logShownMax).reverse() : []);
   const uncommitted = $derived(peer ? firstUncommitted(session.cluster, peer.regionId, store.id) : null);
-  const title = $derived(store.name || [`Store ${store.id}`, lessonFocus.owners.get(store.id)].filter(Boolean).join(", "));
+  const title = $derived(store.name || joinFacts([t("Store {id}", { id: store.id }), lessonFocus.owners.get(store.id)]));
   /** Members of an etcd cluster have one region, and their logs and keys are not known. */
-  const ofRegion = $derived(store.name ? "" : ` of region ${regionId}`);
+  const namesRegion = $derived(store.up && !store.name);
   const isLogKnown = $derived(peer !== undefined && !peer.uninitialized && peer.firstIndex > 0);
   const heading = $derived.by(() => {
-    if (!peer) return store.up ? title : `${title} — down`;
-    if (role === "waiting") return `${title} — waits for a snapshot${ofRegion}`;
-    return `${title} — ${store.up ? `${role}${ofRegion}` : "down"}`;
+    if (role === "none") return title;
+    if (role === "waiting") return `${title} — ${namesRegion ? t("waits for a snapshot of region {region}", { region: regionId }) : t("waits for a snapshot")}`;
+    return `${title} — ${namesRegion ? t("{role} of region {region}", { role: termName(role), region: regionId }) : termName(role)}`;
   });
 
   /** The role that the heading names; null if it names none. */
@@ -53,7 +56,8 @@
   <h2>
     <span>
       {#if explainedRole}
-        {title} — <GlossaryTerm of={explainedRole} />{store.up ? ofRegion : ""}
+        {#snippet explained()}<GlossaryTerm of={explainedRole} />{/snippet}
+        {title} — {#if namesRegion}<Rich message={msg("{role} of region {region}", { region: regionId })} role={explained} />{:else}{@render explained()}{/if}
       {:else}
         {heading}
       {/if}
@@ -61,7 +65,7 @@
     <WhyLink about={{ kind: "store", id: store.id }} />
   </h2>
   {#if sharedSelection.opened !== store.id}
-    <p class="open"><button class="btn" type="button" title="The loop of this store (I)" onclick={() => (sharedSelection.opened = store.id)}>Look inside</button></p>
+    <p class="open"><button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button></p>
   {/if}
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store)}</p>
@@ -70,7 +74,7 @@
     <p class="muted">
       {describeMissingState(store, peer, regionId)}
       {#if session.capabilities.has(Capability.CHANGE_REGIONS) && session.region && !memberOn(session.region.region, store.id)}
-        To make it a member, type <code>add learner {storeName(store.id)}</code> or <code>add {storeName(store.id)}</code>.
+        <Rich message={msg("To make it a member, type <code>add learner {store}</code> or <code>add {store}</code>.", { store: storeName(store.id) })} />
       {/if}
     </p>
   {/if}
@@ -79,17 +83,17 @@
       <dt><GlossaryTerm of="term" /></dt>
       <dd>{peer.term}</dd>
       <dt><GlossaryTerm of="voted for" /></dt>
-      <dd>{peer.vote > 0 ? storeName(peer.vote) : session.hello?.live?.hidden ? "unknown" : "none"}</dd>
+      <dd>{peer.vote > 0 ? storeName(peer.vote) : session.hello?.live?.hidden ? t("unknown") : tc("no vote", "none")}</dd>
       {#if peer.role !== Role.LEADER}
         <dt><GlossaryTerm of="leader" /></dt>
-        <dd>{peer.leader > 0 ? storeName(peer.leader) : "unknown"}</dd>
+        <dd>{peer.leader > 0 ? storeName(peer.leader) : t("unknown")}</dd>
       {/if}
       {#if isLogKnown}
         <dt><GlossaryTerm of="log" /></dt>
-        <dd>{peer.lastIndex >= peer.firstIndex ? `${peer.firstIndex} … ${peer.lastIndex}` : "empty"}</dd>
+        <dd>{peer.lastIndex >= peer.firstIndex ? `${peer.firstIndex} … ${peer.lastIndex}` : tc("a log", "empty")}</dd>
         {#if peer.firstIndex > 1}
           <dt><GlossaryTerm of="compacted" /></dt>
-          <dd>up to {peer.firstIndex - 1}</dd>
+          <dd>{t("up to {index}", { index: peer.firstIndex - 1 })}</dd>
         {/if}
         <dt><GlossaryTerm of="synced" /></dt>
         <dd>{describeSynced(peer)}</dd>
@@ -103,28 +107,27 @@
       {#if store.up && peer.timer.timeoutTicks > 0}
         <dt><GlossaryTerm of={peer.role === Role.LEADER ? "quorum check" : "election timer"} /></dt>
         <dd>
-          {peer.timer.elapsedTicks} of {peer.timer.timeoutTicks} ticks
+          {tn(peer.timer.timeoutTicks, "{elapsed} of {count} tick", "{elapsed} of {count} ticks", { elapsed: peer.timer.elapsedTicks })}
         </dd>
       {/if}
       {#if peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE}
-        <dt><GlossaryTerm of={peer.role === Role.CANDIDATE ? "votes" : "pre-vote"} label={peer.role === Role.CANDIDATE ? "votes" : "pre-votes"} /></dt>
-        <dd>{storeNames(peer.votes)} ({describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE)})</dd>
+        <dt><GlossaryTerm of={peer.role === Role.CANDIDATE ? "votes" : "pre-vote"} label={peer.role === Role.CANDIDATE ? termName("votes") : t("pre-votes")} /></dt>
+        <dd>{t("{stores} ({tally})", { stores: storeNames(peer.votes), tally: describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE) })}</dd>
       {/if}
       {#if peer.transferTo > 0}
-        <dt><GlossaryTerm of="transfer" label="transferring" /></dt>
-        <dd>to {storeName(peer.transferTo)}</dd>
+        <dt><GlossaryTerm of="transfer" label={t("transferring")} /></dt>
+        <dd>{tc("transferring leadership", "to {store}", { store: storeName(peer.transferTo) })}</dd>
       {/if}
       {#if session.regions.length > 1 || peer.region.confVer > 1}
-        <dt><GlossaryTerm of="region" label="keys" /></dt>
+        <dt><GlossaryTerm of="region" label={t("keys")} /></dt>
         <dd>{describeKeyRange(peer.region)}</dd>
         <dt><GlossaryTerm of="epoch" /></dt>
         <dd>{peer.region.confVer}.{peer.region.version}</dd>
       {/if}
       {#if store.writes.length > 0}
-        <dt>being written</dt>
+        <dt>{t("being written")}</dt>
         <dd>
-          {store.writes.length}
-          {store.writes.length === 1 ? "write" : "writes"}, {formatSize(store.writes.reduce((sum, w) => sum + w.sizeBytes, 0))}
+          {joinFacts([tn(store.writes.length, "{count} write", "{count} writes"), formatSize(store.writes.reduce((sum, w) => sum + w.sizeBytes, 0))])}
         </dd>
       {/if}
     </dl>
@@ -138,8 +141,8 @@
 {/if}
 
 {#if transfers.length > 0}
-  <section aria-label="Snapshots in progress">
-    <h2><GlossaryTerm of="snapshot" label="Snapshots in progress" /></h2>
+  <section aria-label={t("Snapshots in progress")}>
+    <h2><GlossaryTerm of="snapshot" label={t("Snapshots in progress")} /></h2>
     <SnapshotProgress {transfers} storeId={store.id} />
   </section>
 {/if}
@@ -149,11 +152,11 @@
 {/if}
 
 {#if store.peers.length > 1}
-  <section aria-label="Regions on {storeName(store.id)}">
-    <h2>Regions on {storeName(store.id)}</h2>
+  <section aria-label={t("Regions on {store}", { store: storeName(store.id) })}>
+    <h2>{t("Regions on {store}", { store: storeName(store.id) })}</h2>
     <table>
       <thead>
-        <tr><th>Region</th><th>Keys</th><th>Role</th></tr>
+        <tr><th>{t("Region")}</th><th>{t("Keys")}</th><th>{t("Role")}</th></tr>
       </thead>
       <tbody>
         {#each store.peers.slice(0, regionsShownMax) as other (other.regionId)}
@@ -162,7 +165,7 @@
               {#if other.regionId === regionId}
                 {other.regionId}
               {:else}
-                <button class="as-link" type="button" aria-label="Region {other.regionId}" onclick={() => session.showRegion(other.regionId)}>{other.regionId}</button>
+                <button class="as-link" type="button" aria-label={t("Region {region}", { region: other.regionId })} onclick={() => session.showRegion(other.regionId)}>{other.regionId}</button>
               {/if}
             </td>
             <td>{other.uninitialized ? "–" : describeKeyRange(other.region)}</td>
@@ -172,20 +175,20 @@
       </tbody>
     </table>
     {#if store.peers.length > regionsShownMax}
-      <p class="muted">and {store.peers.length - regionsShownMax} more</p>
+      <p class="muted">{tn(store.peers.length - regionsShownMax, "and {count} more", "and {count} more")}</p>
     {/if}
   </section>
 {/if}
 
 {#if peer && isLogKnown}
-  <section aria-label="Log of {storeName(store.id)}">
-    <h2>Log</h2>
+  <section aria-label={t("Log of {store}", { store: storeName(store.id) })}>
+    <h2>{t("Log")}</h2>
     {#if log.length === 0}
       <p class="muted">{describeEmptyLog(peer)}</p>
     {:else}
       <table>
         <thead>
-          <tr><th>Index</th><th><GlossaryTerm of="term" /></th><th>Command</th><th>State</th></tr>
+          <tr><th>{t("Index")}</th><th><GlossaryTerm of="term" /></th><th>{t("Command")}</th><th>{t("State")}</th></tr>
         </thead>
         <tbody>
           {#each log as entry (entry.index)}
@@ -195,7 +198,7 @@
                 <button
                   class="as-link"
                   type="button"
-                  aria-label="Entry {entry.index} of {storeName(store.id)}"
+                  aria-label={t("Entry {index} of {store}", { index: entry.index, store: storeName(store.id) })}
                   onclick={() =>
                     sharedSelection.select({ kind: "entry", storeId: store.id, regionId: peer.regionId, index: entry.index })}
                   >{entry.index}</button
@@ -209,32 +212,32 @@
         </tbody>
       </table>
       {#if peer.lastIndex - peer.firstIndex + 1 > log.length}
-        <p class="muted">and {peer.lastIndex - peer.firstIndex + 1 - log.length} older ones</p>
+        <p class="muted">{tn(peer.lastIndex - peer.firstIndex + 1 - log.length, "and {count} older one", "and {count} older ones")}</p>
       {/if}
     {/if}
   </section>
   {#if peer.keys.length > 0 || !session.hello?.live?.hidden}
-    <section aria-label="Keys on {storeName(store.id)}">
-      <h2>Keys on {storeName(store.id)}</h2>
+    <section aria-label={t("Keys on {store}", { store: storeName(store.id) })}>
+      <h2>{t("Keys on {store}", { store: storeName(store.id) })}</h2>
       {#if peer.keys.length === 0}
-        <p class="muted">No keys{#if !session.lacks(Capability.PROPOSE)}. To write one, type <span translate="no">put city Kyoto</span>{/if}.</p>
+        <p class="muted">{#if session.lacks(Capability.PROPOSE)}{t("No keys.")}{:else}<Rich message={msg("No keys. To write one, type <code>put city Kyoto</code>.")} />{/if}</p>
       {:else}
         <table>
           <thead>
-            <tr><th>Key</th><th>Value</th><th><GlossaryTerm of="revision" /></th></tr>
+            <tr><th>{t("Key")}</th><th>{t("Value")}</th><th><GlossaryTerm of="revision" /></th></tr>
           </thead>
           <tbody>
             {#each peer.keys.slice(0, keysShownMax) as record (record.key)}
               <tr>
-                <td>{record.key}</td>
-                <td>{record.value}</td>
+                <td translate="no">{record.key}</td>
+                <td translate="no">{record.value}</td>
                 <td class="nowrap">{record.revision}</td>
               </tr>
             {/each}
           </tbody>
         </table>
         {#if peer.keysTotal > keysShownMax}
-          <p class="muted">and {peer.keysTotal - keysShownMax} more</p>
+          <p class="muted">{tn(peer.keysTotal - keysShownMax, "and {count} more", "and {count} more")}</p>
         {/if}
       {/if}
     </section>
@@ -250,7 +253,7 @@
     margin-bottom: 0.5rem;
   }
 
-  code {
+  p :global(code) {
     font: 0.925rem/1.4 var(--mono);
     color: var(--text);
   }

@@ -1,6 +1,7 @@
 <!-- The answer to "Why?" about something: the events that led to it. A click on one of them goes to that moment. -->
 <script lang="ts">
   import { tick, untrack } from "svelte";
+  import { t } from "../../i18n";
   import { formatDuration, formatSeconds } from "../../model/format";
   import type { Selection } from "../../model/selection";
   import type { Answer, Question } from "../../model/why/answer";
@@ -62,18 +63,18 @@
 </script>
 
 <section aria-labelledby="why-title">
-  <h2 id="why-title" tabindex="-1" bind:this={heading}>{answer?.question ?? "Why?"}</h2>
-  {#if answer?.isCut}<p class="muted">It began before the events that this page remembers.</p>{/if}
-  {#if !answer || (answer.steps.length === 1 && !answer.isCut)}<p class="muted">Nothing that this page shows has led to it.</p>{/if}
+  <h2 id="why-title" tabindex="-1" bind:this={heading}>{answer?.question ?? t("Why?")}</h2>
+  {#if answer?.isCut}<p class="muted">{t("It began before the events that this page remembers.")}</p>{/if}
+  {#if !answer || (answer.steps.length === 1 && !answer.isCut)}<p class="muted">{t("Nothing that this page shows has led to it.")}</p>{/if}
   {#if answer}
-    <ol aria-label="What led to it">
+    <ol aria-label={t("What led to it")}>
       {#each answer.steps as { seq, sentence }, at (seq)}
         <li>
           <button
             type="button"
             disabled={!canGo}
             aria-current={session.seq === seq ? "step" : undefined}
-            title={canGo ? `Go to event ${seq}` : "Going back is not possible here"}
+            title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
             onclick={() => void session.seek(seq)}
             onpointerenter={() => sharedSelection.hover({ kind: "event", seq })}
             onpointerleave={() => sharedSelection.hover({ kind: "none" })}
@@ -91,7 +92,7 @@
     {/if}
   {/each}
   {#if until === undefined}
-    <p><button class="as-link" type="button" onclick={() => (sharedSelection.details = "properties")}>Back to the details</button></p>
+    <p><button class="as-link" type="button" onclick={() => (sharedSelection.details = "properties")}>{t("Back to the details")}</button></p>
   {/if}
 </section>
 

@@ -1,5 +1,6 @@
 <!-- "Why?", at the end of a heading. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import type { Selection } from "../../model/selection";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
@@ -10,7 +11,7 @@
   const { about }: Props = $props();
 </script>
 
-<button class="as-link" type="button" onclick={() => sharedSelection.askWhy(about)}>Why?</button>
+<button class="as-link" type="button" onclick={() => sharedSelection.askWhy(about)}>{t("Why?")}</button>
 
 <style>
   button {

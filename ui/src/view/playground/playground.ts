@@ -3,7 +3,8 @@
  * elsewhere, and continue after a reload.
  */
 import { create, equals } from "@bufbuild/protobuf";
-import { toSentence } from "../../model/format";
+import { fromCore, msg, say, t, type Message } from "../../i18n";
+import { joinSentences, toSentence } from "../../model/format";
 import { ownRun, teachersRun } from "../../model/route";
 import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
@@ -31,7 +32,6 @@ class Playground implements Activity {
   readonly viewer = new StateViewer();
   readonly source = new Simulation(this.viewer);
   readonly pauseConditions = new PauseConditions();
-  readonly title: string;
   readonly link: string;
   begun: Promise<void> | undefined;
   readonly #sent: Run | null;
@@ -47,7 +47,10 @@ class Playground implements Activity {
   constructor(link: string, sent: Run | null) {
     this.link = link;
     this.#sent = sent;
-    this.title = sent ? "Shared run" : link && "Your teacher’s run";
+  }
+
+  get title(): string {
+    return this.#sent ? t("Shared run") : this.link && t("Your teacher’s run");
   }
 
   enter(signal: AbortSignal): void {
@@ -121,22 +124,23 @@ class Playground implements Activity {
     if (reply?.failure) {
       await session.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
-      session.notice = { tone: "bad", sentence: `${toSentence(reply.failure)} The default run was started instead.` };
+      session.notice = {
+        tone: "bad",
+        sentence: joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]),
+      };
     } else this.#greet(run, first);
     setTimeout(() => void this.#keep(), storeAfterMillis);
   }
 
   #greet(run: Run, first: Run): void {
     const { link } = this;
-    const say = (start: string, label = "", act = (): unknown => 0): void => {
-      const sentence = `${start} ${session.describeOpened(run)}`.trim();
-      if (sentence) session.notice = { tone: "info", sentence, action: label ? { label, run: act } : undefined };
-    };
+    const opened = session.describeOpened(run);
     const again = (): unknown => session.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
-    const continues = left.has(link) ? "This run continues where you left it." : "Your run continues after the reload.";
-    if (run !== first) say(continues, link ? "Open it as it was sent" : "Start a new run", again);
-    else if (link && own.begun) say("This is the run from the link.", "Restore the previous run", () => router.navigate(ownRun));
-    else if (link) say("");
+    const continues = left.has(link) ? msg("This run continues where you left it.") : msg("Your run continues after the reload.");
+    if (run !== first) session.notice = offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened);
+    else if (link && own.begun)
+      session.notice = offer(msg("This is the run from the link."), msg("Restore the previous run"), () => router.navigate(ownRun), opened);
+    else if (link && opened) session.notice = { tone: "info", sentence: opened };
   }
 
   /** Stores the run from now on. If the user's last tab was closed with a run in it, that one can be continued. */
@@ -148,9 +152,9 @@ class Playground implements Activity {
       if (session.notice || session.activity !== this) return false;
       const run = async (): Promise<void> => {
         if (await adopt()) session.forgetRun();
-        else session.notice = { tone: "bad", sentence: "That run cannot be continued here: another tab has it, or it is damaged." };
+        else session.notice = { tone: "bad", sentence: t("That run cannot be continued here: another tab has it, or it is damaged.") };
       };
-      session.notice = { tone: "info", sentence: "The run from your last visit is still there.", action: { label: "Continue it", run } };
+      session.notice = offer(msg("The run from your last visit is still there."), msg("Continue it"), run);
       return true;
     });
   }
@@ -173,8 +177,8 @@ export async function findPlayground(link: string): Promise<Place | string> {
     return { route: { kind: "playground", link }, activity };
   } catch (error) {
     if (!(error instanceof ShareLinkError)) throw error;
-    if (session.activity.ownsRun) return `${error.problem}. Your current run continues. ${error.advice}`;
-    return session.activity.title || hasStoredRun("") ? `${error.problem}. ${error.advice}` : error.message;
+    if (session.activity.ownsRun) return joinSentences([toSentence(error.problem), t("Your current run continues."), error.advice]);
+    return session.activity.title || hasStoredRun("") ? joinSentences([toSentence(error.problem), error.advice]) : error.message;
   }
 }
 
@@ -188,3 +192,16 @@ for (const link of ["", teachersRun.link].filter(hasStoredRun))
   loadRunStore()
     .then((part) => part?.holdStore(link))
     .catch(() => {});
+
+/** A notice with a button. It may stay for long, so it follows the language. */
+function offer(sentence: Message, label: Message, run: () => unknown, more = ""): Notice {
+  return {
+    tone: "info",
+    get sentence() {
+      return joinSentences([say(sentence), more]);
+    },
+    get action() {
+      return { label: say(label), run };
+    },
+  };
+}

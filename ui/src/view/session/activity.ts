@@ -1,5 +1,6 @@
 /** The page shows one activity at a time: the playground, a lesson, a live cluster, a recording or a student's store. */
 import type { Component } from "svelte";
+import { t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
 import type { Cluster, Operation } from "../../model/state";
@@ -62,9 +63,19 @@ export interface Activity extends Extension {
 }
 
 export const simulatedWords = {
-  about: "The cluster runs in your browser, with the real etcd/raft library and simulated disks, network and time.",
-  starting: "The cluster is starting…",
-  inPast: "in the past: actions start a branch",
-  noCommands: "Type a command and press Enter.",
-  noResponse: "The simulation did not respond, so nothing was sent. Try again.",
+  get about() {
+    return t("The cluster runs in your browser, with the real etcd/raft library and simulated disks, network and time.");
+  },
+  get starting() {
+    return t("The cluster is starting…");
+  },
+  get inPast() {
+    return t("in the past: actions start a branch");
+  },
+  get noCommands() {
+    return t("Type a command and press Enter.");
+  },
+  get noResponse() {
+    return t("The simulation did not respond, so nothing was sent. Try again.");
+  },
 };

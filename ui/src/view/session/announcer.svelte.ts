@@ -1,4 +1,5 @@
 /** Announces events to screen readers through a polite live region, at a pace that can be followed. */
+import { t } from "../../i18n";
 import type { HistoryEvent } from "../../model/history/history";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { isInteresting } from "../../model/history/interestingEvents";
@@ -61,7 +62,7 @@ export const announcer = new Announcer();
 
 /** With several regions, the announcement names the region. */
 export function announcementText(event: HistoryEvent, severalRegions: boolean): string {
-  return severalRegions && event.regionId > 0 ? `Region ${event.regionId}: ${event.description}` : event.description;
+  return severalRegions && event.regionId > 0 ? t("Region {region}: {description}", { region: event.regionId, description: event.description }) : event.description;
 }
 
 /** The most important event after seq; of equal ones the newest. */

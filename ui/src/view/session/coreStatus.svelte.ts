@@ -1,4 +1,5 @@
 /** The download of the core, as far as it concerns the place that the page shows. */
+import { t } from "../../i18n";
 import { coreDownload } from "../../source/simulation/coreDownload";
 import { session } from "./session.svelte";
 
@@ -15,8 +16,13 @@ class CoreStatus {
     const { phase, reason, percent } = this.#download;
     if (!session.simulation && !this.isNeeded) return "";
     if (phase === "failed")
-      return `The simulation could not be loaded (${reason}). Nothing is lost: check your connection, then try again. If that does not help, reload the page.`;
-    return phase === "stalled" ? `The download of the simulation has stalled at ${percent}%. Nothing is lost: wait, or try again.` : "";
+      return t(
+        "The simulation could not be loaded ({reason}). Nothing is lost: check your connection, then try again. If that does not help, reload the page.",
+        { reason },
+      );
+    return phase === "stalled"
+      ? t("The download of the simulation has stalled at {percent}%. Nothing is lost: wait, or try again.", { percent })
+      : "";
   });
 
   constructor() {

@@ -1,4 +1,4 @@
-/** A notice about the page itself, with an optional action. */
+/** A notice about the page itself, with an optional action. If its texts are getters, it follows the language while it is shown. */
 export interface Notice {
   readonly tone: "bad" | "info";
   readonly sentence: string;

@@ -1,4 +1,5 @@
 /** The speeds that the user can choose. */
+import { tc } from "../../i18n";
 import { Pace } from "../../pb/sessionpb/v1/session_pb";
 
 /** The minimum time for which a message in flight is visible in story mode. */
@@ -19,7 +20,7 @@ export const speeds: readonly Speed[] = [
 export const speedIndexDefault = speeds.findIndex((s) => s.kind === "story");
 
 export function speedLabel(speed: Speed): string {
-  if (speed.kind === "story") return "Story";
+  if (speed.kind === "story") return tc("playback speed", "Story");
   return speed.ppm < 1e6 ? `1/${1e6 / speed.ppm}×` : `${speed.ppm / 1e6}×`;
 }
 

@@ -1,8 +1,9 @@
 /** The page's one session: its state, and everything that the user can request. Views read it and call its methods. */
 import { create } from "@bufbuild/protobuf";
+import { fromCore, t } from "../../i18n";
 import { type Action } from "../../model/actions/builders";
 import { nameStores } from "../../model/describe/names";
-import { toSentence } from "../../model/format";
+import { joinSentences, toSentence } from "../../model/format";
 import { matchesFilter, hasMessageEnded, filterEventsBefore, countFilteredEvents, groupsInDetail, type EventFilter } from "../../model/history/eventFilter";
 import { eventAt, lastSeq, type HistoryEvent } from "../../model/history/history";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
@@ -215,7 +216,7 @@ class Session {
   async pauseWhen(text: string, once: boolean): Promise<number | null> {
     const { pauseConditions } = this.activity;
     if (!pauseConditions) {
-      this.notice = { tone: "bad", sentence: "In a lesson, only the lesson pauses at conditions." };
+      this.notice = { tone: "bad", sentence: t("In a lesson, only the lesson pauses at conditions.") };
       return null;
     }
     const { playing, signal } = this;
@@ -307,8 +308,8 @@ class Session {
     this.#steppedFrom = Infinity;
     const reply = await this.#pauseAndSend({ case: "step", value: { unit: StepUnit.INTERESTING } });
     if (reply?.failure) {
-      const back = { label: "Go back", run: () => void this.seek(from) };
-      this.notice = { tone: "info", sentence: toSentence(reply.failure), action: this.seq > from ? back : undefined };
+      const back = { label: t("Go back"), run: () => void this.seek(from) };
+      this.notice = { tone: "info", sentence: toSentence(fromCore(reply.failure)), action: this.seq > from ? back : undefined };
       return;
     }
     this.#announceNow();
@@ -372,7 +373,7 @@ class Session {
     const next = this.regions[(at + 1) % this.regions.length];
     if (!next || next.id === this.regionId) return;
     this.showRegion(next.id);
-    announcer.announce(`Now showing region ${next.id}, ${describeKeyRange(next.region)}.`);
+    announcer.announce(t("Now showing region {region}, {keyRange}.", { region: next.id, keyRange: describeKeyRange(next.region) }));
   }
 
   // Actions.
@@ -422,10 +423,15 @@ class Session {
       await this.request({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });
     }
     if (reply?.failure || (!before && !options.sentence)) return;
+    const opened = this.describeOpened(run);
     this.notice = {
       tone: "info",
-      sentence: `${options.sentence ?? `A new run with seed ${run.config?.seed ?? 0n} has started.`} ${this.describeOpened(run)}`.trim(),
-      action: before ? { label: "Restore the previous run", run: () => void this.reset(before, { restorePosition: true }) } : undefined,
+      get sentence() {
+        return joinSentences([options.sentence ?? t("A new run with seed {seed} has started.", { seed: run.config?.seed ?? 0n }), opened]);
+      },
+      get action() {
+        return before ? { label: t("Restore the previous run"), run: () => void session.reset(before, { restorePosition: true }) } : undefined;
+      },
       waits: before !== null && before.actions.length > 0,
     };
   }
@@ -466,7 +472,7 @@ class Session {
 
   /** What the user should know about a run that has been opened; usually nothing. */
   describeOpened(run: Run): string {
-    return [describeOtherVersion(run, this.hello?.version ?? ""), this.#skipped, describeNote(run)].filter(Boolean).join(" ");
+    return joinSentences([describeOtherVersion(run, this.hello?.version ?? ""), this.#skipped, describeNote(run)]);
   }
 
   /** seq: the last event to show, if the run's position is in the middle of a step. */
@@ -482,7 +488,7 @@ class Session {
       stopped = true;
       this.pause();
     };
-    const offer: Notice = { tone: "info", sentence: "This run is long, and is still being replayed.", action: { label: "Stop here", run: stop } };
+    const offer: Notice = { tone: "info", sentence: t("This run is long, and is still being replayed."), action: { label: t("Stop here"), run: stop } };
     const timer = setTimeout(() => {
       if (!restorePosition || signal.aborted) return;
       this.notice = offer;
@@ -514,7 +520,7 @@ class Session {
     const replies = await Promise.all(commands.map((command) => this.activity.source.send(command)));
     if (signal.aborted) return null;
     const failed = replies.find((r) => r?.failure);
-    if (failed) this.notice = { tone: "bad", sentence: toSentence(failed.failure) };
+    if (failed) this.notice = { tone: "bad", sentence: toSentence(fromCore(failed.failure)) };
     return failed ?? replies[replies.length - 1];
   }
 
@@ -523,11 +529,11 @@ class Session {
     const before = this.state;
     this.#setState(viewer.state);
     this.condition = viewer.lastCondition;
-    if (replayed) this.notice = { tone: "info", sentence: "The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost." };
+    if (replayed) this.notice = { tone: "info", sentence: t("The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost.") };
     if (!frame) return void this.#updates++;
     for (const met of frame.watchesMet) {
       const condition = pauseConditions?.met(met);
-      if (condition) announcer.announce(`Paused: ${condition}.`);
+      if (condition) announcer.announce(t("Paused: {condition}.", { condition }));
       else this.activity.watchMet?.(met);
     }
     if (this.state.hello) for (const resolve of this.#waitingForHello.splice(0)) resolve();
@@ -535,12 +541,12 @@ class Session {
     // A reply to no command: an action of the run is no longer possible.
     const skipped = frame.replies.findLast((r) => r.commandId === 0n && r.failure !== "");
     if (skipped) {
-      this.#skipped = toSentence(skipped.failure);
+      this.#skipped = toSentence(fromCore(skipped.failure));
       this.notice = { tone: "info", sentence: this.#skipped };
     }
     if (this.playing && !this.notice && !this.#saidForgetting && this.simulation?.events?.startSeq) {
       this.#saidForgetting = true;
-      this.notice = { tone: "info", sentence: "This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete." };
+      this.notice = { tone: "info", sentence: t("This run is long, so the timeline no longer shows its oldest events. The run and its link are still complete.") };
     }
     const now = performance.now();
     if (!this.playing || reset || now - this.#listedMillis > listMillisMin) {

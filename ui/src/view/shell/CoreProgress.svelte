@@ -1,5 +1,6 @@
 <!-- Lies over the stage while the user waits for the core, so that nothing moves when it comes or goes. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { session } from "../session/session.svelte";
 
@@ -11,7 +12,7 @@
   <div class:panel={coreStatus.showsProgress}>
     <p id="core-progress" aria-live="polite">
       {#if coreStatus.showsProgress}
-        Waiting for the simulation to download…
+        {t("Waiting for the simulation to download…")}
       {:else if session.condition.kind === "loading" && !coreStatus.problem}
         {session.words.starting}
       {/if}

@@ -1,35 +1,33 @@
 <script lang="ts">
+  import { msg, t } from "../../i18n";
+  import { joinSentences } from "../../model/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import { shortcutHelp } from "./keyboardShortcuts";
 </script>
 
-<Dialog bind:open={dialogs.keys} title="Keyboard shortcuts and help">
+<Dialog bind:open={dialogs.keys} title={t("Keyboard shortcuts and help")}>
   <p>
-    Each circle is a store. Its colour shows its role, and its ring shows the election timer. The cells below it are the
-    entries of its log, coloured by term. The shapes between the stores are messages. For an explanation of a term with a
-    dotted underline, move the pointer over it.
+    {t("Each circle is a store. Its colour shows its role, and its ring shows the election timer. The cells below it are the entries of its log, coloured by term. The shapes between the stores are messages. For an explanation of a term with a dotted underline, move the pointer over it.")}
   </p>
   <p>
-    The bar above the stores shows the regions. Each has its own keys, log, leader and members. To split a region, type
-    <code>split m</code>. To see what you can do with a store, a link or a message, right-click it, or press and hold it on a
-    touch screen. You can also type commands: <code>help</code> lists them.
+    <Rich message={msg("The bar above the stores shows the regions. Each has its own keys, log, leader and members. To split a region, type <code>split m</code>. To see what you can do with a store, a link or a message, right-click it, or press and hold it on a touch screen. You can also type commands: <code>help</code> lists them.")} />
   </p>
   <p>
-    {#if session.lacks(Capability.CHANGE_NETWORK)}
-      If you are allowed to control the cluster, you can cut links and crash stores.
-    {:else}
-      You can cut, clog or slow down each direction of a link, crash or pause stores, and hold or drop messages.
-    {/if}
-    On the stage, a gap in a link means that it is cut, two bars mean held or paused, a dial means a wrong clock, and a bolt
-    means a scheduled crash. You can repair all faults in the list of faults.
+    {joinSentences([
+      session.lacks(Capability.CHANGE_NETWORK)
+        ? t("If you are allowed to control the cluster, you can cut links and crash stores.")
+        : t("You can cut, clog or slow down each direction of a link, crash or pause stores, and hold or drop messages."),
+      t("On the stage, a gap in a link means that it is cut, two bars mean held or paused, a dial means a wrong clock, and a bolt means a scheduled crash. You can repair all faults in the list of faults."),
+    ])}
   </p>
   <table>
     <tbody>
-      {#each shortcutHelp as { keys, does } (does)}
+      {#each shortcutHelp() as { keys, does }, at (at)}
         <tr>
           <td>{#each keys as key (key)}<kbd>{key}</kbd>{" "}{/each}</td>
           <td>{does}</td>
@@ -39,11 +37,10 @@
   </table>
   <label>
     <input type="checkbox" checked={!preferences.keysOff} onchange={(e) => preferences.setKeysOff(!e.currentTarget.checked)} />
-    Enable single-key shortcuts
+    {t("Enable single-key shortcuts")}
   </label>
   <p class="muted">
-    {session.words.about}
-    {#if session.hello}Version {session.hello.version}.{/if}
+    {joinSentences([session.words.about, session.hello && t("Version {version}.", { version: session.hello.version })])}
   </p>
 </Dialog>
 
@@ -62,7 +59,7 @@
     font-size: 1rem;
   }
 
-  code {
+  p :global(code) {
     font: 0.925rem/1.4 var(--mono);
   }
 

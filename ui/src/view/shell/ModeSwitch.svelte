@@ -1,23 +1,24 @@
 <!-- Chooses what the page shows: lessons, a simulation, a live cluster, or logs and recordings. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { formatRoute, lessonRoute, ownRun, type Route } from "../../model/route";
   import { isStaticSite } from "../../source/staticSite";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
 
-  const places = [
-    { kind: "learn", name: "Learn", short: "Learn", open: () => go(lessonRoute()) },
-    { kind: "playground", name: "Simulation", short: "Simulation", open: () => go(shown === "playground" ? ownRun : router.playground) },
-    { kind: "live", name: "Live cluster", short: "Live", open: () => shown !== "live" && go({ kind: "live" }) },
-    { kind: "recording", name: "Explain logs", short: "Explain logs", open: () => (dialogs.files = !session.isHeld()) },
-  ].filter(({ kind }) => kind !== "live" || !isStaticSite);
+  const places = $derived([
+    { kind: "learn", name: t("Learn"), short: t("Learn"), open: () => go(lessonRoute()) },
+    { kind: "playground", name: t("Simulation"), short: t("Simulation"), open: () => go(shown === "playground" ? ownRun : router.playground) },
+    { kind: "live", name: t("Live cluster"), short: tc("short for Live cluster", "Live"), open: () => shown !== "live" && go({ kind: "live" }) },
+    { kind: "recording", name: t("Explain logs"), short: t("Explain logs"), open: () => (dialogs.files = !session.isHeld()) },
+  ].filter(({ kind }) => kind !== "live" || !isStaticSite));
   const shown = $derived(router.route.kind === "class" ? "live" : router.route.kind);
 
   const go = (route: Route) => (formatRoute(route) === formatRoute(router.route) ? router.stay() : void router.navigate(route));
 </script>
 
-<div class="modes" role="group" aria-label="Source">
+<div class="modes" role="group" aria-label={t("Source")}>
   {#each places as { kind, name, short, open } (kind)}
     <button type="button" aria-pressed={shown === kind} aria-label={name} onclick={open}>
       <span class="long" aria-hidden="true">{name}</span><span class="short" aria-hidden="true">{short}</span>

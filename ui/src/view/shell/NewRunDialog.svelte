@@ -1,8 +1,9 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { clone, create } from "@bufbuild/protobuf";
+  import { msg, t, tn, formatNumber } from "../../i18n";
   import { countAllClients } from "../../model/actions/workloadSettings";
-  import { formatCount, formatSize } from "../../model/format";
+  import { formatSize } from "../../model/format";
   import type { Bug, Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { ConfigSchema, RaftOptionsSchema, RunSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -11,6 +12,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import PlantedBugFields from "./PlantedBugFields.svelte";
 
   const isSame = (a: unknown, b: unknown) => toText(a) === toText(b);
@@ -78,7 +80,7 @@
   /** What the dialog chooses; null if the seed is not a number. */
   function chosenConfig(): Config | null {
     if (!/^\d{1,20}$/.test(seed.trim()) || BigInt(seed.trim()) > seedMax) {
-      error = "Enter a whole number from 0 to 18,446,744,073,709,551,615.";
+      error = t("Enter a whole number from 0 to {max}.", { max: formatNumber(seedMax) });
       return null;
     }
     // Everything that the dialog does not show has its default, so that the same choices always give the same run.
@@ -121,7 +123,7 @@
     const own = changed(["seed", "stores", "members", "workloads", "bugs"], config, before);
     const raft = changed(Object.keys(config.raft!), config.raft!, before.raft!);
     if (Object.keys({ ...own, ...raft }).length === 0) {
-      error = "Change a setting first. The same run with that setting then appears beside this one.";
+      error = t("Change a setting first. The same run with that setting then appears beside this one.");
       return;
     }
     dialogs.run = false;
@@ -133,9 +135,9 @@
   }
 </script>
 
-<Dialog bind:open={dialogs.run} title="New run">
+<Dialog bind:open={dialogs.run} title={t("New run")}>
   <form onsubmit={startRun}>
-    <label for="run-seed">Seed</label>
+    <label for="run-seed">{t("Seed")}</label>
     <div class="seed">
       <input
         id="run-seed"
@@ -146,58 +148,58 @@
         aria-invalid={error !== ""}
         aria-describedby={error ? "run-wrong" : undefined}
       />
-      <button class="btn" type="button" onclick={drawSeed}>Random seed</button>
+      <button class="btn" type="button" onclick={drawSeed}>{t("Random seed")}</button>
     </div>
     {#if error}<p id="run-wrong" class="bad" role="alert">{error}</p>{/if}
-    <p class="muted">The seed determines all random timeouts, delays and losses, so the same seed gives the same run.</p>
-    <label for="run-stores">Stores</label>
+    <p class="muted">{t("The seed determines all random timeouts, delays and losses, so the same seed gives the same run.")}</p>
+    <label for="run-stores">{t("Stores")}</label>
     <select id="run-stores" class="field" bind:value={stores}>
       {#each counts as count (count)}<option value={count}>{count}</option>{/each}
     </select>
-    <label class="check"><input type="checkbox" bind:checked={preVote} /> Pre-vote: before an election, a store asks whether it could win</label>
-    <label class="check"><input type="checkbox" bind:checked={checkQuorum} /> Check quorum: a leader without contact to a quorum steps down</label>
+    <label class="check"><input type="checkbox" bind:checked={preVote} /> {t("Pre-vote: before an election, a store asks whether it could win")}</label>
+    <label class="check"><input type="checkbox" bind:checked={checkQuorum} /> {t("Check quorum: a leader without contact to a quorum steps down")}</label>
     {#if changesRegions}
       <details>
-        <summary>Regions and log</summary>
+        <summary>{t("Regions and log")}</summary>
         <div class="grid">
-          <label for="run-members">Initial members</label>
+          <label for="run-members">{t("Initial members")}</label>
           <select id="run-members" class="field" bind:value={members}>
-            <option value={0}>All stores</option>
-            {#each memberCounts as count (count)}<option value={count}>{count === 1 ? "S1 only" : `S1 to S${count}`}</option>{/each}
+            <option value={0}>{t("All stores")}</option>
+            {#each memberCounts as count (count)}<option value={count}>{count === 1 ? t("S1 only") : t("S1 to S{number}", { number: count })}</option>{/each}
           </select>
-          <label for="run-region-size">Split regions larger than</label>
+          <label for="run-region-size">{t("Split regions larger than")}</label>
           <select id="run-region-size" class="field" bind:value={regionBytesMax}>
-            {#each regionSizes as size (size)}<option value={size}>{size === 0 ? "No automatic splits" : formatSize(size)}</option>{/each}
+            {#each regionSizes as size (size)}<option value={size}>{size === 0 ? t("No automatic splits") : formatSize(size)}</option>{/each}
           </select>
-          <label for="run-log">Compact logs longer than</label>
+          <label for="run-log">{t("Compact logs longer than")}</label>
           <select id="run-log" class="field" bind:value={logEntriesMax}>
-            {#each logSizes as size (size)}<option value={size}>{size === 0 ? "No automatic compaction" : `${formatCount(size)} applied entries`}</option>{/each}
+            {#each logSizes as size (size)}<option value={size}>{size === 0 ? t("No automatic compaction") : tn(size, "{count} applied entry", "{count} applied entries")}</option>{/each}
           </select>
-          <label for="run-chunk">Snapshot chunk size</label>
+          <label for="run-chunk">{t("Snapshot chunk size")}</label>
           <select id="run-chunk" class="field" bind:value={chunkBytes}>
-            {#each chunkSizes as size (size)}<option value={size}>{size === 0 ? "Default" : formatSize(size)}</option>{/each}
+            {#each chunkSizes as size (size)}<option value={size}>{size === 0 ? t("Default") : formatSize(size)}</option>{/each}
           </select>
         </div>
         <label class="check">
           <input type="checkbox" bind:checked={leaseReads} disabled={!checkQuorum} />
-          <span>Lease reads: a leader can serve <code>get k --lease</code> without asking a quorum; requires check quorum</span>
+          <span><Rich message={msg("Lease reads: a leader can serve <code>get k --lease</code> without asking a quorum; requires check quorum")} /></span>
         </label>
-        <p class="muted">Stores that are not initial members have no data. To add one, type <code>add S4</code>. With small sizes, you soon see splits, compaction and snapshots.</p>
+        <p class="muted"><Rich message={msg("Stores that are not initial members have no data. To add one, type <code>add S4</code>. With small sizes, you soon see splits, compaction and snapshots.")} /></p>
       </details>
     {/if}
     {#if session.capabilities.has(Capability.WORKLOADS)}
       <details>
-        <summary>Workload clients{clients > 0 ? `: ${clients}` : ""}</summary>
+        <summary>{clients > 0 ? t("Workload clients: {clients}", { clients }) : t("Workload clients")}</summary>
         <div class="inside"><WorkloadFields {workloads} onchange={(w) => (workloads = w)} /></div>
       </details>
     {/if}
     <PlantedBugFields bind:bugs />
-    <label class="check"><input type="checkbox" bind:checked={stopAtViolation} /> Stop at a violation: pause the run when a check finds an error</label>
-    <p class="muted">The new run starts without faults, and with the default network and disks. You can restore the previous run afterwards.</p>
+    <label class="check"><input type="checkbox" bind:checked={stopAtViolation} /> {t("Stop at a violation: pause the run when a check finds an error")}</label>
+    <p class="muted">{t("The new run starts without faults, and with the default network and disks. You can restore the previous run afterwards.")}</p>
     <div class="button-row end">
-      <button class="btn" type="button" onclick={() => (dialogs.run = false)}>Cancel</button>
-      {#if session.simulation}<button class="btn" type="button" onclick={() => void compare()}>Compare with this run</button>{/if}
-      <button class="btn primary" type="submit">Start run</button>
+      <button class="btn" type="button" onclick={() => (dialogs.run = false)}>{t("Cancel")}</button>
+      {#if session.simulation}<button class="btn" type="button" onclick={() => void compare()}>{t("Compare with this run")}</button>{/if}
+      <button class="btn primary" type="submit">{t("Start run")}</button>
     </div>
   </form>
 </Dialog>
@@ -250,7 +252,7 @@
     margin-top: 0.6rem;
   }
 
-  code {
+  form :global(code) {
     font: 0.925rem/1.4 var(--mono);
   }
 

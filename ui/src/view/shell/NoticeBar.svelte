@@ -1,6 +1,7 @@
 <!-- Notices about the page itself: a failure, a replay, a broken link, or an action that can be undone. -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { t } from "../../i18n";
   import { coreDownload } from "../../source/simulation/coreDownload";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { session } from "../session/session.svelte";
@@ -19,13 +20,13 @@
   <div class="page-bar raised bad" role="alert">
     <span>{condition.sentence}</span>
     {#if condition.canReset}
-      <button class="btn" type="button" onclick={() => void session.restartRun()}>Restart the run</button>
+      <button class="btn" type="button" onclick={() => void session.restartRun()}>{t("Restart the run")}</button>
     {/if}
   </div>
 {:else if coreStatus.problem}
   <div class="page-bar raised bad" role="alert">
     <span>{coreStatus.problem}</span>
-    <button class="btn" type="button" onclick={() => coreDownload.retry()}>Try again</button>
+    <button class="btn" type="button" onclick={() => coreDownload.retry()}>{t("Try again")}</button>
   </div>
 {:else if condition.kind === "replaying"}
   <div class="page-bar raised" role="status"><span>{condition.sentence}</span></div>
@@ -36,7 +37,7 @@
     {#if notice.action}
       <button class="btn" type="button" onclick={takeAction}>{notice.action.label}</button>
     {/if}
-    <button class="btn icon" type="button" aria-label="Dismiss" onclick={() => (session.notice = null)}><X aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("Dismiss")} onclick={() => (session.notice = null)}><X aria-hidden="true" /></button>
   </div>
 {/if}
 

@@ -1,5 +1,6 @@
 <!-- Chooses bugs to plant in the stores of a new run. -->
 <script lang="ts">
+  import { t, tn } from "../../i18n";
   import { bugGroups, bugDescriptions } from "../../model/describe/plantedBugs";
   import type { Bug } from "../../pb/sessionpb/v1/fault_pb";
 
@@ -16,8 +17,8 @@
 </script>
 
 <details>
-  <summary>Broken Raft{bugs.length > 0 ? `: ${bugs.length} ${bugs.length === 1 ? "bug" : "bugs"}` : ""}</summary>
-  <p class="muted">Each of these bugs has occurred in a real system. Run the cluster with some of them, and see how soon the checks find a violation.</p>
+  <summary>{bugs.length > 0 ? tn(bugs.length, "Broken Raft: {count} bug", "Broken Raft: {count} bugs") : t("Broken Raft")}</summary>
+  <p class="muted">{t("Each of these bugs has occurred in a real system. Run the cluster with some of them, and see how soon the checks find a violation.")}</p>
   {#each bugGroups as group (group.title)}
     <fieldset>
       <legend>{group.title}</legend>
@@ -35,7 +36,7 @@
       {/each}
     </fieldset>
   {/each}
-  {#if bugs.length > 0}<button class="btn" type="button" onclick={() => (bugs = [])}>Remove all</button>{/if}
+  {#if bugs.length > 0}<button class="btn" type="button" onclick={() => (bugs = [])}>{t("Remove all")}</button>{/if}
 </details>
 
 <style>

@@ -1,9 +1,11 @@
 <!-- Badges for what is special about this run: planted bugs, violated assumptions and violations. -->
 <script lang="ts">
+  import { fromCore, msg, t, tn } from "../../i18n";
   import { plantedBugsLabel, bugDescriptions } from "../../model/describe/plantedBugs";
   import { formatCount, formatSeconds } from "../../model/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { session } from "../session/session.svelte";
+  import Rich from "../widgets/Rich.svelte";
 
   const id = $props.id();
   const bugs = $derived(session.config?.bugs ?? []);
@@ -14,37 +16,36 @@
 
 {#if bugs.length > 0}
   <button class="chip planted-bug" type="button" popovertarget="{id}-bugs" aria-haspopup="dialog">{plantedBugsLabel(bugs)}</button>
-  <div id="{id}-bugs" class="explanation" popover="auto" role="dialog" aria-label="Broken Raft">
-    <h2>Planted bugs</h2>
+  <div id="{id}-bugs" class="explanation" popover="auto" role="dialog" aria-label={t("Broken Raft")}>
+    <h2>{t("Planted bugs")}</h2>
     <dl>
       {#each bugs as bug (bug)}
         <dt>{bugDescriptions[bug].name}</dt>
         <dd class="muted">{bugDescriptions[bug].effect}</dd>
       {/each}
     </dl>
-    <p class="muted">Violations in this run are caused by these bugs, not by Raft. To start a run without them, press the button with the seed.</p>
+    <p class="muted">{t("Violations in this run are caused by these bugs, not by Raft. To start a run without them, press the button with the seed.")}</p>
   </div>
 {/if}
 {#if assumptionsViolated.length > 0}
   <button class="chip" type="button" popovertarget="{id}-left" aria-haspopup="dialog"
-    >assumption violated<span class="reason">: {assumptionsViolated[0].reason}</span></button
+    ><Rich message={msg("assumption violated<detail>: {reason}</detail>", { reason: fromCore(assumptionsViolated[0].reason) })}>{#snippet detail(words)}<span class="reason">{words}</span>{/snippet}</Rich></button
   >
-  <div id="{id}-left" class="explanation" popover="auto" role="dialog" aria-label="Assumption violated">
-    <h2>This run violates an assumption of Raft</h2>
+  <div id="{id}-left" class="explanation" popover="auto" role="dialog" aria-label={t("Assumption violated")}>
+    <h2>{t("This run violates an assumption of Raft")}</h2>
     <p>
-      With Raft, committed entries survive crashes, lost or delayed messages, and partitions. They may not survive disks that
-      lose or change synced data, or clocks that drift more than a lease allows.
+      {t("With Raft, committed entries survive crashes, lost or delayed messages, and partitions. They may not survive disks that lose or change synced data, or clocks that drift more than a lease allows.")}
     </p>
     <ul>
       {#each assumptionsViolated as { seq, timeMicros, reason } (reason)}
-        <li><span class="mono muted">{formatSeconds(timeMicros)}</span> {reason} <span class="muted">(event {formatCount(seq)})</span></li>
+        <li><span class="mono muted">{formatSeconds(timeMicros)}</span> {fromCore(reason)} <span class="muted">{t("(event {number})", { number: formatCount(seq) })}</span></li>
       {/each}
     </ul>
-    <p class="muted">Later violations are not errors in Raft.</p>
+    <p class="muted">{t("Later violations are not errors in Raft.")}</p>
   </div>
 {/if}
 {#if total > 0 && !shownViolation.open}
-  <button class="chip planted-bug" type="button" onclick={() => shownViolation.showAgain()}>{total} {total === 1 ? "violation" : "violations"}</button>
+  <button class="chip planted-bug" type="button" onclick={() => shownViolation.showAgain()}>{tn(total, "{count} violation", "{count} violations")}</button>
 {/if}
 
 <style>

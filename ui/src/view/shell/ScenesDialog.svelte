@@ -1,6 +1,8 @@
 <!-- Opens a run just before something interesting happens. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { lessonsFolder, parseCatalog, type CatalogItem } from "../../lesson/catalog";
+  import { joinSentences } from "../../model/format";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
@@ -34,7 +36,7 @@
     try {
       await work();
     } catch {
-      error = `The scene could not be loaded. ${loadAdvice}`;
+      error = joinSentences([t("The scene could not be loaded."), loadAdvice]);
     }
   }
 
@@ -45,7 +47,7 @@
       const { run, typed, opened } = await playScene(scene, await load(scene.name), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
-      await session.reset(run, { restorePosition: true, keepPrevious: true, sentence: `${scene.note} ${typed ? "Send the command below, then press Play." : "Press Play."}` });
+      await session.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([scene.note, typed ? t("Send the command below, then press Play.") : t("Press Play.")]) });
       if (signal.aborted) return;
       lessonFocus.typed = typed;
       sharedSelection.opened = opened;
@@ -54,12 +56,12 @@
   }
 </script>
 
-<Dialog bind:open={dialogs.scenes} title="Scenes">
-  <p class="muted">Each scene is paused just before something happens. You can return to your current run afterwards.</p>
+<Dialog bind:open={dialogs.scenes} title={t("Scenes")}>
+  <p class="muted">{t("Each scene is paused just before something happens. You can return to your current run afterwards.")}</p>
   {#if error}<p class="bad" role="alert">{error}</p>{/if}
   <!-- svelte-ignore a11y_no_redundant_roles -->
-  <ul role="list" aria-label="Scenes">
-    {#each scenes as scene (scene.title)}
+  <ul role="list" aria-label={t("Scenes")}>
+    {#each scenes as scene (scene)}
       <li>
         <button type="button" disabled={chosen !== null} aria-busy={chosen === scene} onclick={() => void start(scene)}>
           <b>{scene.title}</b>
@@ -69,7 +71,7 @@
     {/each}
   </ul>
   <div class="button-row end">
-    <button class="btn" type="button" onclick={startNew}>New run with other options…</button>
+    <button class="btn" type="button" onclick={startNew}>{t("New run with other options…")}</button>
   </div>
 </Dialog>
 

@@ -1,6 +1,8 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { toJson } from "@bufbuild/protobuf";
+  import { msg, t, tc } from "../../i18n";
+  import { joinSentences } from "../../model/format";
   import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
   import { noteCharactersMax, withNote } from "../../source/runs/runNote";
   import { encodeShareLink } from "../../source/runs/shareLink";
@@ -14,13 +16,15 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import { download } from "../widgets/download";
 
   const { Stage }: { Stage: StageComponent } = $props();
 
   const hasLink = $derived(session.capabilities.has(Capability.EXPORT_RUN));
-  const parts = $derived([...(hasLink ? (["Link"] as const) : []), "Picture", ...(session.seq > 0 && session.knownEvents ? (["Animation", "Data"] as const) : [])] as const);
-  let part = $state<(typeof parts)[number]>("Link");
+  const parts = $derived([...(hasLink ? (["link"] as const) : []), "picture", ...(session.seq > 0 && session.knownEvents ? (["animation", "data"] as const) : [])] as const);
+  let part = $state<(typeof parts)[number]>("link");
+  const partNames = $derived({ link: tc("address", "Link"), picture: t("Picture"), animation: t("Animation"), data: t("Data") });
   let run = $state.raw<Run | null>(null);
   let note = $state("");
   let link = $state("");
@@ -39,7 +43,7 @@
     if (!hasLink) return;
     const exported = await session.exportRun();
     if (!exported) {
-      error = "The run cannot be shared, because the simulation is not running.";
+      error = t("The run cannot be shared, because the simulation is not running.");
       return;
     }
     await share(exported);
@@ -52,15 +56,15 @@
     const encoded = await encodeShareLink(shared).catch(() => "");
     if (run !== shared) return;
     if (encoded) link = address.with(encoded);
-    else error = "This run is too large for a link. Export it as a file instead.";
+    else error = t("This run is too large for a link. Export it as a file instead.");
   }
 
   async function copy(): Promise<void> {
     try {
       await navigator.clipboard.writeText(link);
-      confirmation = "The link was copied.";
+      confirmation = t("The link was copied.");
     } catch {
-      confirmation = "The browser did not allow copying. Select the link and copy it manually.";
+      confirmation = t("The browser did not allow copying. Select the link and copy it manually.");
     }
   }
 
@@ -76,59 +80,58 @@
     // The same file can be chosen again once it is repaired.
     input.value = error = "";
     const refusal = await openFiles([file], true);
-    if (refusal) error = `${refusal} Your current run continues.`;
+    if (refusal) error = joinSentences([refusal, t("Your current run continues.")]);
   }
 </script>
 
-<Dialog bind:open={dialogs.share} pauses title={hasLink ? "Share this run" : "Export"}>
+<Dialog bind:open={dialogs.share} pauses title={hasLink ? t("Share this run") : t("Export")}>
   <fieldset class="parts">
-    <legend class="visually-hidden">What to share</legend>
+    <legend class="visually-hidden">{t("What to share")}</legend>
     {#each parts as name (name)}
-      <label class="btn"><input class="visually-hidden" type="radio" name="share-part" checked={part === name} onchange={() => (part = name)} />{name}</label>
+      <label class="btn"><input class="visually-hidden" type="radio" name="share-part" checked={part === name} onchange={() => (part = name)} />{partNames[name]}</label>
     {/each}
   </fieldset>
-  {#if part === "Picture"}
+  {#if part === "picture"}
     <div class="part"><ExportPicture {Stage} /></div>
-  {:else if part === "Animation"}
+  {:else if part === "animation"}
     <div class="part"><ExportAnimation {Stage} /></div>
-  {:else if part === "Data"}
+  {:else if part === "data"}
     <div class="part"><ExportData /></div>
   {:else}
     <p>
-      The link contains the seed, the configuration and all your actions. Everyone who opens it sees exactly the same run up to
-      this event.
+      {t("The link contains the seed, the configuration and all your actions. Everyone who opens it sees exactly the same run up to this event.")}
     </p>
-    <label for="share-note">Note (optional)</label>
+    <label for="share-note">{t("Note (optional)")}</label>
     <input
       id="share-note"
       class="field"
       maxlength={noteCharactersMax}
-      placeholder="Look at S3"
+      placeholder={t("Look at S3")}
       disabled={!run}
       bind:value={note}
       oninput={() => run && void share(withNote(run, note))}
     />
-    <label for="share-link">Link</label>
+    <label for="share-link">{partNames.link}</label>
     <div class="row">
       <input id="share-link" class="field mono" readonly value={link} onfocus={(e) => e.currentTarget.select()} />
-      <button class="btn primary" type="button" disabled={link === ""} onclick={() => void copy()}>Copy link</button>
+      <button class="btn primary" type="button" disabled={link === ""} onclick={() => void copy()}>{t("Copy link")}</button>
     </div>
     {#if confirmation}<p role="status">{confirmation}</p>{/if}
     {#if error}<p class="bad" role="alert">{error}</p>{/if}
     <dl>
-      <dt>Hash of the run</dt>
+      <dt>{t("Hash of the run")}</dt>
       <dd class="mono" data-testid="run-hash">{hash || "…"}</dd>
-      <dt>Actions</dt>
+      <dt>{t("Actions")}</dt>
       <dd class="mono">{run?.actions.length ?? 0}</dd>
     </dl>
     <div class="row">
-      <button class="btn" type="button" disabled={!run} onclick={save}>Export run</button>
+      <button class="btn" type="button" disabled={!run} onclick={save}>{t("Export run")}</button>
       <label class="btn file">
-        Import run…
+        {t("Import run…")}
         <input type="file" onchange={(e) => void importRun(e.currentTarget)} />
       </label>
     </div>
-    <p class="muted">Runs with the same hash are identical. <span class="mono">raftplay sim run --actions FILE</span> prints the hash of an exported run.</p>
+    <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
   {/if}
 </Dialog>
 
@@ -228,5 +231,9 @@
     inset: 0;
     opacity: 0;
     cursor: pointer;
+  }
+
+  p :global(code) {
+    font: 0.925rem/1.4 var(--mono);
   }
 </style>

@@ -2,6 +2,7 @@
   import Moon from "@lucide/svelte/icons/moon";
   import Sun from "@lucide/svelte/icons/sun";
   import type { Snippet } from "svelte";
+  import { t } from "../../i18n";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -14,6 +15,7 @@
 
   const sizes: readonly TextSize[] = ["normal", "larger", "largest"];
   const sizeLabels: Record<TextSize, string> = { normal: "A", larger: "A+", largest: "A++" };
+  const sizeNames: Record<TextSize, string> = $derived({ normal: t("Text size: normal"), larger: t("Text size: larger"), largest: t("Text size: largest") });
   const seed = $derived(session.config?.seed);
 
   /** Whether there are any badges to show. */
@@ -25,30 +27,30 @@
 </script>
 
 <header>
-  <h1>raftplay</h1>
+  <h1 translate="no">raftplay</h1>
   {#if !session.activity.holds}<ModeSwitch />{/if}
   <div class="special">
     <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")} />
   </div>
   {#if seed !== undefined && session.activity.ownsRun}
-    <button class="btn" type="button" title="Open a run just before something interesting happens" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = !session.isHeld())}>Scenes</button>
-    <button class="chip seed" type="button" title="Start a new run with another seed or other options" disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.run = !session.isHeld())}>seed {seed}</button>
+    <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = !session.isHeld())}>{t("Scenes")}</button>
+    <button class="chip seed" type="button" title={t("Start a new run with another seed or other options")} disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.run = !session.isHeld())}>{t("seed {seed}", { seed })}</button>
   {/if}
   {#if session.capabilities.size > 0 && !session.activity.guided}
-    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{session.capabilities.has(Capability.EXPORT_RUN) ? "Share" : "Export"}</button>
+    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{session.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
   {/if}
   {@render children()}
-  <button class="btn icon" type="button" aria-label="Text size: {preferences.textSize}" title="Change the text size" onclick={nextSize}>{sizeLabels[preferences.textSize]}</button>
+  <button class="btn icon" type="button" aria-label={sizeNames[preferences.textSize]} title={t("Change the text size")} onclick={nextSize}>{sizeLabels[preferences.textSize]}</button>
   <button
     class="btn icon"
     type="button"
-    title={preferences.theme === "dark" ? "Light theme" : "Dark theme"}
-    aria-label={preferences.theme === "dark" ? "Light theme" : "Dark theme"}
+    title={preferences.theme === "dark" ? t("Light theme") : t("Dark theme")}
+    aria-label={preferences.theme === "dark" ? t("Light theme") : t("Dark theme")}
     onclick={() => preferences.setTheme(preferences.theme === "dark" ? "light" : "dark")}
   >
     {#if preferences.theme === "dark"}<Sun aria-hidden="true" />{:else}<Moon aria-hidden="true" />{/if}
   </button>
-  <button class="btn icon" type="button" aria-label="Keyboard shortcuts and help" title="Keyboard shortcuts and help (?)" onclick={() => (dialogs.keys = true)}>?</button>
+  <button class="btn icon" type="button" aria-label={t("Keyboard shortcuts and help")} title={t("Keyboard shortcuts and help (?)")} onclick={() => (dialogs.keys = true)}>?</button>
 </header>
 
 <style>

@@ -1,5 +1,7 @@
 /** What keys, menus, dropped files and pasted text do, wherever they come from. */
+import { t } from "../../i18n";
 import { crashStore, restartStore } from "../../model/actions/builders";
+import { joinSentences } from "../../model/format";
 import type { Selection } from "../../model/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Dropped } from "../../source/files/chosenFiles";
@@ -48,7 +50,7 @@ function open(given: string | readonly Dropped[]): void {
   const { signal } = session;
   import("../navigation/openFiles").then(
     ({ openGiven }) => openGiven(given, signal),
-    () => (session.notice = { tone: "bad", sentence: `A part of the page could not be loaded. ${loadAdvice}` }),
+    () => (session.notice = { tone: "bad", sentence: joinSentences([t("A part of the page could not be loaded."), loadAdvice]) }),
   );
 }
 

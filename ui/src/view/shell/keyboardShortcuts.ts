@@ -1,3 +1,5 @@
+import { t, tc } from "../../i18n";
+
 /** The page's keyboard shortcuts, and when they do not apply. */
 type KeyAction =
   | { readonly kind: "play" }
@@ -15,24 +17,24 @@ type KeyAction =
   | { readonly kind: "partition" }
   | { readonly kind: "help" };
 
-export const shortcutHelp: readonly { readonly keys: readonly string[]; readonly does: string }[] = [
-  { keys: ["Space"], does: "Play or pause" },
-  { keys: ["→"], does: "Next event" },
-  { keys: ["←"], does: "Previous event" },
-  { keys: ["Shift", "→"], does: "Run to the next election, crash, response or violation" },
-  { keys: ["T"], does: "Run to the next tick of the selected store, or of any store" },
-  { keys: ["M"], does: "Run until a message is delivered or lost" },
-  { keys: ["1", "…", "9"], does: "Select a store" },
-  { keys: ["R"], does: "Show the next region" },
-  { keys: ["L"], does: "Show or hide the logs of all stores" },
-  { keys: ["I"], does: "Look inside the selected store, or close it" },
-  { keys: ["C"], does: "Type a command" },
-  { keys: ["K"], does: "Crash or restart the selected store" },
-  { keys: ["P"], does: "Create a partition: draw a line between the stores, or select them" },
-  { keys: ["Shift", "drag"], does: "Draw a partition" },
-  { keys: ["+", "−"], does: "In a chart: zoom in or out" },
-  { keys: ["Esc"], does: "Clear the selection, or close a menu, a dialog or an open store" },
-  { keys: ["?"], does: "Show this help" },
+export const shortcutHelp = (): readonly { readonly keys: readonly string[]; readonly does: string }[] => [
+  { keys: [tc("key", "Space")], does: t("Play or pause") },
+  { keys: ["→"], does: t("Next event") },
+  { keys: ["←"], does: t("Previous event") },
+  { keys: ["Shift", "→"], does: t("Run to the next election, crash, response or violation") },
+  { keys: ["T"], does: t("Run to the next tick of the selected store, or of any store") },
+  { keys: ["M"], does: t("Run until a message is delivered or lost") },
+  { keys: ["1", "…", "9"], does: t("Select a store") },
+  { keys: ["R"], does: t("Show the next region") },
+  { keys: ["L"], does: t("Show or hide the logs of all stores") },
+  { keys: ["I"], does: t("Look inside the selected store, or close it") },
+  { keys: ["C"], does: t("Type a command") },
+  { keys: ["K"], does: t("Crash or restart the selected store") },
+  { keys: ["P"], does: t("Create a partition: draw a line between the stores, or select them") },
+  { keys: ["Shift", tc("with the mouse", "drag")], does: t("Draw a partition") },
+  { keys: ["+", "−"], does: t("In a chart: zoom in or out") },
+  { keys: ["Esc"], does: t("Clear the selection, or close a menu, a dialog or an open store") },
+  { keys: ["?"], does: t("Show this help") },
 ];
 
 const textFieldSelector = "input:not([type=range]):not([type=checkbox]), textarea, select, [contenteditable]";

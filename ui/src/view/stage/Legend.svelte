@@ -1,5 +1,6 @@
 <!-- The symbols that the stage shows, each with its meaning; on request, all symbols and terms. -->
 <script lang="ts">
+  import { say } from "../../i18n";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import type { DisplayRole } from "../../model/members";
   import { session } from "../session/session.svelte";
@@ -93,7 +94,7 @@
           {/if}
           {term}
         </dt>
-        <dd class="muted">{glossary[term]}</dd>
+        <dd class="muted">{say(glossary[term])}</dd>
       {/each}
     </dl>
   </section>

@@ -1,6 +1,7 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
   import { untrack, type Snippet } from "svelte";
+  import { t } from "../../i18n";
   import { session } from "../session/session.svelte";
 
   interface Props {
@@ -36,7 +37,7 @@
     <div class="box">
       <header>
         <h1 {id}>{title}</h1>
-        <button class="btn icon" type="button" aria-label="Close" onclick={() => (open = false)}><X aria-hidden="true" /></button>
+        <button class="btn icon" type="button" aria-label={t("Close")} onclick={() => (open = false)}><X aria-hidden="true" /></button>
       </header>
       {@render children()}
     </div>

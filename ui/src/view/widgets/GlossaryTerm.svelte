@@ -1,8 +1,10 @@
 <!-- A term with its explanation, shown on hover, focus and press. -->
 <script lang="ts">
   import { tick } from "svelte";
+  import { say } from "../../i18n";
   import { definitions } from "./definitions.svelte";
   import type { GlossaryKey } from "./glossary";
+  import { termName } from "./termName";
 
   interface Props {
     /** The term in the glossary, unless there is a note. */
@@ -13,14 +15,14 @@
     note?: string;
   }
 
-  const { of, label = of, note: ownNote }: Props = $props();
+  const { of, label, note: ownNote }: Props = $props();
   const id = $props.id();
   let button: HTMLButtonElement;
   let note: HTMLSpanElement;
   let left = $state(0);
   let top = $state(0);
   let wanted = false;
-  const explanation = $derived(ownNote ?? (of && definitions.all?.[of]));
+  const explanation = $derived(ownNote ?? (of && definitions.all && say(definitions.all[of])));
 
   async function show(): Promise<void> {
     wanted = true;
@@ -59,7 +61,7 @@
   onfocus={show}
   onblur={hide}
   onclick={show}
-  {onkeydown}>{label}</button
+  {onkeydown}>{label ?? (of && termName(of))}</button
 ><span bind:this={note} {id} class="note" popover="manual" role="tooltip" style:left="{left}px" style:top="{top}px"
   >{explanation}</span
 >

@@ -1,6 +1,8 @@
 <!-- Loads a component after the first paint, when the browser is idle or when it is first needed. Once shown, it stays. -->
 <script lang="ts" generics="Part">
   import type { Component, Snippet } from "svelte";
+  import { t } from "../../i18n";
+  import { joinSentences } from "../../model/format";
   import { loadAdvice } from "../../source/staticSite";
   import { session } from "../session/session.svelte";
   import { whenIdle } from "./whenIdle";
@@ -24,7 +26,7 @@
       .then(
         (module) => (component = module.default),
         () => {
-          const sentence = `A part of the page could not be loaded. ${loadAdvice}`;
+          const sentence = joinSentences([t("A part of the page could not be loaded."), loadAdvice]);
           session.notice = { tone: "bad", sentence };
         },
       )

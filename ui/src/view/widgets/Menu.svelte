@@ -3,6 +3,7 @@
   and a press outside close it. A submenu takes the menu's place.
 -->
 <script module lang="ts">
+  import { t } from "../../i18n";
   import type { Selection } from "../../model/selection";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import type { MenuAction } from "../../model/actions/membershipActions";
@@ -13,7 +14,7 @@
   }
 
   export function whyItem(about: Selection): MenuItem {
-    return { name: "Why?", detail: "what has led to this", refusal: "", action: null, run: () => sharedSelection.askWhy(about) };
+    return { name: t("Why?"), detail: t("what has led to this"), refusal: "", action: null, run: () => sharedSelection.askWhy(about) };
   }
 </script>
 
@@ -31,7 +32,7 @@
 
   const { title, items, anchor, onclose }: Props = $props();
   const id = $props.id();
-  const back: MenuItem = { name: "Back", detail: "to all actions", refusal: "", action: null };
+  const back: MenuItem = $derived({ name: t("Back"), detail: t("to all actions"), refusal: "", action: null });
 
   let menu: HTMLDivElement;
   let width = $state(0);
@@ -59,6 +60,11 @@
     openItem = name;
     await tick();
     focusItem(left);
+  }
+
+  /** An item keeps the focus while others come and go. A translation may give two items the same name. */
+  function keyOf(item: MenuItem): string {
+    return `${item.name} ${shown.filter((i) => i.name === item.name).indexOf(item)}`;
   }
 
   function choose(item: MenuItem): void {
@@ -124,14 +130,14 @@
   popover="manual"
   role="menu"
   tabindex="-1"
-  aria-label={openItem ? `${title}: ${openItem}` : title}
+  aria-label={openItem ? t("{menu}: {submenu}", { menu: title, submenu: openItem }) : title}
   style:left="{left}px"
   style:top="{top}px"
   {onkeydown}
   oncontextmenu={(event) => event.preventDefault()}
 >
   <div class="title" aria-hidden="true">{title}{openItem && ` · ${openItem}`}</div>
-  {#each shown as item, at (item.name)}
+  {#each shown as item, at (keyOf(item))}
     <button
       type="button"
       role="menuitem"
@@ -145,10 +151,10 @@
       onclick={() => choose(item)}
     >
       <span>{item.name}{#if item.submenu}<i aria-hidden="true">›</i>{/if}</span>
-      <small id="{id}-{at}">{item.refusal ? `Not now: ${item.refusal}` : item.detail}</small>
+      <small id="{id}-{at}">{item.refusal ? t("Not now: {refusal}", { refusal: item.refusal }) : item.detail}</small>
     </button>
   {:else}
-    <div class="title">No actions are available here.</div>
+    <div class="title">{t("No actions are available here.")}</div>
   {/each}
 </div>
 

@@ -1,31 +1,36 @@
-<!-- A list of properties: names on the left, values on the right. Names that are in the glossary are explained. -->
+<!-- A list of properties: names on the left, values on the right. Terms of the glossary are explained. -->
+<script module lang="ts">
+  import type { GlossaryKey } from "./glossary";
+  import { termName } from "./termName";
+
+  /** The terms explain the name and the value. */
+  export type Row = readonly [name: string, value: string | number, term?: GlossaryKey, valueTerm?: GlossaryKey];
+
+  export function termRow(term: GlossaryKey, value: string | number): Row {
+    return [termName(term), value, term];
+  }
+</script>
+
 <script lang="ts">
   import type { Snippet } from "svelte";
   import GlossaryTerm from "./GlossaryTerm.svelte";
-  import { definitions } from "./definitions.svelte";
-  import type { GlossaryKey } from "./glossary";
 
   interface Props {
     title: string;
     /** Follows the title. */
     more?: Snippet;
-    /** term: explains the name, if it is not the name itself. */
-    rows: readonly (readonly [name: string, value: string | number, term?: GlossaryKey])[];
+    rows: readonly Row[];
   }
 
   const { title, more, rows }: Props = $props();
-
-  function isTerm(text: string | number): text is GlossaryKey {
-    return definitions.all !== null && Object.hasOwn(definitions.all, text);
-  }
 </script>
 
 <section aria-label={title}>
   <h2>{title}{@render more?.()}</h2>
   <dl class="property-list">
-    {#each rows as [name, value, term = name], at (at)}
-      <dt>{#if isTerm(term)}<GlossaryTerm of={term} label={name} />{:else}{name}{/if}</dt>
-      <dd>{#if isTerm(value)}<GlossaryTerm of={value} />{:else}{value}{/if}</dd>
+    {#each rows as [name, value, term, valueTerm], at (at)}
+      <dt>{#if term}<GlossaryTerm of={term} label={name} />{:else}{name}{/if}</dt>
+      <dd>{#if valueTerm}<GlossaryTerm of={valueTerm} label={String(value)} />{:else}{value}{/if}</dd>
     {/each}
   </dl>
 </section>
