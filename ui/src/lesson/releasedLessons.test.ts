@@ -70,7 +70,7 @@ test("every-directive.md, which the next release will record, uses all of the sy
     scenes.flatMap((scene) => scene?.settings.map(({ text }) => firstWord(text))),
   );
   expectAll(
-    Object.values(bugDescriptions).map(({ name }) => `bug ${name}`.toLowerCase()),
+    Object.values(bugDescriptions).map(({ englishName }) => `bug ${englishName}`.toLowerCase()),
     source.toLowerCase().split("\n"),
   );
   expectAll(commands, [...script.map(({ text }) => firstWord(text)), ...interactive]);

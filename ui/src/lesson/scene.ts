@@ -66,7 +66,7 @@ function isOn(text: string): boolean {
 }
 
 function bugNamed(name: string): Bug {
-  const found = Object.entries(bugDescriptions).find(([, d]) => d.name.toLowerCase() === name.toLowerCase());
+  const found = Object.entries(bugDescriptions).find(([, d]) => d.englishName.toLowerCase() === name.toLowerCase());
   if (!found) throw new Error(`there is no planted bug "${name}"; "New run" lists them`);
   return Number(found[0]) as Bug;
 }

@@ -1,5 +1,5 @@
 /** Formats bytes, times, counts and lists. */
-import { formatNumber, joinParts, locale, tc } from "../i18n";
+import { formatNumber, joinParts, locale, t, tc } from "../i18n";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const bytesPerCharacterMax = 4;
@@ -158,7 +158,22 @@ export function toSentence(words: string): string {
   const text = words.trim();
   if (text === "") return "";
   const sentence = capitalize(text);
-  return /[.!?。！？]$/.test(text) ? sentence : tc("full stop", "{sentence}.", { sentence });
+  return /[.!?。！？]$/.test(text) ? sentence : withFullStop(sentence);
+}
+
+/** Unlike toSentence, it leaves the first letter alone, which may be that of a name. */
+export function withFullStop(sentence: string): string {
+  return tc("full stop", "{sentence}.", { sentence });
+}
+
+/** "S1 stops: the disk is full"; without a detail, only the statement. */
+export function withDetail(statement: string, detail: string): string {
+  return detail ? t("{statement}: {detail}", { statement, detail }) : statement;
+}
+
+/** "ok (24 ms)"; without a remark, only the statement. */
+export function withRemark(statement: string, remark: string): string {
+  return remark ? t("{statement} ({remark})", { statement, remark }) : statement;
 }
 
 export function capitalize(text: string): string {

@@ -1,4 +1,5 @@
 /** The outcome of an operation, as its client knows it. */
+import { t, tc } from "../i18n";
 import { Outcome } from "../pb/errorpb/v1/errorpb_pb";
 import type { Operation } from "./state";
 
@@ -15,8 +16,16 @@ export function operationOutcome(operation: Operation): OperationOutcome {
 }
 
 export const outcomeLabels: Readonly<Record<OperationOutcome, string>> = {
-  open: "pending",
-  ok: "completed",
-  refused: "failed, not applied",
-  unknown: "unknown: applied or not, the client cannot tell",
+  get open() {
+    return tc("outcome", "pending");
+  },
+  get ok() {
+    return tc("outcome", "completed");
+  },
+  get refused() {
+    return t("failed, not applied");
+  },
+  get unknown() {
+    return t("unknown: applied or not, the client cannot tell");
+  },
 };

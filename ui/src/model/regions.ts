@@ -1,7 +1,8 @@
 /** The regions of a cluster in key order, each as its leader knows it, or else the peer with the newest epoch. */
+import { t, tc } from "../i18n";
 import { PeerRole, type Region as PbRegion } from "../pb/metapb/v1/metapb_pb";
 import { Role } from "../pb/sessionpb/v1/event_pb";
-import { formatBytes, compareBytes } from "./format";
+import { compareBytes, formatBytes } from "./format";
 import type { Cluster, Entry, Message, Peer, Region, SnapshotTransfer, Store } from "./state";
 
 export interface RegionView {
@@ -70,8 +71,8 @@ export function findRegionByKey(regions: readonly RegionView[], key: Uint8Array)
 export function describeKeyRange(region: Pick<Region, "start" | "end">): string {
   const start = formatBytes(region.start, 24);
   const end = formatBytes(region.end, 24);
-  if (region.start.length === 0) return region.end.length === 0 ? "all keys" : `up to ${end}`;
-  return region.end.length === 0 ? `from ${start} on` : `${start} to ${end}`;
+  if (region.start.length === 0) return region.end.length === 0 ? t("all keys") : tc("range of keys", "up to {end}", { end });
+  return region.end.length === 0 ? tc("range of keys", "from {start} on", { start }) : tc("range of keys", "{start} to {end}", { start, end });
 }
 
 /** The messages of a region and those of no region. Returns the same list if that is all of them. */

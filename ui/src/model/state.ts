@@ -151,7 +151,7 @@ export interface Entry {
   readonly index: number;
   readonly term: number;
   readonly type: EntryType;
-  /** For example "put city Kyoto" or "new term". */
+  /** For example "put city Kyoto" or "new term". Unless it is a command, it follows the language. */
   readonly description: string;
   /** What it writes; absent if its command is not known, or puts nothing. */
   readonly puts?: readonly Put[];

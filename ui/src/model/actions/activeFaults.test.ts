@@ -118,7 +118,7 @@ describe("faults of a store", () => {
     script.add(2, { case: "clockSet", value: { clock: { ratePpm: 2_000_000 }, jumpMicros: 5_000_000n, localMicros: 5_002_000n } });
     script.add(2, { case: "clockSet", value: { clock: { tickJitterMicros: 30_000n }, localMicros: 5_004_000n } });
     expect(transcript(script)).toEqual([
-      "S2's clock jumps 5 s ahead and runs at 2×; it is 5 s ahead",
+      "S2's clock jumps 5 s ahead; its clock runs at 2×; it is 5 s ahead",
       "S2's clock ticks late by up to 30 ms; it is 5 s ahead",
     ]);
     const { clock } = clusterAfter(new EventScript()).stores[0];

@@ -4,7 +4,7 @@ import { fromCore, t, tc, tn } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { skewMicros } from "../clock";
-import { describeClock, describeScheduledCrash, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../describe/faults";
+import { describeScheduledCrash, describeStoreClock, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../describe/faults";
 import { formatPercent, storeName } from "../describe/names";
 import { capitalize, formatList } from "../format";
 import { changedLinks, findPartition, type LinkState } from "../linkState";
@@ -133,15 +133,15 @@ function storeFaults(cluster: Cluster, store: Store, nowMicros: number): Fault[]
   if (!store.up) faults.push(fault("down", store.stoppedReason ? t("{store} has stopped: {reason}", { store: who, reason: fromCore(store.stoppedReason) }) : t("{store} is down", { store: who }), t("Restart"), restartStore(store.id)));
   if (store.paused) faults.push(fault("paused", t("{store} is paused", { store: who }), tc("a store", "Resume"), resumeStore(store.id)));
   if (store.diskFault !== DiskFault.UNSPECIFIED) {
-    faults.push(fault("disk", describeDiskFault(`${who}'s`, store.diskFault), t("Repair"), failDisk(store.id, DiskFault.UNSPECIFIED)));
+    faults.push(fault("disk", describeDiskFault(who, store.diskFault), t("Repair"), failDisk(store.id, DiskFault.UNSPECIFIED)));
   }
   if (store.crashMoment !== CrashMoment.UNSPECIFIED) {
     faults.push(fault("armed", describeScheduledCrash(who, store.crashDurability), t("Cancel"), heal([store.id])));
   }
   const own = cluster.config?.disks.find((d) => Number(d.storeId) === store.id)?.disk;
   if (own) faults.push(fault("own disk", t("{store}'s disk has its own settings: {settings}", { store: who, settings: describeDisk(own) }), t("Repair"), setDisk(undefined, store.id)));
-  const clock = describeClock(store.clock, nowMicros);
+  const clock = describeStoreClock(who, store.clock, nowMicros);
   // Sets the rate and corrects the clock by the amount that it is ahead.
-  if (clock) faults.push(fault("clock", t("{store}'s clock {clock}", { store: who, clock }), tc("a clock", "Correct"), setClock(store.id, {}, -skewMicros(store.clock, nowMicros))));
+  if (clock) faults.push(fault("clock", clock, tc("a clock", "Correct"), setClock(store.id, {}, -skewMicros(store.clock, nowMicros))));
   return faults;
 }

@@ -132,7 +132,7 @@ function parseDisk(words: readonly string[], limits: CommandLimits): FaultComman
   const who = storeName(id);
   const cluster = limits.cluster ?? noCluster;
   const own = cluster.config?.disks.some((d) => Number(d.storeId) === id) ?? false;
-  const arm = (fault: DiskFault) => newFaultCommand(failDisk(id, fault), describeDiskFault(`${who}'s`, fault));
+  const arm = (fault: DiskFault) => newFaultCommand(failDisk(id, fault), describeDiskFault(who, fault));
   const kind = state.toLowerCase();
   if (time !== undefined && kind !== "slow") throw new CommandSyntaxError(`disk ${who} ${kind} takes no duration; use it with slow: disk ${who} slow 200ms`);
   switch (kind) {

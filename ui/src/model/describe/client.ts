@@ -1,4 +1,5 @@
 /** What the client on the stage shows: the user's newest command, and all other clients as one figure. */
+import { t, tc, tn } from "../../i18n";
 import { ReadMode } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { storeName } from "./names";
 import { formatCommand } from "./operations";
@@ -56,20 +57,19 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   // Of the other clients' answers, only a stale one is worth reading, and only while the user has nothing newer.
   const operation = (newest && isRecent(newest) ? undefined : others.findLast(missedBy)) ?? newest ?? null;
 
-  const many = clients === 1 ? "1 client" : `${clients} clients`;
   const isMine = operation === newest;
   const busyStores = [...new Set(others.map((o) => o.toStore))].filter((id) => id > 0).sort();
-  const title = clients > 0 ? (isMine ? `You and ${many}` : many) : isMine || others.length === 0 ? "You" : "Clients";
+  const title = clientTitle(clients, isMine, others.length > 0);
   const idle = { title, operation, command: "", note: "", written: "", read: "", storeId: 0, redirectedTo: 0, busyStores };
   if (!operation) {
     const waiting = others.filter((o) => !o.response && nowMicros - o.startedMicros > recentMicros / 3).length;
     if (waiting > 0)
-      return { ...idle, tone: "waiting", answer: waiting === 1 ? "1 command has no answer yet" : `${waiting} commands have no answer yet` };
+      return { ...idle, tone: "waiting", answer: tn(waiting, "{count} command has no answer yet", "{count} commands have no answer yet") };
     const ended = others.filter((o) => o.response);
     const failed = ended.filter((o) => o.response?.header?.error).length;
-    if (failed > 0) return { ...idle, tone: "bad", answer: failed < ended.length ? "some commands fail" : "all commands fail" };
-    if (ended.length > 0) return { ...idle, tone: "good", answer: "commands succeed" };
-    return { ...idle, tone: "idle", answer: others.length > 0 || clients > 0 ? "sending commands" : "no command yet" };
+    if (failed > 0) return { ...idle, tone: "bad", answer: failed < ended.length ? t("some commands fail") : t("all commands fail") };
+    if (ended.length > 0) return { ...idle, tone: "good", answer: t("commands succeed") };
+    return { ...idle, tone: "idle", answer: others.length > 0 || clients > 0 ? t("sending commands") : t("no command yet") };
   }
 
   // A live cluster answers before its picture, which is slowed down, has got there. Only its events say which store has the command.
@@ -81,10 +81,8 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
   const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
   if (!response) {
-    const waited = formatDuration(Math.max(0, nowMicros - operation.startedMicros));
-    const sent = toStore === 0 ? (own ? `sent ${waited} ago` : "waiting for a leader") : `waiting for ${storeName(toStore)}, ${waited}`;
-    const retried = triedStore && toStore > 0 ? `retrying at ${storeName(toStore)} after ${storeName(triedStore)}` : "";
-    return { ...asked, tone: "waiting", answer: "no answer yet", note: retried || sent, storeId: toStore };
+    const note = describeWait(toStore, triedStore, formatDuration(Math.max(0, nowMicros - operation.startedMicros)), own !== undefined);
+    return { ...asked, tone: "waiting", answer: t("no answer yet"), note, storeId: toStore };
   }
 
   const { tone, text, leader } = describeResponse(response, cluster.peerStores);
@@ -101,13 +99,31 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   const storeId = isUp && isRecent(operation) ? from : 0;
   const missed = missedBy(operation);
   if (missed) {
-    const note = missed.value ? `Stale: ${formatBytes(missed.value, 20)} was already confirmed` : "Stale: a delete was already confirmed";
+    const note = missed.value
+      ? t("Stale: {value} was already confirmed", { value: formatBytes(missed.value, 20) })
+      : t("Stale: a delete was already confirmed");
     return { ...answered, tone: "stale", note, storeId };
   }
-  if (own && isMine && !seen && tone === "good" && isRecent(operation)) return { ...answered, tone, note: "not in the picture yet" };
+  if (own && isMine && !seen && tone === "good" && isRecent(operation)) return { ...answered, tone, note: t("not in the picture yet") };
   const { startedMicros, endedMicros } = seen ?? operation;
-  const by = `from ${storeName(from)}`;
-  const timed = endedMicros > startedMicros ? `${by}, after ${formatDuration(endedMicros - startedMicros)}` : by;
-  const note = from === 0 ? "" : response.header?.readMode === ReadMode.STALE ? `${by}, may be out of date` : timed;
+  const note = from === 0 ? "" : describeSource(storeName(from), endedMicros - startedMicros, response.header?.readMode);
   return { ...answered, tone, note, storeId };
+}
+
+function clientTitle(clients: number, isMine: boolean, areOthersBusy: boolean): string {
+  if (clients === 0) return isMine || !areOthersBusy ? t("You") : t("Clients");
+  return isMine ? tn(clients, "You and {count} client", "You and {count} clients") : tn(clients, "{count} client", "{count} clients");
+}
+
+function describeWait(toStore: number, triedStore: number | undefined, duration: string, isLive: boolean): string {
+  if (toStore === 0) return isLive ? t("sent {duration} ago", { duration }) : t("waiting for a leader");
+  const store = storeName(toStore);
+  if (triedStore) return t("retrying at {store} after {triedStore}", { store, triedStore: storeName(triedStore) });
+  return t("waiting for {store}, {duration}", { store, duration });
+}
+
+function describeSource(store: string, tookMicros: number, mode: ReadMode | undefined): string {
+  if (mode === ReadMode.STALE) return t("from {store}, may be out of date", { store });
+  if (tookMicros <= 0) return tc("an answer", "from {store}", { store });
+  return t("from {store}, after {duration}", { store, duration: formatDuration(tookMicros) });
 }

@@ -1,7 +1,8 @@
 /** Explains why an entry is not committed yet, from the cluster's state alone. The claims checker verifies every sentence. */
-import { describeFilter, linkLabel, storeName } from ".";
-import { CrashMoment, DiskFault, MessageType, type Filter } from "../../pb/sessionpb/v1/fault_pb";
-import { formatDuration, formatList } from "../format";
+import { t, tc, tn } from "../../i18n";
+import { describeFilter, linkLabel, listStores, storeName } from ".";
+import { CrashMoment, DiskFault, MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { formatDuration, joinSentences } from "../format";
 import { linkState } from "../linkState";
 import { hasQuorum, learners, majorities, votersAll, type Majority } from "../members";
 import { findBlockingFilter, messageFate } from "../messageFate";
@@ -37,15 +38,16 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
   if (!store || !peer || !entry) return null;
   const leader = findLeader(cluster, regionId);
   if (index <= peer.commit) {
-    return { title: `Why is entry ${index} committed?`, sentences: [describeCommitted(cluster, leader ?? peer, entry)], messageIds: [], section: "§5.3" };
+    return { title: t("Why is entry {index} committed?", { index }), sentences: [describeCommitted(cluster, leader ?? peer, entry)], messageIds: [], section: "§5.3" };
   }
   const committedBy = findCommittedPeer(cluster, regionId, index, leader);
   if (committedBy) return explainUnawareStore(cluster, nowMicros, store, peer, entry, committedBy, leader);
 
-  const title = `Why is entry ${index} not committed?`;
-  if (!leader) return { title, sentences: ["There is no leader, and only a leader can commit an entry.", ...describeMissingVoters(cluster, peer)], messageIds: [], section: "§5.2" };
+  const title = t("Why is entry {index} not committed?", { index });
+  if (!leader) return { title, sentences: [t("There is no leader, and only a leader can commit an entry."), ...describeMissingVoters(cluster, peer)], messageIds: [], section: "§5.2" };
   if (findEntry(leader, index)?.term !== entry.term) {
-    const sentences = [`${storeName(leader.storeId)} leads term ${leader.term} and does not have it. ${storeName(storeId)} will drop it when it receives ${storeName(leader.storeId)}'s log.`];
+    const values = { leader: storeName(leader.storeId), term: leader.term, store: storeName(storeId) };
+    const sentences = [t("{leader} leads term {term} and does not have it. {store} will drop it when it receives {leader}'s log.", values)];
     return { title, sentences, messageIds: [], section: "§5.3" };
   }
   return { title, ...explainReplication(cluster, nowMicros, leader, entry) };
@@ -62,31 +64,33 @@ function findCommittedPeer(cluster: Cluster, regionId: number, index: number, le
 function describeCommitted(cluster: Cluster, { region }: Peer, entry: Entry): string {
   const durable = storesWithDurableEntry(cluster, region.id, entry);
   const halves = majorities(region, durable);
-  if (!hasQuorum(halves)) return "A majority of the voters had it on disk when it was committed.";
+  if (!hasQuorum(halves)) return t("A majority of the voters had it on disk when it was committed.");
   const holders = durable.filter((id) => halves.some((h) => h.stores.includes(id)));
-  const have = `${listStores(holders)} ${holders.length === 1 ? "has" : "have"} it on disk`;
-  if (halves.length > 1) return `${have}, which is a majority of both the old and the new voters.`;
-  const [{ stores }] = halves;
-  return stores.length === 1 ? `${have}, the only voter.` : `${have}, which is a majority of the ${stores.length} voters.`;
+  const values = { stores: listStores(holders), voters: halves[0].stores.length };
+  if (halves.length > 1) {
+    return tn(holders.length, "{stores} has it on disk, which is a majority of both the old and the new voters.", "{stores} have it on disk, which is a majority of both the old and the new voters.", values);
+  }
+  if (values.voters === 1) return t("{store} has it on disk, the only voter.", { store: values.stores });
+  return tn(holders.length, "{stores} has it on disk, which is a majority of the {voters} voters.", "{stores} have it on disk, which is a majority of the {voters} voters.", values);
 }
 
 /** The entry is committed, but the store does not know that. */
 function explainUnawareStore(cluster: Cluster, nowMicros: number, store: Store, peer: Peer, entry: Entry, committedBy: Peer, leader: Peer | undefined): CommitBlockers {
-  const name = storeName(store.id);
+  const values = { store: storeName(store.id), index: entry.index };
   const result = { messageIds: [] as readonly number[], section: "§5.3" };
   const committed = findEntry(committedBy, entry.index);
-  const notCommitted = `Why is entry ${entry.index} not committed on ${name}?`;
+  const notCommitted = t("Why is entry {index} not committed on {store}?", values);
   if (!committed) {
-    return { ...result, title: notCommitted, sentences: [`An entry ${entry.index} is committed, but ${name} does not know yet whether its own is the same.`] };
+    return { ...result, title: notCommitted, sentences: [t("An entry {index} is committed, but {store} does not know yet whether its own is the same.", values)] };
   }
   if (committed.term !== entry.term) {
-    return { ...result, title: notCommitted, sentences: [`Another entry ${entry.index} is committed, of term ${committed.term}. ${name} will drop this one.`] };
+    return { ...result, title: notCommitted, sentences: [t("Another entry {index} is committed, of term {term}. {store} will drop this one.", { ...values, term: committed.term })] };
   }
-  const title = `Why does ${name} not know that entry ${entry.index} is committed?`;
+  const title = t("Why does {store} not know that entry {index} is committed?", values);
   const with_ = (...sentences: string[]) => ({ ...result, title, sentences });
-  if (!store.up) return with_(`${name} is down, and stores do not have to save what is committed. A leader will tell it again.`);
-  if (store.paused) return with_(`${name} is paused.`);
-  if (!leader) return with_("There is no leader that could tell it.");
+  if (!store.up) return with_(t("{store} is down, and stores do not have to save what is committed. A leader will tell it again.", values));
+  if (store.paused) return with_(describeObstacle("paused", [store.id]));
+  if (!leader) return with_(t("There is no leader that could tell it."));
   const obstacle = findObstacle(cluster, leader.storeId, store.id, [MessageType.APPEND, MessageType.HEARTBEAT], leader.regionId);
   const messages = cluster.messages
     .filter((m) => m.to === store.id && m.regionId === leader.regionId && m.term >= peer.term && informs(m, peer, entry.index) && messageFate(cluster, m) === "arrives")
@@ -94,12 +98,14 @@ function explainUnawareStore(cluster: Cluster, nowMicros: number, store: Store, 
   const accepted = messages.find((m) => continuesLog(m, peer));
   const message = accepted ?? messages[0];
   if (message) {
-    const reaches = `A message that says so reaches ${name} in ${formatDelay(message.dueMicros, nowMicros)}`;
+    const arrival = { store: values.store, duration: formatDelay(message.dueMicros, nowMicros), index: message.index, term: message.logTerm };
     // The entry before may be on its way, or have arrived and wait for the disk.
-    const sentence = accepted ? `${reaches}.` : `${reaches}, and counts if ${name} has entry ${message.index} of term ${message.logTerm} by then.`;
+    const sentence = accepted
+      ? t("A message that says so reaches {store} in {duration}.", arrival)
+      : t("A message that says so reaches {store} in {duration}, and counts if {store} has entry {index} of term {term} by then.", arrival);
     return { ...with_(sentence), messageIds: [message.id] };
   }
-  return with_(obstacle ? describeObstacle(obstacle, [store.id]) : `${storeName(leader.storeId)} will tell it with one of its next messages.`);
+  return with_(obstacle ? describeObstacle(obstacle, [store.id]) : t("{leader} will tell it with one of its next messages.", { leader: storeName(leader.storeId) }));
 }
 
 /** Whether a store that accepts the message learns from it that the entry with this index is committed. */
@@ -119,13 +125,15 @@ function explainReplication(cluster: Cluster, nowMicros: number, leader: Peer, e
   const name = storeName(leader.storeId);
   const sentences: string[] = [];
   let goal: Entry | undefined = entry;
-  let it = "it";
+  // Translators: The entry in question. It takes the place of "entry 7" in "No voter has {entry} on disk yet" and the like.
+  let it = tc("the entry, as an object", "it");
   if (entry.term < leader.term) {
     goal = leader.entries.find((e) => e.term === leader.term);
-    const rule = `It is from term ${entry.term}, and a leader counts copies only for entries of its own term.`;
-    if (!goal) return { sentences: [`${rule} ${name} has yet to write its first entry of term ${leader.term}.`], messageIds: [], section: "§5.4.2" };
-    it = `entry ${goal.index}`;
-    sentences.push(`${rule} ${name} will commit it together with ${it}, its first of term ${leader.term}.`);
+    const rule = t("It is from term {term}, and a leader counts copies only for entries of its own term.", { term: entry.term });
+    const values = { leader: name, term: leader.term };
+    if (!goal) return { sentences: [joinSentences([rule, t("{leader} has yet to write its first entry of term {term}.", values)])], messageIds: [], section: "§5.4.2" };
+    it = t("entry {index}", { index: goal.index });
+    sentences.push(joinSentences([rule, t("{leader} will commit it together with entry {index}, its first of term {term}.", { ...values, index: goal.index })]));
   }
   const { region } = leader;
   const steps = votersAll(region).map((id) => findNextStep(cluster, leader, id, goal));
@@ -134,12 +142,14 @@ function explainReplication(cluster: Cluster, nowMicros: number, leader: Peer, e
   const suffice = (some: readonly NextStep[]) => hasQuorum(majorities(region, storesIn(some)));
   const copies = describeCopies(cluster, leader, goal, it);
   const section = majorities(region, []).length > 1 ? "§6" : entry.term < leader.term ? "§5.4.2" : "§5.3";
-  if (cluster.stores.find((s) => s.id === leader.storeId)?.paused) return { sentences: [...sentences, `The leader, ${name}, is paused.`], messageIds: [], section };
+  if (cluster.stores.find((s) => s.id === leader.storeId)?.paused) return { sentences: [...sentences, t("The leader, {leader}, is paused.", { leader: name })], messageIds: [], section };
 
   if (!suffice(steps.filter((s) => s.kind !== "blocked"))) {
     const blocked = steps.filter((s) => s.kind === "blocked");
-    const obstacles = [...new Set(blocked.map((s) => s.obstacle!.key))].map((key) => blocked.filter((s) => s.obstacle!.key === key));
-    sentences.push(...obstacles.map((same) => describeObstacle(same[0].obstacle!, storesIn(same))), ...copies);
+    const obstacles = [...new Set(blocked.map((s) => s.obstacle!))];
+    const described = obstacles.map((obstacle) => describeObstacle(obstacle, storesIn(blocked.filter((s) => s.obstacle === obstacle))));
+    // One filter may be in the way of several stores.
+    sentences.push(...new Set(described), ...copies);
     return { sentences, messageIds: [], section };
   }
   sentences.push(...copies);
@@ -176,7 +186,7 @@ function findNextStep(cluster: Cluster, leader: Peer, storeId: number, goal: Ent
   const progress = leader.progress.find((p) => p.storeId === storeId);
   if ((own ? leader.syncedIndex : (progress?.match ?? 0)) >= goal.index) return step("counted");
   const write = findEntry(peer, goal.index)?.term === goal.term ? store?.writes.find((w) => w.logs.some((l) => l.regionId === leader.regionId && l.firstIndex > 0 && l.lastIndex >= goal.index)) : undefined;
-  const stops = store && failsBeforeSync(store, write) ? step("blocked", 0, { obstacle: { key: "about to stop, because of a scheduled fault" } }) : null;
+  const stops = store && failsBeforeSync(store, write) ? step("blocked", 0, { obstacle: "stopping" }) : null;
   if (own) return stops ?? (write ? step("writing", write.syncedDueMicros) : step("busy"));
 
   const messages = cluster.messages.filter((m) => m.regionId === leader.regionId && m.term === leader.term && (acknowledges(m, storeId, leader, goal) || carries(m, storeId, leader, goal)));
@@ -184,9 +194,12 @@ function findNextStep(cluster: Cluster, leader: Peer, storeId: number, goal: Ent
   const response = arriving.find((m) => m.from === storeId);
   if (response) return step("response", response.dueMicros, { message: response });
   if (stops) return stops;
-  if (!store?.up) return step("blocked", 0, { obstacle: { key: "down" } });
-  if (store.paused) return step("blocked", 0, { obstacle: { key: "paused" } });
-  if (lacksAcknowledged(leader, peer)) return step("blocked", 0, { obstacle: { key: `${storeName(storeId)} acknowledged entry ${progress!.match} but does not have it, so it rejects later ones.` } });
+  if (!store?.up) return step("blocked", 0, { obstacle: "down" });
+  if (store.paused) return step("blocked", 0, { obstacle: "paused" });
+  if (lacksAcknowledged(leader, peer)) {
+    const sentence = t("{store} acknowledged entry {index} but does not have it, so it rejects later ones.", { store: storeName(storeId), index: progress!.match });
+    return step("blocked", 0, { obstacle: { sentence } });
+  }
   const back = findObstacle(cluster, storeId, leader.storeId, [MessageType.APPEND_RESPONSE], leader.regionId);
   if (back) return step("blocked", 0, { obstacle: back });
   if (write) return step("writing", write.syncedDueMicros);
@@ -234,84 +247,100 @@ function rejects(m: Message, from: number, leader: Peer): boolean {
   return m.from === from && m.to === leader.storeId && m.type === MessageType.APPEND_RESPONSE && m.reject;
 }
 
-function describeProgress(kind: (typeof progressKinds)[number], steps: readonly NextStep[], leader: string, it: string, nowMicros: number): string {
-  const stores = listStores(steps.map((s) => s.storeId));
-  const one = steps.length === 1;
-  const delay = formatDelay(Math.min(...steps.map((s) => s.dueMicros)), nowMicros);
+function describeProgress(kind: (typeof progressKinds)[number], steps: readonly NextStep[], leader: string, entry: string, nowMicros: number): string {
+  const count = steps.length;
+  const duration = formatDelay(Math.min(...steps.map((s) => s.dueMicros)), nowMicros);
+  const values = { stores: listStores(steps.map((s) => s.storeId)), leader, entry, duration };
+  const one = { ...values, store: values.stores };
   switch (kind) {
     case "response":
-      return one ? `${stores}'s response reaches ${leader} in ${delay}.` : `The responses from ${stores} are on their way; the first arrives in ${delay}.`;
+      return count === 1 ? t("{store}'s response reaches {leader} in {duration}.", one) : t("The responses from {stores} are on their way; the first arrives in {duration}.", values);
     case "writing":
-      return one ? `${stores} is writing it to disk, which takes another ${delay}.` : `${stores} are writing it to disk; the first is done in ${delay}.`;
+      return count === 1 ? t("{store} is writing it to disk, which takes another {duration}.", one) : t("{stores} are writing it to disk; the first is done in {duration}.", values);
     case "sent":
-      return one ? `It reaches ${stores} in ${delay}.` : `It is on its way to ${stores}; the first copy arrives in ${delay}.`;
+      return count === 1 ? t("It reaches {store} in {duration}.", one) : t("It is on its way to {stores}; the first copy arrives in {duration}.", values);
     case "busy":
-      return `${stores} ${one ? "has" : "have"} yet to finish an earlier write to disk.`;
+      return tn(count, "{stores} has yet to finish an earlier write to disk.", "{stores} have yet to finish an earlier write to disk.", values);
     case "snapshot":
-      return `${stores} first ${one ? "needs" : "need"} a snapshot, which is being sent.`;
+      return tn(count, "{stores} first needs a snapshot, which is being sent.", "{stores} first need a snapshot, which is being sent.", values);
     case "empty":
-      return `${stores} ${one ? "has" : "have"} no data of the region yet, and cannot take entries before that arrives.`;
+      return tn(count, "{stores} has no data of the region yet, and cannot take entries before that arrives.", "{stores} have no data of the region yet, and cannot take entries before that arrives.", values);
     case "rejected":
-      return `${leader} learns in ${delay} where ${one ? `${stores}'s log differs` : `the logs of ${stores} differ`}, and then sends the right entries.`;
+      return tn(count, "{leader} learns in {duration} where {stores}'s log differs, and then sends the right entries.", "{leader} learns in {duration} where the logs of {stores} differ, and then sends the right entries.", values);
     default:
-      return `${leader} will send ${it} to ${stores} after the next heartbeat.`;
+      return t("{leader} will send {entry} to {stores} after the next heartbeat.", values);
   }
 }
 
-/** What keeps a store from confirming an entry to the leader. Stores with equal keys share a sentence, unless the key is one. */
-interface Obstacle {
-  readonly key: string;
-  readonly filter?: Filter;
-}
+/** What keeps a store from confirming an entry to the leader. Stores in the same state share a sentence. */
+type Obstacle = "down" | "paused" | "stopping" | { readonly sentence: string };
 
 /** The obstacle for all of these types of messages, if there is one. */
 function findObstacle(cluster: Cluster, from: number, to: number, types: readonly MessageType[], regionId: number): Obstacle | undefined {
   const link = linkState(cluster.config, from, to);
-  if (link.cut || link.clogged) return { key: `${linkLabel(from, to)} is ${link.cut ? "cut" : "clogged"}` };
+  const values = { link: linkLabel(from, to) };
+  if (link.cut || link.clogged) return { sentence: link.cut ? t("The link {link} is cut.", values) : t("The link {link} is clogged.", values) };
   const filters = types.map((type) => findBlockingFilter(cluster.config, from, to, type, regionId));
-  return filters.every((f) => f !== undefined) ? { key: describeFilter(filters[0]!), filter: filters[0] } : undefined;
+  return filters.every((f) => f !== undefined) ? { sentence: t("A filter is in the way: {filter}.", { filter: describeFilter(filters[0]!) }) } : undefined;
 }
 
-function describeObstacle({ key, filter }: Obstacle, stores: readonly number[]): string {
-  if (filter) return `A filter is in the way: ${key}.`;
-  if (key.endsWith(".")) return key;
-  if (!key.startsWith("S")) return `${listStores(stores)} ${stores.length === 1 ? "is" : "are"} ${key}.`;
-  return `The link ${key}.`;
+function describeObstacle(obstacle: Obstacle, ids: readonly number[]): string {
+  const stores = listStores(ids);
+  switch (obstacle) {
+    case "down":
+      return tn(ids.length, "{stores} is down.", "{stores} are down.", { stores });
+    case "paused":
+      return tn(ids.length, "{stores} is paused.", "{stores} are paused.", { stores });
+    case "stopping":
+      return tn(ids.length, "{stores} is about to stop, because of a scheduled fault.", "{stores} are about to stop, because of a scheduled fault.", { stores });
+    default:
+      return obstacle.sentence;
+  }
 }
 
 /** Which voters have the entry on disk, and how many must. */
-function describeCopies(cluster: Cluster, leader: Peer, goal: Entry, it: string): string[] {
+function describeCopies(cluster: Cluster, leader: Peer, goal: Entry, entry: string): string[] {
   const durable = storesWithDurableEntry(cluster, leader.regionId, goal);
   const halves = majorities(leader.region, durable);
-  if (halves.length > 1) return describeJointCopies(halves, it, storeName(leader.storeId));
+  if (halves.length > 1) return describeJointCopies(halves, entry, storeName(leader.storeId));
   const [{ stores, needed, got }] = halves;
+  const values = { stores: listStores(got), entry, leader: storeName(leader.storeId), needed, voters: stores.length };
   if (got.length >= needed) {
-    return got.length === 1 ? [] : [`${listStores(got)} have ${it} on disk. That is a majority, but ${storeName(leader.storeId)} does not know it yet.`];
+    return got.length === 1 ? [] : [t("{stores} have {entry} on disk. That is a majority, but {leader} does not know it yet.", values)];
   }
-  const must = `${needed} of ${stores.length} voters must`;
-  const sentences = [got.length === 0 ? `No voter has ${it} on disk yet; ${must}.` : `Only ${listStores(got)} ${got.length === 1 ? "has" : "have"} ${it} on disk; ${must}.`];
+  const sentences = [
+    got.length === 0
+      ? t("No voter has {entry} on disk yet; {needed} of {voters} voters must.", values)
+      : tn(got.length, "Only {stores} has {entry} on disk; {needed} of {voters} voters must.", "Only {stores} have {entry} on disk; {needed} of {voters} voters must.", values),
+  ];
   const extra = learners(leader.region).filter((id) => durable.includes(id));
   if (extra.length > 0 && got.length + extra.length >= needed) {
-    sentences.push(`${listStores(extra)} ${extra.length === 1 ? "has it too, but is a learner, which does" : "have it too, but are learners, which do"} not count.`);
+    sentences.push(tn(extra.length, "{stores} has it too, but is a learner, which does not count.", "{stores} have it too, but are learners, which do not count.", { stores: listStores(extra) }));
   }
   return sentences;
 }
 
-function describeJointCopies(halves: readonly Majority[], it: string, leader: string): string[] {
+function describeJointCopies(halves: readonly Majority[], entry: string, leader: string): string[] {
   const missing = halves.filter((m) => m.got.length < m.needed);
-  if (missing.length === 0) return [`A majority of both the old and the new voters has ${it} on disk, but ${leader} does not know it yet.`];
+  if (missing.length === 0) return [t("A majority of both the old and the new voters has {entry} on disk, but {leader} does not know it yet.", { entry, leader })];
   const have = missing.map(({ half, stores, needed, got }) => {
-    const who = got.length === 0 ? "None" : `Only ${listStores(got)}`;
-    return `${who} of the ${stores.length} ${half} voters ${got.length > 1 ? "have" : "has"} ${it} on disk; ${needed} must.`;
+    const values = { stores: listStores(got), voters: stores.length, entry, needed };
+    if (half === "old") {
+      if (got.length === 0) return t("None of the {voters} old voters has {entry} on disk; {needed} must.", values);
+      return tn(got.length, "Only {stores} of the {voters} old voters has {entry} on disk; {needed} must.", "Only {stores} of the {voters} old voters have {entry} on disk; {needed} must.", values);
+    }
+    if (got.length === 0) return t("None of the {voters} new voters has {entry} on disk; {needed} must.", values);
+    return tn(got.length, "Only {stores} of the {voters} new voters has {entry} on disk; {needed} must.", "Only {stores} of the {voters} new voters have {entry} on disk; {needed} must.", values);
   });
-  return ["The members are changing, so a majority of both the old and the new voters is needed.", ...have];
+  return [t("The members are changing, so a majority of both the old and the new voters is needed."), ...have];
 }
 
 function describeMissingVoters(cluster: Cluster, { region }: Peer): string[] {
   const running = cluster.stores.filter((s) => s.up && !s.paused).map((s) => s.id);
   if (hasQuorum(majorities(region, running))) return [];
   const missing = votersAll(region).filter((id) => !running.includes(id));
-  return [`${listStores(missing)} ${missing.length === 1 ? "is" : "are"} not running, and without a majority of the voters there can be none.`];
+  const stores = listStores(missing);
+  return [tn(missing.length, "{stores} is not running, and without a majority of the voters there can be none.", "{stores} are not running, and without a majority of the voters there can be none.", { stores })];
 }
 
 /** Stores whose disk has the entry, or a snapshot that includes it. */
@@ -326,8 +355,4 @@ function storesWithDurableEntry(cluster: Cluster, regionId: number, { index, ter
 
 function formatDelay(dueMicros: number, nowMicros: number): string {
   return formatDuration(Math.max(0, dueMicros - nowMicros));
-}
-
-function listStores(ids: readonly number[]): string {
-  return formatList(ids.map(storeName));
 }

@@ -1,13 +1,14 @@
 /** Describes an event in one sentence that starts with its store, if it has one. */
+import { fromCore, t, tn } from "../../i18n";
 import type { PeerProgress } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { LossReason, Role, type Event, type PeerTimer, type PeerWrite, type StoreStateReported } from "../../pb/sessionpb/v1/event_pb";
+import { LossReason, Role, type Event, type PeerTimer, type PeerWrite, type RoleChanged, type StoreStarted, type StoreStateReported } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet } from "../clock";
-import { formatCount, formatDuration, formatList, formatSize } from "../format";
+import { formatDuration, formatList, formatSize, joinClauses, withDetail, withRemark } from "../format";
 import { findPeer } from "../regions";
 import type { Entry, Message, Operation, Peer, Store } from "../state";
-import { describeScheduledFault, describeClockChange, describeCorruption, describeCrash, describeHold, describeReschedule, linkLabel, wipedDiskDescription } from "./faults";
-import { messageDetail, messageTitle, messageTypeLabel } from "./messages";
+import { describeScheduledFault, describeClockChange, describeCorruption, describeCrash, describeHold, describeReschedule, linkLabel } from "./faults";
+import { messageDetail, messageSubject, messageTitle, messageTypeLabel, oneMessageLabel } from "./messages";
 import { clientName, progressStateLabel, roleLabel, storeName, storeNames } from "./names";
 import { describeRegionEvent } from "./regionChanges";
 import { describeEntry, formatRequest } from "./requests";
@@ -34,77 +35,75 @@ export function describeEvent(event: Event, context: EventContext): string {
   const who = storeName(Number(event.storeId));
   const body = event.body;
   switch (body.case) {
-    case "runStarted": {
-      const stores = body.value.stores.length;
-      return `The run starts with ${stores} stores and seed ${body.value.config?.seed ?? 0n}`;
-    }
+    case "runStarted":
+      return tn(body.value.stores.length, "The run starts with {count} store and seed {seed}", "The run starts with {count} stores and seed {seed}", { seed: body.value.config?.seed ?? 0n });
     case "ticked":
       return describeTick(who, body.value.timers, context.store);
     case "messageSent":
-      return context.message ? describeSend(context.message) : `${who} sends a message`;
+      return context.message ? describeSend(context.message) : t("{store} sends a message", { store: who });
     case "messageDelivered": {
       const m = context.message;
-      if (!m) return `Message ${body.value.id} arrives`;
-      return `${storeName(m.to)} receives ${describeFromSender(m)}${body.value.byUser ? " (delivered manually)" : ""}`;
+      if (!m) return t("Message {id} arrives", { id: body.value.id });
+      const values = { store: storeName(m.to), sender: storeName(m.from), messageType: messageTypeLabel(m.type), content: messageDetail(m) };
+      return withRemark(t("{store} receives {sender}'s {messageType}: {content}", values), body.value.byUser ? t("delivered manually") : "");
     }
     case "messageLost":
-      return describeLoss(context.message, Number(body.value.id), body.value.reason, body.value.detail);
+      return describeLoss(context.message, body.value.id, body.value.reason, fromCore(body.value.detail));
     case "roleChanged":
-      return describeRoleChange(event, context);
-    case "writeStarted": {
-      const parts = body.value.peers.flatMap((p) => describeWrite(p, context.store));
-      const what = parts.length > 0 ? parts.join(" and ") : `writes ${formatSize(body.value.sizeBytes)}`;
-      return `${who} ${what}`;
-    }
+      return describeRoleChange(who, body.value, context);
+    case "writeStarted":
+      return joinClauses(body.value.peers.map((p) => describeWrite(who, p, context.store))) || t("{store} writes {size}", { store: who, size: formatSize(body.value.sizeBytes) });
     case "written": {
       const write = context.store?.writes.find((w) => w.id === Number(body.value.writeId));
-      if (write && write.syncedDueMicros === 0) return `${who}'s disk has finished a write that needs no sync`;
-      return `${who}'s disk has finished a write, which a crash before the sync would lose`;
+      if (write && write.syncedDueMicros === 0) return t("{store}'s disk has finished a write that needs no sync", { store: who });
+      return t("{store}'s disk has finished a write, which a crash before the sync would lose", { store: who });
     }
     case "synced":
       return describeSync(who, Number(body.value.writeId), context.store);
     case "committed": {
       const { index, indexBefore } = body.value;
-      const what = index - indexBefore === 1n ? `entry ${index} is` : `entries up to ${index} are`;
-      return `${who} learns that ${what} committed`;
+      const values = { store: who, index };
+      return index - indexBefore === 1n ? t("{store} learns that entry {index} is committed", values) : t("{store} learns that entries up to {index} are committed", values);
     }
     case "applied": {
-      const refused = body.value.refused !== "" ? ` (no change: ${body.value.refused})` : "";
-      return `${who} applies entry ${body.value.index}${context.entry ? `: ${context.entry.description}` : ""}${refused}`;
+      const { index, refused } = body.value;
+      const applies = withDetail(t("{store} applies entry {index}", { store: who, index }), context.entry?.description ?? "");
+      return withRemark(applies, refused && t("no change: {reason}", { reason: fromCore(refused) }));
     }
-    case "progressChanged":
-      return `${who} updates replication progress: ${body.value.progress.map((p) => describeProgress(p, Number(event.storeId), context.peerStores)).join("; ")}`;
+    case "progressChanged": {
+      const progress = joinClauses(body.value.progress.map((p) => describeProgress(p, Number(event.storeId), context.peerStores)));
+      return t("{store} updates replication progress: {progress}", { store: who, progress });
+    }
     case "operationStarted": {
       const o = body.value.operation;
-      if (!o?.request) return "Client sends a command";
-      if (o.anyStore && o.toStore === 0n) return `${clientName(o.workloadClient)} waits for a leader: ${formatRequest(o.request)}`;
-      return `${clientName(o.workloadClient)} ${o.retryOf > 0n ? "retries at" : "sends"} S${o.toStore}: ${formatRequest(o.request)}`;
+      if (!o?.request) return t("Client sends a command");
+      const values = { client: clientName(o.workloadClient), store: `S${o.toStore}`, command: formatRequest(o.request) };
+      if (o.anyStore && o.toStore === 0n) return t("{client} waits for a leader: {command}", values);
+      return o.retryOf > 0n ? t("{client} retries at {store}: {command}", values) : t("{client} sends {store}: {command}", values);
     }
     case "operationSent": {
-      const what = context.operation ? formatRequest(context.operation.request) : `operation ${body.value.id}`;
-      return body.value.toStore > 0n ? `Client sends S${body.value.toStore}: ${what}` : `Client waits for a leader: ${what}`;
+      const { id, toStore } = body.value;
+      const values = { client: clientName(0), store: `S${toStore}`, command: context.operation ? formatRequest(context.operation.request) : t("operation {id}", { id }) };
+      return toStore > 0n ? t("{client} sends {store}: {command}", values) : t("{client} waits for a leader: {command}", values);
     }
     case "operationEnded": {
       const operation = context.operation;
-      if (!operation || !body.value.response) return `Client receives the response to operation ${body.value.id}`;
-      const response = describeResponse(body.value.response, context.peerStores);
-      const took = formatDuration(Number(event.timeMicros) - operation.startedMicros);
-      return `${clientName(operation.workloadClient)} receives the response to ${formatRequest(operation.request)}: ${response.text} (${took})`;
+      if (!operation || !body.value.response) return t("Client receives the response to operation {id}", { id: body.value.id });
+      return t("{client} receives the response to {command}: {response} ({duration})", {
+        client: clientName(operation.workloadClient),
+        command: formatRequest(operation.request),
+        response: describeResponse(body.value.response, context.peerStores).text,
+        duration: formatDuration(Number(event.timeMicros) - operation.startedMicros),
+      });
     }
     case "storeCrashed":
       return describeCrash(who, body.value);
-    case "storeStarted": {
-      if (body.value.wiped) return `${who} restarts ${wipedDiskDescription}`;
-      const peers = body.value.store?.peers ?? [];
-      if (peers.length > 1) return `${who} restarts, with peers of ${peers.length} regions`;
-      const entries = peers[0]?.firstIndex ? ` and its log up to entry ${peers[0].lastIndex}` : "";
-      const log = peers.length === 1 ? ` with term ${peers[0].term}${entries}` : "";
-      return `${who} restarts${log}`;
-    }
+    case "storeStarted":
+      return describeRestart(who, body.value);
     case "timedOut":
-      return `${who}'s election timer is fired manually`;
+      return t("{store}'s election timer is fired manually", { store: who });
     case "electionTimeoutSet":
-      return `${who}'s election timeout is set to ${body.value.timer?.timeoutTicks ?? 0} ticks`;
+      return tn(body.value.timer?.timeoutTicks ?? 0, "{store}'s election timeout is set to {count} tick", "{store}'s election timeout is set to {count} ticks", { store: who });
     case "settingsChanged":
       return describeSettingsChange(body.value, context.config, context.storeIds);
     case "messageHeld":
@@ -112,9 +111,9 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "messageRescheduled":
       return describeReschedule(context.message, body.value.id, Number(body.value.dueMicros), Number(event.timeMicros));
     case "storePaused":
-      return `${who} is paused: it does not tick, receive or send`;
+      return t("{store} is paused: it does not tick, receive or send", { store: who });
     case "storeResumed":
-      return `${who} is resumed`;
+      return t("{store} is resumed", { store: who });
     case "faultScheduled":
       return describeScheduledFault(who, body.value, context.store);
     case "clockSet":
@@ -122,11 +121,11 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "diskCorrupted":
       return describeCorruption(who, body.value);
     case "violation":
-      return `Violation of ${body.value.check}: ${body.value.message}`;
+      return t("Violation of {check}: {message}", { check: fromCore(body.value.check), message: fromCore(body.value.message) });
     case "assumptionViolated":
-      return `From here on, Raft's guarantees no longer apply: ${body.value.reason}`;
+      return t("From here on, Raft's guarantees no longer apply: {reason}", { reason: fromCore(body.value.reason) });
     case "storeStopped":
-      return `${who} stops: ${body.value.reason}`;
+      return t("{store} stops: {reason}", { store: who, reason: fromCore(body.value.reason) });
     case "foundInLog":
       if (body.value.leaderChange.length === 0) return `${who} logs: ${body.value.text}`;
       // Without the time, and without what follows the first sentence.
@@ -134,7 +133,7 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "storeStateReported":
       return describeStoreReport(who, body.value);
     case "storeAdded":
-      return `${who} joins the cluster${body.value.store?.peers.length ? "" : " without any peers"}`;
+      return body.value.store?.peers.length ? t("{store} joins the cluster", { store: who }) : t("{store} joins the cluster without any peers", { store: who });
     case "peerCreated":
     case "peerDestroyed":
     case "regionChanged":
@@ -144,128 +143,120 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "transferStarted":
       return describeRegionEvent(who, body);
     default:
-      return "An event of a type that this page does not know";
+      return t("An event of a type that this page does not know");
   }
 }
 
+function describeRestart(store: string, started: StoreStarted): string {
+  if (started.wiped) return t("{store} restarts with an empty disk: it has lost every vote and every entry that it acknowledged", { store });
+  const peers = started.store?.peers ?? [];
+  if (peers.length === 0) return t("{store} restarts", { store });
+  if (peers.length > 1) return tn(peers.length, "{store} restarts, with a peer of {count} region", "{store} restarts, with peers of {count} regions", { store });
+  const [{ term, firstIndex, lastIndex }] = peers;
+  return firstIndex ? t("{store} restarts with term {term} and its log up to entry {lastIndex}", { store, term, lastIndex }) : t("{store} restarts with term {term}", { store, term });
+}
+
 /** Describes a store state that was sent because events before it were left out, or because the store seems to be down. */
-function describeStoreReport(who: string, { eventsLeftOut, reason: detail, store }: StoreStateReported): string {
-  const because = detail ? ` (${detail})` : "";
-  if (store?.logMissing) return `The state of ${who} is assumed${because}`;
-  if (eventsLeftOut === 0n) return store?.up === false ? `${who} is shown as down${because}` : `The current state of ${who} is shown${because}`;
-  const events = eventsLeftOut === 1n ? "1 event was" : `${formatCount(Number(eventsLeftOut))} events were`;
-  return `${events} not shown${because}; the current state of ${who} is shown instead`;
+function describeStoreReport(store: string, { eventsLeftOut, reason, store: state }: StoreStateReported): string {
+  const explained = (statement: string): string => withRemark(statement, fromCore(reason));
+  if (state?.logMissing) return explained(t("The state of {store} is assumed", { store }));
+  if (eventsLeftOut === 0n) return explained(state?.up === false ? t("{store} is shown as down", { store }) : t("The current state of {store} is shown", { store }));
+  return joinClauses([explained(tn(eventsLeftOut, "{count} event was not shown", "{count} events were not shown")), t("the current state of {store} is shown instead", { store })]);
 }
 
 function describeTick(who: string, timers: readonly PeerTimer[], store: Store | null): string {
   const timer = timers[0];
-  if (!timer) return `${who} ticks`;
-  if (timers.length > 1) return `${who} ticks in ${timers.length} regions`;
-  const peer = findPeer(store, Number(timer.regionId));
-  if (peer?.role === Role.LEADER) return `${who} ticks: leader, quorum check ${timer.elapsedTicks} of ${timer.timeoutTicks}`;
-  return `${who} ticks: election timer ${timer.elapsedTicks} of ${timer.timeoutTicks}`;
+  if (!timer) return t("{store} ticks", { store: who });
+  if (timers.length > 1) return tn(timers.length, "{store} ticks in {count} region", "{store} ticks in {count} regions", { store: who });
+  const values = { store: who, elapsed: timer.elapsedTicks, timeout: timer.timeoutTicks };
+  if (findPeer(store, Number(timer.regionId))?.role === Role.LEADER) return t("{store} ticks: leader, quorum check {elapsed} of {timeout}", values);
+  return t("{store} ticks: election timer {elapsed} of {timeout}", values);
 }
 
 function describeSend(m: Message): string {
-  if (m.copyOf > 0) return `A copy of the ${messageTitle(m)} is sent: ${messageDetail(m)}`;
-  return `${storeName(m.from)} sends ${describeForRecipient(m)}`;
+  const content = messageDetail(m);
+  if (m.copyOf > 0) return t("A copy of the {messageTitle} is sent: {content}", { messageTitle: messageTitle(m), content });
+  return t("{store} sends {receiver} {aMessage}: {content}", { store: storeName(m.from), receiver: storeName(m.to), aMessage: oneMessageLabel(m.type), content });
 }
 
-function describeForRecipient(m: Message): string {
-  return `${storeName(m.to)} ${withArticle(messageTypeLabel(m.type))}: ${messageDetail(m)}`;
-}
-
-function describeFromSender(m: Message): string {
-  return `${storeName(m.from)}'s ${messageTypeLabel(m.type)}: ${messageDetail(m)}`;
-}
-
-function withArticle(words: string): string {
-  return /^[aeiou]/.test(words) ? `an ${words}` : `a ${words}`;
-}
-
-function describeLoss(m: Message | null, id: number, reason: LossReason, detail: string): string {
-  const what = m ? `The ${messageTitle(m)}` : `Message ${id}`;
+function describeLoss(m: Message | null, id: bigint, reason: LossReason, detail: string): string {
+  const message = messageSubject(m, id);
   switch (reason) {
     case LossReason.STORE_DOWN:
-      return `${what} is lost: ${m ? storeName(m.to) : "the store"} is down`;
+      return m ? t("{message} is lost: {store} is down", { message, store: storeName(m.to) }) : t("{message} is lost: the store is down", { message });
     case LossReason.CUT:
-      return `${what} is lost: ${m ? `the link ${linkLabel(m.from, m.to)}` : "the link"} is cut`;
+      return m ? t("{message} is lost: the link {link} is cut", { message, link: linkLabel(m.from, m.to) }) : t("{message} is lost: the link is cut", { message });
     case LossReason.FILTER:
-      return `${what} is lost because of a filter`;
+      return t("{message} is lost because of a filter", { message });
     case LossReason.USER:
-      return `${what} is dropped manually`;
+      return t("{message} is dropped manually", { message });
     case LossReason.REFUSED:
-      return `${what} is refused${detail ? `: ${detail}` : ""}`;
+      return withDetail(t("{message} is refused", { message }), detail);
     case LossReason.UNSENT:
-      return `${what} was not sent${detail ? `: ${detail}` : ""}`;
+      return withDetail(t("{message} was not sent", { message }), detail);
     case LossReason.UNCONFIRMED:
-      return `${what} is considered lost: its arrival was not confirmed${detail ? ` (${detail})` : ""}`;
+      return withRemark(t("{message} is considered lost: its arrival was not confirmed", { message }), detail);
     default:
-      return `${what} is lost by the network`;
+      return t("{message} is lost by the network", { message });
   }
 }
 
-function describeRoleChange(event: Event, context: EventContext): string {
-  if (event.body.case !== "roleChanged") return "";
-  const change = event.body.value;
-  const who = storeName(Number(event.storeId));
-  const store = (id: bigint) => context.peerStores.get(Number(id)) ?? 0;
-  const votes = change.votes.map(store).sort((a, b) => a - b);
+function describeRoleChange(store: string, change: RoleChanged, context: EventContext): string {
+  const storeOf = (id: bigint): number => context.peerStores.get(Number(id)) ?? 0;
+  const peer = findPeer(context.store, Number(change.regionId));
+  const votes = change.votes.map(storeOf).sort((a, b) => a - b);
+  const leaderId = storeOf(change.leader);
+  const values = { store, term: change.term, voters: storeNames(votes), leader: storeName(leaderId), candidate: storeName(storeOf(change.vote)) };
   if (change.role !== change.roleBefore) {
     switch (change.role) {
       case Role.LEADER:
-        return `${who} becomes leader of term ${change.term}${votes.length > 0 ? ` with votes from ${storeNames(votes)}` : ""}`;
-      case Role.CANDIDATE: {
-        const others = votes.length > 1 ? ` after pre-votes from ${storeNames(votes)}` : "";
-        return `${who} becomes candidate in term ${change.term}${others} and votes for itself`;
-      }
+        return votes.length > 0 ? t("{store} becomes leader of term {term} with votes from {voters}", values) : t("{store} becomes leader of term {term}", values);
+      case Role.CANDIDATE:
+        if (votes.length > 1) return t("{store} becomes candidate in term {term} after pre-votes from {voters} and votes for itself", values);
+        return t("{store} becomes candidate in term {term} and votes for itself", values);
       case Role.PRE_CANDIDATE: {
         // When a region is split, the leader requests votes for the new region at once.
-        const peer = findPeer(context.store, Number(change.regionId));
         const isNew = peer && peer.firstIndex > 1 && peer.entries.length === 0;
-        return `${who}${isNew ? " requests" : "'s election timer fires: it requests"} pre-votes for term ${change.term + 1n}`;
+        const next = { store, term: change.term + 1n };
+        return isNew ? t("{store} requests pre-votes for term {term}", next) : t("{store}'s election timer fires: it requests pre-votes for term {term}", next);
       }
-      default: {
-        const was = change.roleBefore === Role.LEADER ? "steps down" : "returns";
-        return `${who} ${was} to follower in term ${change.term}${leaderSuffix(store(change.leader))}`;
-      }
+      default:
+        if (change.roleBefore === Role.LEADER) {
+          return leaderId > 0 ? t("{store} steps down to follower in term {term}, with {leader} as leader", values) : t("{store} steps down to follower in term {term}", values);
+        }
+        return leaderId > 0 ? t("{store} returns to follower in term {term}, with {leader} as leader", values) : t("{store} returns to follower in term {term}", values);
     }
   }
   if (change.term !== change.termBefore) {
-    const voted = change.vote !== 0n ? ` and votes for ${storeName(store(change.vote))}` : "";
-    return `${who} moves to term ${change.term}${voted}${leaderSuffix(store(change.leader))}`;
+    if (change.vote === 0n) return leaderId > 0 ? t("{store} moves to term {term}, with {leader} as leader", values) : t("{store} moves to term {term}", values);
+    return leaderId > 0 ? t("{store} moves to term {term} and votes for {candidate}, with {leader} as leader", values) : t("{store} moves to term {term} and votes for {candidate}", values);
   }
-  const peer = findPeer(context.store, Number(change.regionId));
-  if (peer && store(change.leader) !== peer.leader) {
-    return change.leader !== 0n
-      ? `${who} learns that ${storeName(store(change.leader))} leads term ${change.term}`
-      : `${who} no longer knows the leader of term ${change.term}`;
+  if (peer && leaderId !== peer.leader) {
+    return change.leader !== 0n ? t("{store} learns that {leader} leads term {term}", values) : t("{store} no longer knows the leader of term {term}", values);
   }
-  if (change.vote !== 0n) return `${who} votes for ${storeName(store(change.vote))} in term ${change.term}`;
-  return `${who} stays ${roleLabel(change.role)} in term ${change.term}`;
+  if (change.vote !== 0n) return t("{store} votes for {candidate} in term {term}", values);
+  return t("{store} stays {role} in term {term}", { ...values, role: roleLabel(change.role) });
 }
 
-function leaderSuffix(leader: number): string {
-  return leader > 0 ? `, with ${storeName(leader)} as leader` : "";
-}
-
-function describeWrite(part: PeerWrite, store: Store | null): string[] {
+function describeWrite(who: string, part: PeerWrite, store: Store | null): string {
   const peer = findPeer(store, Number(part.regionId));
-  if (part.entries.length > 0) return [describeAppend(part, peer)];
-  if (peer && Number(part.commit) > 0 && part.term === BigInt(peer.term) && part.vote === 0n) {
-    return [`saves commit ${part.commit}`];
-  }
-  return [`saves term ${part.term}${part.vote !== 0n ? " and its vote" : ""}, commit ${part.commit}`];
+  if (part.entries.length > 0) return describeAppend(who, part, peer);
+  const values = { store: who, term: part.term, commit: part.commit };
+  if (part.vote !== 0n) return t("{store} saves term {term} and its vote, commit {commit}", values);
+  return peer && part.commit > 0n && part.term === BigInt(peer.term) ? t("{store} saves commit {commit}", values) : t("{store} saves term {term}, commit {commit}", values);
 }
 
-function describeAppend(part: PeerWrite, peer: Peer | undefined): string {
-  const first = part.entries[0];
-  const replaces = peer && Number(part.firstIndex) <= peer.lastIndex ? `, replacing entries from ${part.firstIndex} on` : "";
-  if (part.entries.length === 1) {
-    return `appends entry ${first.index} of term ${first.term}: ${describeEntry(first)}${replaces}`;
+function describeAppend(store: string, { entries, firstIndex }: PeerWrite, peer: Peer | undefined): string {
+  const replaces = peer && Number(firstIndex) <= peer.lastIndex;
+  const [{ index }] = entries;
+  const { index: lastIndex, term } = entries[entries.length - 1];
+  if (entries.length === 1) {
+    const values = { store, index, term, command: describeEntry(entries[0]) };
+    return replaces ? t("{store} appends entry {index} of term {term}: {command}, replacing entries from {index} on", values) : t("{store} appends entry {index} of term {term}: {command}", values);
   }
-  const last = part.entries[part.entries.length - 1];
-  return `appends entries ${first.index} to ${last.index}, the last of term ${last.term}${replaces}`;
+  const values = { store, index, lastIndex, term };
+  if (replaces) return t("{store} appends entries {index} to {lastIndex}, the last of term {term}, replacing entries from {index} on", values);
+  return t("{store} appends entries {index} to {lastIndex}, the last of term {term}", values);
 }
 
 function describeSync(who: string, writeId: number, store: Store | null): string {
@@ -275,16 +266,17 @@ function describeSync(who: string, writeId: number, store: Store | null): string
     for (const log of write.logs) if (log.firstIndex > 0) last.set(log.regionId, log.lastIndex);
   }
   const severalRegions = (store?.peers.length ?? 0) > 1;
-  const parts = [...last].map(([regionId, index]) => `entries up to ${index}${severalRegions ? ` of region ${regionId}` : ""}`);
-  if (parts.length === 0) return `${who}'s disk has synced, and what it wrote before is durable`;
-  return `${who}'s disk has synced: ${formatList(parts)} are durable`;
+  const parts = [...last].map(([region, index]) => (severalRegions ? t("entries up to {index} of region {region}", { index, region }) : t("entries up to {index}", { index })));
+  if (parts.length === 0) return t("{store}'s disk has synced, and what it wrote before is durable", { store: who });
+  return t("{store}'s disk has synced: {entries} are durable", { store: who, entries: formatList(parts) });
 }
 
 function describeProgress(p: PeerProgress, leader: number, peers: ReadonlyMap<number, number>): string {
   const id = peers.get(Number(p.peerId)) ?? 0;
-  if (id === leader) return `its own log is durable up to ${p.match}`;
-  const who = storeName(id);
-  const kind = p.learner ? ", a learner," : "";
-  const snapshot = p.pendingSnapshot > 0n ? ` at ${p.pendingSnapshot}` : "";
-  return `${who}${kind} matches up to ${p.match}, next ${p.next}, ${progressStateLabel(p.state)}${snapshot}`;
+  if (id === leader) return t("its own log is durable up to {index}", { index: p.match });
+  const label = progressStateLabel(p.state);
+  // Translators: "snapshot at 12": the state of a follower's progress, and the index of the snapshot that it waits for.
+  const state = p.pendingSnapshot > 0n ? t("{state} at {index}", { state: label, index: p.pendingSnapshot }) : label;
+  const values = { store: storeName(id), match: p.match, next: p.next, state };
+  return p.learner ? t("{store}, a learner, matches up to {match}, next {next}, {state}", values) : t("{store} matches up to {match}, next {next}, {state}", values);
 }

@@ -1,4 +1,5 @@
 /** Describes faults of links, messages, disks, clocks and processes. */
+import { t, tc, tn } from "../../i18n";
 import { HoldReason, type Event } from "../../pb/sessionpb/v1/event_pb";
 import {
   CrashDurability,
@@ -11,11 +12,11 @@ import {
   type Filter,
   type Network,
 } from "../../pb/sessionpb/v1/fault_pb";
-import { formatClockRate, runsOnTrueTime, skewMicros } from "../clock";
-import { formatBytes, formatDuration, formatList, formatSize } from "../format";
+import { formatClockRate, runsOnTrueTime, skewMicros, trueTime } from "../clock";
+import { formatBytes, formatDuration, formatSize, joinClauses, joinFacts } from "../format";
 import type { LinkState, NetworkPartition } from "../linkState";
 import type { Message, Store, StoreClock } from "../state";
-import { messageTitle, messageTypeLabel } from "./messages";
+import { messageSubject, messagesLabel } from "./messages";
 import { formatPercent, storeName, storeNames } from "./names";
 
 type Body<K> = Extract<Event["body"], { case: K }>["value"];
@@ -27,180 +28,197 @@ export function linkLabel(from: number, to: number): string {
 // Messages.
 
 export function describeHold(m: Message | null, held: Body<"messageHeld">): string {
-  const what = m ? `The ${messageTitle(m)}` : `Message ${held.id}`;
+  const message = messageSubject(m, held.id);
   switch (held.reason) {
     case HoldReason.CLOGGED:
-      return `${what} waits: ${m ? `the link ${linkLabel(m.from, m.to)}` : "the link"} is clogged`;
+      return m ? t("{message} waits: the link {link} is clogged", { message, link: linkLabel(m.from, m.to) }) : t("{message} waits: the link is clogged", { message });
     case HoldReason.PAUSED:
-      return `${what} waits: ${m ? storeName(m.to) : "the store"} is paused`;
+      return m ? t("{message} waits: {store} is paused", { message, store: storeName(m.to) }) : t("{message} waits: the store is paused", { message });
     case HoldReason.FILTER:
-      return `${what} is held by a filter`;
+      return t("{message} is held by a filter", { message });
     default:
-      return `${what} is held manually`;
+      return t("{message} is held manually", { message });
   }
 }
 
 export function describeReschedule(m: Message | null, id: bigint, dueMicros: number, nowMicros: number): string {
-  const what = m ? `The ${messageTitle(m)}` : `Message ${id}`;
-  const arrives = `arrives in ${formatDuration(Math.max(0, dueMicros - nowMicros))}`;
-  return m && m.holdReason === HoldReason.UNSPECIFIED ? `${what} is delayed: it ${arrives}` : `${what} is released and ${arrives}`;
+  const values = { message: messageSubject(m, id), duration: formatDuration(Math.max(0, dueMicros - nowMicros)) };
+  return m && m.holdReason === HoldReason.UNSPECIFIED ? t("{message} is delayed: it arrives in {duration}", values) : t("{message} is released and arrives in {duration}", values);
 }
 
 // Stores.
 
-export function describeCrash(who: string, crash: Body<"storeCrashed">): string {
-  const { batchesLost, bytesLost, batchesKept, durability: keeps } = crash;
-  const lost =
-    batchesLost === 0
-      ? "no writes are lost"
-      : `${batchesLost} unsynced ${batchesLost === 1 ? "batch" : "batches"} (${formatSize(bytesLost)}) ${batchesLost === 1 ? "is" : "are"} lost`;
-  const torn = keeps === CrashDurability.ALL_BUT_TORN && batchesLost > 0 ? ", having been written only in part" : "";
-  const kept = batchesKept > 0 ? `; ${batchesKept} unsynced ${batchesKept === 1 ? "batch survives" : "batches survive"}` : "";
-  return `${who} crashes; ${lost}${torn}${kept}`;
+export function describeCrash(store: string, crash: Body<"storeCrashed">): string {
+  const kept = crash.batchesKept > 0 && tn(crash.batchesKept, "{count} unsynced batch survives", "{count} unsynced batches survive");
+  return joinClauses([t("{store} crashes", { store }), describeLostBatches(crash), kept]);
 }
 
-export const wipedDiskDescription = "with an empty disk: it has lost every vote and every entry that it acknowledged";
+function describeLostBatches({ batchesLost, bytesLost, durability }: Body<"storeCrashed">): string {
+  if (batchesLost === 0) return t("no writes are lost");
+  const size = formatSize(bytesLost);
+  if (durability !== CrashDurability.ALL_BUT_TORN) return tn(batchesLost, "{count} unsynced batch ({size}) is lost", "{count} unsynced batches ({size}) are lost", { size });
+  return tn(batchesLost, "{count} unsynced batch ({size}) is lost, having been written only in part", "{count} unsynced batches ({size}) are lost, having been written only in part", { size });
+}
 
-export function describeScheduledFault(who: string, fault: Body<"faultScheduled">, before: Store | null): string {
+export function describeScheduledFault(store: string, fault: Body<"faultScheduled">, before: Store | null): string {
   const parts: string[] = [];
   if (!before || fault.diskFault !== before.diskFault) {
-    if (fault.diskFault !== DiskFault.UNSPECIFIED) parts.push(describeDiskFault(`${who}'s`, fault.diskFault));
-    else if (before) parts.push(`${who}'s disk is repaired`);
+    if (fault.diskFault !== DiskFault.UNSPECIFIED) parts.push(describeDiskFault(store, fault.diskFault));
+    else if (before) parts.push(t("{store}'s disk is repaired", { store }));
   }
   if (!before || fault.crashMoment !== before.crashMoment || fault.crashDurability !== before.crashDurability) {
-    if (fault.crashMoment !== CrashMoment.UNSPECIFIED) parts.push(describeScheduledCrash(who, fault.crashDurability));
-    else if (before && before.crashMoment !== CrashMoment.UNSPECIFIED) parts.push(`${who} will no longer crash before its next sync`);
+    if (fault.crashMoment !== CrashMoment.UNSPECIFIED) parts.push(describeScheduledCrash(store, fault.crashDurability));
+    else if (before && before.crashMoment !== CrashMoment.UNSPECIFIED) parts.push(t("{store} will no longer crash before its next sync", { store }));
   }
-  return parts.join("; ") || `${who} has no scheduled faults any more`;
+  return joinClauses(parts) || t("{store} has no scheduled faults any more", { store });
 }
 
-/** whose: for example "S2's". */
-export function describeDiskFault(whose: string, fault: DiskFault): string {
+/** store: its name, or null if the reader knows which it is: "its next write will fail". */
+export function describeDiskFault(store: string | null, fault: DiskFault): string {
   switch (fault) {
     case DiskFault.WRITE_ERROR:
-      return `${whose} next write will fail`;
+      return store ? t("{store}'s next write will fail", { store }) : t("its next write will fail");
     case DiskFault.SYNC_ERROR:
-      return `${whose} next sync will fail`;
+      return store ? t("{store}'s next sync will fail", { store }) : t("its next sync will fail");
     case DiskFault.FULL:
-      return `${whose} disk is full: every write fails`;
+      return store ? t("{store}'s disk is full: every write fails", { store }) : t("its disk is full: every write fails");
     default:
-      return `${whose} disk has no faults`;
+      return store ? t("{store}'s disk has no faults", { store }) : t("its disk has no faults");
   }
 }
 
-export function describeScheduledCrash(who: string, keeps: CrashDurability): string {
-  return `${who} will crash after its next batch is written and before it is synced${describeCrashDurability(keeps)}`;
+/** store: as for describeDiskFault. */
+export function describeScheduledCrash(store: string | null, keeps: CrashDurability): string {
+  return joinClauses([
+    store ? t("{store} will crash after its next batch is written and before it is synced", { store }) : t("it will crash after its next batch is written and before it is synced"),
+    keeps === CrashDurability.SOME && t("some unsynced writes will survive"),
+    keeps === CrashDurability.ALL_BUT_TORN && t("its last write will be incomplete"),
+  ]);
 }
 
-function describeCrashDurability(keeps: CrashDurability): string {
-  switch (keeps) {
-    case CrashDurability.SOME:
-      return "; some unsynced writes will survive";
-    case CrashDurability.ALL_BUT_TORN:
-      return "; its last write will be incomplete";
-    default:
-      return "";
-  }
+export function describeClockChange(store: string, now: StoreClock, jumpMicros: number, before: Store | null): string {
+  const jump = { clock: clockName(store), duration: formatDuration(Math.abs(jumpMicros)) };
+  const changed = !before || before.clock.ratePpm !== now.ratePpm || before.clock.tickJitterMicros !== now.tickJitterMicros;
+  const skew = shownSkew(now, now.atMicros);
+  const duration = formatDuration(Math.abs(skew));
+  return joinClauses([
+    jumpMicros > 0 && t("{clock} jumps {duration} ahead", jump),
+    jumpMicros < 0 && t("{clock} jumps {duration} back", jump),
+    (changed || jumpMicros === 0) && describeClockRun(clockName(jumpMicros === 0 ? store : null), now),
+    skew > 0 && tc("a clock", "it is {duration} ahead", { duration }),
+    skew < 0 && tc("a clock", "it is {duration} behind", { duration }),
+  ]);
 }
 
-export function describeClockChange(who: string, clock: StoreClock, jumpMicros: number, before: Store | null): string {
-  const parts: string[] = [];
-  if (jumpMicros !== 0) parts.push(`jumps ${formatDuration(Math.abs(jumpMicros))} ${jumpMicros > 0 ? "ahead" : "back"}`);
-  const changed = !before || before.clock.ratePpm !== clock.ratePpm || before.clock.tickJitterMicros !== clock.tickJitterMicros;
-  if (changed || parts.length === 0) parts.push(...describeClockRun(clock));
-  const skew = formatSkew(skewMicros(clock, clock.atMicros));
-  return `${who}'s clock ${parts.join(" and ")}${skew ? `; it is ${skew}` : ""}`;
+function clockName(store: string | null): string {
+  return store ? t("{store}'s clock", { store }) : t("its clock");
 }
 
-function describeClockRun(clock: StoreClock): string[] {
-  const late = clock.tickJitterMicros > 0 ? [`ticks late by up to ${formatDuration(clock.tickJitterMicros)}`] : [];
-  if (runsOnTrueTime(clock)) return ["shows true time"];
-  return [...(clock.ratePpm !== 1_000_000 ? [`runs at ${formatClockRate(clock.ratePpm)}`] : []), ...late];
+function describeClockRun(clock: string, { ratePpm, tickJitterMicros }: StoreClock): string {
+  const values = { clock, rate: formatClockRate(ratePpm), duration: formatDuration(tickJitterMicros) };
+  if (ratePpm === trueTime.ratePpm) return tickJitterMicros > 0 ? t("{clock} ticks late by up to {duration}", values) : t("{clock} shows true time", values);
+  return tickJitterMicros > 0 ? t("{clock} runs at {rate} and ticks late by up to {duration}", values) : t("{clock} runs at {rate}", values);
 }
 
-/** "5 s ahead", "300 ms behind"; empty if the clock is correct. */
-function formatSkew(micros: number): string {
-  if (Math.abs(micros) < 500) return "";
-  return `${formatDuration(Math.abs(micros))} ${micros > 0 ? "ahead" : "behind"}`;
+/** 0 if the clock is as good as correct. */
+function shownSkew(clock: StoreClock, nowMicros: number): number {
+  const micros = skewMicros(clock, nowMicros);
+  return Math.abs(micros) < 500 ? 0 : micros;
 }
 
-/** "runs at 2× and is 1.2 s ahead"; empty if the clock is correct. */
+/** "S2's clock runs at 2× and is 1.2 s ahead"; empty if the clock is correct. store: as for describeDiskFault. */
+export function describeStoreClock(store: string | null, now: StoreClock, nowMicros: number): string {
+  const skew = shownSkew(now, nowMicros);
+  if (skew === 0) return runsOnTrueTime(now) ? "" : describeClockRun(clockName(store), now);
+  const values = { clock: clockName(store), rate: formatClockRate(now.ratePpm), duration: formatDuration(Math.abs(skew)) };
+  if (runsOnTrueTime(now)) return skew > 0 ? t("{clock} is {duration} ahead", values) : t("{clock} is {duration} behind", values);
+  if (now.tickJitterMicros === 0) return skew > 0 ? t("{clock} runs at {rate} and is {duration} ahead", values) : t("{clock} runs at {rate} and is {duration} behind", values);
+  return joinClauses([describeClockRun(values.clock, now), skew > 0 ? tc("a clock", "it is {duration} ahead", values) : tc("a clock", "it is {duration} behind", values)]);
+}
+
+/** Facts to show beside the word "Clock", and not a part of a sentence: "runs at 2×, is 1.2 s ahead". Empty if the clock is correct. */
 export function describeClock(clock: StoreClock, nowMicros: number): string {
-  const skew = formatSkew(skewMicros(clock, nowMicros));
-  return formatList([...(runsOnTrueTime(clock) ? [] : describeClockRun(clock)), ...(skew ? [`is ${skew}`] : [])]);
+  const skew = shownSkew(clock, nowMicros);
+  return joinFacts([
+    clock.ratePpm !== trueTime.ratePpm && tc("a clock", "runs at {rate}", { rate: formatClockRate(clock.ratePpm) }),
+    clock.tickJitterMicros > 0 && tc("a clock", "ticks late by up to {duration}", { duration: formatDuration(clock.tickJitterMicros) }),
+    skew > 0 && tc("a clock", "is {duration} ahead", { duration: formatDuration(skew) }),
+    skew < 0 && tc("a clock", "is {duration} behind", { duration: formatDuration(-skew) }),
+  ]);
 }
 
 // Settings.
 
 /** "latency 20 ms ± 5 ms, loss 2 %", followed by the less common settings that are in use. */
 export function describeNetwork(n: Network): string {
-  const parts = [
-    `latency ${formatDuration(Number(n.latencyMicros))} ± ${formatDuration(Number(n.jitterMicros))}`,
-    `loss ${formatPercent(n.lossPpm)}`,
-  ];
-  if (n.slowPpm > 0) parts.push(`${formatPercent(n.slowPpm)} delayed by ${formatDuration(Number(n.slowMicros))}`);
-  if (n.duplicatePpm > 0) parts.push(`${formatPercent(n.duplicatePpm)} arrive twice`);
-  if (n.reorderPpm > 0) parts.push(`${formatPercent(n.reorderPpm)} out of order`);
-  if (n.bytesPerSecond > 0n) parts.push(`${formatSize(Number(n.bytesPerSecond))}/s`);
-  return parts.join(", ");
+  return joinFacts([
+    t("latency {latency} ± {jitter}", { latency: formatDuration(Number(n.latencyMicros)), jitter: formatDuration(Number(n.jitterMicros)) }),
+    t("loss {percent}", { percent: formatPercent(n.lossPpm) }),
+    n.slowPpm > 0 && t("{percent} delayed by {duration}", { percent: formatPercent(n.slowPpm), duration: formatDuration(Number(n.slowMicros)) }),
+    n.duplicatePpm > 0 && t("{percent} arrive twice", { percent: formatPercent(n.duplicatePpm) }),
+    n.reorderPpm > 0 && t("{percent} out of order", { percent: formatPercent(n.reorderPpm) }),
+    n.bytesPerSecond > 0n && `${formatSize(Number(n.bytesPerSecond))}/s`,
+  ]);
 }
 
 export function describeDisk(d: Disk): string {
-  const jitter = d.jitterMicros > 0n ? `, up to ${formatDuration(Number(d.jitterMicros))} more` : "";
-  return `write ${formatDuration(Number(d.writeMicros))}, fsync ${formatDuration(Number(d.fsyncMicros))}${jitter}`;
+  const values = { write: formatDuration(Number(d.writeMicros)), fsync: formatDuration(Number(d.fsyncMicros)), jitter: formatDuration(Number(d.jitterMicros)) };
+  return d.jitterMicros > 0n ? t("write {write}, fsync {fsync}, up to {jitter} more", values) : t("write {write}, fsync {fsync}", values);
 }
 
-export function describeLink(link: LinkState): string {
-  const parts = [
-    ...(link.cut ? ["is cut"] : []),
-    ...(link.clogged ? ["is clogged"] : []),
-    ...(link.network ? [`has ${describeNetwork(link.network)}`] : []),
+export function describeLink({ from, to, cut, clogged, network }: LinkState): string {
+  const link = linkLabel(from, to);
+  const clauses = [
+    cut && t("{link} is cut", { link }),
+    clogged && t("{link} is clogged", { link }),
+    network && t("{link} has {settings}", { link, settings: describeNetwork(network) }),
   ];
-  return `${linkLabel(link.from, link.to)} ${formatList(parts) || "is like every other link"}`;
+  return joinClauses(clauses) || t("{link} is like every other link", { link });
 }
 
 /** "partition: S1, S2 | S3, S4, S5". */
 export function describePartition(partition: NetworkPartition): string {
   const [first] = partition.sides;
+  const stores = storeNames(first);
   switch (partition.kind) {
     case PartitionKind.ONE_WAY:
-      return `${storeNames(first)} ${first.length === 1 ? "receives" : "receive"} messages from the others, but cannot send to them`;
+      return tn(first.length, "{stores} receives messages from the others, but cannot send to them", "{stores} receive messages from the others, but cannot send to them", { stores });
     case PartitionKind.RING:
-      return `ring: each store reaches only its two neighbours (${first.map(storeName).join(" – ")})`;
+      return t("ring: each store reaches only its two neighbours ({stores})", { stores: first.map(storeName).join(" – ") });
     case PartitionKind.BRIDGE:
-      return `${storeNames(first)} ${first.length === 1 ? "connects" : "connect"} the sides ${formatSides(partition.sides.slice(1))}`;
+      return tn(first.length, "{stores} connects the sides {sides}", "{stores} connect the sides {sides}", { stores, sides: formatSides(partition.sides.slice(1)) });
     default:
-      return `partition: ${formatSides(partition.sides)}`;
+      return t("partition: {sides}", { sides: formatSides(partition.sides) });
   }
 }
 
-function formatSides(sides: readonly (readonly number[])[]): string {
+export function formatSides(sides: readonly (readonly number[])[]): string {
   return sides.map(storeNames).join(" | ");
 }
 
 /** "append responses from S2 to S1 are lost". */
 export function describeFilter(filter: Filter): string {
-  const type = filter.type === MessageType.UNSPECIFIED ? "messages" : `${messageTypeLabel(filter.type)}s`;
-  const region = filter.regionId > 0n ? ` of region ${filter.regionId}` : "";
-  const from = filter.fromStore > 0n ? ` from ${storeName(Number(filter.fromStore))}` : "";
-  const to = filter.toStore > 0n ? ` to ${storeName(Number(filter.toStore))}` : "";
-  const every = region + from + to === "" && filter.type === MessageType.UNSPECIFIED ? "all " : "";
-  return `${every}${type}${region}${from}${to} are ${filterActionLabel(filter)}`;
-}
-
-function filterActionLabel(filter: Filter): string {
+  const messages = filteredMessages(filter);
   switch (filter.action) {
     case FilterAction.HOLD:
-      return "held";
+      return t("{messages} are held", { messages });
     case FilterAction.DELAY:
-      return `delayed by ${formatDuration(Number(filter.delayMicros))}`;
+      return t("{messages} are delayed by {duration}", { messages, duration: formatDuration(Number(filter.delayMicros)) });
     case FilterAction.DUPLICATE:
-      return "duplicated";
+      return t("{messages} are duplicated", { messages });
     default:
-      return "lost";
+      return t("{messages} are lost", { messages });
   }
 }
 
-export function describeCorruption(who: string, corrupted: Body<"diskCorrupted">): string {
-  return `A byte of ${formatBytes(corrupted.key, 60)}'s value on ${who}'s disk changes without an error`;
+function filteredMessages({ type, regionId, fromStore, toStore }: Filter): string {
+  const messages = regionId > 0n ? t("{messages} of region {region}", { messages: messagesLabel(type), region: regionId }) : messagesLabel(type);
+  const values = { messages, sender: storeName(Number(fromStore)), receiver: storeName(Number(toStore)) };
+  if (fromStore > 0n) return toStore > 0n ? t("{messages} from {sender} to {receiver}", values) : t("{messages} from {sender}", values);
+  if (toStore > 0n) return t("{messages} to {receiver}", values);
+  return regionId === 0n && type === MessageType.UNSPECIFIED ? t("all messages") : messages;
+}
+
+export function describeCorruption(store: string, corrupted: Body<"diskCorrupted">): string {
+  return t("A byte of {key}'s value on {store}'s disk changes without an error", { key: formatBytes(corrupted.key, 60), store });
 }

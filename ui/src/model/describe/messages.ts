@@ -1,52 +1,47 @@
 /** Describes messages between stores. */
+import { t, tc, tn } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { formatDuration, formatList, formatSize } from "../format";
+import { formatDuration, formatList, formatSize, joinFacts } from "../format";
 import { messageFate } from "../messageFate";
 import type { Cluster, Message } from "../state";
 import { storeName } from "./names";
 
+/** The name of a type, one message of it, and several. */
+const typeLabels: Partial<Record<MessageType, () => readonly [string, string, string]>> = {
+  [MessageType.APPEND]: () => [tc("message", "append"), t("an append"), tc("message", "appends")],
+  [MessageType.APPEND_RESPONSE]: () => [t("append response"), t("an append response"), t("append responses")],
+  [MessageType.VOTE]: () => [t("vote request"), t("a vote request"), t("vote requests")],
+  [MessageType.VOTE_RESPONSE]: () => [t("vote response"), t("a vote response"), t("vote responses")],
+  [MessageType.PRE_VOTE]: () => [t("pre-vote request"), t("a pre-vote request"), t("pre-vote requests")],
+  [MessageType.PRE_VOTE_RESPONSE]: () => [t("pre-vote response"), t("a pre-vote response"), t("pre-vote responses")],
+  [MessageType.SNAPSHOT]: () => [t("snapshot"), t("a snapshot"), t("snapshots")],
+  [MessageType.HEARTBEAT]: () => [t("heartbeat"), t("a heartbeat"), t("heartbeats")],
+  [MessageType.HEARTBEAT_RESPONSE]: () => [t("heartbeat response"), t("a heartbeat response"), t("heartbeat responses")],
+  [MessageType.TIMEOUT_NOW]: () => [t("timeout-now request"), t("a timeout-now request"), t("timeout-now requests")],
+  [MessageType.READ_INDEX]: () => [t("read index request"), t("a read index request"), t("read index requests")],
+  [MessageType.READ_INDEX_RESPONSE]: () => [t("read index response"), t("a read index response"), t("read index responses")],
+  [MessageType.SNAPSHOT_ACK]: () => [t("snapshot acknowledgement"), t("a snapshot acknowledgement"), t("snapshot acknowledgements")],
+  [MessageType.PEER_GONE]: () => [t("removal notice"), t("a removal notice"), t("removal notices")],
+  [MessageType.PEER_REMOVED]: () => [t("removal confirmation"), t("a removal confirmation"), t("removal confirmations")],
+  [MessageType.CHECK_PEER]: () => [t("membership check"), t("a membership check"), t("membership checks")],
+  [MessageType.HIBERNATE]: () => [t("hibernation notice"), t("a hibernation notice"), t("hibernation notices")],
+  [MessageType.STORE_HEARTBEAT]: () => [t("store heartbeat"), t("a store heartbeat"), t("store heartbeats")],
+};
+
+/** "append". */
 export function messageTypeLabel(type: MessageType): string {
-  switch (type) {
-    case MessageType.APPEND:
-      return "append";
-    case MessageType.APPEND_RESPONSE:
-      return "append response";
-    case MessageType.VOTE:
-      return "vote request";
-    case MessageType.VOTE_RESPONSE:
-      return "vote response";
-    case MessageType.PRE_VOTE:
-      return "pre-vote request";
-    case MessageType.PRE_VOTE_RESPONSE:
-      return "pre-vote response";
-    case MessageType.SNAPSHOT:
-      return "snapshot";
-    case MessageType.HEARTBEAT:
-      return "heartbeat";
-    case MessageType.HEARTBEAT_RESPONSE:
-      return "heartbeat response";
-    case MessageType.TIMEOUT_NOW:
-      return "timeout-now request";
-    case MessageType.READ_INDEX:
-      return "read index request";
-    case MessageType.READ_INDEX_RESPONSE:
-      return "read index response";
-    case MessageType.SNAPSHOT_ACK:
-      return "snapshot acknowledgement";
-    case MessageType.PEER_GONE:
-      return "removal notice";
-    case MessageType.PEER_REMOVED:
-      return "removal confirmation";
-    case MessageType.CHECK_PEER:
-      return "membership check";
-    case MessageType.HIBERNATE:
-      return "hibernation notice";
-    case MessageType.STORE_HEARTBEAT:
-      return "store heartbeat";
-    default:
-      return "message";
-  }
+  return typeLabels[type]?.()[0] ?? t("message");
+}
+
+/** "an append". */
+export function oneMessageLabel(type: MessageType): string {
+  return typeLabels[type]?.()[1] ?? t("a message");
+}
+
+/** "appends". */
+export function messagesLabel(type: MessageType): string {
+  return typeLabels[type]?.()[2] ?? t("messages");
 }
 
 /** The name of the type in raft, as in etcd's logs. The stores' own messages are named in the same style. */
@@ -106,106 +101,111 @@ export function isHeartbeat(type: MessageType): boolean {
 
 /** "append S3 → S1": short, but enough to tell two messages apart. */
 export function messageTitle(m: Message): string {
-  return `${messageTypeLabel(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`;
+  return t("{messageType} {sender} → {receiver}", { messageType: messageTypeLabel(m.type), sender: storeName(m.from), receiver: storeName(m.to) });
+}
+
+/** A message at the beginning of a sentence. m is null if only its id is known. */
+export function messageSubject(m: Message | null, id: bigint): string {
+  // Translators: "The append S3 → S1": the subject of "{message} is lost" and the like.
+  return m ? t("The {messageTitle}", { messageTitle: messageTitle(m) }) : t("Message {id}", { id });
 }
 
 /** What becomes of a message in flight, as things stand: "arrives in 19 ms", "will be lost: S2 is down". */
 export function messageStatus(cluster: Cluster, m: Message, nowMicros: number): string {
-  const waits = m.holdReason === HoldReason.UNSPECIFIED ? "will wait" : "waits";
+  const store = storeName(m.to);
+  if (m.holdReason !== HoldReason.UNSPECIFIED) return holdReasonLabel(m);
   switch (messageFate(cluster, m)) {
     case "lost":
-      return "will be lost on the way";
+      return t("will be lost on the way");
     case "cut":
-      return "will be lost: the link is cut";
+      return t("will be lost: the link is cut");
     case "receiver down":
-      return `will be lost: ${storeName(m.to)} is down`;
-    case "held":
-      return holdReasonLabel(m);
+      return t("will be lost: {store} is down", { store });
     case "clogged":
-      return `${waits}: the link is clogged`;
+      return t("will wait: the link is clogged");
     case "receiver paused":
-      return `${waits}: ${storeName(m.to)} is paused`;
-    default:
-      return `arrives in ${formatDuration(Math.max(0, m.dueMicros - nowMicros))}${m.delayed ? ", delayed" : ""}`;
+      return t("will wait: {store} is paused", { store });
+    default: {
+      const duration = formatDuration(Math.max(0, m.dueMicros - nowMicros));
+      return m.delayed ? t("arrives in {duration}, delayed", { duration }) : t("arrives in {duration}", { duration });
+    }
   }
 }
 
 /** The content of a message: "entry 9 of term 4 after 8, commit 8". */
 export function messageDetail(m: Message): string {
+  const { term, index, commit, regionId: region } = m;
   switch (m.type) {
-    case MessageType.APPEND: {
-      const commit = `commit ${m.commit}`;
+    case MessageType.APPEND:
       // The logs of an etcd cluster do not show its contents.
-      if (m.entryTerms.length === 0 && m.index === 0 && m.commit === 0) return `term ${m.term}`;
-      if (m.entryTerms.length === 0) return `no entries, ${commit}`;
-      return `${describeEntries(m.index + 1, m.entryTerms)}, ${commit}`;
-    }
+      if (m.entryTerms.length === 0 && index === 0 && commit === 0) return t("term {term}", { term });
+      return joinFacts([describeEntries(index + 1, m.entryTerms), t("commit {commit}", { commit })]);
     case MessageType.APPEND_RESPONSE:
       // Without an index, it tells a leader of an older term that the term is over.
-      if (!m.reject && m.index === 0) return `already in term ${m.term}`;
+      if (!m.reject && index === 0) return t("already in term {term}", { term });
       return m.reject
-        ? `rejected: entry ${m.index} is missing or different; the log can match up to entry ${m.rejectHint}`
-        : `holds entries up to ${m.index}`;
+        ? t("rejected: entry {index} is missing or different; the log can match up to entry {hint}", { index, hint: m.rejectHint })
+        : t("holds entries up to {index}", { index });
     case MessageType.VOTE:
     case MessageType.PRE_VOTE:
-      return `for term ${m.term}; the candidate's log ends at entry ${m.index} of term ${m.logTerm}`;
+      return t("for term {term}; the candidate's log ends at entry {index} of term {logTerm}", { term, index, logTerm: m.logTerm });
     case MessageType.VOTE_RESPONSE:
-      return m.reject ? `vote refused in term ${m.term}` : `vote granted in term ${m.term}`;
+      return m.reject ? t("vote refused in term {term}", { term }) : t("vote granted in term {term}", { term });
     case MessageType.PRE_VOTE_RESPONSE:
-      return m.reject ? `pre-vote refused in term ${m.term}` : `pre-vote granted for term ${m.term}`;
+      return m.reject ? t("pre-vote refused in term {term}", { term }) : t("pre-vote granted for term {term}", { term });
     case MessageType.SNAPSHOT:
       return describeSnapshotChunk(m);
     case MessageType.SNAPSHOT_ACK:
-      if (m.reject) return "refuses the snapshot";
-      if (m.lastChunk) return "received all of it";
+      if (m.reject) return t("refuses the snapshot");
+      if (m.lastChunk) return t("received all of it");
       // The receiver either has everything or starts again; the chunk number alone does not say which.
-      return m.chunk > 1 ? `requests chunk ${m.chunk}` : "received all of it, or requests it from the start";
+      return m.chunk > 1 ? t("requests chunk {chunk}", { chunk: m.chunk }) : t("received all of it, or requests it from the start");
     case MessageType.PEER_GONE:
-      return `region ${m.regionId} no longer has this member`;
+      return t("region {region} no longer has this member", { region });
     case MessageType.PEER_REMOVED:
-      return `the sender, which is no longer a voter, has applied entry ${m.index}`;
+      return t("the sender, which is no longer a voter, has applied entry {index}", { index });
     case MessageType.CHECK_PEER:
-      return `asks whether it is still a member of region ${m.regionId}`;
+      return t("asks whether it is still a member of region {region}", { region });
     case MessageType.HIBERNATE:
-      return `region ${m.regionId} is idle, so its timers can stop`;
+      return t("region {region} is idle, so its timers can stop", { region });
     case MessageType.STORE_HEARTBEAT:
-      return "replaces the heartbeats of all hibernating regions";
+      return t("replaces the heartbeats of all hibernating regions");
     case MessageType.TIMEOUT_NOW:
-      return `asks the receiver to start an election now, term ${m.term}`;
+      return t("asks the receiver to start an election now, term {term}", { term });
     case MessageType.HEARTBEAT:
-      return `term ${m.term}, commit ${m.commit}${m.readContext ? ", confirms a read" : ""}`;
+      return joinFacts([t("term {term}", { term }), t("commit {commit}", { commit }), m.readContext && t("confirms a read")]);
     case MessageType.HEARTBEAT_RESPONSE:
-      return `term ${m.term}${m.readContext ? ", confirms a read" : ""}`;
+      return joinFacts([t("term {term}", { term }), m.readContext && t("confirms a read")]);
     default:
-      return `term ${m.term}`;
+      return t("term {term}", { term });
   }
 }
 
 function describeSnapshotChunk(m: Message): string {
-  const all = `the state at entry ${m.snapshotIndex}`;
-  if (m.chunk === 0) return `${all}, ${formatSize(m.sizeBytes)}`;
-  const last = m.lastChunk ? ", the last" : "";
-  return `${all}, chunk ${m.chunk}${last}: ${formatSize(m.snapshotBytes)} of ${formatSize(m.snapshotBytesTotal)}`;
+  const index = m.snapshotIndex;
+  if (m.chunk === 0) return t("the state at entry {index}, {size}", { index, size: formatSize(m.sizeBytes) });
+  const values = { index, chunk: m.chunk, size: formatSize(m.snapshotBytes), total: formatSize(m.snapshotBytesTotal) };
+  return m.lastChunk ? t("the state at entry {index}, chunk {chunk}, the last: {size} of {total}", values) : t("the state at entry {index}, chunk {chunk}: {size} of {total}", values);
 }
 
-function describeEntries(firstIndex: number, terms: readonly number[]): string {
-  const last = firstIndex + terms.length - 1;
-  const termsSeen = [...new Set(terms)];
-  const of = termsSeen.length === 1 ? `of term ${termsSeen[0]}` : `of terms ${formatList(termsSeen.map(String))}`;
-  return terms.length === 1 ? `entry ${firstIndex} ${of}` : `entries ${firstIndex} to ${last} ${of}`;
+function describeEntries(first: number, terms: readonly number[]): string {
+  if (terms.length === 0) return t("no entries");
+  if (terms.length === 1) return t("entry {index} of term {term}", { index: first, term: terms[0] });
+  const seen = [...new Set(terms)].map(String);
+  return tn(seen.length, "entries {first} to {last} of term {terms}", "entries {first} to {last} of terms {terms}", { first, last: first + terms.length - 1, terms: formatList(seen) });
 }
 
 /** Why a message is held, in a few words for labels and tooltips. */
 export function holdReasonLabel(m: Message): string {
   switch (m.holdReason) {
     case HoldReason.USER:
-      return "held manually";
+      return t("held manually");
     case HoldReason.FILTER:
-      return "held by a filter";
+      return t("held by a filter");
     case HoldReason.CLOGGED:
-      return "waits: the link is clogged";
+      return t("waits: the link is clogged");
     case HoldReason.PAUSED:
-      return `waits: ${storeName(m.to)} is paused`;
+      return t("waits: {store} is paused", { store: storeName(m.to) });
     default:
       return "";
   }

@@ -1,7 +1,9 @@
 /** Names of stores, roles and states. */
+import { formatNumber, t, tc, tn } from "../../i18n";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
+import { formatList, formatSeries, joinFacts } from "../format";
 import { isJoint, learners, displayRole, voters, votersOld, type DisplayRole } from "../members";
 import { findPeer } from "../regions";
 import type { Region, Store } from "../state";
@@ -28,24 +30,30 @@ export function storeName(id: number): string {
 
 /** The user is "Client"; workload clients have numbers. */
 export function clientName(workloadClient: number): string {
-  return workloadClient > 0 ? `Client ${workloadClient}` : "Client";
+  return workloadClient > 0 ? t("Client {number}", { number: workloadClient }) : t("Client");
 }
 
+/** "S1, S2, S3". */
 export function storeNames(ids: readonly number[]): string {
-  return ids.map(storeName).join(", ");
+  return formatSeries(ids.map(storeName));
+}
+
+/** "S1, S2 and S3". */
+export function listStores(ids: readonly number[]): string {
+  return formatList(ids.map(storeName));
 }
 
 /** "leader", "pre-candidate" and so on, as shown in the list of stores. */
 export function roleLabel(role: Role): string {
   switch (role) {
     case Role.LEADER:
-      return "leader";
+      return t("leader");
     case Role.CANDIDATE:
-      return "candidate";
+      return t("candidate");
     case Role.PRE_CANDIDATE:
-      return "pre-candidate";
+      return t("pre-candidate");
     default:
-      return "follower";
+      return t("follower");
   }
 }
 
@@ -53,11 +61,21 @@ export function roleLabel(role: Role): string {
 export function displayRoleLabel(role: DisplayRole, regionId: number): string {
   switch (role) {
     case "waiting":
-      return "waits for a snapshot";
+      return t("waits for a snapshot");
     case "none":
-      return `no peer of region ${regionId}`;
-    default:
-      return role;
+      return t("no peer of region {region}", { region: regionId });
+    case "down":
+      return tc("store", "down");
+    case "learner":
+      return t("learner");
+    case "leader":
+      return t("leader");
+    case "candidate":
+      return t("candidate");
+    case "pre-candidate":
+      return t("pre-candidate");
+    case "follower":
+      return t("follower");
   }
 }
 
@@ -65,48 +83,54 @@ export function displayRoleLabel(role: DisplayRole, regionId: number): string {
 export function describeStore(store: Store, regionId: number): string {
   const peer = findPeer(store, regionId);
   const role = displayRole(store, peer);
-  const term = peer && role !== "waiting" ? `, term ${peer.term}` : "";
-  return `${storeName(store.id)}, ${displayRoleLabel(role, regionId)}${term}${store.paused ? ", paused" : ""}${store.logMissing ? ", no log" : ""}`;
+  const term = peer && role !== "waiting" && t("term {term}", { term: peer.term });
+  return joinFacts([storeName(store.id), displayRoleLabel(role, regionId), term, store.paused && tc("store", "paused"), store.logMissing && t("no log")]);
 }
 
 /** A member's role: "voter", "learner", "new voter". */
 export function memberRoleLabel(role: PeerRole): string {
   switch (role) {
     case PeerRole.LEARNER:
-      return "learner";
+      return t("learner");
     case PeerRole.INCOMING_VOTER:
-      return "new voter";
+      return t("new voter");
     case PeerRole.DEMOTING_VOTER:
-      return "old voter, becoming a learner";
+      return t("old voter, becoming a learner");
     case PeerRole.LEAVING_VOTER:
-      return "old voter, being removed";
+      return t("old voter, being removed");
     default:
-      return "voter";
+      return t("voter");
   }
 }
 
-/** "voters S1, S2, S3, learner S6", or for a joint configuration "old S1, S2, S3, new S1, S2, S6". */
+/** "voters S1, S2, S3, learner S6", or for a joint configuration "joint: old S1, S2, S3, new S1, S2, S6". */
 export function describeMembers(region: Region): string {
-  const learning = learners(region);
-  const named = (word: string, ids: readonly number[]) => `${word}${ids.length === 1 ? "" : "s"} ${storeNames(ids)}`;
-  const deciding = isJoint(region)
-    ? `joint: old ${storeNames(votersOld(region))}, new ${storeNames(voters(region))}`
-    : named("voter", voters(region));
-  return learning.length > 0 ? `${deciding}, ${named("learner", learning)}` : deciding;
+  return isJoint(region) ? t("joint: {members}", { members: listMembers(region) }) : listMembers(region);
+}
+
+/** Like describeMembers, without the word "joint". */
+export function listMembers(region: Region): string {
+  const [voting, learning] = [voters(region), learners(region)];
+  return joinFacts([
+    isJoint(region)
+      ? t("old {oldVoters}, new {newVoters}", { oldVoters: storeNames(votersOld(region)), newVoters: storeNames(voting) })
+      : tn(voting.length, "voter {stores}", "voters {stores}", { stores: storeNames(voting) }),
+    learning.length > 0 && tn(learning.length, "learner {stores}", "learners {stores}", { stores: storeNames(learning) }),
+  ]);
 }
 
 export function formatPercent(ppm: number): string {
-  return `${Number((ppm / 10_000).toFixed(2))}%`;
+  return `${formatNumber(Number((ppm / 10_000).toFixed(2)))}%`;
 }
 
 export function progressStateLabel(state: ProgressState): string {
   switch (state) {
     case ProgressState.PROBE:
-      return "probe";
+      return tc("state of replication", "probe");
     case ProgressState.REPLICATE:
-      return "replicate";
+      return tc("state of replication", "replicate");
     case ProgressState.SNAPSHOT:
-      return "snapshot";
+      return tc("state of replication", "snapshot");
     default:
       return "–";
   }

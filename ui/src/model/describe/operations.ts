@@ -1,5 +1,6 @@
 /** Describes client operations for tooltips, screen readers and verdicts. */
-import { formatDuration } from "../format";
+import { t, tc } from "../../i18n";
+import { formatDuration, joinFacts, withDetail, withRemark } from "../format";
 import { operationOutcome, outcomeLabels } from "../operationOutcome";
 import type { Operation } from "../state";
 import { clientName, storeName } from "./names";
@@ -7,8 +8,7 @@ import { formatRequest } from "./requests";
 import { describeResponse } from "./responses";
 
 export function operationTitle(operation: Operation): string {
-  const who = operation.workloadClient > 0 ? clientName(operation.workloadClient) : "You";
-  return `${who}: ${formatRequest(operation.request)}`;
+  return withDetail(operation.workloadClient > 0 ? clientName(operation.workloadClient) : t("You"), formatRequest(operation.request));
 }
 
 /** A command of this page's user as it was typed: "put city Kyoto", "@S3 get city", "status S2". */
@@ -21,8 +21,8 @@ export function formatCommand(operation: Operation): string {
 
 /** "at S2", or that there is no store to send it to. */
 export function describeDestination(operation: Operation): string {
-  if (operation.toStore > 0) return `at ${storeName(operation.toStore)}`;
-  return operation.anyStore ? "waiting for a leader" : "at the leader";
+  if (operation.toStore > 0) return tc("where a command was sent", "at {store}", { store: storeName(operation.toStore) });
+  return operation.anyStore ? t("waiting for a leader") : tc("where a command was sent", "at the leader");
 }
 
 /** "3, after 24 ms, at S2"; "pending for 1 s, at S1, a retry of operation 7". */
@@ -30,18 +30,17 @@ export function describeOperation(operation: Operation, nowMicros: number, inVio
   const outcome = operationOutcome(operation);
   const parts: string[] = [];
   if (outcome === "open") {
-    parts.push(`pending for ${formatDuration(Math.max(0, nowMicros - operation.startedMicros))}`);
+    parts.push(t("pending for {duration}", { duration: formatDuration(Math.max(0, nowMicros - operation.startedMicros)) }));
   } else {
-    const response = describeResponse(operation.response!).text;
-    parts.push(outcome === "ok" ? response : `${response} (${outcomeLabels[outcome]})`);
-    parts.push(`after ${formatDuration(operation.endedMicros - operation.startedMicros)}`);
+    parts.push(withRemark(describeResponse(operation.response!).text, outcome === "ok" ? "" : outcomeLabels[outcome]));
+    parts.push(tc("how long a command took", "after {duration}", { duration: formatDuration(operation.endedMicros - operation.startedMicros) }));
   }
   parts.push(describeDestination(operation));
-  if (operation.retryOf > 0) parts.push(`a retry of operation ${operation.retryOf}`);
-  if (inViolation) parts.push("not linearizable");
-  return parts.join(", ");
+  if (operation.retryOf > 0) parts.push(t("a retry of operation {id}", { id: operation.retryOf }));
+  if (inViolation) parts.push(t("not linearizable"));
+  return joinFacts(parts);
 }
 
 export function clientShortName(workloadClient: number): string {
-  return workloadClient === 0 ? "you" : `c${workloadClient}`;
+  return workloadClient === 0 ? t("you") : `c${workloadClient}`;
 }

@@ -1,24 +1,24 @@
 /** Which voters of a region could lead it now, and what would survive the loss of some of them. The claims checker verifies every sentence. */
+import { t, tc, tn } from "../../i18n";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { formatList } from "../format";
 import { linkState } from "../linkState";
 import { hasQuorum, isJoint, majorities, quorum, votersAll } from "../members";
 import { findBlockingFilter, messageFate } from "../messageFate";
 import { findEntry, findLeader, findPeer, listRegions } from "../regions";
 import type { Cluster, Entry, Peer, Region } from "../state";
 import { failsBeforeSync, lacksAcknowledged } from "./commitBlockers";
-import { storeName } from "./names";
+import { listStores } from "./names";
 
 /** What a voter could do now: "leads and can commit", "could lead", "its log is behind". */
 export function describeVoter(cluster: Cluster, regionId: number, storeId: number): string {
   const store = cluster.stores.find((s) => s.id === storeId);
   const peer = findPeer(store, regionId);
-  if (!store?.up) return "down";
-  if (store.paused) return "paused";
-  if (!peer || peer.uninitialized) return "has no data yet";
-  if (failsBeforeSync(store)) return "will stop at its next sync";
+  if (!store?.up) return tc("store", "down");
+  if (store.paused) return tc("store", "paused");
+  if (!peer || peer.uninitialized) return t("has no data yet");
+  if (failsBeforeSync(store)) return t("will stop at its next sync");
   const leads = findLeader(cluster, regionId) === peer;
   const types = leads ? [MessageType.APPEND, MessageType.APPEND_RESPONSE] : [MessageType.VOTE, MessageType.VOTE_RESPONSE];
   const canReach = (id: number) => (canTalk(cluster, regionId, storeId, id, types) && !(leads && waitsForHeartbeat(cluster, peer, id))) || mayHaveVote(cluster, peer, id);
@@ -28,12 +28,12 @@ export function describeVoter(cluster: Cluster, regionId: number, storeId: numbe
     return !failsBeforeSync(other) && !(leads && lacksAcknowledged(peer, findPeer(other, regionId)));
   });
   if (leads) {
-    if (!hasQuorum(majorities(peer.region, reached))) return "leads, but reaches no majority";
-    return hasQuorum(majorities(peer.region, saving)) ? "leads and can commit" : "leads, but no majority can save its entries";
+    if (!hasQuorum(majorities(peer.region, reached))) return t("leads, but reaches no majority");
+    return hasQuorum(majorities(peer.region, saving)) ? t("leads and can commit") : t("leads, but no majority can save its entries");
   }
-  if (!hasQuorum(majorities(peer.region, reached))) return "reaches no majority";
-  if (!hasQuorum(majorities(peer.region, saving))) return "could not lead: no majority can save its vote";
-  return canWin(cluster, peer, saving) ? "could lead" : "could not lead: its log is behind";
+  if (!hasQuorum(majorities(peer.region, reached))) return t("reaches no majority");
+  if (!hasQuorum(majorities(peer.region, saving))) return t("could not lead: no majority can save its vote");
+  return canWin(cluster, peer, saving) ? t("could lead") : t("could not lead: its log is behind");
 }
 
 /** A leader that does not know where a follower's log ends sends it one append, and no more before it has responded, at least to a heartbeat. */
@@ -86,17 +86,19 @@ export function describeLoss(cluster: Cluster, regionId: number, lost: readonly 
   const voters = votersAll(region);
   const left = voters.filter((id) => !lost.includes(id));
   const empty = left.filter((id) => findPeer(cluster.stores.find((s) => s.id === id), regionId)?.uninitialized !== false);
-  if (empty.length > 0) return [`It depends on ${formatList(empty.map(storeName))}, which ${empty.length > 1 ? "have" : "has"} no data of the region yet.`];
-  if (isChanging(cluster, region, left)) return ["The members are changing. What the other stores can do depends on how far the change gets."];
+  if (empty.length > 0) {
+    return [tn(empty.length, "It depends on {stores}, which has no data of the region yet.", "It depends on {stores}, which have no data of the region yet.", { stores: listStores(empty) })];
+  }
+  if (isChanging(cluster, region, left)) return [t("The members are changing. What the other stores can do depends on how far the change gets.")];
   const gone = voters.filter((id) => lost.includes(id));
   const needed = quorum(voters.length);
   if (gone.length === 0) {
     const spare = voters.length - needed;
-    if (spare === 0) return [voters.length === 1 ? "The region has only one voter, which must not be lost." : "The region has only two voters, and neither must be lost."];
-    return [`Any ${spare} of the ${voters.length} voters can be lost: the others still elect a leader, and committed entries survive.`];
+    if (spare === 0) return [voters.length === 1 ? t("The region has only one voter, which must not be lost.") : t("The region has only two voters, and neither must be lost.")];
+    return [t("Any {spare} of the {voters} voters can be lost: the others still elect a leader, and committed entries survive.", { spare, voters: voters.length })];
   }
-  if (left.length < needed) return [`No leader can be elected: only ${left.length} of ${voters.length} voters are left, and ${needed} are needed.`];
-  return ["The other stores still elect a leader.", ...describeSurvivors(cluster, regionId, left, gone)];
+  if (left.length < needed) return [t("No leader can be elected: only {left} of {voters} voters are left, and {needed} are needed.", { left: left.length, voters: voters.length, needed })];
+  return [t("The other stores still elect a leader."), ...describeSurvivors(cluster, regionId, left, gone)];
 }
 
 /** Whether some stores know different members, or have an entry that will change them. */
@@ -124,14 +126,19 @@ function describeSurvivors(cluster: Cluster, regionId: number, left: readonly nu
   const [unsure, missing] = firstLost < 0 ? [inDoubt, []] : [inDoubt.slice(0, firstLost), inDoubt.slice(firstLost)];
   const holders = missing.length > 0 ? gone.filter((id) => has(peerOn(id), missing[0])) : [];
   return [
-    inDoubt.length === 0 ? "All entries survive." : inDoubt[0].index > 1 ? `Entries up to ${inDoubt[0].index - 1} survive.` : "No entry is sure to survive.",
-    ...(unsure.length > 0 ? [`${nameEntries(unsure)} may be lost: not every store that could be elected has ${unsure.length > 1 ? "them" : "it"}.`] : []),
-    ...(missing.length > 0 ? [`${nameEntries(missing)} ${missing.length > 1 ? "are" : "is"} lost: only ${formatList(holders.map(storeName))} ${holders.length > 1 ? "have" : "has"} ${missing.length > 1 ? "them" : "it"}.`] : []),
+    inDoubt.length === 0 ? t("All entries survive.") : inDoubt[0].index > 1 ? t("Entries up to {index} survive.", { index: inDoubt[0].index - 1 }) : t("No entry is sure to survive."),
+    ...(unsure.length > 0 ? [describeUnsure(unsure[0].index, unsure.at(-1)!.index)] : []),
+    ...(missing.length > 0 ? [describeLost(missing[0].index, missing.at(-1)!.index, holders)] : []),
   ];
 }
 
-/** "Entry 7", "Entries 7 to 9". */
-function nameEntries(entries: readonly Entry[]): string {
-  const [first, last] = [entries[0].index, entries[entries.length - 1].index];
-  return first === last ? `Entry ${first}` : `Entries ${first} to ${last}`;
+function describeUnsure(first: number, last: number): string {
+  if (first === last) return t("Entry {index} may be lost: not every store that could be elected has it.", { index: first });
+  return t("Entries {first} to {last} may be lost: not every store that could be elected has them.", { first, last });
+}
+
+function describeLost(first: number, last: number, holders: readonly number[]): string {
+  const stores = listStores(holders);
+  if (first === last) return tn(holders.length, "Entry {index} is lost: only {stores} has it.", "Entry {index} is lost: only {stores} have it.", { index: first, stores });
+  return tn(holders.length, "Entries {first} to {last} are lost: only {stores} has them.", "Entries {first} to {last} are lost: only {stores} have them.", { first, last, stores });
 }

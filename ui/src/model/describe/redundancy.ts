@@ -1,8 +1,10 @@
 /** Whether the regions have all their replicas. */
-import { storeName } from "./names";
+import { t } from "../../i18n";
+import { storeNames } from "./names";
 import { voters } from "../members";
 import { findPeer, type RegionView } from "../regions";
 import type { Cluster } from "../state";
+import { joinClauses } from "../format";
 
 export interface Redundancy {
   /** All regions have as many working replicas as they should. */
@@ -50,29 +52,34 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[]): Re
   const counts = votersSorted(regions);
   const usual = usualVoters(regions);
   const missing = lackingReplicas(cluster, regions).map(({ view, lost }) =>
-    lost.length > 0 ? `region ${view.id}: ${lost.map(storeName).join(", ")}` : `region ${view.id}: only ${voters(view.region).length} of ${usual} voters`,
+    lost.length > 0
+      ? t("region {region}: {stores}", { region: view.id, stores: storeNames(lost) })
+      : t("region {region}: only {voters} of {usual} voters", { region: view.id, voters: voters(view.region).length, usual }),
   );
-  const several = regions.length > 1;
+  const total = regions.length;
   if (missing.length > 0) {
-    const more = missing.length > detailsMax ? ` and ${missing.length - detailsMax} more` : "";
+    const values = { regions: joinClauses(missing.slice(0, detailsMax)), more: missing.length - detailsMax };
     return {
       full: false,
-      label: several ? `${missing.length} of ${regions.length} regions lack a replica` : "The region lacks a replica",
-      detail: `Missing in ${missing.slice(0, detailsMax).join("; ")}${more}`,
+      label: total > 1 ? t("{lacking} of {total} regions lack a replica", { lacking: missing.length, total }) : t("The region lacks a replica"),
+      detail: values.more > 0 ? t("Missing in {regions} and {more} more", values) : t("Missing in {regions}", values),
     };
   }
-  const which = several ? `All ${regions.length} regions` : "The region";
-  const has = several ? "have" : "has";
   const [fewest, most] = [counts[0], counts[counts.length - 1]];
-  if (failuresSurvived(usual) === 0) {
-    const replicas = most === 1 ? "a single replica" : fewest === 2 ? "only 2 replicas" : "fewer than 3 replicas";
-    return { full: true, label: most < 3 ? `${which} ${has} ${replicas}` : "Most regions have fewer than 3 replicas", detail: "No store may fail" };
-  }
+  if (failuresSurvived(usual) === 0) return { full: true, label: fewReplicasLabel(total, fewest, most), detail: t("No store may fail") };
+  if (total === 1) return { full: true, label: t("The region is fully replicated"), detail: t("{replicas} replicas, all on stores that are running", { replicas: most }) };
   return {
     full: true,
-    label: `${which} ${several ? "are" : "is"} fully replicated`,
-    detail: `${fewest === most ? "" : `${fewest} to `}${most} replicas${several ? " each" : ""}, all on stores that are running`,
+    label: t("All {total} regions are fully replicated", { total }),
+    detail: fewest === most ? t("{replicas} replicas each, all on stores that are running", { replicas: most }) : t("{fewest} to {most} replicas each, all on stores that are running", { fewest, most }),
   };
+}
+
+function fewReplicasLabel(total: number, fewest: number, most: number): string {
+  if (most >= 3) return t("Most regions have fewer than 3 replicas");
+  if (total === 1) return most === 1 ? t("The region has a single replica") : t("The region has only 2 replicas");
+  if (most === 1) return t("All {total} regions have a single replica", { total });
+  return fewest === 2 ? t("All {total} regions have only 2 replicas", { total }) : t("All {total} regions have fewer than 3 replicas", { total });
 }
 
 function failuresSurvived(voters: number): number {

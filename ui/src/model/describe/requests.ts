@@ -1,5 +1,6 @@
 /** Formats commands and log entries as they would be typed. */
 import { fromBinary } from "@bufbuild/protobuf";
+import { fromCore, t } from "../../i18n";
 import type { Peer as PbPeer } from "../../pb/metapb/v1/metapb_pb";
 import {
   ConfTransition,
@@ -19,24 +20,41 @@ import type { Entry, Put } from "../state";
 
 /** Events leave out the commands of entries longer than this. */
 const commandBytesMax = 1024;
-type EntryContent = Pick<Entry, "description" | "puts">;
+
+interface EntryContent extends Pick<Entry, "puts"> {
+  /** A command, which is the same in every language, or what puts the content into words. */
+  readonly description: string | (() => string);
+}
+
 const contentsByDigest = new Map<bigint, EntryContent>();
 
 /** "put city Kyoto", "new term". */
 export function describeEntry(entry: LogEntry): string {
-  return entryContent(entry).description;
+  const { description } = entryContent(entry);
+  return typeof description === "string" ? description : description();
 }
+
+function unreadCommand(sizeBytes: number): EntryContent {
+  return { description: () => t("command of {size}", { size: formatSize(sizeBytes) }) };
+}
+
+function contentFromCore(text: string): EntryContent {
+  return { description: () => fromCore(text) };
+}
+
+const newTerm: EntryContent = { description: () => t("new term") };
+const unknownContent: EntryContent = { description: () => t("content unknown") };
+const unreadChange: EntryContent = { description: () => t("membership change") };
+const leaveJoint: EntryContent = { description: () => t("leave the joint configuration") };
 
 /** Equal digests mean equal entries, so each command is decoded once for all stores. */
 export function entryContent(entry: LogEntry): EntryContent {
-  if (entry.text) return { description: entry.text };
-  if (entry.type === EntryType.EMPTY) return { description: "new term" };
-  if (entry.type === EntryType.UNSPECIFIED) return { description: "content unknown" };
+  if (entry.text) return contentFromCore(entry.text);
+  if (entry.type === EntryType.EMPTY) return newTerm;
+  if (entry.type === EntryType.UNSPECIFIED) return unknownContent;
   // An entry without a command leaves a joint configuration, unless the command was too long to include.
-  if (entry.type === EntryType.CONF_CHANGE && entry.command.length === 0) {
-    return { description: entry.sizeBytes > commandBytesMax ? "membership change" : "leave the joint configuration" };
-  }
-  if (entry.command.length === 0) return { description: `command of ${formatSize(entry.sizeBytes)}` };
+  if (entry.type === EntryType.CONF_CHANGE && entry.command.length === 0) return entry.sizeBytes > commandBytesMax ? unreadChange : leaveJoint;
+  if (entry.command.length === 0) return unreadCommand(entry.sizeBytes);
   const known = contentsByDigest.get(entry.digest);
   if (known !== undefined) return known;
   let content: EntryContent;
@@ -47,7 +65,7 @@ export function entryContent(entry: LogEntry): EntryContent {
     );
     content = { description: formatRequest(request, true), puts: puts.length > 0 ? puts : undefined };
   } catch {
-    content = { description: `command of ${formatSize(entry.sizeBytes)}` };
+    content = unreadCommand(entry.sizeBytes);
   }
   if (contentsByDigest.size > 10_000) contentsByDigest.clear();
   if (entry.digest !== 0n) contentsByDigest.set(entry.digest, content);

@@ -1,4 +1,5 @@
 /** Describes responses and errors. */
+import { fromCore, t, tn } from "../../i18n";
 import { Outcome, type Error as PbError } from "../../pb/errorpb/v1/errorpb_pb";
 import { PeerRole, type Peer as PbPeer } from "../../pb/metapb/v1/metapb_pb";
 import {
@@ -8,9 +9,10 @@ import {
   type Response,
   type StoreStats,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { formatBytes, formatDuration, formatList } from "../format";
+import { formatBytes, formatDuration, joinClauses, joinFacts, joinSentences, withDetail, withRemark } from "../format";
 import { describeKeyRange, regionFromProto } from "../regions";
-import { describeMembers, storeName } from "./names";
+import type { Region } from "../state";
+import { describeMembers, listStores, storeName } from "./names";
 import { quoteBytes } from "./requests";
 
 export interface ResponseDescription {
@@ -35,35 +37,35 @@ export function describeResponse(response: RaftCommandResponse, peers: ReadonlyM
   if (error) return describeError(error, peers);
   if (response.compareFailed) {
     const c = response.compareFailed;
-    const is = c.found ? `is ${quoteBytes(c.value)}` : "does not exist";
-    return newDescription("bad", `condition failed: ${quoteBytes(c.key)} ${is}; nothing changed`);
+    const values = { key: quoteBytes(c.key), value: quoteBytes(c.value) };
+    return newDescription("bad", c.found ? t("condition failed: {key} is {value}; nothing changed", values) : t("condition failed: {key} does not exist; nothing changed", values));
   }
   if (response.status) return newDescription("good", describeStatus(response, peers));
   if (response.admin) return newDescription("good", describeAdminResponse(response.admin));
   // Only a read of all regions names none.
-  const regionId = response.header?.regionId ?? 0n;
-  const where = regionId > 0n ? ` in region ${regionId}` : "";
-  const words = response.responses.map((r) => {
-    switch (r.response.case) {
-      case "get":
-        return r.response.value.found ? formatValue(r.response.value.value) : "not found";
-      case "seek":
-        return r.response.value.found
-          ? `${quoteBytes(r.response.value.key)} = ${formatValue(r.response.value.value)}`
-          : `no key there or after${where}`;
-      case "scan": {
-        const pairs = r.response.value.pairs.map((p) => `${quoteBytes(p.key)} = ${formatValue(p.value)}`);
-        if (pairs.length === 0) return `no keys${where}`;
-        return pairs.join(", ") + (r.response.value.more ? ", …" : where && ` (all${where})`);
-      }
-      case "delete":
-        return r.response.value.found ? "ok" : "ok, there was no such key";
-      default:
-        return "ok";
+  const region = response.header?.regionId ?? 0n;
+  const text = joinClauses(response.responses.map((r) => describeResult(r, region))) || t("ok");
+  const repeated = response.header?.repeatedResponse ? t("a retry: this is the first response") : "";
+  return newDescription("good", withRemark(text, repeated), { readDetail: describeReadMode(response) });
+}
+
+function describeResult({ response: r }: Response, region: bigint): string {
+  switch (r.case) {
+    case "get":
+      return r.value.found ? formatValue(r.value.value) : t("not found");
+    case "seek":
+      if (r.value.found) return `${quoteBytes(r.value.key)} = ${formatValue(r.value.value)}`;
+      return region > 0n ? t("no key there or after in region {region}", { region }) : t("no key there or after");
+    case "scan": {
+      const pairs = r.value.pairs.map((p) => `${quoteBytes(p.key)} = ${formatValue(p.value)}`);
+      if (pairs.length === 0) return region > 0n ? t("no keys in region {region}", { region }) : t("no keys");
+      return r.value.more ? joinFacts([...pairs, "…"]) : withRemark(joinFacts(pairs), region > 0n ? t("all in region {region}", { region }) : "");
     }
-  });
-  const repeated = response.header?.repeatedResponse ? " (a retry: this is the first response)" : "";
-  return newDescription("good", (words.join("; ") || "ok") + repeated, { readDetail: describeReadMode(response) });
+    case "delete":
+      return r.value.found ? t("ok") : t("ok, there was no such key");
+    default:
+      return t("ok");
+  }
 }
 
 function formatValue(value: Uint8Array): string {
@@ -72,42 +74,41 @@ function formatValue(value: Uint8Array): string {
 
 function describeStatus(response: RaftCommandResponse, peers: ReadonlyMap<number, number>): string {
   const own = response.status?.peer;
-  if (own) {
-    const name = storeName(Number(own.storeId));
-    const regionId = response.header?.regionId ?? 0n;
-    if (own.id === 0n) return `${name} has no peer of region ${regionId}`;
-    if (!response.status?.detail) return `${name} waits for its first snapshot of region ${regionId}`;
-    return `${name}${own.role === PeerRole.LEARNER ? ", a learner" : ""}: ${describeDetail(response, peers)}`;
-  }
-  return describeDetail(response, peers);
+  const status = describeDetail(response, peers);
+  if (!own) return status;
+  const values = { store: storeName(Number(own.storeId)), region: response.header?.regionId ?? 0n, status };
+  if (own.id === 0n) return t("{store} has no peer of region {region}", values);
+  if (!response.status?.detail) return t("{store} waits for its first snapshot of region {region}", values);
+  return own.role === PeerRole.LEARNER ? t("{store}, a learner: {status}", values) : withDetail(values.store, status);
 }
 
-function describeDetail(response: RaftCommandResponse, peers: ReadonlyMap<number, number>): string {
-  const leaderId = storeIdOfPeer(response.status?.leader, peers);
-  const head = leaderId > 0 ? `leader ${storeName(leaderId)}` : "no known leader";
-  const stats = response.status?.stats;
-  if (stats) return describeStoreStats(stats);
-  const detail = response.status?.detail;
-  if (!detail) return head;
-  return `${head}, term ${detail.term}, log ${detail.firstIndex} … ${detail.lastIndex}, committed ${detail.commit}, applied ${detail.applied}`;
+function describeDetail({ status }: RaftCommandResponse, peers: ReadonlyMap<number, number>): string {
+  if (status?.stats) return describeStoreStats(status.stats);
+  const leaderId = storeIdOfPeer(status?.leader, peers);
+  const leader = leaderId > 0 ? t("leader {store}", { store: storeName(leaderId) }) : t("no known leader");
+  if (!status?.detail) return leader;
+  const { term, firstIndex, lastIndex, commit, applied } = status.detail;
+  return joinFacts([leader, t("term {term}, log {firstIndex} … {lastIndex}, committed {commit}, applied {applied}", { term, firstIndex, lastIndex, commit, applied })]);
 }
 
 function describeAdminResponse(answer: AdminResponse): string {
   const r = answer.response;
   switch (r.case) {
     case "changePeers":
-      return r.value.region ? `ok: ${describeMembers(regionFromProto(r.value.region))}` : "ok";
-    case "split": {
-      const halves = [r.value.left, r.value.right].flatMap((region) => (region ? [regionFromProto(region)] : []));
-      return `ok: ${halves.map((h) => `region ${h.id} ${describeKeyRange(h)}`).join(", ")}`;
-    }
+      return withDetail(t("ok"), r.value.region ? describeMembers(regionFromProto(r.value.region)) : "");
+    case "split":
+      return withDetail(t("ok"), joinFacts([r.value.left, r.value.right].map((half) => half && regionWithRange(regionFromProto(half)))));
     case "compactLog":
-      return `ok: the log begins at entry ${r.value.firstIndex}`;
+      return t("ok: the log begins at entry {index}", { index: r.value.firstIndex });
     case "transferLeader":
-      return `transferring leadership to S${r.value.peer?.storeId ?? 0n}`;
+      return t("transferring leadership to {store}", { store: `S${r.value.peer?.storeId ?? 0n}` });
     default:
-      return "ok";
+      return t("ok");
   }
+}
+
+function regionWithRange(region: Region): string {
+  return t("region {region} {range}", { region: region.id, range: describeKeyRange(region) });
 }
 
 /** How a read was served: "read at entry 12, within the lease". */
@@ -115,17 +116,17 @@ function describeReadMode(response: RaftCommandResponse): string {
   const header = response.header;
   if (!header || header.readMode === ReadMode.UNSPECIFIED || !response.responses.some(isRead)) return "";
   const single = header.index > 0n;
-  const at = single ? `read at entry ${header.index}` : "read region by region";
+  const served = (how: string): string => joinFacts([single ? t("read at entry {index}", { index: header.index }) : t("read region by region"), how]);
   switch (header.readMode) {
     case ReadMode.READ_INDEX:
-      if (header.soleVoter) return `${at}, ${single ? "the leader was the only voter" : "each leader was its region's only voter"} and asked nobody`;
-      return `${at}, ${single ? "the" : "each"} leader was confirmed by a quorum`;
+      if (header.soleVoter) return served(single ? t("the leader was the only voter and asked nobody") : t("each leader was its region's only voter and asked nobody"));
+      return served(single ? t("the leader was confirmed by a quorum") : t("each leader was confirmed by a quorum"));
     case ReadMode.LEASE:
-      return `${at}, within the lease`;
+      return served(t("within the lease"));
     case ReadMode.STALE:
-      return `${at}, may be out of date`;
+      return served(t("may be out of date"));
     case ReadMode.LOG:
-      return `${at}, through the log`;
+      return served(t("through the log"));
     default:
       return "";
   }
@@ -136,20 +137,15 @@ function isRead(response: Response): boolean {
   return kind === "get" || kind === "seek" || kind === "scan";
 }
 
-function describeStoreStats(stats: StoreStats): string {
-  const parts = [
-    formatCounted(stats.regions, "region"),
-    `${formatCounted(stats.leaders, "leader")}`,
-    ...(stats.hibernating > 0 ? [`${stats.hibernating} hibernating`] : []),
-    ...(stats.uninitialized > 0 ? [`${stats.uninitialized} waiting for a snapshot`] : []),
-    ...(stats.snapshotsSending > 0 ? [`sends ${formatCounted(stats.snapshotsSending, "snapshot")}`] : []),
-    ...(stats.snapshotsReceiving > 0 ? [`receives ${formatCounted(stats.snapshotsReceiving, "snapshot")}`] : []),
-  ];
-  return parts.join(", ");
-}
-
-function formatCounted(n: number, word: string): string {
-  return `${n} ${word}${n === 1 ? "" : "s"}`;
+function describeStoreStats({ regions, leaders, hibernating, uninitialized, snapshotsSending, snapshotsReceiving }: StoreStats): string {
+  return joinFacts([
+    tn(regions, "{count} region", "{count} regions"),
+    tn(leaders, "{count} leader", "{count} leaders"),
+    hibernating > 0 && t("{regions} hibernating", { regions: hibernating }),
+    uninitialized > 0 && t("{regions} waiting for a snapshot", { regions: uninitialized }),
+    snapshotsSending > 0 && tn(snapshotsSending, "sends {count} snapshot", "sends {count} snapshots"),
+    snapshotsReceiving > 0 && tn(snapshotsReceiving, "receives {count} snapshot", "receives {count} snapshots"),
+  ]);
 }
 
 function describeError(error: PbError, peers: ReadonlyMap<number, number>): ResponseDescription {
@@ -158,19 +154,19 @@ function describeError(error: PbError, peers: ReadonlyMap<number, number>): Resp
   switch (error.reason.case) {
     case "notLeader": {
       const leader = storeIdOfPeer(error.reason.value.leader, peers);
-      const who = leader > 0 ? `not leader → ${storeName(leader)}` : "not leader, and no leader is known";
-      return newDescription(tone, may ? `${who}; it may still be applied` : who, { leader });
+      const refusal = leader > 0 ? t("not leader → {leader}", { leader: storeName(leader) }) : t("not leader, and no leader is known");
+      return newDescription(tone, joinClauses([refusal, may && t("it may still be applied")]), { leader });
     }
     case "timeout":
-      if (!may) return newDescription(tone, error.message);
-      return newDescription(tone, `no response after ${formatDuration(Number(error.reason.value.waitedMicros))}: the outcome is unknown`);
+      if (!may) return newDescription(tone, fromCore(error.message));
+      return newDescription(tone, t("no response after {duration}: the outcome is unknown", { duration: formatDuration(Number(error.reason.value.waitedMicros)) }));
     case "staleCommand":
-      return newDescription(tone, "not applied: a new leader replaced the entry");
+      return newDescription(tone, t("not applied: a new leader replaced the entry"));
     case "storeStopped":
-      return newDescription(tone, may ? "the store went down; it may still be applied" : "the store is down; nothing changed");
+      return newDescription(tone, may ? t("the store went down; it may still be applied") : t("the store is down; nothing changed"));
     default: {
       const refused = describeRegionError(error, peers);
-      return refused ? newDescription(tone, refused.words, { region: refused.region }) : newDescription(tone, error.message || "refused");
+      return refused ? newDescription(tone, refused.words, { region: refused.region }) : newDescription(tone, fromCore(error.message) || t("refused"));
     }
   }
 }
@@ -181,45 +177,53 @@ function describeRegionError(error: PbError, peers: ReadonlyMap<number, number>)
   const result = (words: string, region = 0) => ({ words, region });
   switch (r.case) {
     case "regionNotFound":
-      return result(`this store has no peer of region ${r.value.regionId}`);
+      return result(t("this store has no peer of region {region}", { region: r.value.regionId }));
     case "keyNotInRegion": {
       const range = describeKeyRange({ start: r.value.startKey, end: r.value.endKey });
       const right = Number(r.value.rightRegion?.id ?? 0n);
-      const where = right > 0 ? `; region ${right} has it` : "";
-      return result(`${quoteBytes(r.value.key)} is not in region ${r.value.regionId} (${range})${where}`, right);
+      const refusal = t("{key} is not in region {region} ({range})", { key: quoteBytes(r.value.key), region: r.value.regionId, range });
+      return result(joinClauses([refusal, right > 0 && t("region {region} has it", { region: right })]), right);
     }
     case "staleEpoch": {
-      const now = r.value.currentRegions.map(regionFromProto).map((region) => `region ${region.id} ${describeKeyRange(region)}, ${describeMembers(region)}`);
-      return result(`not applied: the region has changed${now.length > 0 ? `. Now: ${now.join("; ")}` : ""}`);
+      const regions = joinClauses(r.value.currentRegions.map(regionFromProto).map((region) => joinFacts([regionWithRange(region), describeMembers(region)])));
+      return result(regions ? t("not applied: the region has changed. Now: {regions}", { regions }) : t("not applied: the region has changed"));
     }
     case "confChangePending":
-      return result(
-        r.value.joint
-          ? "the configuration is joint: leave it first"
-          : "another membership change is in progress",
-      );
-    case "quorumAtRisk": {
-      const silent = r.value.silent.map((p) => storeName(storeIdOfPeer(p, peers)));
-      const who = silent.length > 0 ? `the leader has not recently heard from ${formatList(silent)}` : "too many members do not respond";
-      const left = `the remaining ${formatCounted(r.value.voters, "voter")} might have no quorum`;
-      return result(`refused: ${who}, so ${left}. To change the members anyway, use --force`);
-    }
+      return result(r.value.joint ? t("the configuration is joint: leave it first") : t("another membership change is in progress"));
+    case "quorumAtRisk":
+      return result(describeQuorumAtRisk(r.value.voters, listStores(r.value.silent.map((p) => storeIdOfPeer(p, peers)))));
     case "leaderTransferring":
-      return result(`the leader is transferring leadership to ${storeName(storeIdOfPeer(r.value.peer, peers))} and accepts no commands meanwhile`);
+      return result(t("the leader is transferring leadership to {store} and accepts no commands meanwhile", { store: storeName(storeIdOfPeer(r.value.peer, peers)) }));
     case "splitKeyRefused": {
       const range = describeKeyRange({ start: r.value.startKey, end: r.value.endKey });
-      return result(`cannot split at ${quoteBytes(r.value.splitKey)}: it must lie inside the region (${range}), after its first key`);
+      return result(t("cannot split at {key}: it must lie inside the region ({range}), after its first key", { key: quoteBytes(r.value.splitKey), range }));
     }
     case "compactionRefused": {
-      const { compactIndex, firstIndex, appliedIndex } = r.value;
-      const can = appliedIndex >= firstIndex ? `entries ${firstIndex} to ${appliedIndex} can be` : "all applied entries already are";
-      return result(compactIndex > 0n ? `entry ${compactIndex} cannot be compacted: ${can}` : `nothing was compacted: ${can}`);
+      const { compactIndex: index, firstIndex: first, appliedIndex: last } = r.value;
+      if (last < first) return result(index > 0n ? t("entry {index} cannot be compacted: all applied entries already are", { index }) : t("nothing was compacted: all applied entries already are"));
+      return result(index > 0n ? t("entry {index} cannot be compacted: entries {first} to {last} can be", { index, first, last }) : t("nothing was compacted: entries {first} to {last} can be", { first, last }));
     }
     case "leaseNotOffered":
-      return result("lease reads are off: they need the options “lease reads” and “check quorum”");
+      return result(t("lease reads are off: they need the options “lease reads” and “check quorum”"));
     default:
       return null;
   }
+}
+
+function describeQuorumAtRisk(voters: number, stores: string): string {
+  const refusal = stores
+    ? tn(
+        voters,
+        "refused: the leader has not recently heard from {stores}, so the remaining {count} voter might have no quorum.",
+        "refused: the leader has not recently heard from {stores}, so the remaining {count} voters might have no quorum.",
+        { stores },
+      )
+    : tn(
+        voters,
+        "refused: too many members do not respond, so the remaining {count} voter might have no quorum.",
+        "refused: too many members do not respond, so the remaining {count} voters might have no quorum.",
+      );
+  return joinSentences([refusal, t("To change the members anyway, use {flag}", { flag: "--force" })]);
 }
 
 function storeIdOfPeer(peer: PbPeer | undefined, peers: ReadonlyMap<number, number>): number {

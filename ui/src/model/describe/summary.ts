@@ -1,24 +1,29 @@
 /** What a picture of the cluster shows at one instant, for its caption and for people who cannot see it. */
+import { t, tn } from "../../i18n";
 import { describeClient } from "./client";
-import { formatCount, formatList } from "../format";
+import { formatCount, formatList, joinSentences, withDetail, withFullStop, withRemark } from "../format";
 import { changedLinks, findSides } from "../linkState";
 import { displayRole, type DisplayRole } from "../members";
 import { findLeader, findPeer, messagesOfRegion } from "../regions";
 import { chooseKeys, valueAt } from "../shownKeys";
 import type { Cluster } from "../state";
+import { formatSides } from "./faults";
 import { messageTypeLabel } from "./messages";
 import { displayRoleLabel, storeName, storeNames } from "./names";
 
 const messagesMax = 6;
 
 /** "S2 leads in term 3", "S4 is a candidate in term 5", "No store leads". */
-export function describeLeadership(cluster: Cluster, regionId: number): string {
-  const of = cluster.stores.some((s) => s.peers.length > 1) ? ` region ${regionId}` : "";
-  const leader = findLeader(cluster, regionId);
-  if (leader) return `${storeName(leader.storeId)} leads${of} in term ${leader.term}`;
-  const candidate = cluster.stores.find((s) => displayRole(s, findPeer(s, regionId)) === "candidate");
-  if (candidate) return `${storeName(candidate.id)} is a candidate in term ${findPeer(candidate, regionId)!.term}`;
-  return `No store leads${of}`;
+export function describeLeadership(cluster: Cluster, region: number): string {
+  const hasSeveral = cluster.stores.some((s) => s.peers.length > 1);
+  const leader = findLeader(cluster, region);
+  if (leader) {
+    const values = { store: storeName(leader.storeId), region, term: leader.term };
+    return hasSeveral ? t("{store} leads region {region} in term {term}", values) : t("{store} leads in term {term}", values);
+  }
+  const candidate = cluster.stores.find((s) => displayRole(s, findPeer(s, region)) === "candidate");
+  if (candidate) return t("{store} is a candidate in term {term}", { store: storeName(candidate.id), term: findPeer(candidate, region)!.term });
+  return hasSeveral ? t("No store leads region {region}", { region }) : t("No store leads");
 }
 
 /** "city = Kyoto at S1, S2", for each value that the stage shows. */
@@ -26,7 +31,7 @@ function describeValues(cluster: Cluster, regionId: number): string[] {
   const peers = cluster.stores.flatMap((store) => findPeer(store, regionId) ?? []);
   return chooseKeys(peers, cluster.operations.filter((o) => o.workloadClient === 0), [], 2).flatMap((key) => {
     const holders = (value: string) => storeNames(peers.filter((peer) => valueAt(peer, key) === value).map((peer) => peer.storeId));
-    return [...new Set(peers.map((peer) => valueAt(peer, key)))].flatMap((value) => (value ? `${key.key} = ${value} at ${holders(value)}` : []));
+    return [...new Set(peers.map((peer) => valueAt(peer, key)))].flatMap((value) => (value ? t("{key} = {value} at {stores}", { key: key.key, value, stores: holders(value) }) : []));
   });
 }
 
@@ -39,20 +44,22 @@ export function describeCluster(cluster: Cluster, regionId: number): string {
   }
   const leader = findLeader(cluster, regionId);
   const messages = messagesOfRegion(cluster, regionId);
-  const named = messages.slice(0, messagesMax).map((m) => `${messageTypeLabel(m.type)} from ${storeName(m.from)} to ${storeName(m.to)}`);
-  const more = messages.length - named.length;
+  const named = messages
+    .slice(0, messagesMax)
+    .map((m) => t("{messageType} from {sender} to {receiver}", { messageType: messageTypeLabel(m.type), sender: storeName(m.from), receiver: storeName(m.to) }));
+  if (messages.length > messagesMax) named.push(t("{number} more", { number: formatCount(messages.length - messagesMax) }));
   const partition = findSides(changedLinks(cluster.config?.links ?? []), cluster.stores.map((s) => s.id));
+  const sides = formatSides(partition?.sides ?? []);
   const { command, answer, note } = describeClient(cluster, undefined, cluster.timeMicros);
-  return [
-    `A Raft cluster with ${cluster.stores.length === 1 ? "one store" : `${cluster.stores.length} stores`}`,
+  const statements = [
+    tn(cluster.stores.length, "A Raft cluster with one store", "A Raft cluster with {count} stores"),
     describeLeadership(cluster, regionId),
-    ...[...roles].flatMap(([role, stores]) => (role === "leader" ? [] : `${formatList(stores)}: ${displayRoleLabel(role, regionId)}`)),
-    ...(leader && leader.firstIndex > 0 ? [`The leader's log ends at entry ${leader.lastIndex}, and entries up to ${leader.commit} are committed`] : []),
+    ...[...roles].flatMap(([role, stores]) => (role === "leader" ? [] : withDetail(formatList(stores), displayRoleLabel(role, regionId)))),
+    ...(leader && leader.firstIndex > 0 ? [t("The leader's log ends at entry {last}, and entries up to {commit} are committed", { last: leader.lastIndex, commit: leader.commit })] : []),
     ...describeValues(cluster, regionId),
-    ...(partition ? [`The network is partitioned${partition.oneWay ? " one way" : ""}: ${partition.sides.map((side) => storeNames(side)).join(" | ")}`] : []),
-    ...(command ? [`The client has sent ${command}: ${answer}${note && ` (${note})`}`] : []),
-    messages.length === 0 ? "No message is in flight" : `In flight: ${formatList(more > 0 ? [...named, `${formatCount(more)} more`] : named)}`,
-  ]
-    .map((sentence) => `${sentence}.`) // Names of members stay as they are.
-    .join(" ");
+    ...(partition ? [partition.oneWay ? t("The network is partitioned one way: {sides}", { sides }) : t("The network is partitioned: {sides}", { sides })] : []),
+    ...(command ? [t("The client has sent {command}: {answer}", { command, answer: withRemark(answer, note) })] : []),
+    messages.length === 0 ? t("No message is in flight") : t("In flight: {messages}", { messages: formatList(named) }),
+  ];
+  return joinSentences(statements.map(withFullStop));
 }

@@ -1,6 +1,7 @@
 /** Describes the results of the linearizability check. */
+import { fromCore, t, tn } from "../../i18n";
 import { VerdictKind, type KeyVerdict, type Verdict } from "../../pb/sessionpb/v1/session_pb";
-import { formatCount, formatList } from "../format";
+import { formatCount, formatList, joinFacts, joinSentences, toSentence } from "../format";
 import { quoteBytes } from "./requests";
 
 export type VerdictTone = "good" | "bad" | "unsure";
@@ -19,27 +20,38 @@ export function verdictTone(kind: VerdictKind): VerdictTone {
 export function verdictTitle(kind: VerdictKind): string {
   switch (kind) {
     case VerdictKind.LINEARIZABLE:
-      return "Linearizable";
+      return t("Linearizable");
     case VerdictKind.VIOLATED:
-      return "Not linearizable";
+      return t("Not linearizable");
     default:
-      return "Undecided";
+      return t("Undecided");
   }
 }
 
+/** "linearizable, 12 checked". */
+export function describeKeyVerdict({ kind, checked }: KeyVerdict): string {
+  const verdict = kind === VerdictKind.LINEARIZABLE ? t("linearizable") : kind === VerdictKind.VIOLATED ? t("not linearizable") : t("undecided");
+  return joinFacts([verdict, t("{operations} checked", { operations: formatCount(checked) })]);
+}
+
 /** States how many operations were checked and how many were left out. */
-export function describeScope(verdict: Verdict): string {
-  const checked = `${formatCount(verdict.checked)} ${verdict.checked === 1 ? "operation was" : "operations were"} checked`;
-  if (verdict.leftOut === 0) return `${checked}.`;
-  const out = `${formatCount(verdict.leftOut)} ${verdict.leftOut === 1 ? "was" : "were"} left out`;
-  return `${checked}. ${out}, because linearizability does not cover stale reads, scans, seeks, status requests and region changes.`;
+export function describeScope({ checked, leftOut }: Verdict): string {
+  return joinSentences([
+    tn(checked, "{count} operation was checked.", "{count} operations were checked."),
+    leftOut > 0 &&
+      tn(
+        leftOut,
+        "{count} was left out, because linearizability does not cover stale reads, scans, seeks, status requests and region changes.",
+        "{count} were left out, because linearizability does not cover stale reads, scans, seeks, status requests and region changes.",
+      ),
+  ]);
 }
 
 /** "key city"; "keys a, b and c". */
 export function formatKeys(finding: KeyVerdict, shownMax = 6): string {
   const keys = finding.keys.map(quoteBytes);
-  const shown = keys.length > shownMax ? [...keys.slice(0, shownMax), `${keys.length - shownMax} more`] : keys;
-  return `${keys.length === 1 ? "key" : "keys"} ${formatList(shown)}`;
+  const shown = keys.length > shownMax ? [...keys.slice(0, shownMax), t("{number} more", { number: keys.length - shownMax })] : keys;
+  return tn(keys.length, "key {keys}", "keys {keys}", { keys: formatList(shown) });
 }
 
 /** Violations first, then undecided keys, then the rest. */
@@ -54,10 +66,21 @@ export interface TextPart {
   readonly operationId: number;
 }
 
-/** Splits a sentence so that each operation it mentions is a part of its own: "… to operation 7, although …". */
-export function splitAtOperations(sentence: string): readonly TextPart[] {
-  return sentence
-    .split(/\b([Oo]peration \d{1,15})\b/)
-    .map((text, at): TextPart => ({ text, operationId: at % 2 === 1 ? Number(text.slice("operation ".length)) : 0 }))
-    .filter((piece) => piece.text !== "");
+/**
+ * Turns a verdict's message from the core into a sentence in which each operation that it mentions is a part of its own: "… to
+ * operation 7, although …". Only the core's own text says which those are. In the translation, a part is an operation's name, or else
+ * its number, if no other number is the same.
+ */
+export function splitAtOperations(message: string): readonly TextPart[] {
+  let parts: readonly TextPart[] = [{ text: toSentence(fromCore(message)), operationId: 0 }];
+  for (const id of new Set(Array.from(message.matchAll(/\b[Oo]peration (\d{1,15})\b/g), ([, digits]) => Number(digits)))) {
+    const splitAt = (words: string): TextPart[] => {
+      const pattern = new RegExp(`(?<!\\w)(${words.replace(/[^\p{L}\p{N} ]/gu, "\\$&")})(?!\\w)`, "i");
+      return parts.flatMap((part) => (part.operationId > 0 ? part : part.text.split(pattern).map((text, at) => ({ text, operationId: at % 2 === 1 ? id : 0 }))));
+    };
+    const [atName, atNumber] = [splitAt(t("operation {id}", { id })), splitAt(String(id))];
+    if (atName.length > parts.length) parts = atName;
+    else if (atNumber.length === parts.length + 2) parts = atNumber;
+  }
+  return parts.filter((part) => part.text !== "");
 }

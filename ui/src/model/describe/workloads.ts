@@ -1,4 +1,5 @@
 /** Describes workloads. */
+import { t, tc } from "../../i18n";
 import { WorkloadKind, type Workload } from "../../pb/sessionpb/v1/fault_pb";
 import { formatList } from "../format";
 
@@ -8,16 +9,25 @@ export interface WorkloadDescription {
   readonly does: string;
 }
 
+function workload(name: string, does: () => string): WorkloadDescription {
+  return {
+    name,
+    get does() {
+      return does();
+    },
+  };
+}
+
 export const workloadDescriptions: Readonly<Record<WorkloadKind, WorkloadDescription>> = {
   [WorkloadKind.UNSPECIFIED]: { name: "clients", does: "" },
-  [WorkloadKind.REGISTERS]: { name: "registers", does: "read, write, compare and delete single keys" },
-  [WorkloadKind.SETS]: { name: "sets", does: "add elements to a set and read the whole set" },
-  [WorkloadKind.COUNTERS]: { name: "counters", does: "increment a counter if it has not changed since the last read" },
-  [WorkloadKind.BANK]: { name: "bank", does: "transfer money between accounts and read all balances at once" },
+  [WorkloadKind.REGISTERS]: workload("registers", () => t("read, write, compare and delete single keys")),
+  [WorkloadKind.SETS]: workload("sets", () => t("add elements to a set and read the whole set")),
+  [WorkloadKind.COUNTERS]: workload("counters", () => t("increment a counter if it has not changed since the last read")),
+  [WorkloadKind.BANK]: workload("bank", () => t("transfer money between accounts and read all balances at once")),
 };
 
 /** "4 on registers and 3 on bank"; "none". */
 export function describeWorkloads(workloads: readonly Workload[]): string {
-  const parts = workloads.filter((w) => w.clients > 0).map((w) => `${w.clients} on ${workloadDescriptions[w.kind].name}`);
-  return parts.length > 0 ? formatList(parts) : "none";
+  const parts = workloads.filter((w) => w.clients > 0).map((w) => t("{clients} on {workload}", { clients: w.clients, workload: workloadDescriptions[w.kind].name }));
+  return parts.length > 0 ? formatList(parts) : tc("workload clients", "none");
 }

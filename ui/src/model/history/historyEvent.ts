@@ -1,4 +1,5 @@
 /** An event with its group, its subject and its description. */
+import { catalog, type Catalog } from "../../i18n";
 import type { Applied, Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { describeEvent, isHeartbeat, type EventContext } from "../describe";
@@ -50,6 +51,7 @@ export class HistoryEvent {
   readonly message: Message | null;
   readonly context: EventContext;
   #description = "";
+  #describedIn: Catalog | null = null;
 
   constructor(event: Event, context: EventContext) {
     this.seq = Number(event.seq);
@@ -68,9 +70,13 @@ export class HistoryEvent {
     return this.message?.id ?? 0;
   }
 
-  /** One sentence, created on first use. */
+  /** One sentence, created on first use in each language. */
   get description(): string {
-    if (this.#description === "") this.#description = describeEvent(this.event, this.context);
+    const current = catalog();
+    if (this.#describedIn !== current) {
+      this.#description = describeEvent(this.event, this.context);
+      this.#describedIn = current;
+    }
     return this.#description;
   }
 }

@@ -102,7 +102,20 @@ export function timerFromProto(t: PeerTimer): Timer {
 
 export function entryFromProto(e: LogEntry): Entry {
   const { description, puts } = entryContent(e);
-  return { index: Number(e.index), term: Number(e.term), type: e.type, description, puts, sizeBytes: e.sizeBytes };
+  const index = Number(e.index);
+  const term = Number(e.term);
+  const { type, sizeBytes } = e;
+  if (typeof description === "string") return { index, term, type, description, puts, sizeBytes };
+  return {
+    index,
+    term,
+    type,
+    get description() {
+      return description();
+    },
+    puts,
+    sizeBytes,
+  };
 }
 
 export function keyRecordFromProto(change: KeyChange): KeyRecord {

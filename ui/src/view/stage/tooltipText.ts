@@ -1,6 +1,6 @@
 /** Text for the stage's tooltips. */
 import { formatClockRate, skewMicros } from "../../model/clock";
-import { describeClock, describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, messageDetail, messageStatus, storeName } from "../../model/describe";
+import { describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, describeStoreClock, messageDetail, messageStatus, storeName } from "../../model/describe";
 import { formatDuration, formatSize } from "../../model/format";
 import { isLearner, majorities, type Majority } from "../../model/members";
 import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../model/state";
@@ -18,8 +18,8 @@ export function messageLines(cluster: Cluster, message: Message, nowMicros: numb
 /** Describes a disk's active and scheduled faults. */
 export function describeStoreFaults(store: Store): readonly string[] {
   return [
-    ...(store.diskFault !== DiskFault.UNSPECIFIED ? [describeDiskFault("its", store.diskFault)] : []),
-    ...(store.crashMoment !== CrashMoment.UNSPECIFIED ? [describeScheduledCrash("it", store.crashDurability)] : []),
+    ...(store.diskFault !== DiskFault.UNSPECIFIED ? [describeDiskFault(null, store.diskFault)] : []),
+    ...(store.crashMoment !== CrashMoment.UNSPECIFIED ? [describeScheduledCrash(null, store.crashDurability)] : []),
   ];
 }
 
@@ -27,8 +27,8 @@ export function storeLines(store: Store, peer: Peer | undefined, regionId: numbe
   if (!store.up || store.outOfReach) return [describeStopped(store), ...describeStoreFaults(store)];
   const lines = [...(store.paused ? ["paused: it does not tick, receive or send"] : []), ...describeStoreFaults(store)];
   if (store.logMissing) lines.push("its log has nothing about this time: its role is what the others’ logs suggest");
-  const clock = describeClock(store.clock, nowMicros);
-  if (clock) lines.push(`its clock ${clock}`);
+  const clock = describeStoreClock(null, store.clock, nowMicros);
+  if (clock) lines.push(clock);
   if (!peer || peer.uninitialized) return [describeMissingState(store, peer, regionId)];
   const { elapsedTicks, timeoutTicks } = peer.timer;
   if (peer.role === Role.PRE_CANDIDATE) lines.push("asks whether it could win an election, and starts one only then");
