@@ -19,6 +19,8 @@ export interface MenuAction {
   readonly action: Action | null;
   /** The beginning of a command to type instead, for actions that need more input. */
   readonly commandPrefix?: string;
+  /** The bar of regions offers this action, too. */
+  readonly leavesJoint?: boolean;
   /** Opens a submenu instead of doing anything. */
   readonly submenu?: readonly MenuAction[];
   /** Opens the settings of one direction of a link, or of a store's election timeout. */
@@ -99,7 +101,7 @@ export function regionActions(cluster: Cluster, regionId: number): readonly Menu
   ];
   if (isJoint(view.region)) {
     const pending = leader && hasPendingChange(leader) ? changePending() : "";
-    actions.push(newMenuAction(t("Leave the joint configuration"), t("only the new members decide from then on"), leaveJoint(), regionId, leaderless || pending));
+    actions.push({ ...newMenuAction(t("Leave the joint configuration"), t("only the new members decide from then on"), leaveJoint(), regionId, leaderless || pending), leavesJoint: true });
   } else {
     actions.push({
       name: t("Change several members…"),

@@ -1,5 +1,6 @@
 <!-- An animation of a stretch of the run. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { describeLeadership } from "../../model/describe/summary";
   import { formatDuration } from "../../model/format";
   import { speedLabel, speeds } from "../session/playbackSpeeds";
@@ -13,7 +14,7 @@
 
   const stretchMicros = 3_000_000;
   const framesMax = 60_000 / frameMillis;
-  const formats: Readonly<Record<AnimationFormat, string>> = { gif: "GIF", webm: "WebM video", mp4: "MP4 video" };
+  const formats: Readonly<Record<AnimationFormat, string>> = $derived({ gif: "GIF", webm: t("WebM video"), mp4: t("MP4 video") });
   const story = speeds.find((s) => s.kind === "story")!;
 
   const { Stage }: { Stage: StageComponent } = $props();
@@ -40,8 +41,9 @@
   const end = $derived(instantAt(events, isValid ? to * 1e6 : nowMicros, { cluster, nowMicros }));
   const caption = $derived(ownCaption ?? describeLeadership(end.cluster, regionId));
   const instants = $derived(isValid ? playStretch(events, from * 1e6, end, speed, frameMillis * 1000, framesMax + 1) : []);
+  const duration = $derived(formatDuration(instants.length * frameMillis * 1000));
   const problem = $derived(
-    !isValid ? "The end must be later than the beginning." : instants.length > framesMax ? "This would take longer than a minute. Choose a shorter stretch or a higher speed." : "",
+    !isValid ? t("The end must be later than the beginning.") : instants.length > framesMax ? t("This would take longer than a minute. Choose a shorter stretch or a higher speed.") : "",
   );
 
   async function save(): Promise<void> {
@@ -52,9 +54,9 @@
     try {
       const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, opened, withLogs, isReported: session.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
       if (animation) download(animation, animation.type, `raftplay-${cluster.seq}.${format}`);
-      else error = `This browser cannot encode ${format === "mp4" ? "MP4 (H.264)" : "WebM (VP8 or VP9)"} videos. Choose another format.`;
+      else error = format === "mp4" ? t("This browser cannot encode MP4 (H.264) videos. Choose another format.") : t("This browser cannot encode WebM (VP8 or VP9) videos. Choose another format.");
     } catch (thrown) {
-      if (!controller.signal.aborted) error = `The animation could not be drawn (${thrown instanceof Error ? thrown.message : String(thrown)}). Try again.`;
+      if (!controller.signal.aborted) error = t("The animation could not be drawn ({reason}). Try again.", { reason: thrown instanceof Error ? thrown.message : String(thrown) });
     } finally {
       working = null;
     }
@@ -62,30 +64,30 @@
 </script>
 
 <fieldset class="fields" disabled={working !== null}>
-  <label class="half">From (seconds) <input class="field" type="number" min="0" step="any" bind:value={from} /></label>
-  <label class="half">To (seconds) <input class="field" type="number" min="0" step="any" bind:value={to} /></label>
-  <label class="wide">Caption <input class="field" bind:value={() => caption, (text) => (ownCaption = text)} /></label>
+  <label class="half">{t("From (seconds)")} <input class="field" type="number" min="0" step="any" bind:value={from} /></label>
+  <label class="half">{t("To (seconds)")} <input class="field" type="number" min="0" step="any" bind:value={to} /></label>
+  <label class="wide">{t("Caption")} <input class="field" bind:value={() => caption, (text) => (ownCaption = text)} /></label>
   <label>
-    Speed
+    {t("Speed")}
     <select class="field" bind:value={speed} aria-describedby="{id}-length">
       {#each speeds as of (of)}<option value={of}>{speedLabel(of)}</option>{/each}
     </select>
   </label>
-  <label>Format <select class="field" bind:value={format} onchange={() => (error = "")}>{#each Object.entries(formats) as [name, label] (name)}<option value={name}>{label}</option>{/each}</select></label>
-  <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
+  <label>{t("Format")} <select class="field" bind:value={format} onchange={() => (error = "")}>{#each Object.entries(formats) as [name, label] (name)}<option value={name}>{label}</option>{/each}</select></label>
+  <label>{t("Colours")} <select class="field" bind:value={theme}><option value="light">{t("Light")}</option><option value="dark">{t("Dark")}</option></select></label>
 </fieldset>
-<label><input type="checkbox" disabled={working !== null} bind:checked={withLogs} /> {opened ? "Logs below the opened store" : "Logs below the stage"}</label>
+<label><input type="checkbox" disabled={working !== null} bind:checked={withLogs} /> {opened ? t("Logs below the opened store") : t("Logs below the stage")}</label>
 {#if error || problem}
   <p class="bad" role="alert">{error || problem}</p>
 {:else}
-  <p class="muted" id="{id}-length">The animation will be {formatDuration(instants.length * frameMillis * 1000)} long{speed === story ? ", and slow while messages travel" : ""}.</p>
+  <p class="muted" id="{id}-length">{speed === story ? t("The animation will be {duration} long, and slow while messages travel.", { duration }) : t("The animation will be {duration} long.", { duration })}</p>
 {/if}
-{#if working}<progress max={instants.length} value={done} aria-label="Progress"></progress>{/if}
+{#if working}<progress max={instants.length} value={done} aria-label={tc("of an export", "Progress")}></progress>{/if}
 <div class="button-row end">
   {#if working}
-    <button class="btn" type="button" onclick={() => working?.abort()}>Cancel</button>
+    <button class="btn" type="button" onclick={() => working?.abort()}>{t("Cancel")}</button>
   {:else}
-    <button class="btn primary" type="button" disabled={problem !== ""} onclick={() => void save()}>Download animation</button>
+    <button class="btn primary" type="button" disabled={problem !== ""} onclick={() => void save()}>{t("Download animation")}</button>
   {/if}
 </div>
 

@@ -1,19 +1,20 @@
 <!-- What happened until now, for another tool. -->
 <script lang="ts">
-  import { formatSeconds, toSentence } from "../../model/format";
+  import { fromCore, msg, say, t, type Message } from "../../i18n";
+  import { formatSeconds, joinSentences, toSentence } from "../../model/format";
   import { exportData, type DataFormat } from "../../source/export/exportData";
   import { session } from "../session/session.svelte";
   import { download } from "../widgets/download";
 
-  const formats: readonly { readonly name: DataFormat; readonly label: string; readonly file: string; readonly hint: string }[] = [
-    { name: "json", label: "Events as JSON Lines", file: "jsonl", hint: "For scripts: one event per line." },
-    { name: "mermaid", label: "Sequence diagram for Mermaid", file: "mmd", hint: "GitHub, GitLab and many editors show it. Heartbeats are left out." },
-    { name: "shiviz", label: "Log for ShiViz", file: "shiviz.log", hint: "Shows which event could influence which." },
-    { name: "perfetto", label: "Trace for Perfetto", file: "pftrace", hint: "Open it at ui.perfetto.dev, which is good for long runs." },
-    { name: "porcupine", label: "Client history for a browser", file: "html", hint: "porcupine's page shows in which order the operations took effect." },
-    { name: "jepsen", label: "Client history as in Jepsen", file: "edn", hint: "With faults and the real values, for a checker of your own." },
-    { name: "elle", label: "Client history for Elle", file: "elle.edn", hint: "For its rw-register test." },
-    { name: "knossos", label: "Client history for Knossos", file: "knossos.edn", hint: "For its multi-register model." },
+  const formats: readonly { readonly name: DataFormat; readonly label: Message; readonly file: string; readonly hint: Message }[] = [
+    { name: "json", label: msg("Events as JSON Lines"), file: "jsonl", hint: msg("For scripts: one event per line.") },
+    { name: "mermaid", label: msg("Sequence diagram for Mermaid"), file: "mmd", hint: msg("GitHub, GitLab and many editors show it. Heartbeats are left out.") },
+    { name: "shiviz", label: msg("Log for ShiViz"), file: "shiviz.log", hint: msg("Shows which event could influence which.") },
+    { name: "perfetto", label: msg("Trace for Perfetto"), file: "pftrace", hint: msg("Open it at ui.perfetto.dev, which is good for long runs.") },
+    { name: "porcupine", label: msg("Client history for a browser"), file: "html", hint: msg("porcupine's page shows in which order the operations took effect.") },
+    { name: "jepsen", label: msg("Client history as in Jepsen"), file: "edn", hint: msg("With faults and the real values, for a checker of your own.") },
+    { name: "elle", label: msg("Client history for Elle"), file: "elle.edn", hint: msg("For its rw-register test.") },
+    { name: "knossos", label: msg("Client history for Knossos"), file: "knossos.edn", hint: msg("For its multi-register model.") },
   ];
 
   const events = session.knownEvents;
@@ -30,7 +31,7 @@
     error = "";
     const frames = events?.encodeThrough(session.seq);
     if (!frames) {
-      error = "The page no longer has the beginning of this run. Use “Export run” and raftplay trace instead.";
+      error = t("The page no longer has the beginning of this run. Use “Export run” and {command} instead.", { command: "raftplay trace" });
       return;
     }
     const { name, file } = chosen;
@@ -40,9 +41,9 @@
     try {
       const result = await exportData({ format: name, fromMicros, frames }, controller.signal);
       if (result.output) download(result.output as BlobPart, name === "porcupine" ? "text/html" : "application/octet-stream", `raftplay.${file}`);
-      else error = `${toSentence(result.failure)}${result.fitsMicros ? " Begin later, or go to an earlier moment first." : ""}`;
+      else error = joinSentences([toSentence(fromCore(result.failure)), !!result.fitsMicros && t("Begin later, or go to an earlier moment first.")]);
     } catch (thrown) {
-      if (!controller.signal.aborted) error = `The export did not work (${thrown instanceof Error ? thrown.message : String(thrown)}). Try again.`;
+      if (!controller.signal.aborted) error = t("The export did not work ({reason}). Try again.", { reason: thrown instanceof Error ? thrown.message : String(thrown) });
     } finally {
       working = null;
     }
@@ -51,17 +52,17 @@
 
 <div class="fields">
   <label class="wide">
-    Format
+    {t("Format")}
     <select class="field" bind:value={chosen} onchange={() => (error = "")}>
-      {#each formats as format (format.name)}<option value={format}>{format.label}</option>{/each}
+      {#each formats as format (format.name)}<option value={format}>{say(format.label)}</option>{/each}
     </select>
   </label>
-  <p class="wide muted">{chosen.hint}</p>
-  <label class="half">From (seconds) <input class="field" type="number" min="0" max={nowMicros / 1e6} step="any" bind:value={fromSeconds} /></label>
+  <p class="wide muted">{say(chosen.hint)}</p>
+  <label class="half">{t("From (seconds)")} <input class="field" type="number" min="0" max={nowMicros / 1e6} step="any" bind:value={fromSeconds} /></label>
 </div>
-<p class="muted">The data ends at the moment that the page shows: {formatSeconds(nowMicros)}.</p>
+<p class="muted">{t("The data ends at the moment that the page shows: {time}.", { time: formatSeconds(nowMicros) })}</p>
 {#if error}<p class="bad" role="alert">{error}</p>{/if}
 <div class="button-row end">
-  {#if working}<button class="btn" type="button" onclick={() => working?.abort()}>Cancel</button>{/if}
-  <button class="btn primary" type="button" disabled={working !== null} onclick={() => void save()}>{working ? "Exporting…" : "Download data"}</button>
+  {#if working}<button class="btn" type="button" onclick={() => working?.abort()}>{t("Cancel")}</button>{/if}
+  <button class="btn primary" type="button" disabled={working !== null} onclick={() => void save()}>{working ? t("Exporting…") : t("Download data")}</button>
 </div>

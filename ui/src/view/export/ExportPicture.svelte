@@ -1,6 +1,8 @@
 <!-- A picture of the stage, the opened store or the timeline at the instant that the page shows. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { describeLeadership } from "../../model/describe/summary";
+  import { formatDecimal, joinFacts } from "../../model/format";
   import { readLogs } from "../../model/logs/storeLogs";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences, type Theme } from "../session/preferences.svelte";
@@ -15,14 +17,14 @@
 
   const { Stage }: { Stage: StageComponent } = $props();
   const { cluster, regionId, nowMicros } = session;
-  const when = session.capabilities.has(Capability.EXPORT_RUN) ? `, ${(nowMicros / 1e6).toFixed(2)} s after the start` : "";
+  const when = session.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
 
   const { opened } = sharedSelection;
   let subject = $state<"stage" | "inside" | "timeline">(opened ? "inside" : "stage");
   let theme = $state<Theme>(preferences.theme);
   let format = $state<"png" | "svg">("png");
   let withLogs = $state(true);
-  let caption = $state(describeLeadership(cluster, regionId) + when);
+  let caption = $state(joinFacts([describeLeadership(cluster, regionId), when]));
   let message = $state("");
   let figure = $state.raw<Figure | null>(null);
   const picture = $derived(figure && drawPicture(figure, caption));
@@ -61,25 +63,25 @@
     if (!figure) return;
     try {
       await navigator.clipboard.writeText(figure.description);
-      message = "The description was copied.";
+      message = t("The description was copied.");
     } catch {
-      message = "The browser did not allow copying. An SVG file contains the description.";
+      message = t("The browser did not allow copying. An SVG file contains the description.");
     }
   }
 </script>
 
 <div class="preview">{#if picture}<img src={pictureUrl(picture)} width={picture.width} height={picture.height} alt={figure?.description} />{/if}</div>
 <div class="fields">
-  <label class="wide">Caption <input class="field" bind:value={caption} /></label>
-  <label>Show <select class="field" bind:value={subject}><option value="stage">Stage</option>{#if opened}<option value="inside">Inside</option>{/if}<option value="timeline">Timeline</option></select></label>
-  <label>Colours <select class="field" bind:value={theme}><option value="light">Light</option><option value="dark">Dark</option></select></label>
-  <label>Format <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
+  <label class="wide">{t("Caption")} <input class="field" bind:value={caption} /></label>
+  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}<option value="timeline">{t("Timeline")}</option></select></label>
+  <label>{t("Colours")} <select class="field" bind:value={theme}><option value="light">{t("Light")}</option><option value="dark">{t("Dark")}</option></select></label>
+  <label>{t("Format")} <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>
-{#if subject !== "timeline"}<label><input type="checkbox" bind:checked={withLogs} /> {subject === "stage" ? "Logs below the stage" : "Logs below the store"}</label>{/if}
+{#if subject !== "timeline"}<label><input type="checkbox" bind:checked={withLogs} /> {subject === "stage" ? t("Logs below the stage") : t("Logs below the store")}</label>{/if}
 {#if message}<p role="status">{message}</p>{/if}
 <div class="button-row end">
-  <button class="btn" type="button" title="A text for people who cannot see the picture" onclick={() => void copyDescription()}>Copy description</button>
-  <button class="btn primary" type="button" disabled={!picture} onclick={() => void save()}>Download picture</button>
+  <button class="btn" type="button" title={t("A text for people who cannot see the picture")} onclick={() => void copyDescription()}>{t("Copy description")}</button>
+  <button class="btn primary" type="button" disabled={!picture} onclick={() => void save()}>{t("Download picture")}</button>
 </div>
 
 <style>

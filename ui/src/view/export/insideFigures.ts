@@ -1,6 +1,8 @@
 /** Draws the inside of a store for pictures and animations. */
 import { flushSync, mount, unmount } from "svelte";
+import { t } from "../../i18n";
 import { describeStore } from "../../model/describe";
+import { joinSentences, toSentence } from "../../model/format";
 import { describePart } from "../../model/inside/insideModel";
 import { partNames } from "../../model/inside/parts";
 import type { Cluster } from "../../model/state";
@@ -42,7 +44,7 @@ export async function prepareInsideFigures(
   return (at) => {
     const props = layouts[at];
     const store = clusters[at].stores.find((s) => s.id === storeId);
-    if (!props || !store) return { content: null, width, height, background, colour, font, description: "The store does not exist yet." };
+    if (!props || !store) return { content: null, width, height, background, colour, font, description: t("The store does not exist yet.") };
     const host = document.createElement("div");
     host.dataset.theme = theme;
     Object.assign(host, { inert: true, translate: false });
@@ -53,7 +55,7 @@ export async function prepareInsideFigures(
     const copy = copyElements(host.children);
     void unmount(figure);
     host.remove();
-    const title = `Inside ${describeStore(store, regionId)}`;
+    const title = t("Inside {store}", { store: describeStore(store, regionId) });
     const content = newElement(
       "g",
       {},
@@ -64,7 +66,7 @@ export async function prepareInsideFigures(
       ),
       newElement("g", { transform: `translate(${margin} ${titleHeight})` }, copy),
     );
-    const description = [`${title}.`, ...partNames.map((part) => describePart(props.model, part))].join(" ");
+    const description = joinSentences([toSentence(title), ...partNames.map((part) => describePart(props.model, part))]);
     return { content, width, height, background, colour, font, description };
   };
 }

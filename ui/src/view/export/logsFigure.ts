@@ -1,19 +1,14 @@
 /** Draws the table of logs for pictures, with the same columns and labels as on the page. */
+import { t } from "../../i18n";
 import { shortStoreName, storeName } from "../../model/describe/names";
+import { joinSentences, withDetail, withFullStop } from "../../model/format";
 import type { Cell, Row } from "../../model/logs/logTable";
 import type { StoreLog } from "../../model/logs/storeLogs";
-import {
-  cellGap,
-  characterWidth,
-  labelCell,
-  labelColumn,
-  labelProgressColumn,
-  labelStatus,
-  layoutTable,
-  type TableLayout,
-} from "../logs/tableLayout";
+import { cellGap, labelCell, labelColumn, labelProgressColumn, labelStatus, layoutTable, type TableLayout } from "../logs/tableLayout";
 import type { Theme } from "../session/preferences.svelte";
+import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { termColour } from "../widgets/termColour";
+import { termName } from "../widgets/termName";
 import type { Figure } from "./picture";
 import { newElement, portableFonts } from "./standaloneSvg";
 
@@ -60,7 +55,7 @@ export function drawLogs(
   const muted = theme("--muted");
 
   const header = [
-    text(margin, muted, "Log entry"),
+    text(margin, muted, t("Log entry")),
     ...columns.map((column, i) =>
       text(lefts[i] + widths[i] / 2, column.conflict ? theme("--text") : muted, labelColumn(column, widths[i]), {
         "text-anchor": "middle",
@@ -115,9 +110,9 @@ function drawCell(cell: Cell, left: number, width: number, theme: ThemeValues): 
     const tint = theme(termColour(cell.entry.term).slice("var(".length, -1));
     const ink = theme(cell.committed ? "--on-term" : "--text");
     const before = words ? `${term} ${words}` : term;
-    parts.push(...drawEntry(cell, x, width - cellGap, tint, theme), text(x + 4, ink, before, font));
-    if (value)
-      parts.push(text(x + 4 + (before ? [...before].length + 1 : 0) * characterWidth, ink, value, { ...font, "font-weight": 700 }));
+    const label = text(x + 4, ink, before, font);
+    if (value) label.append(before && " ", newElement("tspan", { "font-weight": 700 }, value));
+    parts.push(...drawEntry(cell, x, width - cellGap, tint, theme), label);
   } else if (cell.kind !== "absent") {
     const [colour, dashes] =
       cell.kind === "snapshot" ? ["--snapshot", "4 2"] : cell.kind === "unknown" ? ["--edge", "1 2"] : ["--line-strong", "none"];
@@ -168,17 +163,17 @@ function drawKey(theme: ThemeValues): SVGElement[] {
     drawEntry({ committed, applied, synced }, x, 18, muted, theme);
   const mark = (matchAfter: boolean) => (x: number) => drawMarks({ matchAfter, nextAfter: !matchAfter }, x + 15, theme);
   const items = [
-    ["not committed", entry(false, false, true)],
-    ["committed", entry(true, false, true)],
-    ["applied", entry(true, true, true)],
-    ["not synced", entry(false, false, false)],
-    ["match", mark(true)],
-    ["next", mark(false)],
+    [t("not committed"), entry(false, false, true)],
+    [termName("committed"), entry(true, false, true)],
+    [termName("applied"), entry(true, true, true)],
+    [termName("not synced"), entry(false, false, false)],
+    [termName("match"), mark(true)],
+    [termName("next"), mark(false)],
   ] as const;
   let next = margin;
   return items.flatMap(([words, draw]) => {
     const x = next;
-    next += 38 + words.length * 6.6;
+    next += 38 + canvasTheme.measure(words, 12);
     return [newElement("g", { transform: `translate(${x} 5) scale(0.7)` }, ...draw(4)), text(x + 20, muted, words)];
   });
 }
@@ -187,9 +182,10 @@ function drawKey(theme: ThemeValues): SVGElement[] {
 function describeLogs({ rows }: TableLayout): string {
   const ends = rows.map(({ storeId, cells }) => {
     const cell = cells.findLast((of) => of.kind !== "absent");
-    return !cell ? "" : cell.kind === "note" ? `${storeName(storeId)}: ${cell.text}.` : cell.entry ? `${cell.text}.` : cell.text;
+    if (!cell) return "";
+    return cell.kind === "note" ? withFullStop(withDetail(storeName(storeId), cell.text)) : cell.entry ? withFullStop(cell.text) : cell.text;
   });
-  return `A table shows the logs side by side. They end as follows. ${ends.join(" ")}`;
+  return joinSentences([t("A table shows the logs side by side. They end as follows."), ...ends]);
 }
 
 /** One figure below another, in the colours of the upper one. */
@@ -199,6 +195,6 @@ export function stackFigures(upper: Figure, lower: Figure): Figure {
     ...upper,
     content: newElement("g", {}, upper.content ?? "", below),
     height: upper.height + lower.height,
-    description: `${upper.description} ${lower.description}`,
+    description: joinSentences([upper.description, lower.description]),
   };
 }

@@ -1,4 +1,6 @@
 /** A picture for other programs: a figure with a caption and a description, as SVG or PNG. */
+import { catalog, t } from "../../i18n";
+import { wrapText } from "../widgets/fitText";
 import { newElement, portableFonts } from "./standaloneSvg";
 
 export interface Figure {
@@ -29,10 +31,11 @@ export function drawPicture({ content, width, height, background, colour, font, 
   const rows = Math.max(lines.length, time ? 1 : 0);
   const total = height + (rows > 0 ? rows * lineHeight + margin : 0);
   const text = { "font-family": portableFonts(font), "font-size": captionPixels, fill: colour };
+  const { tag } = catalog();
   const root = newElement(
     "svg",
-    { width, height: total, viewBox: `0 0 ${width} ${total}`, role: "img" },
-    newElement("title", {}, caption || "A Raft cluster"),
+    { width, height: total, viewBox: `0 0 ${width} ${total}`, role: "img", lang: tag, "xml:lang": tag },
+    newElement("title", {}, caption || t("A Raft cluster")),
     newElement("desc", {}, description),
     newElement("rect", { width, height: total, fill: background }),
     ...(content ? [content.cloneNode(true)] : []),
@@ -46,13 +49,7 @@ const measure = document.createElement("canvas").getContext("2d")!;
 
 function wrap(text: string, width: number, font: string): readonly string[] {
   measure.font = `${captionPixels}px ${font}`;
-  const lines: string[] = [];
-  for (const word of text.split(/\s+/).filter((w) => w !== "")) {
-    const longer = lines.length > 0 ? `${lines.at(-1)} ${word}` : word;
-    if (lines.length > 0 && measure.measureText(longer).width <= width) lines[lines.length - 1] = longer;
-    else lines.push(word);
-  }
-  return lines;
+  return wrapText(text.trim().replace(/\s+/g, " "), width, Infinity, (part) => measure.measureText(part).width);
 }
 
 /** The page's content security policy allows data URLs for pictures, and no others. */
@@ -75,7 +72,7 @@ export async function encodePng(picture: Picture): Promise<Blob> {
   const canvas = document.createElement("canvas");
   await paintPicture(picture, canvas, 2);
   const blob = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, "image/png"));
-  if (!blob) throw new Error("the browser could not encode the picture");
+  if (!blob) throw new Error(t("the browser could not encode the picture"));
   return blob;
 }
 

@@ -1,6 +1,10 @@
 /** Copies an SVG figure of the page so that it looks the same in other programs: without style sheets, variables and interaction. */
+import { catalog } from "../../i18n";
 
 const svgNamespace = "http://www.w3.org/2000/svg";
+
+/** Those of macOS, Windows and Linux. They come last, so that they have only the characters that the other fonts lack. */
+const chineseFonts = ["'PingFang SC'", "'Microsoft YaHei'", "'Noto Sans CJK SC'"];
 
 /** Properties that children inherit, with their initial values. */
 const inheritedProperties: Readonly<Record<string, string>> = {
@@ -87,11 +91,11 @@ function copyFigure(element: SVGElement, inherited: Readonly<Record<string, stri
 
 /** Other programs do not know the system's own fonts by these names. */
 export function portableFonts(family: string): string {
-  return family
+  const names = family
     .split(",")
     .map((name) => name.trim().replaceAll('"', "'"))
-    .filter((name) => !/^(ui-|system-ui)/.test(name))
-    .join(", ");
+    .filter((name) => !/^(ui-|system-ui)/.test(name));
+  return [...new Set([...names, ...(catalog().tag.startsWith("zh") ? chineseFonts : [])])].join(", ");
 }
 
 /** The transform of a style sheet or an animation, which can have a centre of its own. */

@@ -1,4 +1,6 @@
 /** Draws the timeline for pictures: the messages in the time window that the page shows. */
+import { t } from "../../i18n";
+import { joinSentences } from "../../model/format";
 import type { History } from "../../model/history/history";
 import type { RunSummary } from "../../model/history/runSummary";
 import type { Selection, Trace } from "../../model/selection";
@@ -34,7 +36,7 @@ export function drawTimeline({ summary, history, cluster, regionId, nowMicros, s
   const height = 50 + laneHeight * cluster.stores.length;
   const frame = { width, height, left: 44, right: 14, top: 22, bottom: 28 };
   const stores = cluster.stores.map((s) => s.id);
-  const scene = buildScene(summary, history.flights, stores, regionId, timelineWindow.window, nowMicros, frame, (text) => canvasTheme.widthOf(text) / canvasTheme.zoom);
+  const scene = buildScene(summary, history.flights, stores, regionId, timelineWindow.window, nowMicros, frame, (text) => canvasTheme.measure(text, 12));
   const canvas = new SvgCanvas();
   const highlight = {
     messages: new Set(trace?.messageIds),
@@ -45,5 +47,5 @@ export function drawTimeline({ summary, history, cluster, regionId, nowMicros, s
     violatingStores: [],
   };
   paintDiagram(canvas, scene, highlight, { palette, zoom: 1, toolsWidth: 0 });
-  return { content: canvas.drawing, width, height, background: palette.panel, colour: palette.text, font: palette.font, description: `The messages of a Raft cluster over time. ${describeScene(scene, nowMicros)}` };
+  return { content: canvas.drawing, width, height, background: palette.panel, colour: palette.text, font: palette.font, description: joinSentences([t("The messages of a Raft cluster over time."), describeScene(scene, nowMicros)]) };
 }

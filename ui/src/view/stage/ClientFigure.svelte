@@ -1,13 +1,16 @@
 <!-- The client, with its command and the answer, and its line to the store that has the command. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t } from "../../i18n";
   import type { Client } from "../../model/describe/client";
+  import { joinFacts } from "../../model/format";
   import { noSelection, type Selection } from "../../model/selection";
   import { isValue } from "../../model/shownKeys";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import { pointing } from "../widgets/pointing";
   import { animateAlone } from "./animateAlone";
   import { clientCurve } from "./clientCurve";
-  import { columnWidth, countColumns, fitText, wrapText } from "../widgets/fitText";
+  import { countColumns, fitText, wrapText } from "../widgets/fitText";
   import { curvePath, pointOnCurve, type Curve } from "./geometry";
   import type { Layout, StorePlacement } from "./stageLayout";
 
@@ -35,36 +38,44 @@
 
   const pad = 10;
   const { title, command, answer, note, tone, storeId, redirectedTo, written, read } = $derived(client);
-  const columnsAt = (size: number, width = room.width - 2 * pad): number => Math.floor(width / (size * columnWidth));
+  const gap = 8;
+  const inner = $derived(room.width - 2 * pad);
+
+  /** As in the styles below. */
+  function measureAs(kind: Line["kind"], size: number): (text: string) => number {
+    const face = kind === "command" ? "mono" : kind === "note" && tone !== "stale" ? "plain" : "bold";
+    return (text) => canvasTheme.measure(text, size, face);
+  }
 
   /** One part below the other beside the stores; two lines of two parts below them. */
   const lines = $derived.by((): readonly Line[] => {
     if (!room.beside) {
-      const pair = (y: number, [first, second]: Line["kind"][], a: string, b: string, share: number): Line[] => {
-        const size = !b && countColumns(a) > columnsAt(13) ? 12 : 13;
-        const text = fitText(a, b ? Math.max(columnsAt(size) - Math.ceil(countColumns(b) * share) - 1, 14) : columnsAt(size));
-        const x = pad + (countColumns(text) + 1) * 13 * columnWidth;
-        const rest = fitText(b, Math.floor(columnsAt(13, room.width - pad - x) / share));
+      const pair = (y: number, [first, second]: Line["kind"][], a: string, b: string, restSize: number): Line[] => {
+        const size = !b && measureAs(first, 13)(a) > inner ? 12 : 13;
+        const [widthOf, widthOfRest] = [measureAs(first, size), measureAs(second, restSize)];
+        const text = fitText(a, b ? Math.max(inner - Math.ceil(widthOfRest(b)) - gap - 1, 110) : inner, widthOf);
+        const x = pad + Math.ceil(widthOf(text)) + gap;
+        const rest = fitText(b, room.width - pad - x, widthOfRest);
         return [
           { kind: first, text, x: pad, y, size },
-          { kind: second, text: rest, x, y, size: share < 1 ? 12 : 13 },
+          { kind: second, text: rest, x, y, size: restSize },
         ];
       };
       return [
-        ...pair(18, ["title", "command"], title, command, 1),
-        ...pair(37, ["answer", "note"], answer, answer.length > 24 && tone !== "stale" ? "" : note && `· ${note}`, 0.84),
+        ...pair(18, ["title", "command"], title, command, 13),
+        ...pair(37, ["answer", "note"], answer, countColumns(answer) > 24 && tone !== "stale" ? "" : note && `· ${note}`, 12),
       ];
     }
     let y = 5;
     const part = (kind: Line["kind"], text: string, size: number, linesMax: number): Line[] =>
-      wrapText(text, columnsAt(kind === "note" ? size * 0.92 : size), size > 14 ? 1 : linesMax).map((text) => ({
+      wrapText(text, inner, size > 14 ? 1 : linesMax, measureAs(kind, size)).map((text) => ({
         kind,
         text,
         x: pad,
         y: (y += size + 5),
         size,
       }));
-    const answerSize = command && countColumns(answer) <= columnsAt(17) ? 17 : 13;
+    const answerSize = command && measureAs("answer", 17)(answer) <= inner ? 17 : 13;
     return [
       ...part("title", title, 14, 2),
       ...part("command", command, 13, 3),
@@ -92,7 +103,7 @@
   // The simulation gives commands and answers no time on the way, so they travel in wall time, as a pill with their value.
   const travelMillis = 450;
   const cargo = $derived(fitText(isWaiting ? written || command.replace(/^@\S+ /, "") : answer, 12));
-  const cargoWidth = $derived(countColumns(cargo) * 12 * columnWidth + 12);
+  const cargoWidth = $derived(canvasTheme.measure(cargo, 12, "mono") + 12);
 
   function travel(element: Element): () => void {
     const way = untrack(() => Array.from({ length: 9 }, (_, i) => curve && pointOnCurve(curve, isWaiting ? i / 8 : 1 - i / 8)));
@@ -122,7 +133,7 @@
     class="card"
     role={onselect ? "button" : "img"}
     tabindex={onselect ? 0 : undefined}
-    aria-label="Client on the stage: {[title, command, answer, note].filter(Boolean).join(', ')}"
+    aria-label={t("Client on the stage: {facts}", { facts: joinFacts([title, command, answer, note]) })}
     transform="translate({room.x} {top})"
     onclick={onselect}
     onkeydown={(event) => (event.key === "Enter" || event.key === " ") && (event.preventDefault(), onselect?.())}

@@ -1,9 +1,10 @@
 <!-- The symbols that the stage shows, each with its meaning; on request, all symbols and terms. -->
 <script lang="ts">
-  import { say } from "../../i18n";
+  import { say, t } from "../../i18n";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import type { DisplayRole } from "../../model/members";
   import { session } from "../session/session.svelte";
+  import { termName } from "../widgets/termName";
   import RoleMark from "./RoleMark.svelte";
   import { glossary, type GlossaryKey } from "../widgets/glossary";
   import { messageShape, shapePath } from "./messageShape";
@@ -29,9 +30,9 @@
   const roles = ["leader", "follower", "pre-candidate", "candidate", "learner", "down"] as const;
   const others = ["quorum", "term", "region", "epoch", "joint", "transfer", "lease", "hibernating", "tick", "linearizable"] as const;
 
-  const groups: readonly { readonly title: string; readonly items: readonly LegendItem[] }[] = [
+  const groups: readonly { readonly title: string; readonly items: readonly LegendItem[] }[] = $derived([
     {
-      title: "Stores",
+      title: t("Stores"),
       items: [
         ...roles.map((role): LegendItem => ({ term: role, role })),
         { term: "paused", symbol: [["held", circle(6.5)], ["bars", "M-2 -3V3M2 -3V3"]] },
@@ -39,7 +40,7 @@
       ],
     },
     {
-      title: "Entries in the logs",
+      title: t("Entries in the logs"),
       items: [
         { term: "entry", symbol: [["cell", cell]] },
         { term: "committed", symbol: [["cell full", cell]] },
@@ -49,7 +50,7 @@
       ],
     },
     {
-      title: "Messages",
+      title: t("Messages"),
       items: [
         messageItem("append", MessageType.APPEND),
         messageItem("append response", MessageType.APPEND_RESPONSE),
@@ -63,14 +64,14 @@
       ],
     },
     {
-      title: "Links",
+      title: t("Links"),
       items: [
         { term: "cut", symbol: [["bad thin", "M-8 0H-6.5M6.5 0H8M-5.5 -5V5M5.5 -5V5M-2.5 -3L2.5 3M-2.5 3L2.5 -3"]] },
         { term: "clogged", symbol: [["clog", "M3 -7V7"], ["path", "M-7.5 0H1"]] },
       ],
     },
-    { title: "Other terms", items: others.map((term): LegendItem => ({ term })) },
-  ];
+    { title: t("Other terms"), items: others.map((term): LegendItem => ({ term })) },
+  ]);
 
   let all = $state(false);
   const seen = $derived(seenSymbols(session.cluster, session.history));
@@ -79,7 +80,7 @@
   );
 </script>
 
-{#each shown as { title, items } (title)}
+{#each shown as { title, items } (items[0].term)}
   <section>
     <h3>{title}</h3>
     <dl>
@@ -92,14 +93,14 @@
               {#each symbol as [className, d] (d)}<path class={className} {d} />{/each}
             </svg>
           {/if}
-          {term}
+          {termName(term)}
         </dt>
         <dd class="muted">{say(glossary[term])}</dd>
       {/each}
     </dl>
   </section>
 {/each}
-<button class="btn" type="button" onclick={() => (all = !all)}>{all ? "Show only what is on the stage" : "Show all symbols and terms"}</button>
+<button class="btn" type="button" onclick={() => (all = !all)}>{all ? t("Show only what is on the stage") : t("Show all symbols and terms")}</button>
 
 <style>
   h3 {

@@ -1,5 +1,6 @@
 <!-- The links between stores. One can be reached with Tab; ↑ and ↓ move to the others. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import type { Selection } from "../../model/selection";
   import type { Config } from "../../pb/sessionpb/v1/run_pb";
   import LinkFigure from "./LinkFigure.svelte";
@@ -50,7 +51,7 @@
   }
 </script>
 
-<g class="links" class:many={positions.size > 6} role="group" aria-label="Links" bind:this={group}>
+<g class="links" class:many={positions.size > 6} role="group" aria-label={t("Links")} bind:this={group}>
   {#each links as link (link.key)}
     {@const of = { kind: "link", a: link.a, b: link.b } as const}
     {@const appearance = linkAppearance(config, link.a, link.b)}

@@ -3,7 +3,9 @@
   without painting anything again. A held message has two bars, a copy has a shadow behind it, and a delayed message has a clock.
 -->
 <script lang="ts">
+  import { tc } from "../../i18n";
   import { holdReasonLabel, messageTypeName } from "../../model/describe";
+  import { joinFacts } from "../../model/format";
   import type { Message } from "../../model/state";
   import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "./animateAlone";
@@ -63,11 +65,11 @@
   const reach = $derived(Math.max(13, size + 4));
   const held = $derived(message.holdReason !== HoldReason.UNSPECIFIED);
   const label = $derived(
-    [
+    joinFacts([
       messageLabel(message, messageTypeName(message.type)),
-      ...(held ? [holdReasonLabel(message)] : message.delayed ? ["delayed"] : []),
-      ...(message.copyOf > 0 ? [`copy of message ${message.copyOf}`] : []),
-    ].join(", "),
+      held ? holdReasonLabel(message) : message.delayed && tc("a message", "delayed"),
+      message.copyOf > 0 && t("copy of message {number}", { number: message.copyOf }),
+    ]),
   );
   const tail = $derived(shape.colour === "heartbeat" ? 16 * scale : 40 * scale);
 

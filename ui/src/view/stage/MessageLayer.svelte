@@ -1,6 +1,7 @@
 <!-- The messages between stores: those in flight, those held, and briefly those just delivered or lost. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t } from "../../i18n";
   import { messageTypeName, storeName } from "../../model/describe";
   import type { Selection } from "../../model/selection";
   import type { Cluster, LostMessage, Message } from "../../model/state";
@@ -153,7 +154,7 @@
   });
 </script>
 
-<div role="group" aria-label="Messages in flight" bind:this={group}>
+<div role="group" aria-label={t("Messages in flight")} bind:this={group}>
   <svg>
     {#each lostShown as lost (lost.seq)}
       <LostMessageFigure {lost} {scale} curve={curveOf(lost.message)} {reducedMotion} onfaded={() => (lostShown = lostShown.filter((l) => l !== lost))} />

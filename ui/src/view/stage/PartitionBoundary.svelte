@@ -1,5 +1,6 @@
 <!-- A partition: a ground under the stores of each side, and the boundary between the sides. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { storeNames } from "../../model/describe";
   import type { Sides } from "../../model/linkState";
   import type { Box } from "./geometry";
@@ -36,15 +37,15 @@
   const arrow = $derived(layout.cells[0].x + layout.cells[0].y < layout.cells[1].x + layout.cells[1].y ? "↑" : "↓");
   const label = $derived(
     oneWay
-      ? `Network partition: no message from ${storeNames(sides[0])} reaches the others`
-      : `Network partition: ${sides.map((side) => storeNames(side)).join(" | ")}`,
+      ? t("Network partition: no message from {stores} reaches the others", { stores: storeNames(sides[0]) })
+      : t("Network partition: {sides}", { sides: sides.map((side) => storeNames(side)).join(" | ") }),
   );
 </script>
 
 <g role="img" aria-label={label}>
   {#each sides as side (side[0])}<rect {...groundOf(side)} rx={layout.mode === "small" ? 12 : 26} />{/each}
   {#each layout.boundaries as { x, y, width, height }, at (at)}<path d="M{x} {y}l{width} {height}" />{/each}
-  <text transform={labelAt} y="4">{oneWay ? `${arrow} one way only` : "network partition"}</text>
+  <text transform={labelAt} y="4">{oneWay ? t("{arrow} one way only", { arrow }) : t("network partition")}</text>
 </g>
 
 <style>

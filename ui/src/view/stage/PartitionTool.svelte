@@ -4,6 +4,7 @@
 -->
 <script lang="ts">
   import { onMount } from "svelte";
+  import { t, tc } from "../../i18n";
   import { partition, type Action } from "../../model/actions/builders";
   import { storeName, storeNames } from "../../model/describe";
   import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
@@ -30,12 +31,12 @@
   let { storeIds, placements, radius, width, height, zoom, small, lineStart, onaction, onclose, panelHeight = $bindable(0) }: Props = $props();
 
   type CutKind = "both" | "a" | "b" | "ring";
-  const cutKinds: readonly { readonly kind: CutKind; readonly label: string }[] = [
-    { kind: "both", label: "cut both directions" },
-    { kind: "a", label: "side A cannot send" },
-    { kind: "b", label: "side B cannot send" },
-    { kind: "ring", label: "ring: connect only neighbours" },
-  ];
+  const cutKinds: readonly { readonly kind: CutKind; readonly label: string }[] = $derived([
+    { kind: "both", label: t("cut both directions") },
+    { kind: "a", label: t("side A cannot send") },
+    { kind: "b", label: t("side B cannot send") },
+    { kind: "ring", label: t("ring: connect only neighbours") },
+  ]);
 
   const id = $props.id();
   let surface: SVGSVGElement | undefined = $state();
@@ -48,9 +49,9 @@
   const a = $derived(storeIds.filter((s) => !sideB.has(s)));
   const b = $derived(storeIds.filter((s) => sideB.has(s)));
   const refusal = $derived.by(() => {
-    if (ring) return storeIds.length < 4 ? "A ring needs at least four stores." : "";
-    if (b.length === 0) return "Draw a line, or select stores for side B.";
-    return a.length === 0 ? "Leave at least one store on side A." : "";
+    if (ring) return storeIds.length < 4 ? t("A ring needs at least four stores.") : "";
+    if (b.length === 0) return t("Draw a line, or select stores for side B.");
+    return a.length === 0 ? t("Leave at least one store on side A.") : "";
   });
 
   onMount(() => {
@@ -138,23 +139,23 @@
   {/if}
 </svg>
 
-<div class="panel" class:small role="dialog" aria-label="Partition" tabindex="-1" bind:this={panel} bind:offsetHeight={panelHeight} {onkeydown}>
+<div class="panel" class:small role="dialog" aria-label={tc("the tool", "Partition")} tabindex="-1" bind:this={panel} bind:offsetHeight={panelHeight} {onkeydown}>
   <form onsubmit={cut}>
     <fieldset disabled={ring}>
-      <legend class="visually-hidden">Stores on side B</legend>
-      <span class="muted" aria-hidden="true">Side B</span>
+      <legend class="visually-hidden">{t("Stores on side B")}</legend>
+      <span class="muted" aria-hidden="true">{t("Side B")}</span>
       {#each storeIds as store (store)}
         <label><input type="checkbox" checked={sideB.has(store)} onchange={() => toggleStore(store)} />{storeName(store)}</label>
       {/each}
     </fieldset>
-    <label class="visually-hidden" for="{id}-way">What to cut</label>
+    <label class="visually-hidden" for="{id}-way">{t("What to cut")}</label>
     <select id="{id}-way" bind:value={cutKind}>
       {#each cutKinds as option (option.kind)}<option value={option.kind}>{option.label}</option>{/each}
     </select>
     <div class="row">
-      <p class="muted" role="status">{refusal || (ring ? "Every store keeps two neighbours." : `Side A: ${storeNames(a)}`)}</p>
-      <button class="btn" type="button" onclick={onclose}>Cancel</button>
-      <button class="btn primary" type="submit" aria-disabled={refusal !== ""}>Cut</button>
+      <p class="muted" role="status">{refusal || (ring ? t("Every store keeps two neighbours.") : t("Side A: {stores}", { stores: storeNames(a) }))}</p>
+      <button class="btn" type="button" onclick={onclose}>{t("Cancel")}</button>
+      <button class="btn primary" type="submit" aria-disabled={refusal !== ""}>{tc("verb", "Cut")}</button>
     </div>
   </form>
 </div>

@@ -3,6 +3,7 @@
   page shows.
 -->
 <script lang="ts">
+  import { msg, t, tc } from "../../i18n";
   import { regionActions, type MenuAction } from "../../model/actions/membershipActions";
   import { describeRegion, storeName, storeNames } from "../../model/describe";
   import { formatBytes, formatSize } from "../../model/format";
@@ -13,6 +14,8 @@
   import { session } from "../session/session.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
+  import Rich from "../widgets/Rich.svelte";
+  import { termName } from "../widgets/termName";
 
   interface Props {
     onchoose: (action: MenuAction) => void;
@@ -27,14 +30,14 @@
   const joint = $derived(shown !== undefined && isJoint(shown.region));
 
   const actions = $derived(session.can(Capability.CHANGE_REGIONS) ? regionActions(session.cluster, session.regionId) : []);
-  const leave = $derived(actions.find((a) => a.name === "Leave the joint configuration" && !a.refusal));
+  const leave = $derived(actions.find((a) => a.leavesJoint && !a.refusal));
 </script>
 
-<section class="regions" aria-label="Regions">
+<section class="regions" aria-label={t("Regions")}>
   {#if shown}
     {#if severalRegions}
       <!-- svelte-ignore a11y_no_redundant_roles -->
-      <ol role="list" aria-label="Regions">
+      <ol role="list" aria-label={t("Regions")}>
         {#each all as view (view.id)}
           <li>
             <button
@@ -45,8 +48,8 @@
               onclick={() => session.showRegion(view.id)}
             >
               <span class="band" class:leaderless={!view.leader} style:background-color={view.leader ? `var(--store-${((view.leader.storeId - 1) % 9) + 1})` : null}></span>
-              <span class="from mono">{view.region.start.length > 0 ? formatBytes(view.region.start, 12) : "first key"}</span>
-              <span class="name"><b>region {view.id}</b> · {view.leader ? storeName(view.leader.storeId) : "no leader"}</span>
+              <span class="from mono">{view.region.start.length > 0 ? formatBytes(view.region.start, 12) : t("first key")}</span>
+              <span class="name"><b>{t("region {region}", { region: view.id })}</b> · {view.leader ? storeName(view.leader.storeId) : t("no leader")}</span>
             </button>
           </li>
         {/each}
@@ -55,34 +58,34 @@
     <div class="property-list">
       <p>
         {#if severalRegions || !session.cluster.stores[0]?.name}
-          <span><GlossaryTerm of="region" label="Region {shown.id}" /> {severalRegions ? describeKeyRange(shown.region) : "holds all keys"}</span>
+          <span>{#if severalRegions}<GlossaryTerm of="region" label={t("Region {region}", { region: shown.id })} /> {describeKeyRange(shown.region)}{:else}<Rich message={msg("<term>Region {region}</term> holds all keys", { region: shown.id })}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich>{/if}</span>
         {/if}
-        {#if severalRegions}<span class="on-stage"><span class="muted">leader</span> {shown.leader ? storeName(shown.leader.storeId) : "none"}</span>{/if}
+        {#if severalRegions}<span class="on-stage"><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
         {#if joint}
-          <span class="joint"><GlossaryTerm of="joint" label="joint" /></span>
+          <span class="joint"><GlossaryTerm of="joint" /></span>
           {#if leave}
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>
           {/if}
         {:else if severalRegions || voters(shown.region).length < session.cluster.stores.length}
-          <span class="on-stage"><GlossaryTerm of="members" label="voters" /> {storeNames(voters(shown.region))}</span>
+          <span class="on-stage"><GlossaryTerm of="members" label={t("voters")} /> {storeNames(voters(shown.region))}</span>
           {#if learners(shown.region).length > 0}
-            <span class="learner"><GlossaryTerm of="learner" label="learners" /> {storeNames(learners(shown.region))}</span>
+            <span class="learner"><GlossaryTerm of="learner" label={t("learners")} /> {storeNames(learners(shown.region))}</span>
           {/if}
         {/if}
         {#if severalRegions || shown.region.confVer > 1}
-          <span class="extra"><GlossaryTerm of="epoch" label="epoch" /> {shown.region.confVer}.{shown.region.version}</span>
+          <span class="extra"><GlossaryTerm of="epoch" /> {shown.region.confVer}.{shown.region.version}</span>
         {/if}
         {#if severalRegions && size !== null}
           <span class="extra muted">{formatSize(size)}</span>
         {/if}
       </p>
-      <button class="legend" type="button" aria-expanded={reference.shown === "legend"} onclick={() => toggleReference("legend")}>Legend</button>
+      <button class="legend" type="button" aria-expanded={reference.shown === "legend"} onclick={() => toggleReference("legend")}>{t("Legend")}</button>
       {#if actions.length > 0}
-        <MenuButton label="Actions for region {shown.id}" items={actions} {onchoose} />
+        <MenuButton label={t("Actions for region {region}", { region: shown.id })} items={actions} {onchoose} />
       {/if}
     </div>
   {:else}
-    <div class="property-list"><p class="muted">The regions will appear when the cluster starts.</p></div>
+    <div class="property-list"><p class="muted">{t("The regions will appear when the cluster starts.")}</p></div>
   {/if}
 </section>
 

@@ -4,6 +4,7 @@
 -->
 <script lang="ts">
   import { tick } from "svelte";
+  import { t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
   import type { HasCapability } from "../../model/actions/capabilities";
   import type { Named, Part } from "../../lesson/lesson";
@@ -253,7 +254,7 @@
 
   function questionsAbout(of: Selection): MenuItem[] {
     if (of.kind === "link" || !canExplain) return [];
-    const inside = of.kind === "store" ? [{ name: "Look inside", detail: "its event loop at this instant", refusal: "", action: null, run: () => open(of.id) }] : [];
+    const inside = of.kind === "store" ? [{ name: t("Look inside"), detail: t("its event loop at this instant"), refusal: "", action: null, run: () => open(of.id) }] : [];
     return [...inside, whyItem(of)];
   }
 
@@ -285,13 +286,13 @@
   class:still={reducedMotion}
   class:playing
   role="group"
-  aria-label="Cluster"
+  aria-label={t("Cluster")}
   tabindex="-1"
   bind:this={element}
   bind:contentRect={null, (box: DOMRectReadOnly) => ([clientWidth, clientHeight] = [Math.round(box.width), Math.round(box.height)])}
   onpointerdowncapture={onpointerdown}
 >
-  <svg viewBox="0 0 {width} {height}" role="group" aria-label="Stores and links">
+  <svg viewBox="0 0 {width} {height}" role="group" aria-label={t("Stores and links")}>
     <SvgDefs {id} />
 
     {#if partition && layout.cells.length > 0}<PartitionBoundary {partition} {placements} {layout} />{/if}

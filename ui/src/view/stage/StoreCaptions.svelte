@@ -7,6 +7,8 @@
   import type { Selection } from "../../model/selection";
   import type { Cluster, KeyRecord } from "../../model/state";
   import { lessonFocus } from "../session/lessonFocus.svelte";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import { squeeze } from "../widgets/fitText";
   import StoreValues from "./StoreValues.svelte";
   import type { Slide } from "./animateAlone";
   import type { Layout } from "./stageLayout";
@@ -44,7 +46,7 @@
     {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
     <g {@attach slideTo(placement.x, placement.y)}>
       {#if placement.caption}
-        <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12}
+        <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.block.width + 4)}
           >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text
         >
       {/if}

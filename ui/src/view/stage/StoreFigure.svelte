@@ -1,7 +1,9 @@
 <!-- One store: a circle in its role's colour, and its pointer and keyboard actions. StoreCaptions draws the text around it. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { skewMicros } from "../../model/clock";
   import { describeClock, shortStoreName, storeName } from "../../model/describe";
+  import { joinFacts } from "../../model/format";
   import { valueAt } from "../../model/shownKeys";
   import type { KeyRecord, Peer, SnapshotTransfer, Store } from "../../model/state";
   import { lessonFocus } from "../session/lessonFocus.svelte";
@@ -60,17 +62,17 @@
   const role = $derived(appearance.role);
   const clock = $derived(describeClock(store.clock, nowMicros));
   const label = $derived(
-    [
-      `${storeName(store.id)} on the stage`,
+    joinFacts([
+      t("{store} on the stage", { store: storeName(store.id) }),
       appearance.roleText,
-      ...(appearance.term !== null ? [`term ${appearance.term}`] : []),
+      ...(appearance.term !== null ? [t("term {term}", { term: appearance.term })] : []),
       ...linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)),
       ...describeStoreFaults(store),
       ...keys.flatMap((key) => {
         const value = peer && valueAt(peer, key);
         return value ? [`${key.key} = ${value}`] : [];
       }),
-    ].join(", "),
+    ]),
   );
 
   const r = $derived(layout.radius);

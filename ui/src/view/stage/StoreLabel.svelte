@@ -1,5 +1,8 @@
 <!-- What is inside a store's circle: its name, a leader's crown, a candidate's votes, and if there is room its role and term. -->
 <script lang="ts">
+  import { t } from "../../i18n";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import { squeeze } from "../widgets/fitText";
   import type { Layout } from "./stageLayout";
   import type { StoreAppearance } from "./storeAppearance";
 
@@ -21,6 +24,11 @@
   const badge = $derived(appearance.role === "leader" || appearance.isCandidate);
 </script>
 
+{#snippet line(kind: "role-text" | "term", text: string, y: number, size: number)}
+  {@const width = canvasTheme.measure(text, size, kind === "term" ? "mono" : "plain")}
+  <text class={kind} {y} font-size={size} {...squeeze(width, 2 * Math.sqrt(r * r - y * y) - 6)}>{text}</text>
+{/snippet}
+
 <g class={appearance.role}>
   {#if appearance.role === "leader" && (mode !== "small" || r >= 24)}
     <path
@@ -36,16 +44,15 @@
   {/if}
 
   <text class="id" y={idY + (mode !== "full" || badge ? 0 : -r * 0.04)} font-size={idSize}>{name}</text>
-  {#if mode === "full" && appearance.twoLines}
-    <text class="role-text" y={r * 0.3} font-size="12">{appearance.twoLines[0]}</text>
-    <text class="role-text" y={r * 0.3 + 15} font-size="12">{appearance.twoLines[1]}</text>
+  {#if mode === "full" && appearance.lines}
+    {#each appearance.lines as text, at (at)}{@render line("role-text", text, r * 0.3 + 15 * at, 12)}{/each}
   {:else if mode === "full"}
-    <text class="role-text" y={r * 0.3} font-size={wordSize}>{appearance.roleText}</text>
+    {@render line("role-text", appearance.roleText, r * 0.3, wordSize)}
     {#if appearance.term !== null}
-      <text class="term" y={r * 0.3 + wordSize * 1.32} font-size={wordSize}>term {appearance.term}</text>
+      {@render line("term", t("term {term}", { term: appearance.term }), r * 0.3 + wordSize * 1.32, wordSize)}
     {/if}
   {:else if mode === "medium" && appearance.term !== null}
-    <text class="term" y="19" font-size="12">{appearance.term < 1000 ? `term ${appearance.term}` : appearance.term}</text>
+    {@render line("term", appearance.term < 1000 ? t("term {term}", { term: appearance.term }) : String(appearance.term), 19, 12)}
   {/if}
 </g>
 

@@ -1,6 +1,7 @@
 <!-- A store's values, as it has applied them. Screen readers get them from StoreFigure. -->
 <script lang="ts">
-  import { formatCount } from "../../model/format";
+  import { t, tn } from "../../i18n";
+  import { joinFacts } from "../../model/format";
   import { isValue, valueAt } from "../../model/shownKeys";
   import { noSelection, type Selection } from "../../model/selection";
   import type { KeyRecord, Peer } from "../../model/state";
@@ -42,6 +43,11 @@
       width: own * column + 2 * pad,
     };
   }
+
+  /** Cuts the key in a text, so that the words around it fit. */
+  function fitKey(key: string, word: (key: string) => string): string {
+    return word(fitText(key, Math.max(4, columns - countColumns(word("k")) + 1)));
+  }
 </script>
 
 {#each keys as { key }, at (at)}
@@ -49,10 +55,10 @@
   {@const y = box.y + valueHeight * (at + 0.5)}
   {@const baseline = y + valueSize * 0.35}
   {#if value === null && isUp}
-    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>no {fitText(key, columns - 3)}</text>
+    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>{fitKey(key, (key) => t("no {key}", { key }))}</text>
   {:else if value === null && isInLog(key)}
     <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>
-      {fitText(key, Math.max(4, columns - 8))} on disk
+      {fitKey(key, (key) => t("{key} on disk", { key }))}
     </text>
   {:else if value}
     {@const line = fit(key, value)}
@@ -64,7 +70,7 @@
       font-size={valueSize}
       {@attach pointing((inside) => onpoint(inside ? of : noSelection, inside))}
     >
-      <title>{key} = {value}{hasMore ? `, one of ${formatCount(peer.keysTotal)} keys` : ""}</title>
+      <title>{joinFacts([`${key} = ${value}`, hasMore && tn(peer.keysTotal, "one of {count} key", "one of {count} keys")])}</title>
       <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
       <rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />
       <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>

@@ -4,8 +4,11 @@
 </script>
 
 <script lang="ts">
+  import { t, tc, tn } from "../../i18n";
   import { shortStoreName, storeNames } from "../../model/describe";
+  import { joinClauses, joinFacts, withDetail } from "../../model/format";
   import type { VoterSet } from "../../model/voterSets";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import type { Point } from "./geometry";
 
   interface Props {
@@ -17,27 +20,36 @@
   const { sets, positions, edge, width }: Props = $props();
 
   const all = $derived([...new Set(sets.flatMap((set) => set.voters))].sort((a, b) => a - b));
-  const needs = ({ needed, countedBy }: VoterSet): string =>
-    countedBy.length > 0 ? `${needed} needed by ${storeNames(countedBy)}` : `${needed} needed`;
+  const count = ({ needed }: VoterSet): string => tn(needed, "{count} needed", "{count} needed");
+  const needs = (set: VoterSet): string =>
+    set.countedBy.length > 0
+      ? tn(set.needed, "{count} needed by {stores}", "{count} needed by {stores}", { stores: storeNames(set.countedBy) })
+      : count(set);
   const verdict = (set: VoterSet): string =>
-    set.together.length < set.needed ? `${needs(set)}, only ${set.together.length} together` : needs(set);
-
-  const nameWidth = 78;
-  const step = $derived(Math.min(29, (width - 150) / all.length));
+    joinFacts([needs(set), set.together.length < set.needed && tn(set.together.length, "only {count} together", "only {count} together")]);
+  const nameOf = (set: VoterSet): string => (set.half === "old" ? t("old voters") : t("new voters"));
+  const nameWidth = $derived(Math.max(78, ...sets.map((set) => canvasTheme.measure(nameOf(set), 12, "bold") + 8)));
+  const step = $derived(Math.min(29, (width - nameWidth - 12 - widest(count)) / all.length));
   /** The longest wording that fits. */
-  const wording = $derived([verdict, needs].find((say) => widthOf(say) <= width) ?? (({ needed }: VoterSet): string => `${needed} needed`));
+  const wording = $derived([verdict, needs].find((word) => widthOf(word) <= width) ?? count);
   const left = $derived(Math.max(6, (width - widthOf(wording)) / 2));
 
-  function widthOf(say: (set: VoterSet) => string): number {
-    return nameWidth + all.length * step + 12 + 6.6 * Math.max(...sets.map((set) => say(set).length));
+  function widest(word: (set: VoterSet) => string): number {
+    return Math.max(...sets.map((set) => canvasTheme.measure(word(set), 12)));
+  }
+
+  function widthOf(word: (set: VoterSet) => string): number {
+    return nameWidth + all.length * step + 12 + widest(word);
   }
 </script>
 
 {#each sets as set, row (set.half)}
   {@const y = 5 + voterRowHeight * (row + 0.5)}
-  {@const name = set.half === "old" ? "old voters" : "new voters"}
+  {@const name = nameOf(set)}
+  {@const tag = set.half === "old" ? tc("voter", "old") : tc("voter", "new")}
+  {@const tagWidth = Math.max(32, canvasTheme.measure(tag, 12, "bold") + 6)}
   {@const lacks = set.together.length < set.needed}
-  <g class={set.half} role="img" aria-label="{name}: {storeNames(set.voters)}; {verdict(set)}">
+  <g class={set.half} role="img" aria-label={joinClauses([withDetail(name, storeNames(set.voters)), verdict(set)])}>
     <text class="name" x={left} y={y + 4}>{name}</text>
     {#each set.voters as id (id)}
       {@const place = positions.get(id)}
@@ -47,8 +59,8 @@
       </g>
       {#if place}
         <g class="together" transform="translate({place.x + (row === 0 ? -1 : 1) * (edge * 0.8 + 9)} {place.y + edge * 0.5})">
-          <rect x="-16" y="-9" width="32" height="18" rx="9" />
-          <text y="4">{set.half}</text>
+          <rect x={-tagWidth / 2} y="-9" width={tagWidth} height="18" rx="9" />
+          <text y="4">{tag}</text>
         </g>
       {/if}
     {/each}

@@ -1,8 +1,10 @@
 /** The appearance of links: their curves around other stores, their marks and their labels. */
+import { t } from "../../i18n";
 import { describeNetwork, formatPercent, storeName, linkLabel } from "../../model/describe";
-import { formatDuration } from "../../model/format";
+import { formatDuration, joinClauses, joinFacts, withDetail } from "../../model/format";
 import { linkKey, linkState, type LinkState } from "../../model/linkState";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
+import { termName } from "../widgets/termName";
 import { pointOnCurve, detour, linkPath, overlaps, linkCurve, type Box, type Point, type Curve } from "./geometry";
 
 export interface StageLink {
@@ -63,25 +65,26 @@ export function linkAppearance(config: Config | null, a: number, b: number): Lin
   const backward = linkState(config, b, a);
   const hasFault = (l: LinkState) => l.cut || l.clogged || l.network !== null;
   const lines = [forward, backward].map(describeDirection).filter((l) => l !== "");
+  const title = t("Link {link}", { link: `${storeName(a)} – ${storeName(b)}` });
   const healthy = !hasFault(forward) && !hasFault(backward);
   return {
     forward,
     backward,
     healthy,
     cutBothWays: forward.cut && backward.cut,
-    label: `Link ${storeName(a)} – ${storeName(b)}${healthy ? "" : `: ${lines.join("; ")}`}`,
-    lines: healthy && config?.network ? [describeNetwork(config.network)] : [...lines, ...(forward.clogged || backward.clogged ? ["A clogged link holds messages until it is repaired."] : [])],
+    label: healthy ? title : withDetail(title, joinClauses(lines)),
+    lines: healthy && config?.network ? [describeNetwork(config.network)] : [...lines, ...(forward.clogged || backward.clogged ? [t("A clogged link holds messages until it is repaired.")] : [])],
   };
 }
 
 function describeDirection(link: LinkState): string {
   const { network } = link;
-  const parts = [
-    ...(link.cut ? ["cut"] : []),
-    ...(link.clogged ? ["clogged"] : []),
-    ...(network ? [`latency ${formatDuration(Number(network.latencyMicros))}, loss ${formatPercent(network.lossPpm)}`] : []),
-  ];
-  return parts.length > 0 ? `${linkLabel(link.from, link.to)} ${parts.join(", ")}` : "";
+  const state = joinFacts([
+    link.cut && termName("cut"),
+    link.clogged && termName("clogged"),
+    network && t("latency {duration}, loss {percent}", { duration: formatDuration(Number(network.latencyMicros)), percent: formatPercent(network.lossPpm) }),
+  ]);
+  return state && `${linkLabel(link.from, link.to)} ${state}`;
 }
 
 const markPositions = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.18, 0.82];

@@ -1,4 +1,5 @@
 /** The actions on a store, a link or a message on the stage, each with the reason if it is not possible. */
+import { t, tc, tn } from "../../i18n";
 import { crashStore, restartStore, timeOutStore, type Action } from "../../model/actions/builders";
 import type { HasCapability } from "../../model/actions/capabilities";
 import { linkActions, messageActions, storeFaultActions } from "../../model/actions/faultActions";
@@ -38,7 +39,7 @@ export function menuActions(of: Selection, cluster: Cluster, regionId: number, c
 export function storeActions(cluster: Cluster, store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
   const members = can(Capability.CHANGE_REGIONS) ? memberActions(cluster, regionId, store.id) : [];
   if (lessonFocus.awaitDevices.includes(store.id)) return members;
-  const replace = can(Capability.REPLACE_STORES) ? [replaceAction(cluster, store.id, can(Capability.ADD_STORES) ? "add a store first" : "start a new store first, with raftplay store --join")] : [];
+  const replace = can(Capability.REPLACE_STORES) ? [replaceAction(cluster, store.id, can(Capability.ADD_STORES) ? t("add a store first") : t("start a new store first, with {command}", { command: "raftplay store --join" }))] : [];
   // Where no store can be harmed, as in an etcd cluster, nothing of that is offered.
   const faults = storeFaults.some(can) ? storeFaultActions(cluster, store, can, nowMicros) : [];
   return [...processActions(store, regionId, can, nowMicros), ...faults, ...members, ...replace];
@@ -49,16 +50,16 @@ function processActions(store: Store, regionId: number, can: HasCapability, nowM
   if (can(Capability.CRASH_STORES)) {
     items.push(
       store.up
-        ? newMenuAction("Crash", describeCrashLoss(store, nowMicros), crashStore(store.id), true)
-        : newMenuAction("Restart", "with everything that its disk had synced", restartStore(store.id)),
+        ? newMenuAction(tc("verb", "Crash"), describeCrashLoss(store, nowMicros), crashStore(store.id), true)
+        : newMenuAction(t("Restart"), t("with everything that its disk had synced"), restartStore(store.id)),
     );
   }
   const peer = findPeer(store, regionId);
   if (store.up && can(Capability.TIME_OUT_STORES) && peer && peer.role !== Role.LEADER && !peer.uninitialized) {
-    const refusal = isLearner(peer) ? "a learner does not stand for election" : store.paused ? "it is paused" : "";
+    const refusal = isLearner(peer) ? t("a learner does not stand for election") : store.paused ? t("it is paused") : "";
     items.push(
-      { ...newMenuAction("Time out now", "its election timer fires", timeOutStore(store.id, peer.regionId)), refusal },
-      { name: "Set election timeout…", detail: "how soon it starts an election", refusal, action: null, opensDialog: { kind: "electionTimeout", storeId: store.id } },
+      { ...newMenuAction(t("Time out now"), t("its election timer fires"), timeOutStore(store.id, peer.regionId)), refusal },
+      { name: t("Set election timeout…"), detail: t("how soon it starts an election"), refusal, action: null, opensDialog: { kind: "electionTimeout", storeId: store.id } },
     );
   }
   return items;
@@ -66,19 +67,19 @@ function processActions(store: Store, regionId: number, can: HasCapability, nowM
 
 export function describeCrashLoss(store: Store, nowMicros: number): string {
   const unsynced = store.writes.filter((w) => w.mustSync || !w.written);
-  if (unsynced.length === 0) return "loses nothing: everything is synced";
+  if (unsynced.length === 0) return t("loses nothing: everything is synced");
   const bytes = unsynced.reduce((sum, w) => sum + w.sizeBytes, 0);
   const due = Math.max(...unsynced.map((w) => w.syncedDueMicros || w.writtenDueMicros)) - nowMicros;
-  return `loses ${describeUnsyncedEntries(unsynced)} (${formatSize(bytes)}), which will be synced in ${formatDuration(Math.max(0, due))}`;
+  return t("loses {unsynced} ({size}), which will be synced in {duration}", { unsynced: describeUnsyncedEntries(unsynced), size: formatSize(bytes), duration: formatDuration(Math.max(0, due)) });
 }
 
 /** "entry 9", "entries 7–9", "entries of 2 regions", "its latest term, vote or commit index". */
 function describeUnsyncedEntries(writes: readonly Write[]): string {
   const logs = writes.flatMap((w) => w.logs).filter((l) => l.firstIndex > 0);
-  if (logs.length === 0) return "its latest term, vote or commit index";
+  if (logs.length === 0) return t("its latest term, vote or commit index");
   const regions = new Set(logs.map((l) => l.regionId)).size;
-  if (regions > 1) return `entries of ${regions} regions`;
+  if (regions > 1) return tn(regions, "entries of {count} region", "entries of {count} regions");
   const first = Math.min(...logs.map((l) => l.firstIndex));
   const last = Math.max(...logs.map((l) => l.lastIndex));
-  return first === last ? `entry ${first}` : `entries ${first}–${last}`;
+  return first === last ? t("entry {index}", { index: first }) : t("entries {first}–{last}", { first, last });
 }

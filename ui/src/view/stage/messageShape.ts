@@ -1,5 +1,7 @@
 /** The shape and the position of a message, as pure functions of the message and the time. */
+import { t, tc } from "../../i18n";
 import { storeName } from "../../model/describe/names";
+import { joinFacts } from "../../model/format";
 import { linkKey } from "../../model/linkState";
 import { positionOnLink } from "../../model/messagePosition";
 import type { LostMessage, Message } from "../../model/state";
@@ -98,14 +100,14 @@ const beforeGap = 0.4;
 
 /** "MsgApp S3 to S1, term 4, entries 9–9, commit 8". */
 export function messageLabel(message: Message, typeName: string): string {
-  const parts = [`${typeName} ${storeName(message.from)} to ${storeName(message.to)}`, `term ${message.term}`];
+  const parts = [t("{type} {from} to {to}", { type: typeName, from: storeName(message.from), to: storeName(message.to) }), t("term {term}", { term: message.term })];
   const count = message.entryTerms.length;
-  if (count > 0) parts.push(`entries ${message.index + 1}–${message.index + count}`);
-  if (message.type === MessageType.APPEND_RESPONSE) parts.push(`index ${message.index}`);
-  if (message.type === MessageType.SNAPSHOT) parts.push(`snapshot at ${message.snapshotIndex}`);
-  if (message.commit > 0) parts.push(`commit ${message.commit}`);
-  if (message.reject) parts.push("rejected");
-  return parts.join(", ");
+  if (count > 0) parts.push(t("entries {first}–{last}", { first: message.index + 1, last: message.index + count }));
+  if (message.type === MessageType.APPEND_RESPONSE) parts.push(t("index {index}", { index: message.index }));
+  if (message.type === MessageType.SNAPSHOT) parts.push(t("snapshot at {index}", { index: message.snapshotIndex }));
+  if (message.commit > 0) parts.push(t("commit {commit}", { commit: message.commit }));
+  if (message.reject) parts.push(tc("property of a message", "rejected"));
+  return joinFacts(parts);
 }
 
 const lanesMax = 5;

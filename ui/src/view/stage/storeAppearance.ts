@@ -1,8 +1,11 @@
 /** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
+import { t, tc } from "../../i18n";
 import { formatClockRate } from "../../model/clock";
 import { describeClock, roleLabel, displayRoleLabel, storeName } from "../../model/describe";
-import { majorities, displayRole, type DisplayRole } from "../../model/members";
+import { joinFacts } from "../../model/format";
+import { majorities, displayRole, type DisplayRole, type Majority } from "../../model/members";
 import type { Peer, SnapshotTransfer, Store } from "../../model/state";
+import { termName } from "../widgets/termName";
 import { describeTransfer, describeVotes, formatClock } from "./tooltipText";
 
 export interface StoreAppearance {
@@ -11,7 +14,7 @@ export interface StoreAppearance {
   /** A shorter text for small figures. */
   readonly roleTextShort: string;
   /** The text on two lines, if one is too long for the circle. */
-  readonly twoLines: readonly [string, string] | null;
+  readonly lines: readonly string[] | null;
   /** null if the store has no peer of the region, or one without a term. */
   readonly term: number | null;
   /** It is a candidate or pre-candidate. */
@@ -42,14 +45,14 @@ export function storeAppearance(
     role,
     roleText,
     roleTextShort: describeRoleShort(store, role, roleText, snapshot),
-    twoLines: role === "none" ? ["no peer of", `region ${regionId}`] : role === "waiting" ? ["waits for", "a snapshot"] : null,
+    lines: describeMissingRole(role, regionId)?.split("\n") ?? null,
     term: peer && !peer.uninitialized && !(store.logMissing && peer.term === 0) ? peer.term : null,
     isCandidate,
     quorum: only?.needed ?? 0,
     votes: only?.got.length ?? 0,
     above: [
-      ...(isCandidate ? [only ? describeVotes(halves, role === "pre-candidate") : halves.map((m) => `${Math.min(m.got.length, m.needed)}/${m.needed} ${m.half}`).join(", ")] : []),
-      ...(peer && peer.transferTo > 0 ? [`transfers to ${storeName(peer.transferTo)}`] : []),
+      ...(isCandidate ? [only ? describeVotes(halves, role === "pre-candidate") : joinFacts(halves.map(describeHalf))] : []),
+      ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],
     timerFraction: electionTimerFraction(store, peer, role),
@@ -59,8 +62,8 @@ export function storeAppearance(
 
 /** The text above the circle: a stopped process and a wrong clock come first, after the owner of the device that runs a store of a class. */
 export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros: number, owner?: string): readonly string[] {
-  const clock = describeClock(store.clock, nowMicros) ? [`clock ${formatClock(store.clock, nowMicros)}`] : [];
-  return [...(owner ? [owner] : []), ...(store.paused ? ["paused"] : []), ...(store.logMissing ? ["no log"] : store.outOfReach ? ["out of reach"] : []), ...clock, ...appearance.above];
+  const clock = describeClock(store.clock, nowMicros) ? [t("clock {deviation}", { deviation: formatClock(store.clock, nowMicros) })] : [];
+  return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...clock, ...appearance.above];
 }
 
 /** A small figure has only one line. A candidate's votes take the place of its role, and a wrong clock that of its term. */
@@ -72,16 +75,29 @@ export function smallCaption(store: Store, appearance: StoreAppearance): readonl
   return [caption, term === null ? "" : `t${term}`];
 }
 
+function describeMissingRole(role: DisplayRole, region: number): string | undefined {
+  // Translators: Two short lines inside a store's circle.
+  if (role === "none") return t("no peer of\nregion {region}", { region });
+  // Translators: Two short lines inside a store's circle.
+  return role === "waiting" ? t("waits for\na snapshot") : undefined;
+}
+
+function describeHalf({ got, needed, half }: Majority): string {
+  const values = { votes: Math.min(got.length, needed), needed };
+  // Translators: The votes of the old or the new voters of a joint configuration.
+  return half === "old" ? t("{votes}/{needed} old", values) : t("{votes}/{needed} new", values);
+}
+
 function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {
-  if (!store.up && store.stoppedReason) return "stopped";
-  if (!store.up && store.outOfReach) return "unknown";
+  if (!store.up && store.stoppedReason) return tc("a store", "stopped");
+  if (!store.up && store.outOfReach) return t("unknown");
   return peer && role !== "down" && role !== "learner" && role !== "waiting" ? roleLabel(peer.role) : displayRoleLabel(role, regionId);
 }
 
 function describeRoleShort(store: Store, role: DisplayRole, roleText: string, snapshot: SnapshotTransfer | undefined): string {
-  if (snapshot && snapshot.bytesTotal > 0) return `snapshot ${Math.floor((100 * snapshot.bytesDone) / snapshot.bytesTotal)}%`;
-  if (store.paused) return "paused";
-  return role === "none" ? "no peer" : role === "waiting" ? "needs snapshot" : roleText;
+  if (snapshot && snapshot.bytesTotal > 0) return t("snapshot {percent}%", { percent: Math.floor((100 * snapshot.bytesDone) / snapshot.bytesTotal) });
+  if (store.paused) return termName("paused");
+  return role === "none" ? t("no peer") : role === "waiting" ? t("needs snapshot") : roleText;
 }
 
 function electionTimerFraction(store: Store, peer: Peer | undefined, role: DisplayRole): number {

@@ -1,4 +1,5 @@
 /** The content and the anchor of the stage's tooltip. */
+import { t } from "../../i18n";
 import { messageTypeName, describeStore, storeName } from "../../model/describe";
 import { findPeer } from "../../model/regions";
 import type { Selection } from "../../model/selection";
@@ -42,7 +43,7 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
     case "link": {
       const at = linkMidpoint(on.links, on.positions, what.a, what.b, on.layout.edge + 3);
       const { lines } = linkAppearance(on.cluster.config, what.a, what.b);
-      return at && { key: `link ${what.a} ${what.b}`, title: `Link ${storeName(what.a)} – ${storeName(what.b)}`, lines, ...at, distance: 18 };
+      return at && { key: `link ${what.a} ${what.b}`, title: t("Link {link}", { link: `${storeName(what.a)} – ${storeName(what.b)}` }), lines, ...at, distance: 18 };
     }
     case "store":
       return storeTooltip(what.id, on);

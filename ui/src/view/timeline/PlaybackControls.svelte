@@ -7,6 +7,8 @@
   import RotateCcw from "@lucide/svelte/icons/rotate-ccw";
   import StepBack from "@lucide/svelte/icons/step-back";
   import StepForward from "@lucide/svelte/icons/step-forward";
+  import { t, tc } from "../../i18n";
+  import { storeName } from "../../model/describe";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
   import { session } from "../session/session.svelte";
@@ -36,24 +38,24 @@
 <div class="overview">
   <LazyComponent wanted load={() => import("./overview/RunOverview.svelte")} />
 </div>
-<div class="playback" role="group" aria-label="Time">
+<div class="playback" role="group" aria-label={t("Time")}>
   <div class="keys">
-    <button class="btn icon" type="button" aria-label="First event" title="First event" disabled={!canGoBack || atStart} onclick={() => void session.first()}><ChevronFirst aria-hidden="true" /></button>
-    <button class="btn icon" type="button" aria-label="Previous event" title="Previous event (←)" disabled={!canGoBack || atStart} onclick={() => void session.previousEvent()}><StepBack aria-hidden="true" /></button>
-    <button class="btn icon play" type="button" aria-label={session.playing ? "Pause" : "Play"} title="{session.playing ? 'Pause' : 'Play'} (Space)" disabled={!canPlay} onclick={toggle}>
+    <button class="btn icon" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void session.first()}><ChevronFirst aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void session.previousEvent()}><StepBack aria-hidden="true" /></button>
+    <button class="btn icon play" type="button" aria-label={session.playing ? t("Pause") : t("Play")} title={session.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={toggle}>
       {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
     </button>
-    <button class="btn icon" type="button" aria-label="Next event" title="Next event (→)" disabled={!canStep} onclick={() => void session.nextEvent()}><StepForward aria-hidden="true" /></button>
-    <button class="btn icon" type="button" aria-label="Newest event" title="Newest event" disabled={!canGoBack || atHead} onclick={() => void session.newest()}><ChevronLast aria-hidden="true" /></button>
-    <button class="btn" type="button" title="Run to the next tick{tickStore ? ` of S${tickStore}` : ''} (T)" disabled={!canStep} onclick={() => void session.tick(tickStore)}>Tick</button>
-    <button class="btn" type="button" title="Run until a message is delivered or lost (M)" disabled={!canStep} onclick={() => void session.nextMessage()}>Next message</button>
-    {#if !session.lacks(Capability.RESET)}<button class="btn icon" type="button" aria-label="Reset" title="Reset: restart with the same seed" disabled={session.condition.kind === "loading" || session.condition.kind === "replaying"} onclick={() => void session.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
+    <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void session.nextEvent()}><StepForward aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void session.newest()}><ChevronLast aria-hidden="true" /></button>
+    <button class="btn" type="button" title={tickStore ? t("Run to the next tick of {store} (T)", { store: storeName(tickStore) }) : t("Run to the next tick (T)")} disabled={!canStep} onclick={() => void session.tick(tickStore)}>{tc("button that runs to the next tick", "Tick")}</button>
+    <button class="btn" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void session.nextMessage()}>{t("Next message")}</button>
+    {#if !session.lacks(Capability.RESET)}<button class="btn icon" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={session.condition.kind === "loading" || session.condition.kind === "replaying"} onclick={() => void session.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
     {#if session.activity.ownsRun}
       <button
         class="btn icon"
         type="button"
-        aria-label="Branches"
-        title="Branches, and two futures side by side"
+        aria-label={t("Branches")}
+        title={t("Branches, and two futures side by side")}
         aria-haspopup="dialog"
         aria-expanded={branchesOpen}
         disabled={!canGoBack}
@@ -66,7 +68,7 @@
   </div>
   <PlaybackPosition />
   <div class="speed">
-    <span class="muted" aria-hidden="true">Speed</span>
+    <span class="muted" aria-hidden="true">{t("Speed")}</span>
     <span class="mono value" aria-hidden="true">{speedLabel(speed)}</span>
     <input
       type="range"
@@ -74,7 +76,7 @@
       max={speeds.length - 1}
       step="1"
       value={session.speedIndex}
-      aria-label="Speed"
+      aria-label={t("Speed")}
       aria-valuetext={speedLabel(speed)}
       disabled={!canPlay}
       oninput={(e) => session.setSpeed(e.currentTarget.valueAsNumber)}

@@ -1,5 +1,6 @@
 <!-- Where playback is. It changes in every frame, so it is laid out and painted apart from everything else. -->
 <script lang="ts">
+  import { fromCore, t, tc } from "../../i18n";
   import { formatCount, formatSeconds } from "../../model/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
@@ -9,22 +10,22 @@
   const speed = $derived(speeds[session.speedIndex]);
   const note = $derived.by(() => {
     const work = session.status?.work;
-    if (work) return work.total > 0n ? `${work.description}: ${Math.floor(Number((work.done * 100n) / work.total))}%` : work.description;
+    if (work) return work.total > 0n ? t("{work}: {percent}%", { work: fromCore(work.description), percent: Math.floor(Number((work.done * 100n) / work.total)) }) : fromCore(work.description);
     const { text, seq } = session.activity.pauseConditions?.lastMet ?? {};
-    if (!session.playing && text && seq === session.seq) return `paused: ${text}`;
+    if (!session.playing && text && seq === session.seq) return t("paused: {condition}", { condition: text });
     if (session.inPast && !session.playing) return session.words.inPast;
-    if (!session.playing) return atHead ? "paused at the newest event" : "paused";
+    if (!session.playing) return atHead ? t("paused at the newest event") : tc("playback", "paused");
     // A real cluster has no virtual time, and its playback may be fast while messages are in flight.
-    if (!session.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? `playing at ${speedLabel(speed)}` : "playing";
-    if (speed.kind === "fixed") return `virtual time at ${speedLabel(speed)}`;
-    return session.fastForward ? "fast: nothing is in flight" : "slow: messages are in flight";
+    if (!session.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? t("playing at {speed}", { speed: speedLabel(speed) }) : tc("playback", "playing");
+    if (speed.kind === "fixed") return t("virtual time at {speed}", { speed: speedLabel(speed) });
+    return session.fastForward ? t("fast: nothing is in flight") : t("slow: messages are in flight");
   });
 </script>
 
 <div class="position mono">
   <div>
     <span class="now">t = {formatSeconds(session.nowMicros)}</span>
-    <span class="muted">event {formatCount(session.seq)} of {formatCount(session.headSeq)}</span>
+    <span class="muted">{t("event {number} of {total}", { number: formatCount(session.seq), total: formatCount(session.headSeq) })}</span>
     <span class="note" translate="yes" class:past={session.inPast && !session.playing} class:working={session.status?.work !== undefined}>{note}</span>
   </div>
 </div>

@@ -2,6 +2,7 @@
 <script lang="ts">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { untrack } from "svelte";
+  import { t, tc, tn } from "../../i18n";
   import { countAllClients } from "../../model/actions/workloadSettings";
   import { mergeOperations } from "../../model/history/knownOperations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -22,10 +23,10 @@
 
   const tabs = $derived.by((): readonly { readonly tab: TimelineTab; readonly name: string }[] => [
     // A lesson has the logs directly below the stage.
-    ...(session.activity.guided ? [] : [{ tab: "logs", name: "Logs" } as const]),
-    { tab: "messages", name: "Messages" },
-    { tab: "clients", name: "Clients" },
-    ...(session.activity.metrics ? [{ tab: "metrics", name: "Metrics" } as const] : []),
+    ...(session.activity.guided ? [] : [{ tab: "logs", name: tc("of Raft", "Logs") } as const]),
+    { tab: "messages", name: t("Messages") },
+    { tab: "clients", name: t("Clients") },
+    ...(session.activity.metrics ? [{ tab: "metrics", name: t("Metrics") } as const] : []),
   ]);
   const shown = $derived(tabs.some((t) => t.tab === activeTab.shown) ? activeTab.shown : "messages");
 
@@ -65,7 +66,7 @@
   const operations = $derived(mergeOperations(content.run.events?.summary.operations ?? content.history.operations, historyCheck.operations));
   const clients = $derived(countAllClients(session.config?.workloads ?? []));
   const running = $derived(session.condition.kind === "running");
-  const notRunning = "Not now: the simulation is not running";
+  const notRunning = $derived(t("Not now: the simulation is not running"));
 
   function checkHistory(): void {
     showChart("clients");
@@ -86,9 +87,9 @@
 <div class="panel" class:with-verdict={shown === "clients" && historyCheck.state.kind !== "none"} class:tall={shown === "metrics"}>
   <div class="head" class:open>
     {#if !session.activity.guided}
-      <button class="fold" type="button" aria-label="Charts" aria-expanded={open} onclick={() => preferences.setPanel("charts", !open)}><ChevronRight aria-hidden="true" /></button>
+      <button class="fold" type="button" aria-label={t("Charts")} aria-expanded={open} onclick={() => preferences.setPanel("charts", !open)}><ChevronRight aria-hidden="true" /></button>
     {/if}
-    <div class="tabs" role="tablist" aria-label="Charts">
+    <div class="tabs" role="tablist" aria-label={t("Charts")}>
       {#each tabs as { tab, name } (tab)}
         <button
           id="{id}-{tab}"
@@ -100,7 +101,7 @@
           onclick={() => showChart(tab)}
           {onkeydown}
         >
-          {name}{#if tab === "clients" && clients > 0}<span class="count">{clients} running</span>{/if}
+          {name}{#if tab === "clients" && clients > 0}<span class="count">{tn(clients, "{count} running", "{count} running")}</span>{/if}
         </button>
       {/each}
     </div>
@@ -113,15 +114,15 @@
       class="check-button"
       type="button"
       aria-disabled={!running || historyCheck.state.kind === "working"}
-      title={running ? "Checks whether the client operations are linearizable" : notRunning}
-      onclick={() => running && historyCheck.state.kind !== "working" && checkHistory()}>Check linearizability</button
+      title={running ? t("Checks whether the client operations are linearizable") : notRunning}
+      onclick={() => running && historyCheck.state.kind !== "working" && checkHistory()}>{t("Check linearizability")}</button
     >{/if}
     {#if !session.lacks(Capability.CHECK_RECOVERY)}<button
       class="check-button"
       type="button"
       aria-disabled={!running}
-      title={running ? "Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired" : notRunning}
-      onclick={() => running && (dialogs.recovery = true)}>Will it recover?</button
+      title={running ? t("Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired") : notRunning}
+      onclick={() => running && (dialogs.recovery = true)}>{t("Will it recover?")}</button
     >{/if}
   </div>
   <div class="chart" class:logs={shown === "logs"} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open}>

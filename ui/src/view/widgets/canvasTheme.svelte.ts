@@ -1,6 +1,9 @@
 /** The page's colours and text size for canvases, updated when the theme changes. */
+import { columnWidth, countColumns } from "./fitText";
 
 export type Palette = Readonly<Record<(typeof names)[number], string>>;
+
+export type Face = "plain" | "bold" | "mono";
 
 const names = [
   "panel",
@@ -47,7 +50,8 @@ class CanvasTheme {
   zoom = $state(1);
 
   #measure: CanvasRenderingContext2D | null = null;
-  #measuredIn = "";
+  #measuredIn: Palette | null = null;
+  /** At 12 px, by face and text. */
   readonly #widths = new Map<string, number>();
 
   /** An effect that updates the theme while a canvas is shown. */
@@ -70,17 +74,23 @@ class CanvasTheme {
 
   /** The width of a text in the page's font. */
   widthOf(text: string): number {
-    this.#measure ??= document.createElement("canvas").getContext("2d");
-    if (!this.#measure || !this.palette) return text.length * 7.2 * this.zoom;
-    const font = `${12 * this.zoom}px ${this.palette.font}`;
-    if (this.#measuredIn !== font || this.#widths.size > 5000) this.#widths.clear();
-    let width = this.#widths.get(text);
+    return this.measure(text, 12 * this.zoom);
+  }
+
+  /** The width of a text at a font size. A canvas measures it, so the page is not laid out. */
+  measure(text: string, size: number, face: Face = "plain"): number {
+    const { palette } = this;
+    if (!palette) return countColumns(text) * columnWidth * size;
+    // The palette is read again when the page's language changes, which may have other fonts.
+    if (this.#measuredIn !== palette || this.#widths.size > 5000) this.#widths.clear();
+    this.#measuredIn = palette;
+    let width = this.#widths.get(face + text);
     if (width === undefined) {
-      this.#measure.font = this.#measuredIn = font;
-      width = this.#measure.measureText(text).width;
-      this.#widths.set(text, width);
+      this.#measure ??= document.createElement("canvas").getContext("2d")!;
+      this.#measure.font = `${face === "bold" ? 650 : 400} 12px ${face === "mono" ? palette.mono : palette.font}`;
+      this.#widths.set(face + text, (width = this.#measure.measureText(text).width));
     }
-    return width;
+    return (width * size) / 12;
   }
 
   /** Resizes the canvas to the element's size in device pixels. */

@@ -1,32 +1,50 @@
-/** Fits text into figures. SVG cannot wrap or cut it, and measuring it would make the browser lay out the page. */
+/** Fits text into figures, because SVG cannot wrap or cut it. Widths are in columns of monospace text, or in the unit of widthOf. */
 
-/** The width of a column of monospace text, as a part of the font's size. Other text is narrower on average. */
+/** The width of a column of monospace text, as a part of the font's size. */
 export const columnWidth = 0.61;
 
+type WidthOf = (text: string) => number;
+
 const wide = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\u3000-\u303f\uff00-\uff60]/u;
+const neverFirst = /[\p{Pe}\p{Pf}\p{M}、。，：；！？,.:;!?%…]/u;
+const neverLast = /[\p{Ps}\p{Pi}]/u;
 const columnsOf = (character: string): number => (wide.test(character) ? 2 : /\p{M}/u.test(character) ? 0 : 1);
 
 export function countColumns(text: string): number {
   return [...text].reduce((sum, character) => sum + columnsOf(character), 0);
 }
 
-/** The longest beginning of a text that fits. */
-function beginning(text: string, columns: number): string {
-  let left = columns;
-  return [...text].filter((character) => (left -= columnsOf(character)) >= 0).join("");
+/** How many of the first characters fit. */
+function countFitting(characters: readonly string[], width: number, widthOf: WidthOf): number {
+  let left = width;
+  const first = characters.findIndex((character) => (left -= widthOf(character)) < 0);
+  return first < 0 ? characters.length : first;
 }
 
-export function fitText(text: string, columns: number): string {
-  if (countColumns(text) <= columns) return text;
-  const kept = beginning(text, columns - 1).trimEnd();
-  return kept && `${kept}…`;
+export function fitText(text: string, width: number, widthOf: WidthOf = countColumns): string {
+  if (widthOf(text) <= width) return text;
+  const characters = [...text];
+  const kept = characters.slice(0, countFitting(characters, width - widthOf("…"), widthOf)).join("");
+  return kept.trimEnd() && `${kept.trimEnd()}…`;
 }
 
-/** Breaks a text at spaces if it can. The last line ends with "…" if there is more. */
-export function wrapText(text: string, columns: number, linesMax: number): string[] {
+/** Chinese has no spaces between words, and breaks wherever that leaves punctuation with its text. */
+function canBreak(before: string, after = " "): boolean {
+  return after === " " || ((wide.test(before) || wide.test(after)) && !neverLast.test(before) && !neverFirst.test(after));
+}
+
+/** Breaks a text between words if it can. The last line ends with "…" if there is more. */
+export function wrapText(text: string, width: number, linesMax: number, widthOf: WidthOf = countColumns): string[] {
   if (text === "") return [];
-  if (linesMax === 1 || countColumns(text) <= columns) return [fitText(text, columns)];
-  const space = beginning(text, columns + 1).lastIndexOf(" ");
-  const first = space > columns / 3 ? text.slice(0, space) : beginning(text, columns);
-  return [first, ...wrapText(text.slice(first.length).trimStart(), columns, linesMax - 1)];
+  if (linesMax === 1 || widthOf(text) <= width) return [fitText(text, width, widthOf)];
+  const characters = [...text];
+  const fitting = Math.max(1, countFitting(characters, width, widthOf));
+  const last = characters.slice(0, fitting).findLastIndex((character, at) => canBreak(character, characters[at + 1])) + 1;
+  const first = characters.slice(0, last > fitting / 3 ? last : fitting).join("");
+  return [first.trimEnd(), ...wrapText(text.slice(first.length).trimStart(), width, linesMax - 1, widthOf)];
+}
+
+/** The attributes that make an SVG text narrower if it is wider than its room. */
+export function squeeze(width: number, room: number): { textLength?: number; lengthAdjust?: "spacingAndGlyphs" } {
+  return width > room ? { textLength: room, lengthAdjust: "spacingAndGlyphs" } : {};
 }

@@ -1,23 +1,24 @@
 <!-- Buttons to zoom and to return to the playhead, shared by both charts. -->
 <script lang="ts">
+  import { t, tc } from "../../../i18n";
   import { timelineWindow } from "./timeWindow.svelte";
 </script>
 
 <div class="tools">
-  {#if !timelineWindow.following}<button type="button" onclick={() => timelineWindow.follow()}>Follow</button>{/if}
+  {#if !timelineWindow.following}<button type="button" onclick={() => timelineWindow.follow()}>{tc("the playhead", "Follow")}</button>{/if}
   <button
     type="button"
     class="square"
-    aria-label="Zoom out"
-    title="Zoom out (−)"
+    aria-label={t("Zoom out")}
+    title={t("Zoom out (−)")}
     disabled={!timelineWindow.canZoomOut}
     onclick={() => timelineWindow.zoomBy(2)}>−</button
   >
   <button
     type="button"
     class="square"
-    aria-label="Zoom in"
-    title="Zoom in (+)"
+    aria-label={t("Zoom in")}
+    title={t("Zoom in (+)")}
     disabled={!timelineWindow.canZoomIn}
     onclick={() => timelineWindow.zoomBy(0.5)}>+</button
   >

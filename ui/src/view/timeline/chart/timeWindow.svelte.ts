@@ -1,4 +1,6 @@
 /** The time window that both charts share, so that switching between them keeps the position. */
+import { tc } from "../../../i18n";
+import { canvasTheme } from "../../widgets/canvasTheme.svelte";
 import { clampEnd, followPlayhead, spanMicrosDefault, spanMicrosMax, spanMicrosMin, windowAt, zoomWindow } from "./followPlayhead";
 import type { TimeWindow } from "./timeAxis";
 
@@ -9,7 +11,7 @@ export class TimelineWindow {
   end = $state(clampEnd(0, spanMicrosDefault));
   /** The window keeps the playhead visible until someone drags it away. */
   following = $state(true);
-  toolsWidth = $derived(this.following ? 70 : 130);
+  toolsWidth = $derived(this.following ? 70 : 94 + canvasTheme.measure(tc("the playhead", "Follow"), 12));
   window = $derived<TimeWindow>(windowAt(this.end, this.span));
   canZoomIn = $derived(this.span > spanMicrosMin);
   canZoomOut = $derived.by(() => this.span < spanMicrosMax(this.#known));

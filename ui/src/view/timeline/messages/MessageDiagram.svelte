@@ -1,8 +1,9 @@
 <!-- The space-time diagram: a lane per store, messages as slanted lines, and a playhead that can be dragged. A click goes to that moment. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t, tn } from "../../../i18n";
   import { messageDetail, messageTitle, shortStoreName } from "../../../model/describe";
-  import { formatDuration, formatSeconds } from "../../../model/format";
+  import { formatDuration, formatSeconds, joinClauses } from "../../../model/format";
   import { eventAt, HistoryEvent, type History } from "../../../model/history/history";
   import { summarize } from "../../../model/history/runSummary";
   import { resolveSelection } from "../../../model/history/resolveSelection";
@@ -145,18 +146,18 @@
     if (pointer.x < frame.left || time < 0) return null;
     if (hit === null) return { time, title: "", detail: "" };
     if ("counts" in hit) return { time: hit.fromMicros, ...describeSlot(hit) };
-    if ("more" in hit) return { time: hit.event.timeMicros, title: hit.event.description, detail: hit.more > 0 ? `and ${hit.more} more: zoom in to see them` : "" };
+    if ("more" in hit) return { time: hit.event.timeMicros, title: hit.event.description, detail: hit.more > 0 ? tn(hit.more, "and {count} more: zoom in to see it", "and {count} more: zoom in to see them") : "" };
     if (hit instanceof HistoryEvent) return { time: hit.timeMicros, title: hit.description, detail: "" };
     const { flight } = hit;
     if (!flight) return { time, title: "", detail: "" };
     const took = flight.endMicros - flight.sentMicros;
     const end =
       flight.outcome === "delivered"
-        ? `arrived after ${formatDuration(took)}`
+        ? t("arrived after {duration}", { duration: formatDuration(took) })
         : flight.outcome === "lost"
-          ? `lost after ${formatDuration(took)}`
-          : `arriving in ${formatDuration(Math.max(0, flight.endMicros - nowMicros))}`;
-    return { time, title: messageTitle(flight.message), detail: `${messageDetail(flight.message)}; ${end}` };
+          ? t("lost after {duration}", { duration: formatDuration(took) })
+          : t("arriving in {duration}", { duration: formatDuration(Math.max(0, flight.endMicros - nowMicros)) });
+    return { time, title: messageTitle(flight.message), detail: joinClauses([messageDetail(flight.message), end]) };
   });
 
   // Paints once for all changes.
@@ -198,12 +199,12 @@
     class="track"
     role="slider"
     tabindex="0"
-    aria-label="Playhead"
+    aria-label={t("Playhead")}
     aria-orientation="horizontal"
     aria-valuemin={0}
     aria-valuemax={Math.round(Math.max(summary.of.endMicros, nowMicros) / 1000)}
     aria-valuenow={Math.round(nowMicros / 1000)}
-    aria-valuetext="{formatSeconds(nowMicros)}, event {cluster.seq}"
+    aria-valuetext={t("{time}, event {number}", { time: formatSeconds(nowMicros), number: cluster.seq })}
     aria-describedby="{id}-description"
     class:dragging
     class:grabs={panZoom.grabs}

@@ -1,6 +1,7 @@
 /** Finds what is under the pointer, and describes the diagram for screen readers. */
+import { tn } from "../../../i18n";
 import { firstIndexWhere } from "../../../model/binarySearch";
-import { formatSeconds } from "../../../model/format";
+import { formatSeconds, joinFacts, joinSentences, toSentence } from "../../../model/format";
 import type { History, HistoryEvent } from "../../../model/history/history";
 import { xToTime, timeToX } from "../chart/timeAxis";
 import type { Line, DiagramScene } from "./diagramScene";
@@ -86,12 +87,12 @@ export function describeScene(scene: DiagramScene, nowMicros: number): string {
   const commits = scene.commits.filter((c) => c.x <= scene.playheadX);
   const last = commits[commits.length - 1];
   const parts = [
-    `From ${s(scene.window.fromMicros)} to ${s(scene.window.toMicros)}, now at ${s(nowMicros)}.`,
-    `${sent === 1 ? "1 message" : `${sent} messages`}${lost > 0 ? `, ${lost} lost` : ""}.`,
+    t("From {start} to {end}, now at {now}.", { start: s(scene.window.fromMicros), end: s(scene.window.toMicros), now: s(nowMicros) }),
+    toSentence(joinFacts([tn(sent, "{count} message", "{count} messages", { count: sent }), lost > 0 && tn(lost, "{count} lost", "{count} lost", { count: lost })])),
   ];
   for (const mark of scene.marks.slice(-8)) {
-    if (mark.x <= scene.playheadX) parts.push(`${mark.label} at ${s(mark.event.timeMicros)}.`);
+    if (mark.x <= scene.playheadX) parts.push(t("{event} at {time}.", { event: mark.label, time: s(mark.event.timeMicros) }));
   }
-  if (last) parts.push(`Committed up to entry ${last.index}.`);
-  return parts.join(" ");
+  if (last) parts.push(t("Committed up to entry {index}.", { index: last.index }));
+  return joinSentences(parts);
 }

@@ -2,9 +2,10 @@
  * Messages counted by sender, time slot and colour. The diagram shows these counts when there are too many messages to draw them one by
  * one, so that none is left out.
  */
+import { t, tn } from "../../../i18n";
 import { firstIndexWhere } from "../../../model/binarySearch";
 import { storeName } from "../../../model/describe";
-import { formatCount, formatDuration } from "../../../model/format";
+import { formatDuration, joinClauses, joinFacts } from "../../../model/format";
 import type { RunSummary, SentMessages } from "../../../model/history/runSummary";
 import { messageShape, type MessageColour } from "../../stage/messageShape";
 import { firstSlot, type Slots } from "../chart/timeAxis";
@@ -77,18 +78,18 @@ function count(messages: SentMessages, regionId: number, storeIds: readonly numb
   return { lanes, totalMax };
 }
 
-const colourNames: Readonly<Record<MessageColour, string>> = {
-  heartbeat: "heartbeats",
-  other: "other messages",
-  append: "appends",
-  response: "append responses",
-  vote: "election messages",
-  snapshot: "snapshot messages",
+const countByColour: Readonly<Record<MessageColour, (count: number) => string>> = {
+  heartbeat: (count) => tn(count, "{count} heartbeat", "{count} heartbeats"),
+  other: (count) => tn(count, "{count} other message", "{count} other messages"),
+  append: (count) => tn(count, "{count} append", "{count} appends"),
+  response: (count) => tn(count, "{count} append response", "{count} append responses"),
+  vote: (count) => tn(count, "{count} election message", "{count} election messages"),
+  snapshot: (count) => tn(count, "{count} snapshot message", "{count} snapshot messages"),
 };
 
 /** "S2 sends 1,204 messages in 500 ms", and of which types they are. */
 export function describeSlot({ storeId, fromMicros, toMicros, counts, total, lost }: DensitySlot): { title: string; detail: string } {
-  const title = `${storeName(storeId)} sends ${formatCount(total)} ${total === 1 ? "message" : "messages"} in ${formatDuration(toMicros - fromMicros)}`;
-  const types = counts.flatMap((count, i) => (count > 0 ? [`${formatCount(count)} ${colourNames[messageColours[i]]}`] : []));
-  return { title, detail: `${types.join(", ")}; ${lost > 0 ? `${formatCount(lost)} lost` : "none lost"}` };
+  const title = tn(total, "{store} sends {count} message in {duration}", "{store} sends {count} messages in {duration}", { store: storeName(storeId), duration: formatDuration(toMicros - fromMicros) });
+  const types = joinFacts(counts.map((count, i) => count > 0 && countByColour[messageColours[i]](count)));
+  return { title, detail: joinClauses([types, lost > 0 ? tn(lost, "{count} lost", "{count} lost") : t("none lost")]) };
 }

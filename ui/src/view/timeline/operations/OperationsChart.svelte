@@ -4,7 +4,9 @@
 -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t, tn } from "../../../i18n";
   import { operationTitle, describeOperation } from "../../../model/describe";
+  import { joinFacts, joinSentences } from "../../../model/format";
   import type { OperationSpan } from "../../../model/history/history";
   import { operationOutcome } from "../../../model/operationOutcome";
   import { isSameSelection, type Selection } from "../../../model/selection";
@@ -141,7 +143,12 @@
   const open = $derived(operations.filter((o) => operationOutcome(o.operation) === "open").length);
   const rows = $derived(scene.rows.length);
   /** A description for screen readers. */
-  const description = $derived(`${operations.length} operations in ${rows} ${rows === 1 ? "row" : "rows"}, ${open} pending. Use the arrow keys to move between them.`);
+  const description = $derived(
+    joinSentences([
+      tn(operations.length, "{count} operation in {rows}, {pending}.", "{count} operations in {rows}, {pending}.", { rows: tn(rows, "{count} row", "{count} rows"), pending: tn(open, "{count} pending", "{count} pending") }),
+      t("Use the arrow keys to move between them."),
+    ]),
+  );
 </script>
 
 <div class="time-chart" bind:this={element} bind:clientWidth bind:clientHeight>
@@ -150,7 +157,7 @@
     bind:this={scroller}
     role="listbox"
     tabindex="0"
-    aria-label="Client operations"
+    aria-label={t("Client operations")}
     aria-activedescendant="{id}-option"
     aria-describedby="{id}-description"
     class:dragging={panZoom.dragging}
@@ -167,13 +174,13 @@
     <div style:height="{Math.max(0, scene.heightAll + frame.top + frame.bottom - height)}px"></div>
     <div id="{id}-option" class="visually-hidden" role="option" aria-selected={selected !== undefined}>
       {selected
-        ? `${operationTitle(selected.operation)}, ${describeOperation(selected.operation, nowMicros, violatingOperations.has(selected.id))}`
-        : "No operation is selected"}
+        ? joinFacts([operationTitle(selected.operation), describeOperation(selected.operation, nowMicros, violatingOperations.has(selected.id))])
+        : t("No operation is selected")}
     </div>
   </div>
   <p class="visually-hidden" id="{id}-description">{description}</p>
   {#if operations.length === 0}
-    <p class="empty muted">No operations yet. Type a command, or start some workload clients.</p>
+    <p class="empty muted">{t("No operations yet. Type a command, or start some workload clients.")}</p>
   {/if}
   {#if tooltip && pointer}
     <ChartTooltip at={pointer} {frame} micros={tooltip.micros} title={tooltip.title} detail={tooltip.detail} />

@@ -2,6 +2,9 @@
 import { describeResponse, formatRequest } from "../../../model/describe";
 import { cutText } from "../../../model/format";
 import type { Operation } from "../../../model/state";
+import type { RaftCommandResponse } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { cacheTexts } from "../../widgets/cacheTexts";
+import { fitText } from "../../widgets/fitText";
 
 interface OperationTexts {
   readonly request: string;
@@ -10,16 +13,15 @@ interface OperationTexts {
 
 const charactersMax = 64;
 /** An operation is replaced when its response arrives, so its text is never outdated. */
-const known = new WeakMap<Operation, OperationTexts>();
+const operationTexts = cacheTexts((operation: Operation): OperationTexts => {
+  const { request, response } = operation;
+  return { request: shorten(formatRequest(request)), response: response && !isPlainSuccess(response) ? shorten(describeResponse(response).text) : "" };
+});
 
-function operationTexts(operation: Operation): OperationTexts {
-  let texts = known.get(operation);
-  if (!texts) {
-    const response = operation.response ? describeResponse(operation.response).text : "";
-    texts = { request: shorten(formatRequest(operation.request)), response: response === "ok" ? "" : shorten(response) };
-    known.set(operation, texts);
-  }
-  return texts;
+/** Writes that were applied, which the bar's shape already shows. */
+function isPlainSuccess({ header, compareFailed, status, admin, responses }: RaftCommandResponse): boolean {
+  if (header?.error || header?.repeatedResponse || compareFailed || status || admin) return false;
+  return responses.every(({ response }) => response.case === "put" || (response.case === "delete" && response.value.found));
 }
 
 function shorten(text: string): string {
@@ -35,6 +37,6 @@ export function barLabel(operation: Operation, room: number, widthOf: (text: str
     if (widthOf(both) <= room) return both;
   }
   if (widthOf(request) <= room) return request;
-  const fitting = Math.floor((request.length * room) / Math.max(1, widthOf(request))) - 1;
-  return fitting >= 3 ? `${cutText(request, fitting)}…` : "";
+  const cut = fitText(request, room, widthOf);
+  return cut.length > 3 ? cut : "";
 }

@@ -2,8 +2,9 @@
  * The operations chart as a list of things to draw: a pure function of the operations, a time window and a size. Each
  * client has a row, each operation a bar from its start to its response. It knows nothing of canvases or colours.
  */
+import { tn } from "../../../i18n";
 import { clientShortName } from "../../../model/describe";
-import { formatCount, formatDuration } from "../../../model/format";
+import { formatDuration, joinFacts } from "../../../model/format";
 import type { OperationSpan } from "../../../model/history/history";
 import { operationOutcome, type OperationOutcome } from "../../../model/operationOutcome";
 import { axisTicks, timeSlots, timeToX, xToTime, type ChartFrame, type AxisTick, type TimeWindow } from "../chart/timeAxis";
@@ -250,10 +251,15 @@ export function findSlotAt({ slots, frame, window }: OperationsScene, x: number,
 
 /** "41 operations start in 500 ms", and what became of them. */
 export function describeSlot({ fromMicros, toMicros, counts, total }: OperationSlot): { title: string; detail: string } {
-  const outcomes = { ok: "completed", refused: "failed", unknown: "unknown", open: "pending" } as const;
-  const title = `${formatCount(total)} ${total === 1 ? "operation starts" : "operations start"} in ${formatDuration(toMicros - fromMicros)}`;
-  const parts = Object.entries(outcomes).flatMap(([outcome, name]) => (counts[outcome as OperationOutcome] > 0 ? [`${formatCount(counts[outcome as OperationOutcome])} ${name}`] : []));
-  return { title, detail: parts.join(", ") };
+  const { ok, refused, unknown, open } = counts;
+  const title = tn(total, "{count} operation starts in {duration}", "{count} operations start in {duration}", { duration: formatDuration(toMicros - fromMicros) });
+  const detail = joinFacts([
+    ok > 0 && tn(ok, "{count} completed", "{count} completed"),
+    refused > 0 && tn(refused, "{count} failed", "{count} failed"),
+    unknown > 0 && tn(unknown, "{count} unknown", "{count} unknown"),
+    open > 0 && tn(open, "{count} pending", "{count} pending"),
+  ]);
+  return { title, detail };
 }
 
 export type ChartStep = "next" | "previous" | "up" | "down" | "first" | "last";

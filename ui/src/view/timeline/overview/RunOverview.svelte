@@ -1,7 +1,8 @@
 <!-- The whole run in one strip: who led when, faults, requests and violations. Dragging goes to any instant. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import { formatCount, formatSeconds } from "../../../model/format";
+  import { t, tn } from "../../../i18n";
+  import { formatSeconds, joinClauses, joinFacts } from "../../../model/format";
   import { RunSummary } from "../../../model/history/runSummary";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
@@ -80,6 +81,8 @@
   });
 
   const leader = $derived(leaderAt(scene, session.nowMicros));
+  const leadership = $derived(leader ? t("{store} leads term {term}", { store: storeName(leader.storeId), term: leader.term }) : t("no leader"));
+
   const tooltip = $derived.by(() => {
     if (pointerX === null || dragging) return null;
     const micros = xToTime(frame, scene.window, pointerX);
@@ -87,12 +90,12 @@
     const leads = leaderAt(scene, micros);
     const slot = scene.slots.get(Math.floor(pointerX / slotPixels)) ?? scene.slots.get(Math.floor(pointerX / slotPixels) - 1);
     const events = [...(slot?.violations ?? []), ...(slot?.faults ?? [])];
-    const requests = slot?.requests ? `${formatCount(slot.requests)} ${slot.requests === 1 ? "request" : "requests"}${slot.failed > 0 ? `, ${formatCount(slot.failed)} failed` : ""}` : "";
-    const more = events.length > 2 ? `and ${events.length - 2} more` : "";
+    const requests = slot?.requests ? joinFacts([tn(slot.requests, "{count} request", "{count} requests"), slot.failed > 0 && tn(slot.failed, "{count} failed", "{count} failed")]) : "";
+    const more = events.length > 2 ? tn(events.length - 2, "and {count} more", "and {count} more") : "";
     return {
       micros,
-      title: leads ? `${storeName(leads.storeId)} leads term ${leads.term}` : "No leader",
-      detail: [...events.slice(0, 2).map((e) => e.description), more, requests].filter((part) => part).join("; "),
+      title: leads ? t("{store} leads term {term}", { store: storeName(leads.storeId), term: leads.term }) : t("No leader"),
+      detail: joinClauses([...events.slice(0, 2).map((e) => e.description), more, requests]),
     };
   });
 
@@ -110,12 +113,12 @@
     class="track"
     role="slider"
     tabindex="0"
-    aria-label="Position in the run"
+    aria-label={t("Position in the run")}
     aria-orientation="horizontal"
     aria-valuemin={0}
     aria-valuemax={session.headSeq}
     aria-valuenow={session.seq}
-    aria-valuetext="{formatSeconds(session.nowMicros)}, event {session.seq}, {leader ? `${storeName(leader.storeId)} leads term ${leader.term}` : 'no leader'}"
+    aria-valuetext={joinFacts([t("{time}, event {number}", { time: formatSeconds(session.nowMicros), number: session.seq }), leadership])}
     aria-describedby="{id}-description"
     aria-disabled={!session.can(Capability.GO_BACK)}
     onkeydown={movePlayhead}

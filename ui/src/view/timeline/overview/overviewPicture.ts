@@ -2,6 +2,7 @@
  * The overview as SVG: faults at the top, then the leaders with their terms, then the requests. All shapes of one colour are one path, so
  * a long run needs no more elements than a short one.
  */
+import { t } from "../../../i18n";
 import { shortStoreName, storeName } from "../../../model/describe/names";
 import { timeToX, type ChartFrame } from "../chart/timeAxis";
 import { slotPixels, type OverviewScene } from "./overviewScene";
@@ -41,7 +42,7 @@ export function drawOverview(scene: OverviewScene, frame: ChartFrame, zoom: numb
     own.pale += rect(left, top, width, height);
     own.solid += rect(left, top, Math.min(2, width), height);
     if (toMicros > newer) own.solid += rect(left + width, top + height * 0.75, Math.max(0, x(toMicros) - left - width), height * 0.25);
-    const text = [`${storeName(storeId)}, term ${term}`, storeName(storeId), shortStoreName(storeId)].find((t) => widthOf(t) + 10 < width);
+    const text = [t("{store}, term {term}", { store: storeName(storeId), term }), storeName(storeId), shortStoreName(storeId)].find((t) => widthOf(t) + 10 < width);
     if (text) labels.push({ text, x: pixels(left + 6), y: top + height / 2 + 0.5 });
     newer = Math.min(newer, fromMicros);
   }

@@ -1,4 +1,6 @@
 /** The overview of a whole run as a list of things to draw: a pure function of its summary, a region and a width. */
+import { t, tn } from "../../../i18n";
+import { joinFacts } from "../../../model/format";
 import type { HistoryEvent } from "../../../model/history/history";
 import type { RunSummary } from "../../../model/history/runSummary";
 import { operationOutcome } from "../../../model/operationOutcome";
@@ -92,13 +94,14 @@ export function leaderAt({ leaderships }: OverviewScene, micros: number): Leader
 export function describeOverview(scene: OverviewScene): string {
   const slots = [...scene.slots.values()];
   const sum = (count: (slot: OverviewSlot) => number) => slots.reduce((total, slot) => total + count(slot), 0);
-  const parts = [
-    // A live cluster has a leader when the page begins to watch it.
-    [scene.leaderships.filter((l) => l.fromMicros > scene.window.fromMicros).length, "change of leader", "changes of leader"],
-    [sum((s) => s.faults.length), "fault", "faults"],
-    [sum((s) => s.requests), "request", "requests"],
-    [sum((s) => s.failed), "failed", "failed"],
-    [sum((s) => s.violations.length), "violation", "violations"],
-  ] as const;
-  return `The run has ${parts.map(([n, one, many]) => `${n} ${n === 1 ? one : many}`).join(", ")}.`;
+  // A live cluster has a leader when the page begins to watch it.
+  const changes = scene.leaderships.filter((l) => l.fromMicros > scene.window.fromMicros).length;
+  const counts = joinFacts([
+    tn(changes, "{count} change of leader", "{count} changes of leader"),
+    tn(sum((s) => s.faults.length), "{count} fault", "{count} faults"),
+    tn(sum((s) => s.requests), "{count} request", "{count} requests"),
+    tn(sum((s) => s.failed), "{count} failed", "{count} failed"),
+    tn(sum((s) => s.violations.length), "{count} violation", "{count} violations"),
+  ]);
+  return t("The run has {counts}.", { counts });
 }
