@@ -6,6 +6,7 @@ import { formatList } from "../format";
 export interface WorkloadDescription {
   /** As users type it. */
   readonly name: string;
+  /** A whole sentence. */
   readonly does: string;
 }
 
@@ -20,10 +21,10 @@ function workload(name: string, does: () => string): WorkloadDescription {
 
 export const workloadDescriptions: Readonly<Record<WorkloadKind, WorkloadDescription>> = {
   [WorkloadKind.UNSPECIFIED]: { name: "clients", does: "" },
-  [WorkloadKind.REGISTERS]: workload("registers", () => t("read, write, compare and delete single keys")),
-  [WorkloadKind.SETS]: workload("sets", () => t("add elements to a set and read the whole set")),
-  [WorkloadKind.COUNTERS]: workload("counters", () => t("increment a counter if it has not changed since the last read")),
-  [WorkloadKind.BANK]: workload("bank", () => t("transfer money between accounts and read all balances at once")),
+  [WorkloadKind.REGISTERS]: workload("registers", () => t("These clients read, write, compare and delete single keys.")),
+  [WorkloadKind.SETS]: workload("sets", () => t("These clients add elements to a set and read the whole set.")),
+  [WorkloadKind.COUNTERS]: workload("counters", () => t("These clients increment a counter if it has not changed since the last read.")),
+  [WorkloadKind.BANK]: workload("bank", () => t("These clients transfer money between accounts and read all balances at once.")),
 };
 
 /** "4 on registers and 3 on bank"; "none". */

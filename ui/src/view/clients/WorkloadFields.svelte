@@ -46,11 +46,11 @@
   {#each workloadKinds as kind (kind)}
     {@const clients = countClients(workloads, kind)}
     {@const { name, does } = workloadDescriptions[kind]}
-    <span><GlossaryTerm label={name} note="These clients {does}." /></span>
+    <span translate="no"><GlossaryTerm label={name} note={does} /></span>
     <span class="count">
       <button class="step" type="button" aria-label={t("Remove a client from {workload}", { workload: name })} title={refusal || undefined} disabled={disabled || clients === 0} onclick={() => setClients(kind, clients - 1)}><Minus aria-hidden="true" /></button>
       <output class="mono" class:some={clients > 0} aria-label={t("Clients on {workload}", { workload: name })}>{clients}</output>
-      <button class="step" type="button" aria-label={t("Add a client to {workload}", { workload: name })} title={refusal || t("These clients {does}", { does })} disabled={disabled || clientsLeft <= 0} onclick={() => setClients(kind, clients + 1)}><Plus aria-hidden="true" /></button>
+      <button class="step" type="button" aria-label={t("Add a client to {workload}", { workload: name })} title={refusal || does} disabled={disabled || clientsLeft <= 0} onclick={() => setClients(kind, clients + 1)}><Plus aria-hidden="true" /></button>
     </span>
   {/each}
 </div>

@@ -17,14 +17,14 @@
 
   const { Stage }: { Stage: StageComponent } = $props();
   const { cluster, regionId, nowMicros } = session;
-  const when = session.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
+  const when = () => session.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
 
   const { opened } = sharedSelection;
   let subject = $state<"stage" | "inside" | "timeline">(opened ? "inside" : "stage");
   let theme = $state<Theme>(preferences.theme);
   let format = $state<"png" | "svg">("png");
   let withLogs = $state(true);
-  let caption = $state(joinFacts([describeLeadership(cluster, regionId), when]));
+  let caption = $state(joinFacts([describeLeadership(cluster, regionId), when()]));
   let message = $state("");
   let figure = $state.raw<Figure | null>(null);
   const picture = $derived(figure && drawPicture(figure, caption));

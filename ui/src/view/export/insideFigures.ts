@@ -44,7 +44,8 @@ export async function prepareInsideFigures(
   return (at) => {
     const props = layouts[at];
     const store = clusters[at].stores.find((s) => s.id === storeId);
-    if (!props || !store) return { content: null, width, height, background, colour, font, description: t("The store does not exist yet.") };
+    if (!props || !store)
+      return { content: null, width, height, background, colour, font, description: t("The store does not exist yet.") };
     const host = document.createElement("div");
     host.dataset.theme = theme;
     Object.assign(host, { inert: true, translate: false });

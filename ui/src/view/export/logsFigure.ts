@@ -183,7 +183,11 @@ function describeLogs({ rows }: TableLayout): string {
   const ends = rows.map(({ storeId, cells }) => {
     const cell = cells.findLast((of) => of.kind !== "absent");
     if (!cell) return "";
-    return cell.kind === "note" ? withFullStop(withDetail(storeName(storeId), cell.text)) : cell.entry ? withFullStop(cell.text) : cell.text;
+    return cell.kind === "note"
+      ? withFullStop(withDetail(storeName(storeId), cell.text))
+      : cell.entry
+        ? withFullStop(cell.text)
+        : cell.text;
   });
   return joinSentences([t("A table shows the logs side by side. They end as follows."), ...ends]);
 }

@@ -1,7 +1,7 @@
 <!-- The answer to "Why?" about something: the events that led to it. A click on one of them goes to that moment. -->
 <script lang="ts">
   import { tick, untrack } from "svelte";
-  import { t } from "../../i18n";
+  import { catalog, t } from "../../i18n";
   import { formatDuration, formatSeconds } from "../../model/format";
   import type { Selection } from "../../model/selection";
   import type { Answer, Question } from "../../model/why/answer";
@@ -19,22 +19,31 @@
 
   const { about, until }: Props = $props();
 
-  let questions = $state.raw<readonly Question[]>([]);
-  let answer = $state.raw<Answer | null>(null);
+  let ask = $state.raw((): readonly Question[] => []);
+  let chosen = $state(0);
+  // The same past is asked again in another language.
+  const questions = $derived.by(() => {
+    catalog();
+    return untrack(ask);
+  });
+  const answer = $derived.by(() => {
+    const question = questions.at(chosen);
+    return untrack(() => question?.answer() ?? null);
+  });
   let heading = $state<HTMLElement>();
   const canGo = $derived(session.can(Capability.GO_BACK));
 
   // The answer stays the same while the user goes back to what it names.
   $effect.pre(() => {
     const seq = until ?? untrack(() => session.seq);
-    const found = untrack(() => questionsAbout(new Past(eventsOf(session.history), seq), about, session.regionId));
-    questions = found;
-    answer = found[0]?.answer() ?? null;
+    const [past, subject, regionId] = untrack(() => [new Past(eventsOf(session.history), seq), about, session.regionId] as const);
+    ask = () => questionsAbout(past, subject, regionId);
+    chosen = 0;
     if (until === undefined) focusHeading();
   });
 
   function show(question: Question): void {
-    answer = question.answer();
+    chosen = questions.indexOf(question);
     focusHeading();
   }
 

@@ -3,7 +3,7 @@
   without painting anything again. A held message has two bars, a copy has a shadow behind it, and a delayed message has a clock.
 -->
 <script lang="ts">
-  import { tc } from "../../i18n";
+  import { t, tc } from "../../i18n";
   import { holdReasonLabel, messageTypeName } from "../../model/describe";
   import { joinFacts } from "../../model/format";
   import type { Message } from "../../model/state";

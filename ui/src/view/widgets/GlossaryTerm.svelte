@@ -62,7 +62,7 @@
   onblur={hide}
   onclick={show}
   {onkeydown}>{label ?? (of && termName(of))}</button
-><span bind:this={note} {id} class="note" popover="manual" role="tooltip" style:left="{left}px" style:top="{top}px"
+><span bind:this={note} {id} class="note" translate="yes" popover="manual" role="tooltip" style:left="{left}px" style:top="{top}px"
   >{explanation}</span
 >
 

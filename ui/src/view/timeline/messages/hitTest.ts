@@ -1,5 +1,5 @@
 /** Finds what is under the pointer, and describes the diagram for screen readers. */
-import { tn } from "../../../i18n";
+import { t, tn } from "../../../i18n";
 import { firstIndexWhere } from "../../../model/binarySearch";
 import { formatSeconds, joinFacts, joinSentences, toSentence } from "../../../model/format";
 import type { History, HistoryEvent } from "../../../model/history/history";

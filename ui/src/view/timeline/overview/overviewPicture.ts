@@ -42,7 +42,9 @@ export function drawOverview(scene: OverviewScene, frame: ChartFrame, zoom: numb
     own.pale += rect(left, top, width, height);
     own.solid += rect(left, top, Math.min(2, width), height);
     if (toMicros > newer) own.solid += rect(left + width, top + height * 0.75, Math.max(0, x(toMicros) - left - width), height * 0.25);
-    const text = [t("{store}, term {term}", { store: storeName(storeId), term }), storeName(storeId), shortStoreName(storeId)].find((t) => widthOf(t) + 10 < width);
+    const text = [t("{store}, term {term}", { store: storeName(storeId), term }), storeName(storeId), shortStoreName(storeId)].find(
+      (t) => widthOf(t) + 10 < width,
+    );
     if (text) labels.push({ text, x: pixels(left + 6), y: top + height / 2 + 0.5 });
     newer = Math.min(newer, fromMicros);
   }
