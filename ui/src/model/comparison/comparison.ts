@@ -1,4 +1,5 @@
 /** What is different between two runs at the same time, for a reader who sees both. */
+import { fromCore, t, tc, tn } from "../../i18n";
 import type { HistoryEvent } from "../history/historyEvent";
 import { countAllClients } from "../actions/workloadSettings";
 import { formatCount, formatDuration, formatList, formatSeconds, formatSize } from "../format";
@@ -37,55 +38,63 @@ export function outcomeOf(cluster: Cluster, regionId: number, operations: readon
 export function describeOutcomes(here: Outcome, there: Outcome): string {
   const broken = (a: Outcome, b: Outcome) => a.violations.find((check) => !b.violations.includes(check));
   const [brokenHere, brokenThere] = [broken(here, there), broken(there, here)];
-  if (brokenHere) return `This run violates ${brokenHere}${there.violations.length === 0 ? ", and the other one does not" : ""}.`;
-  if (brokenThere) return `The other run violates ${brokenThere}${here.violations.length === 0 ? ", and this one does not" : ""}.`;
-  const served = here.succeeded !== there.succeeded ? `${countSucceeded(here.succeeded)} here, and ${formatCount(there.succeeded) === "0" ? "none" : formatCount(there.succeeded)} in the other run.` : "";
+  if (brokenHere) {
+    const check = fromCore(brokenHere);
+    return there.violations.length === 0 ? t("This run violates {check}, and the other one does not.", { check }) : t("This run violates {check}.", { check });
+  }
+  if (brokenThere) {
+    const check = fromCore(brokenThere);
+    return here.violations.length === 0 ? t("The other run violates {check}, and this one does not.", { check }) : t("The other run violates {check}.", { check });
+  }
+  const served = describeSucceeded(here, there);
   const [a, b] = [here.leader, there.leader];
+  const values = { store: storeName(a?.storeId ?? 0), otherStore: storeName(b?.storeId ?? 0), term: a?.term ?? here.term, otherTerm: b?.term ?? there.term };
   if (a && b && a.storeId === b.storeId) {
     if (a.term === b.term) return served || describeCommitted(here, there);
-    return `${storeName(a.storeId)} leads in both, but in term ${a.term} here and in term ${b.term} in the other run.`;
+    return t("{store} leads in both, but in term {term} here and in term {otherTerm} in the other run.", values);
   }
-  if (a && b) return `${storeName(a.storeId)} leads here, and ${storeName(b.storeId)} in the other run.`;
-  if (a) return `${storeName(a.storeId)} leads here, and no store in the other run.`;
-  if (b) return `No store leads here, and ${storeName(b.storeId)} in the other run.`;
-  return served || (here.term === there.term ? "" : `No store leads, but the terms differ: ${here.term} here, and ${there.term} in the other run.`);
+  if (a && b) return t("{store} leads here, and {otherStore} in the other run.", values);
+  if (a) return t("{store} leads here, and no store in the other run.", values);
+  if (b) return t("No store leads here, and {otherStore} in the other run.", values);
+  return served || (here.term === there.term ? "" : t("No store leads, but the terms differ: {term} here, and {otherTerm} in the other run.", values));
 }
 
-function countSucceeded(count: number): string {
-  if (count === 0) return "No request has succeeded";
-  return count === 1 ? "1 request has succeeded" : `${formatCount(count)} requests have succeeded`;
+function describeSucceeded({ succeeded: here }: Outcome, { succeeded: there }: Outcome): string {
+  if (here === there) return "";
+  const otherCount = formatCount(there);
+  if (here === 0) return t("No request has succeeded here, and {otherCount} in the other run.", { otherCount });
+  if (there === 0) return tn(here, "{count} request has succeeded here, and none in the other run.", "{count} requests have succeeded here, and none in the other run.");
+  return tn(here, "{count} request has succeeded here, and {otherCount} in the other run.", "{count} requests have succeeded here, and {otherCount} in the other run.", { otherCount });
 }
 
-function describeCommitted({ committed: here }: Outcome, { committed: there }: Outcome): string {
-  return here === there ? "" : `Entry ${here} is the last committed one here, and entry ${there} in the other run.`;
+function describeCommitted({ committed: index }: Outcome, { committed: otherIndex }: Outcome): string {
+  return index === otherIndex ? "" : t("Entry {index} is the last committed one here, and entry {otherIndex} in the other run.", { index, otherIndex });
 }
 
 /** The first event that only one of the runs has. If they go different ways at the same time, both are given. */
 export function describeFirstDifference(here: HistoryEvent | undefined, there: HistoryEvent | undefined): string {
   const first = !there || (here && here.timeMicros <= there.timeMicros) ? here : there;
   if (!first) return "";
-  const at = `First difference, at ${formatSeconds(first.timeMicros)}`;
-  if (here?.timeMicros === there?.timeMicros) return `${at}: ${here!.description}. In the other run: ${there!.description}.`;
-  return `${at}, in ${first === here ? "this" : "the other"} run: ${first.description}.`;
+  const values = { time: formatSeconds(first.timeMicros), event: first.description };
+  if (here?.timeMicros === there?.timeMicros) return t("First difference, at {time}: {event}. In the other run: {otherEvent}.", { ...values, otherEvent: there!.description });
+  return first === here ? t("First difference, at {time}, in this run: {event}.", values) : t("First difference, at {time}, in the other run: {event}.", values);
 }
-
-const onOff = (isOn: boolean | undefined) => (isOn ? "on" : "off");
 
 /** Each setting of a run in a few words. */
 const settings: readonly ((config: Config) => string)[] = [
-  (c) => `seed ${c.seed}`,
-  (c) => `${c.stores} stores`,
-  (c) => `${c.members || c.stores} initial members`,
-  (c) => `pre-vote ${onOff(c.raft?.preVote)}`,
-  (c) => `quorum check ${onOff(c.raft?.checkQuorum)}`,
-  (c) => `lease reads ${onOff(c.raft?.leaseReads)}`,
-  (c) => `election timeout of at least ${formatDuration(Number(c.raft?.electionTicksMin) * Number(c.raft?.baseTickMicros))}`,
-  (c) => `latency ${formatDuration(Number(c.network?.latencyMicros))}`,
-  (c) => (c.bugs.length === 0 ? "no planted bug" : formatList(c.bugs.map((b) => `"${bugDescriptions[b].name}"`))),
-  (c) => (countAllClients(c.workloads) === 0 ? "no workload" : `${countAllClients(c.workloads)} workload clients`),
-  (c) => (c.raft?.regionBytesMax ? `regions up to ${formatSize(Number(c.raft.regionBytesMax))}` : "no splits by size"),
-  (c) => (c.raft?.logEntriesMax ? `logs up to ${formatCount(c.raft.logEntriesMax)} entries` : "no automatic compaction"),
-  (c) => `snapshot chunks of ${formatSize(c.raft?.snapshotChunkBytesMax ?? 0)}`,
+  (c) => t("seed {seed}", { seed: c.seed }),
+  (c) => tn(c.stores, "{count} store", "{count} stores"),
+  (c) => tn(c.members || c.stores, "{count} initial member", "{count} initial members"),
+  (c) => (c.raft?.preVote ? t("pre-vote on") : t("pre-vote off")),
+  (c) => (c.raft?.checkQuorum ? t("quorum check on") : t("quorum check off")),
+  (c) => (c.raft?.leaseReads ? t("lease reads on") : t("lease reads off")),
+  (c) => t("election timeout of at least {duration}", { duration: formatDuration(Number(c.raft?.electionTicksMin) * Number(c.raft?.baseTickMicros)) }),
+  (c) => t("latency {duration}", { duration: formatDuration(Number(c.network?.latencyMicros)) }),
+  (c) => (c.bugs.length === 0 ? t("no planted bug") : formatList(c.bugs.map((b) => tc("quotation marks", '"{name}"', { name: bugDescriptions[b].name })))),
+  (c) => (countAllClients(c.workloads) === 0 ? t("no workload") : tn(countAllClients(c.workloads), "{count} workload client", "{count} workload clients")),
+  (c) => (c.raft?.regionBytesMax ? t("regions up to {size}", { size: formatSize(Number(c.raft.regionBytesMax)) }) : t("no splits by size")),
+  (c) => (c.raft?.logEntriesMax ? tn(c.raft.logEntriesMax, "logs up to {count} entry", "logs up to {count} entries") : t("no automatic compaction")),
+  (c) => t("snapshot chunks of {size}", { size: formatSize(c.raft?.snapshotChunkBytesMax ?? 0) }),
 ];
 
 /** The settings that a run does not share with another one, such as "pre-vote off"; "" if they only differ in details. */

@@ -1,15 +1,28 @@
 /** The inside of a store at one instant, as a value: what each part holds, in rows of text, and the path that is active. */
+import { fromCore, msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { describeResponse, displayRoleLabel, formatRequest, messageTypeLabel, storeName, storeNames } from "../describe";
-import { cutText, formatBytes, formatCount, formatSeconds, formatSize } from "../format";
+import {
+  cutText,
+  formatBytes,
+  formatCount,
+  formatSeconds,
+  formatSize,
+  joinClauses,
+  joinFacts,
+  joinSentences,
+  toSentence,
+  withDetail,
+} from "../format";
 import { displayRole, type DisplayRole } from "../members";
 import { describeKeyRange, findEntry, findPeer } from "../regions";
 import type { Cluster, Store } from "../state";
 import { envelope, type Callback, type Envelope, type Input, type Loop, type Outgoing, type Ready, type Some } from "./loop";
+import { countMessages } from "./messageCounts";
 import { partDescriptions, partNames, type PartName } from "./parts";
 import type { Round } from "./round";
-import { plainRow, rowText, spans, type Row, type Span } from "./rows";
+import { plainRow, rowText, sentence, spans, type Row, type Span } from "./rows";
 
 /** Why the core's answer is missing. unavailable: the source is no simulation. foreign: its stores are another program's. */
 export type Missing = "asking" | "failed" | "unavailable" | "foreign";
@@ -78,8 +91,12 @@ export function insideModel(instant: InsideInstant): InsideModel {
 
 /** For people who cannot see the picture. */
 export function describePart({ rows }: InsideModel, part: PartName): string {
-  const texts = rows[part].filter((row) => row.only !== "tight").map((row) => rowText(row).replace(/\.$/, ""));
-  return `${partDescriptions[part].title}: ${texts.join("; ").replaceAll(":;", ":").replaceAll("\n", ", ")}.`;
+  const shown = rows[part].filter((row) => row.only !== "tight");
+  const content = shown.reduceRight(
+    (rest, row) => (row.isHeading ? joinSentences : joinClauses)([joinFacts(rowText(row).split("\n")), rest]),
+    "",
+  );
+  return toSentence(withDetail(partDescriptions[part].title, content));
 }
 
 // Inputs and peers.
@@ -88,7 +105,7 @@ function inputRows({ store, round, loop }: InsideInstant, isActive: boolean): Ro
   const { input, queued } = loop;
   if (store.paused) {
     const cards = queued.items.slice(0, shownMax.queued).map((i): Row => ({ spans: inputSpans(i), card: "plain" }));
-    return [plainRow("paused: inputs queue up", "waiting"), ...withMore(cards, total(queued))];
+    return [plainRow(t("paused: inputs queue up"), "waiting"), ...withMore(cards, total(queued))];
   }
   const end = store.up ? undefined : round.events.at(-1)?.body;
   const current = isActive && store.up ? input : null;
@@ -96,32 +113,36 @@ function inputRows({ store, round, loop }: InsideInstant, isActive: boolean): Ro
     current && kinds.includes(current.kind)
       ? { spans: inputSpans(current), card: "active" }
       : { ...plainRow(name, "muted"), card: "plain", only: current ? "roomy" : undefined };
-  const stop: Row = end?.case === "storeStopped" ? { ...plainRow("stop"), card: "active" } : card("stop");
-  const rows = [card("base tick", "tick", "campaign"), card("raft message", "message"), card("command", "command"), stop];
+  const stopName = tc("input of a store", "stop");
+  const stop: Row = end?.case === "storeStopped" ? { ...plainRow(stopName), card: "active" } : card(stopName);
+  const rows = [card(t("base tick"), "tick", "campaign"), card(t("raft message"), "message"), card(t("command"), "command"), stop];
   const begin = round.events[0]?.body;
-  if (end?.case === "storeCrashed") rows.push(plainRow("crashed, with no time for a stop", "bad"));
-  else if (!store.up) rows.push(plainRow(cut(store.stoppedReason, reasonLengthMax) || (store.outOfReach ? "out of reach" : "down"), "bad"));
+  if (end?.case === "storeCrashed") rows.push(plainRow(t("crashed, with no time for a stop"), "bad"));
+  else if (!store.up)
+    rows.push(plainRow(shortReason(store.stoppedReason) || (store.outOfReach ? t("out of reach") : tc("store", "down")), "bad"));
   else if (current && begin?.case === "messageLost" && begin.value.reason === LossReason.REFUSED)
-    rows.push(plainRow(`refused: ${cut(begin.value.detail, reasonLengthMax)}`, "bad"));
-  else if (current && input?.isLate) rows.push(plainRow("its work waits for the next Ready", "waiting"));
+    rows.push(plainRow(t("refused: {reason}", { reason: shortReason(begin.value.detail) }), "bad"));
+  else if (current && input?.isLate) rows.push(plainRow(t("its work waits for the next Ready"), "waiting"));
   return rows;
 }
 
 function inputSpans(input: Input): Span[] {
   switch (input.kind) {
     case "tick":
-      return spans`base tick`;
+      return spans`${t("base tick")}`;
     case "campaign":
-      return spans`forced election timeout`;
-    case "message":
-      return spans`${symbol(input.message)} ${messageTypeLabel(input.message.type)} from ${storeName(input.message.from)}`;
+      return spans`${t("forced election timeout")}`;
+    case "message": {
+      const { type, from } = input.message;
+      return spans`${symbol({ type })} ${t("{messageType} from {sender}", { messageType: messageTypeLabel(type), sender: storeName(from) })}`;
+    }
     case "command":
-      return spans`${command(input.request)} with its callback`;
+      return sentence(msg("{command} with its callback"), { command: command(input.request) });
   }
 }
 
 function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): Row[] {
-  if (!store.up) return [plainRow("none while the store is down", "muted")];
+  if (!store.up) return [plainRow(t("none while the store is down"), "muted")];
   const input = isActive ? loop.input : null;
   const target = input && input.kind !== "tick" ? input.regionId : 0;
   const rank = (id: number): number => (id === target ? 0 : id === regionId ? 1 : 2);
@@ -131,10 +152,13 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
     const role = displayRole(store, peer);
     const hibernates = asleep.includes(peer.regionId);
     const isAwake = !hibernates && (asleepUnnamed === 0 || peer.regionId < asleep.at(-1)!);
-    const name = `region ${peer.regionId} · ${displayRoleLabel(role, peer.regionId)}`;
-    const timer = hibernates ? "hibernates" : `timer ${peer.timer.elapsedTicks} of ${peer.timer.timeoutTicks} ticks`;
+    const name = `${t("region {region}", { region: peer.regionId })} · ${displayRoleLabel(role, peer.regionId)}`;
+    const { elapsedTicks: elapsed, timeoutTicks } = peer.timer;
+    const timer = hibernates
+      ? t("hibernates")
+      : tn(timeoutTicks, "timer {elapsed} of {count} tick", "timer {elapsed} of {count} ticks", { elapsed });
     const details = [
-      `term ${peer.term}, epoch ${peer.region.confVer}.${peer.region.version}`,
+      t("term {term}, epoch {epoch}", { term: peer.term, epoch: `${peer.region.confVer}.${peer.region.version}` }),
       describeKeyRange(peer.region),
       ...(hibernates || (role !== "leader" && role !== "learner" && peer.timer.timeoutTicks > 0) ? [timer] : []),
     ];
@@ -148,8 +172,8 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
   const order = (row: Row): number => ranked[limited.indexOf(row)]?.regionId ?? Number.MAX_SAFE_INTEGER;
   const limited = withMore(cards, store.peers.length);
   const rows = limited.toSorted((a, b) => order(a) - order(b));
-  if (target > 0 && !findPeer(store, target)) rows.push(plainRow(`no peer of region ${target}`, "bad"));
-  return rows.length > 0 ? rows : [plainRow("none yet", "muted")];
+  if (target > 0 && !findPeer(store, target)) rows.push(plainRow(displayRoleLabel("none", target), "bad"));
+  return rows.length > 0 ? rows : [plainRow(t("none yet"), "muted")];
 }
 
 // The Ready, and where its work goes.
@@ -157,90 +181,109 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
 function readyRows(instant: InsideInstant): Row[] {
   const { store, loop, missing } = instant;
   const { ready } = loop;
-  if (!store.up) return [plainRow("none while the store is down", "muted")];
-  if (loop.isBuilding) return [plainRow("being collected from the peers", "waiting")];
+  if (!store.up) return [plainRow(t("none while the store is down"), "muted")];
+  if (loop.isBuilding) return [plainRow(t("being collected from the peers"), "waiting")];
   if (!ready)
     return [
-      missing ? missingRow(missing, "No write was reported lately. Events do not show messages that wait.") : plainRow("none yet", "muted"),
+      missing
+        ? missingRow(missing, t("No write was reported lately. Events do not show messages that wait."))
+        : plainRow(t("none yet"), "muted"),
     ];
   const { atOnce, afterSync, batch } = ready;
   const rows = [
-    ready.isAdvanced ? plainRow(missing ? "the last batch, done:" : "the last one, done:", "muted") : plainRow("in flight:", "waiting"),
+    ready.isAdvanced
+      ? heading(missing ? t("the last batch, done:") : t("the last one, done:"), "muted")
+      : heading(tc("a Ready", "in flight:"), "waiting"),
     ...batchRows(instant, ready),
   ];
-  if (total(atOnce) > 0) rows.push(plainRow(`send ${countMessages(atOnce)} at once`));
+  if (total(atOnce) > 0) rows.push(plainRow(t("send {messages} at once", { messages: countMessages(atOnce) })));
   if (total(afterSync) > 0) {
-    const messages = countMessages(afterSync);
     // A planted bug sends them at once.
-    const hold = store.writes.length > 0 && afterSync.items.some((m) => m.isSent) ? "should hold" : "hold";
-    if (!batch) rows.push(plainRow(`send ${messages}, with no write to wait for`));
-    else rows.push(plainRow(batch.mustSync ? `${hold} ${messages} for the sync` : `${hold} ${messages} for the write`));
+    const haveLeft = store.writes.length > 0 && afterSync.items.some((m) => m.isSent);
+    rows.push(plainRow(describeHeld(countMessages(afterSync), batch, haveLeft)));
   }
-  if (missing) rows.push(missingRow(missing, "Events do not show messages that wait."));
+  if (missing) rows.push(missingRow(missing, t("Events do not show messages that wait.")));
   return rows;
 }
 
+function describeHeld(messages: string, batch: Ready["batch"], haveLeft: boolean): string {
+  if (!batch) return t("send {messages}, with no write to wait for", { messages });
+  if (haveLeft)
+    return batch.mustSync
+      ? t("should hold {messages} for the sync", { messages })
+      : t("should hold {messages} for the write", { messages });
+  return batch.mustSync ? t("hold {messages} for the sync", { messages }) : t("hold {messages} for the write", { messages });
+}
+
 function batchRows({ cluster, store, regionId: shownRegionId }: InsideInstant, { batch, writes, applyStates }: Ready): Row[] {
-  if (!batch) return [plainRow("nothing to write")];
+  if (!batch) return [plainRow(t("nothing to write"))];
   const regionIds = [...new Set([...writes.items.map((w) => Number(w.regionId)), ...applyStates.items.map((a) => a.regionId)])];
   const rows = regionIds.slice(0, shownMax.regions).flatMap((regionId) => {
     const write = writes.items.findLast((w) => Number(w.regionId) === regionId);
     const applied = applyStates.items.find((a) => a.regionId === regionId);
-    const ofRegion: Row[] = regionIds.length > 1 || regionId !== shownRegionId ? [plainRow(`for region ${regionId}:`, "muted")] : [];
+    const ofRegion =
+      regionIds.length > 1 || regionId !== shownRegionId ? [heading(t("for region {region}:", { region: regionId }), "muted")] : [];
     if (write && write.firstIndex > 0n) {
-      const [from, to] = [write.firstIndex, write.lastIndex].map((index) =>
+      const [firstEntry, lastEntry] = [write.firstIndex, write.lastIndex].map((index) =>
         entry(store, regionId, Number(index), batch.writeId > 0n ? undefined : 0),
       );
-      ofRegion.push({ spans: write.firstIndex === write.lastIndex ? spans`write ${from}` : spans`write ${from} to ${to}` });
+      const isOne = write.firstIndex === write.lastIndex;
+      ofRegion.push({
+        spans: isOne
+          ? sentence(msg("write {entry}"), { entry: firstEntry })
+          : sentence(msg("write {firstEntry} to {lastEntry}"), { firstEntry, lastEntry }),
+      });
     }
     if (write) {
       const voter = cluster.peerStores.get(Number(write.vote));
-      const vote = write.vote === 0n ? "no vote" : voter ? `vote ${storeName(voter)}` : `vote for peer ${write.vote}`;
-      ofRegion.push(plainRow(`write hard state: term ${write.term}, ${vote}, commit ${write.commit}`));
+      const vote =
+        write.vote === 0n
+          ? t("no vote")
+          : voter
+            ? t("vote {candidate}", { candidate: storeName(voter) })
+            : t("vote for peer {peer}", { peer: write.vote });
+      ofRegion.push(
+        plainRow(t("write hard state: term {term}, {vote}, commit {commit}", { term: write.term, vote, commit: write.commit })),
+      );
     }
-    if (applied) ofRegion.push(plainRow(`write applied state, up to index ${applied.index}`));
+    if (applied) ofRegion.push(plainRow(t("write applied state, up to index {index}", { index: applied.index })));
     return ofRegion;
   });
-  if (regionIds.length > shownMax.regions) rows.push(plainRow("and more for other regions", "muted"));
-  return rows.length > 0 ? rows : [plainRow(`write ${formatSize(batch.sizeBytes)}`)];
+  if (regionIds.length > shownMax.regions) rows.push(plainRow(t("and more for other regions"), "muted"));
+  return rows.length > 0 ? rows : [plainRow(t("write {size}", { size: formatSize(batch.sizeBytes) }))];
 }
 
 function networkRows({ store, round, loop, missing }: InsideInstant): Row[] {
   const { ready } = loop;
   const rows: Row[] = [];
-  const add = (messages: readonly Envelope[], say: (what: Span[]) => Span[], tone?: Row["tone"]): void => {
+  const add = (messages: readonly Envelope[], state: string, tone?: Row["tone"]): void => {
     for (const type of new Set(messages.map((m) => m.type))) {
       const to = [...new Set(messages.filter((m) => m.type === type).map((m) => m.to))].sort((a, b) => a - b);
-      rows.push({ spans: say(spans`${symbol({ type })} ${messageTypeLabel(type)} to ${storeNames(to)}`), tone });
+      const text = t("{messageType} to {receivers}: {state}", { messageType: messageTypeLabel(type), receivers: storeNames(to), state });
+      rows.push({ spans: spans`${symbol({ type })} ${text}`, tone });
     }
   };
   if (missing) {
     const sent = round.events.flatMap(({ body }) =>
       body.case === "messageSent" && body.value.message ? [envelope(body.value.message)] : [],
     );
-    add(sent, (what) => spans`${what}: sent`);
+    add(sent, tc("messages", "sent"));
   } else if (ready) {
     const { atOnce, afterSync, batch } = ready;
     const isWriting = batch !== null && (batch.writeId === 0n || store.writes.some((w) => w.id === Number(batch.writeId)));
     const sent = (list: Some<Outgoing>, isSent: boolean): Outgoing[] => list.items.filter((m) => m.isSent === isSent);
     if (isWriting) {
-      add(
-        sent(afterSync, false),
-        (what) => (batch.mustSync ? spans`${what}: waits for the sync` : spans`${what}: waits for the write`),
-        "waiting",
-      );
-      add(sent(afterSync, true), (what) => spans`${what}: left too early`, "bad");
+      add(sent(afterSync, false), batch.mustSync ? t("waits for the sync") : t("waits for the write"), "waiting");
+      add(sent(afterSync, true), t("left too early"), "bad");
     } else {
-      add(sent(afterSync, true), (what) =>
-        !batch ? spans`${what}: left` : batch.mustSync ? spans`${what}: left after the sync` : spans`${what}: left after the write`,
-      );
+      add(sent(afterSync, true), !batch ? tc("messages", "left") : batch.mustSync ? t("left after the sync") : t("left after the write"));
     }
-    add(sent(atOnce, true), (what) => spans`${what}: left at once`);
-    add([...sent(atOnce, false), ...(isWriting ? [] : sent(afterSync, false))], (what) => spans`${what}: about to leave`, "muted");
-    if (atOnce.more + afterSync.more > 0) return [...rows.slice(0, shownMax.messageKinds), plainRow("and more", "muted")];
+    add(sent(atOnce, true), t("left at once"));
+    add([...sent(atOnce, false), ...(isWriting ? [] : sent(afterSync, false))], t("about to leave"), "muted");
+    if (atOnce.more + afterSync.more > 0) return [...rows.slice(0, shownMax.messageKinds), plainRow(t("and more"), "muted")];
   }
-  if (rows.length > shownMax.messageKinds) return [...rows.slice(0, shownMax.messageKinds), plainRow("and more", "muted")];
-  return rows.length > 0 ? rows : [plainRow(missing ? "nothing was sent just now" : "nothing to send", "muted")];
+  if (rows.length > shownMax.messageKinds) return [...rows.slice(0, shownMax.messageKinds), plainRow(t("and more"), "muted")];
+  return rows.length > 0 ? rows : [plainRow(missing ? t("nothing was sent just now") : t("nothing to send"), "muted")];
 }
 
 function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): Row[] {
@@ -251,21 +294,27 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
     const size = formatSize(write.sizeBytes);
     rows.push(
       plainRow(
-        write.written ? `${size} written, not synced` : write.mustSync ? `writing ${size}, then a sync` : `writing ${size}, without a sync`,
+        write.written
+          ? t("{size} written, not synced", { size })
+          : write.mustSync
+            ? t("writing {size}, then a sync", { size })
+            : t("writing {size}, without a sync", { size }),
         "waiting",
       ),
     );
     const due = write.mustSync ? write.syncedDueMicros : write.writtenDueMicros;
-    if (due > cluster.timeMicros && !store.paused) rows.push({ ...plainRow(`due at ${formatSeconds(due)}`, "muted"), only: "roomy" });
+    if (due > cluster.timeMicros && !store.paused)
+      rows.push({ ...plainRow(t("due at {time}", { time: formatSeconds(due) }), "muted"), only: "roomy" });
   } else if (store.up && (begin === "synced" || begin === "written")) {
-    rows.push(plainRow(begin === "synced" ? "written and synced" : "written, no sync needed", "good"));
+    rows.push(plainRow(begin === "synced" ? t("written and synced") : t("written, no sync needed"), "good"));
   } else {
-    rows.push(missing === "foreign" ? plainRow("no write is reported", "muted") : plainRow("idle", "muted"));
+    rows.push(plainRow(missing === "foreign" ? t("no write is reported") : t("idle"), "muted"));
   }
   const peer = findPeer(store, regionId);
   if (peer && peer.firstIndex > 0 && peer.syncedIndex > 0) {
-    const last = entry(store, regionId, peer.syncedIndex);
-    const said = store.peers.length > 1 ? spans`region ${regionId}: synced up to ${last}` : spans`synced up to ${last}`;
+    const message =
+      store.peers.length > 1 ? msg("region {region}: synced up to {entry}", { region: regionId }) : msg("synced up to {entry}");
+    const said = sentence(message, { entry: entry(store, regionId, peer.syncedIndex) });
     rows.push({ spans: said, tone: "muted", only: write ? "roomy" : undefined });
   }
   return rows;
@@ -276,19 +325,24 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
 function applyRows({ store, regionId: shownRegionId, round, missing }: InsideInstant): Row[] {
   const applied = round.events.flatMap(({ body }) => (body.case === "applied" ? [body.value] : []));
   const peer = findPeer(store, applied.length > 0 ? Number(applied.at(-1)!.regionId) : shownRegionId) ?? store.peers.at(0);
-  if (!peer || peer.uninitialized) return [plainRow("nothing to apply", "muted")];
-  if (missing === "foreign" && peer.applied === 0) return [plainRow("no applied entry is reported", "muted")];
+  if (!peer || peer.uninitialized) return [plainRow(t("nothing to apply"), "muted")];
+  if (missing === "foreign" && peer.applied === 0) return [plainRow(t("no applied entry is reported"), "muted")];
   const { regionId, commit } = peer;
   const rows = applied.slice(-shownMax.applied).map(({ regionId, index, term, refused }): Row => {
     const cell = entry(store, Number(regionId), Number(index), Number(term));
     const known = findEntry(findPeer(store, Number(regionId)), Number(index));
-    if (refused) return { spans: spans`${cell} is refused: ${cut(refused, reasonLengthMax)}`, card: "active", tone: "bad" };
+    if (refused)
+      return {
+        spans: sentence(msg("{entry} is refused: {reason}", { reason: shortReason(refused) }), { entry: cell }),
+        card: "active",
+        tone: "bad",
+      };
     return { spans: known?.term === Number(term) ? spans`${cell} ${code(known.description)}` : [cell], card: "active" };
   });
-  const progress = `committed up to ${commit}, applied up to ${peer.applied}`;
+  const progress = t("committed up to {commit}, applied up to {applied}", { commit, applied: peer.applied });
   rows.push(
     plainRow(
-      regionId !== shownRegionId || store.peers.length > 1 ? `region ${regionId}: ${progress}` : progress,
+      regionId !== shownRegionId || store.peers.length > 1 ? withDetail(t("region {region}", { region: regionId }), progress) : progress,
       commit > peer.applied ? "waiting" : "muted",
     ),
   );
@@ -300,21 +354,22 @@ function applyRows({ store, regionId: shownRegionId, round, missing }: InsideIns
 
 function callbackRows(instant: InsideInstant): Row[] {
   const { cluster, store, loop, missing } = instant;
-  if (missing) return [missingRow(missing, "Events do not show callbacks. Only a simulated store can be asked for them.")];
-  if (!store.up) return [plainRow("none: those that waited ended with the process, and are never called", "muted")];
+  if (missing) return [missingRow(missing, t("Events do not show callbacks. Only a simulated store can be asked for them."))];
+  if (!store.up) return [plainRow(t("none: those that waited ended with the process, and are never called"), "muted")];
+  const remarked = (statement: Span[], remark: string): Span[] => sentence(msg("{statement} ({remark})", { remark }), { statement });
   const cards = loop.waiting.items.slice(0, shownMax.callbacks).map((callback): Row => {
     const what = waitingSpans(instant, callback);
-    const said =
-      callback.operationId === 0 ? spans`${what} (the store's own)` : callback.isAbandoned ? spans`${what} (the client gave up)` : what;
-    return { spans: said, card: "active" };
+    const remark = callback.operationId === 0 ? t("the store's own") : callback.isAbandoned && t("the client gave up");
+    return { spans: remark ? remarked(what, remark) : what, card: "active" };
   });
-  const rows = cards.length > 0 ? withMore(cards, total(loop.waiting)) : [plainRow("none is waiting", "muted")];
+  const rows = cards.length > 0 ? withMore(cards, total(loop.waiting)) : [plainRow(t("none is waiting"), "muted")];
   const called = loop.called.toReversed().slice(0, Math.max(1, shownMax.callbacks - cards.length));
   for (const [at, { request, response, calledMicros, isAbandoned }] of called.entries()) {
     const { text, hasFailed } = answer(cluster, response!);
-    const said = spans`${command(request)} was called back at ${formatSeconds(calledMicros)}: ${text}`;
+    const values = { time: formatSeconds(calledMicros), answer: text };
+    const said = sentence(msg("{command} was called back at {time}: {answer}", values), { command: command(request) });
     rows.push({
-      spans: isAbandoned ? spans`${said} (the client gave up)` : said,
+      spans: isAbandoned ? remarked(said, t("the client gave up")) : said,
       tone: hasFailed ? "bad" : "good",
       only: at + cards.length >= tightMax ? "roomy" : undefined,
     });
@@ -326,41 +381,46 @@ function waitingSpans(
   { cluster, store, regionId: shownRegionId }: InsideInstant,
   { awaits, request, regionId, index, term, response }: Callback,
 ): Span[] {
-  const what = regionId !== shownRegionId ? spans`${command(request)} in region ${regionId}` : command(request);
+  const own = { command: command(request) };
+  const what = regionId !== shownRegionId ? { command: sentence(msg("{command} in region {region}", { region: regionId }), own) } : own;
   switch (awaits) {
     case "raft":
-      return spans`${what} waits until the leader can propose it`;
+      return sentence(msg("{command} waits until the leader can propose it"), what);
     case "ready":
-      return spans`${what} gets its index with the next Ready`;
+      return sentence(msg("{command} gets its index with the next Ready"), what);
     case "entry":
-      return spans`${what} waits for ${entry(store, regionId, index, term)} of term ${term}`;
+      return sentence(msg("{command} waits for {entry} of term {term}", { term }), { ...what, entry: entry(store, regionId, index, term) });
     case "quorum":
-      return spans`${what} waits for a quorum to confirm its read index`;
+      return sentence(msg("{command} waits for a quorum to confirm its read index"), what);
     case "read index":
-      return spans`${what} waits for its read index, ${entry(store, regionId, index)}`;
+      return sentence(msg("{command} waits for its read index, {entry}"), { ...what, entry: entry(store, regionId, index) });
     default:
-      return spans`${what} waits for Advance, with its answer: ${answer(cluster, response!).text}`;
+      return sentence(msg("{command} waits for Advance, with its answer: {answer}", { answer: answer(cluster, response!).text }), what);
   }
 }
 
 function answer(cluster: Cluster, response: RaftCommandResponse): { readonly text: string; readonly hasFailed: boolean } {
   const { text, tone } = describeResponse(response, cluster.peerStores);
-  if (response.header?.error?.reason.case === "staleEpoch") return { text: "stale epoch: the region has changed", hasFailed: true };
+  if (response.header?.error?.reason.case === "staleEpoch") return { text: t("stale epoch: the region has changed"), hasFailed: true };
   const isLeftOut =
     !response.header?.error && response.responses.length === 0 && !response.compareFailed && !response.admin && !response.status;
-  return { text: isLeftOut ? "an answer of more than 1 KiB" : cut(text, reasonLengthMax), hasFailed: tone !== "good" };
+  return { text: isLeftOut ? t("an answer of more than 1 KiB") : cut(text, reasonLengthMax), hasFailed: tone !== "good" };
 }
 
 // Pieces.
 
+function heading(text: string, tone: Row["tone"]): Row {
+  return { ...plainRow(text, tone), isHeading: true };
+}
+
 function missingRow(missing: Missing, unavailable: string): Row {
-  if (missing === "asking") return plainRow("Asking the store…", "muted");
-  if (missing === "failed") return plainRow("The store could not be asked. Close it and open it again.", "bad");
+  if (missing === "asking") return plainRow(t("Asking the store…"), "muted");
+  if (missing === "failed") return plainRow(t("The store could not be asked. Close it and open it again."), "bad");
   return plainRow(unavailable, "muted");
 }
 
 function moreRow(count: number): Row[] {
-  return count > 0 ? [plainRow(`and ${formatCount(count)} more`, "muted")] : [];
+  return count > 0 ? [plainRow(t("and {number} more", { number: formatCount(count) }), "muted")] : [];
 }
 
 function total({ items, more }: Some<unknown>): number {
@@ -376,11 +436,8 @@ function withMore(cards: readonly Row[], count: number): Row[] {
   ];
 }
 
-/** "1 append", "4 appends", "6 messages". */
-function countMessages(list: Some<Envelope>): string {
-  const isOneType = list.more === 0 && list.items.every((m) => m.type === list.items[0].type);
-  const name = isOneType ? messageTypeLabel(list.items[0].type) : "message";
-  return total(list) === 1 ? `1 ${name}` : `${formatCount(total(list))} ${name}s`;
+function shortReason(reason: string): string {
+  return cut(fromCore(reason), reasonLengthMax);
 }
 
 function cut(text: string, lengthMax: number): string {
@@ -401,7 +458,7 @@ function symbol({ type }: Pick<Envelope, "type">): Span {
 
 function command(request: RaftCommandRequest): Span[] {
   const { requests, compares, admin, status } = request;
-  if (requests.length === 0 && !admin && !status) return spans`a command of more than 1 KiB`;
+  if (requests.length === 0 && !admin && !status) return spans`${t("a command of more than 1 KiB")}`;
   const only = requests.length === 1 && compares.length === 0 ? requests[0].request : undefined;
   if (only?.case !== "put") return [code(formatRequest(request))];
   return spans`${code(`put ${formatBytes(only.value.key, valueLengthMax)}`)} ${value(formatBytes(only.value.value))}`;
@@ -415,7 +472,7 @@ function entry(store: Store, regionId: number, index: number, knownTerm?: number
   const isSynced = index <= (peer?.syncedIndex ?? 0) && term === loggedTerm;
   return {
     kind: "entry",
-    text: `entry ${index}`,
+    text: t("entry {index}", { index }),
     regionId,
     index,
     term,

@@ -1,4 +1,5 @@
 /** Rows of text in which entries, values and messages have their own look. */
+import { fill, translateMessage, type Message } from "../../i18n";
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { DisplayRole } from "../members";
 
@@ -25,16 +26,29 @@ export interface Row {
   /** It stands for a thing, such as an input, a peer or a callback, and has a border. */
   readonly card?: "plain" | "active";
   readonly role?: DisplayRole;
+  /** It ends with a colon, and introduces the rows after it. */
+  readonly isHeading?: boolean;
   /** The row is only shown if there is much room, or only if there is little. */
   readonly only?: "roomy" | "tight";
 }
 
 type Piece = string | number | Span | readonly Span[];
 
-/** A template for a sentence with spans in it. Texts and numbers become words. */
+/** Puts spans side by side. Texts and numbers become words. */
 export function spans(words: TemplateStringsArray, ...pieces: Piece[]): Span[] {
+  return join(words.flatMap((text, at) => [text, pieces[at] ?? ""]));
+}
+
+/** A sentence with spans in it: each takes the place of the placeholder with its name. */
+export function sentence(message: Message, named: Readonly<Record<string, Span | readonly Span[]>>): Span[] {
+  const [translation, values] = translateMessage(message);
+  const parts = translation.split(new RegExp(`\\{(${Object.keys(named).join("|")})\\}`));
+  return join(parts.map((part, at) => (at % 2 === 1 ? named[part] : fill(part, values))));
+}
+
+function join(pieces: readonly Piece[]): Span[] {
   const all: Span[] = [];
-  for (const piece of words.flatMap((text, at) => [text, pieces[at] ?? ""]).flat()) {
+  for (const piece of pieces.flat()) {
     const last = all.at(-1);
     if (typeof piece === "object") all.push(piece);
     else if (last?.kind === "words") all[all.length - 1] = { kind: "words", text: last.text + piece };

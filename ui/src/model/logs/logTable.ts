@@ -1,4 +1,5 @@
 /** The logs side by side: a row for each store, and in it a cell for each column, with its state and its text. */
+import { t, tc } from "../../i18n";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe/names";
@@ -7,6 +8,7 @@ import { entriesMax } from "../reducer/logEvents";
 import type { Entry } from "../state";
 import type { Column } from "./logColumns";
 import { entryAt, firstKept, isSameEntry, type StoreLog } from "./storeLogs";
+import { joinFacts, joinSentences, withRemark } from "../format";
 
 export interface LogTable {
   readonly columns: readonly Column[];
@@ -18,8 +20,8 @@ export interface LogTable {
 export interface Row {
   readonly storeId: number;
   readonly role: StoreLog["role"];
-  /** One word: the role, "down" or "paused". Empty for a store whose cell says what it is. */
-  readonly status: string;
+  /** The role, or what takes its place. Empty for a store whose cell says what it is. */
+  readonly status: Exclude<StoreLog["role"], "none" | "waiting"> | NonNullable<StoreLog["condition"]> | "";
   readonly cells: readonly Cell[];
   /** What each of the table's leaders believes about this log; null if it does not track it. */
   readonly progress: readonly (FollowerProgress | null)[];
@@ -103,22 +105,22 @@ function followerProgress(leader: StoreLog, storeId: number): FollowerProgress |
   const found = leader.progress.findLast((of) => of.storeId === storeId);
   if (!found || storeId === leader.storeId) return null;
   const { match, next } = found;
-  const [name, follower] = [storeName(leader.storeId), storeName(storeId)];
+  const values = { leader: storeName(leader.storeId), store: storeName(storeId), match, next };
   const text =
     match > 0
-      ? `${name} knows that ${follower}'s log matches its own up to entry ${match}. The next entry to send is ${next}.`
-      : `${name} does not know yet how far ${follower}'s log matches its own. The next entry to send is ${next}.`;
+      ? t("{leader} knows that {store}'s log matches its own up to entry {match}. The next entry to send is {next}.", values)
+      : t("{leader} does not know yet how far {store}'s log matches its own. The next entry to send is {next}.", values);
   return { leaderId: leader.storeId, match, next, text };
 }
 
 function findNote(log: StoreLog, leaders: readonly StoreLog[]): string {
-  if (log.lack === "no peer") return "No peer of this region";
-  if (log.lack === "not reported") return "No log is known";
+  if (log.lack === "no peer") return t("No peer of this region");
+  if (log.lack === "not reported") return t("No log is known");
   const isSent = leaders[0]?.progress.some(
     (of) => of.storeId === log.storeId && of.state === ProgressState.SNAPSHOT && of.pendingSnapshot > log.lastIndex,
   );
-  if (log.lack === "uninitialized" || (isSent && log.role !== "down")) return "Waits for a snapshot";
-  return log.lastIndex === 0 ? "No entries yet" : "";
+  if (log.lack === "uninitialized" || (isSent && log.role !== "down")) return t("Waits for a snapshot");
+  return log.lastIndex === 0 ? t("No entries yet") : "";
 }
 
 const blank = {
@@ -148,18 +150,21 @@ function buildCell(
     const state = { entry, synced: first <= log.syncedIndex, committed: first <= log.commit, applied: first <= log.applied };
     return { ...place, ...state, kind: "entry", text: describeEntryCell(logs, log.storeId, state) };
   }
-  const name = storeName(log.storeId);
+  const store = storeName(log.storeId);
   const isDropped = !isReported || log.entries.length >= entriesMax;
   const parts: readonly [Cell["kind"], number, number, (entries: string) => string][] = [
-    ["snapshot", 1, log.firstIndex - 1, (entries) => `On ${name}, a snapshot has replaced ${entries}.`],
+    ["snapshot", 1, log.firstIndex - 1, (entries) => t("On {store}, a snapshot has replaced {entries}.", { store, entries })],
     [
       "unknown",
       log.firstIndex,
       firstKept(log) - 1,
-      (entries) => (isDropped ? `${name} has ${entries}, but the page keeps only newer ones.` : `${name} has not reported ${entries}.`),
+      (entries) =>
+        isDropped
+          ? t("{store} has {entries}, but the page keeps only newer ones.", { store, entries })
+          : t("{store} has not reported {entries}.", { store, entries }),
     ],
-    ["elided", firstKept(log), log.lastIndex, (entries) => `${name} has ${entries}, not shown here.`],
-    ["absent", log.lastIndex + 1, last, (entries) => `${name} does not have ${entries}.`],
+    ["elided", firstKept(log), log.lastIndex, (entries) => t("{store} has {entries}, not shown here.", { store, entries })],
+    ["absent", log.lastIndex + 1, last, (entries) => t("{store} does not have {entries}.", { store, entries })],
   ];
   const present = parts.flatMap(([kind, from, to, describe]) => {
     const [a, b] = [Math.max(first, from), Math.min(last, to)];
@@ -172,12 +177,12 @@ function buildCell(
     snapshotEnd: isHere(log.firstIndex - 1) ? log.firstIndex - 1 : 0,
     logEnd: elided && isHere(log.lastIndex) && log.lastIndex >= log.firstIndex ? log.lastIndex : 0,
     hasEntries: kinds.includes("elided") || kinds.includes("unknown"),
-    text: present.map((part) => part.text).join(" "),
+    text: joinSentences(present.map((part) => part.text)),
   };
 }
 
 export function nameEntries(first: number, last: number): string {
-  return first === last ? `entry ${first}` : `entries ${first} to ${last}`;
+  return first === last ? t("entry {index}", { index: first }) : t("entries {first} to {last}", { first, last });
 }
 
 type EntryState = Pick<Cell, "synced" | "committed" | "applied"> & { readonly entry: Entry };
@@ -185,11 +190,17 @@ type EntryState = Pick<Cell, "synced" | "committed" | "applied"> & { readonly en
 /** "Entry 9 on S3, term 4: put city Kyoto; committed, applied, synced". */
 function describeEntryCell(logs: readonly StoreLog[], storeId: number, { entry, synced, committed, applied }: EntryState): string {
   const mayBeCommitted = logs.some((log) => log.commit >= entry.index && isSameEntry(entryAt(log, entry.index) ?? entry, entry));
-  const states = [
-    committed ? "committed" : mayBeCommitted ? "not known here to be committed" : "not committed",
-    ...(applied ? ["applied"] : []),
-    synced ? "synced" : "not synced: a crash would lose it",
-  ];
-  const command = entry.type === EntryType.EMPTY ? `empty (${entry.description})` : entry.description;
-  return `Entry ${entry.index} on ${storeName(storeId)}, term ${entry.term}: ${command}; ${states.join(", ")}`;
+  const state = joinFacts([
+    committed ? t("committed") : mayBeCommitted ? t("not known here to be committed") : t("not committed"),
+    applied && t("applied"),
+    synced ? t("synced") : t("not synced: a crash would lose it"),
+  ]);
+  const command = entry.type === EntryType.EMPTY ? withRemark(tc("entry", "empty"), entry.description) : entry.description;
+  return t("Entry {index} on {store}, term {term}: {command}; {state}", {
+    index: entry.index,
+    store: storeName(storeId),
+    term: entry.term,
+    command,
+    state,
+  });
 }

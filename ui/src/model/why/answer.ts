@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../history/historyEvent";
 import type { Message } from "../state";
 import type { Past } from "./past";
+import { withFullStop } from "../format";
 
 export interface Step {
   readonly seq: number;
@@ -47,9 +48,10 @@ export class Explanation {
   }
 
   /** An event is a step only once, with its first sentence. Without a sentence, it is described as in the list of events. */
-  add(event: HistoryEvent, sentence = `${event.description}.`, messages: readonly Message[] = []): void {
+  add(event: HistoryEvent, sentence = withFullStop(event.description), messages: readonly Message[] = []): void {
     if (this.#steps.has(event.seq)) return;
     const { seq, timeMicros, message } = event;
+    // Names are the same in every language.
     const named = [...sentence.matchAll(/\bS(\d+)\b/g)].map(([, id]) => Number(id));
     const all = message ? [message, ...messages] : messages;
     this.#steps.set(seq, { seq, timeMicros, sentence, storeIds: [...named, ...all.flatMap((m) => [m.from, m.to])], messageIds: all.map((m) => m.id) });

@@ -1,4 +1,5 @@
 /** Why a store hears nothing more from another one. */
+import { fromCore, t, tn } from "../../i18n";
 import { HoldReason, LossReason, Role } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { storeName } from "../describe";
@@ -7,6 +8,7 @@ import { linkState } from "../linkState";
 import { findBlockingFilter } from "../messageFate";
 import type { Explanation } from "./answer";
 import { bodyOf, type Past } from "./past";
+import { withFullStop } from "../format";
 
 /** Adds what ended the contact between two events: the sender stopped, or its messages did not arrive. Reports whether it was found. */
 export function explainLostContact(x: Explanation, from: number, to: number, after: number, before: number): boolean {
@@ -19,7 +21,11 @@ export function explainLostContact(x: Explanation, from: number, to: number, aft
   const decisive = failures.find((e) => bodyOf(e, "messageLost")?.reason !== LossReason.NETWORK);
   const cause = decisive ?? stop ?? (failures.length === 1 ? failures[0] : undefined);
   if (cause) x.because(cause);
-  else if (failures.length > 1) x.add(failures[failures.length - 1], `The network loses ${failures.length} messages in a row from ${storeName(from)} to ${storeName(to)}.`, failures.flatMap((e) => e.message ?? []));
+  else if (failures.length > 1) {
+    const values = { sender: storeName(from), receiver: storeName(to) };
+    const sentence = tn(failures.length, "The network loses {count} message from {sender} to {receiver}.", "The network loses {count} messages in a row from {sender} to {receiver}.", values);
+    x.add(failures[failures.length - 1], sentence, failures.flatMap((e) => e.message ?? []));
+  }
   return cause !== undefined || failures.length > 0;
 }
 
@@ -40,17 +46,17 @@ export function stops(event: HistoryEvent, storeId: number, regionId: number): b
 
 export function explainStop(x: Explanation, event: HistoryEvent): void {
   const peer = x.past.peerBefore(event.seq, event.storeId, x.regionId);
-  const who = storeName(event.storeId);
-  const leader = peer?.role === Role.LEADER ? `${who}, the leader of term ${peer.term},` : who;
+  const leads = peer?.role === Role.LEADER;
+  const values = { store: storeName(event.storeId), term: peer?.term ?? 0, region: x.regionId, reason: fromCore(bodyOf(event, "storeStopped")?.reason ?? "") };
   switch (event.kind) {
     case "storeCrashed":
-      return x.add(event, `${leader} crashes.`);
+      return x.add(event, leads ? t("{store}, the leader of term {term}, crashes.", values) : withFullStop(t("{store} crashes", values)));
     case "storeStopped":
-      return x.add(event, `${leader} stops: ${bodyOf(event, "storeStopped")!.reason}.`);
+      return x.add(event, leads ? t("{store}, the leader of term {term}, stops: {reason}.", values) : withFullStop(t("{store} stops: {reason}", values)));
     case "storePaused":
-      return x.add(event, `${leader} is paused.`);
+      return x.add(event, leads ? t("{store}, the leader of term {term}, is paused.", values) : withFullStop(t("{store} is paused", values)));
     case "peerDestroyed":
-      return x.add(event, `${who} is removed from region ${x.regionId}.`);
+      return x.add(event, t("{store} is removed from region {region}.", values));
   }
 }
 

@@ -1,8 +1,9 @@
 /** Why a store became leader or stepped down: back from the votes to what silenced the leader before it. */
+import { t } from "../../i18n";
 import { Role, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { messageTypeLabel, storeName } from "../describe";
-import { formatDuration, formatList } from "../format";
+import { listStores, messageTypeLabel, storeName } from "../describe";
+import { formatDuration, joinSentences } from "../format";
 import type { HistoryEvent } from "../history/historyEvent";
 import { hasQuorum, majorities, votersAll } from "../members";
 import type { Message, Peer, Region } from "../state";
@@ -32,12 +33,9 @@ export function explainLeader(x: Explanation, event: HistoryEvent): void {
   const { storeId } = event;
   const { term, votes } = bodyOf(event, "roleChanged")!;
   const region = past.peerBefore(event.seq, storeId, regionId)!.region;
-  const voters = storesOf(past, event.seq, votes);
-  const sole = isSoleVoter(region, storeId);
-  const who = storeName(storeId);
   const election = past.findLast(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, storeId));
   const granted = ballots(past, election, event, MessageType.VOTE, MessageType.VOTE_RESPONSE);
-  x.add(event, sole ? `${who} is the only voter and becomes leader of term ${term}.` : `${who} has the votes of ${listStores(voters)}${describeMajority(region, voters)} and becomes leader of term ${term}.`, granted);
+  x.add(event, describeVictory(storeId, term, region, storesOf(past, event.seq, votes)), granted);
   x.because(election);
 }
 
@@ -46,13 +44,14 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
   const { past, regionId } = x;
   const { storeId } = event;
   const { role, roleBefore, term, votes } = bodyOf(event, "roleChanged")!;
-  const who = storeName(storeId);
   const sole = isSoleVoter(past.peerBefore(event.seq, storeId, regionId)!.region, storeId);
-  const asks = sole ? "starts an election" : role === Role.CANDIDATE ? `asks for votes in term ${term}` : "asks for pre-votes";
+  const values = { store: storeName(storeId), term };
+  const byStart = (alone: string, forVotes: string, forPreVotes: string): string => (sole ? alone : role === Role.CANDIDATE ? forVotes : forPreVotes);
   if (roleBefore === Role.PRE_CANDIDATE) {
     const start = past.findLast(event.seq, (e) => becomes(e, Role.PRE_CANDIDATE, regionId, storeId));
     const granted = ballots(past, start, event, MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE);
-    if (!sole) x.add(event, `${who} has the pre-votes of ${listStores(storesOf(past, event.seq, votes))} and ${asks}.`, granted);
+    const voters = listStores(storesOf(past, event.seq, votes));
+    if (!sole) x.add(event, t("{store} has the pre-votes of {voters} and asks for votes in term {term}.", { ...values, voters }), granted);
     x.because(start);
     return;
   }
@@ -60,31 +59,54 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
   const request = delivered(trigger);
   const parent = past.findLast(event.seq, (e) => e.kind === "peerCreated" && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
   if (request?.type === MessageType.TIMEOUT_NOW) {
-    x.add(event, `${storeName(request.from)} hands its leadership over to ${who}, which ${asks} at once.`, [request]);
+    const handover = { ...values, leader: storeName(request.from) };
+    const sentence = byStart(
+      t("{leader} hands its leadership over to {store}, which starts an election at once.", handover),
+      t("{leader} hands its leadership over to {store}, which asks for votes in term {term} at once.", handover),
+      t("{leader} hands its leadership over to {store}, which asks for pre-votes at once.", handover),
+    );
+    x.add(event, sentence, [request]);
     x.because(past.findLast(event.seq, (e) => e.storeId === request.from && e.regionId === regionId && Number(bodyOf(e, "transferStarted")?.toStore) === storeId));
   } else if (trigger?.kind === "timedOut") {
-    x.add(event, `${who}'s election timer is fired manually, and it ${asks}.`);
+    const sentence = byStart(
+      t("{store}'s election timer is fired manually, and it starts an election.", values),
+      t("{store}'s election timer is fired manually, and it asks for votes in term {term}.", values),
+      t("{store}'s election timer is fired manually, and it asks for pre-votes.", values),
+    );
+    x.add(event, sentence);
   } else if (parent) {
-    x.add(event, `${who} led region ${bodyOf(parent, "peerCreated")!.parentRegionId} when region ${regionId} was split from it, and ${asks} at once.`);
+    const split = { ...values, region: regionId, parent: bodyOf(parent, "peerCreated")!.parentRegionId };
+    const sentence = byStart(
+      t("{store} led region {parent} when region {region} was split from it, and starts an election at once.", split),
+      t("{store} led region {parent} when region {region} was split from it, and asks for votes in term {term} at once.", split),
+      t("{store} led region {parent} when region {region} was split from it, and asks for pre-votes at once.", split),
+    );
+    x.add(event, sentence);
   } else {
-    x.add(event, `${explainSilence(x, event)}. Its election timer fires, and it ${asks}.`);
+    const fires = byStart(
+      t("Its election timer fires, and it starts an election."),
+      t("Its election timer fires, and it asks for votes in term {term}.", values),
+      t("Its election timer fires, and it asks for pre-votes."),
+    );
+    x.add(event, joinSentences([explainSilence(x, event), fires]));
   }
 }
 
-/** Adds why a store hears from no leader, and returns what it knows of that: "S1 has heard nothing from its leader, S3, for 1.3 s". */
+/** Adds why a store hears from no leader, and returns what it knows of that: "S1 has heard nothing from its leader, S3, for 1.3 s." */
 function explainSilence(x: Explanation, event: HistoryEvent): string {
   const { past, regionId } = x;
   const { storeId, seq } = event;
-  const who = storeName(storeId);
   const leader = past.peerBefore(seq, storeId, regionId)!.leader;
+  const values = { store: storeName(storeId), leader: storeName(leader) };
   if (leader > 0 && leader !== storeId) {
     const heard = past.findLast(seq, (e) => hears(e, storeId, leader, regionId));
     explainLostContact(x, leader, storeId, heard?.seq ?? past.firstSeq - 1, seq);
-    if (!heard) x.because(undefined);
-    return `${who} has heard nothing from its leader, ${storeName(leader)}${heard ? `, for ${formatDuration(event.timeMicros - heard.timeMicros)}` : ""}`;
+    if (heard) return t("{store} has heard nothing from its leader, {leader}, for {duration}.", { ...values, duration: formatDuration(event.timeMicros - heard.timeMicros) });
+    x.because(undefined);
+    return t("{store} has heard nothing from its leader, {leader}.", values);
   }
   explainNoLeader(x, seq);
-  return `${who} knows no leader`;
+  return t("{store} knows no leader.", values);
 }
 
 /** Adds how the last leader ended, and an election that failed since then. */
@@ -92,12 +114,12 @@ export function explainNoLeader(x: Explanation, seq: number): void {
   const { past, regionId } = x;
   const elected = past.findLast(seq, (e) => becomes(e, Role.LEADER, regionId));
   const failed = past.findLast(seq, (e) => becomes(e, Role.CANDIDATE, regionId), elected?.seq);
-  if (failed) x.add(failed, `${storeName(failed.storeId)} asks for votes in term ${roleChange(failed, regionId)!.term}, but does not get a majority in time.`);
+  if (failed) x.add(failed, t("{store} asks for votes in term {term}, but does not get a majority in time.", { store: storeName(failed.storeId), term: roleChange(failed, regionId)!.term }));
   if (elected) {
     const stop = past.findFirst(elected.seq, (e) => stops(e, elected.storeId, regionId), seq);
     if (stop) x.because(stop);
   } else if (past.start) {
-    x.add(past.start, "The run starts, and no store leads yet.");
+    x.add(past.start, t("The run starts, and no store leads yet."));
   } else {
     x.because(undefined);
   }
@@ -108,20 +130,21 @@ export function explainStepDown(x: Explanation, event: HistoryEvent): void {
   const { past, regionId } = x;
   const { storeId, seq } = event;
   const { termBefore } = bodyOf(event, "roleChanged")!;
-  const who = storeName(storeId);
+  const values = { store: storeName(storeId), term: termBefore, region: regionId };
   const trigger = past.triggerOf(event);
   const message = delivered(trigger);
   const removal = past.findLast(seq, (e) => e.kind === "regionChanged" && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
   if (message && message.term > termBefore) {
-    x.add(event, `${who} receives ${storeName(message.from)}'s ${messageTypeLabel(message.type)} of term ${message.term} and steps down as leader of term ${termBefore}.`, [message]);
+    const received = { ...values, sender: storeName(message.from), messageType: messageTypeLabel(message.type), newTerm: message.term };
+    x.add(event, t("{store} receives {sender}'s {messageType} of term {newTerm} and steps down as leader of term {term}.", received), [message]);
     x.because(past.findLast(seq, (e) => becomes(e, Role.CANDIDATE, regionId) && Number(roleChange(e, regionId)!.term) === message.term));
   } else if (removal) {
-    x.add(event, `${who} is no longer a voter of region ${regionId} and steps down as leader of term ${termBefore}.`);
+    x.add(event, t("{store} is no longer a voter of region {region} and steps down as leader of term {term}.", values));
   } else if (trigger?.kind === "ticked") {
-    x.add(event, `${who} has had no answer from a majority of the voters for an election timeout and steps down as leader of term ${termBefore}.`);
+    x.add(event, t("{store} has had no answer from a majority of the voters for an election timeout and steps down as leader of term {term}.", values));
     explainLostQuorum(x, past.peerBefore(seq, storeId, regionId)!, seq);
   } else {
-    x.add(event, `${who} steps down as leader of term ${termBefore}.`);
+    x.add(event, t("{store} steps down as leader of term {term}.", values));
   }
 }
 
@@ -150,20 +173,18 @@ function isSoleVoter(region: Region, storeId: number): boolean {
   return votersAll(region).every((id) => id === storeId);
 }
 
-/** ", a majority of the 5 voters," */
-function describeMajority(region: Region, storeIds: readonly number[]): string {
-  const halves = majorities(region, storeIds);
-  if (!hasQuorum(halves)) return "";
-  return halves.length > 1 ? ", a majority of both the old and the new voters," : `, a majority of the ${halves[0].stores.length} voters,`;
+function describeVictory(storeId: number, term: bigint, region: Region, voterIds: readonly number[]): string {
+  const halves = majorities(region, voterIds);
+  const values = { store: storeName(storeId), term, voters: listStores(voterIds), total: halves[0].stores.length };
+  if (isSoleVoter(region, storeId)) return t("{store} is the only voter and becomes leader of term {term}.", values);
+  if (!hasQuorum(halves)) return t("{store} has the votes of {voters} and becomes leader of term {term}.", values);
+  if (halves.length > 1) return t("{store} has the votes of {voters}, a majority of both the old and the new voters, and becomes leader of term {term}.", values);
+  return t("{store} has the votes of {voters}, a majority of the {total} voters, and becomes leader of term {term}.", values);
 }
 
 function storesOf(past: Past, seq: number, peerIds: readonly bigint[]): readonly number[] {
   const { peerStores } = past.stateBefore(seq);
   return peerIds.map((id) => peerStores.get(Number(id)) ?? 0).sort((a, b) => a - b);
-}
-
-export function listStores(ids: readonly number[]): string {
-  return formatList(ids.map(storeName));
 }
 
 /** The requests of a (pre-)candidate, and the (pre-)votes that it received until it had enough. */

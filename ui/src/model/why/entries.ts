@@ -1,4 +1,5 @@
 /** Why entries of a log were replaced. */
+import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../history/historyEvent";
@@ -22,13 +23,17 @@ export function replacedEntries(past: Past, event: HistoryEvent, regionId: numbe
 export function explainReplacement(x: Explanation, event: HistoryEvent, replaced: readonly Entry[]): void {
   const { past, regionId } = x;
   const [{ index, term }] = replaced;
-  const what = replaced.length > 1 ? `entries ${index} to ${index + replaced.length - 1}` : `entry ${index} of term ${term}`;
   const message = delivered(causeOf(past, event, x) ?? undefined);
   if (!message) {
     x.add(event);
     return x.because(undefined);
   }
-  x.add(event, `${storeName(event.storeId)} replaces ${what} with what ${storeName(message.from)}, the leader of term ${message.term}, has sent.`, [message]);
+  const values = { store: storeName(event.storeId), index, term, last: index + replaced.length - 1, leader: storeName(message.from), newTerm: message.term };
+  const sentence =
+    replaced.length > 1
+      ? t("{store} replaces entries {index} to {last} with what {leader}, the leader of term {newTerm}, has sent.", values)
+      : t("{store} replaces entry {index} of term {term} with what {leader}, the leader of term {newTerm}, has sent.", values);
+  x.add(event, sentence, [message]);
   // Who had appended the old entry, and who leads instead.
   x.because(past.findLast(event.seq, (e) => writtenEntry(e, regionId, index, term) !== undefined && past.peerBefore(e.seq, e.storeId, regionId)?.role === Role.LEADER));
   x.because(past.findLast(event.seq, (e) => becomes(e, Role.LEADER, regionId, message.from) && Number(roleChange(e, regionId)!.term) === message.term));

@@ -1,9 +1,10 @@
 /** Why a client got its response, or none. */
+import { t } from "../../i18n";
 import type { Error as PbError } from "../../pb/errorpb/v1/errorpb_pb";
 import { ReadMode } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { storeName } from "../describe";
-import { compareBytes } from "../format";
+import { compareBytes, joinSentences } from "../format";
 import type { HistoryEvent } from "../history/historyEvent";
 import { findLeader } from "../regions";
 import type { Operation } from "../state";
@@ -46,7 +47,7 @@ function explainFirstCommit(x: Explanation, leader: number, after: number, befor
   const committed = past.findFirst(after, (e) => e.storeId === leader && e.regionId === regionId && e.kind === "committed", before);
   const peer = committed && past.peerBefore(committed.seq, leader, regionId);
   const first = peer?.entries.find((e) => e.term === peer.term);
-  if (first && peer!.commit < first.index) x.add(committed!, `${storeName(leader)} commits its first entry of term ${first.term}. Before that, a leader serves no reads.`);
+  if (first && peer!.commit < first.index) x.add(committed!, t("{leader} commits its first entry of term {term}. Before that, a leader serves no reads.", { leader: storeName(leader), term: first.term }));
 }
 
 /** A command in the log is answered once its entry is committed and applied. */
@@ -114,14 +115,14 @@ function explainStaleRead(x: Explanation, event: HistoryEvent, missed: HistoryEv
   const operation = event.context.operation!;
   const { header } = bodyOf(event, "operationEnded")!.response!;
   const index = bodyOf(missed, "operationEnded")!.response!.header!.index;
-  const who = storeName(operation.toStore);
+  const store = storeName(operation.toStore);
   const how =
     header!.readMode === ReadMode.LEASE
-      ? `${who} still trusts its lease and asks nobody`
+      ? t("{store} still trusts its lease and asks nobody.", { store })
       : operation.request.header?.readMode === ReadMode.STALE
-        ? `The command allows a stale read, so ${who} asks nobody`
-        : `${who} asks no quorum whether it still leads`;
-  x.add(event, `${how}. It has applied entry ${header!.index}, but the newest value is in entry ${index}.`);
+        ? t("The command allows a stale read, so {store} asks nobody.", { store })
+        : t("{store} asks no quorum whether it still leads.", { store });
+  x.add(event, joinSentences([how, t("It has applied entry {applied}, but the newest value is in entry {index}.", { applied: header!.index, index })]));
   x.because(missed);
 }
 

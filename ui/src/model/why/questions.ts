@@ -1,4 +1,5 @@
 /** The questions that can be asked about what is selected, with their answers. */
+import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { linkLabel, messageTypeLabel, storeName } from "../describe";
@@ -37,7 +38,7 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
       const hasLeader = findLeader(past.stateBefore(end), regionId) !== undefined;
       return [
         ...askAbout(past.storeBefore(end, id)?.up === false || past.storeBefore(end, id)?.paused ? past.findLast(end, (e) => stops(e, id, 0)) : undefined),
-        ...(hasLeader ? [] : [ask("Why is there no leader?", (x) => explainNoLeader(x, end))]),
+        ...(hasLeader ? [] : [ask(t("Why is there no leader?"), (x) => explainNoLeader(x, end))]),
         ...askAbout(peer?.role === Role.FOLLOWER ? undefined : past.findLast(end, (e) => becomes(e, peer?.role ?? Role.LEADER, regionId, id))),
         ...askAbout(past.findLast(end, (e) => stepsDown(e, regionId, id))),
         ...askAbout(past.findLast(end, (e) => e.storeId === id && e.regionId === regionId && isRefusal(e))),
@@ -54,14 +55,18 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
       const wrote = past.findLast(end, (e) => e.storeId === storeId && bodyOf(e, "writeStarted")?.peers.some((p) => Number(p.regionId) === regionId && p.entries.some((entry) => Number(entry.index) === index)) === true);
       const committed = past.findLast(end, (e) => isOwn(e) && Number(bodyOf(e, "committed")?.index ?? 0n) >= index && Number(bodyOf(e, "committed")!.indexBefore) < index);
       const replaced = past.findLast(end, (e) => e.storeId === storeId && replacedEntries(past, e, regionId).some((entry) => entry.index === index));
-      return [...askAbout(replaced, `Why was another entry ${index} replaced here?`), ...askAbout(committed, `Why is entry ${index} committed?`), ...askAbout(wrote, `Why did ${storeName(storeId)} append entry ${index}?`)];
+      return [
+        ...askAbout(replaced, t("Why was another entry {index} replaced here?", { index })),
+        ...askAbout(committed, t("Why is entry {index} committed?", { index })),
+        ...askAbout(wrote, t("Why did {store} append entry {index}?", { store: storeName(storeId), index })),
+      ];
     }
     case "operation": {
       const ended = operationEvent(past, "operationEnded", selection.id);
       const started = operationEvent(past, "operationStarted", selection.id);
       if (ended) return askAbout(ended);
       const operation = past.stateBefore(end).operations.find((o) => o.id === selection.id);
-      return operation ? [ask("Why is there no response yet?", (x) => (explainWaiting(x, end, operation, started), x.because(started)))] : [];
+      return operation ? [ask(t("Why is there no response yet?"), (x) => (explainWaiting(x, end, operation, started), x.because(started)))] : [];
     }
     case "link":
       return [
@@ -70,13 +75,16 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
       ].flatMap(([from, to]) => {
         const { config } = past.stateBefore(end);
         const fault = (["cut", "clogged"] as const).find((f) => linkState(config, from, to)[f]);
-        return fault ? askAbout(settingSince(past, end, (c) => linkState(c, from, to)[fault]), `Why is the link ${linkLabel(from, to)} ${fault}?`) : [];
+        if (!fault) return [];
+        const link = linkLabel(from, to);
+        return askAbout(settingSince(past, end, (c) => linkState(c, from, to)[fault]), fault === "cut" ? t("Why is the link {link} cut?", { link }) : t("Why is the link {link} clogged?", { link }));
       });
     case "event": {
       const event = past.eventAt(selection.seq);
       const since = event && quietSince(past, event, regionOf(event) || regionId);
-      const quiet = since ? [ask(`Why did nothing happen for ${formatDuration(event.timeMicros - since.timeMicros)} before?`, (x) => explainQuiet(x, since, event), regionOf(event) || regionId)] : [];
-      return [...askAbout(event), ...quiet];
+      if (!since) return askAbout(event);
+      const text = t("Why did nothing happen for {duration} before?", { duration: formatDuration(event.timeMicros - since.timeMicros) });
+      return [...askAbout(event), ask(text, (x) => explainQuiet(x, since, event), regionOf(event) || regionId)];
     }
     default:
       return [];
@@ -96,36 +104,38 @@ function isRefusal(event: HistoryEvent): boolean {
 
 /** "Why did S1 become leader?" */
 function questionAbout(event: HistoryEvent): string {
-  const who = storeName(event.storeId);
+  const store = storeName(event.storeId);
   const { message } = event;
+  const sent = message && { sender: storeName(message.from), receiver: storeName(message.to), messageType: messageTypeLabel(message.type) };
   const change = bodyOf(event, "roleChanged");
   if (change && change.role !== change.roleBefore) {
-    if (change.role === Role.LEADER) return `Why did ${who} become leader?`;
-    if (change.roleBefore === Role.LEADER) return `Why did ${who} step down?`;
-    if (change.role !== Role.FOLLOWER) return `Why did ${who} start an election?`;
-    return `Why did ${who} give up its election?`;
+    if (change.role === Role.LEADER) return t("Why did {store} become leader?", { store });
+    if (change.roleBefore === Role.LEADER) return t("Why did {store} step down?", { store });
+    if (change.role !== Role.FOLLOWER) return t("Why did {store} start an election?", { store });
+    return t("Why did {store} give up its election?", { store });
   }
-  if (isRefusal(event)) return `Why did ${who} refuse to vote for ${storeName(message!.to)}?`;
+  if (isRefusal(event)) return t("Why did {store} refuse to vote for {candidate}?", { store, candidate: sent!.receiver });
   switch (event.kind) {
     case "storeCrashed":
     case "storeStopped":
-      return `Why is ${who} down?`;
+      return t("Why is {store} down?", { store });
     case "storePaused":
-      return `Why is ${who} paused?`;
+      return t("Why is {store} paused?", { store });
     case "messageSent":
     case "messageDelivered":
-      return message ? `Why did ${storeName(message.from)} send ${storeName(message.to)} this ${messageTypeLabel(message.type)}?` : "";
+      return sent ? t("Why did {sender} send {receiver} this {messageType}?", sent) : "";
     case "messageLost":
-      return message ? `Why was the ${messageTypeLabel(message.type)} from ${storeName(message.from)} to ${storeName(message.to)} lost?` : "";
+      return sent ? t("Why was the {messageType} from {sender} to {receiver} lost?", sent) : "";
     case "messageHeld":
-      return message ? `Why does the ${messageTypeLabel(message.type)} from ${storeName(message.from)} to ${storeName(message.to)} wait?` : "";
+      return sent ? t("Why does the {messageType} from {sender} to {receiver} wait?", sent) : "";
     case "operationEnded": {
       const { operation } = event.context;
       const ended = operation && { ...operation, response: bodyOf(event, "operationEnded")!.response ?? null };
-      if (!ended) return "Why did this happen?";
-      return operationOutcome(ended) === "ok" && !ended.response?.compareFailed ? `Why did this take ${formatDuration(event.timeMicros - ended.startedMicros)}?` : "Why did this fail?";
+      if (!ended) return t("Why did this happen?");
+      if (operationOutcome(ended) !== "ok" || ended.response?.compareFailed) return t("Why did this fail?");
+      return t("Why did this take {duration}?", { duration: formatDuration(event.timeMicros - ended.startedMicros) });
     }
     default:
-      return "Why did this happen?";
+      return t("Why did this happen?");
   }
 }

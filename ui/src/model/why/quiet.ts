@@ -1,4 +1,5 @@
 /** Why nothing happened for a while. */
+import { t } from "../../i18n";
 import { storeName } from "../describe";
 import { isInteresting } from "../history/interestingEvents";
 import type { HistoryEvent } from "../history/historyEvent";
@@ -36,7 +37,7 @@ export function explainQuiet(x: Explanation, since: HistoryEvent, event: History
     explainWaiting(x, seq, waiting, operationEvent(past, "operationStarted", waiting.id));
   } else {
     const idle = past.findFirst(since.seq, (e) => e.storeId === leader.storeId, seq);
-    if (idle) x.add(idle, `${storeName(leader.storeId)} leads term ${leader.term}, and no client sends a command.`);
+    if (idle) x.add(idle, t("{leader} leads term {term}, and no client sends a command.", { leader: storeName(leader.storeId), term: leader.term }));
   }
   x.add(event);
   x.add(since);

@@ -1,4 +1,5 @@
 /** Why a store refuses its vote. */
+import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { storeName } from "../describe";
@@ -7,6 +8,7 @@ import { findEntry } from "../regions";
 import type { Explanation } from "./answer";
 import { becomes, roleChange } from "./elections";
 import { delivered } from "./past";
+import { withDetail, withFullStop } from "../format";
 
 /** event: a store sends a refusal. Raft has three reasons: the candidate's term, an earlier vote, and the candidate's log. */
 export function explainRefusal(x: Explanation, event: HistoryEvent): void {
@@ -21,14 +23,24 @@ export function explainRefusal(x: Explanation, event: HistoryEvent): void {
   const termAt = (e: HistoryEvent) => (isPreVote ? past.peerBefore(e.seq, from, regionId)?.term : e.message!.term);
   const request = past.findLast(event.seq, (e) => isRequest(e) && termAt(e) === term && findReason(x, e) !== null) ?? past.findLast(event.seq, isRequest);
   const reason = request && findReason(x, request);
-  x.add(event, `${storeName(from)} refuses its ${isPreVote ? "pre-vote" : "vote"} to ${storeName(to)}${reason?.text ?? ""}.`, request ? [request.message!] : []);
+  x.add(event, describeRefusal(storeName(from), storeName(to), isPreVote, reason), request ? [request.message!] : []);
   if (!request) return x.because(undefined);
   if (reason?.decidedBy) x.because(past.findLast(request.seq, reason.decidedBy));
   x.because(past.findLast(request.seq, (e) => becomes(e, isPreVote ? Role.PRE_CANDIDATE : Role.CANDIDATE, regionId, to)));
 }
 
+function describeRefusal(store: string, candidate: string, isPreVote: boolean, reason: Reason | null | undefined): string {
+  const values = { store, candidate, reason: reason?.text ?? "" };
+  if (reason?.isBehind) {
+    return isPreVote ? t("{store} refuses its pre-vote to {candidate}, whose log is behind: {reason}.", values) : t("{store} refuses its vote to {candidate}, whose log is behind: {reason}.", values);
+  }
+  return withFullStop(withDetail(isPreVote ? t("{store} refuses its pre-vote to {candidate}", values) : t("{store} refuses its vote to {candidate}", values), values.reason));
+}
+
 interface Reason {
   readonly text: string;
+  /** The text compares the ends of the two logs. */
+  readonly isBehind?: boolean;
   /** Finds the event since which the reason holds. */
   readonly decidedBy?: (event: HistoryEvent) => boolean;
 }
@@ -41,16 +53,20 @@ function findReason({ past, regionId }: Explanation, request: HistoryEvent): Rea
   const change = (e: HistoryEvent) => roleChange(e, regionId, to);
   const ownTerm = findEntry(peer, peer.lastIndex)?.term;
   if (term < peer.term) {
-    return { text: `: it is already in term ${peer.term}, and ${storeName(from)} asks for term ${term}`, decidedBy: (e) => Number(change(e)?.term) === peer.term && change(e)!.termBefore < peer.term };
+    const text = t("it is already in term {ownTerm}, and {candidate} asks for term {term}", { ownTerm: peer.term, candidate: storeName(from), term });
+    return { text, decidedBy: (e) => Number(change(e)?.term) === peer.term && change(e)!.termBefore < peer.term };
   }
   if (term === peer.term && peer.vote > 0 && peer.vote !== from) {
-    return { text: `: in term ${term}, it has already voted for ${peer.vote === to ? "itself" : storeName(peer.vote)}`, decidedBy: (e) => Number(change(e)?.term) === term && change(e)!.vote > 0n };
+    const text = peer.vote === to ? t("in term {term}, it has already voted for itself", { term }) : t("in term {term}, it has already voted for {candidate}", { term, candidate: storeName(peer.vote) });
+    return { text, decidedBy: (e) => Number(change(e)?.term) === term && change(e)!.vote > 0n };
   }
   if (term === peer.term && peer.leader > 0 && peer.vote !== from) {
-    return { text: `: ${storeName(peer.leader)} already leads term ${term}`, decidedBy: (e) => becomes(e, Role.LEADER, regionId, peer.leader) };
+    return { text: t("{leader} already leads term {term}", { leader: storeName(peer.leader), term }), decidedBy: (e) => becomes(e, Role.LEADER, regionId, peer.leader) };
   }
   if (ownTerm !== undefined && (logTerm < ownTerm || (logTerm === ownTerm && index < peer.lastIndex))) {
-    return { text: `, whose log is behind: it ends at entry ${index} of term ${logTerm}, and that of ${storeName(to)} at entry ${peer.lastIndex} of term ${ownTerm}` };
+    const values = { index, term: logTerm, store: storeName(to), ownIndex: peer.lastIndex, ownTerm };
+    // Translators: "it" is the log of the candidate that {store} refuses.
+    return { text: t("it ends at entry {index} of term {term}, and that of {store} at entry {ownIndex} of term {ownTerm}", values), isBehind: true };
   }
   return null;
 }

@@ -1,8 +1,9 @@
 <!-- Whether every region becomes available again: first as things stand, and if not, after repairs. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { fromCore, t } from "../../i18n";
   import { recoveryTitle, describeRegionRecovery } from "../../model/describe/recovery";
-  import { toSentence } from "../../model/format";
+  import { capitalize, toSentence } from "../../model/format";
   import type { RecoveryResult } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
@@ -45,28 +46,28 @@
     if (number !== checks) return null;
     working = false;
     if (reply?.result.case === "recovery") return reply.result.value;
-    error = toSentence(reply?.failure || "The simulation did not respond. The cluster has not changed. Try again.");
+    error = toSentence(reply?.failure ? fromCore(reply.failure) : t("The simulation did not respond. The cluster has not changed. Try again."));
     return null;
   }
 </script>
 
-<Dialog bind:open={dialogs.recovery} pauses title="Will it recover?">
+<Dialog bind:open={dialogs.recovery} pauses title={t("Will it recover?")}>
   <p class="muted">
-    The cluster recovers if every region becomes available again. This is checked in a copy of the run. Your run does not change.
+    {t("The cluster recovers if every region becomes available again. This is checked in a copy of the run. Your run does not change.")}
   </p>
   <div class="result" aria-live="polite">
     {#each results as result (result)}
       <p class="title {result.recovers ? 'good' : 'bad'}">{recoveryTitle(result, session.cluster)}</p>
       {#if result.regions.length === 0}
-        <p>{toSentence(result.message)}</p>
+        <p>{toSentence(fromCore(result.message))}</p>
       {:else}
         <table>
-          <thead><tr><th>Region</th><th>Available</th><th>Details</th></tr></thead>
+          <thead><tr><th>{t("Region")}</th><th>{t("Available")}</th><th>{t("Details")}</th></tr></thead>
           <tbody>
             {#each result.regions as region (region.regionId)}
               <tr>
                 <td>{region.regionId}</td>
-                <td class={region.serves ? "good" : "bad"}>{region.serves ? "yes" : "no"}</td>
+                <td class={region.serves ? "good" : "bad"}>{region.serves ? t("yes") : t("no")}</td>
                 <td>{describeRegionRecovery(region)}</td>
               </tr>
             {/each}
@@ -75,19 +76,19 @@
       {/if}
     {/each}
     {#if working}
-      <p role="status">{work?.description ? toSentence(work.description).replace(/\.$/, "…") : "Checking…"}</p>
-      <progress max="100" value={percent} aria-label="Progress"></progress>
+      <p role="status">{work?.description ? t("{work}…", { work: capitalize(fromCore(work.description)) }) : t("Checking…")}</p>
+      <progress max="100" value={percent} aria-label={t("Progress")}></progress>
     {/if}
     {#if error}<p class="bad" role="alert">{error}</p>{/if}
-    {#if repaired}<p class="muted">Other repairs may help as well.</p>{/if}
+    {#if repaired}<p class="muted">{t("Other repairs may help as well.")}</p>{/if}
   </div>
   <div class="button-row end">
     {#if repaired}
       <button class="btn" type="button" disabled={working} onclick={() => void checkRepairs(1 + (crypto.getRandomValues(new Uint32Array(1))[0] % 1_000_000))}>
-        Check another quorum
+        {t("Check another quorum")}
       </button>
     {/if}
-    <button class="btn primary" type="button" onclick={() => (dialogs.recovery = false)}>Close</button>
+    <button class="btn primary" type="button" onclick={() => (dialogs.recovery = false)}>{t("Close")}</button>
   </div>
 </Dialog>
 

@@ -1,8 +1,10 @@
 <!-- The result of the linearizability check. -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { say, t } from "../../i18n";
   import {
     clientShortName,
+    describeKeyVerdict,
     describeOperation,
     describeScope,
     formatKeys,
@@ -11,7 +13,7 @@
     verdictTitle,
     verdictTone,
   } from "../../model/describe";
-  import { formatCount, formatSeconds, toSentence } from "../../model/format";
+  import { formatSeconds, joinSentences, toSentence } from "../../model/format";
   import type { Operation } from "../../model/state";
   import { VerdictKind } from "../../pb/sessionpb/v1/session_pb";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -29,43 +31,43 @@
   }
 </script>
 
-<section class="verdict" aria-label="Linearizability check">
+<section class="verdict" aria-label={t("Linearizability check")}>
   <div class="head">
     {#if check.kind === "working"}
-      <h2><span class="spinner" aria-hidden="true"></span>{check.title}</h2>
-      <button class="btn small" type="button" onclick={() => historyCheck.cancel()}>Cancel</button>
+      <h2><span class="spinner" aria-hidden="true"></span>{say(check.title)}</h2>
+      <button class="btn small" type="button" onclick={() => historyCheck.cancel()}>{t("Cancel")}</button>
     {:else}
       {#if check.kind === "done"}
         {@const tone = verdictTone(check.verdict.kind)}
         <h2 class={tones[tone]}><span aria-hidden="true">{symbols[tone]}</span> {verdictTitle(check.verdict.kind)}</h2>
       {:else}
-        <h2 class="bad">Check failed</h2>
+        <h2 class="bad">{t("Check failed")}</h2>
       {/if}
-      <button class="btn small icon" type="button" aria-label="Close the result" onclick={() => historyCheck.clear()}><X aria-hidden="true" /></button>
+      <button class="btn small icon" type="button" aria-label={t("Close the result")} onclick={() => historyCheck.clear()}><X aria-hidden="true" /></button>
     {/if}
   </div>
   {#if check.kind === "working"}
-    <p class="muted">{check.detail}</p>
+    <p class="muted">{say(check.detail)}</p>
   {:else if check.kind === "failed"}
     <p role="alert">{toSentence(check.sentence)}</p>
   {:else if check.kind === "done"}
     {@const verdict = check.verdict}
     <!-- A violation's message is shown with its key below. -->
     {#if !verdict.keyVerdicts.some((f) => f.message === verdict.message && f.kind !== VerdictKind.LINEARIZABLE)}<p><OperationText text={verdict.message} /></p>{/if}
-    <p class="muted">{describeScope(verdict)} The check covers the run up to {formatSeconds(check.nowMicros)}.</p>
+    <p class="muted">{joinSentences([describeScope(verdict), t("The check covers the run up to {time}.", { time: formatSeconds(check.nowMicros) })])}</p>
     {@const findings = sortBySeverity(verdict.keyVerdicts)}
-    <ul class="findings" aria-label="Results by key">
+    <ul class="findings" aria-label={t("Results by key")}>
       {#each findings.slice(0, findingsMax) as finding, at (at)}
         {@const tone = verdictTone(finding.kind)}
         <li>
           <p>
             <span class={tones[tone]} aria-hidden="true">{symbols[tone]}</span>
             <b>{formatKeys(finding)}</b>
-            <span class="muted">{verdictTitle(finding.kind).toLowerCase()}, {formatCount(finding.checked)} checked</span>
+            <span class="muted">{describeKeyVerdict(finding)}</span>
           </p>
           {#if finding.kind !== VerdictKind.LINEARIZABLE && finding.message}<p><OperationText text={finding.message} /></p>{/if}
           {#if finding.operationIds.length > 0}
-            <ul class="operations" aria-label="Operations that are not linearizable, {formatKeys(finding)}">
+            <ul class="operations" aria-label={t("Operations that are not linearizable, {keys}", { keys: formatKeys(finding) })}>
               {#each finding.operationIds.slice(0, operationsMax) as id (id)}
                 {@const o = operation(id)}
                 <li>
@@ -75,17 +77,17 @@
                     onclick={() => sharedSelection.select({ kind: "operation", id: Number(id) })}
                   >
                     <span class="mono muted">{o ? clientShortName(o.workloadClient) : ""}</span>
-                    <span translate="no">{o ? formatRequest(o.request) : `operation ${id}`}{#if o}<span class="muted">{" → "}{describeOperation(o, o.endedMicros, false)}</span>{/if}</span>
+                    <span translate="no">{o ? formatRequest(o.request) : t("operation {id}", { id })}{#if o}<span class="muted">{" → "}{describeOperation(o, o.endedMicros, false)}</span>{/if}</span>
                   </button>
                 </li>
               {/each}
             </ul>
-            {#if finding.operationIds.length > operationsMax}<p class="muted">and {finding.operationIds.length - operationsMax} more, marked in the chart</p>{/if}
+            {#if finding.operationIds.length > operationsMax}<p class="muted">{t("and {number} more, marked in the chart", { number: finding.operationIds.length - operationsMax })}</p>{/if}
           {/if}
         </li>
       {/each}
     </ul>
-    {#if findings.length > findingsMax}<p class="muted">and {findings.length - findingsMax} more like the last one</p>{/if}
+    {#if findings.length > findingsMax}<p class="muted">{t("and {number} more like the last one", { number: findings.length - findingsMax })}</p>{/if}
   {/if}
 </section>
 

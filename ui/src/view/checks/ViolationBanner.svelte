@@ -4,6 +4,7 @@
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import TriangleAlert from "@lucide/svelte/icons/triangle-alert";
   import X from "@lucide/svelte/icons/x";
+  import { fromCore, msg, t } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { formatCount, formatSeconds, toSentence } from "../../model/format";
   import { eventAt } from "../../model/history/history";
@@ -11,6 +12,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import { shownViolation } from "./shownViolation.svelte";
 
   const shownMax = 6;
@@ -29,7 +31,7 @@
 
   function describeEventAt(seq: number): string {
     const event = eventAt(session.history, seq);
-    return event ? event.description : `event ${formatCount(seq)}`;
+    return event ? event.description : t("event {number}", { number: formatCount(seq) });
   }
 
   function formatTimeAt(seq: number): string {
@@ -48,36 +50,38 @@
 </script>
 
 {#if violation && shownViolation.open}
-  <section class="banner" aria-label="Violation">
+  {@const values = { check: fromCore(violation.check), time: formatSeconds(violation.timeMicros), message: toSentence(fromCore(violation.message)) }}
+  {@const entryName = t("entry {index}", { index: formatCount(violation.index) })}
+  <section class="banner" aria-label={t("Violation")}>
     <TriangleAlert class="symbol" aria-hidden="true" />
     <div class="message">
       <div class="about">
-        <span role="alert"><b>Violation of {violation.check}</b> at {formatSeconds(violation.timeMicros)}: {toSentence(violation.message)}</span>
+        <span role="alert"><Rich message={msg("<b>Violation of {check}</b> at {time}: {message}", values)} /></span>
         {#each violation.storeIds as id (id)}
-          <button class="chip" type="button" title="Select {storeName(id)}" onclick={() => sharedSelection.select({ kind: "store", id })}>{storeName(id)}</button>
+          <button class="chip" type="button" title={t("Select {store}", { store: storeName(id) })} onclick={() => sharedSelection.select({ kind: "store", id })}>{storeName(id)}</button>
         {/each}
-        {#if violation.regionId > 0 && session.regions.length > 1}<span class="muted">region {violation.regionId}</span>{/if}
-        {#if violation.term > 0}<span class="muted">term {violation.term}</span>{/if}
+        {#if violation.regionId > 0 && session.regions.length > 1}<span class="muted">{t("region {region}", { region: violation.regionId })}</span>{/if}
+        {#if violation.term > 0}<span class="muted">{t("term {term}", { term: violation.term })}</span>{/if}
         {#if violation.index > 0}
           {#if violation.storeIds.length > 0}
-            <button class="as-link" type="button" onclick={() => showEntry(violation.index, violation.storeIds[0])}>entry {formatCount(violation.index)}</button>
+            <button class="as-link" type="button" onclick={() => showEntry(violation.index, violation.storeIds[0])}>{entryName}</button>
           {:else}
-            <span class="muted">entry {formatCount(violation.index)}</span>
+            <span class="muted">{entryName}</span>
           {/if}
         {/if}
       </div>
       {#if assumption}
-        <p class="muted">This is not an error in Raft: the run had already violated an assumption of Raft ({assumption.reason}).</p>
+        <p class="muted">{t("This is not an error in Raft: the run had already violated an assumption of Raft ({reason}).", { reason: fromCore(assumption.reason) })}</p>
       {/if}
       {#if violation.evidenceSeqs.length > 0}
-        <ol aria-label="Related events">
+        <ol aria-label={t("Related events")}>
           {#each evidence as seq (seq)}
             <li>
               <button
                 type="button"
                 disabled={!canGo}
                 aria-current={session.seq === seq}
-                title={canGo ? `Go to event ${seq}` : "Going back is not possible here"}
+                title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
                 onclick={() => shownViolation.goTo(violation, seq)}
               >
                 <span class="time mono">{formatTimeAt(seq)}</span>
@@ -86,19 +90,19 @@
             </li>
           {/each}
         </ol>
-        {#if more > 0}<button class="as-link" type="button" onclick={() => (allShown = true)}>{more} more</button>{/if}
+        {#if more > 0}<button class="as-link" type="button" onclick={() => (allShown = true)}>{t("{number} more", { number: more })}</button>{/if}
       {/if}
     </div>
     <div class="button-row">
       {#if total > 1}
         <span class="which">
-          <button class="btn icon" type="button" aria-label="Previous violation" onclick={() => shownViolation.next(-1)}><ChevronLeft aria-hidden="true" /></button>
-          <span class="mono">{Math.min(shownViolation.index, total - 1) + 1} of {total}</span>
-          <button class="btn icon" type="button" aria-label="Next violation" onclick={() => shownViolation.next(1)}><ChevronRight aria-hidden="true" /></button>
+          <button class="btn icon" type="button" aria-label={t("Previous violation")} onclick={() => shownViolation.next(-1)}><ChevronLeft aria-hidden="true" /></button>
+          <span class="mono">{t("{number} of {total}", { number: Math.min(shownViolation.index, total - 1) + 1, total })}</span>
+          <button class="btn icon" type="button" aria-label={t("Next violation")} onclick={() => shownViolation.next(1)}><ChevronRight aria-hidden="true" /></button>
         </span>
       {/if}
-      <button class="btn" type="button" disabled={!canGo || session.seq === violation.seq} onclick={() => shownViolation.goTo(violation, violation.seq)}>Go to violation</button>
-      <button class="btn icon" type="button" aria-label="Hide the violation" title="Hide the violation; the button above shows it again" onclick={() => shownViolation.dismiss()}><X aria-hidden="true" /></button>
+      <button class="btn" type="button" disabled={!canGo || session.seq === violation.seq} onclick={() => shownViolation.goTo(violation, violation.seq)}>{t("Go to violation")}</button>
+      <button class="btn icon" type="button" aria-label={t("Hide the violation")} title={t("Hide the violation; the button above shows it again")} onclick={() => shownViolation.dismiss()}><X aria-hidden="true" /></button>
     </div>
   </section>
 {/if}
@@ -133,7 +137,7 @@
     margin: 0;
   }
 
-  b {
+  .about :global(b) {
     color: var(--bad);
     font-weight: 600;
   }

@@ -1,16 +1,17 @@
 /** The linearizability check that the user started: its progress and its result. */
+import { fromCore, msg, msgn, t, type Message } from "../../i18n";
 import { verdictTitle } from "../../model/describe";
-import { formatCount, toSentence } from "../../model/format";
+import { joinSentences, toSentence } from "../../model/format";
 import { operationFromProto } from "../../model/reducer/clusterReducer";
 import type { Operation } from "../../model/state";
-import { VerdictKind, type History, type Verdict } from "../../pb/sessionpb/v1/session_pb";
+import { VerdictKind, type Verdict } from "../../pb/sessionpb/v1/session_pb";
 import { checkHistory, type CheckRun } from "../../source/simulation/linearizabilityCheck";
 import { announcer } from "../session/announcer.svelte";
 import { session } from "../session/session.svelte";
 
 type HistoryCheckState =
   | { readonly kind: "none" }
-  | { readonly kind: "working"; readonly title: string; readonly detail: string }
+  | { readonly kind: "working"; readonly title: Message; readonly detail: Message }
   | { readonly kind: "failed"; readonly sentence: string }
   | { readonly kind: "done"; readonly verdict: Verdict; readonly nowMicros: number };
 
@@ -35,15 +36,19 @@ class HistoryCheck {
   async run(): Promise<void> {
     this.cancel();
     const runNumber = ++this.#runNumber;
-    this.state = { kind: "working", title: "Collecting operations…", detail: "The run is replayed to collect all client operations." };
+    this.state = { kind: "working", title: msg("Collecting operations…"), detail: msg("The run is replayed to collect all client operations.") };
     const reply = await session.request({ case: "getHistory", value: {} });
     if (runNumber !== this.#runNumber) return;
     if (reply?.result.case !== "history") {
-      this.#fail(reply?.failure || "The simulation did not respond, so nothing was checked. Try again.");
+      this.#fail(reply?.failure ? fromCore(reply.failure) : t("The simulation did not respond, so nothing was checked. Try again."));
       return;
     }
     const history = reply.result.value;
-    this.state = { kind: "working", title: `Checking ${formatOperationCount(history)}…`, detail: "The check looks for an order of all operations that explains every response. The cluster can continue meanwhile." };
+    this.state = {
+      kind: "working",
+      title: msgn(history.operations.length, "Checking {count} operation…", "Checking {count} operations…"),
+      detail: msg("The check looks for an order of all operations that explains every response. The cluster can continue meanwhile."),
+    };
     this.operations = new Map(history.operations.map((o) => [Number(o.id), operationFromProto(o)]));
     try {
       this.#checkRun = checkHistory(history);
@@ -51,9 +56,9 @@ class HistoryCheck {
       if (runNumber !== this.#runNumber || !verdict) return;
       this.#checkRun = null;
       this.state = { kind: "done", verdict, nowMicros: Number(history.nowMicros) };
-      announcer.announce(`${verdictTitle(verdict.kind)}. ${toSentence(verdict.message)}`, 3);
+      announcer.announce(joinSentences([toSentence(verdictTitle(verdict.kind)), toSentence(fromCore(verdict.message))]), 3);
     } catch (error) {
-      if (runNumber === this.#runNumber) this.#fail(error instanceof Error ? error.message : String(error));
+      if (runNumber === this.#runNumber) this.#fail(fromCore(error instanceof Error ? error.message : String(error)));
     }
   }
 
@@ -75,11 +80,6 @@ class HistoryCheck {
     this.#checkRun = null;
     this.state = { kind: "failed", sentence };
   }
-}
-
-function formatOperationCount(history: History): string {
-  const total = history.operations.length;
-  return `${formatCount(total)} ${total === 1 ? "operation" : "operations"}`;
 }
 
 export const historyCheck = new HistoryCheck();

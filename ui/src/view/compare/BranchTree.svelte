@@ -4,6 +4,7 @@
   import Pencil from "@lucide/svelte/icons/pencil";
   import Trash2 from "@lucide/svelte/icons/trash-2";
   import { onMount, tick } from "svelte";
+  import { t } from "../../i18n";
   import { formatSeconds } from "../../model/format";
   import { session } from "../session/session.svelte";
   import { openComparison } from "./openComparison";
@@ -42,7 +43,7 @@
   async function compare(branch: ListedBranch | null): Promise<void> {
     close();
     const comparison = await openComparison();
-    await (branch ? comparison?.withBranch(branch.id, branch.name) : comparison?.tryBoth());
+    await (branch ? comparison?.withBranch(branch.id, () => branch.name) : comparison?.tryBoth());
   }
 
   async function rename(branch: ListedBranch): Promise<void> {
@@ -71,25 +72,25 @@
 
   function remove({ id, name }: ListedBranch): void {
     setLabel(id, { deleted: true });
-    session.notice = { tone: "info", sentence: `The branch "${name}" was deleted.`, action: { label: "Restore it", run: () => setLabel(id, { deleted: false }) } };
+    session.notice = { tone: "info", sentence: t('The branch "{name}" was deleted.', { name }), action: { label: t("Restore it"), run: () => setLabel(id, { deleted: false }) } };
     void focusBranch(0);
   }
 </script>
 
-<div class="panel" bind:this={panel} popover="auto" role="dialog" aria-label="Branches" ontoggle={(e) => e.newState === "closed" && onclose()}>
+<div class="panel" bind:this={panel} popover="auto" role="dialog" aria-label={t("Branches")} ontoggle={(e) => e.newState === "closed" && onclose()}>
   <button class="btn try" type="button" onclick={() => void compare(null)}>
-    <Columns2 aria-hidden="true" /> Try both
+    <Columns2 aria-hidden="true" /> {t("Try both")}
   </button>
-  <p class="muted">Two copies of the cluster start at this moment, side by side. Do something in one of them, and see what comes of it.</p>
+  <p class="muted">{t("Two copies of the cluster start at this moment, side by side. Do something in one of them, and see what comes of it.")}</p>
   {#if branches.length > 1}
-    <h2>Branches</h2>
+    <h2>{t("Branches")}</h2>
     <ul>
       {#each branches as branch (branch.id)}
         <li class:current={branch.isCurrent} style:--depth={branch.depth}>
           {#if renamed === branch.id}
             <input
               class="field"
-              aria-label="Name of the branch"
+              aria-label={t("Name of the branch")}
               maxlength="60"
               value={branch.name}
               onblur={endRename}
@@ -102,14 +103,14 @@
           {:else}
             <button class="branch" type="button" data-branch={branch.id} aria-current={branch.isCurrent} onclick={() => void show(branch)}>
               {branch.name}
-              {#if branch.depth > 0}<small class="mono muted">from {formatSeconds(branch.forkMicros)}</small>{/if}
+              {#if branch.depth > 0}<small class="mono muted">{t("from {time}", { time: formatSeconds(branch.forkMicros) })}</small>{/if}
             </button>
             {#if !branch.isCurrent}
-              <button class="tool" type="button" aria-label="Compare with {branch.name}" title="Compare with this run" onclick={() => void compare(branch)}><Columns2 aria-hidden="true" /></button>
+              <button class="tool" type="button" aria-label={t("Compare with {branch}", { branch: branch.name })} title={t("Compare with this run")} onclick={() => void compare(branch)}><Columns2 aria-hidden="true" /></button>
             {/if}
-            <button class="tool" type="button" aria-label="Rename {branch.name}" title="Rename" onclick={() => void rename(branch)}><Pencil aria-hidden="true" /></button>
+            <button class="tool" type="button" aria-label={t("Rename {branch}", { branch: branch.name })} title={t("Rename")} onclick={() => void rename(branch)}><Pencil aria-hidden="true" /></button>
             {#if !branch.isCurrent}
-              <button class="tool" type="button" aria-label="Delete {branch.name}" title="Delete" onclick={() => remove(branch)}><Trash2 aria-hidden="true" /></button>
+              <button class="tool" type="button" aria-label={t("Delete {branch}", { branch: branch.name })} title={t("Delete")} onclick={() => remove(branch)}><Trash2 aria-hidden="true" /></button>
             {/if}
           {/if}
         </li>

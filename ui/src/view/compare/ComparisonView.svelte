@@ -7,7 +7,9 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
   import { untrack } from "svelte";
+  import { msg, t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
+  import { describeFirstDifference } from "../../model/comparison/comparison";
   import { formatSeconds } from "../../model/format";
   import { listRegions } from "../../model/regions";
   import { lessonFocus } from "../session/lessonFocus.svelte";
@@ -16,6 +18,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Stage from "../stage/Stage.svelte";
   import type { MenuItem } from "../widgets/Menu.svelte";
+  import Rich from "../widgets/Rich.svelte";
   import { comparison } from "./comparison.svelte";
 
   const { onchoose }: { onchoose: (item: MenuItem) => void } = $props();
@@ -31,32 +34,37 @@
   const act = (action: Action) => void comparison.act(action);
   const inLesson = session.activity.guided;
   const { difference } = $derived(comparison);
+  const sentence = $derived(describeFirstDifference(difference?.here, difference?.there));
 </script>
 
 {#if comparison.open}
   {#if !inLesson}
     <div class="difference" role="status">
       {#if !difference}
-        <p>Both runs are the same so far.</p>
-        <p class="muted">What you do on one stage happens only there. Commands go where you choose below.</p>
+        <p>{t("Both runs are the same so far.")}</p>
+        <p class="muted">{t("What you do on one stage happens only there. Commands go where you choose below.")}</p>
       {:else if comparison.nowMicros < difference.micros}
-        <p>Both runs are the same until <button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{formatSeconds(difference.micros)}</button>.</p>
+        <p>
+          <Rich message={msg("Both runs are the same until <link>{time}</link>.", { time: formatSeconds(difference.micros) })}>
+            {#snippet link(words)}<button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{words}</button>{/snippet}
+          </Rich>
+        </p>
       {:else}
         <p>
-          {difference.sentence}
-          {#if comparison.nowMicros > difference.micros && !session.playing}<button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>Go there</button>{/if}
+          {sentence}
+          {#if comparison.nowMicros > difference.micros && !session.playing}<button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{t("Go there")}</button>{/if}
         </p>
         <p class="outcome">{comparison.outcome}</p>
       {/if}
     </div>
   {/if}
   <h2 class="first">{comparison.ownTitle}</h2>
-  <section class="other" aria-label="The other run">
+  <section class="other" aria-label={t("The other run")}>
     <header>
       <h2>{comparison.title}</h2>
       {#if !inLesson}
-        <button class="as-link" type="button" onclick={() => void comparison.continueWithOther()}>Continue with this one</button>
-        <button class="btn icon" type="button" aria-label="End the comparison" title="End the comparison" onclick={() => void comparison.close()}><X aria-hidden="true" /></button>
+        <button class="as-link" type="button" onclick={() => void comparison.continueWithOther()}>{t("Continue with this one")}</button>
+        <button class="btn icon" type="button" aria-label={t("End the comparison")} title={t("End the comparison")} onclick={() => void comparison.close()}><X aria-hidden="true" /></button>
       {/if}
     </header>
     <div class="picture">

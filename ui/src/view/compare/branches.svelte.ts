@@ -1,4 +1,7 @@
 /** The branches of the run as the user knows them: with names, and without deleted ones. */
+import { t } from "../../i18n";
+import { clientName, storeName } from "../../model/describe";
+import type { HistoryEvent } from "../../model/history/historyEvent";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../pb/sessionpb/v1/session_pb";
 import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
@@ -26,7 +29,17 @@ export function listBranches(): readonly ListedBranch[] {
       const { id, forkMicros } = branch;
       const label = run?.labels.get(id);
       const isShown = id === current || !label?.deleted;
-      if (isShown) listed.push({ id, name: label?.name || defaultName(run, branch), depth, forkMicros: Number(forkMicros), isCurrent: id === current });
+      if (isShown) {
+        listed.push({
+          id,
+          get name() {
+            return label?.name || defaultName(run, branch);
+          },
+          depth,
+          forkMicros: Number(forkMicros),
+          isCurrent: id === current,
+        });
+      }
       add(id, depth + (isShown ? 1 : 0));
     }
   };
@@ -34,21 +47,42 @@ export function listBranches(): readonly ListedBranch[] {
   return listed;
 }
 
-/** The list is made anew for every frame, so a name is only searched again if there are other events to search. */
-const defaultNames = new WeakMap<Run, { readonly searched: string; readonly name: string }>();
+/** The list is made anew for every frame, so an event is only searched again if there are other events to search. */
+const firstEvents = new WeakMap<Run, { readonly searched: string; readonly event: HistoryEvent | undefined }>();
 
-/** The first event that matters and is not in the branch that it began in, without details: "S1 crashes; 1 unsynced batch is lost". */
+/** The first event that matters and is not in the branch that it began in. */
 function defaultName(run: KnownRun | undefined, branch: Branch): string {
   const [id, forkSeq] = [branch.id, Number(branch.forkSeq)];
-  if (forkSeq === 0) return "The first run";
+  if (forkSeq === 0) return t("The first run");
   const log = run?.branch(id)?.log;
   const searched = `${id} ${forkSeq} ${Math.min(log?.lastSeq ?? 0, forkSeq + searchedEvents)}`;
-  const known = defaultNames.get(branch.run!);
-  if (known?.searched === searched) return known.name;
-  const event = log?.has(forkSeq) ? new Reading(log, forkSeq).next(searchedEvents) : null;
-  const name = event ? event.description.split(/[;:,]/)[0] : `Branch ${id}`;
-  defaultNames.set(branch.run!, { searched, name });
-  return name;
+  let known = firstEvents.get(branch.run!);
+  if (known?.searched !== searched) {
+    known = { searched, event: log?.has(forkSeq) ? new Reading(log, forkSeq).next(searchedEvents) : undefined };
+    firstEvents.set(branch.run!, known);
+  }
+  return known.event ? describeBriefly(known.event) : t("Branch {id}", { id });
+}
+
+/** "S1 crashes", without "1 unsynced batch is lost". */
+function describeBriefly(event: HistoryEvent): string {
+  const store = storeName(event.storeId);
+  const { operation } = event.context;
+  switch (event.kind) {
+    case "storeCrashed":
+      return t("{store} crashes", { store });
+    case "storePaused":
+      return t("{store} is paused", { store });
+    case "storeStarted":
+      return t("{store} restarts", { store });
+    case "settingsChanged":
+      return t("Settings change");
+    case "operationStarted":
+      if (!operation?.toStore) return event.description;
+      return t("{client} sends {store} a command", { client: clientName(operation.workloadClient), store: storeName(operation.toStore) });
+    default:
+      return event.description;
+  }
 }
 
 export function setLabel(id: number, label: BranchLabel): void {

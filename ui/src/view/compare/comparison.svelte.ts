@@ -1,8 +1,9 @@
 /** A second run beside the one that the session shows. It is always at the same time. */
 import { clone, create } from "@bufbuild/protobuf";
+import { fromCore, say, t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
-import { describeFirstDifference, describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
-import { capitalize, formatList, toSentence } from "../../model/format";
+import { describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
+import { capitalize, formatList, joinSentences, toSentence } from "../../model/format";
 import type { HistoryEvent } from "../../model/history/historyEvent";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { ConfigSchema, RunSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
@@ -16,7 +17,9 @@ import { keepAsBranch, logOf } from "./keepAsBranch";
 import { Reading } from "./reading";
 
 interface Difference {
-  readonly sentence: string;
+  /** The first event of each run that the other one lacks. */
+  readonly here: HistoryEvent | undefined;
+  readonly there: HistoryEvent | undefined;
   /** When the runs begin to differ. */
   readonly micros: number;
 }
@@ -33,8 +36,9 @@ export class Comparison {
   /** What the other run shows. */
   state = $state.raw<SessionState>(noSessionState);
   /** What is special about the session's run and about the other one. */
-  ownTitle = $state("");
-  title = $state("");
+  #titles = $state.raw({ own: (): string => "", other: (): string => "" });
+  readonly ownTitle = $derived(this.#titles.own());
+  readonly title = $derived(this.#titles.other());
   difference = $state.raw<Difference | null>(null);
   #other = $state.raw<Simulation | null>(null);
   /** Both runs have the same past. */
@@ -67,7 +71,7 @@ export class Comparison {
       if (turn !== this.#turn) return;
       this.state = viewer.state;
       if (viewer.lastCondition.kind !== "failed") return;
-      session.notice = { tone: "bad", sentence: `The other run has ended. ${viewer.lastCondition.sentence}` };
+      session.notice = { tone: "bad", sentence: joinSentences([t("The other run has ended."), say(viewer.lastCondition.sentence)]) };
       this.#stop();
     };
     // The user has gone elsewhere. The other run is still there afterwards, as a branch.
@@ -83,10 +87,10 @@ export class Comparison {
 
   /** Two runs that are the same until the user does something in one of them. */
   async tryBoth(): Promise<void> {
-    await this.#fork("The other run");
+    await this.#fork(() => t("The other run"));
   }
 
-  async withBranch(branchId: number, name: string): Promise<void> {
+  async withBranch(branchId: number, name: () => string): Promise<void> {
     const other = await this.#fork(name);
     await other?.send({ case: "switchBranch", value: { branchId } });
     if (other && other === this.#other) this.#begin();
@@ -105,9 +109,11 @@ export class Comparison {
   /** Compares with any run. own: the configuration of the session's run. without: commands that only the other run has. */
   async withRun(run: Run, own: Config, without: readonly string[] = []): Promise<void> {
     this.#stop();
-    const left = formatList(without.map((name) => `the ${name} command`));
-    this.ownTitle = capitalize(describeOwnSettings(own, run.config!)) || (left ? `Without ${left}` : "This run");
-    this.title = capitalize(describeOwnSettings(run.config!, own)) || (left ? `With ${left}` : "The other run");
+    const commands = (): string => formatList(without.map((name) => t("the {name} command", { name })));
+    this.#titles = {
+      own: () => capitalize(describeOwnSettings(own, run.config!)) || (without.length > 0 ? t("Without {commands}", { commands: commands() }) : t("This run")),
+      other: () => capitalize(describeOwnSettings(run.config!, own)) || (without.length > 0 ? t("With {commands}", { commands: commands() }) : t("The other run")),
+    };
     this.#isFork = false;
     this.#run = session.runs;
     const other = (this.#other = new Simulation(this.#newViewer()));
@@ -115,7 +121,7 @@ export class Comparison {
     const reply = await other.send({ case: "reset", value: { run } });
     if (other !== this.#other) return;
     if (!reply || reply.failure) {
-      session.notice = { tone: "bad", sentence: reply ? toSentence(reply.failure) : "The other run could not be started." };
+      session.notice = { tone: "bad", sentence: reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started.") };
       this.#stop();
       return;
     }
@@ -161,10 +167,13 @@ export class Comparison {
     const [there, own] = other === this.#other ? await Promise.all([other.send({ case: "act", value: { action } }), here?.()]) : [null];
     this.#acting--;
     resume();
-    const refuser = own?.failure ? "this" : "the other";
-    const done = own && there ? ` In ${own.failure ? "the other" : "this"} run, it was done.` : "";
     const failure = own?.failure || there?.failure;
-    if (failure && !(own?.failure && there?.failure)) session.notice = { tone: "bad", sentence: `In ${refuser} run: ${toSentence(failure)}${done}` };
+    if (failure && !(own?.failure && there?.failure)) {
+      const reason = toSentence(fromCore(failure));
+      const refusal = own?.failure ? t("In this run: {reason}", { reason }) : t("In the other run: {reason}", { reason });
+      const done = own && there && (own.failure ? t("In the other run, it was done.") : t("In this run, it was done."));
+      session.notice = { tone: "bad", sentence: joinSentences([refusal, done]) };
+    }
     this.follow(session.nowMicros);
     return own ?? there;
   }
@@ -208,7 +217,7 @@ export class Comparison {
     return describeOutcomes(of(session), of(this.state));
   });
 
-  async #fork(title: string): Promise<Simulation | null> {
+  async #fork(title: () => string): Promise<Simulation | null> {
     this.#stop();
     const { runs, signal } = session;
     const turn = this.#turn;
@@ -219,7 +228,7 @@ export class Comparison {
       other?.stop();
       return null;
     }
-    Object.assign(this, { title, ownTitle: "This run" });
+    this.#titles = { own: () => t("This run"), other: title };
     this.#other = other;
     this.#isFork = true;
     this.#begin();
@@ -303,7 +312,7 @@ export class Comparison {
       }
       const micros = Math.min(a?.timeMicros ?? Infinity, b?.timeMicros ?? Infinity);
       this.#sinceMicros = micros;
-      this.difference = { sentence: describeFirstDifference(a, b), micros };
+      this.difference = { here: a, there: b, micros };
     }
   }
 }

@@ -1,4 +1,6 @@
 /** Loads what shows two runs side by side when it is first needed. */
+import { t } from "../../i18n";
+import { joinSentences } from "../../model/format";
 import { loadAdvice } from "../../source/staticSite";
 import { session } from "../session/session.svelte";
 import type { Comparison } from "./comparison.svelte";
@@ -9,6 +11,6 @@ export async function openComparison(): Promise<Comparison | null> {
   const part = await import("./ComparisonView.svelte").catch(() => null);
   if (signal.aborted) return null;
   if (part) part.comparison.views = { beside: part.default, chooser: part.RunChooser };
-  else session.notice = { tone: "bad", sentence: `The comparison could not be loaded. ${loadAdvice}` };
+  else session.notice = { tone: "bad", sentence: joinSentences([t("The comparison could not be loaded."), loadAdvice]) };
   return part?.comparison ?? null;
 }

@@ -1,5 +1,6 @@
 <!-- The loop of a store as one SVG. It only depends on its properties, so it can also be drawn for a picture. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { describePart, type InsideModel } from "../../model/inside/insideModel";
   import { partDescriptions, type PartName } from "../../model/inside/parts";
   import { noSelection, type Selection } from "../../model/selection";
@@ -22,6 +23,8 @@
 
   const { model, layout, zoom = 1, marked = [], hovered = noSelection, onhover, onpoint, onchoose, explainedBy }: Props = $props();
   const id = $props.id();
+  /** Svelte's types for SVG lack this attribute. */
+  const untranslated = { translate: "no" };
 
   function onkeydown(event: KeyboardEvent, part: PartName): void {
     if (event.key !== "Enter") return;
@@ -35,7 +38,7 @@
   height={layout.height * zoom}
   viewBox="0 0 {layout.width} {layout.height}"
   role="group"
-  aria-label="The parts of the loop"
+  aria-label={t("The parts of the loop")}
 >
   <defs>
     <pattern id="{id}-hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
@@ -63,7 +66,9 @@
     >
       <rect class="box" width={part.width} height={part.height} rx="8" />
       <text class="title" x={padding} y="19">{title}</text>
-      {#if layout.hasNames}<text class="name" x={padding} y="36">{part.name === "inputs" ? "Tick, Step, Propose" : here[0]}</text>{/if}
+      {#if layout.hasNames}<text class="name" {...untranslated} x={padding} y="36">
+          {part.name === "inputs" ? "Tick, Step, Propose" : here[0]}
+        </text>{/if}
       {#each part.rows as { row, spans, x, y, width, height }, at (at)}
         <g class={["row", row.tone, row.card, row.role && `role-${row.role}`]}>
           {#if row.card}<rect class="card" {x} {y} {width} {height} rx="5" />{/if}

@@ -2,6 +2,7 @@
 <script lang="ts">
   import ArrowLeft from "@lucide/svelte/icons/arrow-left";
   import { tick, untrack } from "svelte";
+  import { t, tc } from "../../i18n";
   import { describeStore, displayRoleLabel, storeName } from "../../model/describe";
   import { partNames, type PartName } from "../../model/inside/parts";
   import { displayRole } from "../../model/members";
@@ -76,10 +77,15 @@
   let chosen = $derived<PartName | undefined>(lessonFocus.step?.question ? undefined : firstInLesson);
   const explained = $derived(pointed ?? chosen ?? null);
   const hint = $derived.by(() => {
-    if (model?.missing === "foreign") return "This is raftplay's loop, filled in with what another program reports. Its own loop differs.";
+    if (model?.missing === "foreign")
+      return t("This is raftplay's loop, filled in with what another program reports. Its own loop differs.");
     if (model?.missing === "unavailable")
-      return "Events show inputs, writes and applied entries, unless they are filtered out, but not what waits. Point at a part to learn what it does.";
-    return "The highlighted path is what the store did last. Point at a part or tap it to learn what it does, and its names here and in TiKV.";
+      return t(
+        "Events show inputs, writes and applied entries, unless they are filtered out, but not what waits. Point at a part to learn what it does.",
+      );
+    return t(
+      "The highlighted path is what the store did last. Point at a part or tap it to learn what it does, and its names here and in TiKV.",
+    );
   });
 
   let scroller = $state<HTMLElement>();
@@ -117,7 +123,7 @@
 
 <section
   class="inside"
-  aria-label="Inside {storeName(storeId)}"
+  aria-label={t("Inside {store}", { store: storeName(storeId) })}
   aria-busy={shown.isBehind}
   data-seq={model?.seq}
   tabindex="-1"
@@ -127,13 +133,13 @@
     <button
       class="btn"
       type="button"
-      title="Back to the stage (Esc)"
-      aria-label="Back to the stage"
+      title={t("Back to the stage (Esc)")}
+      aria-label={t("Back to the stage")}
       onclick={() => (sharedSelection.opened = 0)}
     >
-      <ArrowLeft /><span class="back">Stage</span>
+      <ArrowLeft /><span class="back">{t("Stage")}</span>
     </button>
-    <div class="stores" role="group" aria-label="The store to look inside">
+    <div class="stores" role="group" aria-label={t("The store to look inside")}>
       {#each session.cluster.stores as store (store.id)}
         {@const role = displayRole(store, findPeer(store, session.regionId))}
         <button
@@ -153,11 +159,11 @@
           <span class="name">{storeName(store.id)}</span>
           <span class="role">
             {store.paused
-              ? "paused"
+              ? tc("store", "paused")
               : role === "none"
-                ? "no peer"
+                ? t("no peer")
                 : role === "waiting"
-                  ? "waiting"
+                  ? tc("for a snapshot", "waiting")
                   : displayRoleLabel(role, session.regionId)}
           </span>
         </button>
@@ -178,7 +184,7 @@
         explainedBy={idOf}
       />
     {:else if !model && session.cluster.seq > 0}
-      <p class="muted">{storeName(storeId)} does not exist at this instant. Choose another store.</p>
+      <p class="muted">{t("{store} does not exist at this instant. Choose another store.", { store: storeName(storeId) })}</p>
     {/if}
   </div>
   <PartExplanation part={explained} {hint} {idOf} />

@@ -1,6 +1,8 @@
 <!-- What one part of the loop does, and its names. All explanations take the same room, so that nothing moves when another is shown. -->
 <script lang="ts">
+  import { msg, t, tc } from "../../i18n";
   import { partDescriptions, partNames, type PartName } from "../../model/inside/parts";
+  import Rich from "../widgets/Rich.svelte";
 
   interface Props {
     part: PartName | null;
@@ -27,11 +29,11 @@
   {#each partNames as name (name)}
     {@const { title, sentence, here, files, first, today } = partDescriptions[name]}
     <div id={idOf(name)} class:shown={part === name}>
-      <p class="sentence"><strong>{title}.</strong> {sentence}</p>
+      <p class="sentence"><Rich message={msg("<strong>{title}.</strong> {explanation}", { title, explanation: sentence })} /></p>
       <p class="all-names">
-        {@render names("Here:", here, files)}
-        {@render names("TiKV's first raftserver:", first)}
-        {@render names("TiKV today:", today)}
+        {@render names(t("Here:"), here, files)}
+        {@render names(t("TiKV's first raftserver:"), first)}
+        {@render names(t("TiKV today:"), today)}
       </p>
     </div>
   {/each}
@@ -40,10 +42,10 @@
     class:shown={part}
     type="button"
     aria-pressed={showsNames}
-    title="What this part is called here and in TiKV"
+    title={t("What this part is called here and in TiKV")}
     onclick={() => (showsNames = !showsNames)}
   >
-    Names
+    {tc("of functions", "Names")}
   </button>
 </div>
 

@@ -180,7 +180,10 @@ function placeRows(rows: readonly Row[], partWidth: number, top: number, measure
   });
 }
 
-/** Breaks spans into lines, between words, but not before a number. What is wider than a line is cut. */
+/** Spaces, but not before a number. Chinese has none: its lines break between characters, and after closing punctuation. */
+const breaks = /( (?!\d)|\n|(?<=\p{sc=Han})(?=[\p{sc=Han}（“])|(?<=[，。：；、）])(?![，。：；、） ]))/u;
+
+/** Breaks spans into lines. What is wider than a line is cut. */
 function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSpan[] {
   const placed: PlacedSpan[] = [];
   let [x, y, space] = [0, 0, 0];
@@ -188,7 +191,7 @@ function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSp
     const isText = span.kind === "words" || span.kind === "code";
     const widthOf = (text: string): number =>
       span.kind === "message" ? symbolWidth : measure(text, span.kind === "code" || span.kind === "value") + (isText ? 0 : 2 * pillPadding);
-    for (let text of isText ? span.text.split(/( (?!\d)|\n)/).filter((word) => word !== "") : [span.text]) {
+    for (let text of isText ? span.text.split(breaks).filter((word) => word !== "") : [span.text]) {
       if (text === " " || text === "\n") {
         [x, y, space] = text === " " ? [x, y, widthOf(" ")] : [0, y + lineHeight, 0];
         continue;
@@ -196,9 +199,10 @@ function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSp
       while (text.length > 2 && widthOf(text) > width) text = `${cutText(text, text.length - 2)}…`;
       if (x > 0 && x + space + widthOf(text) > width) [x, y] = [0, y + lineHeight];
       const from = x > 0 ? x + space : 0;
+      const gap = space > 0 ? " " : "";
       [x, space] = [from + widthOf(text), 0];
       const last = placed.at(-1);
-      if (last?.span === span && last.y === y) placed[placed.length - 1] = { ...last, text: `${last.text} ${text}`, width: x - last.x };
+      if (last?.span === span && last.y === y) placed[placed.length - 1] = { ...last, text: last.text + gap + text, width: x - last.x };
       else placed.push({ span, text, x: from, y, width: x - from });
     }
   }

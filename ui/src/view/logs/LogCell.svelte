@@ -1,9 +1,11 @@
 <!-- A cell of the table of logs. An entry is filled when committed, underlined when applied, and hatched while not synced. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import type { Cell } from "../../model/logs/logTable";
   import { termColour } from "../widgets/termColour";
   import "./entryLooks.css";
   import { labelCell } from "./tableLayout";
+  import { joinClauses } from "../../model/format";
 
   interface Props {
     cell: Cell;
@@ -50,7 +52,7 @@
       {words}
       {#if value}<b data-value={entry?.puts?.[0].value}>{value}</b>{/if}
     </div>
-    <span class="visually-hidden">{isSelected ? `${cell.text}; selected` : cell.text}</span>
+    <span class="visually-hidden">{isSelected ? joinClauses([cell.text, t("selected")]) : cell.text}</span>
   {/if}
 </td>
 

@@ -1,5 +1,6 @@
 <!-- The line below the table of logs: its key or a sentence about one cell, and the way to older entries and back. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import ChevronLeft from "@lucide/svelte/icons/chevron-left";
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import ChevronsRight from "@lucide/svelte/icons/chevrons-right";
@@ -24,26 +25,26 @@
 {/snippet}
 
 <div class="footer" class:narrow={isNarrow}>
-  {@render turn("Older entries", ChevronLeft, older)}
+  {@render turn(t("Older entries"), ChevronLeft, older)}
   <!-- Screen readers find all of this in the cells. -->
   <div class="key" aria-hidden="true">
     {#if explanation}
       <p>{explanation}</p>
     {:else if hasEntries}
       <div class="items">
-        <span><i class="log-box entry"></i>not committed</span>
-        {#if !isNarrow}<span><i class="log-box entry committed"></i>committed</span>{/if}
-        <span><i class="log-box entry committed applied"></i>applied</span>
-        <span><i class="log-box entry unsynced"></i>not synced</span>
-        <span><i class="mark log-match"></i>match</span>
-        <span><i class="mark log-next"></i>next</span>
-        <span><i class="log-box snapshot"></i>snapshot</span>
-        <span>t1: term 1</span>
+        <span><i class="log-box entry"></i>{t("not committed")}</span>
+        {#if !isNarrow}<span><i class="log-box entry committed"></i>{t("committed")}</span>{/if}
+        <span><i class="log-box entry committed applied"></i>{t("applied")}</span>
+        <span><i class="log-box entry unsynced"></i>{t("not synced")}</span>
+        <span><i class="mark log-match"></i>{tc("index", "match")}</span>
+        <span><i class="mark log-next"></i>{tc("index", "next")}</span>
+        <span><i class="log-box snapshot"></i>{t("snapshot")}</span>
+        <span>{t("{label}: term 1", { label: "t1" })}</span>
       </div>
     {/if}
   </div>
-  {@render turn("Newer entries", ChevronRight, newer)}
-  {@render turn("Follow the newest entries", ChevronsRight, newer === null ? null : 0)}
+  {@render turn(t("Newer entries"), ChevronRight, newer)}
+  {@render turn(t("Follow the newest entries"), ChevronsRight, newer === null ? null : 0)}
 </div>
 
 <style>

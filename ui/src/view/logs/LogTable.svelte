@@ -1,6 +1,7 @@
 <!-- The logs side by side, as in the figures of the Raft paper: a row for each store, and a column for each index. -->
 <script lang="ts">
   import { tick, untrack } from "svelte";
+  import { t, tc } from "../../i18n";
   import { shortStoreName, storeName } from "../../model/describe/names";
   import { keepEqual } from "../../model/keepEqual";
   import { turnPage, type Column } from "../../model/logs/logColumns";
@@ -11,6 +12,7 @@
   import LogCell from "./LogCell.svelte";
   import LogFooter from "./LogFooter.svelte";
   import { indexesOfLesson, isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable } from "./tableLayout";
+  import { joinFacts, joinSentences, withFullStop } from "../../model/format";
 
   interface Props {
     logs: readonly StoreLog[];
@@ -31,7 +33,7 @@
   const {
     logs,
     regionId,
-    name = "Logs",
+    name,
     width,
     rowsReserved,
     isReported = false,
@@ -91,18 +93,10 @@
 
   const explanation = $derived.by(() => {
     const place = pointed ?? focused;
-    if (place?.index === 0)
-      return (
-        findRow(place)
-          ?.progress.flatMap((of) => of?.text ?? [])
-          .join(" ") ?? ""
-      );
+    if (place?.index === 0) return joinSentences(findRow(place)?.progress.map((of) => of?.text) ?? []);
     const column = place?.storeId === 0 && columns.find((of) => covers(of, place.index));
-    return column
-      ? column.conflict
-        ? `The logs differ in ${nameEntries(column.first, column.last)}.`
-        : ""
-      : (findCell(place)?.text ?? "");
+    if (!column) return findCell(place)?.text ?? "";
+    return column.conflict ? t("The logs differ in {entries}.", { entries: nameEntries(column.first, column.last) }) : "";
   });
 
   // After a step back or in another run, the entries that the user had gone back to may be the newest ones.
@@ -220,7 +214,7 @@
     <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
     <table
       bind:this={element}
-      aria-label={name}
+      aria-label={name ?? t("Logs")}
       {onpointerover}
       {onpointerleave}
       {onfocusin}
@@ -231,7 +225,7 @@
       <thead>
         <tr>
           <th scope="col" class="corner" style:--width={layout.headerWidth}>
-            <span aria-hidden="true">Log entry</span><span class="visually-hidden">Store</span>
+            <span aria-hidden="true">{t("Log entry")}</span><span class="visually-hidden">{t("Store")}</span>
           </th>
           {#each columns as column, i (column.elided ? -column.first : column.first)}
             <th
@@ -243,9 +237,10 @@
               style:--width={widths[i]}
             >
               {#if column.elided || column.conflict}
-                {@const indexes = column.first < column.last ? `${column.first} to ${column.last}` : column.first}
+                {@const { first, last } = column}
+                {@const indexes = first < last ? tc("indexes", "{first} to {last}", { first, last }) : first}
                 <span aria-hidden="true">{labelColumn(column, widths[i])}</span>
-                <span class="visually-hidden">{column.conflict ? `${indexes}, where the logs differ` : indexes}</span>
+                <span class="visually-hidden">{column.conflict ? t("{indexes}, where the logs differ", { indexes }) : indexes}</span>
               {:else}{column.first}{/if}
             </th>
           {/each}
@@ -258,6 +253,8 @@
       <tbody>
         {#each rows as row (row.storeId)}
           {@const { storeId } = row}
+          {@const heading = joinFacts([storeName(storeId), labelStatus(row, false)])}
+          {@const progressText = joinSentences(row.progress.slice(progressColumns).map((of) => of?.text))}
           <tr data-row={storeId}>
             <th
               scope="row"
@@ -268,12 +265,7 @@
               tabindex={tabStop.storeId === storeId && tabStop.index === 0 ? 0 : -1}
             >
               <span aria-hidden="true"><b translate="no">{shortStoreName(storeId)}</b> {labelStatus(row, layout.isNarrow)}</span>
-              <span class="visually-hidden">
-                {[
-                  row.status ? `${storeName(storeId)}, ${row.status}` : storeName(storeId),
-                  ...row.progress.slice(progressColumns).flatMap((of) => of?.text ?? []),
-                ].join(". ")}
-              </span>
+              <span class="visually-hidden">{progressText ? joinSentences([withFullStop(heading), progressText]) : heading}</span>
             </th>
             {#each row.cells as cell, i (columns[i]?.elided ? -cell.first : cell.first)}
               {@const cellWidth = widths[i] ?? 0}

@@ -1,5 +1,6 @@
 <!-- The logs of the run on the stage, and those of a run that it is compared with. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { readLogs, type StoreLog } from "../../model/logs/storeLogs";
   import { noSelection, type Selection } from "../../model/selection";
   import { noCluster } from "../../model/state";
@@ -51,7 +52,7 @@
       <LogTable
         {logs}
         regionId={session.regionId}
-        name={heading ? `Logs: ${heading}` : "Logs"}
+        name={heading && t("Logs: {run}", { run: heading })}
         width={(widths[at] || 360) / canvasTheme.zoom}
         {rowsReserved}
         isReported={session.hello?.live !== undefined}

@@ -1,6 +1,7 @@
 /** Fits the table of logs into a width, for the page and for exported pictures. Lengths are pixels at the normal text size. */
+import { t, tc } from "../../i18n";
 import type { Named, Part } from "../../lesson/lesson";
-import { shortStoreName } from "../../model/describe/names";
+import { displayRoleLabel, shortStoreName } from "../../model/describe/names";
 import { chooseColumns, type Column, type Wanted } from "../../model/logs/logColumns";
 import { buildTable, type Cell, type LogTable, type Row } from "../../model/logs/logTable";
 import { indexesOfValue, newestIndex, type StoreLog } from "../../model/logs/storeLogs";
@@ -83,18 +84,23 @@ export function labelCell(cell: Cell, width: number): Label {
   if (cell.entry) return labelEntry(cell.entry, characters);
   return {
     term: "",
-    words: otherLabels(cell).find((words) => words.length <= characters) ?? (cell.kind === "elided" ? "…" : ""),
+    words: otherLabels(cell).find((words) => countColumns(words) <= characters) ?? (cell.kind === "elided" ? "…" : ""),
     value: "",
   };
 }
 
 function otherLabels({ kind, first, last, snapshotEnd, logEnd, hasEntries }: Cell): readonly string[] {
   if (logEnd > 0) return [...(snapshotEnd > 0 ? [`≤${snapshotEnd} …${logEnd}`] : []), `…${logEnd}`];
-  // Entries follow the snapshot within the column.
-  if (snapshotEnd > 0 && snapshotEnd < last && hasEntries) return [`snap ≤${snapshotEnd} …`, `≤${snapshotEnd} …`, "…"];
-  if (snapshotEnd > 0 && first > 1) return [`up to ${snapshotEnd}`, `≤${snapshotEnd}`];
-  if (snapshotEnd > 0) return [`snapshot ≤${snapshotEnd}`, snapshotEnd === last ? "snapshot" : `snap ≤${snapshotEnd}`, `≤${snapshotEnd}`];
-  if (kind === "snapshot" && first === 1) return ["snapshot"];
+  if (snapshotEnd === 0 && kind === "snapshot" && first === 1) return [t("snapshot")];
+  if (snapshotEnd > 0) {
+    const upTo = `≤${snapshotEnd}`;
+    // Translators: "snapshot ≤12", for a narrow cell.
+    const short = t("snap ≤{index}", { index: snapshotEnd });
+    // Entries follow the snapshot within the column.
+    if (snapshotEnd < last && hasEntries) return [`${short} …`, `${upTo} …`, "…"];
+    if (first > 1) return [t("up to {index}", { index: snapshotEnd }), upTo];
+    return [t("snapshot ≤{index}", { index: snapshotEnd }), snapshotEnd === last ? t("snapshot") : short, upTo];
+  }
   return kind === "unknown" ? ["?"] : [];
 }
 
@@ -103,7 +109,7 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
   const room = characters - term.length - 1;
   const put = puts?.[0];
   if (!put) {
-    const words = type === EntryType.EMPTY ? "empty" : type === EntryType.UNSPECIFIED ? "" : description;
+    const words = type === EntryType.EMPTY ? tc("entry", "empty") : type === EntryType.UNSPECIFIED ? "" : description;
     const forms = type === EntryType.CONF_CHANGE ? shortenChange(description) : [words];
     return { term, words: forms.find((form) => countColumns(form) <= room) ?? fitText(forms.at(-1)!, room), value: "" };
   }
@@ -120,7 +126,7 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
 
 const changeSigns: Readonly<Record<string, string>> = { add: "+", learner: "+", promote: "↑", demote: "↓", remove: "−" };
 
-/** Ever shorter forms of a command that changes members: "add learner S4", "learner S4", "+S4". Each keeps the stores. */
+/** Ever shorter forms of a command that changes members: "add learner S4", "learner S4", "+S4". Each keeps the stores. Commands are not translated. */
 function shortenChange(command: string): string[] {
   const changes = [...command.matchAll(/\b(add|learner|promote|demote|remove) (S\d+)/g)];
   if (changes.length === 0) return [command];
@@ -135,11 +141,27 @@ export function labelColumn({ first, last, elided, conflict }: Column, width: nu
 }
 
 /** A narrow table names only the roles that stand out. */
-export function labelStatus({ status, role }: Row, narrow: boolean): string {
-  if (!narrow || status !== role) return status;
-  return role === "follower" ? "" : role === "candidate" ? "cand." : role === "pre-candidate" ? "pre-c." : status;
+export function labelStatus({ status }: Row, narrow: boolean): string {
+  switch (status) {
+    case "":
+      return "";
+    case "paused":
+      return tc("store", "paused");
+    case "stopped":
+      return tc("store", "stopped");
+    case "unknown":
+      return tc("store", "unknown");
+    case "follower":
+      return narrow ? "" : t("follower");
+    case "candidate":
+      return narrow ? tc("short for candidate", "cand.") : t("candidate");
+    case "pre-candidate":
+      return narrow ? tc("short for pre-candidate", "pre-c.") : t("pre-candidate");
+    default:
+      return displayRoleLabel(status, 0);
+  }
 }
 
 export function labelProgressColumn({ leaders }: LogTable, column: number): string {
-  return leaders.length > 1 ? `${shortStoreName(leaders[column])}: match, next` : "match, next";
+  return leaders.length > 1 ? t("{leader}: match, next", { leader: shortStoreName(leaders[column]) }) : t("match, next");
 }
