@@ -31,11 +31,24 @@ import { ConfigSchema } from "../pb/sessionpb/v1/run_pb";
 import { HistorySchema, StepUnit, VerdictKind, VerdictSchema, type RecoveryResult, type Verdict } from "../pb/sessionpb/v1/session_pb";
 import { layoutTable } from "../view/logs/tableLayout";
 
-declare const globalThis: { raftplayCheckHistory(history: Uint8Array): Uint8Array };
+declare function raftplayCheckHistory(history: Uint8Array): Uint8Array;
 
 /** Commands as users type them. A number lets that many milliseconds pass. */
 const script = [
-  ["get city", "timeout S1", 1000, "put city Kyoto", 30, 200, "get city --log", "get city --stale", "scan a z", "seek z", "delete town", 200],
+  [
+    "get city",
+    "timeout S1",
+    1000,
+    "put city Kyoto",
+    30,
+    200,
+    "get city --log",
+    "get city --stale",
+    "scan a z",
+    "seek z",
+    "delete town",
+    200,
+  ],
   ["put city Oslo if city = Rome", "@S1 get city", "@S2 put city Kyoto", "status S2", 200],
   ["crash S2", "put city Rome", 20, 1500, "restart S2", 500, "pause S3", 500, "resume S3", "timeout S4", 1500],
   ["crash S5 before sync", "disk S4 full", "clock S1 2x +1s", "put town Oslo", 2500, "heal", 3000],
@@ -70,7 +83,13 @@ let verdict: Verdict;
 async function type(core: WasmCluster, line: string): Promise<void> {
   const { cluster, hello } = core.state;
   const regionIds = listRegions(cluster).map((r) => r.id);
-  const parsed = parseCommand(line, { ...hello!.limits!, storeIds: cluster.stores.map((s) => s.id), regionIds, regionSelected: 1, cluster });
+  const parsed = parseCommand(line, {
+    ...hello!.limits!,
+    storeIds: cluster.stores.map((s) => s.id),
+    regionIds,
+    regionSelected: 1,
+    cluster,
+  });
   const actions = commandActions(parsed, cluster, 1);
   expect(actions, line).not.toEqual([]);
   for (const action of actions) expect((await core.send({ case: "act", value: { action } }))?.failure, line).toBe("");
@@ -102,7 +121,8 @@ beforeAll(async () => {
     if (result.case === "recovery") recoveries.push(result.value);
   }
   const { result } = (await core.send({ case: "getHistory", value: {} }))!;
-  if (result.case === "history") verdict = fromBinary(VerdictSchema, globalThis.raftplayCheckHistory(toBinary(HistorySchema, result.value)));
+  if (result.case === "history")
+    verdict = fromBinary(VerdictSchema, raftplayCheckHistory(toBinary(HistorySchema, result.value)));
   const reply = await core.send({ case: "getInside", value: { storeId: 1n, throughStep: BigInt(events[moments[5].seq - 1].step) } });
   insides.push(...reply!.insides.map((bytes) => fromBinary(InsideSchema, bytes)));
 });
@@ -128,7 +148,10 @@ function describeMoment(cluster: Cluster): (string | undefined)[] {
     describeCluster(cluster, 1),
     ...regions.map(words.describeRegion),
     ...cluster.messages.flatMap((m) => [words.messageTitle(m), words.messageDetail(m), words.messageStatus(cluster, m, timeMicros)]),
-    ...cluster.operations.flatMap((o) => [words.describeOperation(o, timeMicros, true), o.response ? words.describeResponse(o.response).readDetail : ""]),
+    ...cluster.operations.flatMap((o) => [
+      words.describeOperation(o, timeMicros, true),
+      o.response ? words.describeResponse(o.response).readDetail : "",
+    ]),
     ...stores.flatMap((store) => [
       words.describeStore(store, 1),
       words.describeStoreClock(words.storeName(store.id), store.clock, timeMicros),

@@ -2,7 +2,7 @@
 <script lang="ts">
   import ArrowLeft from "@lucide/svelte/icons/arrow-left";
   import { tick, untrack } from "svelte";
-  import { t, tc } from "../../i18n";
+  import { catalog, t, tc } from "../../i18n";
   import { describeStore, displayRoleLabel, storeName } from "../../model/describe";
   import { partNames, type PartName } from "../../model/inside/parts";
   import { displayRole } from "../../model/members";
@@ -30,6 +30,8 @@
 
   $effect(() => canvasTheme.watch());
   $effect(() => {
+    // The model has words, also if it is made later.
+    catalog();
     const wanted = insideAt(session.cluster, storeId, session.regionId);
     untrack(() => shown.show(wanted));
   });

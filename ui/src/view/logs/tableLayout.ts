@@ -27,6 +27,7 @@ export const cellGap = 9;
 const cellInset = 8;
 const narrowWidthMax = 560;
 const entryWidthMax = 168;
+const statuses = ["leader", "follower", "candidate", "pre-candidate", "learner", "down", "paused", "stopped", "unknown"] as const;
 
 export function isNarrow(width: number): boolean {
   return width <= narrowWidthMax;
@@ -44,18 +45,22 @@ export function layoutTable(logs: readonly StoreLog[], width: number, wanted: Wa
   const termDigits = String(Math.max(...logs.map((log) => log.entries.at(-1)?.term ?? 0), 1)).length;
   const cellWidth = (characters: number): number => Math.ceil(characters * characterWidth) + cellInset + cellGap;
 
-  const headerWidth = Math.max(2, ...logs.map((log) => shortStoreName(log.storeId).length)) * 8.5 + (narrow ? 48 : 100);
+  const nameWidth = Math.max(2, ...logs.map((log) => shortStoreName(log.storeId).length)) * 8.5;
+  // There is room for every status, so that a change of role moves nothing.
+  const statusColumns = Math.max(...statuses.map((status) => countColumns(labelStatus({ status }, narrow))));
+  const headerWidth = nameWidth + (narrow ? Math.max(48, 7 * statusColumns - 1) : Math.max(100, 7 * statusColumns + 9));
   // The column stays while there is no leader, so that an election moves nothing.
   const leaders = logs.filter((log) => log.role === "leader").length;
   const progressColumns = narrow || newest === 0 ? 0 : Math.min(Math.max(1, leaders), Math.floor(width / 320));
-  const progressWidth = Math.max(leaders > 1 ? 116 : 88, cellWidth(2 * digits + 3));
+  const progressWidth = Math.max(8 * countColumns(t("match, next")) + (leaders > 1 ? 28 : 0), cellWidth(2 * digits + 3));
   const available = Math.max(1, width - headerWidth - Math.max(cellGap / 2, progressColumns * progressWidth));
 
   // "t1 Kyoto" always fits, and "t1 city Kyoto" if there is room.
   const entryWidthMin = cellWidth(termDigits + (narrow ? 7 : 12));
   const elidedWidth = cellWidth(digits + 1);
   // The first elided column has room for the word "snapshot".
-  const snapshotWidth = logs.some((log) => log.firstIndex > 1) ? Math.max(0, cellWidth(narrow ? 8 : digits + 10) - elidedWidth) : 0;
+  const snapshotColumns = Math.max(8, countColumns(t("snapshot"))) + (narrow ? 0 : digits + 2);
+  const snapshotWidth = logs.some((log) => log.firstIndex > 1) ? Math.max(0, cellWidth(snapshotColumns) - elidedWidth) : 0;
   const fitsWhole = newest * cellWidth(termDigits + 7) <= available;
   const room = { columns: fitsWhole ? newest : (available - snapshotWidth) / entryWidthMin, elidedWidth: elidedWidth / entryWidthMin };
   const columns = chooseColumns(logs, room, wanted);
@@ -141,7 +146,7 @@ export function labelColumn({ first, last, elided, conflict }: Column, width: nu
 }
 
 /** A narrow table names only the roles that stand out. */
-export function labelStatus({ status }: Row, narrow: boolean): string {
+export function labelStatus({ status }: Pick<Row, "status">, narrow: boolean): string {
   switch (status) {
     case "":
       return "";
