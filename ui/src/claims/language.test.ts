@@ -121,8 +121,7 @@ beforeAll(async () => {
     if (result.case === "recovery") recoveries.push(result.value);
   }
   const { result } = (await core.send({ case: "getHistory", value: {} }))!;
-  if (result.case === "history")
-    verdict = fromBinary(VerdictSchema, raftplayCheckHistory(toBinary(HistorySchema, result.value)));
+  if (result.case === "history") verdict = fromBinary(VerdictSchema, raftplayCheckHistory(toBinary(HistorySchema, result.value)));
   const reply = await core.send({ case: "getInside", value: { storeId: 1n, throughStep: BigInt(events[moments[5].seq - 1].step) } });
   insides.push(...reply!.insides.map((bytes) => fromBinary(InsideSchema, bytes)));
 });

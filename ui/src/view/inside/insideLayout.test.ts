@@ -35,3 +35,11 @@ test("parts keep their places when they hold less than before", () => {
   const empty = layoutInside(modelOf([plainRow("idle")]), 850, 300, measure, full.needed);
   expect(empty.parts.map((p) => [p.y, p.height])).toEqual(full.parts.map((p) => [p.y, p.height]));
 });
+
+test("Chinese text breaks between characters, loses none, and begins no line with punctuation", () => {
+  const text = "等待中的回调随进程一起消失，永远不会被调用（任期 3）；客户端已放弃，发给 S2、S3 的心跳：已发出";
+  const lines = layoutInside(modelOf([plainRow(text)]), 300, 300, measure).parts[0].rows[0].spans.map((s) => s.text);
+  expect(lines.length).toBeGreaterThan(2);
+  expect(lines.join("").replaceAll(" ", "")).toBe(text.replaceAll(" ", ""));
+  for (const line of lines) expect(line).not.toMatch(/^[，：；、）]|\p{sc=Han} \p{sc=Han}/u);
+});
