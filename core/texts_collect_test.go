@@ -23,7 +23,7 @@ const (
 var (
 	formatVerb = regexp.MustCompile(`%[-+#\d.]*[a-zA-Z%]`)
 	// verbatimName matches the end of an expression for a key, a name or the like, which may be the user's own.
-	verbatimName = regexp.MustCompile(`(?i)(key|value|quote|\bname|GetName|path|file|dir|address|addr|endpoint|host|url|origin|version|room|code)(s|Text)?(\(.*\))?$`)
+	verbatimName = regexp.MustCompile(`(?i)(key|value|quote|\bname|GetName|path|file|dir|address|addr|endpoint|host|url|origin|version|room|code|called)(s|Text)?(\(.*\))?$`)
 	// silentCall matches the functions whose arguments never reach the page.
 	silentCall = regexp.MustCompile(`^(panic|regexp\..*|random\.New|prometheus\..*|strings\.(Has|Contains|Cut|Trim|Index|Split|Fields|Replace|NewRepl).*|` +
 		`.*\.(Debug|Info|Warn|Panic|Fatal)\w*|.*\.warn|.*([lL]og|[lL]ogger)(\(\))?\.(Error|Log|With)|.*Header(\(\))?\.(Set|Add)|.*\.Format)$`)
@@ -38,6 +38,8 @@ type collector struct {
 	// inlined has the expressions that are part of another text.
 	inlined   map[ast.Expr]bool
 	following map[types.Object]bool
+	// Without imports, the arguments of many calls get no type.
+	passedAsTemplate map[ast.Expr]bool
 }
 
 type source struct {
@@ -52,6 +54,7 @@ func newCollector(positions *token.FileSet, files []*ast.File) *collector {
 	c := &collector{
 		info:    &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}},
 		sources: map[types.Object][]source{}, inlined: map[ast.Expr]bool{}, following: map[types.Object]bool{},
+		passedAsTemplate: map[ast.Expr]bool{},
 	}
 	_, _ = (&types.Config{Error: func(error) {}}).Check("", positions, files, c.info)
 	for _, file := range files {
@@ -109,6 +112,7 @@ func (c *collector) noteArguments(call *ast.CallExpr) {
 		for i, argument := range call.Args {
 			if last := function.Params().Len() - 1; i < last || !function.Variadic() {
 				c.sources[function.Params().At(i)] = append(c.sources[function.Params().At(i)], source{value: argument})
+				c.passedAsTemplate[argument] = isNamed(function.Params().At(i).Type(), "template")
 			}
 		}
 	}
@@ -164,6 +168,9 @@ func (c *collector) textsOf(e ast.Expr) []string {
 		if choices, ok := e.X.(*ast.CompositeLit); ok {
 			var texts []string
 			for _, choice := range choices.Elts {
+				if pair, ok := choice.(*ast.KeyValueExpr); ok {
+					choice = pair.Value
+				}
 				if c.textsOf(choice) != nil {
 					texts = append(texts, c.partOf(choice)...)
 				}
@@ -265,6 +272,34 @@ func product(beginnings, ends []string) (texts []string) {
 type found struct {
 	expression ast.Expr
 	texts      []string
+	// isTemplate: it is a template of core/etcdlog, which has its own placeholders. texts has its plural forms.
+	isTemplate bool
+}
+
+// templateOf returns the forms of a template of core/etcdlog, or nil if an expression is none.
+func (c *collector) templateOf(e ast.Expr) (forms []string) {
+	parts := []ast.Expr{e}
+	if literal, ok := e.(*ast.CompositeLit); ok && isNamed(c.info.TypeOf(e), "plural") {
+		parts = literal.Elts
+	} else if !isNamed(c.info.TypeOf(e), "template") && !c.passedAsTemplate[e] {
+		return nil
+	}
+	for _, part := range parts {
+		if text, ok := c.constantOf(part); ok && text != "" {
+			forms = append(forms, text)
+		}
+	}
+	return forms
+}
+
+func isNamed(t types.Type, name string) bool {
+	named, ok := t.(*types.Named)
+	return ok && named.Obj().Name() == name
+}
+
+// isEnglishOnly reports whether a declaration is marked as having no texts for the page.
+func isEnglishOnly(doc *ast.CommentGroup) bool {
+	return doc != nil && slices.ContainsFunc(doc.List, func(line *ast.Comment) bool { return line.Text == "//raftplay:untranslated" })
 }
 
 // find returns the expressions that make texts. Those that are inlined are known only after all files have been searched.
@@ -273,13 +308,17 @@ func (c *collector) find(root ast.Node) (all []found) {
 		switch n := node.(type) {
 		case *ast.ImportSpec, *ast.Field:
 			return false
+		case *ast.FuncDecl:
+			return !isEnglishOnly(n.Doc)
+		case *ast.GenDecl:
+			return !isEnglishOnly(n.Doc)
 		case *ast.ValueSpec:
 			// A constant counts where it is used, unless other packages can use it.
 			_, constant := c.info.Defs[n.Names[0]].(*types.Const)
 			return !constant || n.Names[0].IsExported()
 		case *ast.AssignStmt:
 			if n.Tok == token.ADD_ASSIGN && c.local(n.Lhs[0]) == nil && c.textsOf(n.Rhs[0]) != nil {
-				all = append(all, found{n.Lhs[0], product([]string{nestedMark}, c.partOf(n.Rhs[0]))})
+				all = append(all, found{expression: n.Lhs[0], texts: product([]string{nestedMark}, c.partOf(n.Rhs[0]))})
 			}
 		case *ast.CallExpr:
 			if silentCall.MatchString(types.ExprString(n.Fun)) {
@@ -294,10 +333,17 @@ func (c *collector) find(root ast.Node) (all []found) {
 		if !ok {
 			return true
 		}
+		if forms := c.templateOf(e); forms != nil {
+			all = append(all, found{e, forms, true})
+			return false
+		}
+		if isNamed(c.info.TypeOf(e), "template") || c.passedAsTemplate[e] {
+			return true
+		}
 		if texts := c.textsOf(e); texts != nil {
-			all = append(all, found{e, texts})
+			all = append(all, found{expression: e, texts: texts})
 		} else if variable := c.local(e); (variable != nil && variable.Kind() != types.ParamVar || c.callee(e) != nil) && !c.inlined[e] {
-			all = append(all, found{e, c.partOf(e)})
+			all = append(all, found{expression: e, texts: c.partOf(e)})
 			delete(c.inlined, e)
 		}
 		_, constant := c.constantOf(e)

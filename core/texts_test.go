@@ -24,23 +24,25 @@ const templatePath = "../ui/locales/core.pot"
 
 // foldersWithTexts make sentences that the page shows.
 var foldersWithTexts = strings.Fields(`
-	core/check core/check/history core/condition core/event core/event/record core/export core/pb/sessionpb/v1 core/region core/session
+	core/check core/check/history core/condition core/etcdlog core/event core/event/record core/export core/pb/sessionpb/v1 core/region core/session
 	core/sim core/store wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/client server/cluster server/disk server/etcd server/gateway server/node server/transport
 	server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
-// line and the log.
+// line and the log. A single declaration is left out with the comment //raftplay:untranslated.
 var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	core/check/history/page
 	core/condition/(forms|words)
-	core/export/(describe|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
+	core/etcdlog/(phrase|source|wording.*)
+	core/export/(describe|history|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
 	core/store/(config|raft_internals|recover)
 	wasm/.*main_other
 	server/classroom/(nats|votes_table)
 	server/client/(client|export|keyvalue|health)
 	server/cluster/(admission|config|registry|store|survivor)
 	server/disk/(data_dir|folder|id_allocator|options|owner)
+	server/gateway/recording
 	server/node/(config|export|prometheus|region_monitor)
 	server/transport/(config|grpc_server|handshake|tls_.*)
 	server/web/(handler|health|http_server|lessons|options|origin|proxy|static_files)`), "|") + `)\.go$`)
@@ -48,7 +50,9 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 // otherTexts are those that the collector cannot see.
 var otherTexts = []string{
 	// What joins other texts.
-	"{s1}: {s2}", "{s1}; {s2}", "{s1}\n{s2}", "S{d1}, S{s2}", "S{d1} and S{d2}",
+	"{s1}: {s2}", "{s1}; {s2}", "{s1}\n{s2}", "S{d1}, {s2}", "S{d1} and S{d2}",
+	// A key and its value, which must not be taken for words.
+	"{v1} = {q2}", "{v1} = {q2}…",
 	// Single words in core/sim/recovery.go and core/check.
 	"one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "down", "durability", "linearizability",
 	// etcd/raft.
@@ -67,10 +71,12 @@ var (
 	prose = regexp.MustCompile(`(^|[ (])[A-Za-z][a-z]+[:,;]? | [a-z]{2,}($|[ :,;.)])`)
 )
 
+type entry struct{ context, text, plural string }
+
 func TestTemplateHasTheSentencesOfGo(t *testing.T) {
-	var order []string
-	places := map[string][]string{}
-	add := func(text, place string) {
+	var order []entry
+	places := map[entry][]string{}
+	add := func(text entry, place string) {
 		if places[text] == nil {
 			order = append(order, text)
 		}
@@ -93,18 +99,26 @@ func TestTemplateHasTheSentencesOfGo(t *testing.T) {
 		collectTexts(t, sources, add)
 	}
 	for _, text := range otherTexts {
-		add(text, "core/texts_test.go")
+		add(entry{text: text}, "core/texts_test.go")
 	}
 
 	var template strings.Builder
 	template.WriteString(templateHeader)
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\t", `\t`)
-	for _, text := range order {
-		fmt.Fprintf(&template, "\n#: %s\n", strings.Join(places[text], " "))
-		if strings.Contains(text, "1}") {
+	for _, e := range order {
+		fmt.Fprintf(&template, "\n#: %s\n", strings.Join(places[e], " "))
+		if strings.Contains(e.text+e.plural, "{") {
 			template.WriteString("#, python-brace-format\n")
 		}
-		fmt.Fprintf(&template, "msgid \"%s\"\nmsgstr \"\"\n", escape.Replace(text))
+		if e.context != "" {
+			fmt.Fprintf(&template, "msgctxt \"%s\"\n", e.context)
+		}
+		fmt.Fprintf(&template, "msgid \"%s\"\n", escape.Replace(e.text))
+		if e.plural == "" {
+			template.WriteString("msgstr \"\"\n")
+		} else {
+			fmt.Fprintf(&template, "msgid_plural \"%s\"\nmsgstr[0] \"\"\nmsgstr[1] \"\"\n", escape.Replace(e.plural))
+		}
 	}
 	if *update {
 		if err := os.WriteFile(templatePath, []byte(template.String()), 0o644); err != nil {
@@ -118,17 +132,19 @@ func TestTemplateHasTheSentencesOfGo(t *testing.T) {
 
 const templateHeader = `# The sentences that Go makes for the page. Written by: go test ./core -run Template -update
 # {d1} is a number, {q1} a text in quotation marks, {v1} a name or value, and {s1} a quantity or another of these texts.
+# The context "logs" has the findings about logs. A text that begins or ends with a space or a comma is a part that others may have, such
+# as {opening}, {when} and {often}. {reason} says what happened to the former leader, which is its subject.
 msgid ""
 msgstr ""
 "Content-Type: text/plain; charset=utf-8\n"
 `
 
 // collectTexts reports the texts of one package, with numbered placeholders, and the file that each is in.
-func collectTexts(t *testing.T, sources map[string]any, report func(text, file string)) {
+func collectTexts(t *testing.T, sources map[string]any, report func(text entry, file string)) {
 	positions := token.NewFileSet()
 	var files []*ast.File
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		file, err := parser.ParseFile(positions, name, sources[name], parser.SkipObjectResolution)
+		file, err := parser.ParseFile(positions, name, sources[name], parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -142,12 +158,42 @@ func collectTexts(t *testing.T, sources map[string]any, report func(text, file s
 		}
 	}
 	for _, f := range all {
+		file := positions.Position(f.expression.Pos()).Filename
+		if f.isTemplate {
+			report(entry{"logs", f.texts[0], strings.Join(f.texts[1:], "")}, file)
+			continue
+		}
 		for _, text := range f.texts {
 			n := 0
 			text = anyMark.ReplaceAllStringFunc(strings.TrimSpace(text), func(mark string) string { n++; return fmt.Sprintf("{%s%d}", mark[1:], n) })
-			if !c.inlined[f.expression] && prose.MatchString(text) {
-				report(text, positions.Position(f.expression.Pos()).Filename)
+			if !c.inlined[f.expression] && prose.MatchString(text) && !strings.HasPrefix(text, ",") {
+				report(entry{text: text}, file)
 			}
 		}
+	}
+}
+
+func TestWordsAreFollowedIntoWholeSentences(t *testing.T) {
+	const source = `package p
+import ("errors"; "fmt")
+const check = "some check"
+func within(what string, n int) error { return fmt.Errorf("%s is %d%% too long", what, n) }
+func f(key string, n int, err error) []any {
+	noun := "entries"
+	if n == 1 { noun = "entry" }
+	message := fmt.Sprintf("S%d lost %s", n, noun)
+	message += "; " + key + " is gone"
+	log.Info("only for the log")
+	if key == "a comparison" { panic("a broken invariant") }
+	return []any{message, within("the delay", n), errors.New("split " + "in two"), fmt.Errorf("key %q: %w", key, err), check}
+}`
+	var got []string
+	collectTexts(t, map[string]any{"p.go": source}, func(e entry, _ string) { got = append(got, e.text) })
+	want := []string{
+		"the delay is {d1}% too long", "S{d1} lost entries", "S{d1} lost entries; {v2} is gone", "S{d1} lost entry", "S{d1} lost entry; {v2} is gone",
+		"split in two", "key {q1}: {s2}", "some check",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

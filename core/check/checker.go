@@ -268,6 +268,7 @@ const (
 	casesEnd
 )
 
+//raftplay:untranslated
 var caseNames = [casesEnd]Case{
 	caseLeaderAlive:        {Check: electionSafety, Name: "a term got its leader while the store that led before was up"},
 	caseLeaderBesideLeader: {Check: electionSafety, Name: "a term got its leader while another store still led an earlier one"},

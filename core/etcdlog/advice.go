@@ -96,10 +96,13 @@ var leaderlessAdvice = [...]advice{
 }
 
 // collecting says how to get the logs of all members.
-var collecting = [...]string{
+var collecting = [...]template{
 	etcd: "`kubectl -n kube-system logs -l component=etcd --prefix --tail=-1` collects those of all members, and so does " +
 		"`journalctl -u etcd -o short-iso-precise --since -3h` on each of them (`-u k3s` for k3s).",
 	tikv: "Each store writes a tikv.log: `tiup cluster show-config NAME` shows its log_dir, and in Kubernetes, " +
 		"`kubectl logs -l app.kubernetes.io/component=tikv --prefix --tail=-1` collects all of them.",
 	otherProgram: "`journalctl -u SERVICE -o short-iso-precise --since -3h` collects the log of a service, such as docker for a swarm.",
 }
+
+const collectingPD template = "Each member of PD writes a pd.log: `tiup cluster show-config NAME` shows its log_dir, and in Kubernetes, " +
+	"`kubectl logs -l app.kubernetes.io/component=pd --prefix --tail=-1` collects all of them."

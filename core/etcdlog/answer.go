@@ -1,7 +1,6 @@
 package etcdlog
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -24,7 +23,10 @@ func (l *Logs) Recordings(changes []Change) []*sessionpb.Recording {
 	if len(findings) == 0 {
 		return nil
 	}
-	answer := &etcdpb.Answer{Notes: l.Notes(findings), Names: l.privateNames()}
+	answer := &etcdpb.Answer{Names: l.privateNames(), Times: l.clock.times()}
+	for _, note := range l.notes(findings) {
+		answer.Notes, answer.NotePhrases = append(answer.Notes, note.String()), append(answer.NotePhrases, note.encode())
+	}
 	clusters, byCluster := l.recordedClusters(findings, changes), changesByCluster(changes)
 	var recordings []*sessionpb.Recording
 	var recorders []*recorder
@@ -45,7 +47,8 @@ func (l *Logs) Recordings(changes []Change) []*sessionpb.Recording {
 	}
 	for i, recording := range recordings {
 		if answer.Recording = uint32(i); i < len(clusters) {
-			answer.Title = clusters[i].title()
+			title := clusters[i].title()
+			answer.Title, answer.TitlePhrase, answer.Region = title.String(), title.encode(), clusters[i].region
 		}
 		recording.Notes, recording.Answer = answer.GetNotes(), marshal(answer)
 	}
@@ -73,20 +76,20 @@ func (l *Logs) recordedClusters(findings []Finding, changes []Change) []*cluster
 	return clusters
 }
 
-func (c *cluster) title() string {
+func (c *cluster) title() phrase {
 	if c.region != 0 {
-		return fmt.Sprint("region ", c.region)
+		return regionCalled(c.region)
 	}
-	var names []string
+	var names []phrase
 	for _, m := range c.sorted() {
-		names = append(names, m.called)
+		names = append(names, m.phrase())
 	}
-	return strings.Join(names, ", ")
+	return joined(etcdpb.ListKind_LIST_KIND_SERIES, ", ", ", ", names)
 }
 
 // encodeFinding links a finding to the events of its recording. r is nil if there is none.
 func (l *Logs) encodeFinding(f Finding, r *recorder, position int) *etcdpb.Finding {
-	encoded := &etcdpb.Finding{Kind: f.Kind, Text: f.Text, Advice: f.Advice, Recording: uint32(position)}
+	encoded := &etcdpb.Finding{Kind: f.Kind, Text: f.Text, Phrase: f.words.encode(), Advice: f.Advice, Recording: uint32(position)}
 	for _, e := range f.Evidence {
 		line := e.encode()
 		if line.Time = l.clock.precise(e.At); r != nil {

@@ -237,7 +237,7 @@ func TestEachTroubleHasWholeSentences(t *testing.T) {
 		line := &event{took: time.Second}
 		total.add(m, &tally{tallyKey: tallyKey{trouble: trouble, peer: 9, subject: "x"}, count: 2, earliest: line, worst: line, latest: line})
 		text := (&finder{Logs: &Logs{}}).troubleText(troubleKey{trouble: trouble}, total)
-		if descriptions[trouble].kind == "" || strings.ContainsAny(text, "{}%") || !strings.HasSuffix(text, ".") {
+		if descriptions[trouble].kind == "" || strings.ContainsAny(text.String(), "{}%") || !strings.HasSuffix(text.String(), ".") {
 			t.Errorf("trouble %d: %q", trouble, text)
 		}
 	}

@@ -120,12 +120,12 @@ func (e *episode) ask(peer uint64) {
 	}
 }
 
-// asking continues "it has".
-func (e *episode) asking(clock clock) string {
+// asking says how often and when the member asked for votes.
+func (e *episode) asking(clock clock) phrase {
 	if e.campaigns == 1 {
-		return "asked for votes" + clock.during(e.last.at, e.last.at)
+		return clock.during(e.last.at, e.last.at)
 	}
-	return "asked for votes " + times(e.campaigns) + clock.during(e.begin.at, e.last.at)
+	return clock.often(e.campaigns, e.begin.at, e.last.at)
 }
 
 // leaderAt returns whom a member follows at a time, or 0, and the line that says so.

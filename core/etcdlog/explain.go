@@ -30,7 +30,8 @@ type Change struct {
 	old, next *leadership // or nil
 	// seenLater is set if no log is from a member that followed the change: one found the new leader when it ran again, or was reached again.
 	seenLater bool
-	// lostStore is a store of TiKV that could not be reached just before, or is empty.
+	reason    phrase
+	// lostStore is the ID of a store of TiKV that could not be reached just before, or is empty.
 	lostStore string
 	// noticed is the first sign that members had no leader, or nil.
 	noticed *event
@@ -132,7 +133,7 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 	if next != nil {
 		change.At, change.To, change.Term = at*int64(oneIf(isTime(at))), c.members[next.leader].name, next.term
 	}
-	f := &diagnosis{causes: []Cause{Unknown}, reason: unknownReason}
+	f := &diagnosis{causes: []Cause{Unknown}, reason: say(unknownReason)}
 	if s.from != nil {
 		change.From = s.from.name
 		tried := rules
@@ -142,16 +143,16 @@ func (c *cluster) explain(old, next *leadership, at int64) Change {
 		for _, rule := range tried {
 			if result := rule.applies(s); result != nil {
 				if f = result; rule.needsLog && !s.sawBeginning() {
-					f.causes, f.reason = append(f.causes, Unknown), f.reason+", as far as these lines show"
+					f.causes, f.reason = append(f.causes, Unknown), say("{reason}, as far as these lines show", f.reason)
 				}
 				break
 			}
 		}
 	}
 	if t := s.lostStore(); t != nil && c.program == tikv && (old == nil || f.causes[0] == Killed || f.causes[0] == Unknown) {
-		change.lostStore, f.evidence = "store "+plainName([]byte(t.subject)), append(f.evidence, t.earliest)
+		change.lostStore, f.evidence = plainName([]byte(t.subject)), append(f.evidence, t.earliest)
 	}
-	change.Causes, change.Reason = f.causes, f.reason
+	change.Causes, change.Reason, change.reason = f.causes, f.reason.String(), f.reason
 	since := f.since
 	if since == 0 {
 		since, change.Estimated = s.majorityStopped(), true

@@ -2,18 +2,14 @@ package etcdlog
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
 // listedChangesMax is how many changes of leader are findings of their own. More are one finding.
 const listedChangesMax = 5
 
-func (c *Change) calledFrom() string { return c.cluster.members[c.old.leader].called }
-
-func (c *Change) calledTo() string { return c.cluster.members[c.next.leader].called }
+func (c *Change) from() *member { return c.cluster.members[c.old.leader] }
 
 // time returns when the new leader took over, or else when the old one was lost.
 func (c *Change) time() int64 {
@@ -26,73 +22,79 @@ func (c *Change) time() int64 {
 	return c.cluster.last()
 }
 
-// opening begins a sentence about something in a cluster: "At 16:52:11, " or "At 16:52:11 in region 10, ".
-func (c *cluster) opening(clock clock, at int64) string {
-	text := clock.opening(at)
-	switch {
-	case c.region == 0:
-		return text
-	case text == "":
-		return fmt.Sprintf("In region %d, ", c.region)
-	}
-	return fmt.Sprintf("%s in region %d, ", text[:len(text)-len(", ")], c.region)
-}
+// opening begins a sentence about something in a cluster. at may be 0.
+func (c *cluster) opening(clock clock, at int64) phrase { return clock.opening(at, c.region, false) }
 
 // sentence says what happened to somebody who has just been woken up.
-func (c *Change) sentence(clock clock) string {
-	opening := c.cluster.opening(clock, c.time())
+func (c *Change) sentence(clock clock) phrase {
+	isBy := c.next != nil && c.old != nil && c.seenLater && c.From != c.To
+	return c.sentenceAfter(clock.opening(c.time(), c.Region, isBy))
+}
+
+// headline is the first sentence, without the time.
+func (c *Change) headline() phrase { return c.sentenceAfter(phrase{}).parts[0] }
+
+const (
+	beginsTooLate  template = "The logs begin too late to show why."
+	doesNotShow    template = "The logs do not show why."
+	noSuccessor    template = "The logs do not show another leader after that."
+	endsLeaderless template = "When the logs end, there is no leader."
+	becameLeaderIn template = "{opening}{member} became leader in term {term}."
+)
+
+func (c *Change) sentenceAfter(opening phrase) phrase {
 	if c.next == nil {
 		return c.lossSentence(opening)
 	}
-	to, witness := c.calledTo(), c.cluster.members[c.next.won.member].called
-	var text string
+	to, witness := c.cluster.members[c.next.leader], c.cluster.members[c.next.won.member]
+	before := sentence("Before, it {reason}.", c.reason)
+	var text phrase
 	switch {
 	case c.old == nil && c.lostStore != "":
-		text = sentencef("%s%s became leader in term %d, after %s had become unreachable.", opening, to, c.Term, c.lostStore)
+		text = paragraph(sentence("{opening}{member} became leader in term {term}, after {store} had become unreachable.", opening, to, c.Term, storeCalled(c.lostStore)))
 	case c.old == nil && c.seenLater:
-		return sentencef("%s%s learned that %s leads in term %d. The logs do not show who led before, nor when and why that changed.", opening, witness, to, c.Term)
+		return paragraph(sentence("{opening}{member} learned that {leader} leads in term {term}.", opening, witness, to, c.Term),
+			sentence("The logs do not show who led before, nor when and why that changed."))
 	case c.old == nil:
-		text = sentencef("%s%s became leader in term %d. The logs begin too late to show why.", opening, to, c.Term)
+		text = paragraph(sentence(becameLeaderIn, opening, to, c.Term), sentence(beginsTooLate))
 	case c.seenLater && c.From == c.To:
-		return sentencef("%s%s was leader again, in term %d. Before, it %s.", opening, to, c.Term, c.Reason)
+		return paragraph(sentence("{opening}{member} was leader again, in term {term}.", opening, to, c.Term), before)
 	case c.seenLater:
-		return sentencef("%s%s had already taken over from %s, which %s.", strings.Replace(opening, "At ", "By ", 1), to, c.calledFrom(), c.Reason)
+		return paragraph(sentence("{opening}{member} had already taken over from {former}, which {reason}.", opening, to, c.from(), c.reason))
 	case c.From == c.To:
-		text = sentencef("%s%s was elected again. Before, it %s.", opening, to, c.Reason)
+		text = paragraph(sentence("{opening}{member} was elected again.", opening, to), before)
 	case c.Reason == unknownReason:
-		text = sentencef("%s%s took over from %s in term %d. The logs do not show why.", opening, to, c.calledFrom(), c.Term)
+		text = paragraph(sentence("{opening}{member} took over from {former} in term {term}.", opening, to, c.from(), c.Term), sentence(doesNotShow))
 	default:
-		text = sentencef("%s%s took over from %s, which %s.", opening, to, c.calledFrom(), c.Reason)
+		text = paragraph(sentence("{opening}{member} took over from {former}, which {reason}.", opening, to, c.from(), c.reason))
 	}
 	if c.next.won.implied && c.next.won.lastLog != [2]uint64{} { // It is a vote.
-		text = paragraph(text, sentencef("Only the winner logs that, but %s voted for it, and no election followed.", witness))
+		text = paragraph(text, sentence("Only the winner logs that, but {member} voted for it, and no election followed.", witness))
 	}
 	if c.old == nil || c.WithoutLeader < 100*time.Millisecond || !isTime(c.At) || c.Estimated && c.Causes[0] == Unknown {
 		return text
 	}
-	about, what := "", "cluster"
+	length := rounded(c.WithoutLeader.Round(100 * time.Millisecond))
 	if c.atMost {
-		about = "up to "
+		length = say("up to {duration}", length)
 	} else if c.Estimated {
-		about = "about "
+		length = say("about {duration}", length)
 	}
 	if c.Region != 0 {
-		what = "region"
+		return paragraph(text, sentence("The region could not accept writes for {duration}.", length))
 	}
-	return fmt.Sprintf("%s The %s could not accept writes for %s%s.", text, what, about, rounded(c.WithoutLeader.Round(100*time.Millisecond)))
+	return paragraph(text, sentence("The cluster could not accept writes for {duration}.", length))
 }
 
-const noSuccessor = "The logs do not show another leader after that."
-
 // lossSentence is about a leader without a successor in the logs. Those of a minority cannot show that there is none.
-func (c *Change) lossSentence(opening string) string {
+func (c *Change) lossSentence(opening phrase) phrase {
 	switch {
 	case c.cluster.hasNoMajority() && c.Region == 0:
-		return "When the logs end, there is no leader. " + sentencef("%s, the last leader, %s.", c.calledFrom(), c.Reason)
+		return paragraph(sentence(endsLeaderless), sentence("{member}, the last leader, {reason}.", c.from(), c.reason))
 	case c.Reason == unknownReason:
-		return paragraph(sentencef("%s%s lost its leadership, for a reason that is not in these lines.", opening, c.calledFrom()), noSuccessor)
+		return paragraph(sentence("{opening}{member} lost its leadership, for a reason that is not in these lines.", opening, c.from()), sentence(noSuccessor))
 	}
-	return paragraph(sentencef("%s%s lost its leadership. It %s.", opening, c.calledFrom(), c.Reason), noSuccessor)
+	return paragraph(sentence("{opening}{member} lost its leadership.", opening, c.from()), sentence("It {reason}.", c.reason), sentence(noSuccessor))
 }
 
 // findChanges adds the changes of a cluster that have a new leader.
@@ -103,7 +105,7 @@ func (f *finder) findChanges(c *cluster, changes []*Change, episodes []*episode)
 		}
 	}
 	if len(changes) > listedChangesMax && !f.listsAll {
-		f.add(f.pattern(changes, counted(len(changes), "change of leader", "changes of leader"), func(c *Change) string { return c.calledFrom() }))
+		f.add(f.pattern(changes, someChanges.of(len(changes)), func(c *Change) phrase { return c.from().phrase() }))
 		return
 	}
 	ended := map[*event]*episode{}
@@ -114,7 +116,7 @@ func (f *finder) findChanges(c *cluster, changes []*Change, episodes []*episode)
 		found := f.ofChange(change)
 		if e := ended[change.next.won]; e != nil && e.campaigns > 1 && change.Causes[0] == Unknown {
 			why, lines := f.why(c, e, nil)
-			found.Text = paragraph(found.Text, sentencef("Before that, %s had %s.", e.member.called, e.asking(f.clock)), why)
+			found.add(sentence("Before that, {member} had asked for votes{often}.", e.member, e.asking(f.clock)), why)
 			found.Evidence, found.rank = c.evidence(append(lines, e.begin, change.next.won)...), min(found.rank, electionRank)
 		}
 		f.add(found)
@@ -123,7 +125,7 @@ func (f *finder) findChanges(c *cluster, changes []*Change, episodes []*episode)
 
 func (f *finder) ofChange(c *Change) Finding {
 	found := Finding{
-		Kind: "leader_changed", Text: c.sentence(f.clock), First: c.time(), Causes: c.Causes, Evidence: c.Evidence, rank: changeRank,
+		Kind: "leader_changed", words: c.sentence(f.clock), First: c.time(), Causes: c.Causes, Evidence: c.Evidence, rank: changeRank,
 		advice: c.cluster.program.adviceFor(c.Causes[0]), cluster: c.cluster, change: c, isUndecided: c.Causes[0] == Unknown,
 	}
 	if c.next == nil {
@@ -136,18 +138,18 @@ func (f *finder) ofChange(c *Change) Finding {
 	return found
 }
 
-// afterCause says what came before changes. %s is the former leader.
-var afterCause = map[Cause]string{
-	Killed: "after the process of %s had ended", Stopped: "after %s was told to stop", Transferred: "when %s handed over its leadership",
-	Removed: "after %s was removed", Frozen: "after %s had been frozen", Disk: "after slow syncs on %s",
-	Network: "after %s had lost contact with a majority", QuorumLost: "after %s had lost its majority",
-	Disturbed: "after a higher term had disturbed %s",
+// afterCause says what came before changes.
+var afterCause = map[Cause]template{
+	Killed: "after the process of {former} had ended", Stopped: "after {former} was told to stop", Transferred: "when {former} handed over its leadership",
+	Removed: "after {former} was removed", Frozen: "after {former} had been frozen", Disk: "after slow syncs on {former}",
+	Network: "after {former} had lost contact with a majority", QuorumLost: "after {former} had lost its majority",
+	Disturbed: "after a higher term had disturbed {former}",
 }
 
 // like is a number of changes with the same cause.
 type like struct {
 	cause  Cause
-	leader string
+	leader phrase
 	count  int
 	// unsure is how many of them have other possible causes.
 	unsure int
@@ -155,7 +157,7 @@ type like struct {
 }
 
 // likes groups changes by their most likely cause, and by their former leader if one has had most of them. The largest group comes first.
-func likes(changes []*Change, leader func(*Change) string) []*like {
+func likes(changes []*Change, leader func(*Change) phrase) []*like {
 	type key struct {
 		cause  Cause
 		leader string
@@ -164,7 +166,7 @@ func likes(changes []*Change, leader func(*Change) string) []*like {
 		if c.old == nil || c.Causes[0] == Unknown {
 			return key{cause: Unknown}
 		}
-		return key{c.Causes[0], leader(c)}
+		return key{c.Causes[0], leader(c).String()}
 	}
 	counts, ofCause := map[key]int{}, map[Cause]int{}
 	for _, c := range changes {
@@ -174,12 +176,16 @@ func likes(changes []*Change, leader func(*Change) string) []*like {
 	const fewMax = 3 // So many leaders are named for one cause.
 	groups, all := map[key]*like{}, []*like(nil)
 	for _, c := range changes {
-		k := keyOf(c)
+		k, former := keyOf(c), phrase{}
+		if k.cause != Unknown {
+			former = leader(c)
+		}
 		if counts[k]*(fewMax+1) <= ofCause[k.cause] && k.cause != Unknown && ofCause[k.cause]-counts[k] > fewMax {
-			k.leader = "another leader"
+			former = say("another leader")
+			k.leader = former.String()
 		}
 		if groups[k] == nil {
-			groups[k] = &like{cause: k.cause, leader: k.leader}
+			groups[k] = &like{cause: k.cause, leader: former}
 			all = append(all, groups[k])
 		}
 		groups[k].count++
@@ -191,7 +197,7 @@ func likes(changes []*Change, leader func(*Change) string) []*like {
 }
 
 // pattern makes one finding of many changes. what says how many, and leader names the former leader of one.
-func (f *finder) pattern(changes []*Change, what string, leader func(*Change) string) Finding {
+func (f *finder) pattern(changes []*Change, what phrase, leader func(*Change) phrase) Finding {
 	found := Finding{Kind: "leader_changes", Count: len(changes), First: changes[0].time(), rank: changeRank}
 	without := time.Duration(0)
 	for _, c := range changes {
@@ -201,41 +207,45 @@ func (f *finder) pattern(changes []*Change, what string, leader func(*Change) st
 		}
 	}
 	groups := likes(changes, leader)
-	var parts []string
+	var parts []phrase
 	rest := len(changes)
 	for i, g := range groups[:min(len(groups), listedMax-1)] {
-		share, why := numeral(g.count), "for reasons that the logs do not show"
-		if g.count == len(changes) {
-			share = "all"
-		}
-		if i == 0 {
-			share += " of them"
-		}
+		why := say("for reasons that the logs do not show")
 		if g.cause != Unknown {
-			why = fmt.Sprintf(afterCause[g.cause], g.leader)
+			why = say(afterCause[g.cause], g.leader)
 		}
 		if g.cause != Unknown && g.unsure > g.count/2 {
-			why = "most likely " + why
+			why = say("most likely {cause}", why)
 		}
-		parts, rest = append(parts, share+" "+why), rest-g.count
+		switch {
+		case g.count == len(changes):
+			parts = append(parts, say("all of them {cause}", why))
+		case i == 0:
+			parts = append(parts, plural{"one of them {cause}", "{count} of them {cause}"}.of(g.count, why))
+		default:
+			parts = append(parts, plural{"one {cause}", "{count} {cause}"}.of(g.count, why))
+		}
+		rest -= g.count
 	}
 	if rest > 0 {
-		parts = append(parts, numeral(rest)+" for other reasons")
+		parts = append(parts, plural{"one for other reasons", "{count} for other reasons"}.of(rest))
 	}
-	found.Text = sentencef("%s%s: %s.", what, f.clock.during(found.First, found.Last), list(parts))
+	found.add(sentence("{changes}{when}: {causes}.", what, f.clock.during(found.First, found.Last), clauses(", ", " and ", parts)))
 	example := groups[0]
 	if example.cause == Unknown && len(groups) > 1 {
 		example = groups[1]
 	}
 	c := example.last
 	if without >= 100*time.Millisecond && c.Region == 0 && isTime(found.First) {
-		found.Text += fmt.Sprintf(" Writes were not possible for about %s in all, and for %s at the longest.", span(without.Microseconds()), span(found.Worst.Microseconds()))
+		found.add(sentence("Writes were not possible for about {total} in all, and for {longest} at the longest.", span(without.Microseconds()), span(found.Worst.Microseconds())))
 	}
-	found.Text += " For example: " + strings.TrimSuffix(strings.TrimSuffix(c.sentence(f.clock), " The logs do not show why."), " The logs begin too late to show why.")
+	found.add(forExample(c.sentence(f.clock).endingBefore(doesNotShow, beginsTooLate)))
 	found.Causes, found.Evidence, found.advice = []Cause{example.cause}, c.Evidence, c.cluster.program.adviceFor(example.cause)
 	found.cluster, found.change, found.isUndecided = c.cluster, c, groups[0].cause == Unknown
 	return found
 }
+
+func forExample(example phrase) phrase { return sentence("For example: {sentences}", example) }
 
 // findSingleMember explains the elections of a cluster with one member, and reports whether it is one.
 func (f *finder) findSingleMember(c *cluster, changes []*Change) bool {
@@ -257,8 +267,12 @@ func (f *finder) findSingleMember(c *cluster, changes []*Change) bool {
 		return false
 	}
 	found := Finding{Kind: "single_member", Count: count, First: first, Last: won.at, Evidence: c.evidence(proof, won), rank: steadyRank, cluster: c}
-	found.Text = sentencef("%s %s the only member of its cluster, so it elects itself each time it starts. It did so%s. That election is normal.",
-		m.called, choose(oneIf(proof.kind == answered), "seems to be", "is"), f.often(count, first, won.at))
+	if proof.kind == answered {
+		found.add(sentence("{member} seems to be the only member of its cluster, so it elects itself each time it starts.", m))
+	} else {
+		found.add(sentence("{member} is the only member of its cluster, so it elects itself each time it starts.", m))
+	}
+	found.add(sentence("It did so{often}. That election is normal.", f.clock.often(count, first, won.at)))
 	if count > 1 {
 		found.rank, found.advice = restartsRank, advice{"What matters is why it started again. Look at the last lines before each start.", ""}
 	}
@@ -269,12 +283,4 @@ func (f *finder) findSingleMember(c *cluster, changes []*Change) bool {
 		}
 	}
 	return true
-}
-
-// often continues a sentence: " at 16:52:11", or " three times in 8 s (16:52:11 to 16:52:19)".
-func (f *finder) often(count int, first, last int64) string {
-	if count == 1 {
-		return f.clock.during(first, first)
-	}
-	return " " + times(count) + f.clock.during(first, last)
 }

@@ -2,7 +2,6 @@ package etcdlog
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -34,44 +33,49 @@ func (f *finder) findLeaderless(c *cluster, loss *Change, episodes []*episode) {
 	for _, other := range stuck {
 		found.Members = append(found.Members, other.member.name)
 	}
-	asked := sentencef("%s has %s without winning.", e.member.called, e.asking(f.clock))
+	asked := sentence("{member} has asked for votes{often} without winning.", e.member, e.asking(f.clock))
 	leader, line := c.leaderBeside(e, open)
 	switch {
 	case loss != nil:
-		found.Text, found.Causes, found.change = paragraph(loss.sentence(f.clock), asked), loss.Causes, loss
+		found.words, found.Causes, found.change = paragraph(loss.sentence(f.clock), asked), loss.Causes, loss
 		if !c.hasNoMajority() {
-			found.Text = paragraph(sentencef("%s has no leader.", e.member.called), strings.TrimSuffix(loss.sentence(f.clock), " "+noSuccessor), asked)
+			found.words = paragraph(sentence("{member} has no leader.", e.member), loss.sentence(f.clock).endingBefore(noSuccessor), asked)
 		}
 		for _, old := range loss.Evidence {
 			lines = append(lines, old.event)
 		}
 	case leader != nil:
 		found.Kind, found.isUndecided, lines = "member_without_leader", false, append(lines, line)
-		found.Text = sentencef("%s has no leader, although %s leads the others. It has %s without winning.", e.member.called, leader.called, e.asking(f.clock))
+		found.add(sentence("{member} has no leader, although {leader} leads the others.", e.member, leader), e.askedInVain(f.clock))
 	case len(open) > 1 && c.hasNoMajority():
-		found.Text = paragraph("When the logs end, there is no leader.", asked)
+		found.add(sentence(endsLeaderless), asked)
 	case e.leader != 0 && e.leader != e.member.id:
-		found.Text = sentencef("%s has no leader. It lost %s, and has %s without winning.", e.member.called, c.members[e.leader].called, e.asking(f.clock))
+		found.add(sentence("{member} has no leader.", e.member),
+			sentence("It lost {former}, and has asked for votes{often} without winning.", c.members[e.leader], e.asking(f.clock)))
 	default:
-		found.Text = sentencef("%s has no leader. It has %s without winning.", e.member.called, e.asking(f.clock))
+		found.add(sentence("{member} has no leader.", e.member), e.askedInVain(f.clock))
 	}
 	if n := e.emptyTerms(); n > e.campaigns {
-		why = paragraph(why, fmt.Sprintf("That began before these lines: %s have passed without a new entry in its log.", counted(n, "term")))
+		why = paragraph(why, sentence("That began before these lines: {terms} have passed without a new entry in its log.", plural{"one term", "{count} terms"}.of(n)))
 	}
-	found.Text, found.Evidence = paragraph(found.Text, why), c.evidence(append(lines, e.begin, e.campaign)...)
+	found.words, found.Evidence = paragraph(found.words, why), c.evidence(append(lines, e.begin, e.campaign)...)
 	switch cause := f.blocker(c, e); {
 	case cause == 0:
-		found.Text = paragraph(found.Text, f.slowDiskDuring(c, e.begin.at, e.last.at))
+		found.add(f.slowDiskDuring(c, e.begin.at, e.last.at))
 	case leader != nil || e.stop != nil && e.stop.kind == crashed || cause == wrongCluster && !c.hasNoMajority():
 		found.rank = restartsRank // The cause is the news.
 	case causeWords[cause] != "":
-		found.Text += " The likely cause is " + causeWords[cause] + "."
+		found.add(sentence("The likely cause is {cause}.", say(causeWords[cause])))
 		found.advice, found.isUndecided = descriptions[cause].advice, false
 	}
 	f.addLoss(loss, found)
 }
 
-var causeWords = map[trouble]string{
+func (e *episode) askedInVain(clock clock) phrase {
+	return sentence("It has asked for votes{often} without winning.", e.asking(clock))
+}
+
+var causeWords = map[trouble]template{
 	diskFull: "a full disk", wrongCluster: "a cluster ID mismatch", certificateExpired: "a certificate that has expired",
 	certificateUntrusted: "a certificate that is not trusted", certificateName: "a certificate without the right names",
 	certificateUsage: "a certificate for another use", certificateRefused: "its certificate", notTLS: "that only one end speaks TLS",
@@ -91,30 +95,21 @@ func (f *finder) addLoss(loss *Change, found Finding) {
 
 // addElection says that the logs end during an election. If that comes soon after a change, it continues the finding about it.
 func (f *finder) addElection(c *cluster, e *episode) {
-	what := "lost its leader"
-	if e.leader != 0 && e.leader != e.member.id {
-		what += ", " + c.members[e.leader].called
-	} else if e.leader != 0 || e.begin.kind == steppedDown {
-		what = "stepped down"
-	}
-	if e.campaign != nil {
-		what += ", and is campaigning"
-	}
-	end := "The logs end before they show a winner."
+	end := sentence("The logs end before they show a winner.")
 	if e.vote != nil {
-		end = fmt.Sprintf("It voted for %s in term %d, and the logs do not show who won.", c.members[e.vote.peer].called, e.vote.term)
+		end = sentence("It voted for {candidate} in term {term}, and the logs do not show who won.", c.members[e.vote.peer], e.vote.term)
 	}
-	why, lines := "", []*event{e.begin, e.campaign, e.vote}
+	why, lines := phrase{}, []*event{e.begin, e.campaign, e.vote}
 	if len(e.asked) > 0 && e.vote == nil {
 		var more []*event
 		if why, more = f.why(c, e, nil); len(more) == 0 {
-			why = "" // Answers may still come.
+			why = phrase{} // Answers may still come.
 		}
 		lines = append(lines, more...)
 	}
 	if n := len(f.findings); n > 0 && e.campaign != nil {
 		if last := &f.findings[n-1]; last.cluster == c && last.Kind == "leader_changed" && isTime(last.First) && e.begin.at > last.First && e.begin.at-last.First < 60*c.timeout {
-			last.Text = paragraph(last.Text, sentencef("%s later, %s campaigns again.", span(e.begin.at-last.First), e.member.called), why, end)
+			last.add(sentence("{duration} later, {member} campaigns again.", span(e.begin.at-last.First), e.member), why, end)
 			for _, old := range last.Evidence {
 				lines = append(lines, old.event)
 			}
@@ -122,14 +117,27 @@ func (f *finder) addElection(c *cluster, e *episode) {
 			return
 		}
 	}
-	text := sentencef("%s%s %s.", c.opening(f.clock, e.begin.at), e.member.called, what)
-	if e.leader == 0 && e.campaign != nil {
-		text = sentencef("%s%s is campaigning in term %d.", c.opening(f.clock, e.begin.at), e.member.called, e.last.term)
-	}
 	f.add(Finding{
-		Kind: "election", Text: paragraph(text, why, end), First: e.begin.at, Last: e.last.at, Evidence: c.evidence(lines...), rank: electionRank,
+		Kind: "election", words: paragraph(c.electionBegins(f.clock, e), why, end), First: e.begin.at, Last: e.last.at, Evidence: c.evidence(lines...), rank: electionRank,
 		advice: advice{"The lines after these show whether the election succeeds, and those of the other members why it began.", ""}, cluster: c, isUndecided: true,
 	})
+}
+
+func (c *cluster) electionBegins(clock clock, e *episode) phrase {
+	opening, isCampaigning := c.opening(clock, e.begin.at), e.campaign != nil
+	switch hasLostOther := e.leader != 0 && e.leader != e.member.id; {
+	case e.leader == 0 && isCampaigning:
+		return sentence("{opening}{member} is campaigning in term {term}.", opening, e.member, e.last.term)
+	case hasLostOther && isCampaigning:
+		return sentence("{opening}{member} lost its leader, {former}, and is campaigning.", opening, e.member, c.members[e.leader])
+	case hasLostOther:
+		return sentence("{opening}{member} lost its leader, {former}.", opening, e.member, c.members[e.leader])
+	case isCampaigning:
+		return sentence("{opening}{member} stepped down, and is campaigning.", opening, e.member)
+	case e.leader != 0 || e.begin.kind == steppedDown:
+		return sentence("{opening}{member} stepped down.", opening, e.member)
+	}
+	return sentence("{opening}{member} lost its leader.", opening, e.member)
 }
 
 // termBefore returns the term from which a campaign begins.
@@ -157,20 +165,8 @@ func (c *cluster) leaderBeside(e *episode, open []*episode) (*member, *event) {
 	return nil, nil
 }
 
-// failureWords continue the name of a member that cannot be reached, for one and for several.
-var failureWords = map[failure][2]string{
-	connectRefused: {"refuses connections", "refuse connections"},
-	timedOut:       {"times out", "time out"},
-	noRoute:        {"has no route to it", "have no route to them"},
-	noName:         {"has a name that cannot be resolved", "have names that cannot be resolved"},
-	wasReset:       {"resets connections", "reset connections"},
-	endedAbruptly:  {"has dropped its connections", "have dropped their connections"},
-	endedInOrder:   {"closes the connection", "close the connection"},
-	otherFailure:   {"cannot be reached", "cannot be reached"},
-}
-
 // why says for each other member why it has not helped a candidate win, and returns the lines that show it.
-func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event) {
+func (f *finder) why(c *cluster, e *episode, open []*episode) (phrase, []*event) {
 	peers := slices.Clone(e.asked)
 	for _, m := range c.sorted() {
 		if len(e.asked) == 0 && m != e.member && len(peers) < membersMax {
@@ -178,9 +174,9 @@ func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event)
 		}
 	}
 	slices.SortFunc(peers, func(a, b uint64) int { return cmp.Compare(c.members[a].name, c.members[b].name) })
-	var order [][2]string
+	var order []peerWords
 	var lines []*event
-	names := map[[2]string][]string{}
+	names := map[peerWords][]phrase{}
 	for _, id := range peers {
 		words, line := f.whyNot(c, e, c.members[id], open)
 		if line == nil && len(e.asked) == 0 {
@@ -189,51 +185,46 @@ func (f *finder) why(c *cluster, e *episode, open []*episode) (string, []*event)
 		if names[words] == nil {
 			order = append(order, words)
 		}
-		if names[words] = append(names[words], c.members[id].called); line != nil {
+		if names[words] = append(names[words], c.members[id].phrase()); line != nil {
 			lines = append(lines, line)
 		}
 	}
-	var clauses []string
+	var all []phrase
 	for _, words := range order {
-		clause := choose(len(names[words]), words[0], words[1])
+		forms := words.present
 		if e.end != nil {
-			clause = pastTense(clause)
+			forms = words.past
 		}
-		clauses = append(clauses, list(names[words])+" "+clause)
+		all = append(all, forms.of(len(names[words]), list(names[words])))
 	}
-	if len(clauses) == 0 {
-		return "", nil
+	if len(all) == 0 {
+		return phrase{}, nil
 	}
-	if n := len(clauses); n > 1 {
-		clauses[n-1] = "and " + clauses[n-1]
-	}
-	return sentencef("%s.", strings.Join(clauses, ", ")), lines
+	return sentence("{clauses}.", clauses(", ", ", and ", all)), lines
 }
 
-func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) ([2]string, *event) {
+func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) (peerWords, *event) {
 	from, to := e.last.at-10*c.timeout, e.last.at+c.timeout
 	before := peer.events[:len(peer.events)-len(since(peer.events, to+1))]
 	for _, line := range slices.Backward(since(before, from)) {
-		if line.kind == refused && line.peer == e.member.id && line.behind() != "" {
-			return [2]string{"refuses its vote, because it has a newer log", "refuse their votes, because they have newer logs"}, line
+		if line.kind == refused && line.peer == e.member.id && line.isBehind() {
+			return hasNewerLog, line
 		}
 	}
 	if answer := e.answers[peer.id]; answer != nil && answer.at >= e.last.at-4*c.timeout {
 		if !answer.rejected {
-			return [2]string{"gives its vote", "give their votes"}, answer
+			return givesVote, answer
 		}
-		return [2]string{
-			"refuses its vote, so it has a newer log or term, or has voted for another", "refuse their votes, so they have a newer log or term, or have voted for another",
-		}, answer
+		return refusesVote, answer
 	}
 	for _, line := range slices.Backward(since(before, e.begin.at-60*c.timeout)) {
 		switch {
 		case line.kind == ignored && line.peer == e.member.id && line.at >= from:
-			return [2]string{"gets the requests, but still hears a leader", "get the requests, but still hear a leader"}, line
+			return hearsLeader, line
 		case line.kind == crashed:
-			return [2]string{"has crashed", "have crashed"}, line
+			return hasCrashed, line
 		case line.kind == signaled:
-			return [2]string{"was told to stop", "were told to stop"}, line
+			return wasToldToStop, line
 		}
 		if line.kind < missing || line.kind == started {
 			break
@@ -241,16 +232,16 @@ func (f *finder) whyNot(c *cluster, e *episode, peer *member, open []*episode) (
 	}
 	if t := f.failureWith(e, peer.id); t != nil {
 		if t.trouble == wrongCluster {
-			return [2]string{"is in another cluster", "are in another cluster"}, t.latest
+			return isInOtherCluster, t.latest
 		} else if t.trouble != unreachablePeer {
-			return [2]string{"cannot be reached because TLS fails", "cannot be reached because TLS fails"}, t.latest
+			return failsTLS, t.latest
 		}
-		return failureWords[t.failure], t.latest
+		return cmp.Or(failureWords[t.failure], failureWords[otherFailure]), t.latest
 	}
 	if slices.ContainsFunc(open, func(other *episode) bool { return other.member == peer }) {
-		return [2]string{"has no leader either, and has not answered", "have no leader either, and have not answered"}, nil
+		return isLeaderlessToo, nil
 	}
-	return [2]string{"has not answered", "have not answered"}, nil
+	return hasNotAnswered, nil
 }
 
 // failureWith returns the tally that says most about why a member could not reach a peer during an episode, or nil.
@@ -324,14 +315,20 @@ func (f *finder) findLostContact(c *cluster, episodes []*episode) {
 	for _, m := range order {
 		all := byMember[m]
 		e := slices.MaxFunc(all, func(a, b *episode) int { return cmp.Compare(a.end.at-a.begin.at, b.end.at-b.begin.at) })
-		last, length := all[len(all)-1], ""
+		last, length := all[len(all)-1], phrase{}
+		often := f.clock.often(len(all), all[0].begin.at, last.begin.at)
 		if isTime(e.begin.at) {
-			length = choose(len(all), " for ", " for up to ") + span(e.end.at-e.begin.at)
+			length = say(" for {duration}", span(e.end.at-e.begin.at))
 		}
-		text := sentencef("%s heard no leader%s%s, and then found %s again in the same term. It had been cut off from the leader, or one of the two had stalled.",
-			m.called, length, strings.Replace(f.often(len(all), all[0].begin.at, last.begin.at), " ", choose(len(all), " ", ", "), 1), c.members[e.end.peer].called)
+		if len(all) > 1 {
+			if often = say(",{often}", often); isTime(e.begin.at) {
+				length = say(" for up to {duration}", span(e.end.at-e.begin.at))
+			}
+		}
+		text := sentence("{member} heard no leader{length}{often}, and then found {leader} again in the same term. "+
+			"It had been cut off from the leader, or one of the two had stalled.", m, length, often, c.members[e.end.peer])
 		f.add(Finding{
-			Kind: "lost_contact", Text: text, Count: len(all), First: all[0].begin.at, Last: last.end.at, Worst: duration(e.end.at - e.begin.at),
+			Kind: "lost_contact", words: text, Count: len(all), First: all[0].begin.at, Last: last.end.at, Worst: duration(e.end.at - e.begin.at),
 			Evidence: c.evidence(e.begin, e.end), rank: troubleRank, advice: c.program.adviceFor(Network), cluster: c,
 		})
 	}

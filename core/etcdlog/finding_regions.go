@@ -2,7 +2,6 @@ package etcdlog
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 )
@@ -74,6 +73,8 @@ func (c *Change) store() *member {
 	return c.cluster.members[c.cluster.events[0].member].store
 }
 
+func regionCalled(id uint64) phrase { return say("region {id}", id) }
+
 func regionsOf[T any](all []T, region func(T) uint64) []uint64 {
 	set := map[uint64]bool{}
 	for _, one := range all {
@@ -90,24 +91,24 @@ func (f *finder) addRegionChanges(group regionGroup, changes []*Change) {
 		return
 	}
 	regions := regionsOf(changes, func(c *Change) uint64 { return c.Region })
-	where := counted(len(regions), "region")
+	where := someRegions.of(len(regions))
 	if len(regions) == 1 {
-		where = fmt.Sprint("region ", regions[0])
+		where = regionCalled(regions[0])
 	}
 	store := cmp.Or(group.store, changes[0].store())
-	what := fmt.Sprintf("%s had %s in %s", store.called, counted(len(changes), "change of leader", "changes of leader"), where)
-	found := f.pattern(changes, what, func(c *Change) string {
+	what := say("{store} had {changes} in {regions}", store, someChanges.of(len(changes)), where)
+	found := f.pattern(changes, what, func(c *Change) phrase {
 		if c.cluster.members[c.old.leader].store == store {
-			return "this store"
+			return say("this store")
 		}
-		return "another store"
+		return say("another store")
 	})
 	found.Members, found.Regions = []string{store.name}, regions[:min(len(regions), regionsListedMax)]
 	switch {
 	case group.lostStore != "":
 		found.Members, found.advice = nil, tikvAdvice[unreachableStore]
-		found.Text = sentencef("%s elected a new leader%s, after %s had become unreachable. It had gone down or was cut off. For example: %s",
-			where, f.clock.during(found.First, found.Last), group.lostStore, found.change.sentence(f.clock))
+		found.words = paragraph(sentence("{regions} elected a new leader{when}, after {store} had become unreachable. It had gone down or was cut off.",
+			where, f.clock.during(found.First, found.Last), storeCalled(group.lostStore)), forExample(found.change.sentence(f.clock)))
 	case group.isFirst:
 		found.rank = electionRank
 	case !slices.ContainsFunc(changes, func(c *Change) bool { return c.Causes[0] != Transferred }):
@@ -138,12 +139,12 @@ func (f *finder) addLeaderlessRegions(store *member, episodes []*episode) {
 		found.First, found.Last = min(found.First, e.begin.at), max(found.Last, e.last.at)
 	}
 	if longest.isStuck() {
-		found.Text = sentencef("%s has no leader in %s, whose peers have asked for votes in vain%s. For example: %s",
-			store.called, counted(len(regions), "region"), f.clock.during(found.First, found.Last), found.Text)
+		found.words = paragraph(sentence("{store} has no leader in {regions}, whose peers have asked for votes in vain{when}.",
+			store, someRegions.of(len(regions)), f.clock.during(found.First, found.Last)), forExample(found.words))
 	} else {
 		found.Kind, found.rank = "election", electionRank
-		found.Text = sentencef("%s began to campaign in %s%s, because it had heard no leader there. The logs end before they show the winners.",
-			store.called, counted(len(regions), "region"), f.clock.during(found.First, found.Last))
+		found.words = sentence("{store} began to campaign in {regions}{when}, because it had heard no leader there. The logs end before they show the winners.",
+			store, someRegions.of(len(regions)), f.clock.during(found.First, found.Last))
 	}
 	found.Count, found.Members, found.Regions = len(regions), []string{store.name}, regions[:min(len(regions), regionsListedMax)]
 	f.add(found)
@@ -152,9 +153,9 @@ func (f *finder) addLeaderlessRegions(store *member, episodes []*episode) {
 func (f *finder) ofLeaderlessPeer(e *episode) Finding {
 	c := e.member.cluster
 	why, lines := f.why(c, e, nil)
-	text := sentencef("%s%s has no leader. It has %s without winning.", c.opening(clock{}, 0), e.member.called, e.asking(f.clock))
+	text := sentence("{opening}{member} has no leader.", c.opening(clock{}, 0), e.member)
 	return Finding{
-		Kind: "no_leader", Text: paragraph(text, why), Count: e.campaigns, First: e.begin.at, Last: e.last.at, rank: noLeaderRank,
+		Kind: "no_leader", words: paragraph(text, e.askedInVain(f.clock), why), Count: e.campaigns, First: e.begin.at, Last: e.last.at, rank: noLeaderRank,
 		Evidence: c.evidence(append(lines, e.begin, e.campaign)...), advice: tikvNoLeader, cluster: c, isUndecided: true,
 	}
 }
@@ -169,7 +170,7 @@ func (f *finder) addUnwantedPeers(store *member, regions []*cluster) {
 	}
 	for _, m := range regions[0].sorted() {
 		if found, ok := f.unwanted(regions[0], m); ok {
-			found.Text = sentencef("%s turned down requests for votes in %s. For example: %s", store.called, counted(len(regions), "region"), found.Text)
+			found.words = paragraph(sentence("{store} turned down requests for votes in {regions}.", store, someRegions.of(len(regions))), forExample(found.words))
 			found.Count, found.Members = len(regions), []string{store.name}
 			found.Regions = regionsOf(regions[:min(len(regions), regionsListedMax)], func(c *cluster) uint64 { return c.region })
 			f.add(found)

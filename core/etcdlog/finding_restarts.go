@@ -1,7 +1,6 @@
 package etcdlog
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -64,27 +63,27 @@ func (f *finder) findRestarts(m *member) {
 		}
 	}
 	if n := len(stops); n > 0 {
-		text := sentencef("%s was stopped by a signal%s. It did not crash: it was told to stop, and began an orderly shutdown.", m.called, f.often(n, stops[0].at, stops[n-1].at))
+		text := sentence("{member} was stopped by a signal{often}. It did not crash: it was told to stop, and began an orderly shutdown.", m, f.clock.often(n, stops[0].at, stops[n-1].at))
 		if strings.Contains(stops[n-1].text, "interrupt") {
-			text += " The signal was an interrupt, which usually is Ctrl-C in a terminal."
+			text = paragraph(text, sentence("The signal was an interrupt, which usually is Ctrl-C in a terminal."))
 		}
 		f.add(Finding{
-			Kind: "stopped", Text: text, Count: n, First: stops[0].at, Last: stops[n-1].at, Evidence: m.cluster.evidence(stops[0], stops[n-1]),
+			Kind: "stopped", words: text, Count: n, First: stops[0].at, Last: stops[n-1].at, Evidence: m.cluster.evidence(stops[0], stops[n-1]),
 			rank: stopRank, advice: stopAdvice[m.cluster.program], cluster: m.cluster,
 		})
 	}
 	if i := slices.IndexFunc(m.events, func(e *event) bool { return e.kind == closed }); i >= 0 && len(runs) == 1 && runs[0].end == nil && !f.told[m.events[i]] {
 		e := m.events[i]
 		f.add(Finding{
-			Kind: "stopped", Text: sentencef("%s shut down%s. No line shows a signal, so it may have ended by itself.", m.called, f.often(1, e.at, e.at)),
+			Kind: "stopped", words: sentence("{member} shut down{when}. No line shows a signal, so it may have ended by itself.", m, f.clock.often(1, e.at, e.at)),
 			First: e.at, Evidence: m.cluster.evidence(e), rank: stopRank, advice: descriptions[stoppedPeers].advice, cluster: m.cluster,
 		})
 	}
 	if n := len(silent); n > 0 {
-		text := sentencef("%s started again%s, and no line shows an orderly stop before. It was killed, its machine went down, or lines are missing.",
-			m.called, f.often(n, silent[0].at, silent[n-1].at))
+		text := sentence("{member} started again{often}, and no line shows an orderly stop before. It was killed, its machine went down, or lines are missing.",
+			m, f.clock.often(n, silent[0].at, silent[n-1].at))
 		f.add(Finding{
-			Kind: "restarted", Text: text, Count: n, First: silent[0].at, Last: silent[n-1].at, Evidence: m.cluster.evidence(silent[0], silent[n-1]),
+			Kind: "restarted", words: text, Count: n, First: silent[0].at, Last: silent[n-1].at, Evidence: m.cluster.evidence(silent[0], silent[n-1]),
 			rank: stopRank, advice: m.cluster.program.adviceFor(Killed), cluster: m.cluster,
 		})
 	}
@@ -113,26 +112,26 @@ func (f *finder) addLoop(m *member, loop []run) {
 			crashes, end = crashes+1, r.end
 		}
 	}
-	var ends []string
+	var ends []phrase
 	for how, n := range []int{signals, crashes, silent} {
 		if n > 0 {
-			ends = append(ends, fmt.Sprintf([]string{"was stopped by a signal %s", "crashed %s", "ended without logging why %s, as it does when it is killed"}[how], times(n)))
+			ends = append(ends, say([]template{"was stopped by a signal {times}", "crashed {times}", "ended without logging why {times}, as it does when it is killed"}[how], times(n)))
 		}
 	}
 	found := Finding{
 		Kind: "restart_loop", Count: len(loop), First: first.at, Last: last.at, Evidence: m.cluster.evidence(first, end, last), rank: restartsRank,
 		advice: m.cluster.program.adviceFor(Killed), cluster: m.cluster,
 	}
-	verb := "restarts"
-	if m.last-last.at > loopPauseMax {
-		verb, found.rank = "restarted", stopRank
+	if often := f.clock.often(len(loop), first.at, last.at); m.last-last.at > loopPauseMax {
+		found.words, found.rank = sentence("{member} restarted in a loop: it started{often}.", m, often), stopRank
+	} else {
+		found.words = sentence("{member} restarts in a loop: it started{often}.", m, often)
 	}
-	found.Text = sentencef("%s %s in a loop: it started%s.", m.called, verb, f.often(len(loop), first.at, last.at))
 	if slices.ContainsFunc(m.tallies, func(t *tally) bool { return t.trouble == removedMember && t.last > first.at }) {
 		ends, crashes = nil, len(loop) // It stops by itself.
 	}
 	if len(ends) > 0 {
-		found.Text += " It " + list(ends) + "."
+		found.add(sentence("It {ends}.", clauses(", ", " and ", ends)))
 	}
 	if crashes > 0 && crashes >= max(signals, silent) {
 		found.advice = advice{"It will go on like this until the error that ends it is gone.", ""}

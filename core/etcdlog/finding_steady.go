@@ -2,7 +2,6 @@ package etcdlog
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 )
 
@@ -52,7 +51,7 @@ func (f *finder) findSteady(c *cluster) {
 	if len(history) != 1 {
 		return
 	}
-	l, leader := *history[0], c.members[history[0].leader].called
+	l, leader := *history[0], c.members[history[0].leader]
 	isFirstSign := l.shown.kind == found || l.shown.kind == becameLeader
 	if !isFirstSign {
 		i := slices.IndexFunc(c.events, func(e *event) bool { return e.kind == found && e.peer == l.leader && e.term == l.term })
@@ -72,25 +71,26 @@ func (f *finder) findSteady(c *cluster) {
 		slices.Sort(ends)
 		end = max(end, ends[len(ends)-majority])
 	}
+	opening := f.clock.opening(l.at, 0, false)
 	found := Finding{Kind: "leader", First: l.at, Evidence: c.evidence(cmp.Or(l.won, l.shown)), rank: steadyRank, cluster: c}
 	switch {
 	case isTime(l.at) && (end > l.at+c.timeout || l.first && l.won != nil):
 		if found.Kind, found.Last = "no_change", max(end, l.at); l.first && l.won != nil {
 			found.First = c.events[0].at // The first election of a new cluster is no change.
 		}
-		found.Text = paragraph(fmt.Sprintf("These logs show no change of leader between %s and %s.", f.clock.stamp(found.First), f.clock.stamp(found.Last)),
-			sentencef("%s leads in term %d.", leader, l.term))
+		found.add(sentence("These logs show no change of leader between {first} and {last}.", f.clock.stamp(found.First), f.clock.stamp(found.Last)),
+			sentence("{member} leads in term {term}.", leader, l.term))
 	case !isFirstSign:
 		return
 	case l.first && l.won != nil:
-		found.Text = sentencef("%s%s became the first leader of a new cluster, in term %d.", f.clock.opening(l.at), leader, l.term)
+		found.add(sentence("{opening}{member} became the first leader of a new cluster, in term {term}.", opening, leader, l.term))
 	case l.shown.member == l.leader:
 		found.isUndecided = true
-		found.Text = sentencef("%s%s became leader in term %d. The logs begin too late to show why.", f.clock.opening(l.at), leader, l.term)
+		found.add(sentence(becameLeaderIn, opening, leader, l.term), sentence(beginsTooLate))
 	default:
 		found.isUndecided = true
-		found.Text = sentencef("%s%s learned that %s leads in term %d. The logs do not show whether that is a new leader.",
-			f.clock.opening(l.at), c.members[l.shown.member].called, leader, l.term)
+		found.add(sentence("{opening}{member} learned that {leader} leads in term {term}.", opening, c.members[l.shown.member], leader, l.term),
+			sentence("The logs do not show whether that is a new leader."))
 	}
 	f.add(found)
 }
@@ -101,7 +101,6 @@ func (f *finder) findNothing() {
 	for _, s := range f.sources {
 		lines += s.lines
 	}
-	what := choose(lines, "This line", fmt.Sprintf("These %s lines", numeral(lines))) + f.clock.during(f.clock.first, f.clock.last) + choose(lines, " shows", " show")
 	for _, c := range f.found {
 		if i := slices.IndexFunc(c.events, func(e *event) bool {
 			return e.kind >= granted && e.kind <= transferring && !c.members[e.member].anonymous
@@ -112,7 +111,9 @@ func (f *finder) findNothing() {
 	}
 	f.add(Finding{
 		Kind: "nothing", Count: lines, First: f.clock.first, Last: f.clock.last, rank: steadyRank, isUndecided: true,
-		Text: what + " no election, and no trouble that raftplay knows. Nothing says who leads, because raft logs that only when it changes.",
+		words: paragraph(plural{
+			"This line{when} shows no election, and no trouble that raftplay knows.", "These {count} lines{when} show no election, and no trouble that raftplay knows.",
+		}.of(lines, f.clock.during(f.clock.first, f.clock.last)), sentence("Nothing says who leads, because raft logs that only when it changes.")),
 	})
 }
 
@@ -131,23 +132,23 @@ func (f *finder) addFragment(c *cluster, events []*event) {
 			count, first = count+1, min(first, other.at)
 		}
 	}
-	who, peer, often := c.members[e.member].called, "", f.often(count, first, e.at)
+	opening, who, peer, often := c.opening(clock{}, 0), c.members[e.member], phrase{}, f.clock.often(count, first, e.at)
 	if e.peer != 0 {
-		peer = c.members[e.peer].called
+		peer = c.members[e.peer].phrase()
 	}
-	what := fmt.Sprintf("%s took part in an election%s.", who, often)
+	what := sentence("{opening}{member} took part in an election{often}.", opening, who, often)
 	switch {
 	case e.kind == granted:
-		what = fmt.Sprintf("%s gave its vote to %s%s.", who, peer, often)
+		what = sentence("{opening}{member} gave its vote to {candidate}{often}.", opening, who, peer, often)
 	case e.kind == higherTerm:
-		what = fmt.Sprintf("%s learned from %s of the higher term %d%s.", who, peer, e.term, often)
-	case e.kind == transferring && peer != "":
-		what = fmt.Sprintf("%s began to hand over its leadership to %s%s.", who, peer, often)
+		what = sentence("{opening}{member} learned from {sender} of the higher term {term}{often}.", opening, who, peer, e.term, often)
+	case e.kind == transferring && e.peer != 0:
+		what = sentence("{opening}{member} began to hand over its leadership to {successor}{often}.", opening, who, peer, often)
 	case e.kind == toldToCampaign:
-		what = fmt.Sprintf("%s was asked by %s to take over its leadership%s.", who, peer, often)
+		what = sentence("{opening}{member} was asked by {leader} to take over its leadership{often}.", opening, who, peer, often)
 	}
 	f.add(Finding{
-		Kind: "election", Text: sentencef("%s%s The logs show neither the beginning of that election nor a winner.", c.opening(clock{}, 0), what),
+		Kind: "election", words: paragraph(what, sentence("The logs show neither the beginning of that election nor a winner.")),
 		Count: count, First: first, Last: e.at, Evidence: c.evidence(e), rank: electionRank, cluster: c, isUndecided: true,
 	})
 }
@@ -173,31 +174,33 @@ func (f *finder) unwanted(c *cluster, m *member) (Finding, bool) {
 	if last == nil {
 		return Finding{}, false
 	}
-	count, voter := counts[last.member], c.members[last.member].called
-	why := fmt.Sprintf("%s still hears a leader, so it ignores that. %s", voter,
-		sentencef("%s does not hear the leader: it is cut off, one of the two has stalled, or it is no longer a member.", m.called))
-	if last.kind == refused {
-		why = voter + " refuses, because it has voted for another or has a higher term."
-		if behind := last.behind(); behind != "" {
-			why = fmt.Sprintf("%s refuses, because the log of %s is behind its own (%s).", voter, m.called, behind)
-		}
+	count, voter := counts[last.member], c.members[last.member]
+	why := paragraph(sentence("{voter} still hears a leader, so it ignores that.", voter),
+		sentence("{member} does not hear the leader: it is cut off, one of the two has stalled, or it is no longer a member.", m))
+	if last.kind == refused && last.isBehind() {
+		why = sentence("{voter} refuses, because the log of {member} is behind its own ({comparison}).", voter, m, last.behind())
+	} else if last.kind == refused {
+		why = sentence("{voter} refuses, because it has voted for another or has a higher term.", voter)
 	}
-	text := sentencef("%s%s asked for votes in vain%s.", c.opening(clock{}, 0), m.called, f.often(count, first, last.at))
+	text := sentence("{opening}{member} asked for votes in vain{often}.", c.opening(clock{}, 0), m, f.clock.often(count, first, last.at))
 	return Finding{
-		Kind: "votes_in_vain", Text: paragraph(text, sentencef("%s", why)), Count: count, First: first, Last: last.at, Evidence: c.evidence(last),
+		Kind: "votes_in_vain", words: paragraph(text, why), Count: count, First: first, Last: last.at, Evidence: c.evidence(last),
 		rank: troubleRank, advice: advice{"Read the log of the one that asks. If it has been removed from the cluster, stop it.", ""}, cluster: c, isUndecided: true,
 	}, true
 }
 
-// behind says by how much the log of a candidate is behind that of a voter. It is empty if it is not.
-func (e *event) behind() string {
+// isBehind reports whether the log of a candidate is behind that of a voter.
+func (e *event) isBehind() bool { return slices.Compare(e.lastLog[:], e.ownLog[:]) < 0 }
+
+// behind says by how much. It is empty if it is not.
+func (e *event) behind() phrase {
 	switch {
+	case !e.isBehind():
+		return phrase{}
 	case e.lastLog[0] < e.ownLog[0] && e.lastLog[1] >= e.ownLog[1]:
-		return fmt.Sprintf("its last entry is of term %d, against %d", e.lastLog[0], e.ownLog[0])
-	case slices.Compare(e.lastLog[:], e.ownLog[:]) < 0:
-		return fmt.Sprintf("index %d against %d", e.lastLog[1], e.ownLog[1])
+		return say("its last entry is of term {term}, against {voterTerm}", e.lastLog[0], e.ownLog[0])
 	}
-	return ""
+	return say("index {index} against {voterIndex}", e.lastLog[1], e.ownLog[1])
 }
 
 // requestsOf returns the lines about a member's requests for votes that were turned down since the last leader was elected.

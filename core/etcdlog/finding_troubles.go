@@ -2,11 +2,8 @@ package etcdlog
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -18,7 +15,7 @@ type troubleKey struct {
 
 // addUp adds the tallies of all members, by trouble: those that have passed, or the others.
 func (f *finder) addUp(passed bool) {
-	f.totals = map[troubleKey]*total{}
+	f.totals, f.hasPassed = map[troubleKey]*total{}, passed
 	for _, m := range f.writers() {
 		for _, t := range m.tallies {
 			if m.hasPassed(t) != passed {
@@ -79,16 +76,16 @@ func (f *finder) findTroubles() {
 			continue
 		}
 		found := Finding{
-			Kind: descriptions[key.trouble].kind, Text: f.troubleText(key, t), Count: t.count, First: t.first, Last: t.last, Worst: t.worst.took,
+			Kind: descriptions[key.trouble].kind, words: f.troubleText(key, t), Count: t.count, First: t.first, Last: t.last, Worst: t.worst.took,
 			rank: f.troubleRank(key, t), advice: f.troubleAdvice(key), isUndecided: key.trouble == noLeader || key.trouble == clientErrors,
 		}
 		for _, m := range t.members {
 			found.Members = append(found.Members, m.name)
 		}
 		if key.trouble == noLeader {
-			found.Text = paragraph(found.Text, cmp.Or(f.slowDiskDuring(t.members[0].cluster, t.first, t.last), "These lines do not show why."))
+			found.add(f.slowDiskDuring(t.members[0].cluster, t.first, t.last).or(sentence("These lines do not show why.")))
 		}
-		if key.trouble == crash && f.particulars(crash, t) != "" {
+		if key.trouble == crash && !f.particulars(crash, t).isEmpty() {
 			found.advice = descriptions[slowDisk].advice
 		}
 		found.Evidence, found.Regions = t.evidence(), t.regions()
@@ -176,163 +173,6 @@ func (f *finder) troubleAdvice(key troubleKey) advice {
 	return descriptions[key.trouble].advice
 }
 
-func (f *finder) troubleText(key troubleKey, t *total) string {
-	switch key.trouble {
-	case slowDisk:
-		return f.slowDiskText(t)
-	case lateHeartbeats:
-		return f.lateText(t)
-	case unreachablePeer:
-		return f.unreachableText(t)
-	}
-	var peers, subjects []string
-	for _, tally := range t.tallies {
-		if subjects = append(subjects, plainName([]byte(tally.subject))); tally.peer != 0 {
-			peers = append(peers, f.nameOf(tally.peer))
-		}
-	}
-	peers, subjects = distinct(peers), distinct(subjects)
-	with := func(words string, names []string) string {
-		if len(names) == 0 {
-			return ""
-		}
-		return words + list(names)
-	}
-	connections := with(" on connections from ", subjects)
-	if len(subjects) > 0 && strings.Contains(subjects[0], "://") {
-		connections = with(" on connections to ", subjects)
-	}
-	if connections == "" {
-		connections = with(" on connections to ", peers)
-	}
-	regions := ""
-	if all := t.regions(); len(all) == 1 {
-		regions = fmt.Sprintf(" in region %d", all[0])
-	} else if len(all) > 1 {
-		regions = " in " + counted(len(all), "region")
-	}
-	text := strings.NewReplacer(
-		"{who}", t.who(), "{often}", f.clock.lines(t.count, t.first, t.last), "{peers}", list(peers), "{ to peers}", with(" to ", peers),
-		"{, up to worst}", t.worstAfter(", up to "), "{ of up to worst}", t.worstAfter(" of up to "),
-		"{ with peers}", with(" with ", peers), "{ for peers}", with(" for ", peers),
-		"{ against peers}", with(" against ", peers), "{ from peers}", with(" from ", peers), "{ on connections}", connections,
-		"{ at subjects}", with(" at ", subjects), "{ in regions}", regions,
-		"{ stores}", cmp.Or(with(choose(len(subjects), " store ", " stores "), subjects), " another store"),
-	).Replace(descriptions[key.trouble].says)
-	if len(t.members) > 1 && strings.HasPrefix(descriptions[key.trouble].says, "{who}") {
-		text = strings.Replace(text, t.who(), "Each of "+t.who(), 1)
-	}
-	if key.trouble == removal && len(peers) > 1 {
-		text = strings.Replace(text, " was removed", " were removed", 1)
-	}
-	if len(f.findings) == 0 {
-		text = strings.Replace(text, "There are also ", "There are ", 1)
-	}
-	if end := f.disarmed(key, t); end != nil {
-		text += " The alarm was disarmed" + cmp.Or(f.clock.during(end.last, end.last), " afterwards") + "."
-	}
-	return paragraph(sentencef("%s", text), f.particulars(key.trouble, t))
-}
-
-var certificateDate = regexp.MustCompile(`is (after|before) (\d{4}-[\d:TZ+-]+)`)
-
-// particulars is a sentence about what only some lines about a trouble show, or is empty.
-func (f *finder) particulars(trouble trouble, t *total) string {
-	switch trouble {
-	case certificateExpired:
-		if date := certificateDate.FindStringSubmatch(t.worst.text); date != nil && date[1] == "after" {
-			return "It expired at " + date[2] + "."
-		} else if date != nil {
-			return "It is only valid from " + date[2] + " on, so a clock may be wrong."
-		}
-	case wrongCluster:
-		peers := map[*member][]string{}
-		for i, tally := range t.tallies {
-			if tally.peer != 0 {
-				peers[t.writers[i]] = distinct(append(peers[t.writers[i]], f.nameOf(tally.peer)))
-			}
-		}
-		if odd := slices.DeleteFunc(slices.Clone(t.members), func(m *member) bool { return len(peers[m]) < 2 }); len(odd) == 1 {
-			return sentencef("%s differs from several others, so it is probably the one.", odd[0].called)
-		}
-	case crash:
-		return f.slowDiskDuring(t.members[0].cluster, t.last, t.last)
-	}
-	return ""
-}
-
-// worstAfter returns words and the longest duration, if the lines have one.
-func (t *total) worstAfter(words string) string {
-	if t.worst.took == 0 {
-		return ""
-	}
-	return words + rounded(t.worst.took)
-}
-
-// slowDiskDuring is a sentence about slow syncs that may explain why there was no leader at a time, or is empty.
-func (f *finder) slowDiskDuring(c *cluster, first, last int64) string {
-	t := cmp.Or(f.totals[troubleKey{trouble: slowDisk}], &total{})
-	for i, tally := range t.tallies {
-		if e := tally.sampleIn(first-10*second, last); e != nil && t.writers[i].mayBeIn(c) {
-			return "A likely cause is the disk of " + t.writers[i].called + ", whose syncs were slow at that time."
-		}
-	}
-	return ""
-}
-
-// againstTimeout compares a wait with the election timeout.
-func (f *finder) againstTimeout(worst time.Duration) string {
-	timeout := "the election timeout of " + rounded(f.timeout)
-	if f.timeout == 0 {
-		timeout = "the default election timeout of " + rounded(f.electionTimeout())
-	}
-	if worst > f.electionTimeout() {
-		return ", which is more than " + timeout + ". A leader that stalls for so long can lose its leadership."
-	}
-	return ", which is within " + timeout + "."
-}
-
-func (f *finder) slowDiskText(t *total) string {
-	text := sentencef("%s had %s%s.", t.who(), counted(t.count, "slow sync")+choose(len(t.members), " of its disk", " of their disks"), f.clock.during(t.first, t.last))
-	if t.worst.took == 0 {
-		return text
-	}
-	return text + t.worstAfter(choose(t.count, " It took ", " The worst"+t.worstOn()+" took ")) + f.againstTimeout(t.worst.took)
-}
-
-func (f *finder) lateText(t *total) string {
-	text := sentencef("%s sent %s late as leader%s", t.who(), counted(t.count, "heartbeat"), f.clock.during(t.first, t.last))
-	if t.worst.took == 0 {
-		return text + "."
-	}
-	return text + t.worstAfter(choose(t.count, ", by ", ", by up to ")) + f.againstTimeout(t.worst.took)
-}
-
-func (f *finder) unreachableText(t *total) string {
-	best := map[string]*tally{}
-	for _, tally := range t.tallies {
-		name := cmp.Or(plainName([]byte(tally.subject)), "another member")
-		if tally.peer != 0 {
-			name = f.nameOf(tally.peer)
-		}
-		if best[name] == nil || tally.isClearerThan(best[name]) {
-			best[name] = tally
-		}
-	}
-	names := slices.Sorted(maps.Keys(best))
-	var clauses []string
-	for _, name := range names {
-		if failure := best[name].failure; failure != otherFailure && len(clauses) < listedMax {
-			clauses = append(clauses, choose(len(names), "It", name)+" "+failureWords[failure][0])
-		}
-	}
-	text := sentencef("%s could not reach %s%s.", t.who(), list(names), f.clock.lines(t.count, t.first, t.last))
-	if len(clauses) > 0 {
-		text += " " + strings.Join(clauses, "; ") + "."
-	}
-	return text
-}
-
 // total adds up the tallies of a trouble.
 type total struct {
 	count       int
@@ -362,20 +202,12 @@ func (t *total) add(m *member, next *tally) {
 	t.tallies, t.writers = append(t.tallies, next), append(t.writers, m)
 }
 
-func (t *total) who() string {
-	var names []string
+func (t *total) who() phrase {
+	var names []phrase
 	for _, m := range t.members {
-		names = append(names, m.called)
+		names = append(names, m.phrase())
 	}
-	return list(distinct(names))
-}
-
-// worstOn says whose the worst line is, if that is not obvious.
-func (t *total) worstOn() string {
-	if len(t.members) == 1 {
-		return ""
-	}
-	return ", on " + t.writers[slices.IndexFunc(t.tallies, func(tally *tally) bool { return tally.worst == t.worst })].called + ","
+	return list(distinctPhrases(names))
 }
 
 func (t *total) regions() []uint64 {

@@ -3,7 +3,6 @@ package etcdlog
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -27,6 +26,8 @@ type Finding struct {
 	// Advice says what to look at next, and what the documentation recommends. Commands are between backticks.
 	Advice []string
 
+	// words is Text as data.
+	words   phrase
 	rank    rank
 	advice  advice
 	cluster *cluster // whose recording shows it, or nil
@@ -34,6 +35,9 @@ type Finding struct {
 	// isUndecided means that more logs would say more.
 	isUndecided bool
 }
+
+// add continues the text.
+func (f *Finding) add(sentences ...phrase) { f.words = paragraph(f.words, paragraph(sentences...)) }
 
 // rank is how important a finding is. The lowest comes first.
 type rank uint8
@@ -63,6 +67,8 @@ type finder struct {
 	told map[*event]bool
 	// listsAll: each change of leader is a finding of its own.
 	listsAll bool
+	// hasPassed: totals has the troubles that have ended.
+	hasPassed bool
 }
 
 // Findings returns what the logs show, the most important thing first. There is at least one finding if there is a line of etcd or TiKV.
@@ -90,7 +96,7 @@ func (l *Logs) findings(changes []Change, listsAll bool) []Finding {
 		f.addUp(true)
 		f.findTroubles()
 		for i := range f.findings {
-			f.findings[i].Text = strings.ReplaceAll(f.findings[i].Text, " refuses ", " refused ") + " Later lines show that this has passed."
+			f.findings[i].add(sentence("Later lines show that this has passed."))
 		}
 	}
 	if len(l.sources) > 0 && !slices.ContainsFunc(f.findings, func(found Finding) bool { return found.rank <= steadyRank }) {
@@ -99,12 +105,13 @@ func (l *Logs) findings(changes []Change, listsAll bool) []Finding {
 	slices.SortStableFunc(f.findings, func(a, b Finding) int { return cmp.Compare(a.rank, b.rank) })
 	if i := slices.IndexFunc(f.findings, func(found Finding) bool { return found.Kind == "no_change" }); i > 0 && len(changes) == 0 {
 		if first, steady := &f.findings[0], f.findings[i]; first.rank == troubleRank && first.First >= steady.First {
-			first.Text += " The logs show no change of leader until " + l.clock.time(steady.Last) + "."
+			first.add(sentence("The logs show no change of leader until {time}.", l.clock.time(steady.Last)))
 		}
 	}
 	given := map[advice]bool{}
 	for i := range f.findings {
 		found := &f.findings[i]
+		found.Text = found.words.String()
 		if found.Advice = found.advice.sentences(); given[found.advice] {
 			found.advice = advice{} // A report says it once.
 		}

@@ -75,7 +75,7 @@ func TestLogsOfMembersThatWereDown(t *testing.T) {
 	_, logs := readIncident(t, "quorum-lost")
 	delete(logs, "m3.log")
 	for _, want := range []string{"up to 14 s", "m2 had already taken over from m3"} {
-		if changes := explainLogs(logs); len(changes) != 1 || !strings.Contains(changes[0].sentence(clock{}), want) {
+		if changes := explainLogs(logs); len(changes) != 1 || !strings.Contains(changes[0].sentence(clock{}).String(), want) {
 			t.Errorf("%s, want %q", brief(changes), want)
 		}
 		delete(logs, "m2.log")

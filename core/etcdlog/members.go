@@ -16,6 +16,8 @@ type member struct {
 	id uint64
 	// name is its name or its ID, and called is what a sentence calls it.
 	name, called string
+	// description is called as data, if that is more than a name. It is nil for a peer, of which there may be very many.
+	description *phrase
 	// anonymous means that no line has its ID, so that it is in no cluster with others.
 	anonymous bool
 	cluster   *cluster
@@ -107,6 +109,8 @@ func (s *source) sortedTallies() []*tally {
 }
 
 // etcdMembers finds out which member wrote each line.
+//
+//raftplay:untranslated
 func (l *Logs) etcdMembers() *roster {
 	sources := slices.DeleteFunc(slices.Clone(l.sources), func(s *source) bool { return s.isTiKV })
 	l.names = map[uint64]string{}
@@ -193,6 +197,8 @@ func (l *Logs) etcdMembers() *roster {
 }
 
 // writer is the same for sources that the same process has probably written.
+//
+//raftplay:untranslated
 func (s *source) writer() string {
 	if s.origin != "" {
 		return "origin " + s.origin
@@ -288,10 +294,11 @@ func (l *Logs) etcdClusters() []*cluster {
 		case name != "":
 			m.name, m.called = name, name
 		case m.anonymous:
-			m.name = m.described("member", writers)
-			m.called = m.name
+			m.describe(m.described(memberWords, writers))
+			m.name = m.called
 		case len(id) < etcdIDDigits:
-			m.name, m.called = id, "node "+id
+			m.name = id
+			m.describe(say("node {id}", id))
 		default:
 			m.name, m.called = id, id
 		}
@@ -358,19 +365,40 @@ func (m *member) isEtcd() bool {
 	return slices.ContainsFunc(m.sources, isEtcd) || len(m.events) > 0 && isEtcd(m.events[0].source)
 }
 
+func (m *member) describe(p phrase) { m.called, m.description = p.String(), &p }
+
+// phrase is what a sentence calls a member.
+func (m *member) phrase() phrase {
+	switch {
+	case m.description != nil:
+		return *m.description
+	case m.store != nil:
+		return say("peer {id}", m.name)
+	}
+	return verbatim(m.called)
+}
+
+// writerWords stand for somebody whose lines do not have a name.
+type writerWords struct{ some, only, inFile template }
+
+var (
+	memberWords = writerWords{"a member", "the member", "the member in {file}"}
+	storeWords  = writerWords{"a store", "the store", "the store in {file}"}
+)
+
 // described says who has written lines that do not say it. If there is nobody else, that needs no name.
-func (m *member) described(noun string, writers int) string {
+func (m *member) described(words writerWords, writers int) phrase {
 	switch {
 	case len(m.sources) == 0:
-		return "a " + noun
+		return say(words.some)
 	case writers == 1:
-		return "the " + noun
+		return say(words.only)
 	case strings.Contains(m.sources[0].host, ".log"):
-		return "the " + noun + " in " + plainName([]byte(m.sources[0].host))
+		return say(words.inFile, plainName([]byte(m.sources[0].host)))
 	case m.sources[0].host != "":
-		return plainName([]byte(m.sources[0].host))
+		return verbatim(plainName([]byte(m.sources[0].host)))
 	}
-	return "the " + noun + " in " + plainName([]byte(m.sources[0].file.name))
+	return say(words.inFile, plainName([]byte(m.sources[0].file.name)))
 }
 
 // eachMentioned visits the members that the lines of one mention, among them itself.

@@ -185,6 +185,7 @@ func (l *Logs) Unsupported() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "the logs in " + list(names) + " are from HashiCorp's raft (Consul, Vault, Nomad), which is not supported: " +
+	files := listOfNames(names).String()
+	return "the logs in " + files + " are from HashiCorp's raft (Consul, Vault, Nomad), which is not supported: " +
 		"raftplay reads those of etcd, TiKV and other programs on their raft libraries"
 }

@@ -88,7 +88,7 @@ func (r *recorder) record(l *Logs, changes []*Change) *sessionpb.Recording {
 		if change.next != nil {
 			at, after = change.next.at, r.shown[change.next.won]
 		}
-		explanations[i] = &sessionpb.Event{Body: &sessionpb.Event_FoundInLog{FoundInLog: &sessionpb.FoundInLog{Text: change.sentence(l.clock)}}}
+		explanations[i] = &sessionpb.Event{Body: &sessionpb.Event_FoundInLog{FoundInLog: &sessionpb.FoundInLog{Text: change.sentence(l.clock).String()}}}
 		r.explanations[change.next] = r.conclude(at, after, 0, explanations[i])
 	}
 	events := r.merge(start)
@@ -96,7 +96,7 @@ func (r *recorder) record(l *Logs, changes []*Change) *sessionpb.Recording {
 		e.Seq = keyframe.Seq + uint64(i) + 1
 	}
 	for i, e := range explanations {
-		e.GetFoundInLog().LeaderChange = r.explain(changes[i], e.Seq)
+		e.GetFoundInLog().LeaderChange = r.explain(changes[i], l.clock, e.Seq)
 	}
 	r.segments = shorten(keyframe, events)
 	return newRecording(start, r.segments)
@@ -203,8 +203,10 @@ func (r *recorder) cutLinks() {
 }
 
 // explain returns an encoded explanation. seq is the number of the event that has it.
-func (r *recorder) explain(c *Change, seq uint64) []byte {
+func (r *recorder) explain(c *Change, clock clock, seq uint64) []byte {
 	x := &etcdpb.LeaderChange{WithoutLeaderMicros: max(c.WithoutLeader.Microseconds(), 0), BehindStores: r.behind(c)}
+	headline := c.headline()
+	x.Phrase, x.Headline, x.HeadlineText = c.sentence(clock).encode(), headline.encode(), headline.String()
 	if c.old != nil {
 		x.FromStore = r.stores[c.old.leader]
 	}

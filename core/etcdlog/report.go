@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	etcdpb "raftplay/core/pb/etcdpb/v1"
 )
 
 // WriteReport says what the logs show to people: their findings, and what limits these. Call it after Changes, with its result.
@@ -15,6 +17,8 @@ func (l *Logs) WriteReport(out io.Writer, changes []Change) error {
 }
 
 // WriteFindings is WriteReport for the result of Findings or AllFindings.
+//
+//raftplay:untranslated
 func (l *Logs) WriteFindings(out io.Writer, findings []Finding) error {
 	var text strings.Builder
 	for i, f := range findings {
@@ -89,10 +93,18 @@ func (c *cluster) named(text string) string {
 
 // Notes say in sentences what limits findings, and how to get what is missing. Commands are between backticks.
 func (l *Logs) Notes(findings []Finding) []string {
-	var notes []string
+	var texts []string
+	for _, note := range l.notes(findings) {
+		texts = append(texts, note.String())
+	}
+	return texts
+}
+
+func (l *Logs) notes(findings []Finding) []phrase {
+	var notes []phrase
 	clusters := slices.DeleteFunc(slices.Clone(l.found), func(c *cluster) bool { return c.program == tikv })
 	if n := len(slices.DeleteFunc(slices.Clone(clusters), func(c *cluster) bool { return len(c.members) < 2 })); n > 1 {
-		notes = append(notes, fmt.Sprintf("The logs are from %d clusters. Each is explained on its own.", n))
+		notes = append(notes, sentence("The logs are from {clusters} clusters. Each is explained on its own.", n))
 	}
 	isMissing := false
 	for _, c := range clusters[:min(len(clusters), clustersNotedMax)] {
@@ -107,18 +119,18 @@ func (l *Logs) Notes(findings []Finding) []string {
 	}
 	collect := collecting[program]
 	if program == etcd && slices.ContainsFunc(l.sources, (*source).isPD) {
-		collect = strings.NewReplacer("Each store", "Each member of PD", "tikv", "pd").Replace(collecting[tikv])
+		collect = collectingPD
 	}
 	isDecided := len(findings) > 0 && findings[0].rank == blockingRank
 	if !isDecided && !slices.ContainsFunc(l.sources, func(s *source) bool { return s.info }) {
-		notes = append(notes, "These lines do not show who leads, because elections are logged at level info. Complete logs would. "+collect)
+		notes = append(notes, paragraph(sentence("These lines do not show who leads, because elections are logged at level info. Complete logs would."), sentence(collect)))
 	} else if isMissing || slices.ContainsFunc(findings, func(f Finding) bool { return f.isUndecided && f.rank <= steadyRank }) {
-		notes = append(notes, "The answer is most certain with complete logs from before the trouble. "+collect)
+		notes = append(notes, paragraph(sentence("The answer is most certain with complete logs from before the trouble."), sentence(collect)))
 	}
 	if slices.ContainsFunc(findings, func(f Finding) bool {
 		return f.Kind == "leader_changes" || f.Count > 1 && len(f.Regions) > listedChangesMax && f.cluster != nil
 	}) {
-		notes = append(notes, "`raftplay explain --all` lists all changes one by one.")
+		notes = append(notes, sentence("`raftplay explain --all` lists all changes one by one."))
 	}
 	return append(append(notes, l.readingNotes()...), l.timeNote())
 }
@@ -126,43 +138,40 @@ func (l *Logs) Notes(findings []Finding) []string {
 // clustersNotedMax is about how many clusters there are notes, and gapsShown how many gaps of a log are described.
 const clustersNotedMax, gapsShown = 20, 3
 
-func (l *Logs) clusterNotes(c *cluster) (notes []string, isMissing bool) {
-	var missing []string
+func (l *Logs) clusterNotes(c *cluster) (notes []phrase, isMissing bool) {
+	var missing []phrase
 	for _, m := range c.sorted() {
-		if m.shift != 0 {
-			ahead, by := "behind", m.shift
-			if by < 0 {
-				ahead, by = "ahead", -by
-			}
-			notes = append(notes, fmt.Sprintf("The clock of %s was about %s %s. Its times are corrected here.", m.called, span(duration(by).Round(time.Second/10).Microseconds()), ahead))
+		if by := span(duration(m.shift).Abs().Round(time.Second / 10).Microseconds()); m.shift > 0 {
+			notes = append(notes, sentence("The clock of {member} was about {duration} behind. Its times are corrected here.", m, by))
+		} else if m.shift < 0 {
+			notes = append(notes, sentence("The clock of {member} was about {duration} ahead. Its times are corrected here.", m, by))
 		}
 		if !m.hasLog() {
-			missing = append(missing, m.called)
+			missing = append(missing, m.phrase())
 		}
 		for i, gap := range m.gaps {
 			if i == gapsShown {
-				notes = append(notes, fmt.Sprintf("More lines of %s are missing. Has its log been filtered?", m.called))
+				notes = append(notes, sentence("More lines of {member} are missing. Has its log been filtered?", m))
 				break
 			}
 			notes = append(notes, l.gapNote(m, gap))
 		}
 	}
 	if len(missing) > 0 {
-		notes = append(notes, "There is no log of "+strings.Replace(list(missing), " and ", " or ", 1)+".")
+		notes = append(notes, sentence("There is no log of {members}.", alternatives(missing)))
 	}
 	return notes, len(missing) > 0
 }
 
 // gapNote says where lines of a member are missing, and what proves it.
-func (l *Logs) gapNote(m *member, gap *event) string {
+func (l *Logs) gapNote(m *member, gap *event) phrase {
 	from, to := l.clock.time(gap.at-gap.took.Microseconds()), l.clock.time(gap.at)
-	when := ", probably between " + from + " and " + to
-	if from == "" {
-		when = ""
-	} else if from == to {
-		when = ", probably at " + from
+	if from.isEmpty() {
+		return sentence("Lines are missing from the log of {member}: meanwhile, {proof}.", m, byFormat(gap.text))
+	} else if from.String() == to.String() {
+		return sentence("Lines are missing from the log of {member}, probably at {time}: meanwhile, {proof}.", m, from, byFormat(gap.text))
 	}
-	return fmt.Sprintf("Lines are missing from the log of %s%s: meanwhile, %s.", m.called, when, gap.text)
+	return sentence("Lines are missing from the log of {member}, probably between {first} and {last}: meanwhile, {proof}.", m, from, to, byFormat(gap.text))
 }
 
 // Lines returns how many lines the logs have, and how many of them were not understood. Blank lines and files that are no logs do not count.
@@ -182,36 +191,50 @@ func (l *Logs) Lines() (all, notUnderstood int) {
 }
 
 // readingNotes say what could not be read.
-func (l *Logs) readingNotes() []string {
-	var notes []string
+func (l *Logs) readingNotes() []phrase {
+	var notes []phrase
 	if all, n := l.Lines(); n > 0 {
-		notes = append(notes, fmt.Sprintf("%d of %d lines %s not understood: %s not from etcd, TiKV or their raft, or %s damaged.",
-			n, all, choose(n, "was", "were"), choose(n, "it is", "they are"), choose(n, "is", "are")))
+		notes = append(notes, plural{
+			"{some} of {all} lines was not understood: it is not from etcd, TiKV or their raft, or is damaged.",
+			"{some} of {all} lines were not understood: they are not from etcd, TiKV or their raft, or are damaged.",
+		}.of(n, n, all))
 	}
 	overlong := 0
 	for _, f := range l.files {
 		overlong += f.overlong * oneIf(f.isLog())
 	}
 	if overlong > 0 {
-		notes = append(notes, sentencef("%s longer than the limit of 1 MiB, and only read in part.", counted(overlong, "line was", "lines were")))
+		notes = append(notes, plural{
+			"One line was longer than the limit of 1 MiB, and only read in part.", "{count} lines were longer than the limit of 1 MiB, and only read in part.",
+		}.of(overlong).asSentence())
 	}
 	for _, store := range l.stores {
 		if slices.ContainsFunc(store.tallies, func(t *tally) bool { return t.trouble == droppedLines }) {
-			notes = append(notes, fmt.Sprintf("The logger of %s has dropped lines, so elections may be missing.", store.called))
+			notes = append(notes, sentence("The logger of {store} has dropped lines, so elections may be missing.", store))
 		}
 	}
 	if text := l.Unsupported(); text != "" {
-		notes = append(notes, sentencef("%s.", text))
+		notes = append(notes, sentence("{clauses}.", byFormat(text)))
 	}
 	return notes
 }
 
-func (l *Logs) timeNote() string {
-	switch {
-	case l.clock.first == 0:
-		return "These lines have no times."
-	case !l.clock.hasYear:
-		return "Times are as in the logs, which state no year."
+func (l *Logs) timeNote() phrase {
+	switch l.clock.times() {
+	case etcdpb.LogTimes_LOG_TIMES_NONE:
+		return sentence("These lines have no times.")
+	case etcdpb.LogTimes_LOG_TIMES_WITHOUT_YEAR:
+		return sentence("Times are as in the logs, which state no year.")
 	}
-	return "Times are in UTC, unless the logs have no time zone."
+	return sentence("Times are in UTC, unless the logs have no time zone.")
+}
+
+func (c clock) times() etcdpb.LogTimes {
+	switch {
+	case c.first == 0:
+		return etcdpb.LogTimes_LOG_TIMES_NONE
+	case !c.hasYear:
+		return etcdpb.LogTimes_LOG_TIMES_WITHOUT_YEAR
+	}
+	return etcdpb.LogTimes_LOG_TIMES_WITH_YEAR
 }

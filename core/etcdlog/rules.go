@@ -1,7 +1,6 @@
 package etcdlog
 
 import (
-	"fmt"
 	"slices"
 )
 
@@ -25,7 +24,7 @@ const (
 // diagnosis is what a rule says about a change.
 type diagnosis struct {
 	causes   []Cause
-	reason   string
+	reason   phrase // continues a sentence about the old leader
 	evidence []*event
 	// since is when the leader could no longer serve, or 0 if that must be estimated.
 	since int64
@@ -48,6 +47,8 @@ type rule struct {
 //   - Raft runs in one goroutine, disk writes and sending in another. While a write hangs, the leader still answers vote requests
 //     ("lease is not expired") but sends no heartbeats.
 //   - A member that has campaigned alone comes back with a higher term. A healthy leader learns of it from a response, and steps down.
+//
+//raftplay:untranslated
 var rules = []rule{
 	{"the leader was removed from the cluster", wasRemoved, false},
 	{"the leader was told to stop", wasStopped, false},
@@ -71,12 +72,12 @@ func wasRemoved(s *situation) *diagnosis {
 			break
 		}
 		if e.kind == removed && e.peer == s.from.id {
-			return &diagnosis{[]Cause{Removed}, "had been removed from the cluster", []*event{e}, e.at}
+			return &diagnosis{[]Cause{Removed}, say("had been removed from the cluster"), []*event{e}, e.at}
 		}
 	}
 	for _, t := range s.removals {
 		if (t.peer == s.from.id || t.trouble == removedMember && t.member == s.from.id) && t.first > s.old.at && t.first <= s.at {
-			return &diagnosis{[]Cause{Removed}, "had been removed from the cluster", []*event{t.earliest}, t.first}
+			return &diagnosis{[]Cause{Removed}, say("had been removed from the cluster"), []*event{t.earliest}, t.first}
 		}
 	}
 	return nil
@@ -98,7 +99,7 @@ func wasStopped(s *situation) *diagnosis {
 	if stop == nil {
 		return nil
 	}
-	return &diagnosis{[]Cause{Stopped}, "was told to stop", []*event{stop, s.first(transferring)}, max(stop.at, s.old.at)}
+	return &diagnosis{[]Cause{Stopped}, say("was told to stop"), []*event{stop, s.first(transferring)}, max(stop.at, s.old.at)}
 }
 
 func handedOver(s *situation) *diagnosis {
@@ -126,7 +127,7 @@ func handedOver(s *situation) *diagnosis {
 
 func (s *situation) handedOver(order *event) *diagnosis {
 	if s.program == tikv {
-		return &diagnosis{[]Cause{Transferred}, "had been asked to hand over its leadership", []*event{order}, order.at}
+		return &diagnosis{[]Cause{Transferred}, say("had been asked to hand over its leadership"), []*event{order}, order.at}
 	}
 	// Without the line about the signal, the end of the process may still be in its log.
 	for _, e := range s.since(s.from.events, order.at+1) {
@@ -134,13 +135,13 @@ func (s *situation) handedOver(order *event) *diagnosis {
 			break
 		}
 		if e.kind == closed || e.kind == disconnected && e.failure == localStop {
-			return &diagnosis{[]Cause{Stopped}, "was told to stop, and handed over its leadership first", []*event{order, e}, order.at}
+			return &diagnosis{[]Cause{Stopped}, say("was told to stop, and handed over its leadership first"), []*event{order, e}, order.at}
 		}
 	}
 	// Without the old leader's log, its connections tell whether it went on running.
 	if s.from.first == 0 || s.from.first > order.at || s.from.last < order.at+s.timeout {
 		if gone := s.disconnected(s.from.id, s.at+5*s.timeout); gone != nil && gone.at > order.at {
-			return &diagnosis{[]Cause{Stopped}, "handed over its leadership and then ended its connections, as etcd does when it is told to stop",
+			return &diagnosis{[]Cause{Stopped}, say("handed over its leadership and then ended its connections, as etcd does when it is told to stop"),
 				[]*event{order, gone}, order.at}
 		}
 	}
@@ -151,9 +152,9 @@ func (s *situation) handedOver(order *event) *diagnosis {
 	})
 	if !s.logsConnections || s.from.hasGap(s.lastContact(), s.at+s.timeout) || isRestarted && !slices.ContainsFunc(s.from.sources, isStarted) ||
 		(s.from.first == 0 || s.from.first > order.at-s.timeout || s.from.last < order.at) && !s.outlasts(order) {
-		return &diagnosis{[]Cause{Transferred, Stopped}, "had handed over to another member, because it was asked to or was told to stop", []*event{order}, order.at}
+		return &diagnosis{[]Cause{Transferred, Stopped}, say("had handed over to another member, because it was asked to or was told to stop"), []*event{order}, order.at}
 	}
-	return &diagnosis{[]Cause{Transferred}, "had been asked to hand over its leadership, and kept running", []*event{order}, order.at}
+	return &diagnosis{[]Cause{Transferred}, say("had been asked to hand over its leadership, and kept running"), []*event{order}, order.at}
 }
 
 // outlasts reports whether a line's log goes on for long enough to show that a member has stopped soon after it.
@@ -190,21 +191,21 @@ func hasEnded(s *situation) *diagnosis {
 	if gone == nil && (sign == nil || sign.kind != started && sign.kind != crashed) {
 		return nil
 	}
-	f := &diagnosis{[]Cause{Killed}, "had crashed or been killed: its process ended without an orderly stop", []*event{gone, sign}, 0}
+	f := &diagnosis{[]Cause{Killed}, say("had crashed or been killed: its process ended without an orderly stop"), []*event{gone, sign}, 0}
 	if gone != nil {
 		f.since = gone.at
 	}
 	// Without the end of its log, only its connections can tell: a process that is told to stop ends them in order.
 	isEndLogged := s.logged(s.from.id) || sign != nil && s.from.first != 0 && s.from.first <= s.lastContact()
 	if gone != nil && gone.failure == endedInOrder || !isEndLogged && (gone == nil || gone.failure != endedAbruptly) {
-		f.causes, f.reason = []Cause{Stopped, Killed}, "had ended, and no log shows how: it was told to stop, or its process was killed"
+		f.causes, f.reason = []Cause{Stopped, Killed}, say("had ended, and no log shows how: it was told to stop, or its process was killed")
 	}
 	// The line about a signal may have been filtered out, or the log cut before it.
 	if f.causes[0] == Killed && (sign == nil && gone.failure == otherFailure || sign != nil && sign.kind != crashed && !s.logsConnections && len(s.members) > 1) {
-		f.causes, f.reason = []Cause{Killed, Stopped}, "had ended, and no line shows how: its process was killed, or it was told to stop"
+		f.causes, f.reason = []Cause{Killed, Stopped}, say("had ended, and no line shows how: its process was killed, or it was told to stop")
 	}
 	if sign == nil && gone.failure == wasReset && !s.refusedConnections(s.from.id) {
-		f.causes, f.reason = []Cause{Killed, Network}, "had lost its connections at once: its process had ended, or a device had cut them"
+		f.causes, f.reason = []Cause{Killed, Network}, say("had lost its connections at once: its process had ended, or a device had cut them")
 	}
 	return f
 }
@@ -216,7 +217,7 @@ func lostQuorum(s *situation) *diagnosis {
 		at = down.at
 	}
 	var evidence []*event
-	var missing []string
+	var missing []phrase
 	since, proven, reset := int64(0), true, false
 	for _, m := range s.sorted() {
 		if m.id == s.from.id {
@@ -226,7 +227,7 @@ func lostQuorum(s *situation) *diagnosis {
 		if gone == nil && sign == nil {
 			continue
 		}
-		missing = append(missing, m.called)
+		missing = append(missing, m.phrase())
 		if sign == nil && (len(m.events) == 0 || m.first > at || m.hasGap(gone.at, s.at)) && !s.refusedConnections(m.id) {
 			proven, reset = false, reset || gone.failure == wasReset
 		}
@@ -238,7 +239,9 @@ func lostQuorum(s *situation) *diagnosis {
 	if len(missing) == 0 || s.voters-len(missing) > s.voters/2 {
 		return nil
 	}
-	f := &diagnosis{[]Cause{QuorumLost}, "could not lead without a majority: " + list(missing) + choose(len(missing), " was", " were") + " not running",
+	f := &diagnosis{[]Cause{QuorumLost}, plural{
+		"could not lead without a majority: {members} was not running", "could not lead without a majority: {members} were not running",
+	}.of(len(missing), list(missing)),
 		append(evidence, down), since}
 	switch {
 	case !s.logged(s.from.id): // it may have had other troubles as well
@@ -248,7 +251,7 @@ func lostQuorum(s *situation) *diagnosis {
 		if reset {
 			f.causes = []Cause{Network, QuorumLost}
 		}
-		f.reason = "had lost its connections to " + list(missing) + ": they were not running, or the network was interrupted"
+		f.reason = say("had lost its connections to {members}: they were not running, or the network was interrupted", list(missing))
 	}
 	return f
 }
@@ -269,12 +272,12 @@ func wroteSlowly(s *situation) *diagnosis {
 	}
 	if e := slow[s.from.id]; e != nil && !s.silentDuring(e) {
 		if s.noticed == nil || s.from.hasGap(s.lastContact(), s.at) { // no log shows whether it reacted
-			return &diagnosis{[]Cause{Disk, Frozen}, "had waited " + rounded(e.took) + " for its disk, unless the whole process was frozen", []*event{e, s.first(higherTerm)}, 0}
+			return &diagnosis{[]Cause{Disk, Frozen}, say("had waited {duration} for its disk, unless the whole process was frozen", rounded(e.took)), []*event{e, s.first(higherTerm)}, 0}
 		}
-		return &diagnosis{[]Cause{Disk}, "had waited " + rounded(e.took) + " for its disk", []*event{e, s.first(lateBeat), s.first(higherTerm)}, s.steppedDownAt()}
+		return &diagnosis{[]Cause{Disk}, say("had waited {duration} for its disk", rounded(e.took)), []*event{e, s.first(lateBeat), s.first(higherTerm)}, s.steppedDownAt()}
 	}
 	if len(slow) > s.voters/2 {
-		f := &diagnosis{[]Cause{Disk}, "got no answers in time, because the disks of a majority were slow", nil, s.steppedDownAt()}
+		f := &diagnosis{[]Cause{Disk}, say("got no answers in time, because the disks of a majority were slow"), nil, s.steppedDownAt()}
 		for _, m := range s.sorted() {
 			f.evidence = append(f.evidence, slow[m.id])
 		}
@@ -287,7 +290,7 @@ func wroteSlowly(s *situation) *diagnosis {
 			break
 		}
 		if e.kind == staleWrite && e.at > down.at+s.timeout/4 {
-			return &diagnosis{[]Cause{Disk}, "could not finish a write to its disk until " + rounded(duration(e.at-down.at)) + " after it had lost its leadership",
+			return &diagnosis{[]Cause{Disk}, say("could not finish a write to its disk until {duration} after it had lost its leadership", rounded(duration(e.at-down.at))),
 				[]*event{s.first(ignored), down, e}, 0}
 		}
 	}
@@ -324,19 +327,19 @@ func wasDisturbed(s *situation) *diagnosis {
 			return nil // others had lost the leader, too
 		}
 	}
-	return &diagnosis{[]Cause{Disturbed}, fmt.Sprintf("stepped down although it was healthy: %s had campaigned alone and had the higher term %d", s.members[e.peer].called, e.term),
+	return &diagnosis{[]Cause{Disturbed}, say("stepped down although it was healthy: {member} had campaigned alone and had the higher term {term}", s.members[e.peer], e.term),
 		[]*event{e}, e.at}
 }
 
 func wasChallenged(s *situation) *diagnosis {
 	const farEntries = 1000 // A leader has a few entries that others do not have yet.
 	e, vote := s.first(higherTerm), s.first(refused)
-	if e == nil || vote == nil || vote.behind() == "" || !e.isVote() || vote.peer != e.peer || vote.term != e.term || e.at > s.at || s.veryLateBeat() != nil ||
+	if e == nil || vote == nil || !vote.isBehind() || !e.isVote() || vote.peer != e.peer || vote.term != e.term || e.at > s.at || s.veryLateBeat() != nil ||
 		vote.lastLog[0] >= e.before && vote.lastLog[1]+farEntries > vote.ownLog[1] || s.next != nil && s.next.leader == e.peer {
 		return nil
 	}
-	reason := fmt.Sprintf("was disturbed: %s, whose log is far behind (%s), came with a higher term, %d, which makes even a healthy leader step down",
-		s.members[e.peer].called, vote.behind(), e.term)
+	reason := say("was disturbed: {member}, whose log is far behind ({comparison}), came with a higher term, {term}, which makes even a healthy leader step down",
+		s.members[e.peer], vote.behind(), e.term)
 	return &diagnosis{[]Cause{Disturbed}, reason, []*event{e, vote}, e.at}
 }
 
@@ -346,13 +349,13 @@ func heardNobody(s *situation) *diagnosis {
 		return nil
 	}
 	if beat := s.veryLateBeat(); beat != nil {
-		return &diagnosis{[]Cause{Frozen, Network}, "heard no majority in time, and had itself been " + rounded(beat.took) + " late with a heartbeat",
+		return &diagnosis{[]Cause{Frozen, Network}, say("heard no majority in time, and had itself been {duration} late with a heartbeat", rounded(beat.took)),
 			[]*event{beat, e}, 0}
 	}
 	if !s.logged(s.from.id) || s.from.first > e.at-2*s.timeout { // Its connections would have shown whether the others had ended.
-		return &diagnosis{[]Cause{Network, QuorumLost}, "was running but could not reach a majority: the others were cut off, or not running", []*event{e}, 0}
+		return &diagnosis{[]Cause{Network, QuorumLost}, say("was running but could not reach a majority: the others were cut off, or not running"), []*event{e}, 0}
 	}
-	return &diagnosis{[]Cause{Network}, "was running but could not reach a majority", []*event{e}, 0}
+	return &diagnosis{[]Cause{Network}, say("was running but could not reach a majority"), []*event{e}, 0}
 }
 
 func sentNothing(s *situation) *diagnosis {
@@ -361,7 +364,7 @@ func sentNothing(s *situation) *diagnosis {
 		return nil
 	}
 	// A disk that was slow for so long usually leaves a line about it.
-	return &diagnosis{[]Cause{Network, Disk}, "was running and heard the others, but its heartbeats did not arrive: the network lost what it sent, or its disk had stalled",
+	return &diagnosis{[]Cause{Network, Disk}, say("was running and heard the others, but its heartbeats did not arrive: the network lost what it sent, or its disk had stalled"),
 		[]*event{e, s.first(higherTerm)}, 0}
 }
 
@@ -378,7 +381,7 @@ func reactedLate(s *situation) *diagnosis {
 	}
 	beat := s.veryLateBeat()
 	silent := duration(late.at - s.noticed.at)
-	f := &diagnosis{[]Cause{Frozen}, "had been frozen for at least " + rounded(silent) + " without losing its connections: its process was paused or had no CPU",
+	f := &diagnosis{[]Cause{Frozen}, say("had been frozen for at least {duration} without losing its connections: its process was paused or had no CPU", rounded(silent)),
 		[]*event{late, beat, s.first(higherTerm)}, 0}
 	if beat != nil && beat.at-beat.took.Microseconds() < s.noticed.at {
 		f.since = beat.at - beat.took.Microseconds() // the heartbeat was due then
@@ -388,12 +391,12 @@ func reactedLate(s *situation) *diagnosis {
 	}); i >= 0 {
 		// A disk that has the logs as well can stop the whole process.
 		f.causes = []Cause{Frozen, Disk}
-		f.reason = "had been frozen for at least " + rounded(silent) + ": its process was paused or had no CPU, or it waited for its disk"
+		f.reason = say("had been frozen for at least {duration}: its process was paused or had no CPU, or it waited for its disk", rounded(silent))
 		f.evidence = append(f.evidence, s.since(s.from.events, late.at)[i])
 	} else if beat == nil && (late.at-s.lastContact() < 5*s.timeout/2 || !s.logsConnections || s.from.hasGap(s.lastContact(), late.at)) {
 		// A running leader would have stepped down after two timeouts without answers, and a complete log would show that.
 		f.causes = []Cause{Frozen, Network}
-		f.reason = "did not react for at least " + rounded(silent) + ": its process was paused or had no CPU, or the network was interrupted"
+		f.reason = say("did not react for at least {duration}: its process was paused or had no CPU, or the network was interrupted", rounded(silent))
 	}
 	return f
 }
@@ -413,7 +416,7 @@ func sentLate(s *situation) *diagnosis {
 	if e == nil {
 		return nil
 	}
-	return &diagnosis{[]Cause{Frozen, Disk}, "had been " + rounded(e.took) + " late with a heartbeat: it had no CPU, or its disk was slow", []*event{e, s.first(higherTerm)}, e.at - e.took.Microseconds()}
+	return &diagnosis{[]Cause{Frozen, Disk}, say("had been {duration} late with a heartbeat: it had no CPU, or its disk was slow", rounded(e.took)), []*event{e, s.first(higherTerm)}, e.at - e.took.Microseconds()}
 }
 
 func leaderIsSilent(s *situation) *diagnosis {
@@ -424,19 +427,19 @@ func leaderIsSilent(s *situation) *diagnosis {
 		if !gone.failure.isSilence() {
 			return nil
 		}
-		return &diagnosis{[]Cause{Network, Frozen}, "did not answer any more: the network was interrupted, or the whole machine stood still", []*event{gone}, 0}
+		return &diagnosis{[]Cause{Network, Frozen}, say("did not answer any more: the network was interrupted, or the whole machine stood still"), []*event{gone}, 0}
 	}
 	if e := s.first(higherTerm, lost, found); !s.logsConnections && e != nil && s.first(started, restored) == nil {
 		return &diagnosis{[]Cause{Network, Disk, Frozen},
-			"was running, but was not heard any more: the network lost what it sent, or its disk or its process had stalled", []*event{e}, 0}
+			say("was running, but was not heard any more: the network lost what it sent, or its disk or its process had stalled"), []*event{e}, 0}
 	}
 	if !s.logsConnections {
 		return &diagnosis{[]Cause{Killed, Frozen, Network, Disk},
-			"was not heard any more: its process had ended or stood still, or the network was interrupted", nil, 0}
+			say("was not heard any more: its process had ended or stood still, or the network was interrupted"), nil, 0}
 	}
-	f := &diagnosis{[]Cause{Disk, Frozen, Network}, "sent no heartbeats any more, although its connections stayed open: its disk or its process had stalled, or the network lost what it sent", nil, 0}
+	f := &diagnosis{[]Cause{Disk, Frozen, Network}, say("sent no heartbeats any more, although its connections stayed open: its disk or its process had stalled, or the network lost what it sent"), nil, 0}
 	if !s.preVote && (s.next == nil || !s.logged(s.next.leader)) { // an election looks like a transfer then
-		f.causes, f.reason = []Cause{Unknown}, "had lost its leadership without losing its connections"
+		f.causes, f.reason = []Cause{Unknown}, say("had lost its leadership without losing its connections")
 	}
 	return f
 }

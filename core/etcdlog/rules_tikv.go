@@ -1,6 +1,8 @@
 package etcdlog
 
 // tikvRules are fewer, because TiKV logs less: nothing about heartbeats, and connections only by store.
+//
+//raftplay:untranslated
 var tikvRules = []rule{
 	{"the leader handed over its leadership", handedOver, false},
 	{"the leader's store has ended", storeEnded, false},
@@ -22,11 +24,11 @@ func storeEnded(s *situation) *diagnosis {
 		case e.at-e.took.Microseconds() > s.at || down != nil && down.at < e.at:
 			return nil
 		case e.kind == signaled:
-			return &diagnosis{[]Cause{Stopped}, "was on a store that was told to stop", []*event{e}, e.at}
+			return &diagnosis{[]Cause{Stopped}, say("was on a store that was told to stop"), []*event{e}, e.at}
 		case e.kind == crashed:
-			return &diagnosis{[]Cause{Killed}, "was on a store that had crashed", []*event{e}, e.at}
+			return &diagnosis{[]Cause{Killed}, say("was on a store that had crashed"), []*event{e}, e.at}
 		case e.kind == started:
-			return &diagnosis{[]Cause{Killed, Stopped}, "was on a store whose process had ended, and no line shows an orderly stop", []*event{e}, 0}
+			return &diagnosis{[]Cause{Killed, Stopped}, say("was on a store whose process had ended, and no line shows an orderly stop"), []*event{e}, 0}
 		}
 	}
 	return nil
@@ -42,7 +44,7 @@ func storeStalled(s *situation) *diagnosis {
 	}
 	for _, e := range s.since(s.from.store.events, at-s.timeout) {
 		if e.kind == slowSync && e.took.Microseconds() > s.timeout/2 && e.at-e.took.Microseconds() <= at {
-			return &diagnosis{[]Cause{Disk, Frozen}, "was on a store that had stalled for " + rounded(e.took) + ": its disk was slow, or it had no CPU", []*event{e}, 0}
+			return &diagnosis{[]Cause{Disk, Frozen}, say("was on a store that had stalled for {duration}: its disk was slow, or it had no CPU", rounded(e.took)), []*event{e}, 0}
 		}
 	}
 	return nil
@@ -54,10 +56,10 @@ func storeFellSilent(s *situation) *diagnosis {
 	}
 	causes := []Cause{Killed, Network, Frozen}
 	if t := s.lostStore(); t != nil {
-		return &diagnosis{causes, "was on a store that had gone down or was cut off", []*event{t.earliest}, 0}
+		return &diagnosis{causes, say("was on a store that had gone down or was cut off"), []*event{t.earliest}, 0}
 	}
 	if s.from.store != nil && s.from.last < s.noticed.at-s.timeout/2 {
-		return &diagnosis{append(causes, Unknown), "was on a store whose log had ended: it had gone down, or lines are missing", nil, 0}
+		return &diagnosis{append(causes, Unknown), say("was on a store whose log had ended: it had gone down, or lines are missing"), nil, 0}
 	}
 	return nil
 }
@@ -87,7 +89,7 @@ func (s *situation) lostStore() *tally {
 
 func heardNoPeer(s *situation) *diagnosis {
 	if e := s.first(steppedDown); e != nil {
-		return &diagnosis{[]Cause{Network, QuorumLost}, "was running but heard no majority: the other stores were cut off, down or too slow", []*event{e}, 0}
+		return &diagnosis{[]Cause{Network, QuorumLost}, say("was running but heard no majority: the other stores were cut off, down or too slow"), []*event{e}, 0}
 	}
 	return nil
 }

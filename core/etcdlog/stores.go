@@ -30,7 +30,8 @@ func (l *Logs) tikvClusters() []*cluster {
 			l.stores = append(l.stores, store)
 		}
 		if stores[s.writer()] = store; s.name != "" {
-			store.name, stores["name "+s.name] = "store "+s.name, store
+			store.describe(storeCalled(s.name))
+			store.name, stores["name "+s.name] = store.called, store
 		}
 		store.covers(s)
 		store.events, store.tallies = append(store.events, s.own.inOrder()...), append(store.tallies, s.sortedTallies()...)
@@ -40,8 +41,10 @@ func (l *Logs) tikvClusters() []*cluster {
 		}
 	}
 	for _, store := range l.stores {
-		store.name = cmp.Or(store.name, store.described("store", len(l.stores)))
-		store.called = store.name
+		if store.name == "" {
+			store.describe(store.described(storeWords, len(l.stores)))
+			store.name = store.called
+		}
 		store.sortEvents()
 		(&cluster{program: tikv, timeout: tikvTimeout.Microseconds()}).add(store)
 		for _, t := range store.tallies {
@@ -67,3 +70,5 @@ func (l *Logs) tikvClusters() []*cluster {
 	}
 	return clusters
 }
+
+func storeCalled(id string) phrase { return say("store {id}", id) }

@@ -89,110 +89,110 @@ const (
 // description is what a finding says about a trouble.
 type description struct {
 	kind string
-	// says has {who} for those that have logged it, and {often} for the number of lines and their time. The other words in braces are
+	// says has {members} for those that have logged it, and {often} for the number of lines and their time. The other words in braces are
 	// left out if the lines have no such value; see troubleText.
-	says string
+	says template
 	advice
 }
 
 // descriptions are for etcd, and for TiKV unless tikvAdvice has other advice.
 var descriptions = map[trouble]description{
-	logLost: {"log_lost", "{who} panicked{often} because its raft log lacks entries that it had confirmed to the leader. Its data was deleted, " +
+	logLost: {"log_lost", "{members} panicked{often} because its raft log lacks entries that it had confirmed to the leader. Its data was deleted, " +
 		"replaced by an older copy, or lost by the disk.", advice{
 		"Do not start it again as it is. With the other members healthy, run `etcdctl member remove`, move its data directory away, run " +
 			"`etcdctl member add`, and start it with `--initial-cluster-state=existing`. Check that the directory is on a volume that survives restarts.",
 		replaceMember}},
-	corruption: {"corruption", "The members do not have the same data: {who} reported a hash mismatch or the CORRUPT alarm{often}. " +
+	corruption: {"corruption", "The members do not have the same data: {members} reported a hash mismatch or the CORRUPT alarm{often}. " +
 		"While the alarm is on, etcd refuses reads and writes.", advice{
 		"`etcdctl alarm list` names the member if etcd can tell. `etcdctl endpoint hashkv --cluster --rev REVISION` shows whose hash differs; " +
 			"without the same revision, healthy members differ too. Save a snapshot of a good member, replace the bad one, and run `etcdctl alarm disarm`.",
 		"There are three ways to restore a corrupted member: https://etcd.io/docs/v3.5/op-guide/data_corruption/"}},
-	damagedData: {"damaged_data", "{who} cannot read its own files{often}: its log, snapshot or database is damaged or incomplete. " +
+	damagedData: {"damaged_data", "{members} cannot read its own files{often}: its log, snapshot or database is damaged or incomplete. " +
 		"This usually follows a power cut, a full disk, or a disk that does not honour fsync.", advice{
 		"Keep a copy of the data directory. If the other members have a majority, remove this one with `etcdctl member remove` and add it " +
 			"again with an empty directory. Only if a majority cannot come back, restore all members from the same snapshot.",
 		"How to restore a cluster: " + etcdDocs + "op-guide/recovery/"}},
-	diskFull: {"disk_full", "{who} had little or no disk space left{often}.", advice{
+	diskFull: {"disk_full", "{members} had little or no disk space left{often}.", advice{
 		"Run `df -h` and `df -i` on its data directory. Free space elsewhere or enlarge the disk. Do not delete files in member/wal or member/snap.", ""}},
-	diskError: {"disk_error", "{who} got errors from its disk{often}: reads or writes failed, or the file system has become read-only.", advice{
+	diskError: {"disk_error", "{members} got errors from its disk{often}: reads or writes failed, or the file system has become read-only.", advice{
 		"Look at `journalctl -k` on that machine, and at the health of the disk or the volume.", ""}},
-	noSpace: {"no_space", "The database has reached its quota (NOSPACE), as {who} reported{often}. " +
+	noSpace: {"no_space", "The database has reached its quota (NOSPACE), as {members} reported{often}. " +
 		"While this alarm is on, etcd accepts only reads and deletes.", advice{
 		"`etcdctl endpoint status --cluster -w json` shows the sizes and the revision. Run `etcdctl compact REVISION`, then `etcdctl defrag` on " +
 			"one member after the other, then `etcdctl alarm disarm`. To prevent it, set `--auto-compaction-retention`, or raise `--quota-backend-bytes`.",
 		"The quota is 2 GB by default, and 8 GB is the suggested maximum: " + etcdDocs + "op-guide/maintenance/"}},
-	removedMember: {"member_removed", "{who} learned{often} that it has been removed from the cluster, and stopped. It cannot run with its old data any more.", advice{
+	removedMember: {"member_removed", "{members} learned{often} that it has been removed from the cluster, and stopped. It cannot run with its old data any more.", advice{
 		"If it should be a member, run `etcdctl member add` against the cluster, move its old data directory away, and start it with " +
 			"`--initial-cluster-state=existing`. Otherwise, keep it from being started again.",
 		"A removed member stops by itself, and its ID is never accepted again: " + etcdDocs + "op-guide/runtime-configuration/"}},
-	alreadyBootstrapped: {"already_bootstrapped", "{who} refused to start{often}: its data directory is empty, but the cluster knows that this " +
+	alreadyBootstrapped: {"already_bootstrapped", "{members} refused to start{often}: its data directory is empty, but the cluster knows that this " +
 		"member has already been bootstrapped. Its data is gone, or somewhere else.", advice{
 		"Check `--data-dir` and the volume behind it. If the data is gone, run `etcdctl member remove` and `etcdctl member add`, and start it " +
 			"with `--initial-cluster-state=existing`.", replaceMember}},
-	wrongCluster: {"cluster_id_mismatch", "Members disagree about which cluster they are in: {who} reported a cluster ID mismatch{ with peers}{often}. " +
+	wrongCluster: {"cluster_id_mismatch", "Members disagree about which cluster they are in: {members} reported a cluster ID mismatch{withPeers}{often}. " +
 		"They ignore each other's messages. Usually one was started as a new cluster or with another --initial-cluster or token, or has the data of an older cluster.", advice{
 		"`etcdctl endpoint status -w json` on each member shows its cluster_id. Stop the one that differs and keep a copy of its data. If it " +
 			"should be a member and the others have a majority, run `etcdctl member remove` and `etcdctl member add`, and start it with an empty " +
 			"directory and `--initial-cluster-state=existing`.",
 		"It also happens when a new cluster reuses the peer addresses of an old one that still runs: " + etcdDocs + "faq/"}},
-	wrongMembers: {"wrong_members", "{who} refused to start{often}: its --initial-cluster does not match its own name and peer URL, or the cluster's members.", advice{
+	wrongMembers: {"wrong_members", "{members} refused to start{often}: its --initial-cluster does not match its own name and peer URL, or the cluster's members.", advice{
 		"Compare `--name`, `--initial-advertise-peer-urls` and `--initial-cluster` with `etcdctl member list`. A new member needs " +
 			"`etcdctl member add` first, which prints the right values.",
 		"The usual errors when adding members: " + etcdDocs + "op-guide/runtime-configuration/"}},
-	cannotJoin: {"cannot_join", "{who} could not join the cluster{often}: none of the peer URLs in its --initial-cluster gave it the list of members.", advice{
+	cannotJoin: {"cannot_join", "{members} could not join the cluster{often}: none of the peer URLs in its --initial-cluster gave it the list of members.", advice{
 		"Check that the other members run, and that this machine reaches their peer URLs. The members of a new cluster start with " +
 			"`--initial-cluster-state=new`.", "How a cluster is started: " + etcdDocs + "op-guide/clustering/"}},
-	wrongVersion: {"version_mismatch", "{who} reported versions of etcd that cannot work together{often}.", advice{
+	wrongVersion: {"version_mismatch", "{members} reported versions of etcd that cannot work together{often}.", advice{
 		"`etcdctl endpoint status --cluster -w table` shows the versions. A member cannot simply go back to an older minor version.",
 		"Upgrade one minor version at a time: " + etcdDocs + "upgrades/"}},
-	cannotListen: {"cannot_listen", "{who} could not listen on its port{often}: another process has it, or the address is not this machine's.", advice{
+	cannotListen: {"cannot_listen", "{members} could not listen on its port{often}: another process has it, or the address is not this machine's.", advice{
 		"`ss -ltnp` shows who has the port, often an etcd that is still running. Compare the addresses to listen on with `ip address`.", ""}},
-	duplicateStore: {"duplicate_store", "{who} refused to start{often}: PD knows another store at its address. Its data is new, or gone.", advice{}},
-	noPermission: {"permission_denied", "{who} could not start{often}, because it may not open its data directory or another file.", advice{
+	duplicateStore: {"duplicate_store", "{members} refused to start{often}: PD knows another store at its address. Its data is new, or gone.", advice{}},
+	noPermission: {"permission_denied", "{members} could not start{often}, because it may not open its data directory or another file.", advice{
 		"Compare the owner of the file in the error with the user that the process runs as.", ""}},
 	outOfMemory: {"out_of_memory", "The process ran out of memory{often}.", advice{
 		"`journalctl -k` and `kubectl describe pod` show the limit that was reached. Look for large range requests, many watchers, and the size of the database.",
 		"How much memory a cluster needs: " + etcdDocs + "op-guide/hardware/"}},
-	crash: {"crash", "{who} ended with a panic or a fatal error{often}.", advice{
+	crash: {"crash", "{members} ended with a panic or a fatal error{often}.", advice{
 		"The error and the lines before it say why. If it is a panic, search https://github.com/etcd-io/etcd/issues for its text, and try " +
 			"the newest patch release.", ""}},
-	certificateExpired: {"certificate_expired", "A certificate has expired, or is not valid yet: TLS failed for {who}{ on connections}{often}.", advice{
+	certificateExpired: {"certificate_expired", "A certificate has expired, or is not valid yet: TLS failed for {members}{onConnections}{often}.", advice{
 		"Check the certificates at both ends with `openssl x509 -noout -dates -in FILE`, or with `kubeadm certs check-expiration`, and the " +
 			"clocks with `date -u`. Renew what has expired, and restart what uses it.", tlsDocs}},
 
-	noLeader: {"no_leader", "{who} had no leader{ in regions}, and failed requests or health checks for that reason{often}.", advice{
+	noLeader: {"no_leader", "{members} had no leader{inRegions}, and failed requests or health checks for that reason{often}.", advice{
 		"`etcdctl endpoint status --cluster -w table` shows which members answer, and who leads now.",
 		"Without a majority of its members, a cluster accepts no writes: " + etcdDocs + "op-guide/failures/"}},
-	leaderMissing: {"no_leader", "{who} has not heard of a leader for a long time{ in regions}{often}.", advice{}},
+	leaderMissing: {"no_leader", "{members} has not heard of a leader for a long time{inRegions}{often}.", advice{}},
 	killed: {"killed", "etcd was killed with SIGKILL{often}.", advice{
 		"`journalctl -k` shows whether it was the out-of-memory killer. systemd also kills a service that takes too long to start or to stop.", ""}},
-	certificateUntrusted: {"certificate_untrusted", "A certificate is from an authority that is not trusted: TLS failed for {who}{ on connections}{often}.", advice{
+	certificateUntrusted: {"certificate_untrusted", "A certificate is from an authority that is not trusted: TLS failed for {members}{onConnections}{often}.", advice{
 		"Check it with `openssl verify -CAfile CA FILE` against `--peer-trusted-ca-file` or `--trusted-ca-file`. All members must trust the same authority.", tlsDocs}},
-	certificateName: {"certificate_name", "A certificate does not have the name or address that is used: TLS failed for {who}{ on connections}{often}.", advice{
+	certificateName: {"certificate_name", "A certificate does not have the name or address that is used: TLS failed for {members}{onConnections}{often}.", advice{
 		"`openssl x509 -noout -ext subjectAltName -in FILE` shows its names. A peer's certificate must also have the address that its connections come from.", tlsDocs}},
-	certificateUsage: {"certificate_usage", "A certificate may not be used for this end of a connection: TLS failed for {who}{ on connections}{often}.", advice{
+	certificateUsage: {"certificate_usage", "A certificate may not be used for this end of a connection: TLS failed for {members}{onConnections}{often}.", advice{
 		"`openssl x509 -noout -ext extendedKeyUsage -in FILE` must show both server and client authentication for the certificates of members.", tlsDocs}},
-	certificateRefused: {"certificate_refused", "The other end refused the certificate of {who}{ on connections}{often}. Only the log of that end says why.", advice{
+	certificateRefused: {"certificate_refused", "The other end refused the certificate of {members}{onConnections}{often}. Only the log of that end says why.", advice{
 		"Look at the log of the other end. Usually the certificate has expired, lacks the address, or is from another authority: " +
 			"`openssl x509 -noout -text -in FILE` shows all three.", tlsDocs}},
-	certificateMissing: {"certificate_missing", "A client showed no certificate where one is required: TLS failed for {who}{ on connections}{often}.", advice{
+	certificateMissing: {"certificate_missing", "A client showed no certificate where one is required: TLS failed for {members}{onConnections}{often}.", advice{
 		"Give that client its certificate and key, as with `etcdctl --cacert CA --cert FILE --key FILE`. Health checks can use `--listen-metrics-urls` instead.", tlsDocs}},
-	notTLS: {"tls_mismatch", "One end speaks TLS and the other does not: connections failed for {who}{ on connections}{often}.", advice{
+	notTLS: {"tls_mismatch", "One end speaks TLS and the other does not: connections failed for {members}{onConnections}{often}.", advice{
 		"Compare http:// and https:// in the URLs of that client or member. `etcdctl member list` shows the peer URLs that the cluster has " +
 			"stored, and only `etcdctl member update` changes them.", tlsDocs}},
-	dataLocked: {"data_locked", "{who} waited for its database{often}: another process has the same data directory open, or the file takes long to load.", advice{
+	dataLocked: {"data_locked", "{members} waited for its database{often}: another process has the same data directory open, or the file takes long to load.", advice{
 		"`pgrep -a etcd` shows whether one is still running.", ""}},
-	fileLimit: {"file_limit", "{who} is running out of file descriptors{often}.", advice{
+	fileLimit: {"file_limit", "{members} is running out of file descriptors{often}.", advice{
 		"`ss -tn` shows which clients hold the connections. Raise the limit, such as LimitNOFILE of systemd.", ""}},
-	removedPeer: {"removed_peer", "A member that has been removed is still running: {who} refused connections{ from peers}{often}.", advice{
+	removedPeer: {"removed_peer", "A member that has been removed is still running: {members} refused connections{fromPeers}{often}.", advice{
 		"Stop it. To be a member again, it needs `etcdctl member add` and an empty data directory.",
 		"A removed member stops by itself, and its ID is never accepted again: " + etcdDocs + "op-guide/runtime-configuration/"}},
-	unknownPeer: {"unknown_peer", "{who} got connections from a member that it does not know, or that took it for another one{often}. " +
+	unknownPeer: {"unknown_peer", "{members} got connections from a member that it does not know, or that took it for another one{often}. " +
 		"That is harmless while it shuts down, or just after a member has been added. Otherwise, the members disagree about who is in the cluster.", advice{
 		"Compare `etcdctl member list` on each member. One may have been started with an empty data directory, or at the address of another.", replaceMember}},
-	removal:  {"member_removed", "{peers} was removed from the cluster{often}.", causeAdvice[Removed]},
-	handover: {"leader_changed", "{who} handed over its leadership{ to peers}{often}. It had been asked to, or was told to stop.", advice{}},
-	ignoredLeader: {"leader_ignored", "{who} ignored messages{ from peers}, which leads in a lower term{often}. " +
+	removal:  {"member_removed", "", causeAdvice[Removed]},
+	handover: {"leader_changed", "{members} handed over its leadership{toPeers}{often}. It had been asked to, or was told to stop.", advice{}},
+	ignoredLeader: {"leader_ignored", "{members} ignored messages{fromPeers}, which leads in a lower term{often}. " +
 		"It has raised its own term in elections that it did not win.", advice{
 		"Find out why it did not hear the leader before. As soon as the leader learns of the higher term, there is another election.",
 		"--pre-vote, the default since etcd 3.5, prevents that: " + etcdDocs + "op-guide/configuration/"}},
@@ -203,57 +203,57 @@ var descriptions = map[trouble]description{
 	slowDisk: {"slow_disk", "", advice{
 		"Look at etcd_disk_wal_fsync_duration_seconds, and with `iostat -x 1` at what else writes to the same disk. A process that was paused " +
 			"during a write reports the same.", slowFsync}},
-	slowStore: {"slow_store", "{who} was slow with the writes and messages of raft{often}{, up to worst}. All of its regions wait during that time.", advice{}},
-	missedTicks: {"missed_ticks", "{who} missed ticks of raft{often}: it was blocked for several seconds, by its disk or for lack of CPU.", advice{
+	slowStore: {"slow_store", "{members} was slow with the writes and messages of raft{often}{upToWorst}. All of its regions wait during that time.", advice{}},
+	missedTicks: {"missed_ticks", "{members} missed ticks of raft{often}: it was blocked for several seconds, by its disk or for lack of CPU.", advice{
 		"Look at the latency of the disk and at CPU throttling at that time.", slowFsync}},
 	lateHeartbeats: {"late_heartbeats", "", advice{
 		"The usual cause is a slow disk (etcd_disk_wal_fsync_duration_seconds), the next one a lack of CPU, and then a slow network " +
 			"(etcd_network_peer_round_trip_time_seconds). The line itself does not tell them apart.",
 		"See \"failed to send out heartbeat on time\": " + etcdDocs + "faq/"}},
-	pdLeaseExpired: {"pd_lease_expired", "{who} stopped being PD's leader{often}, because it could not renew its lease in PD's etcd in time.", advice{
+	pdLeaseExpired: {"pd_lease_expired", "{members} stopped being PD's leader{often}, because it could not renew its lease in PD's etcd in time.", advice{
 		"Look at the disk and the CPU of that machine, and at the round trips between the members of PD.", "See \"PD election\": " + tikvTroubles}},
-	droppedMessages: {"dropped_messages", "{who} dropped messages of raft{ for peers}{often}, because a buffer was full. " +
+	droppedMessages: {"dropped_messages", "{members} dropped messages of raft{forPeers}{often}, because a buffer was full. " +
 		"The other member is slow or cannot be reached, or the network is overloaded.", advice{
 		"Check whether that member runs and keeps up: `etcdctl endpoint status --cluster -w table`. Then look at the load of the network.",
 		"Traffic between members can be given priority over that of clients: " + etcdDocs + "tuning/"}},
-	clockDifference: {"clock_difference", "The clocks differ: {who} measured a difference{ of up to worst}{ against peers}{often}. " +
+	clockDifference: {"clock_difference", "The clocks differ: {members} measured a difference{ofUpToWorst}{againstPeers}{often}. " +
 		"Raft does not depend on clocks, but certificates, tokens and logs do. A slow network can look the same.", advice{
 		"Compare `timedatectl` or `chronyc tracking` on the machines, and let all of them follow the same time servers.", ""}},
 	unreachablePeer: {"unreachable", "", advice{
 		"A refused connection means that nothing listens there, so read the log of that member. A timeout points to its machine, a firewall or " +
 			"the network, and a connection that ends at once to TLS or a proxy. Try `nc -vz HOST 2380` with the peer URL from `etcdctl member list`.",
 		"The cluster works as long as a majority can reach each other: " + etcdDocs + "op-guide/failures/"}},
-	unreachableStore: {"unreachable", "{who} could not reach{ stores}{often}.", advice{}},
-	unreachablePD:    {"pd_unreachable", "{who} could not reach PD{ at subjects}{often}.", advice{}},
-	notJoined: {"not_joined", "{who} could not announce itself to the cluster{often}, so it serves no clients. That takes a leader and a majority.", advice{
+	unreachableStore: {"unreachable", "{members} could not reach {stores}{often}.", advice{}},
+	unreachablePD:    {"pd_unreachable", "{members} could not reach PD{atAddresses}{often}.", advice{}},
+	notJoined: {"not_joined", "{members} could not announce itself to the cluster{often}, so it serves no clients. That takes a leader and a majority.", advice{
 		"Check that a majority of the members in `--initial-cluster` run, and that they reach each other's peer URLs. The first member of a new " +
 			"cluster waits like this until a second one starts.", "How a cluster is started: " + etcdDocs + "op-guide/clustering/"}},
-	failedSnapshots: {"snapshot_failed", "{who} could not transfer a snapshot{ with peers}{often}. The member that needs it cannot catch up without it.", advice{
+	failedSnapshots: {"snapshot_failed", "{members} could not transfer a snapshot{withPeers}{often}. The member that needs it cannot catch up without it.", advice{
 		"Look at the size of the database, and at the network and the disk of the member that receives it.", ""}},
-	refusedChange: {"change_refused", "{who} refused to add, promote or remove a member{often}, because the cluster might have lost its majority.", advice{
+	refusedChange: {"change_refused", "{members} refused to add, promote or remove a member{often}, because the cluster might have lost its majority.", advice{
 		"`etcdctl endpoint health --cluster` shows which member is down. Remove a failed member before you add its replacement.",
 		"See \"Why won't etcd accept my membership changes?\": " + etcdDocs + "faq/"}},
-	storeBusy: {"store_busy", "{who} refused requests because it was too busy{often}.", advice{}},
-	slowRequests: {"slow_requests", "Requests took too long on {who}{often}{, up to worst}.", advice{
+	storeBusy: {"store_busy", "{members} refused requests because it was too busy{often}.", advice{}},
+	slowRequests: {"slow_requests", "Requests took too long on {members}{often}{upToWorst}.", advice{
 		"The usual cause is a slow disk (etcd_disk_backend_commit_duration_seconds), the next one a lack of CPU, and then requests for very many " +
 			"keys. Reads are also slow while there is no leader.",
 		"99 % of the commits of the database should take less than 25 ms: " + etcdDocs + "faq/"}},
-	slowReads: {"slow_reads", "{who} waited too long for the leader to confirm reads{often}. The leader was slow or gone, or did not reach a majority.", advice{
+	slowReads: {"slow_reads", "{members} waited too long for the leader to confirm reads{often}. The leader was slow or gone, or did not reach a majority.", advice{
 		"Look at the leader's log and its disk at that time, and at etcd_network_peer_round_trip_time_seconds.", ""}},
-	failedRequests: {"failed_requests", "Requests or health checks failed on {who}{often}.", advice{
+	failedRequests: {"failed_requests", "Requests or health checks failed on {members}{often}.", advice{
 		"A timeout means that no majority answered in time, or that the disk is slow. " +
 			"`etcdctl endpoint status --cluster -w table` shows which members answer, who leads, and any alarm.", ""}},
 
-	stoppedPeers: {"stopped", "{who} ended its connections{ with peers}{often}, as it does when it shuts down, or when members are removed. " +
+	stoppedPeers: {"stopped", "{members} ended its connections{withPeers}{often}, as it does when it shuts down, or when members are removed. " +
 		"These lines do not show why.", advice{"Look at the lines before these for a signal, an error or a removal.", ""}},
-	pdLeaderChanged: {"pd_leader_changed", "PD's own leader changed, as {who} reported{often}. It follows the leader of PD's etcd.", advice{}},
+	pdLeaderChanged: {"pd_leader_changed", "PD's own leader changed, as {members} reported{often}. It follows the leader of PD's etcd.", advice{}},
 	clientErrors: {"client_errors", "A client of etcd got errors{often}. The cause is in the logs of etcd's members.", advice{
 		"`etcdctl endpoint status --cluster -w table` shows which members answer, who leads, and any alarm.", ""}},
-	rejectedConnections: {"rejected_connections", "TLS handshakes with {who} were not completed{ on connections}{often}. " +
+	rejectedConnections: {"rejected_connections", "TLS handshakes with {members} were not completed{onConnections}{often}. " +
 		"If the error is EOF, it is usually a health check that only opens the port, which does no harm.", advice{
 		"Find out what runs at that address. Health checks can use `--listen-metrics-urls` instead.", ""}},
-	defragmented:  {"defragmented", "{who} was defragmented{often}. A member answers no requests during that time.", advice{}},
-	otherWarnings: {"other_warnings", "There are also warnings or errors from {who}{often}, whose wording raftplay does not know.", advice{}},
+	defragmented:  {"defragmented", "{members} was defragmented{often}. A member answers no requests during that time.", advice{}},
+	otherWarnings: {"other_warnings", "There are also warnings or errors from {members}{often}, whose wording raftplay does not know.", advice{}},
 }
 
 // tikvAdvice replaces the advice for etcd.

@@ -235,7 +235,10 @@ func (f *fact) duration(s slot) time.Duration {
 	var buffer [42]byte
 	written := append(buffer[:0], text...)
 	if last := text[len(text)-1]; last >= '0' && last <= '9' {
-		written = append(written, choose(oneIf(f.program == tikv), "ms", "s")...)
+		if f.program == tikv {
+			written = append(written, 'm')
+		}
+		written = append(written, 's')
 	}
 	d, _ := time.ParseDuration(string(written))
 	return d.Abs()

@@ -1,25 +1,45 @@
 package etcdlog
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	etcdpb "raftplay/core/pb/etcdpb/v1"
 )
 
 // listedMax is how many names a sentence has.
 const listedMax = 5
 
-// list writes "a, b and c".
-func list(names []string) string {
+// list is "a, b and c".
+func list(names []phrase) phrase {
+	return joined(etcdpb.ListKind_LIST_KIND_ALL, ", ", " and ", fewer(names))
+}
+
+// alternatives is "a, b or c".
+func alternatives(names []phrase) phrase {
+	return joined(etcdpb.ListKind_LIST_KIND_ANY, ", ", " or ", fewer(names))
+}
+
+func fewer(names []phrase) []phrase {
 	if len(names) > listedMax {
-		names = append(slices.Clone(names[:listedMax-1]), numeral(len(names)-listedMax+1)+" others")
+		return append(slices.Clone(names[:listedMax-1]), plural{"one other", "{count} others"}.of(len(names)-listedMax+1))
 	}
-	if n := len(names); n > 1 {
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	return names
+}
+
+func listOfNames(names []string) phrase {
+	items := make([]phrase, len(names))
+	for i, name := range names {
+		items[i] = verbatim(name)
 	}
-	return strings.Join(names, "")
+	return list(items)
+}
+
+// distinctPhrases returns each phrase once, sorted by its English.
+func distinctPhrases(all []phrase) []phrase {
+	slices.SortFunc(all, func(a, b phrase) int { return strings.Compare(a.String(), b.String()) })
+	return slices.CompactFunc(all, func(a, b phrase) bool { return a.String() == b.String() })
 }
 
 // numeral writes small numbers as words, and large ones with commas.
@@ -34,64 +54,17 @@ func numeral(n int) string {
 	return text
 }
 
-// counted writes "one line" or "12 lines". The noun that takes the s is the last word, unless plural is given.
-func counted(n int, noun string, plural ...string) string {
-	switch {
-	case n == 1:
-		return "one " + noun
-	case len(plural) > 0:
-		return numeral(n) + " " + plural[0]
+var (
+	someLines   = plural{"one line", "{count} lines"}
+	someRegions = plural{"one region", "{count} regions"}
+	someChanges = plural{"one change of leader", "{count} changes of leader"}
+)
+
+func times(n int) phrase {
+	if n == 2 {
+		return say("twice")
 	}
-	return numeral(n) + " " + noun + "s"
-}
-
-func times(n int) string {
-	switch n {
-	case 1:
-		return "once"
-	case 2:
-		return "twice"
-	}
-	return numeral(n) + " times"
-}
-
-// choose returns the form of a word for so many subjects.
-func choose(n int, one, several string) string {
-	if n == 1 {
-		return one
-	}
-	return several
-}
-
-var pastForms = map[string]string{
-	"refuses": "refused", "refuse": "refused", "times": "timed", "time": "timed", "has": "had", "have": "had",
-	"gives": "gave", "give": "gave", "resets": "reset", "gets": "got", "get": "got", "hears": "heard", "hear": "heard", "cannot": "could not",
-	"is": "was", "are": "were", "fails": "failed", "closes": "closed", "close": "closed",
-}
-
-// pastTense converts what whyNot says about a member.
-func pastTense(clause string) string {
-	words := strings.Fields(clause)
-	for i, word := range words {
-		words[i] = cmp.Or(pastForms[word], word)
-	}
-	return strings.Join(words, " ")
-}
-
-// ownWords may stand where a name does. A name keeps its case at the beginning of a sentence, and these do not.
-var ownWords = []string{"the", "a", "peer", "node", "store", "region", "in", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"}
-
-func sentencef(format string, args ...any) string {
-	text := fmt.Sprintf(format, args...)
-	if first, _, _ := strings.Cut(text, " "); slices.Contains(ownWords, first) {
-		return strings.ToUpper(text[:1]) + text[1:]
-	}
-	return text
-}
-
-// paragraph joins the sentences that are not empty.
-func paragraph(sentences ...string) string {
-	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
+	return plural{"once", "{count} times"}.of(n)
 }
 
 // distinct returns the names that are not empty, each once, sorted.

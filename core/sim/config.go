@@ -196,6 +196,8 @@ func within(what string, micros, minimum, maximum int64) error {
 }
 
 // millis formats microseconds as milliseconds: "4 ms", "0.1 ms".
+//
+//raftplay:untranslated
 func millis(micros int64) string {
 	sign := ""
 	magnitude := uint64(micros)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -338,7 +339,19 @@ func (l *logs) explain(from, to uint64) *sessionpb.Event {
 			line.Text = rest
 		}
 	}
+	change.HeadlineText = names.Replace(change.GetHeadlineText())
+	rename(change.GetPhrase(), names)
+	rename(change.GetHeadline(), names)
 	return explanation(names.Replace(last.GetText()), change)
+}
+
+func rename(p *etcdpb.Phrase, names *strings.Replacer) {
+	if name, ok := p.GetForm().(*etcdpb.Phrase_Verbatim); ok {
+		name.Verbatim = names.Replace(name.Verbatim)
+	}
+	for _, part := range slices.Concat(p.GetTemplate().GetValues(), p.GetList().GetItems()) {
+		rename(part, names)
+	}
 }
 
 // names replaces the IDs of members by their names.

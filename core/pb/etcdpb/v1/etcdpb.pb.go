@@ -22,6 +22,108 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// LogTimes is what the lines of the logs state about their time.
+type LogTimes int32
+
+const (
+	LogTimes_LOG_TIMES_UNSPECIFIED  LogTimes = 0
+	LogTimes_LOG_TIMES_NONE         LogTimes = 1
+	LogTimes_LOG_TIMES_WITHOUT_YEAR LogTimes = 2
+	LogTimes_LOG_TIMES_WITH_YEAR    LogTimes = 3
+)
+
+// Enum value maps for LogTimes.
+var (
+	LogTimes_name = map[int32]string{
+		0: "LOG_TIMES_UNSPECIFIED",
+		1: "LOG_TIMES_NONE",
+		2: "LOG_TIMES_WITHOUT_YEAR",
+		3: "LOG_TIMES_WITH_YEAR",
+	}
+	LogTimes_value = map[string]int32{
+		"LOG_TIMES_UNSPECIFIED":  0,
+		"LOG_TIMES_NONE":         1,
+		"LOG_TIMES_WITHOUT_YEAR": 2,
+		"LOG_TIMES_WITH_YEAR":    3,
+	}
+)
+
+func (x LogTimes) Enum() *LogTimes {
+	p := new(LogTimes)
+	*p = x
+	return p
+}
+
+func (x LogTimes) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (LogTimes) Descriptor() protoreflect.EnumDescriptor {
+	return file_etcdpb_v1_etcdpb_proto_enumTypes[0].Descriptor()
+}
+
+func (LogTimes) Type() protoreflect.EnumType {
+	return &file_etcdpb_v1_etcdpb_proto_enumTypes[0]
+}
+
+func (x LogTimes) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+type ListKind int32
+
+const (
+	ListKind_LIST_KIND_UNSPECIFIED ListKind = 0
+	// Names, with "and", with "or", or with commas alone.
+	ListKind_LIST_KIND_ALL       ListKind = 1
+	ListKind_LIST_KIND_ANY       ListKind = 2
+	ListKind_LIST_KIND_SERIES    ListKind = 3
+	ListKind_LIST_KIND_CLAUSES   ListKind = 4
+	ListKind_LIST_KIND_SENTENCES ListKind = 5
+)
+
+// Enum value maps for ListKind.
+var (
+	ListKind_name = map[int32]string{
+		0: "LIST_KIND_UNSPECIFIED",
+		1: "LIST_KIND_ALL",
+		2: "LIST_KIND_ANY",
+		3: "LIST_KIND_SERIES",
+		4: "LIST_KIND_CLAUSES",
+		5: "LIST_KIND_SENTENCES",
+	}
+	ListKind_value = map[string]int32{
+		"LIST_KIND_UNSPECIFIED": 0,
+		"LIST_KIND_ALL":         1,
+		"LIST_KIND_ANY":         2,
+		"LIST_KIND_SERIES":      3,
+		"LIST_KIND_CLAUSES":     4,
+		"LIST_KIND_SENTENCES":   5,
+	}
+)
+
+func (x ListKind) Enum() *ListKind {
+	p := new(ListKind)
+	*p = x
+	return p
+}
+
+func (x ListKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ListKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_etcdpb_v1_etcdpb_proto_enumTypes[1].Descriptor()
+}
+
+func (ListKind) Type() protoreflect.EnumType {
+	return &file_etcdpb_v1_etcdpb_proto_enumTypes[1]
+}
+
+func (x ListKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
 // LeaderChange is a new leadership, or the loss of a leader that had not ended when the logs ended.
 type LeaderChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -36,7 +138,12 @@ type LeaderChange struct {
 	// What to look at next, and what etcd's documentation recommends.
 	Advice []string `protobuf:"bytes,6,rep,name=advice,proto3" json:"advice,omitempty"`
 	// Members whose log lacked entries that another voter had.
-	BehindStores  []uint64 `protobuf:"varint,7,rep,packed,name=behind_stores,json=behindStores,proto3" json:"behind_stores,omitempty"`
+	BehindStores []uint64 `protobuf:"varint,7,rep,packed,name=behind_stores,json=behindStores,proto3" json:"behind_stores,omitempty"`
+	// The text of the event that has this explanation, and its first sentence without the time. Unset if no logs were read.
+	Phrase   *Phrase `protobuf:"bytes,8,opt,name=phrase,proto3" json:"phrase,omitempty"`
+	Headline *Phrase `protobuf:"bytes,9,opt,name=headline,proto3" json:"headline,omitempty"`
+	// The headline in English.
+	HeadlineText  string `protobuf:"bytes,10,opt,name=headline_text,json=headlineText,proto3" json:"headline_text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -104,6 +211,27 @@ func (x *LeaderChange) GetBehindStores() []uint64 {
 		return x.BehindStores
 	}
 	return nil
+}
+
+func (x *LeaderChange) GetPhrase() *Phrase {
+	if x != nil {
+		return x.Phrase
+	}
+	return nil
+}
+
+func (x *LeaderChange) GetHeadline() *Phrase {
+	if x != nil {
+		return x.Headline
+	}
+	return nil
+}
+
+func (x *LeaderChange) GetHeadlineText() string {
+	if x != nil {
+		return x.HeadlineText
+	}
+	return ""
 }
 
 // Evidence is a line of a log.
@@ -199,8 +327,14 @@ type Answer struct {
 	// The names of members, hosts and pods that the text may contain.
 	Names []string `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
 	// The position of the recording that has this copy, and what it shows, such as "m1, m2, m3" or "region 10".
-	Recording     uint32 `protobuf:"varint,4,opt,name=recording,proto3" json:"recording,omitempty"`
-	Title         string `protobuf:"bytes,5,opt,name=title,proto3" json:"title,omitempty"`
+	Recording uint32 `protobuf:"varint,4,opt,name=recording,proto3" json:"recording,omitempty"`
+	Title     string `protobuf:"bytes,5,opt,name=title,proto3" json:"title,omitempty"`
+	// One for each note. Answers of earlier versions lack this and the following fields.
+	NotePhrases []*Phrase `protobuf:"bytes,6,rep,name=note_phrases,json=notePhrases,proto3" json:"note_phrases,omitempty"`
+	TitlePhrase *Phrase   `protobuf:"bytes,7,opt,name=title_phrase,json=titlePhrase,proto3" json:"title_phrase,omitempty"`
+	// The region of TiKV that the recording shows, or 0.
+	Region        uint64   `protobuf:"varint,8,opt,name=region,proto3" json:"region,omitempty"`
+	Times         LogTimes `protobuf:"varint,9,opt,name=times,proto3,enum=etcdpb.v1.LogTimes" json:"times,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -256,6 +390,34 @@ func (x *Answer) GetTitle() string {
 	return ""
 }
 
+func (x *Answer) GetNotePhrases() []*Phrase {
+	if x != nil {
+		return x.NotePhrases
+	}
+	return nil
+}
+
+func (x *Answer) GetTitlePhrase() *Phrase {
+	if x != nil {
+		return x.TitlePhrase
+	}
+	return nil
+}
+
+func (x *Answer) GetRegion() uint64 {
+	if x != nil {
+		return x.Region
+	}
+	return 0
+}
+
+func (x *Answer) GetTimes() LogTimes {
+	if x != nil {
+		return x.Times
+	}
+	return LogTimes_LOG_TIMES_UNSPECIFIED
+}
+
 // Finding is one thing that the logs show, however often it happened.
 type Finding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -268,8 +430,10 @@ type Finding struct {
 	Advice []string `protobuf:"bytes,4,rep,name=advice,proto3" json:"advice,omitempty"`
 	// Where it can be seen: the position of a recording, and an event in it. seq is 0 if no recording shows it. For a change of leader, it
 	// is the event with the LeaderChange; for many, that of the example whose evidence is given.
-	Recording     uint32 `protobuf:"varint,5,opt,name=recording,proto3" json:"recording,omitempty"`
-	Seq           uint64 `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
+	Recording uint32 `protobuf:"varint,5,opt,name=recording,proto3" json:"recording,omitempty"`
+	Seq       uint64 `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
+	// The text as data. Earlier versions wrote none.
+	Phrase        *Phrase `protobuf:"bytes,7,opt,name=phrase,proto3" json:"phrase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,11 +496,267 @@ func (x *Finding) GetSeq() uint64 {
 	return 0
 }
 
+func (x *Finding) GetPhrase() *Phrase {
+	if x != nil {
+		return x.Phrase
+	}
+	return nil
+}
+
+// Phrase is a sentence or a part of one, as data that the page puts into words.
+type Phrase struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Form:
+	//
+	//	*Phrase_Verbatim
+	//	*Phrase_Template
+	//	*Phrase_List
+	//	*Phrase_Count
+	//	*Phrase_Tenths
+	//	*Phrase_DayMicros
+	//	*Phrase_Message
+	Form          isPhrase_Form `protobuf_oneof:"form"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Phrase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Phrase) ProtoReflect() protoreflect.Message {
+	mi := &file_etcdpb_v1_etcdpb_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Phrase) GetForm() isPhrase_Form {
+	if x != nil {
+		return x.Form
+	}
+	return nil
+}
+
+func (x *Phrase) GetVerbatim() string {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_Verbatim); ok {
+			return x.Verbatim
+		}
+	}
+	return ""
+}
+
+func (x *Phrase) GetTemplate() *Template {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_Template); ok {
+			return x.Template
+		}
+	}
+	return nil
+}
+
+func (x *Phrase) GetList() *List {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_List); ok {
+			return x.List
+		}
+	}
+	return nil
+}
+
+func (x *Phrase) GetCount() uint64 {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_Count); ok {
+			return x.Count
+		}
+	}
+	return 0
+}
+
+func (x *Phrase) GetTenths() int64 {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_Tenths); ok {
+			return x.Tenths
+		}
+	}
+	return 0
+}
+
+func (x *Phrase) GetDayMicros() int64 {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_DayMicros); ok {
+			return x.DayMicros
+		}
+	}
+	return 0
+}
+
+func (x *Phrase) GetMessage() string {
+	if x != nil {
+		if x, ok := x.Form.(*Phrase_Message); ok {
+			return x.Message
+		}
+	}
+	return ""
+}
+
+type isPhrase_Form interface {
+	isPhrase_Form()
+}
+
+type Phrase_Verbatim struct {
+	// A name, a term, a time of day: the same in every language.
+	Verbatim string `protobuf:"bytes,1,opt,name=verbatim,proto3,oneof"`
+}
+
+type Phrase_Template struct {
+	Template *Template `protobuf:"bytes,2,opt,name=template,proto3,oneof"`
+}
+
+type Phrase_List struct {
+	List *List `protobuf:"bytes,3,opt,name=list,proto3,oneof"`
+}
+
+type Phrase_Count struct {
+	Count uint64 `protobuf:"varint,4,opt,name=count,proto3,oneof"`
+}
+
+type Phrase_Tenths struct {
+	// A number with one decimal place, times ten.
+	Tenths int64 `protobuf:"varint,5,opt,name=tenths,proto3,oneof"`
+}
+
+type Phrase_DayMicros struct {
+	// A day without its year, in microseconds since 1970 and UTC.
+	DayMicros int64 `protobuf:"varint,6,opt,name=day_micros,json=dayMicros,proto3,oneof"`
+}
+
+type Phrase_Message struct {
+	// English that is translated by its format, as errors are.
+	Message string `protobuf:"bytes,7,opt,name=message,proto3,oneof"`
+}
+
+func (*Phrase_Verbatim) isPhrase_Form() {}
+
+func (*Phrase_Template) isPhrase_Form() {}
+
+func (*Phrase_List) isPhrase_Form() {}
+
+func (*Phrase_Count) isPhrase_Form() {}
+
+func (*Phrase_Tenths) isPhrase_Form() {}
+
+func (*Phrase_DayMicros) isPhrase_Form() {}
+
+func (*Phrase_Message) isPhrase_Form() {}
+
+// Template is a text of ui/locales/core.pot with the context "logs", and its values.
+type Template struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If the text has plural forms: the singular.
+	English string `protobuf:"bytes,1,opt,name=english,proto3" json:"english,omitempty"`
+	// The name of each value.
+	Placeholders []string  `protobuf:"bytes,2,rep,name=placeholders,proto3" json:"placeholders,omitempty"`
+	Values       []*Phrase `protobuf:"bytes,3,rep,name=values,proto3" json:"values,omitempty"`
+	// Chooses the plural form, and is the value of {count}.
+	Count         uint64 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Template) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Template) ProtoReflect() protoreflect.Message {
+	mi := &file_etcdpb_v1_etcdpb_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Template) GetEnglish() string {
+	if x != nil {
+		return x.English
+	}
+	return ""
+}
+
+func (x *Template) GetPlaceholders() []string {
+	if x != nil {
+		return x.Placeholders
+	}
+	return nil
+}
+
+func (x *Template) GetValues() []*Phrase {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *Template) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+type List struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          ListKind               `protobuf:"varint,1,opt,name=kind,proto3,enum=etcdpb.v1.ListKind" json:"kind,omitempty"`
+	Items         []*Phrase              `protobuf:"bytes,2,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *List) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *List) ProtoReflect() protoreflect.Message {
+	mi := &file_etcdpb_v1_etcdpb_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *List) GetKind() ListKind {
+	if x != nil {
+		return x.Kind
+	}
+	return ListKind_LIST_KIND_UNSPECIFIED
+}
+
+func (x *List) GetItems() []*Phrase {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
 var File_etcdpb_v1_etcdpb_proto protoreflect.FileDescriptor
 
 const file_etcdpb_v1_etcdpb_proto_rawDesc = "" +
 	"\n" +
-	"\x16etcdpb/v1/etcdpb.proto\x12\tetcdpb.v1\"\x82\x02\n" +
+	"\x16etcdpb/v1/etcdpb.proto\x12\tetcdpb.v1\"\x81\x03\n" +
 	"\fLeaderChange\x12\x1d\n" +
 	"\n" +
 	"from_store\x18\x01 \x01(\x04R\tfromStore\x12\x19\n" +
@@ -345,7 +765,11 @@ const file_etcdpb_v1_etcdpb_proto_rawDesc = "" +
 	"\x15without_leader_micros\x18\x04 \x01(\x03R\x13withoutLeaderMicros\x12/\n" +
 	"\bevidence\x18\x05 \x03(\v2\x13.etcdpb.v1.EvidenceR\bevidence\x12\x16\n" +
 	"\x06advice\x18\x06 \x03(\tR\x06advice\x12#\n" +
-	"\rbehind_stores\x18\a \x03(\x04R\fbehindStores\"\xa7\x01\n" +
+	"\rbehind_stores\x18\a \x03(\x04R\fbehindStores\x12)\n" +
+	"\x06phrase\x18\b \x01(\v2\x11.etcdpb.v1.PhraseR\x06phrase\x12-\n" +
+	"\bheadline\x18\t \x01(\v2\x11.etcdpb.v1.PhraseR\bheadline\x12#\n" +
+	"\rheadline_text\x18\n" +
+	" \x01(\tR\fheadlineText\"\xa7\x01\n" +
 	"\bEvidence\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x12\n" +
 	"\x04line\x18\x02 \x01(\x04R\x04line\x12\x16\n" +
@@ -353,37 +777,89 @@ const file_etcdpb_v1_etcdpb_proto_rawDesc = "" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12!\n" +
 	"\fevents_after\x18\x05 \x01(\x12R\veventsAfter\x12\x10\n" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04time\x18\a \x01(\tR\x04time\"\x98\x01\n" +
+	"\x04time\x18\a \x01(\tR\x04time\"\xc7\x02\n" +
 	"\x06Answer\x12.\n" +
 	"\bfindings\x18\x01 \x03(\v2\x12.etcdpb.v1.FindingR\bfindings\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x12\x1c\n" +
 	"\trecording\x18\x04 \x01(\rR\trecording\x12\x14\n" +
-	"\x05title\x18\x05 \x01(\tR\x05title\"\xaa\x01\n" +
+	"\x05title\x18\x05 \x01(\tR\x05title\x124\n" +
+	"\fnote_phrases\x18\x06 \x03(\v2\x11.etcdpb.v1.PhraseR\vnotePhrases\x124\n" +
+	"\ftitle_phrase\x18\a \x01(\v2\x11.etcdpb.v1.PhraseR\vtitlePhrase\x12\x16\n" +
+	"\x06region\x18\b \x01(\x04R\x06region\x12)\n" +
+	"\x05times\x18\t \x01(\x0e2\x13.etcdpb.v1.LogTimesR\x05times\"\xd5\x01\n" +
 	"\aFinding\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12/\n" +
 	"\bevidence\x18\x03 \x03(\v2\x13.etcdpb.v1.EvidenceR\bevidence\x12\x16\n" +
 	"\x06advice\x18\x04 \x03(\tR\x06advice\x12\x1c\n" +
 	"\trecording\x18\x05 \x01(\rR\trecording\x12\x10\n" +
-	"\x03seq\x18\x06 \x01(\x04R\x03seqB#Z!raftplay/core/pb/etcdpb/v1;etcdpbb\x06proto3"
+	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12)\n" +
+	"\x06phrase\x18\a \x01(\v2\x11.etcdpb.v1.PhraseR\x06phrase\"\xf7\x01\n" +
+	"\x06Phrase\x12\x1c\n" +
+	"\bverbatim\x18\x01 \x01(\tH\x00R\bverbatim\x121\n" +
+	"\btemplate\x18\x02 \x01(\v2\x13.etcdpb.v1.TemplateH\x00R\btemplate\x12%\n" +
+	"\x04list\x18\x03 \x01(\v2\x0f.etcdpb.v1.ListH\x00R\x04list\x12\x16\n" +
+	"\x05count\x18\x04 \x01(\x04H\x00R\x05count\x12\x18\n" +
+	"\x06tenths\x18\x05 \x01(\x03H\x00R\x06tenths\x12\x1f\n" +
+	"\n" +
+	"day_micros\x18\x06 \x01(\x03H\x00R\tdayMicros\x12\x1a\n" +
+	"\amessage\x18\a \x01(\tH\x00R\amessageB\x06\n" +
+	"\x04form\"\x89\x01\n" +
+	"\bTemplate\x12\x18\n" +
+	"\aenglish\x18\x01 \x01(\tR\aenglish\x12\"\n" +
+	"\fplaceholders\x18\x02 \x03(\tR\fplaceholders\x12)\n" +
+	"\x06values\x18\x03 \x03(\v2\x11.etcdpb.v1.PhraseR\x06values\x12\x14\n" +
+	"\x05count\x18\x04 \x01(\x04R\x05count\"X\n" +
+	"\x04List\x12'\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x13.etcdpb.v1.ListKindR\x04kind\x12'\n" +
+	"\x05items\x18\x02 \x03(\v2\x11.etcdpb.v1.PhraseR\x05items*n\n" +
+	"\bLogTimes\x12\x19\n" +
+	"\x15LOG_TIMES_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eLOG_TIMES_NONE\x10\x01\x12\x1a\n" +
+	"\x16LOG_TIMES_WITHOUT_YEAR\x10\x02\x12\x17\n" +
+	"\x13LOG_TIMES_WITH_YEAR\x10\x03*\x91\x01\n" +
+	"\bListKind\x12\x19\n" +
+	"\x15LIST_KIND_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rLIST_KIND_ALL\x10\x01\x12\x11\n" +
+	"\rLIST_KIND_ANY\x10\x02\x12\x14\n" +
+	"\x10LIST_KIND_SERIES\x10\x03\x12\x15\n" +
+	"\x11LIST_KIND_CLAUSES\x10\x04\x12\x17\n" +
+	"\x13LIST_KIND_SENTENCES\x10\x05B#Z!raftplay/core/pb/etcdpb/v1;etcdpbb\x06proto3"
 
-var file_etcdpb_v1_etcdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_etcdpb_v1_etcdpb_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_etcdpb_v1_etcdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_etcdpb_v1_etcdpb_proto_goTypes = []any{
-	(*LeaderChange)(nil), // 0: etcdpb.v1.LeaderChange
-	(*Evidence)(nil),     // 1: etcdpb.v1.Evidence
-	(*Answer)(nil),       // 2: etcdpb.v1.Answer
-	(*Finding)(nil),      // 3: etcdpb.v1.Finding
+	(LogTimes)(0),        // 0: etcdpb.v1.LogTimes
+	(ListKind)(0),        // 1: etcdpb.v1.ListKind
+	(*LeaderChange)(nil), // 2: etcdpb.v1.LeaderChange
+	(*Evidence)(nil),     // 3: etcdpb.v1.Evidence
+	(*Answer)(nil),       // 4: etcdpb.v1.Answer
+	(*Finding)(nil),      // 5: etcdpb.v1.Finding
+	(*Phrase)(nil),       // 6: etcdpb.v1.Phrase
+	(*Template)(nil),     // 7: etcdpb.v1.Template
+	(*List)(nil),         // 8: etcdpb.v1.List
 }
 var file_etcdpb_v1_etcdpb_proto_depIdxs = []int32{
-	1, // 0: etcdpb.v1.LeaderChange.evidence:type_name -> etcdpb.v1.Evidence
-	3, // 1: etcdpb.v1.Answer.findings:type_name -> etcdpb.v1.Finding
-	1, // 2: etcdpb.v1.Finding.evidence:type_name -> etcdpb.v1.Evidence
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3,  // 0: etcdpb.v1.LeaderChange.evidence:type_name -> etcdpb.v1.Evidence
+	6,  // 1: etcdpb.v1.LeaderChange.phrase:type_name -> etcdpb.v1.Phrase
+	6,  // 2: etcdpb.v1.LeaderChange.headline:type_name -> etcdpb.v1.Phrase
+	5,  // 3: etcdpb.v1.Answer.findings:type_name -> etcdpb.v1.Finding
+	6,  // 4: etcdpb.v1.Answer.note_phrases:type_name -> etcdpb.v1.Phrase
+	6,  // 5: etcdpb.v1.Answer.title_phrase:type_name -> etcdpb.v1.Phrase
+	0,  // 6: etcdpb.v1.Answer.times:type_name -> etcdpb.v1.LogTimes
+	3,  // 7: etcdpb.v1.Finding.evidence:type_name -> etcdpb.v1.Evidence
+	6,  // 8: etcdpb.v1.Finding.phrase:type_name -> etcdpb.v1.Phrase
+	7,  // 9: etcdpb.v1.Phrase.template:type_name -> etcdpb.v1.Template
+	8,  // 10: etcdpb.v1.Phrase.list:type_name -> etcdpb.v1.List
+	6,  // 11: etcdpb.v1.Template.values:type_name -> etcdpb.v1.Phrase
+	1,  // 12: etcdpb.v1.List.kind:type_name -> etcdpb.v1.ListKind
+	6,  // 13: etcdpb.v1.List.items:type_name -> etcdpb.v1.Phrase
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_etcdpb_v1_etcdpb_proto_init() }
@@ -391,18 +867,28 @@ func file_etcdpb_v1_etcdpb_proto_init() {
 	if File_etcdpb_v1_etcdpb_proto != nil {
 		return
 	}
+	file_etcdpb_v1_etcdpb_proto_msgTypes[4].OneofWrappers = []any{
+		(*Phrase_Verbatim)(nil),
+		(*Phrase_Template)(nil),
+		(*Phrase_List)(nil),
+		(*Phrase_Count)(nil),
+		(*Phrase_Tenths)(nil),
+		(*Phrase_DayMicros)(nil),
+		(*Phrase_Message)(nil),
+	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_etcdpb_v1_etcdpb_proto_rawDesc), len(file_etcdpb_v1_etcdpb_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   4,
+			NumEnums:      2,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_etcdpb_v1_etcdpb_proto_goTypes,
 		DependencyIndexes: file_etcdpb_v1_etcdpb_proto_depIdxs,
+		EnumInfos:         file_etcdpb_v1_etcdpb_proto_enumTypes,
 		MessageInfos:      file_etcdpb_v1_etcdpb_proto_msgTypes,
 	}.Build()
 	File_etcdpb_v1_etcdpb_proto = out.File

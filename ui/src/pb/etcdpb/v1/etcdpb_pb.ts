@@ -4,15 +4,15 @@
 
 // What the logs of a cluster show; see core/etcdlog.
 
-import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
-import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
+import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file etcdpb/v1/etcdpb.proto.
  */
 export const file_etcdpb_v1_etcdpb: GenFile = /*@__PURE__*/
-  fileDesc("ChZldGNkcGIvdjEvZXRjZHBiLnByb3RvEglldGNkcGIudjEisQEKDExlYWRlckNoYW5nZRISCgpmcm9tX3N0b3JlGAEgASgEEhAKCHRvX3N0b3JlGAIgASgEEg4KBmNhdXNlcxgDIAMoCRIdChV3aXRob3V0X2xlYWRlcl9taWNyb3MYBCABKAMSJQoIZXZpZGVuY2UYBSADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAYgAygJEhUKDWJlaGluZF9zdG9yZXMYByADKAQidQoIRXZpZGVuY2USDAoEZmlsZRgBIAEoCRIMCgRsaW5lGAIgASgEEg4KBm9mZnNldBgDIAEoBBIMCgR0ZXh0GAQgASgJEhQKDGV2ZW50c19hZnRlchgFIAEoEhILCgNzZXEYBiABKAQSDAoEdGltZRgHIAEoCSJuCgZBbnN3ZXISJAoIZmluZGluZ3MYASADKAsyEi5ldGNkcGIudjEuRmluZGluZxINCgVub3RlcxgCIAMoCRINCgVuYW1lcxgDIAMoCRIRCglyZWNvcmRpbmcYBCABKA0SDQoFdGl0bGUYBSABKAkifAoHRmluZGluZxIMCgRraW5kGAEgASgJEgwKBHRleHQYAiABKAkSJQoIZXZpZGVuY2UYAyADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAQgAygJEhEKCXJlY29yZGluZxgFIAEoDRILCgNzZXEYBiABKARCI1ohcmFmdHBsYXkvY29yZS9wYi9ldGNkcGIvdjE7ZXRjZHBiYgZwcm90bzM");
+  fileDesc("ChZldGNkcGIvdjEvZXRjZHBiLnByb3RvEglldGNkcGIudjEikAIKDExlYWRlckNoYW5nZRISCgpmcm9tX3N0b3JlGAEgASgEEhAKCHRvX3N0b3JlGAIgASgEEg4KBmNhdXNlcxgDIAMoCRIdChV3aXRob3V0X2xlYWRlcl9taWNyb3MYBCABKAMSJQoIZXZpZGVuY2UYBSADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAYgAygJEhUKDWJlaGluZF9zdG9yZXMYByADKAQSIQoGcGhyYXNlGAggASgLMhEuZXRjZHBiLnYxLlBocmFzZRIjCghoZWFkbGluZRgJIAEoCzIRLmV0Y2RwYi52MS5QaHJhc2USFQoNaGVhZGxpbmVfdGV4dBgKIAEoCSJ1CghFdmlkZW5jZRIMCgRmaWxlGAEgASgJEgwKBGxpbmUYAiABKAQSDgoGb2Zmc2V0GAMgASgEEgwKBHRleHQYBCABKAkSFAoMZXZlbnRzX2FmdGVyGAUgASgSEgsKA3NlcRgGIAEoBBIMCgR0aW1lGAcgASgJIvQBCgZBbnN3ZXISJAoIZmluZGluZ3MYASADKAsyEi5ldGNkcGIudjEuRmluZGluZxINCgVub3RlcxgCIAMoCRINCgVuYW1lcxgDIAMoCRIRCglyZWNvcmRpbmcYBCABKA0SDQoFdGl0bGUYBSABKAkSJwoMbm90ZV9waHJhc2VzGAYgAygLMhEuZXRjZHBiLnYxLlBocmFzZRInCgx0aXRsZV9waHJhc2UYByABKAsyES5ldGNkcGIudjEuUGhyYXNlEg4KBnJlZ2lvbhgIIAEoBBIiCgV0aW1lcxgJIAEoDjITLmV0Y2RwYi52MS5Mb2dUaW1lcyKfAQoHRmluZGluZxIMCgRraW5kGAEgASgJEgwKBHRleHQYAiABKAkSJQoIZXZpZGVuY2UYAyADKAsyEy5ldGNkcGIudjEuRXZpZGVuY2USDgoGYWR2aWNlGAQgAygJEhEKCXJlY29yZGluZxgFIAEoDRILCgNzZXEYBiABKAQSIQoGcGhyYXNlGAcgASgLMhEuZXRjZHBiLnYxLlBocmFzZSK6AQoGUGhyYXNlEhIKCHZlcmJhdGltGAEgASgJSAASJwoIdGVtcGxhdGUYAiABKAsyEy5ldGNkcGIudjEuVGVtcGxhdGVIABIfCgRsaXN0GAMgASgLMg8uZXRjZHBiLnYxLkxpc3RIABIPCgVjb3VudBgEIAEoBEgAEhAKBnRlbnRocxgFIAEoA0gAEhQKCmRheV9taWNyb3MYBiABKANIABIRCgdtZXNzYWdlGAcgASgJSABCBgoEZm9ybSJjCghUZW1wbGF0ZRIPCgdlbmdsaXNoGAEgASgJEhQKDHBsYWNlaG9sZGVycxgCIAMoCRIhCgZ2YWx1ZXMYAyADKAsyES5ldGNkcGIudjEuUGhyYXNlEg0KBWNvdW50GAQgASgEIksKBExpc3QSIQoEa2luZBgBIAEoDjITLmV0Y2RwYi52MS5MaXN0S2luZBIgCgVpdGVtcxgCIAMoCzIRLmV0Y2RwYi52MS5QaHJhc2UqbgoITG9nVGltZXMSGQoVTE9HX1RJTUVTX1VOU1BFQ0lGSUVEEAASEgoOTE9HX1RJTUVTX05PTkUQARIaChZMT0dfVElNRVNfV0lUSE9VVF9ZRUFSEAISFwoTTE9HX1RJTUVTX1dJVEhfWUVBUhADKpEBCghMaXN0S2luZBIZChVMSVNUX0tJTkRfVU5TUEVDSUZJRUQQABIRCg1MSVNUX0tJTkRfQUxMEAESEQoNTElTVF9LSU5EX0FOWRACEhQKEExJU1RfS0lORF9TRVJJRVMQAxIVChFMSVNUX0tJTkRfQ0xBVVNFUxAEEhcKE0xJU1RfS0lORF9TRU5URU5DRVMQBUIjWiFyYWZ0cGxheS9jb3JlL3BiL2V0Y2RwYi92MTtldGNkcGJiBnByb3RvMw");
 
 /**
  * LeaderChange is a new leadership, or the loss of a leader that had not ended when the logs ended.
@@ -64,6 +64,25 @@ export type LeaderChange = Message<"etcdpb.v1.LeaderChange"> & {
    * @generated from field: repeated uint64 behind_stores = 7;
    */
   behindStores: bigint[];
+
+  /**
+   * The text of the event that has this explanation, and its first sentence without the time. Unset if no logs were read.
+   *
+   * @generated from field: etcdpb.v1.Phrase phrase = 8;
+   */
+  phrase?: Phrase | undefined;
+
+  /**
+   * @generated from field: etcdpb.v1.Phrase headline = 9;
+   */
+  headline?: Phrase | undefined;
+
+  /**
+   * The headline in English.
+   *
+   * @generated from field: string headline_text = 10;
+   */
+  headlineText: string;
 };
 
 /**
@@ -168,6 +187,30 @@ export type Answer = Message<"etcdpb.v1.Answer"> & {
    * @generated from field: string title = 5;
    */
   title: string;
+
+  /**
+   * One for each note. Answers of earlier versions lack this and the following fields.
+   *
+   * @generated from field: repeated etcdpb.v1.Phrase note_phrases = 6;
+   */
+  notePhrases: Phrase[];
+
+  /**
+   * @generated from field: etcdpb.v1.Phrase title_phrase = 7;
+   */
+  titlePhrase?: Phrase | undefined;
+
+  /**
+   * The region of TiKV that the recording shows, or 0.
+   *
+   * @generated from field: uint64 region = 8;
+   */
+  region: bigint;
+
+  /**
+   * @generated from field: etcdpb.v1.LogTimes times = 9;
+   */
+  times: LogTimes;
 };
 
 /**
@@ -221,6 +264,13 @@ export type Finding = Message<"etcdpb.v1.Finding"> & {
    * @generated from field: uint64 seq = 6;
    */
   seq: bigint;
+
+  /**
+   * The text as data. Earlier versions wrote none.
+   *
+   * @generated from field: etcdpb.v1.Phrase phrase = 7;
+   */
+  phrase?: Phrase | undefined;
 };
 
 /**
@@ -229,4 +279,211 @@ export type Finding = Message<"etcdpb.v1.Finding"> & {
  */
 export const FindingSchema: GenMessage<Finding> = /*@__PURE__*/
   messageDesc(file_etcdpb_v1_etcdpb, 3);
+
+/**
+ * Phrase is a sentence or a part of one, as data that the page puts into words.
+ *
+ * @generated from message etcdpb.v1.Phrase
+ */
+export type Phrase = Message<"etcdpb.v1.Phrase"> & {
+  /**
+   * @generated from oneof etcdpb.v1.Phrase.form
+   */
+  form: {
+    /**
+     * A name, a term, a time of day: the same in every language.
+     *
+     * @generated from field: string verbatim = 1;
+     */
+    value: string;
+    case: "verbatim";
+  } | {
+    /**
+     * @generated from field: etcdpb.v1.Template template = 2;
+     */
+    value: Template;
+    case: "template";
+  } | {
+    /**
+     * @generated from field: etcdpb.v1.List list = 3;
+     */
+    value: List;
+    case: "list";
+  } | {
+    /**
+     * @generated from field: uint64 count = 4;
+     */
+    value: bigint;
+    case: "count";
+  } | {
+    /**
+     * A number with one decimal place, times ten.
+     *
+     * @generated from field: int64 tenths = 5;
+     */
+    value: bigint;
+    case: "tenths";
+  } | {
+    /**
+     * A day without its year, in microseconds since 1970 and UTC.
+     *
+     * @generated from field: int64 day_micros = 6;
+     */
+    value: bigint;
+    case: "dayMicros";
+  } | {
+    /**
+     * English that is translated by its format, as errors are.
+     *
+     * @generated from field: string message = 7;
+     */
+    value: string;
+    case: "message";
+  } | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message etcdpb.v1.Phrase.
+ * Use `create(PhraseSchema)` to create a new message.
+ */
+export const PhraseSchema: GenMessage<Phrase> = /*@__PURE__*/
+  messageDesc(file_etcdpb_v1_etcdpb, 4);
+
+/**
+ * Template is a text of ui/locales/core.pot with the context "logs", and its values.
+ *
+ * @generated from message etcdpb.v1.Template
+ */
+export type Template = Message<"etcdpb.v1.Template"> & {
+  /**
+   * If the text has plural forms: the singular.
+   *
+   * @generated from field: string english = 1;
+   */
+  english: string;
+
+  /**
+   * The name of each value.
+   *
+   * @generated from field: repeated string placeholders = 2;
+   */
+  placeholders: string[];
+
+  /**
+   * @generated from field: repeated etcdpb.v1.Phrase values = 3;
+   */
+  values: Phrase[];
+
+  /**
+   * Chooses the plural form, and is the value of {count}.
+   *
+   * @generated from field: uint64 count = 4;
+   */
+  count: bigint;
+};
+
+/**
+ * Describes the message etcdpb.v1.Template.
+ * Use `create(TemplateSchema)` to create a new message.
+ */
+export const TemplateSchema: GenMessage<Template> = /*@__PURE__*/
+  messageDesc(file_etcdpb_v1_etcdpb, 5);
+
+/**
+ * @generated from message etcdpb.v1.List
+ */
+export type List = Message<"etcdpb.v1.List"> & {
+  /**
+   * @generated from field: etcdpb.v1.ListKind kind = 1;
+   */
+  kind: ListKind;
+
+  /**
+   * @generated from field: repeated etcdpb.v1.Phrase items = 2;
+   */
+  items: Phrase[];
+};
+
+/**
+ * Describes the message etcdpb.v1.List.
+ * Use `create(ListSchema)` to create a new message.
+ */
+export const ListSchema: GenMessage<List> = /*@__PURE__*/
+  messageDesc(file_etcdpb_v1_etcdpb, 6);
+
+/**
+ * LogTimes is what the lines of the logs state about their time.
+ *
+ * @generated from enum etcdpb.v1.LogTimes
+ */
+export enum LogTimes {
+  /**
+   * @generated from enum value: LOG_TIMES_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: LOG_TIMES_NONE = 1;
+   */
+  NONE = 1,
+
+  /**
+   * @generated from enum value: LOG_TIMES_WITHOUT_YEAR = 2;
+   */
+  WITHOUT_YEAR = 2,
+
+  /**
+   * @generated from enum value: LOG_TIMES_WITH_YEAR = 3;
+   */
+  WITH_YEAR = 3,
+}
+
+/**
+ * Describes the enum etcdpb.v1.LogTimes.
+ */
+export const LogTimesSchema: GenEnum<LogTimes> = /*@__PURE__*/
+  enumDesc(file_etcdpb_v1_etcdpb, 0);
+
+/**
+ * @generated from enum etcdpb.v1.ListKind
+ */
+export enum ListKind {
+  /**
+   * @generated from enum value: LIST_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * Names, with "and", with "or", or with commas alone.
+   *
+   * @generated from enum value: LIST_KIND_ALL = 1;
+   */
+  ALL = 1,
+
+  /**
+   * @generated from enum value: LIST_KIND_ANY = 2;
+   */
+  ANY = 2,
+
+  /**
+   * @generated from enum value: LIST_KIND_SERIES = 3;
+   */
+  SERIES = 3,
+
+  /**
+   * @generated from enum value: LIST_KIND_CLAUSES = 4;
+   */
+  CLAUSES = 4,
+
+  /**
+   * @generated from enum value: LIST_KIND_SENTENCES = 5;
+   */
+  SENTENCES = 5,
+}
+
+/**
+ * Describes the enum etcdpb.v1.ListKind.
+ */
+export const ListKindSchema: GenEnum<ListKind> = /*@__PURE__*/
+  enumDesc(file_etcdpb_v1_etcdpb, 1);
 
