@@ -45,6 +45,18 @@ type ownQuestion struct {
 	Text string `json:"text"`
 	// Answers are empty if each answer is a store: the first one is S1.
 	Answers []string `json:"answers"`
+	// VoteRequest is set if the question is what a store answers. Each device words it in its own language.
+	VoteRequest *voteRequest `json:"voteRequest,omitempty"`
+}
+
+type voteRequest struct {
+	Candidate    uint64    `json:"candidate"`
+	Voter        uint64    `json:"voter"`
+	PreVote      bool      `json:"preVote"`
+	Term         uint64    `json:"term"`
+	CandidateLog [2]uint64 `json:"candidateLog"`
+	VoterLog     [2]uint64 `json:"voterLog"`
+	VotedFor     uint64    `json:"votedFor"`
 }
 
 type lessonQuestion struct {

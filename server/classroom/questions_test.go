@@ -222,3 +222,11 @@ func TestEverybodyIsToldHowLongTheTimeHasBeenUp(t *testing.T) {
 		t.Errorf("the timer was stopped, and a student is told %v", late.told)
 	}
 }
+
+func TestStudentsGetARequestForAVoteAsData(t *testing.T) {
+	url := serve(t, DefaultLimits)
+	teacher, code := openRoom(t, url)
+	student := join(t, url, code)
+	teacher.send(`{"ask":{"id":"own/1","answers":2,"own":{"text":"S1 asks","answers":["Yes","No"],"voteRequest":{"candidate":1,"voter":2,"term":3}}}}`)
+	student.await("question.own.voteRequest.term", 3.0)
+}

@@ -14,7 +14,7 @@ const findPlace: FindPlace = async (route, signal) => {
       return findPlayground(route.link);
     case "learn": {
       const part = await import("./view/learn/lessonActivity").catch(() => null);
-      return part?.findLesson(route) ?? `The lessons could not be loaded. ${loadAdvice}`;
+      return part?.findLesson(route) ?? `The lessons could not be loaded. ${loadAdvice()}`;
     }
     case "live":
       if (isStaticSite) return "This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.";

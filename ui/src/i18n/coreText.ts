@@ -2,7 +2,7 @@
  * Translates the sentences that Go makes, by finding the format that each was made from. core/texts_test.go collects the formats in
  * locales/core.pot. There, {d1} is a number, {q1} a text in quotation marks, {v1} a name or value, and {s1} may be another such sentence.
  */
-import { catalog, fill, type Catalog } from "./text";
+import { catalog, fill, say, type Catalog } from "./text";
 
 const quoted = '"(?:[^"\\\\]|\\\\.)*"';
 /** Longer texts, and deeper parts of them, stay English. */
@@ -15,7 +15,9 @@ let compiledFor: Catalog | undefined;
 let formats: (readonly [format: string, pattern: RegExp])[];
 const cache = new Map<string, string>();
 
-const wordsOf = (format: string): string => format.replace(/\{\w+\}/g, "");
+const specificity = (format: string): number => format.replace(/\{[^q]\d+\}/g, "").length;
+/** Such as "{s1}: {s2}". */
+const onlyJoins = /^\{s1\}.{1,5}\{s2\}$/s;
 
 /**
  * A text of any length ends where the words after it are first found, and never within quotation marks. The lookahead keeps the search
@@ -33,7 +35,7 @@ function translate(text: string, depth: number): string {
     const found = pattern.exec(text);
     if (!found) continue;
     const values = { ...found.groups };
-    let hasChanged = /[a-z]/i.test(wordsOf(format));
+    let hasChanged = !onlyJoins.test(format);
     for (const [name, value] of Object.entries(values)) {
       if (/^s\d+$/.test(name) && (values[name] = translate(value, depth + 1)) !== value) hasChanged = true;
     }
@@ -43,7 +45,10 @@ function translate(text: string, depth: number): string {
   return text;
 }
 
-/** Returns a sentence that Go has made in the user's language, or else as it is. */
+/**
+ * Returns a sentence that Go has made in the user's language, or else as it is. Where a worker or the page gives a reason in Go's place,
+ * it writes msg("…").text, so that the reason is English in recordings and translated here.
+ */
 export function fromCore(text: string): string {
   const current = catalog();
   if (current.tag === "en" || text.length > charactersMax) return text;
@@ -51,9 +56,11 @@ export function fromCore(text: string): string {
   if (current !== compiledFor) {
     compiledFor = current;
     formats = Object.keys(current.core)
-      .sort((a, b) => wordsOf(b).length - wordsOf(a).length)
+      .filter((format) => !format.includes("\u0004"))
+      .sort((a, b) => specificity(b) - specificity(a))
       .map((format) => [format, patternOf(format)]);
   }
   if (!cache.has(text)) cache.set(text, translate(text, 0));
-  return cache.get(text)!;
+  const found = cache.get(text)!;
+  return found === text ? say({ text }) : found;
 }

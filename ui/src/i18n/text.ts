@@ -122,7 +122,11 @@ function translate(key: string, text: string): string {
 
 function translatePlural(count: number | bigint, one: string, other: string): string {
   const found = catalog().page[one];
-  if (typeof found !== "object") return Number(count) === 1 ? one : other;
+  return typeof found === "object" ? pluralForm(count, found) : Number(count) === 1 ? one : other;
+}
+
+/** Chooses among the plural forms of a translation. */
+export function pluralForm(count: number | bigint, found: readonly string[]): string {
   const { plural, forms } = formatsOfLanguage();
   // PO files have no form for fractions, which is the last.
   return found[Math.min(forms.indexOf(plural.select(Number(count))), found.length - 1)];

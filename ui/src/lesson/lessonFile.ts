@@ -1,5 +1,6 @@
 /** Reads the files of a teacher. server/internal/lessons reads them in the same way, and its testdata/files.json tests both. */
-import { FileProblem, tooLarge } from "../source/files/packedFile";
+import { msg } from "../i18n";
+import { describeProblem, FileProblem, tooLarge } from "../source/files/packedFile";
 import { readSavedFile } from "../source/files/savedFile";
 import { decodeText } from "../source/files/savedText";
 
@@ -16,10 +17,10 @@ export async function readLessonFile(file: Blob, name: string): Promise<string> 
     if (content.length > 4 * lessonBytesMax) throw tooLarge(lessonBytesMax);
     const text = decode(content).replace(/\r\n?/g, "\n");
     if (new Blob([text]).size > lessonBytesMax) throw tooLarge(lessonBytesMax);
-    if (text.includes("\0")) throw new FileProblem("has a zero byte, so it is damaged or mixes encodings: save it as UTF-8");
+    if (text.includes("\0")) throw new FileProblem(msg("{file} has a zero byte, so it is damaged or mixes encodings: save it as UTF-8."));
     return text;
   } catch (error) {
-    throw error instanceof FileProblem ? new Error(`${name} ${error.message}.`) : error;
+    throw error instanceof FileProblem ? new Error(describeProblem(name, error.problem)) : error;
   }
 }
 
@@ -31,7 +32,7 @@ function decode(content: Uint8Array): string {
     if (content.includes(0)) throw error;
     const [readable] = new TextDecoder().decode(content).split("\ufffd");
     const line = readable.split(/\r\n?|\n/).length;
-    throw new FileProblem(`has an encoding such as Windows-1252, as line ${line} is not UTF-8: save it as UTF-8`);
+    throw new FileProblem(msg("{file} has an encoding such as Windows-1252, as line {line} is not UTF-8: save it as UTF-8.", { line }));
   }
 }
 

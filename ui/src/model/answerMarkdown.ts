@@ -1,10 +1,11 @@
 /** Writes the answer about logs as Markdown for a bug report. Nothing from the logs becomes markup, a link or a mention on GitHub. */
+import { t, tc } from "../i18n";
 import type { Answer, Evidence, Finding } from "../pb/etcdpb/v1/etcdpb_pb";
 import { textParts } from "./adviceText";
 
 export function answerMarkdown({ findings, notes }: Answer): string {
-  const blocks = ["### What the logs show, according to raftplay", ...findings.flatMap(findingBlocks)];
-  if (notes.length > 0) blocks.push("**Notes**", list(notes, false));
+  const blocks = [`### ${t("What the logs show, according to raftplay")}`, ...findings.flatMap(findingBlocks)];
+  if (notes.length > 0) blocks.push(`**${tc("about logs", "Notes")}**`, list(notes, false));
   return `${blocks.join("\n\n")}\n`;
 }
 
@@ -15,7 +16,7 @@ function findingBlocks({ text, evidence, advice }: Finding, at: number): string[
     const fence = backticksAround(lines, 3);
     blocks.push(`${fence}text\n${lines}\n${fence}`);
   }
-  return advice.length > 0 ? [...blocks, "What to do next:", list(advice, true)] : blocks;
+  return advice.length > 0 ? [...blocks, t("What to do next:"), list(advice, true)] : blocks;
 }
 
 /** "m1.log:12". */
@@ -38,7 +39,9 @@ function list(items: readonly string[], hasLinks: boolean): string {
 function words(text: string): string {
   const isMarkup = /[\\`*[\]<>@#&|~$]|(?<![a-z\d])_|_(?![a-z\d])|:\/\/|www\.|:[a-z+-][\w-]*:|(?<!\d):\d+:|gh-\d/i;
   const beginsList = /^([-+]+|\d+[.)])$/;
-  return text.replace(/\S+/g, (word, at: number) => (isMarkup.test(word) || (at === 0 && beginsList.test(word)) ? code(word) : word));
+  return text.replace(/[^\s\p{Script=Han}，。：；、（）“”]+/gu, (word, at: number) =>
+    isMarkup.test(word) || (at === 0 && beginsList.test(word)) ? code(word) : word,
+  );
 }
 
 function code(text: string): string {

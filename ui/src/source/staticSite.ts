@@ -1,3 +1,5 @@
+import { t } from "../i18n";
+
 /**
  * Whether this page is a copy that `raftplay site` has written (server/internal/site). Its host only sends files, so there are no live
  * clusters or classes, and its wasm is compressed with gzip.
@@ -5,6 +7,5 @@
 export const isStaticSite: boolean = typeof document !== "undefined" && document.querySelector('meta[name="raftplay-site"]') !== null;
 
 /** What to do if a file of the page could not be loaded. */
-export const loadAdvice = isStaticSite
-  ? "Check your connection, then reload the page."
-  : "Check that the server is running, then try again.";
+export const loadAdvice = (): string =>
+  isStaticSite ? t("Check your connection, then reload the page.") : t("Check that the server is running, then try again.");

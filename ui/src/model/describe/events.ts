@@ -1,7 +1,7 @@
 /** Describes an event in one sentence that starts with its store, if it has one. */
 import { fromCore, t, tn } from "../../i18n";
 import type { PeerProgress } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { LossReason, Role, type Event, type PeerTimer, type PeerWrite, type RoleChanged, type StoreStarted, type StoreStateReported } from "../../pb/sessionpb/v1/event_pb";
+import { LossReason, Role, type Event, type PeerTimer, type PeerWrite, type RoleChanged, type StoreStarted, type StoreStateReported, type FoundInLog } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet } from "../clock";
 import { formatDuration, formatList, formatSize, joinClauses, withDetail, withRemark } from "../format";
@@ -127,9 +127,8 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "storeStopped":
       return t("{store} stops: {reason}", { store: who, reason: fromCore(body.value.reason) });
     case "foundInLog":
-      if (body.value.leaderChange.length === 0) return `${who} logs: ${body.value.text}`;
-      // Without the time, and without what follows the first sentence.
-      return body.value.text.replace(/^(?:At|On) [^,]+, /, "").split(/(?<=\.) /)[0];
+      if (body.value.leaderChange.length > 0) return describeLeaderChange(body.value);
+      return t("{store} logs: {line}", { store: who, line: body.value.text });
     case "storeStateReported":
       return describeStoreReport(who, body.value);
     case "storeAdded":
@@ -279,4 +278,11 @@ function describeProgress(p: PeerProgress, leader: number, peers: ReadonlyMap<nu
   const state = p.pendingSnapshot > 0n ? t("{state} at {index}", { state: label, index: p.pendingSnapshot }) : label;
   const values = { store: storeName(id), match: p.match, next: p.next, state };
   return p.learner ? t("{store}, a learner, matches up to {match}, next {next}, {state}", values) : t("{store} matches up to {match}, next {next}, {state}", values);
+}
+
+let describeLeaderChange = (found: FoundInLog): string => found.text;
+
+/** The parts of the page that show logs bring their schema and their wording, which the first load does without. */
+export function describeLeaderChangesWith(describe: (found: FoundInLog) => string): void {
+  describeLeaderChange = describe;
 }

@@ -1,5 +1,6 @@
 /** The store that runs on this device, as a source: the page sees what the store itself sees, and no more. */
 import { create, fromBinary } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
 import { FrameSchema, HelloSchema, ReplySchema, SourceKind, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import wasmUrl from "../../../build/store.wasm?url";
 import { watchForProblem } from "../live/connectionProblem";
@@ -139,7 +140,7 @@ export class OwnStore implements Source {
   }
 
   send(): Promise<Reply | null> {
-    return Promise.resolve(create(ReplySchema, { failure: "This page only shows the store." }));
+    return Promise.resolve(create(ReplySchema, { failure: t("This page only shows the store.") }));
   }
 
   restart(): void {}

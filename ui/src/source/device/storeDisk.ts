@@ -2,6 +2,7 @@
  * The disk of a store that runs on this device: an IndexedDB database. What was written survives a crash of the browser and of the device.
  * Only the newest start of the store can write: a tab that was frozen may wake up after another one has taken its place.
  */
+import { msg } from "../../i18n";
 import { openDB, type DBSchema, type IDBPDatabase } from "idb";
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -22,7 +23,7 @@ interface Schema extends DBSchema {
 }
 
 const durable = { durability: "strict" } as const;
-const replaced = "this store continues in another tab";
+const replaced = msg("this store continues in another tab").text;
 
 export class StoreDisk {
   readonly #db: IDBPDatabase<Schema>;

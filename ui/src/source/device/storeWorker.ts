@@ -1,6 +1,7 @@
 /** The worker's side of ownStore.ts: runs a store, its disk and its connection to the server. The store itself is wasm/store. */
 import "../../../build/wasm_exec.js";
 import { deleteDB } from "idb";
+import { msg } from "../../i18n";
 import { WatchedSocket } from "../live/watchedSocket";
 import type { FromStoreWorker, StoreStatus, ToStoreWorker } from "./ownStore";
 import { StoreDisk, type StoredPairs } from "./storeDisk";
@@ -86,7 +87,7 @@ async function start({ module, room, device, url }: Extract<ToStoreWorker, { kin
   const disk = await StoreDisk.open(database);
   const pairs = await disk.read();
   const go = new globalThis.Go();
-  go.run(await WebAssembly.instantiate(module, go.importObject)).then(() => fail("the store's program has ended"), fail);
+  go.run(await WebAssembly.instantiate(module, go.importObject)).then(() => fail(msg("the store's program has ended").text), fail);
   const opened = globalThis.raftplayOpenStore({
     room,
     device: own,

@@ -1,5 +1,6 @@
 /** Creates the events that lead from one state to a later one when nothing in between was received. */
 import { create, equals, type MessageInitShape } from "@bufbuild/protobuf";
+import { msg } from "../../i18n";
 import type { Cluster } from "../../model/state";
 import { EventSchema, SettingsChangedSchema, type Event, type Keyframe, type SettingsChanged } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
@@ -7,7 +8,7 @@ import type { Gap } from "../../pb/sessionpb/v1/session_pb";
 
 type Body = MessageInitShape<typeof EventSchema>["body"];
 
-const reasonDefault = "the page reconnected";
+const reasonDefault = msg("the page reconnected").text;
 
 /**
  * Ends the messages in flight, reports each store's state, and sends the messages that are in flight now. The first

@@ -1,4 +1,5 @@
 /** Writes events in the formats of other tools. The exporters are loaded when they are first used, and run in a worker of their own. */
+import { t } from "../../i18n";
 import wasmUrl from "../../../build/tools.wasm?url";
 import { compileModule } from "../simulation/loadWasm";
 
@@ -28,7 +29,7 @@ export async function exportData(request: Omit<ExportRequest, "module">, signal:
       worker.onmessage = ({ data }: MessageEvent<ExportResult>) => resolve(data);
       worker.onerror = (event) => {
         event.preventDefault();
-        reject(new Error(event.message || "the script of the exporters could not run"));
+        reject(new Error(event.message || t("the script of the exporters could not run")));
       };
       worker.postMessage({ ...request, module } satisfies ExportRequest);
     });

@@ -1,5 +1,6 @@
 /** Reads gzip, zip and tar from front to back, so that they can be of any size, inside each other, and without their end. */
 import { Z_BUF_ERROR, Z_NO_FLUSH, Z_OK, Z_STREAM_END, zlibInflate, zlibInflateInit2, ZStream } from "pako";
+import { msg } from "../../i18n";
 import { damaged, FileProblem, latin1, truncated } from "./packedFile";
 
 export type Pieces = Iterable<Uint8Array>;
@@ -165,9 +166,9 @@ export function* zipEntries(input: Input): Iterable<Entry> {
     const [flags, method, nameBytes, extraBytes] = [6, 8, 26, 28].map((at) => header.getUint16(at, true));
     const name = utf8(input.read(nameBytes, "zip"));
     const extra = viewOf(input.read(extraBytes, "zip"));
-    if (flags & 1) throw new FileProblem("is a zip file with a password: unpack it first");
+    if (flags & 1) throw new FileProblem(msg("{file} is a zip file with a password: unpack it first."));
     if (method !== 0 && method !== 8)
-      throw new FileProblem("is a zip file with a compression that raftplay does not read: unpack it first");
+      throw new FileProblem(msg("{file} is a zip file with a compression that raftplay does not read: unpack it first."));
     const hasDescriptor = (flags & 8) !== 0;
     let [crc, bytes] = [0, 0];
 

@@ -1,4 +1,5 @@
 /** The files that the user has opened, so that their address leads to them again. They stay in this browser, for about a day. */
+import { t } from "../../i18n";
 import { createStore, delMany, get, keys, set } from "idb-keyval";
 
 const keptMax = 10;
@@ -41,5 +42,5 @@ export async function keepFiles(id = ""): Promise<void> {
   }
 }
 
-export const filesGone =
-  "That address is for a file that this browser does not have. Drop the file on the page, or choose it under “Explain logs”.";
+export const filesGone = (): string =>
+  t("That address is for a file that this browser does not have. Drop the file on the page, or choose it under “Explain logs”.");

@@ -1,17 +1,39 @@
 /** Removes one layer of gzip, zip or tar from a file. */
+import { msg, say, t, type Message } from "../../i18n";
 import { Inflate, Z_BUF_ERROR } from "pako";
 
-/** Its message is a sentence about a file without the subject, such as "is empty". */
-export class FileProblem extends Error {}
+/** What is wrong with a file. */
+export class FileProblem extends Error {
+  constructor(
+    /** A sentence in which {file} is still to be filled in. */
+    readonly problem: Message,
+    /** The sentence for a reader that has used what came before the fault. */
+    readonly problemInPart: Message = problem,
+  ) {
+    super(describeProblem(t("This file"), problem));
+  }
+}
+
+export const describeProblem = (file: string, problem: Message): string => say({ ...problem, values: { ...problem.values, file } });
 
 /** How much of a file decides what it is. */
 export const headBytes = 4 << 10;
 const entriesMax = 1000;
 
-export const tooLarge = (bytesMax: number) => new FileProblem(`is too large: it has more than ${bytesMax >> 20} MiB`);
+export const tooLarge = (bytesMax: number) =>
+  new FileProblem(msg("{file} is too large: it has more than {mebibytes} MiB.", { mebibytes: bytesMax >> 20 }));
 export const truncated = (format: string) =>
-  new FileProblem(`is a truncated ${format} file: its end is missing, so copy or download it again`);
-export const damaged = (format: string) => new FileProblem(`is a damaged ${format} file: copy or download it again`);
+  new FileProblem(
+    msg("{file} is a truncated {format} file: its end is missing, so copy or download it again.", { format }),
+    msg("{file} could only be read in part, because it is a truncated {format} file: its end is missing, so copy or download it again.", {
+      format,
+    }),
+  );
+export const damaged = (format: string) =>
+  new FileProblem(
+    msg("{file} is a damaged {format} file: copy or download it again.", { format }),
+    msg("{file} could only be read in part, because it is a damaged {format} file: copy or download it again.", { format }),
+  );
 
 /** One character for each byte. */
 export const latin1 = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
@@ -63,7 +85,7 @@ function gunzip(packed: Uint8Array, write: Write): void {
 
 async function unzip(packed: Uint8Array, write: Write): Promise<void> {
   const zip = await import("./zipReader").catch(() => {
-    throw new FileProblem("is a zip file, and the part of the page for those could not be loaded: unpack it first");
+    throw new FileProblem(msg("{file} is a zip file, and the part of the page for those could not be loaded: unpack it first."));
   });
   const reader = new zip.ZipReader(new zip.Uint8ArrayReader(packed), {
     useWebWorkers: false,
@@ -78,9 +100,9 @@ async function unzip(packed: Uint8Array, write: Write): Promise<void> {
       if (!entry.directory) files.push({ name: entry.filename, entry });
     }
     const { entry } = onlyFile(files);
-    if (entry.encrypted) throw new FileProblem("is a zip file with a password: unpack it first");
+    if (entry.encrypted) throw new FileProblem(msg("{file} is a zip file with a password: unpack it first."));
     if (![0, 8].includes(entry.compressionMethod)) {
-      throw new FileProblem("is a zip file with a compression that raftplay does not read: unpack it first");
+      throw new FileProblem(msg("{file} is a zip file with a compression that raftplay does not read: unpack it first."));
     }
     await entry.getData(new WritableStream({ write }));
   } catch (error) {
@@ -108,7 +130,8 @@ function untar(packed: Uint8Array, write: Write): void {
 }
 
 function checkEntries(entries: number): void {
-  if (entries > entriesMax) throw new FileProblem(`is an archive with more than ${entriesMax} entries: unpack it first`);
+  if (entries > entriesMax)
+    throw new FileProblem(msg("{file} is an archive with more than {limit} entries: unpack it first.", { limit: entriesMax }));
 }
 
 /** Folders, and what file managers add. */
@@ -117,9 +140,11 @@ export const isClutter = /(^|[/\\])(__MACOSX[/\\].*|\._[^/\\]*|\.DS_Store|Thumbs
 function onlyFile<File extends { name: string }>(all: readonly File[]): File {
   const namesMax = 5;
   const files = all.filter(({ name }) => !isClutter.test(name));
-  if (files.length === 0) throw new FileProblem("is an archive without a file in it");
+  if (files.length === 0) throw new FileProblem(msg("{file} is an archive without a file in it."));
   if (files.length === 1) return files[0];
   const names = files.slice(0, namesMax).map(({ name }) => JSON.stringify(name.slice(0, 100)));
   if (files.length > namesMax) names.push("…");
-  throw new FileProblem(`is an archive with several files (${names.join(", ")}): unpack it, and use one of them`);
+  throw new FileProblem(
+    msg("{file} is an archive with several files ({names}): unpack it, and use one of them.", { names: names.join(", ") }),
+  );
 }

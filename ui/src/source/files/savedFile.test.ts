@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
+import { describeProblem } from "./packedFile";
 import { readSavedFile, runText } from "./savedFile";
 
 interface Case {
@@ -18,7 +19,7 @@ const { run, recording, cases } = JSON.parse(
 async function open({ file = "", repeat = [] }: Case): Promise<{ kind: string; content: unknown }> {
   const blob = new Blob([Buffer.from(file, "base64"), ...repeat.map(({ text, times }) => text.repeat(times))]);
   const { kind, problem, content } = await readSavedFile(blob, ["run", "recording"]);
-  if (problem) throw new Error(problem);
+  if (problem) throw new Error(describeProblem("It", problem));
   if (kind === "run") return { kind, content: JSON.parse(runText(content)) as unknown };
   return { kind, content: Buffer.from(content).toString("base64") };
 }
@@ -36,6 +37,6 @@ describe("a saved file", { timeout: 60_000 }, () => {
   it("is unpacked no further than its beginning if it is a log", async () => {
     const packed = gzipSync('{"level":"info"}\n'.repeat(100_000));
     const withoutEnd = new Blob([packed.subarray(0, -100)]);
-    expect(await readSavedFile(withoutEnd, ["run", "recording"])).toMatchObject({ kind: "unknown", problem: "" });
+    expect(await readSavedFile(withoutEnd, ["run", "recording"])).toMatchObject({ kind: "unknown", problem: null });
   });
 });

@@ -4,6 +4,7 @@
  */
 import { FileProblem, headBytes, isPacked, tooLarge, unpackOnce } from "./packedFile";
 import { decodeText, startOfText, textProblem } from "./savedText";
+import { msg, type Message } from "../../i18n";
 
 export type FileKind = "run" | "recording" | "backup" | "unknown";
 
@@ -16,8 +17,8 @@ const layersMax = 8;
 
 export interface SavedFile {
   readonly kind: FileKind;
-  /** What is wrong with the file, as a sentence without its subject; "" if nothing is known to be. */
-  readonly problem: string;
+  /** What is wrong with the file, for describeProblem; null if nothing is known to be. */
+  readonly problem: Message | null;
   /** Empty if there is a problem, or if the kind is not wanted. */
   readonly content: Uint8Array;
 }
@@ -35,18 +36,19 @@ export async function readSavedFile(file: Blob, wanted: readonly FileKind[]): Pr
     // A large file may be unwanted once it is unpacked, so its size counts only afterwards.
     if (isWanted(content)) content = await read(file, bytesMax() + 1);
     for (let layers = 0; isPacked(content); layers++) {
-      if (layers === layersMax) throw new FileProblem(`is packed more than ${layersMax} times: unpack it first`);
+      if (layers === layersMax)
+        throw new FileProblem(msg("{file} is packed more than {limit} times: unpack it first.", { limit: layersMax }));
       content = await unpackOnce(content, bytesMax, isWanted);
     }
     const head = content.subarray(0, headBytes);
     const whole = isWanted(head);
-    const problem = kindOf(head) === "recording" ? "" : textProblem(head);
+    const problem = kindOf(head) === "recording" ? null : textProblem(head);
     if (problem) throw new FileProblem(problem);
     if (whole && content.length > bytesMax()) throw tooLarge(bytesMax());
-    return { kind, problem: "", content: whole ? content : new Uint8Array() };
+    return { kind, problem: null, content: whole ? content : new Uint8Array() };
   } catch (error) {
     if (!(error instanceof FileProblem)) throw error;
-    return { kind, problem: error.message, content: new Uint8Array() };
+    return { kind, problem: error.problem, content: new Uint8Array() };
   }
 }
 
@@ -55,7 +57,7 @@ async function read(file: Blob, bytes: number): Promise<Uint8Array> {
     // A slice of a folder may be empty instead of failing.
     return new Uint8Array(await (file.size > bytes ? file.slice(0, bytes) : file).arrayBuffer());
   } catch {
-    throw new FileProblem("is a folder, or cannot be read: choose a file");
+    throw new FileProblem(msg("{file} is a folder, or cannot be read: choose a file."));
   }
 }
 
@@ -86,7 +88,9 @@ export function runText(content: Uint8Array): string {
   for (let at = 0; at < text.length; at++) {
     const c = text[at];
     if (at - tokenStart > runTokenBytesMax) {
-      throw new FileProblem(`has a string or a stretch of white space of more than ${runTokenBytesMax >> 20} MiB`);
+      throw new FileProblem(
+        msg("{file} has a string or a stretch of white space of more than {mebibytes} MiB.", { mebibytes: runTokenBytesMax >> 20 }),
+      );
     }
     if (c === '"') inString = !inString;
     else if (inString) at += c === "\\" ? 1 : 0;
@@ -96,11 +100,12 @@ export function runText(content: Uint8Array): string {
     } else if (c === "[" || c === "{" || (c === "," && elements.length > 0)) {
       if (c !== ",") elements.push(0);
       tokenStart = at;
-      if (elements.length > runDepthMax) throw new FileProblem(`is nested more than ${runDepthMax} levels deep`);
+      if (elements.length > runDepthMax)
+        throw new FileProblem(msg("{file} is nested more than {limit} levels deep.", { limit: runDepthMax }));
       if (++elements[elements.length - 1] > runElementsMax) {
-        throw new FileProblem(`has a list of more than ${runElementsMax} elements`);
+        throw new FileProblem(msg("{file} has a list of more than {limit} elements.", { limit: runElementsMax }));
       }
-      if (++values > runValuesMax) throw new FileProblem(`has more than ${runValuesMax} values`);
+      if (++values > runValuesMax) throw new FileProblem(msg("{file} has more than {limit} values.", { limit: runValuesMax }));
     }
   }
   return text;

@@ -1,5 +1,6 @@
 /** Recognises the encoding of a text, or says what a file is instead. */
 import { FileProblem, headBytes, latin1 } from "./packedFile";
+import { msg, type Message } from "../../i18n";
 
 /** UTF-32 comes before UTF-16, because their little-endian marks begin alike. */
 const encodings = ["utf-8", "utf-32le", "utf-32be", "utf-16le", "utf-16be"] as const;
@@ -46,7 +47,7 @@ export function decodeText(content: Uint8Array): string {
   try {
     return withoutMarks(decode(content, encodingOf(content.subarray(0, headBytes)), true));
   } catch {
-    throw new FileProblem("has an encoding that cannot be recognised, or is truncated: save it as UTF-8");
+    throw new FileProblem(msg("{file} has an encoding that cannot be recognised, or is truncated: save it as UTF-8."));
   }
 }
 
@@ -65,7 +66,7 @@ const otherPackings = [
   ["BZh1AY&SY", "bzip2", "bzip2 -d"],
 ] as const;
 
-export const binaryProblem = "is a binary file, not text";
+export const binaryProblem = msg("{file} is a binary file, not text.");
 
 /** Allows text a stray control character. */
 export function isBinary(head: Uint8Array): boolean {
@@ -73,32 +74,38 @@ export function isBinary(head: Uint8Array): boolean {
   return countControls(text) >= Math.max(4, text.length / 50);
 }
 
-/** For a file that is recognised but cannot be read, a sentence without its subject; otherwise "". */
-export function unreadableProblem(head: Uint8Array): string {
+/** For a file that is recognised but cannot be read, the reason; otherwise null. */
+export function unreadableProblem(head: Uint8Array): Message | null {
   // The digit is bzip2's block size.
   const bytes = latin1(head.subarray(0, 16)).replace(/^BZh\d/, "BZh");
   const other = otherPackings.find(([magic]) => bytes.startsWith(magic));
-  if (other) return `is packed with ${other[1]}, which raftplay does not read: unpack it first, such as with “${other[2]}”`;
+  if (other)
+    return msg("{file} is packed with {packer}, which raftplay does not read: unpack it first, such as with “{command}”.", {
+      packer: other[1],
+      command: other[2],
+    });
   if (bytes.startsWith("LPKSHHRH")) {
-    return "is a binary journal of systemd: turn it into text with “journalctl --file FILE -o short-iso-precise”";
+    return msg("{file} is a binary journal of systemd: turn it into text with “journalctl --file FILE -o short-iso-precise”.");
   }
   const text = decode(head, encodingOf(head), false);
   const start = withoutMarks(text);
   const wasPacked = start.startsWith("PK\x03\x04") || (start[0] === "\x1f" && start.slice(2, 5).includes("\b"));
   if (wasPacked || (text !== start && isBinary(head))) {
-    return "is a binary file that was saved as text, as PowerShell's > and | do, and cannot be repaired: get it again";
+    return msg("{file} is a binary file that was saved as text, as PowerShell's > and | do, and cannot be repaired: get it again.");
   }
-  return "";
+  return null;
 }
 
-/** Why the head of a file is not that of a plain text, as a sentence without its subject; "" if it is. */
-export function textProblem(head: Uint8Array): string {
-  const problem = unreadableProblem(head) || (isBinary(head) ? binaryProblem : "");
+/** Why the head of a file is not that of a plain text; null if it is. */
+export function textProblem(head: Uint8Array): Message | null {
+  const problem = unreadableProblem(head) ?? (isBinary(head) ? binaryProblem : null);
   if (problem) return problem;
   const start = startOfText(head);
   if (/^\s*(<\?xml[^>]*>\s*|<!--((?!-->).)*-->\s*)*<(!doctype\s+html|html|head)[\s>]/is.test(start)) {
-    return "is a web page (HTML) that was saved instead of the file: download the file itself, such as with a Raw or Download button";
+    return msg(
+      "{file} is a web page (HTML) that was saved instead of the file: download the file itself, such as with a Raw or Download button.",
+    );
   }
-  if (start.startsWith("{\\rtf")) return "is rich text (RTF): save it as plain text";
-  return head.length < headBytes && start.trim() === "" ? "is empty" : "";
+  if (start.startsWith("{\\rtf")) return msg("{file} is rich text (RTF): save it as plain text.");
+  return head.length < headBytes && start.trim() === "" ? msg("{file} is empty.") : null;
 }

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { LimitError, Walk } from "./walkFiles";
+import { describeProblem } from "./packedFile";
 
 const path = new URL("../../../../server/internal/input/testdata/walks.json", import.meta.url);
 const cases = JSON.parse(readFileSync(path, "utf8")) as { name: string; file: string; want: string[] }[];
@@ -13,7 +14,8 @@ function transcript(pieces: Iterable<Uint8Array>, name = "f"): string[] {
     {
       text: (file, text) => found.push(`${file}: ${Buffer.concat([...text]).toString()}`),
       ignored: (file) => found.push(`${file} is ignored`),
-      failed: (file, problem) => found.push(`${file} ${problem.split(":")[0]}`),
+      failed: (file, problem) =>
+        found.push(describeProblem(file, problem).replace("could only be read in part, because it ", "").split(/:|\.$/)[0]),
     },
     16 << 20,
   );

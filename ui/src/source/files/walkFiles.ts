@@ -5,6 +5,7 @@
 import { gunzip, Input, pieceBytes, tarEntries, zipEntries, type Entry, type Pieces } from "./archiveEntries";
 import { FileProblem, headBytes, isClutter, latin1, packingOf } from "./packedFile";
 import { decode, encodingOf, isBinary, unreadableProblem } from "./savedText";
+import { msg, say, type Message } from "../../i18n";
 
 /** Files and folders, in folders and archives together. */
 const walkFilesMax = 500_000;
@@ -23,20 +24,24 @@ export interface Visitor {
   text(name: string, text: Pieces): void;
   /** Gets each file that is empty, binary or YAML. */
   ignored(name: string): void;
-  /** Gets each file that could not be read to its end, and a sentence about it without its subject. */
-  failed(name: string, problem: string): void;
+  /** Gets each file that could not be read to its end, and the reason, for describeProblem. */
+  failed(name: string, problem: Message): void;
 }
 
-/** The files are past a limit. The message is a sentence that names it. */
-export class LimitError extends Error {}
+/** The files are past a limit. */
+export class LimitError extends Error {
+  constructor(readonly sentence: Message) {
+    super(say(sentence));
+  }
+}
 
 /** An error with the name of the file that has it, which may be an archive around the one that is read. */
 class Fault extends Error {
   constructor(
     readonly file: string,
-    problem: string,
+    readonly problemInPart: Message,
   ) {
-    super(problem);
+    super(problemInPart.text);
   }
 }
 
@@ -73,7 +78,10 @@ export class Walk {
   #count(parent: string): void {
     if (++this.#files <= walkFilesMax) return;
     throw new LimitError(
-      `${parent} brings the number of files to more than the limit of ${walkFilesMax}: choose only the logs of the cluster`,
+      msg("{file} brings the number of files to more than the limit of {limit}: choose only the logs of the cluster.", {
+        file: parent,
+        limit: walkFilesMax,
+      }),
     );
   }
 
@@ -84,7 +92,7 @@ export class Walk {
     } catch (error) {
       if (!(error instanceof Fault || error instanceof FileProblem)) throw error;
       const file = error instanceof Fault ? error.file : name;
-      if (file !== this.#failed) this.#visitor.failed(file, error.message);
+      if (file !== this.#failed) this.#visitor.failed(file, error.problemInPart);
       this.#failed = file;
     }
   }
@@ -95,22 +103,33 @@ export class Walk {
       for (const piece of pieces) {
         const yielded = (this.#yielded[depth] += piece.length);
         if (depth > 0 && yielded > unpackedBytesMax) {
-          throw new LimitError(`${name} unpacks to more than the limit of ${unpackedBytesMax / 2 ** 30} GiB: unpack it first`);
+          throw new LimitError(
+            msg("{file} unpacks to more than the limit of {gibibytes} GiB: unpack it first.", {
+              file: name,
+              gibibytes: unpackedBytesMax / 2 ** 30,
+            }),
+          );
         }
         if (depth > 0 && yielded > Math.max(this.#looseBytes, packingMax * (this.#yielded[0] - this.#plain))) {
-          throw new LimitError(`${name} unpacks to more than the limit of ${packingMax} times its size: if it is a log, unpack it first`);
+          throw new LimitError(
+            msg("{file} unpacks to more than the limit of {limit} times its size: if it is a log, unpack it first.", {
+              file: name,
+              limit: packingMax,
+            }),
+          );
         }
         yield piece;
       }
     } catch (error) {
-      throw error instanceof FileProblem ? new Fault(name, error.message) : error;
+      throw error instanceof FileProblem ? new Fault(name, error.problemInPart) : error;
     }
   }
 
   #content(name: string, input: Input, depth: number): void {
     const before = this.#yielded[0];
     const format = packingOf(input.peek(headBytes));
-    if (format && depth === layersMax) throw new LimitError(`${name} is packed more than ${layersMax} times: unpack it first`);
+    if (format && depth === layersMax)
+      throw new LimitError(msg("{file} is packed more than {limit} times: unpack it first.", { file: name, limit: layersMax }));
     this.#attempt(name, () => {
       if (!format) this.#text(name, input);
       else if (format === "gzip") this.#content(name, new Input(this.#source(name, depth + 1, gunzip(input))), depth + 1);

@@ -2,6 +2,7 @@
  * Finds out why a websocket does not open, which browsers do not tell. A plain request to the same address shows who refuses it; see
  * server/web/refusals.go.
  */
+import { fromCore, t } from "../../i18n";
 
 const answerMillisMax = 10_000;
 /** Most websockets have opened by then. */
@@ -21,12 +22,14 @@ export async function connectionProblem(url: string, subprotocol?: string): Prom
     if (outcome === "opened") return "";
     // This proves nothing: after a server was down, Firefox delays websockets to it for up to a minute.
     if (outcome === "waiting")
-      return "The server answers, but the websocket has not opened yet: if this lasts, allow websockets in your proxy or firewall.";
+      return t("The server answers, but the websocket has not opened yet: if this lasts, allow websockets in your proxy or firewall.");
     // This tells the server, and fails if the server has stopped meanwhile.
     probe.searchParams.set("blocked", "");
     return (
       (await refusalOf(probe)) ||
-      "The server answers, but websockets do not get through: the proxy or firewall in between must forward the headers Upgrade and Connection."
+      t(
+        "The server answers, but websockets do not get through: the proxy or firewall in between must forward the headers Upgrade and Connection.",
+      )
     );
   } catch {
     return "";
@@ -37,14 +40,20 @@ export async function connectionProblem(url: string, subprotocol?: string): Prom
 async function refusalOf(probe: URL): Promise<string> {
   const response = await fetch(probe, { cache: "no-store", redirect: "manual", signal: AbortSignal.timeout(answerMillisMax) });
   const { ok, status, type, headers } = response;
-  if (headers.has("Raftplay")) return ok || status === 426 ? "" : (await response.text()).trim();
+  if (headers.has("Raftplay")) return ok || status === 426 ? "" : fromCore((await response.text()).trim());
   if (type === "opaqueredirect") {
-    return `A proxy redirects ${probe.pathname}, and websockets cannot follow: reload the page to log in again, or remove the redirect.`;
+    return t("A proxy redirects {path}, and websockets cannot follow: reload the page to log in again, or remove the redirect.", {
+      path: probe.pathname,
+    });
   }
-  if (status >= 500) return `The server is down, or its proxy cannot reach it (status ${status}): check that “raftplay serve” is running.`;
+  if (status >= 500)
+    return t("The server is down, or its proxy cannot reach it (status {status}): check that “raftplay serve” is running.", { status });
   // A proxy may remove the header that marks the server's responses.
   if (status === 426 || (ok && headers.get("Content-Type") === "application/json")) return "";
-  return `A proxy answers in place of the server (status ${status}): it must forward ${probe.pathname} to “raftplay serve”.`;
+  return t("A proxy answers in place of the server (status {status}): it must forward {path} to “raftplay serve”.", {
+    status,
+    path: probe.pathname,
+  });
 }
 
 type Outcome = "opened" | "failed" | "waiting";

@@ -1,5 +1,6 @@
 /** A live cluster as a source: events come over a websocket, a playback shows them at a readable pace, and actions go to the server. */
 import { clone, create } from "@bufbuild/protobuf";
+import { msg, t } from "../../i18n";
 import {
   Capability,
   CommandSchema,
@@ -22,7 +23,7 @@ export const metricsMax = 900;
 const keyframeEvents = 10_000;
 
 /** The reason given for the gap when the event filter changes. */
-const filterChangedReason = "the event filter was changed";
+const filterChangedReason = msg("the event filter was changed").text;
 
 /** A moment from which a recording can start. */
 export interface RecordingStart {
@@ -101,7 +102,7 @@ export class LiveCluster implements Source {
     const reply = this.playback.handleCommand(command);
     if (reply) return Promise.resolve(reply);
     if (!this.#socket.attached) {
-      return Promise.resolve(create(ReplySchema, { failure: "The cluster is not connected, so nothing was sent." }));
+      return Promise.resolve(create(ReplySchema, { failure: t("The cluster is not connected, so nothing was sent.") }));
     }
     return this.#sendCommand(command);
   }

@@ -3,12 +3,14 @@
  * is retried with growing delays, a refused one is not.
  */
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import { fromCore, t } from "../../i18n";
 import { decodeFrame } from "../../pb/sessionpb/v1/decoder_pb";
 import { EventFilterSchema, RequestSchema, type Command, type Frame } from "../../pb/sessionpb/v1/session_pb";
 import { connectionProblem } from "./connectionProblem";
 import { steadyTimeout } from "./steadyTimer";
 import { WatchedSocket } from "./watchedSocket";
 import { protocolVersion } from "../source";
+import { toSentence } from "../../model/format";
 
 const subprotocol = "raftplay.v1";
 const waitSecondsMax = 15;
@@ -73,7 +75,7 @@ export class ServerConnection {
         closed: (code) => this.#onDisconnect(code),
       }, subprotocol);
     } catch {
-      this.#close("This is not a valid server address. Enter wss://host or ws://host:port.", false);
+      this.#close(t("This is not a valid server address. Enter wss://host or ws://host:port."), false);
     }
   }
 
@@ -121,7 +123,7 @@ export class ServerConnection {
     try {
       frame = decodeFrame(new Uint8Array(data));
     } catch {
-      this.#close("The server sent a message that this page does not understand. It may have another version: reload the page.", false);
+      this.#close(t("The server sent a message that this page does not understand. It may have another version: reload the page."), false);
       return;
     }
     if (frame.closed) {
@@ -132,7 +134,7 @@ export class ServerConnection {
     }
     if (frame.hello && frame.hello.protocolVersion !== protocolVersion) {
       const { version } = frame.hello;
-      this.#close(`The server (${version || "unknown version"}) uses another version of the protocol than this page. Open the page from that server.`, false);
+      this.#close(t("The server ({version}) uses another version of the protocol than this page. Open the page from that server.", { version: version || t("unknown version") }), false);
       return;
     }
     const first = this.#awaitingFirstFrame;
@@ -156,10 +158,12 @@ export class ServerConnection {
     }
     const seconds = Math.min(waitSecondsMax, 2 ** this.#attempts++);
     this.#cancelRetry = steadyTimeout(() => this.open(), seconds * 1000);
-    const what = this.#closeReason
-      ? `The server closed the connection: ${this.#closeReason}`
-      : this.#wasAttached ? "The connection was lost" : "The server cannot be reached";
-    const report = () => this.#listener.stateChanged({ kind: "waiting", sentence: this.#problem || `${what}; trying again in ${seconds} s.`, seconds });
+    const [reason, wasAttached] = [this.#closeReason, this.#wasAttached];
+    const describe = (): string => {
+      if (reason) return t("The server closed the connection: {reason}; trying again in {seconds} s.", { reason: fromCore(reason), seconds });
+      return wasAttached ? t("The connection was lost; trying again in {seconds} s.", { seconds }) : t("The server cannot be reached; trying again in {seconds} s.", { seconds });
+    };
+    const report = () => this.#listener.stateChanged({ kind: "waiting", sentence: this.#problem || describe(), seconds });
     report();
     if (this.#opened) return;
     void connectionProblem(this.#url, subprotocol).then((problem) => {
@@ -184,7 +188,6 @@ export class ServerConnection {
 }
 
 function describeClose(closeReason: string, code: number): string {
-  if (!closeReason) return `The server closed the connection (code ${code}). Connect again to continue.`;
-  const sentence = closeReason[0].toUpperCase() + closeReason.slice(1);
-  return /[.!?]$/.test(sentence) ? sentence : `${sentence}.`;
+  if (!closeReason) return t("The server closed the connection (code {code}). Connect again to continue.", { code });
+  return toSentence(fromCore(closeReason));
 }

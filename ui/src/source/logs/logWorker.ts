@@ -4,6 +4,7 @@ import { pieceBytes, type Pieces } from "../files/archiveEntries";
 import { FileProblem } from "../files/packedFile";
 import { LimitError, printable, Walk } from "../files/walkFiles";
 import type { LogsRequest, LogsResponse } from "./readLogs";
+import { msg, type Message } from "../../i18n";
 
 /** Globals of workers, and those set by Go's wasm_exec.js and wasm/tools/logs_js.go. */
 const scope = globalThis as unknown as {
@@ -29,7 +30,7 @@ self.onmessage = async ({ data }: MessageEvent<LogsRequest>) => {
     if ("module" in data) await explain(data.module, data.files);
     else readRange(data);
   } catch (error) {
-    respond(error instanceof LimitError ? { kind: "tooLarge", reason: error.message } : { kind: "failed", reason: String(error) });
+    respond(error instanceof LimitError ? { kind: "tooLarge", sentence: error.sentence } : { kind: "failed", reason: String(error) });
   }
 };
 
@@ -40,7 +41,7 @@ function* slices(file: File, onread?: (bytes: number) => void): Pieces {
     try {
       slice = new Uint8Array(reader.readAsArrayBuffer(file.slice(at, at + sliceBytes)));
     } catch {
-      throw new FileProblem("cannot be read, or has changed since it was chosen: choose it again");
+      throw new FileProblem(msg("{file} cannot be read, or has changed since it was chosen: choose it again."));
     }
     for (let from = 0; from < slice.length; from += pieceBytes) {
       onread?.(at + from);
@@ -54,7 +55,7 @@ async function explain(module: WebAssembly.Module, files: readonly File[]): Prom
   void go.run(await WebAssembly.instantiate(module, go.importObject));
   const { raftplayLogs } = scope;
   const ignored: string[] = [];
-  const failures: { name: string; problem: string }[] = [];
+  const failures: { name: string; problem: Message }[] = [];
   const textBytes = new Map<string, number>();
   let texts = 0;
   const walk = new Walk({
@@ -68,8 +69,9 @@ async function explain(module: WebAssembly.Module, files: readonly File[]): Prom
         bytes += piece.length;
         const limit = raftplayLogs.write(piece);
         if (!limit) continue;
-        if (!limit.endsFile) throw new LimitError(`${name}: ${limit.reason}`);
-        failures.push({ name, problem: `could only be read in part, because ${limit.reason}` });
+        const { reason } = limit;
+        if (!limit.endsFile) throw new LimitError(msg("{file}: {reason}.", { file: name, reason }));
+        failures.push({ name, problem: msg("{file} could only be read in part, because {reason}.", { reason }) });
         break;
       }
       raftplayLogs.close();

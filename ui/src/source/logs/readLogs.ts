@@ -3,7 +3,8 @@ import { fromBinary } from "@bufbuild/protobuf";
 import wasmUrl from "../../../build/tools.wasm?url";
 import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { compileModule } from "../simulation/loadWasm";
-import type { UnusedFiles } from "./unusedFiles";
+import { withReason, type UnusedFiles } from "./unusedFiles";
+import { say, t, type Message } from "../../i18n";
 
 /** For the recordings, or for a range of bytes of one text. */
 export type LogsRequest = { readonly files: readonly File[] } & (
@@ -27,7 +28,8 @@ export type LogsResponse =
   | { readonly kind: "progress"; readonly bytesRead: number }
   | ({ readonly kind: "done" } & Read<Uint8Array>)
   | { readonly kind: "range"; readonly bytes: Uint8Array }
-  | { readonly kind: "tooLarge" | "failed"; readonly reason: string };
+  | { readonly kind: "tooLarge"; readonly sentence: Message }
+  | { readonly kind: "failed"; readonly reason: string };
 
 /** share: how much has been read, up to 1. Rejects if the reader cannot be loaded or fails, or if the signal is aborted. */
 export async function readLogs(files: readonly File[], onprogress: (share: number) => void, signal: AbortSignal): Promise<ReadLogs> {
@@ -51,13 +53,13 @@ async function ask<Kind>(request: LogsRequest, signal: AbortSignal, onprogress?:
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
       worker.onmessage = ({ data }: MessageEvent<LogsResponse>) => {
         if (data.kind === "progress") onprogress?.(data.bytesRead);
-        else if (data.kind === "tooLarge") reject(new RangeError(data.reason));
+        else if (data.kind === "tooLarge") reject(new RangeError(say(withReason(data.sentence))));
         else if (data.kind === "failed") reject(new Error(data.reason));
         else resolve(data as LogsResponse & { kind: Kind });
       };
       worker.onerror = (event) => {
         event.preventDefault();
-        reject(new Error(event.message || "the script that reads logs could not run"));
+        reject(new Error(event.message || t("the script that reads logs could not run")));
       };
       worker.postMessage(request);
     });

@@ -1,17 +1,25 @@
 /** Says in a few sentences which files were of no use, however many there are. */
-import { formatCount, formatList } from "../../model/format";
+import { fromCore, t, tn, type Message } from "../../i18n";
+import { formatList, joinSentences } from "../../model/format";
+import { describeProblem } from "../files/packedFile";
 
 export interface UnusedFiles {
   /** Files without lines of etcd or TiKV. */
   readonly ignored: readonly string[];
-  /** Files that could not be read to their end. A problem is a sentence without its subject. */
-  readonly failures: readonly { readonly name: string; readonly problem: string }[];
+  /** Files that could not be read to their end. */
+  readonly failures: readonly { readonly name: string; readonly problem: Message }[];
 }
 
 const namesMax = 3;
 const nameCharactersMax = 60;
 
-const moreFiles = (count: number): string => `${formatCount(count)} more ${count === 1 ? "file" : "files"}`;
+const moreFiles = (count: number): string => tn(count, "{count} more file", "{count} more files");
+
+/** The worker that reads logs cannot translate the reasons that it gets from Go. */
+export function withReason(message: Message): Message {
+  const reason = message.values?.reason;
+  return typeof reason === "string" ? { ...message, values: { ...message.values, reason: fromCore(reason) } } : message;
+}
 
 /** The end of a long name says most about the file. */
 export const shortName = (name: string): string => (name.length > nameCharactersMax ? `…${name.slice(1 - nameCharactersMax)}` : name);
@@ -23,12 +31,17 @@ export function someNames(names: readonly string[]): string {
 
 /** A sentence for each kind of failure, and one for all files without lines. */
 export function describeUnused({ ignored, failures }: UnusedFiles): { problems: string; ignored: string } {
-  const sentences = [...new Set(failures.map(({ problem }) => problem))].map((problem) => {
-    const [{ name }, ...others] = failures.filter((failure) => failure.problem === problem);
-    const subject = others.length > 0 ? `${name}, like ${moreFiles(others.length)},` : name;
-    return `${subject} ${/^is a (truncated|damaged)/.test(problem) ? "could only be read in part, because it " : ""}${problem}.`;
+  const keys = failures.map(({ problem }) => JSON.stringify(problem));
+  const sentences = [...new Set(keys)].map((key) => {
+    const [{ name, problem }, ...others] = failures.filter((_, at) => keys[at] === key);
+    // Translators: The subject of a sentence about what is wrong with a file.
+    const subject = tn(others.length, "{file}, like {count} more file,", "{file}, like {count} more files,", { file: name });
+    return describeProblem(others.length > 0 ? subject : name, withReason(problem));
   });
   const failed = new Set(failures.map(({ name }) => name));
   const names = ignored.filter((name) => !failed.has(name));
-  return { problems: sentences.join(" "), ignored: names.length > 0 ? `There are no lines of etcd or TiKV in ${someNames(names)}.` : "" };
+  return {
+    problems: joinSentences(sentences),
+    ignored: names.length > 0 ? t("There are no lines of etcd or TiKV in {files}.", { files: someNames(names) }) : "",
+  };
 }

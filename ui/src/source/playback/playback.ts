@@ -4,6 +4,7 @@
  * behind, it skips ahead to the present.
  */
 import { create } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import {
   FrameSchema,
@@ -353,7 +354,7 @@ export class Playback {
     this.#skipDroppedEvents();
     const through = findStepEnd(this.buffer, this.#seq, step);
     if (through === 0) {
-      const reason = this.#live ? "The cluster has not sent such an event yet" : "The recording has no more events of this type";
+      const reason = this.#live ? t("The cluster has not sent such an event yet") : t("The recording has no more events of this type");
       return reply(reason);
     }
     const events = this.buffer.eventsBetween(this.#seq, through);

@@ -12,7 +12,7 @@ const encoded = new Map<string, DescMessage>([
   ["answer", AnswerSchema],
 ]);
 /** The fields whose words are our own, and that programs read. */
-const keywords = new Set(["$typeName", "case", "version", "kind", "causes"]);
+const keywords = new Set(["$typeName", "case", "version", "kind", "causes", "english", "placeholders"]);
 
 /** Members are called S1, S2 and so on. */
 export function withoutNames(recording: Recording): Recording {

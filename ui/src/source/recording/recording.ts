@@ -1,5 +1,6 @@
 /** Reads and writes recordings of live clusters, and plays one as a source without a server. */
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import { msg, say, t } from "../../i18n";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import {
   Capability,
@@ -15,6 +16,7 @@ import { EventBuffer } from "../events/eventBuffer";
 import { Playback, type PlaybackListener } from "../playback/playback";
 import { readSavedFile, recordingLargeTimes, type SavedFile } from "../files/savedFile";
 import { protocolVersion, type CommandInit, type KnownEvents, type Source, type Viewer } from "../source";
+import { describeProblem } from "../files/packedFile";
 
 /** Messages and repeated values. This limit and the following ones are those of the server (server/gateway). */
 const valuesMax = 2_000_000;
@@ -40,21 +42,21 @@ export async function encodeRecording(recording: MessageInitShape<typeof Recordi
 
 /** Throws a RecordingError with a sentence if the file is not a recording. */
 export async function decodeRecording(file: Blob): Promise<Recording> {
-  return parseRecording("This file", await readSavedFile(file, ["recording", "unknown"]));
+  return parseRecording(t("This file"), await readSavedFile(file, ["recording", "unknown"]));
 }
 
 /** decodeRecording for a file that has been read. */
 export function parseRecording(name: string, { kind, problem, content }: SavedFile): Recording {
-  const damaged = new RecordingError(`${name} is not a recording, or it is damaged. Choose a file that was saved with “Save recording”.`);
-  if (problem) throw new RecordingError(`${name} ${problem}.`);
+  const damaged = new RecordingError(t("{file} is not a recording, or it is damaged. Choose a file that was saved with “Save recording”.", { file: name }));
+  if (problem) throw new RecordingError(describeProblem(name, problem));
   if (kind !== "recording") throw damaged;
   let recording: Recording;
   try {
     const most = Math.min(Math.max(Math.floor(content.length / valueBytesMin), valuesMax), recordingLargeTimes * valuesMax);
-    if (countValues(content, RecordingSchema, most) > most) throw new RecordingError(tooLarge(most, "values"));
+    if (countValues(content, RecordingSchema, most) > most) throw new RecordingError(tooLarge(t("{limit} values", { limit: most })));
     recording = fromBinary(RecordingSchema, content, { readUnknownFields: false });
     if (countValues(recording.answer, AnswerSchema, answerValuesMax) > answerValuesMax) {
-      throw new RecordingError(tooLarge(answerValuesMax, "values in its answer"));
+      throw new RecordingError(tooLarge(t("{limit} values in its answer", { limit: answerValuesMax })));
     }
     answerOf(recording);
   } catch (error) {
@@ -64,13 +66,13 @@ export function parseRecording(name: string, { kind, problem, content }: SavedFi
   return recording;
 }
 
-const tooLarge = (most: number, what: string): string => `The recording is too large: it has more than ${most} ${what}.`;
+const tooLarge = (amount: string): string => t("The recording is too large: it has more than {amount}.", { amount });
 
 function validateRecording(recording: Recording): void {
   const { hello, segments: segments, version } = recording;
-  if (!hello || segments.length === 0) throw new RecordingError("The recording is empty.");
+  if (!hello || segments.length === 0) throw new RecordingError(t("The recording is empty."));
   if (hello.protocolVersion > protocolVersion) {
-    throw new RecordingError(`The recording was made with a newer version of raftplay (${version}), which this page cannot read.`);
+    throw new RecordingError(t("The recording was made with a newer version of raftplay ({version}), which this page cannot read.", { version }));
   }
   let events = 0;
   const stores = new Set<bigint>();
@@ -79,17 +81,17 @@ function validateRecording(recording: Recording): void {
     for (const { storeId } of segment.events) if (storeId !== 0n) stores.add(storeId);
     events += (segment.keyframe?.stores.length ?? 0) + segment.events.length;
     for (const [count, most, what] of [
-      [Math.max(stores.size, segment.keyframe?.stores.length ?? 0), storesMax, "stores"],
-      [segment.keyframe?.stores.reduce((sum, store) => sum + store.peers.length, 0) ?? 0, replicasMax, "replicas"],
-      [events, eventsMax, "events"],
-      [segment.keyframe?.messages.length ?? 0, messagesMax, "messages in flight"],
-      [segment.keyframe?.operations.length ?? 0, operationsMax, "operations"],
+      [Math.max(stores.size, segment.keyframe?.stores.length ?? 0), storesMax, msg("{limit} stores")],
+      [segment.keyframe?.stores.reduce((sum, store) => sum + store.peers.length, 0) ?? 0, replicasMax, msg("{limit} replicas")],
+      [events, eventsMax, msg("{limit} events")],
+      [segment.keyframe?.messages.length ?? 0, messagesMax, msg("{limit} messages in flight")],
+      [segment.keyframe?.operations.length ?? 0, operationsMax, msg("{limit} operations")],
     ] as const) {
-      if (count > most) throw new RecordingError(tooLarge(most, what));
+      if (count > most) throw new RecordingError(tooLarge(say({ ...what, values: { limit: most } })));
     }
     let seq = segment.keyframe?.seq;
     const complete = seq !== undefined && segment.events.every((event) => event.seq === ++seq!);
-    if (!complete) throw new RecordingError(`The recording is damaged: part ${at + 1} is incomplete.`);
+    if (!complete) throw new RecordingError(t("The recording is damaged: part {part} is incomplete.", { part: at + 1 }));
   });
 }
 
@@ -161,7 +163,7 @@ export class RecordingSource implements Source {
   }
 
   send(command: CommandInit): Promise<Reply | null> {
-    const failure = "A recording can be looked at, and nothing can be done to it.";
+    const failure = t("A recording can be looked at, and nothing can be done to it.");
     return Promise.resolve(this.playback.handleCommand(command) ?? create(ReplySchema, { failure }));
   }
 }

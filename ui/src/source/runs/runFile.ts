@@ -1,4 +1,5 @@
 import { fromJson } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
 import renamed from "../../../../core/pb/sessionpb/v1/renamed_fields.txt?raw";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { noteOf, withNote } from "./runNote";
@@ -6,13 +7,13 @@ import { noteOf, withNote } from "./runNote";
 /** Tells the user that another version made a run; empty if this one did. Then the run may go differently. */
 export function describeOtherVersion(run: Run, version: string): string {
   if (run.version === "" || run.version === version) return "";
-  return `This run was made by version ${run.version} of raftplay, and may go differently in this version.`;
+  return t("This run was made by version {version} of raftplay, and may go differently in this version.", { version: run.version });
 }
 
 /** In quotation marks, because anybody can write anything there. */
 export function describeNote(run: Run): string {
   const note = noteOf(run);
-  return note && `Note from the sender: “${note}”`;
+  return note && t("Note from the sender: “{note}”", { note });
 }
 
 /** Parses an exported run. Names that earlier versions wrote are replaced as UpgradeRunJSON does it in Go. */

@@ -1,7 +1,9 @@
 /** A share link is #run= followed by the run (seed, configuration and actions), deflated and in base64url. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { readStream, TooLargeError } from "../files/readStream";
+import { joinSentences } from "../../model/format";
 
 const prefix = "#run=";
 /** A run that packs into more is shared as a file. */
@@ -15,8 +17,8 @@ export class ShareLinkError extends Error {
   readonly problem: string;
   readonly advice: string;
 
-  constructor(problem: string, advice = "Ask for the complete link.") {
-    super(`${problem}, so the page starts the default run. ${advice}`);
+  constructor(problem: string, advice = t("Ask for the complete link.")) {
+    super(joinSentences([t("{problem}, so the page starts the default run.", { problem }), advice]));
     this.problem = problem;
     this.advice = advice;
   }
@@ -46,16 +48,16 @@ export async function decodeShareLink(hash: string): Promise<Run | null> {
     ).catch(async (error: unknown) => (error instanceof TooLargeError ? Promise.reject(error) : (await import("./unpackStart")).unpackStart(packed, runBytesMax)));
     // A value takes at least one byte, so most links need no counting.
     if (bytes.length > linkValuesMax && (await import("./countValues")).countValues(bytes, RunSchema, linkValuesMax) > linkValuesMax) {
-      throw new ShareLinkError("The run in this link has more than the limit of 1,500,000 values", "Ask for a shorter run.");
+      throw new ShareLinkError(t("The run in this link has more than the limit of 1,500,000 values"), t("Ask for a shorter run."));
     }
     run = fromBinary(RunSchema, bytes);
   } catch (error) {
     if (error instanceof ShareLinkError) throw error;
-    if (!(error instanceof TooLargeError)) throw new ShareLinkError("The link is incomplete or damaged");
-    throw new ShareLinkError(`The run in this link is larger than the limit of ${runBytesMax >> 20} MiB`, "Ask for a shorter run.");
+    if (!(error instanceof TooLargeError)) throw new ShareLinkError(t("The link is incomplete or damaged"));
+    throw new ShareLinkError(t("The run in this link is larger than the limit of {mebibytes} MiB", { mebibytes: runBytesMax >> 20 }), t("Ask for a shorter run."));
   }
   if (!run.config || run.config.stores === 0) {
-    throw new ShareLinkError("The link contains no run");
+    throw new ShareLinkError(t("The link contains no run"));
   }
   return create(RunSchema, run);
 }

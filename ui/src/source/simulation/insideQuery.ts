@@ -3,6 +3,7 @@
  * never has to move; see docs/decisions/inside.md.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { msg } from "../../i18n";
 import { itemsAt, type StepPosition } from "../../model/inside/position";
 import { InsideSchema, type Inside, type InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
@@ -75,7 +76,7 @@ export class InsideQuery {
   }
 
   async #fetch(question: InsideQuestion): Promise<readonly InsideItem[]> {
-    if (this.#isStopped) throw new Error("the query was stopped");
+    if (this.#isStopped) throw new Error(msg("the query was stopped").text);
     const { run, storeId, step } = question;
     const known = this.#stretchFor(question);
     const before =
@@ -115,7 +116,7 @@ class Core {
     this.#worker.onmessage = ({ data }: MessageEvent<FromWorker>) => (data.kind === "died" ? this.stop(data.reason) : this.#receive(data));
     this.#worker.onerror = (event) => {
       event.preventDefault();
-      this.stop(event.message || "its script could not run");
+      this.stop(event.message || msg("its script could not run").text);
     };
     this.#started = loadWasm().then((module) => this.#exchange({ kind: "start", module }));
   }
@@ -142,7 +143,7 @@ class Core {
     }
   }
 
-  stop(reason = "the query was stopped"): void {
+  stop(reason = msg("the query was stopped").text): void {
     this.#worker.terminate();
     this.#death = reason;
     this.#receive({ kind: "died", reason });

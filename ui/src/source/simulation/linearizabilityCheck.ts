@@ -1,5 +1,6 @@
 /** Runs the linearizability check in a worker of its own, because it can take seconds and must be cancellable. */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromCore, t } from "../../i18n";
 import { HistorySchema, VerdictSchema, type History, type Verdict } from "../../pb/sessionpb/v1/session_pb";
 import { loadWasm } from "./loadWasm";
 import type { FromWorker, ToWorker } from "./workerMessages";
@@ -20,7 +21,7 @@ export function checkHistory(history: History): CheckRun {
     const close = () => worker.terminate();
     const fail = (reason: string) => {
       close();
-      reject(new Error(`The operations could not be checked: ${reason}.`));
+      reject(new Error(t("The operations could not be checked: {reason}.", { reason: fromCore(reason) })));
     };
     cancel = () => {
       close();
@@ -42,7 +43,7 @@ export function checkHistory(history: History): CheckRun {
     };
     worker.onerror = (event) => {
       event.preventDefault();
-      fail(event.message || "its script could not run");
+      fail(event.message || t("its script could not run"));
     };
     void loadWasm().then((module) => post({ kind: "start", module }));
   });

@@ -4,6 +4,7 @@
  * at once, and the core follows; see timeTravel.ts.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromCore, t } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import {
   CommandSchema,
@@ -93,7 +94,7 @@ export class Simulation implements Source {
   start(standIn?: CreateStandIn): void {
     this.#viewer.condition({ kind: "loading" });
     if (typeof WebAssembly !== "object" || typeof Worker !== "function") {
-      this.#fail("This browser has no WebAssembly, which the simulation needs. Open the page in a current browser.", false);
+      this.#fail(t("This browser has no WebAssembly, which the simulation needs. Open the page in a current browser."), false);
       return;
     }
     // The worker's script loads in parallel with the core.
@@ -111,7 +112,7 @@ export class Simulation implements Source {
   send(command: CommandInit): Promise<Reply | null> {
     if (this.#stopped) return Promise.resolve(null);
     if (command.case === "reset" && countListItems(command.value) > listItemsMax) {
-      return Promise.resolve(create(ReplySchema, { failure: "a run can have at most 500,000 actions, requests and settings together" }));
+      return Promise.resolve(create(ReplySchema, { failure: t("a run can have at most 500,000 actions, requests and settings together") }));
     }
     if (this.#unshownFrames.length > 0 && !this.#requestPending && command.case !== "pause") this.#showFrames();
     const queued = this.#command(command);
@@ -274,7 +275,7 @@ export class Simulation implements Source {
     };
     real.onerror = (event) => {
       event.preventDefault();
-      if (worker === this.#worker) this.#onWorkerDeath(event.message || "its script could not run");
+      if (worker === this.#worker) this.#onWorkerDeath(event.message || t("its script could not run"));
     };
     return worker;
   }
@@ -423,7 +424,7 @@ export class Simulation implements Source {
     this.#waitMillisMax = millisMax;
     this.#watchdog ||= window.setInterval(() => {
       this.#waitedMillis += watchdogMillis;
-      if (this.#waitedMillis > this.#waitMillisMax) this.#onWorkerDeath(`no response for ${this.#waitMillisMax / 1000} s`);
+      if (this.#waitedMillis > this.#waitMillisMax) this.#onWorkerDeath(t("no response for {seconds} s", { seconds: this.#waitMillisMax / 1000 }));
     }, watchdogMillis);
   }
 
@@ -463,17 +464,15 @@ export class Simulation implements Source {
     if (!position || again) {
       this.#abandonCommands();
       const config = position?.run.config;
-      const seed = config ? ` at seed ${config.seed}` : "";
-      const twice = again ? "stopped again while it was being replayed" : `stopped${seed}`;
       this.#replaying = false;
-      this.#fail(`The simulation ${twice}${again ? seed : ""} (${reason}). To continue, restart the run.`, true);
+      this.#fail(describeStop(fromCore(reason), again, config?.seed), true);
       return;
     }
     this.#replaying = true;
     this.#playAfterReplay = lastPlayOrPause ? lastPlayOrPause.command.case === "play" : this.#status?.playing === true;
     this.#viewer.condition({
       kind: "replaying",
-      sentence: `The simulation stopped (${reason}). It is being replayed to the same event.`,
+      sentence: t("The simulation stopped ({reason}). It is being replayed to the same event.", { reason: fromCore(reason) }),
     });
     this.start();
   }
@@ -510,4 +509,11 @@ function countListItems(value: unknown): number {
     count += countListItems(part);
   }
   return count;
+}
+
+function describeStop(reason: string, again: boolean, seed: bigint | undefined): string {
+  if (seed === undefined) return t("The simulation stopped ({reason}). To continue, restart the run.", { reason });
+  return again
+    ? t("The simulation stopped again while it was being replayed at seed {seed} ({reason}). To continue, restart the run.", { seed, reason })
+    : t("The simulation stopped at seed {seed} ({reason}). To continue, restart the run.", { seed, reason });
 }

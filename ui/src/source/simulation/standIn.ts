@@ -3,6 +3,7 @@
  * answer. The core then repeats unseen what the page was told, and gets all messages from there on.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { msg } from "../../i18n";
 import { RequestSchema, type Status } from "../../pb/sessionpb/v1/session_pb";
 import { splitFrame } from "../events/encodedEvents";
 import type { CommandInit } from "../source";
@@ -82,7 +83,7 @@ export class StandIn implements CoreWorker {
     }
     if (opening?.isInPlayback) for (const command of opening.wayIntoPlayback()) status = await this.#run([command]);
     if (status?.seq !== opening?.status?.seq || status?.nowMicros !== opening?.status?.nowMicros) {
-      return this.#tell({ kind: "died", reason: "the lesson’s opening is from another version" });
+      return this.#tell({ kind: "died", reason: msg("the lesson’s opening is from another version").text });
     }
     this.#hasHandedOver = true;
     if (this.#kept) this.#worker.postMessage(this.#kept, []);

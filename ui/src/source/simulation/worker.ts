@@ -1,5 +1,6 @@
 /** The worker's side of simulation.ts and linearizabilityCheck.ts: runs the Go core and passes bytes through. */
 import "../../../build/wasm_exec.js";
+import { msg } from "../../i18n";
 import type { Go, Program, Snapshots } from "./snapshots";
 import type { FromWorker, ToWorker } from "./workerMessages";
 
@@ -28,9 +29,9 @@ async function startProgram(module: WebAssembly.Module): Promise<Program> {
   const go = new globalThis.Go();
   const instance = await WebAssembly.instantiate(module, go.importObject);
   // Runs until Go's main blocks; the promise settles when the runtime ends.
-  go.run(instance).then(() => reportDeath("the Go runtime ended"), reportDeath);
+  go.run(instance).then(() => reportDeath(msg("the Go runtime ended").text), reportDeath);
   const { raftplayHandle: handle, raftplayCheckHistory: checkHistory } = globalThis;
-  if (!handle || !checkHistory) throw new Error("the core did not start");
+  if (!handle || !checkHistory) throw new Error(msg("the core did not start").text);
   const { mem, ...others } = instance.exports;
   const globals = Object.values(others).filter((value) => value instanceof WebAssembly.Global);
   return { go, memory: mem as WebAssembly.Memory, globals, ownValues: go._values.slice(), handle, checkHistory };

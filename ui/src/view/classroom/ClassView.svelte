@@ -4,6 +4,7 @@
 </script>
 
 <script lang="ts">
+  import { fromCore, t, tc, tn } from "../../i18n";
   import { learn } from "../learn/learn.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { byHand } from "./byHand.svelte";
@@ -22,6 +23,7 @@
   import Timer from "./Timer.svelte";
   import Tools from "./Tools.svelte";
   import { openToolsWindow } from "./toolsWindow";
+  import { toSentence } from "../../model/format";
 
   let code = $state("");
   let toolsOpen = $state(false);
@@ -34,8 +36,7 @@
     if (classroom.connected) code = "";
   });
   const { teaches, question, counts } = $derived(classroom);
-  const refusal = $derived(classroom.failure || classroom.connectionProblem);
-  const devices = $derived(`${counts.devices} ${counts.devices === 1 ? "device" : "devices"}`);
+  const refusal = $derived(toSentence(fromCore(classroom.failure)) || classroom.connectionProblem);
 
   teaching.start();
   following.start();
@@ -75,91 +76,91 @@
 </script>
 
 {#if classroom.role}
-  <section class="page-bar raised" aria-label="Class">
+  <section class="page-bar raised" aria-label={t("Class")}>
     {#if !classroom.connected}
-      <span role="status">{(!classroom.dialogOpen && classroom.connectionProblem) || "Connecting…"}</span>
+      <span role="status">{(!classroom.dialogOpen && classroom.connectionProblem) || t("Connecting…")}</span>
     {:else if teaches}
-      <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (classroom.dialogOpen = true)}>Code {classroom.code}</button>
-      <span>{devices}</span>
+      <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (classroom.dialogOpen = true)}>{t("Code {code}", { code: classroom.code })}</button>
+      <span>{tn(counts.devices, "{count} device", "{count} devices")}</span>
     {/if}
     {#if teaches}<ClusterControls />{/if}
     {#if teaches && classroom.connected}
       {#if question && (question.own || !classroom.clusters)}
-        <span role="status">{counts.voted} {counts.voted === 1 ? "has" : "have"} answered</span>
+        <span role="status">{tn(counts.voted, "{count} has answered", "{count} have answered")}</span>
         {#if question.open}
-          <button class="btn primary" type="button" onclick={() => classroom.send({ reveal: true })}>Show the answers</button>
+          <button class="btn primary" type="button" onclick={() => classroom.send({ reveal: true })}>{t("Show the answers")}</button>
         {:else if question.results.length < 2}
-          <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>Vote again</button>
+          <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
         {/if}
-        {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>Answer as most have</button>{/if}
+        {#if byHand.ready}<button class="btn primary" type="button" onclick={() => void byHand.answer()}>{t("Answer as most have")}</button>{/if}
       {/if}
       <Timer />
       {#if sharedFile.needsConsent && !classroom.clusters}
-        <span role="status">Your class does not see this {learn.file ? "lesson" : "recording"}</span>
-        <button class="btn" type="button" onclick={() => sharedFile.consent()}>Show it to the class</button>
+        <span role="status">{learn.file ? t("Your class does not see this lesson") : t("Your class does not see this recording")}</span>
+        <button class="btn" type="button" onclick={() => sharedFile.consent()}>{t("Show it to the class")}</button>
       {:else if teaching.unseen}<span class="bad" role="status">{teaching.unseen}</span>
       {/if}
     {:else if classroom.connected}
       {#if classroom.clusters}
-        <span role="status">Your class {classroom.clusters.clusters.length > 0 ? "is" : "becomes"} a cluster</span>
+        <span role="status">{classroom.clusters.clusters.length > 0 ? t("Your class is a cluster") : t("Your class becomes a cluster")}</span>
       {:else if classroom.away}
-        <span role="status">Only you see this</span>
-        <button class="btn primary" type="button" onclick={() => void following.back()}>Back to class</button>
+        <span role="status">{t("Only you see this")}</span>
+        <button class="btn primary" type="button" onclick={() => void following.back()}>{t("Back to class")}</button>
       {:else if classroom.clustersElsewhere}
-        <span role="status">Your class is a cluster now, but this device is connected to another server: watch your teacher’s screen.</span>
+        <span role="status">{t("Your class is a cluster now, but this device is connected to another server: watch your teacher’s screen.")}</span>
       {:else if classroom.shown && "live" in classroom.shown && !classroom.live}
-        <span role="status">Your teacher shows a live cluster, but this device is connected to another server: watch your teacher’s screen.</span>
+        <span role="status">{t("Your teacher shows a live cluster, but this device is connected to another server: watch your teacher’s screen.")}</span>
       {:else if classroom.shown}
-        <span role="status">Following your teacher</span>
-        {#if !classroom.rules.locked}<button class="btn" type="button" onclick={() => (classroom.away = true)}>Try it yourself</button>{/if}
+        <span role="status">{t("Following your teacher")}</span>
+        {#if !classroom.rules.locked}<button class="btn" type="button" onclick={() => (classroom.away = true)}>{t("Try it yourself")}</button>{/if}
       {:else}
-        <span role="status">You are in class {classroom.code}. Your teacher has not started yet.</span>
+        <span role="status">{t("You are in class {code}. Your teacher has not started yet.", { code: classroom.code })}</span>
       {/if}
       <Timer />
       {#if classroom.clusters || classroom.rules.ownNames}<StudentName />{/if}
     {/if}
     <div class="end">
       {#if teaches}
-        <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (toolsOpen = true)}>Tools</button>
-        <ConfirmButton label="End the class" yes="End it" onconfirm={() => classroom.leave()}>
+        <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (toolsOpen = true)}>{t("Tools")}</button>
+        <ConfirmButton label={t("End the class")} yes={t("End it")} onconfirm={() => classroom.leave()}>
           <p>
-            {classroom.connected ? "Everybody leaves the class." : "The class cannot be reached, so it ends for your students in ten minutes."}
-            {#if classroom.clusters?.clusters.length}The stores on their devices are deleted.{/if}
-            {#if counts.questions}The votes on {counts.questions === 1 ? "1 question" : `${counts.questions} questions`} are deleted, unless you download them first.{/if}
+            {classroom.connected ? t("Everybody leaves the class.") : t("The class cannot be reached, so it ends for your students in ten minutes.")}
+            {#if classroom.clusters?.clusters.length}{t("The stores on their devices are deleted.")}{/if}
+            {#if counts.questions}{tn(counts.questions, "The votes on {count} question are deleted, unless you download them first.", "The votes on {count} questions are deleted, unless you download them first.")}{/if}
           </p>
           {#if counts.questions}<DownloadVotes />{/if}
         </ConfirmButton>
       {:else}
-        <button class="btn" type="button" onclick={() => classroom.leave()}>Leave</button>
+        <button class="btn" type="button" onclick={() => classroom.leave()}>{tc("a class", "Leave")}</button>
       {/if}
     </div>
   </section>
   {#if question?.own}<OwnQuestion {question} own={question.own} />{/if}
 {/if}
 
-<Dialog bind:open={toolsOpen} title="Tools">
+<Dialog bind:open={toolsOpen} title={t("Tools")}>
   <Tools />
-  <div><button class="as-link" type="button" onclick={() => (toolsOpen = !openToolsWindow())}>Open them in a window that only you see</button></div>
+  <div><button class="as-link" type="button" onclick={() => (toolsOpen = !openToolsWindow())}>{t("Open them in a window that only you see")}</button></div>
 </Dialog>
 
-<Dialog bind:open={classroom.dialogOpen} title={teaches && classroom.code ? "Join the class" : "Classroom"}>
+<Dialog bind:open={classroom.dialogOpen} title={teaches && classroom.code ? t("Join the class") : t("Classroom")}>
   {#if teaches}
     {#if classroom.code}<Invitation code={classroom.code} addresses={classroom.addresses} />{/if}
-    <p role="status" class:bad={classroom.connectionProblem}>{classroom.connected ? `${devices} in the class` : classroom.connectionProblem || "Connecting…"}</p>
+    <p role="status" class:bad={classroom.connectionProblem}>{classroom.connected ? tn(counts.devices, "{count} device in the class", "{count} devices in the class") : classroom.connectionProblem || t("Connecting…")}</p>
   {:else}
     <form onsubmit={join}>
-      <label for="class-code">The code that your teacher shows</label>
+      <label for="class-code">{t("The code that your teacher shows")}</label>
       <div class="button-row">
         <!-- svelte-ignore a11y_autofocus -->
         <input autofocus id="class-code" class="field" bind:value={code} autocomplete="off" autocapitalize="characters" spellcheck="false" />
-        <button class="btn primary" type="submit">Join</button>
+        <button class="btn primary" type="submit">{t("Join")}</button>
       </div>
       {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}
     </form>
-    <p class="muted">Do you teach? Your students see what you show, on their own devices, and vote on the questions of lessons.</p>
+    <p class="muted">{t("Do you teach? Your students see what you show, on their own devices, and vote on the questions of lessons.")}</p>
     <div class="button-row">
-      <button class="btn" type="button" onclick={open}>Open a class</button>
-      {#if classroom.closedClass}<button class="btn" type="button" onclick={continueClass}>Continue your class {classroom.closedClass.code}</button>{/if}
+      <button class="btn" type="button" onclick={open}>{t("Open a class")}</button>
+      {#if classroom.closedClass}<button class="btn" type="button" onclick={continueClass}>{t("Continue your class {code}", { code: classroom.closedClass.code })}</button>{/if}
     </div>
   {/if}
 </Dialog>

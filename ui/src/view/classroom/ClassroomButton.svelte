@@ -1,5 +1,6 @@
 <!-- The way into a class, if the server allows classes. Everything else is loaded when it is needed. -->
 <script lang="ts" module>
+  import { t } from "../../i18n";
   import { isStaticSite, loadAdvice } from "../../source/staticSite";
   import { session } from "../session/session.svelte";
 
@@ -8,7 +9,7 @@
   /** Joins the class with a code, or returns to that of this tab. asks: otherwise it offers to join one. Resolves with a sentence if it fails. */
   export async function enterClass(code: string, asks = true): Promise<string> {
     const part = await import("./ClassView.svelte").catch(() => null);
-    if (!part) return `The classroom could not be loaded. ${loadAdvice}`;
+    if (!part) return joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
     if (!classroom) session.use({ bar: part.default });
     classroom = part.classroom;
     classroom.enter(code, asks);
@@ -20,6 +21,7 @@
   import { onMount } from "svelte";
   import { address } from "../navigation/address";
   import { router } from "../navigation/router.svelte";
+  import { joinSentences } from "../../model/format";
 
   let allowed = $state(false);
 
@@ -39,7 +41,7 @@
   }
 </script>
 
-{#if allowed && !classroom?.role}<button class="btn" type="button" aria-haspopup="dialog" onclick={() => open(true)}>Classroom</button>{/if}
+{#if allowed && !classroom?.role}<button class="btn" type="button" aria-haspopup="dialog" onclick={() => open(true)}>{t("Classroom")}</button>{/if}
 
 <style>
   /* It comes after the modes, which have a row of their own. */

@@ -1,5 +1,6 @@
 <!-- Writes and reads keys of the class's cluster. -->
 <script lang="ts">
+  import { fromCore, t, tc } from "../../i18n";
   import { classroom, type KeyAnswer } from "./classroom.svelte";
   import { device } from "./device.svelte";
 
@@ -37,10 +38,10 @@
   }
 
   function outcome({ reads, answer }: Request): { readonly text: string; readonly tone: string } {
-    if (!answer) return { text: "waiting for an answer", tone: "wait" };
-    if (answer.unknown && !reads) return { text: `nobody knows whether this was written: ${answer.failure}`, tone: "wait" };
-    if (answer.failure) return { text: answer.failure, tone: "bad" };
-    return { text: reads ? (answer.value ?? "no such key") : "ok", tone: "good" };
+    if (!answer) return { text: t("waiting for an answer"), tone: "wait" };
+    if (answer.unknown && !reads) return { text: t("nobody knows whether this was written: {reason}", { reason: fromCore(answer.failure) }), tone: "wait" };
+    if (answer.failure) return { text: fromCore(answer.failure), tone: "bad" };
+    return { text: reads ? (answer.value ?? t("no such key")) : t("ok"), tone: "good" };
   }
 
   function write(event: SubmitEvent): void {
@@ -49,23 +50,23 @@
   }
 </script>
 
-<h2>This device is a client</h2>
+<h2>{t("This device is a client")}</h2>
 {#if !device.clusterId}
-  <p role="status">Your teacher starts the cluster soon. Then you can write and read its keys.</p>
+  <p role="status">{t("Your teacher starts the cluster soon. Then you can write and read its keys.")}</p>
 {:else}
-  <p>Write and read the keys of your class’s cluster. Its stores run on laptops and tablets around you.</p>
+  <p>{t("Write and read the keys of your class’s cluster. Its stores run on laptops and tablets around you.")}</p>
   <form onsubmit={write}>
-    <label>Key <input class="field" bind:value={key} required maxlength="50" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
-    <label>Value <input class="field" bind:value maxlength="100" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
+    <label>{t("Key")} <input class="field" bind:value={key} required maxlength="50" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
+    <label>{t("Value")} <input class="field" bind:value maxlength="100" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
     <div class="button-row">
-      <button class="btn primary" type="submit" disabled={waiting}>Write</button>
-      <button class="btn" type="button" disabled={waiting || !key} onclick={() => send()}>Read</button>
+      <button class="btn primary" type="submit" disabled={waiting}>{tc("verb", "Write")}</button>
+      <button class="btn" type="button" disabled={waiting || !key} onclick={() => send()}>{tc("verb", "Read")}</button>
     </div>
   </form>
-  <ol class="mono" aria-label="Responses" aria-live="polite">
+  <ol class="mono" aria-label={t("Responses")} aria-live="polite">
     {#each requests as request (request.id)}
       {@const { text, tone } = outcome(request)}
-      <li><b>{request.text}</b> <span class={tone}>{text}</span></li>
+      <li><b translate="no">{request.text}</b> <span class={tone}>{text}</span></li>
     {/each}
   </ol>
 {/if}

@@ -1,6 +1,7 @@
 <!-- Makes clusters of the class's devices, and shows one of them on the teacher's page, also while the server cannot be reached. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { fromCore, t, tn } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { toSentence } from "../../model/format";
   import { findPeer } from "../../model/regions";
@@ -25,8 +26,6 @@
   const clusters = $derived(ending ? null : classroom.clusters);
   const running = $derived(clusters?.clusters ?? []);
   const isRunning = $derived(running.length > 0);
-  const devices = $derived(clusters?.ready === 1 ? "1 device is" : `${clusters?.ready} devices are`);
-  const elsewhere = $derived(classroom.counts.elsewhere === 1 ? "1 device on another server" : `${classroom.counts.elsewhere} devices on other servers`);
   let chosen = $state("");
   /** A recovered cluster takes the place of the one that was shown, and is the newest. */
   const shown = $derived(running.some((c) => c.id === chosen) ? chosen : (running.at(chosen ? -1 : 0)?.id ?? ""));
@@ -50,7 +49,7 @@
   const connected = $derived(stores.filter((s) => s.connected));
   // People look for their own store.
   $effect(() => {
-    lessonFocus.owners = new Map(stores.map((s) => [s.id, s.server ? "the server" : s.name]));
+    lessonFocus.owners = new Map(stores.map((s) => [s.id, s.server ? t("the server") : s.name]));
     lessonFocus.awaitDevices = stores.filter((s) => s.awaitsDevice).map((s) => s.id);
     return () => Object.assign(lessonFocus, { owners: new Map(), awaitDevices: [] });
   });
@@ -74,61 +73,61 @@
 {#if clusters && classroom.connected}
   <!-- It must not move to where another button has just been pressed. -->
   {#if isRunning}
-    <ConfirmButton label="End the cluster" yes="End it" onconfirm={end}>
-      <p>The stores of {running.length > 1 ? `all ${running.length} clusters` : "the cluster"} are deleted, with their keys. Your class goes on.</p>
+    <ConfirmButton label={t("End the cluster")} yes={t("End it")} onconfirm={end}>
+      <p>{tn(running.length, "The stores of the cluster are deleted, with their keys. Your class goes on.", "The stores of all {count} clusters are deleted, with their keys. Your class goes on.")}</p>
     </ConfirmButton>
   {/if}
   {#if isRunning && router.target.kind !== "class"}
-    <button class="btn primary" type="button" onclick={show}>Back to the cluster</button>
+    <button class="btn primary" type="button" onclick={show}>{t("Back to the cluster")}</button>
   {/if}
   {#if running.length > 1}
-    <select class="field" aria-label="Cluster" bind:value={() => shown, (id) => (chosen = id)}>
-      {#each running as { id, stores }, i (id)}<option value={id}>Cluster {i + 1}: {stores.length} stores</option>{/each}
+    <select class="field" aria-label={t("Cluster")} bind:value={() => shown, (id) => (chosen = id)}>
+      {#each running as { id, stores }, i (id)}<option value={id}>{tn(stores.length, "Cluster {number}: {count} store", "Cluster {number}: {count} stores", { number: i + 1 })}</option>{/each}
     </select>
   {/if}
   {#if running.length > 1 && selected}
-    <select class="field" aria-label="Move {storeName(selected)}" bind:value={() => "", (to) => to && move(to)}>
-      <option value="">Move {storeName(selected)} to…</option>
-      {#each running as { id }, i (id)}{#if id !== shown}<option value={id}>Cluster {i + 1}</option>{/if}{/each}
+    <select class="field" aria-label={t("Move {store}", { store: storeName(selected) })} bind:value={() => "", (to) => to && move(to)}>
+      <option value="">{t("Move {store} to…", { store: storeName(selected) })}</option>
+      {#each running as { id }, i (id)}{#if id !== shown}<option value={id}>{t("Cluster {number}", { number: i + 1 })}</option>{/if}{/each}
     </select>
   {/if}
   {#if isSelectedAway && !survivor}
-    <ConfirmButton label="Remove {storeName(selected)}" yes="Remove it" onconfirm={() => move("")}>
-      <p>{storeName(selected)} leaves the cluster for good. If its device returns, it can join as a new store.</p>
+    <ConfirmButton label={t("Remove {store}", { store: storeName(selected) })} yes={t("Remove it")} onconfirm={() => move("")}>
+      <p>{t("{store} leaves the cluster for good. If its device returns, it can join as a new store.", { store: storeName(selected) })}</p>
     </ConfirmButton>
   {/if}
   {#if survivor}
-    <span role="status">{connected.length} of {stores.length} stores can be reached, which is not a majority</span>
+    <span role="status">{t("{reached} of {all} stores can be reached, which is not a majority", { reached: connected.length, all: stores.length })}</span>
     <ConfirmButton
-      label="Go on without the others"
-      yes="Go on"
+      label={t("Go on without the others")}
+      yes={t("Go on")}
       onconfirm={() => {
         chosen = shown;
         send({ recover: { cluster: shown, store: survivor } });
       }}
     >
-      <p>The cluster continues with the data of {storeName(survivor)}. What only the others have is lost.</p>
+      <p>{t("The cluster continues with the data of {store}. What only the others have is lost.", { store: storeName(survivor) })}</p>
     </ConfirmButton>
   {/if}
   {#if needsStore}
     <button
       class="btn"
       type="button"
-      title="With {wanted} stores, the cluster goes on while {(wanted - 1) / 2} of them {wanted > 3 ? 'are' : 'is'} down."
-      onclick={() => send({ add: shown })}>Add a store on the server</button
+      title={tn((wanted - 1) / 2, "With {stores} stores, the cluster goes on while {count} of them is down.", "With {stores} stores, the cluster goes on while {count} of them are down.", { stores: wanted })}
+      onclick={() => send({ add: shown })}>{t("Add a store on the server")}</button
     >
   {/if}
   {#if !isRunning || clusters.ready > 0}
-    <span role="status">{devices} ready to run a store</span>
+    <span role="status">{tn(clusters.ready, "{count} device is ready to run a store", "{count} devices are ready to run a store")}</span>
     <button class="btn primary" type="button" disabled={clusters.ready === 0} onclick={() => send({ divide: storesPerCluster })}>
-      {isRunning ? "Let them join" : "Start the cluster"}
+      {isRunning ? t("Let them join") : t("Start the cluster")}
     </button>
   {/if}
   {#if !isRunning && classroom.counts.elsewhere}
-    <span role="status">{elsewhere} cannot take part</span>
+    <span role="status">{tn(classroom.counts.elsewhere, "{count} device on another server cannot take part", "{count} devices on other servers cannot take part")}</span>
   {/if}
-  {#if clusters.problem}<span class="bad" role="alert">{toSentence(clusters.problem)}</span>{/if}
-  {#if !isRunning}<button class="btn" type="button" onclick={end}>Cancel</button>{/if}
+  {#if clusters.problem}<span class="bad" role="alert">{toSentence(fromCore(clusters.problem))}</span>{/if}
+  {#if !isRunning}<button class="btn" type="button" onclick={end}>{t("Cancel")}</button>{/if}
 {/if}
 
 <style>

@@ -1,6 +1,7 @@
 <!-- A button for something that cannot be undone. It asks first. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
+  import { t, tc } from "../../i18n";
   import Dialog from "../widgets/Dialog.svelte";
 
   interface Props {
@@ -22,10 +23,10 @@
 </script>
 
 <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (open = true)}>{label}</button>
-<Dialog bind:open title="{label}?">
+<Dialog bind:open title={tc("confirm what a button says", "{action}?", { action: label })}>
   <div class="consequences">{@render children()}</div>
   <div class="button-row end">
-    <button class="btn" type="button" onclick={() => (open = false)}>Cancel</button>
+    <button class="btn" type="button" onclick={() => (open = false)}>{t("Cancel")}</button>
     <button class="btn primary" type="button" onclick={confirm}>{yes}</button>
   </div>
 </Dialog>

@@ -1,5 +1,6 @@
 <!-- Gives the teacher the votes on all questions as a table. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { download } from "../widgets/download";
   import { classroom } from "./classroom.svelte";
 
@@ -17,8 +18,8 @@
   }
 </script>
 
-<div><button class="btn" type="button" onclick={save}>Download the votes</button></div>
-{#if failed}<p class="bad" role="alert">The votes have not arrived. They are kept until the class ends: try again.</p>{/if}
+<div><button class="btn" type="button" onclick={save}>{t("Download the votes")}</button></div>
+{#if failed}<p class="bad" role="alert">{t("The votes have not arrived. They are kept until the class ends: try again.")}</p>{/if}
 
 <style>
   p {

@@ -2,8 +2,10 @@
 <script lang="ts">
   import { generate } from "lean-qr";
   import { toSvgPath } from "lean-qr/extras/svg";
+  import { t, tc } from "../../i18n";
   import { address } from "../navigation/address";
   import { invitationAddress } from "./invitationAddress";
+  import { formatAlternatives } from "../../model/format";
 
   interface Props {
     code: string;
@@ -17,19 +19,19 @@
 </script>
 
 <div class="invitation">
-  <svg viewBox="-4 -4 {qr.size + 8} {qr.size + 8}" role="img" aria-label="QR code with the address and the code">
+  <svg viewBox="-4 -4 {qr.size + 8} {qr.size + 8}" role="img" aria-label={t("QR code with the address and the code")}>
     <rect x="-4" y="-4" width={qr.size + 8} height={qr.size + 8} />
     <path d={toSvgPath(qr)} />
   </svg>
   <dl>
-    <dt>Address</dt>
-    <dd class="address">{typed}</dd>
-    <dt>Code</dt>
-    <dd class="code">{code}</dd>
+    <dt>{t("Address")}</dt>
+    <dd class="address" translate="no">{typed}</dd>
+    <dt>{tc("of a class", "Code")}</dt>
+    <dd class="code" translate="no">{code}</dd>
   </dl>
 </div>
-{#if others.length > 0}<p class="muted">If that does not open, try {others.join(" or ")}.</p>{/if}
-{#if isLocal}<p class="muted">This address only works on this computer. To invite other devices, open the page at an address that they can reach.</p>{/if}
+{#if others.length > 0}<p class="muted">{t("If that does not open, try {addresses}.", { addresses: formatAlternatives(others) })}</p>{/if}
+{#if isLocal}<p class="muted">{t("This address only works on this computer. To invite other devices, open the page at an address that they can reach.")}</p>{/if}
 
 <style>
   :global(dialog:has(.invitation)) {

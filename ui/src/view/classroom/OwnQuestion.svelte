@@ -1,9 +1,11 @@
 <!-- A question that the teacher has typed. Its answers are texts, or the stores on the stage. -->
 <script lang="ts">
+  import { t, tn } from "../../i18n";
   import AnswerList from "../learn/AnswerList.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";
   import { classroom, type Question } from "./classroom.svelte";
+  import { questionText } from "./voteQuestion";
 
   interface Props {
     question: Question;
@@ -12,7 +14,7 @@
 
   const { question, own }: Props = $props();
   const asksForStore = $derived(!own.answers?.length);
-  const answers = $derived(own.answers?.length ? own.answers : Array.from({ length: question.answers }, (_, i) => `S${i + 1}`));
+  const answers = $derived(own.voteRequest ? [t("Yes"), t("No")] : own.answers?.length ? own.answers : Array.from({ length: question.answers }, (_, i) => `S${i + 1}`));
   const canVote = $derived(question.open && !classroom.teaches);
 
   // The stage shows the votes for stores, and a press on a store is a vote.
@@ -20,8 +22,8 @@
     if (!asksForStore) return;
     const describe = (answer: number) => {
       const votes = question.results.map((round) => round[answer]);
-      if (votes.some((n) => n > 0)) return `${votes.join(" → ")} ${votes.at(-1) === 1 ? "vote" : "votes"}`;
-      return question.open && classroom.vote === answer ? "your answer" : "";
+      if (votes.some((n) => n > 0)) return tn(votes.at(-1)!, "{count} vote", "{count} votes", { count: votes.join(" → ") });
+      return question.open && classroom.vote === answer ? t("your answer") : "";
     };
     lessonFocus.notes = new Map(answers.map((_, i) => [i + 1, describe(i)]));
     return () => (lessonFocus.notes = new Map());
@@ -36,8 +38,8 @@
   });
 </script>
 
-<section aria-label="Question">
-  <h2>{own.text}</h2>
+<section aria-label={t("Question")}>
+  <h2>{questionText(own)}</h2>
   <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} onchoose={(index) => classroom.choose(index)} />
 </section>
 

@@ -1,11 +1,13 @@
 <!-- What the store on this device knows: its term, whom it believes to be the leader, its log, and the messages that have reached it. -->
 <script lang="ts">
+  import { t, tc } from "../../i18n";
   import { describeEntryState, isHeartbeat, messageDetail, messageTypeLabel, storeName, storeNames } from "../../model/describe";
   import { displayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
   import { session } from "../session/session.svelte";
   import { termColour } from "../widgets/termColour";
   import PropertyList from "../widgets/PropertyList.svelte";
+  import { messagesLabel } from "../../model/describe/messages";
 
   const shownMax = 6;
   const searchedMax = 500;
@@ -22,18 +24,18 @@
 
 {#if peer}
   <PropertyList
-    title="What it knows"
+    title={t("What it knows")}
     rows={[
-      ["role", displayRole(store, peer)],
-      ["term", peer.term],
-      ["voted for", peer.vote ? storeName(peer.vote) : "none"],
-      ["leader", peer.leader ? storeName(peer.leader) : "unknown"],
+      [t("role"), displayRole(store, peer)],
+      [t("term"), peer.term],
+      [t("voted for"), peer.vote ? storeName(peer.vote) : tc("voted for", "none")],
+      [t("leader"), peer.leader ? storeName(peer.leader) : t("unknown")],
     ]}
   />
-  <section aria-label="Log">
-    <h2>Log</h2>
+  <section aria-label={t("Log")}>
+    <h2>{t("Log")}</h2>
     <table>
-      <thead><tr><th>Index</th><th>Term</th><th>Command</th><th>State</th></tr></thead>
+      <thead><tr><th>{t("Index")}</th><th>{t("Term")}</th><th>{t("Command")}</th><th>{t("State")}</th></tr></thead>
       <tbody>
         {#each peer.entries.slice(-shownMax).reverse() as entry (entry.index)}
           {@const state = describeEntryState(peer, entry.index)}
@@ -47,12 +49,12 @@
       </tbody>
     </table>
   </section>
-  <section aria-label="What has just arrived">
-    <h2>What has just arrived</h2>
+  <section aria-label={t("What has just arrived")}>
+    <h2>{t("What has just arrived")}</h2>
     <ul>
-      <li class="muted">{heartbeatsFrom ? `${messageTypeLabel(heartbeats[0].type)}s from ${heartbeatsFrom}` : "no heartbeats"}</li>
+      <li class="muted">{heartbeatsFrom ? t("{messages} from {stores}", { messages: messagesLabel(heartbeats[0].type), stores: heartbeatsFrom }) : t("no heartbeats")}</li>
       {#each others as { seq, message } (seq)}
-        <li>{messageTypeLabel(message!.type)} from {storeName(message!.from)}: {messageDetail(message!)}</li>
+        <li>{t("{type} from {store}: {detail}", { type: messageTypeLabel(message!.type), store: storeName(message!.from), detail: messageDetail(message!) })}</li>
       {/each}
     </ul>
   </section>

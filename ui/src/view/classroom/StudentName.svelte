@@ -1,5 +1,6 @@
 <!-- What this student is called, and a way to change it if the teacher allows that. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { classroom } from "./classroom.svelte";
 
   let typed = $state("");
@@ -15,13 +16,13 @@
 {#if classroom.rules.ownNames && editing}
   <form onsubmit={rename}>
     <!-- svelte-ignore a11y_autofocus -->
-    <input autofocus class="field" aria-label="Your name" bind:value={typed} maxlength="24" autocomplete="off" />
-    <button class="btn" type="submit">Save</button>
+    <input autofocus class="field" aria-label={t("Your name")} bind:value={typed} maxlength="24" autocomplete="off" />
+    <button class="btn" type="submit">{t("Save")}</button>
   </form>
 {:else if classroom.rules.ownNames}
-  <button class="as-link" type="button" title="Change your name" onclick={() => ((typed = ""), (editing = true))}>{classroom.name}</button>
+  <button class="as-link" type="button" title={t("Change your name")} onclick={() => ((typed = ""), (editing = true))}>{classroom.name}</button>
 {:else}
-  <span class="muted">You are {classroom.name}</span>
+  <span class="muted">{t("You are {name}", { name: classroom.name })}</span>
 {/if}
 
 <style>

@@ -1,5 +1,6 @@
 <!-- The time that is left, for everybody. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { classroom } from "./classroom.svelte";
 
   /** How long every page says that the time is up. */
@@ -21,7 +22,7 @@
 </script>
 
 {#if classroom.timerEnds > 0}
-  <span class="timer" class:over={seconds === 0} role="timer" aria-label="Time left">{seconds > 0 ? text : "Time is up"}</span>
+  <span class="timer" class:over={seconds === 0} role="timer" aria-label={t("Time left")}>{seconds > 0 ? text : t("Time is up")}</span>
 {/if}
 
 <style>

@@ -1,5 +1,6 @@
 <!-- What only the teacher needs. -->
 <script lang="ts">
+  import { t, tc, tn } from "../../i18n";
   import LessonText from "../learn/LessonText.svelte";
   import { learn } from "../learn/learn.svelte";
   import { session } from "../session/session.svelte";
@@ -8,6 +9,7 @@
   import ConfirmButton from "./ConfirmButton.svelte";
   import DownloadVotes from "./DownloadVotes.svelte";
   import Plan from "./Plan.svelte";
+  import { questionText } from "./voteQuestion";
 
   const minutes = [1, 2, 5, 10];
   const answersMax = 5;
@@ -16,7 +18,7 @@
   let answers = $state("");
   const { rules, counts, question } = $derived(classroom);
   const lines = $derived(answers.split("\n").map((line) => line.trim()).filter(Boolean));
-  const mistake = $derived(lines.length > answersMax ? `A question can have ${answersMax} answers.` : lines.length === 1 ? "A question needs at least two answers." : "");
+  const mistake = $derived(lines.length > answersMax ? t("A question can have {limit} answers.", { limit: answersMax }) : lines.length === 1 ? t("A question needs at least two answers.") : "");
   const notes = $derived(learn.player?.step.notes.filter((n) => /teacher/i.test(n.label)) ?? []);
   const next = $derived(learn.player?.lesson.steps[learn.player.stepIndex + 1]);
 
@@ -31,60 +33,60 @@
 <div class="tools">
   {#if notes.length > 0 || next}
     <section>
-      <h2>Notes</h2>
+      <h2>{tc("for teachers", "Notes")}</h2>
       {#each notes as note}<p><LessonText text={note.text} /></p>{/each}
-      {#if next}<p class="muted">Next: <LessonText text={next.text} /></p>{/if}
+      {#if next}<p class="muted">{t("Next:")} <LessonText text={next.text} /></p>{/if}
     </section>
   {/if}
 
   <section>
-    <h2>Question</h2>
+    <h2>{t("Question")}</h2>
     {#if question?.own}
-      <p>{question.own.text}</p>
-      <div><button class="btn" type="button" onclick={() => classroom.ask(null, 0)}>End the question</button></div>
+      <p>{questionText(question.own)}</p>
+      <div><button class="btn" type="button" onclick={() => classroom.ask(null, 0)}>{t("End the question")}</button></div>
     {:else}
       <form onsubmit={ask}>
-        <input class="field" aria-label="Your question" placeholder="Who will lead next?" bind:value={text} maxlength="200" />
-        <textarea class="field" aria-label="Answers" placeholder={"One answer per line.\nWithout any, your class points at a store."} rows="3" bind:value={answers}></textarea>
+        <input class="field" aria-label={t("Your question")} placeholder={t("Who will lead next?")} bind:value={text} maxlength="200" />
+        <textarea class="field" aria-label={tc("to a question", "Answers")} placeholder={t("One answer per line.\nWithout any, your class points at a store.")} rows="3" bind:value={answers}></textarea>
         {#if mistake}<p class="bad" role="alert">{mistake}</p>{/if}
-        <div><button class="btn" type="submit" disabled={!text.trim() || mistake !== ""}>Ask the class</button></div>
+        <div><button class="btn" type="submit" disabled={!text.trim() || mistake !== ""}>{t("Ask the class")}</button></div>
       </form>
     {/if}
     {#if session.activity.ownsRun}
-      <label><input type="checkbox" bind:checked={byHand.on} /> Ask the class whenever a store asks for a vote</label>
+      <label><input type="checkbox" bind:checked={byHand.on} /> {t("Ask the class whenever a store asks for a vote")}</label>
     {/if}
     {#if counts.questions}<DownloadVotes />{/if}
   </section>
 
   <section>
-    <h2>Timer</h2>
+    <h2>{tc("of a class", "Timer")}</h2>
     <div class="button-row">
-      {#each minutes as n (n)}<button class="btn" type="button" onclick={() => classroom.send({ timerMillis: n * 60_000 })}>{n} min</button>{/each}
-      {#if classroom.timerEnds > 0}<button class="btn" type="button" onclick={() => classroom.send({ timerMillis: 0 })}>Stop</button>{/if}
+      {#each minutes as n (n)}<button class="btn" type="button" onclick={() => classroom.send({ timerMillis: n * 60_000 })}>{t("{minutes} min", { minutes: n })}</button>{/each}
+      {#if classroom.timerEnds > 0}<button class="btn" type="button" onclick={() => classroom.send({ timerMillis: 0 })}>{tc("a timer", "Stop")}</button>{/if}
     </div>
     <Plan />
   </section>
 
   <section>
-    <h2>{counts.devices} {counts.devices === 1 ? "device" : "devices"}</h2>
+    <h2>{tn(counts.devices, "{count} device", "{count} devices")}</h2>
     {#if counts.crowd > 0}
-      <p>{counts.crowd} of them have the same address, and most others have their own. They may belong to one person.</p>
+      <p>{t("{crowd} of them have the same address, and most others have their own. They may belong to one person.", { crowd: counts.crowd })}</p>
       <div>
-        <ConfirmButton label="Allow only one" yes="Remove them" onconfirm={() => classroom.send({ removeCrowd: true })}>
-          <p>These {counts.crowd} devices are removed from the class. Until it ends, only one device with their address can join.</p>
+        <ConfirmButton label={t("Allow only one")} yes={t("Remove them")} onconfirm={() => classroom.send({ removeCrowd: true })}>
+          <p>{t("These {crowd} devices are removed from the class. Until it ends, only one device with their address can join.", { crowd: counts.crowd })}</p>
         </ConfirmButton>
       </div>
     {/if}
     {#if !classroom.clusters}
       <div class="button-row">
-        <button class="btn" type="button" onclick={() => classroom.send({ clusters: { invite: true } })}>Make a cluster</button>
-        <span class="muted">Laptops and tablets run its stores. Phones write and read keys.</span>
+        <button class="btn" type="button" onclick={() => classroom.send({ clusters: { invite: true } })}>{t("Make a cluster")}</button>
+        <span class="muted">{t("Laptops and tablets run its stores. Phones write and read keys.")}</span>
       </div>
     {/if}
-    <div><button class="btn" type="button" onclick={() => classroom.setRules({ back: rules.back + 1 })}>Everybody back</button></div>
-    <label><input type="checkbox" checked={rules.locked} onchange={() => classroom.setRules({ locked: !rules.locked })} /> Keep everybody at what you show</label>
-    <label><input type="checkbox" checked={rules.closed} onchange={() => classroom.setRules({ closed: !rules.closed })} /> Let nobody else join</label>
-    <label><input type="checkbox" checked={rules.ownNames} onchange={() => classroom.setRules({ ownNames: !rules.ownNames })} /> Allow names of their own</label>
+    <div><button class="btn" type="button" onclick={() => classroom.setRules({ back: rules.back + 1 })}>{t("Everybody back")}</button></div>
+    <label><input type="checkbox" checked={rules.locked} onchange={() => classroom.setRules({ locked: !rules.locked })} /> {t("Keep everybody at what you show")}</label>
+    <label><input type="checkbox" checked={rules.closed} onchange={() => classroom.setRules({ closed: !rules.closed })} /> {t("Let nobody else join")}</label>
+    <label><input type="checkbox" checked={rules.ownNames} onchange={() => classroom.setRules({ ownNames: !rules.ownNames })} /> {t("Allow names of their own")}</label>
   </section>
 </div>
 

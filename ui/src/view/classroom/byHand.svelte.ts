@@ -1,5 +1,6 @@
 /** Lets the class answer requests for votes in place of a store. The store's own answer then says what would have been right. */
 import { untrack } from "svelte";
+import { t } from "../../i18n";
 import { deliverMessage, reverseVote } from "../../model/actions/builders";
 import { storeName } from "../../model/describe";
 import { findPeer } from "../../model/regions";
@@ -8,6 +9,8 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { session } from "../session/session.svelte";
 import { classroom } from "./classroom.svelte";
+import type { VoteRequest } from "./news";
+import { voteQuestion } from "./voteQuestion";
 
 /** A store answers once its vote is on its disk. */
 const answerEventsMax = 300;
@@ -47,7 +50,7 @@ class ByHand {
     const voter = session.cluster.stores.find((s) => s.id === request.to);
     const peer = voter && findPeer(voter, request.regionId);
     if (!voter?.up || !peer || !isInFlight(request)) this.request = null;
-    else classroom.ask({ text: describe(request, peer), answers: ["Yes", "No"] }, 0);
+    else classroom.ask(voteQuestion(voteRequestOf(request, peer)), 0);
   }
 
   /** Lets the store answer as most of the class have. */
@@ -61,16 +64,18 @@ class ByHand {
     if (!isInFlight(request) || (await session.act(deliverMessage(request.id))) === null) return;
     const own = await this.#waitForAnswer(request);
     if (!own) {
-      session.notice = { tone: "info", sentence: `${voter} does not answer: it has heard from a leader recently, or knows a newer term.` };
+      session.notice = { tone: "info", sentence: t("{voter} does not answer: it has heard from a leader recently, or knows a newer term.", { voter }) };
       return;
     }
     // If the class cannot decide, the store does.
     const says = yes === no ? !own.reject : yes > no;
     const isRight = says !== own.reject;
     if (!isRight) await session.act(reverseVote(own.id));
-    const sentence = isRight
-      ? `${voter} says ${says ? "yes" : "no"}, as Raft’s rules demand.`
-      : `${voter} says ${says ? "yes" : "no"}, as your class wanted. Raft’s rules say ${says ? "no" : "yes"}. Play on to see what comes of it.`;
+    const asRules = says ? t("{voter} says yes, as Raft’s rules demand.", { voter }) : t("{voter} says no, as Raft’s rules demand.", { voter });
+    const asClass = says
+      ? t("{voter} says yes, as your class wanted. Raft’s rules say no. Play on to see what comes of it.", { voter })
+      : t("{voter} says no, as your class wanted. Raft’s rules say yes. Play on to see what comes of it.", { voter });
+    const sentence = isRight ? asRules : asClass;
     session.notice = { tone: isRight ? "info" : "bad", sentence };
   }
 
@@ -101,13 +106,16 @@ function isInFlight({ id }: Message): boolean {
   return session.cluster.messages.some((m) => m.id === id);
 }
 
-function describe(request: Message, peer: NonNullable<ReturnType<typeof findPeer>>): string {
-  const candidate = storeName(request.from);
-  const voter = storeName(request.to);
-  const asks = request.type === MessageType.VOTE ? `asks for ${voter}’s vote` : `asks whether ${voter} would vote for it`;
-  const logs = `Its log ends at (${request.logTerm}, ${request.index}), ${voter}’s at (${peer.entries.at(-1)?.term ?? 0}, ${peer.lastIndex}).`;
-  const voted = peer.term === request.term && peer.vote > 0 ? ` ${voter} has voted for ${storeName(peer.vote)} in this term.` : "";
-  return `${candidate} ${asks} in term ${request.term}. ${logs}${voted} What does ${voter} answer?`;
+function voteRequestOf(request: Message, peer: NonNullable<ReturnType<typeof findPeer>>): VoteRequest {
+  return {
+    candidate: request.from,
+    voter: request.to,
+    preVote: request.type === MessageType.PRE_VOTE,
+    term: request.term,
+    candidateLog: [request.logTerm, request.index],
+    voterLog: [peer.entries.at(-1)?.term ?? 0, peer.lastIndex],
+    votedFor: peer.term === request.term ? peer.vote : 0,
+  };
 }
 
 export const byHand = new ByHand();

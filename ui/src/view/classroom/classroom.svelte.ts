@@ -1,6 +1,6 @@
 /** The class that this page takes part in, as its teacher's or as a student's. What the server says is in server/classroom. */
 import { untrack } from "svelte";
-import { toSentence } from "../../model/format";
+import { t } from "../../i18n";
 import { watchForProblem } from "../../source/live/connectionProblem";
 import { steadyTimeout } from "../../source/live/steadyTimer";
 import { WatchedSocket } from "../../source/live/watchedSocket";
@@ -22,12 +22,13 @@ class Classroom {
   addresses = $state.raw<readonly string[]>([]);
   connected = $state(false);
   /** Why this page is not in a class, in a sentence. */
+  /** As the server has said it, in English. */
   failure = $state("");
   /** A connection has failed, and no other has opened since. */
   #unreachable = $state(false);
   #problem = $state("");
   /** Why this page cannot connect to its class, in a sentence; "" unless it has tried in vain. */
-  readonly connectionProblem = $derived(this.#problem || (this.#unreachable ? "The class cannot be reached. Trying again…" : ""));
+  readonly connectionProblem = $derived(this.#problem || (this.#unreachable ? t("The class cannot be reached. Trying again…") : ""));
   dialogOpen = $state(false);
   shown = $state.raw<Shown | null>(null);
   position = $state.raw<Position | null>(null);
@@ -222,7 +223,7 @@ class Classroom {
       const ended = news.failure.includes("ended");
       this.clustersEnded = ended;
       if (ended) this.#memberships.forget(this.code);
-      if (ended || this.#lost++ >= lostMax) this.#leave(toSentence(news.failure));
+      if (ended || this.#lost++ >= lostMax) this.#leave(news.failure);
       return;
     }
     if (news.code) {

@@ -1,9 +1,10 @@
 /** What a student's device does while the class is a cluster: it runs a store, or it is a client. */
 import { untrack, type Component } from "svelte";
+import { t } from "../../i18n";
 import { noStore, OwnStore, type StoreStatus } from "../../source/device/ownStore";
 import type { Source } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
-import { realCluster } from "../live/liveActivity";
+import { realClusterWords } from "../live/liveActivity";
 import type { Activity } from "../session/activity";
 import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";
@@ -52,18 +53,26 @@ class Device {
     const statusChanged = (status: Partial<StoreStatus>) => (this.status = { ...this.status, ...status });
     const store = isStore ? new OwnStore(viewer, classroom.code, classroom.device, statusChanged) : null;
     return {
-      title: "This device",
-      words: realCluster.words,
+      get title() {
+        return t("This device");
+      },
+      get words() {
+        return realClusterWords();
+      },
       source: store ?? nothing,
       viewer,
       card: {
         component: card,
-        label: "This device",
+        get label() {
+          return t("This device");
+        },
         get layout() {
           return session.cluster.stores.length === 0 ? "alone" : undefined;
         },
       },
-      holds: "This device is part of your class’s cluster. To go elsewhere, leave the class.",
+      get holds() {
+        return t("This device is part of your class’s cluster. To go elsewhere, leave the class.");
+      },
       enter: (signal) => {
         this.#store = store;
         this.status = noStore;

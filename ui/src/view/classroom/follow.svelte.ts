@@ -1,5 +1,6 @@
 /** Shows what the teacher shows. Runs repeat exactly, so the page computes them itself and only needs actions and positions. */
 import { untrack } from "svelte";
+import { t } from "../../i18n";
 import { ownRun } from "../../model/route";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "../../source/simulation/followRun";
@@ -40,7 +41,7 @@ class Following {
   start(): void {
     $effect(() => {
       if (!classroom.follows) return;
-      const holds = classroom.rules.locked && classroom.shown ? "Your teacher keeps everybody together at the moment." : "";
+      const holds = classroom.rules.locked && classroom.shown ? t("Your teacher keeps everybody together at the moment.") : "";
       const userMoved = () => void (classroom.away = classroom.shown !== null);
       const admit = () => {
         if (!holds && session.activity.ownsRun) userMoved();
@@ -208,8 +209,8 @@ class Following {
     if (signal.aborted) return;
     await session.reset(run, { restorePosition: true });
     if (!isFirst || signal.aborted || !hasOwnActions()) return;
-    const action = { label: "Restore your own", run: () => void router.navigate(ownRun) };
-    session.notice = { tone: "info", sentence: "This is your teacher’s run.", action };
+    const action = { label: t("Restore your own"), run: () => void router.navigate(ownRun) };
+    session.notice = { tone: "info", sentence: t("This is your teacher’s run."), action };
   }
 
   /** While the teacher plays, this page plays too, and is only corrected. */

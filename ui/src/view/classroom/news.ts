@@ -36,7 +36,7 @@ export interface Question {
   readonly id: string;
   readonly answers: number;
   /** A question of the teacher's own. Without answers, it asks for a store. */
-  readonly own?: { readonly text: string; readonly answers: readonly string[] | null };
+  readonly own?: { readonly text: string; readonly answers: readonly string[] | null; readonly voteRequest?: VoteRequest };
   /** The texts of a question of a lesson, for the table of votes. */
   readonly lesson?: { readonly title: string; readonly text: string; readonly answers: readonly string[] };
   /** Votes are accepted. */
@@ -46,6 +46,19 @@ export interface Question {
 }
 
 /** What the teacher has decided about all devices. */
+/** What a store is asked, for each device to word. The question's text says the same in English, for earlier pages and servers. */
+export interface VoteRequest {
+  readonly candidate: number;
+  readonly voter: number;
+  readonly preVote: boolean;
+  readonly term: number;
+  /** The term and the index of each one's last entry. */
+  readonly candidateLog: readonly [number, number];
+  readonly voterLog: readonly [number, number];
+  /** For whom the voter has voted in this term, or 0. */
+  readonly votedFor: number;
+}
+
 export interface Rules {
   /** They cannot leave what the teacher shows. */
   readonly locked: boolean;

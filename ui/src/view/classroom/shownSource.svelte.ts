@@ -3,6 +3,7 @@
  * server's live cluster.
  */
 import { untrack } from "svelte";
+import { t } from "../../i18n";
 import { fileOf, lessonRoute, teachersRun } from "../../model/route";
 import { addFiles } from "../../source/files/keptFiles";
 import { learn } from "../learn/learn.svelte";
@@ -22,7 +23,11 @@ import { classroom, clusterUrl, type Position, type Shown } from "./classroom.sv
 /** The server's limit. */
 const fileBytesMax = 32 << 20;
 /** By status. The page sends no file that is too large for the server itself. */
-const refusals: Readonly<Record<number, string>> = { 413: "it is too large for the proxy in front of the server (in nginx, raise client_max_body_size)", 507: "the server has no room for it at present" };
+function describeRefusal(status: number): string {
+  if (status === 413) return t("Your class does not get this file: it is too large for the proxy in front of the server (in nginx, raise client_max_body_size).");
+  if (status === 507) return t("Your class does not get this file: the server has no room for it at present.");
+  return t("Your class does not get this file: the server or its proxy has refused it (status {status}).", { status });
+}
 /** How long a page waits for events of the instant that the teacher shows. */
 const eventsMillisMax = 2000;
 /** Pages that lack less than this of a live cluster do not fetch it. */
@@ -93,13 +98,13 @@ class SharedFile {
     let sentence = "";
     try {
       const body = await readOpenFile();
-      if (body.size > fileBytesMax) sentence = `This file is too large for your class: it has more than ${fileBytesMax >> 20} MB.`;
+      if (body.size > fileBytesMax) sentence = t("This file is too large for your class: it has more than {megabytes} MB.", { megabytes: fileBytesMax >> 20 });
       else {
         const response = await fetch(fileUrl(id), { method: "PUT", headers: authorization(classroom.secret), body });
-        if (!response.ok) sentence = `Your class does not get this file: ${refusals[response.status] ?? `the server or its proxy has refused it (status ${response.status})`}.`;
+        if (!response.ok) sentence = describeRefusal(response.status);
       }
     } catch {
-      sentence = "Your class does not get this file, because the server cannot be reached.";
+      sentence = t("Your class does not get this file, because the server cannot be reached.");
     }
     this.#failure = { of: id, sentence };
     if (this.#sending === id) this.#sending = "";
@@ -155,7 +160,7 @@ async function openSharedFile(id: string, name: string, isLesson: boolean): Prom
   if (!classroom.follows || classroom.shown?.file !== id) return;
   if (!body) {
     const again = () => void openSharedFile(id, name, isLesson);
-    session.notice = { tone: "bad", sentence: "What your teacher shows has not arrived.", action: { label: "Try again", run: again } };
+    session.notice = { tone: "bad", sentence: t("What your teacher shows has not arrived."), action: { label: t("Try again"), run: again } };
     return;
   }
   const file = addFiles([new File([body], name)], id);
@@ -195,5 +200,5 @@ export async function goToInstant({ micros, past }: Position): Promise<void> {
   if (signal.aborted || router.route.kind !== "class") return;
   instantSeq = session.knownEvents?.seqAt(micros) ?? 0;
   if (instantSeq > 0) session.seekTime(micros);
-  else session.notice = { tone: "info", sentence: "Your teacher shows an earlier moment, before this device joined." };
+  else session.notice = { tone: "info", sentence: t("Your teacher shows an earlier moment, before this device joined.") };
 }

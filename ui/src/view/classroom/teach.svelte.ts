@@ -1,6 +1,7 @@
 /** Sends what the teacher's page shows to the class. */
 import { create } from "@bufbuild/protobuf";
 import { untrack } from "svelte";
+import { t } from "../../i18n";
 import { formatRoute } from "../../model/route";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { continues } from "../../source/simulation/branchLists";
@@ -12,7 +13,7 @@ import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { areLogsOpen } from "../timeline/activeTab.svelte";
-import { classroom, type Position, type Shown } from "./classroom.svelte";
+import { classroom, type Position, type Question, type Shown } from "./classroom.svelte";
 import { clusterToken, sharedFile, shownSource, showsOwnCluster } from "./shownSource.svelte";
 
 /** How often the class is told the position while the page plays, and while the teacher goes from one instant to another. */
@@ -24,14 +25,17 @@ const addedMax = 90;
 /** The server keeps no more of each text of a question. */
 const textLengthMax = 500;
 
+/** The server counts the votes on another wording apart, so a question keeps its words when the teacher changes the language. */
+const firstWordings = new Map<string, Question["lesson"]>();
+
 class Teaching {
   #tooLong = $state(false);
   /** Why the class does not see what the page shows, in a sentence; "" if it does. */
   readonly unseen = $derived.by(() => {
     if (classroom.clusters) return "";
-    if (router.route.kind === "live") return showsOwnCluster() ? "" : "Your class can only watch the live cluster of this page’s own server.";
+    if (router.route.kind === "live") return showsOwnCluster() ? "" : t("Your class can only watch the live cluster of this page’s own server.");
     if (sharedFile.failure) return sharedFile.failure;
-    return this.#run && this.#tooLong ? "This run has too many actions for your class to follow." : "";
+    return this.#run && this.#tooLong ? t("This run has too many actions for your class to follow.") : "";
   });
 
   /** Of a lesson, until the teacher tries something else. */
@@ -48,7 +52,10 @@ class Teaching {
     if (!isSeen || !question || question.answers.length < 2 || player.running) return { id: "", answers: 0 };
     const cut = (text: string) => text.slice(0, textLengthMax);
     const lesson = { title: cut(player.lesson.title), text: cut(question.text), answers: question.answers.map((a) => cut(a.text)) };
-    return { id: `${learn.name}/${player.stepIndex}`, answers: question.answers.length, lesson };
+    const [id, answers] = [`${learn.name}/${player.stepIndex}`, question.answers.length];
+    const key = `${file ? sharedFile.id : ""} ${id} ${answers}`;
+    if (!firstWordings.has(key)) firstWordings.set(key, lesson);
+    return { id, answers, lesson: firstWordings.get(key) };
   });
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */

@@ -1,5 +1,6 @@
 /** The teacher's tools in a window of their own, which stays on the teacher's screen while the class sees the page. */
 import { mount, unmount } from "svelte";
+import { t } from "../../i18n";
 import { leaveKeysToInputMethod } from "../widgets/browser/inputMethod";
 import Tools from "./Tools.svelte";
 
@@ -14,7 +15,7 @@ export function openToolsWindow(): boolean {
   const shown = (opened = window.open("", "", "popup,width=420,height=760"));
   if (!shown) return false;
   const { document: other } = shown;
-  other.title = "Tools – raftplay";
+  other.title = t("Tools – raftplay");
   for (const { name, value } of document.documentElement.attributes) other.documentElement.setAttribute(name, value);
   other.head.replaceChildren(...[...document.querySelectorAll("link[rel=stylesheet], style")].map((style) => style.cloneNode(true)));
   const target = other.createElement("main");

@@ -76,7 +76,7 @@
     try {
       parser ??= await import("../../model/command/commandLine");
     } catch {
-      error = joinSentences([t("A part of the page could not be loaded, so nothing was sent."), loadAdvice]);
+      error = joinSentences([t("A part of the page could not be loaded, so nothing was sent."), loadAdvice()]);
     }
     return parser;
   }

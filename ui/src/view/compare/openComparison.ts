@@ -11,6 +11,6 @@ export async function openComparison(): Promise<Comparison | null> {
   const part = await import("./ComparisonView.svelte").catch(() => null);
   if (signal.aborted) return null;
   if (part) part.comparison.views = { beside: part.default, chooser: part.RunChooser };
-  else session.notice = { tone: "bad", sentence: joinSentences([t("The comparison could not be loaded."), loadAdvice]) };
+  else session.notice = { tone: "bad", sentence: joinSentences([t("The comparison could not be loaded."), loadAdvice()]) };
   return part?.comparison ?? null;
 }

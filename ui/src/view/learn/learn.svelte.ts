@@ -39,7 +39,7 @@ export async function fetchLesson(name: string): Promise<LoadedLesson | string> 
     if (response.status === 422) return await response.text();
     return response.ok ? { name, text: await response.text(), changedAt: response.headers.get("last-modified") } : "";
   } catch {
-    return `The lesson could not be loaded. ${loadAdvice}`;
+    return `The lesson could not be loaded. ${loadAdvice()}`;
   }
 }
 

@@ -26,7 +26,7 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   if (route.file !== undefined) {
     const files = (await findFiles(route.file)) ?? [];
     const file = files.find(isLessonFile);
-    if (!file) return filesGone;
+    if (!file) return filesGone();
     const { readImages, readLessonFile } = await import("../../lesson/lessonFile");
     const text = await readLessonFile(file, file.name).catch((error: Error) => error);
     if (text instanceof Error) return text.message;

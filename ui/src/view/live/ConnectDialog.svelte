@@ -1,6 +1,7 @@
 <!-- Asks for the address and the token of a live cluster's server. -->
 <script lang="ts">
   import { tick } from "svelte";
+  import { t } from "../../i18n";
   import Dialog from "../widgets/Dialog.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { ownAddress, savedAddress, savedToken, websocketURL } from "./serverAddress";
@@ -29,7 +30,7 @@
   function connect(event: SubmitEvent): void {
     event.preventDefault();
     if (!websocketURL(address)) {
-      error = "Enter the server's address as host:port or https://host.";
+      error = t("Enter the server's address as host:port or https://host.");
       return;
     }
     liveConnection.connectDialogOpen = false;
@@ -37,10 +38,10 @@
   }
 </script>
 
-<Dialog bind:open={liveConnection.connectDialogOpen} title="Connect to a live cluster">
+<Dialog bind:open={liveConnection.connectDialogOpen} title={t("Connect to a live cluster")}>
   <form onsubmit={connect}>
     {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}
-    <label for="{id}-address">Server</label>
+    <label for="{id}-address">{t("Server")}</label>
     <input
       id="{id}-address"
       bind:this={addressInput}
@@ -58,23 +59,21 @@
       {#if error}
         {error}
       {:else if address.trim() === here}
-        This is the server of this page.
+        {t("This is the server of this page.")}
       {:else}
-        To connect to another server, start it with --allow-origin for {here || "this page"}, and start this page's server
-        with --allow-connect for the other one.
+        {t("To connect to another server, start it with --allow-origin for {address}, and start this page's server with --allow-connect for the other one.", { address: here || t("this page") })}
       {/if}
     </p>
-    <label for="{id}-token">Token</label>
+    <label for="{id}-token">{t("Token")}</label>
     <input id="{id}-token" bind:this={tokenInput} class="field mono" type="password" bind:value={token} autocomplete="off" spellcheck="false" aria-describedby="{id}-who" />
     <p id="{id}-who" class="muted">
-      The token determines whether you can only watch or also control the cluster. Leave it empty if the server does not
-      require one. It is deleted when you close this tab.
+      {t("The token determines whether you can only watch or also control the cluster. Leave it empty if the server does not require one. It is deleted when you close this tab.")}
     </p>
     <div class="button-row end">
       {#if address.trim() !== here && here}
-        <button class="btn" type="button" onclick={() => (address = here)}>Use this page's server</button>
+        <button class="btn" type="button" onclick={() => (address = here)}>{t("Use this page's server")}</button>
       {/if}
-      <button class="btn primary" type="submit">Connect</button>
+      <button class="btn primary" type="submit">{t("Connect")}</button>
     </div>
   </form>
 </Dialog>

@@ -1,6 +1,7 @@
 <!-- Chooses the regions, stores and kinds of events that the server sends. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t, tc } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { messageTypeName, messageTypeLabel } from "../../model/describe/messages";
   import { describeKeyRange } from "../../model/regions";
@@ -30,15 +31,15 @@
   });
 
   const regions = $derived([
-    ...session.regions.map(({ id, region }) => ({ id, name: `region ${id}`, detail: describeKeyRange(region) })).sort((a, b) => a.id - b.id),
-    ...missingIds(draft.regions, session.regions.map((r) => r.id)).map((id) => ({ id, name: `region ${id}`, detail: "not in the cluster now" })),
+    ...session.regions.map(({ id, region }) => ({ id, name: t("region {region}", { region: id }), detail: describeKeyRange(region) })).sort((a, b) => a.id - b.id),
+    ...missingIds(draft.regions, session.regions.map((r) => r.id)).map((id) => ({ id, name: t("region {region}", { region: id }), detail: t("not in the cluster now") })),
   ]);
   const stores = $derived([
     ...session.cluster.stores.map(({ id }) => ({ id, name: storeName(id) })),
-    ...missingIds(draft.stores, session.cluster.stores.map((s) => s.id)).map((id) => ({ id, name: storeName(id), detail: "not in the cluster now" })),
+    ...missingIds(draft.stores, session.cluster.stores.map((s) => s.id)).map((id) => ({ id, name: storeName(id), detail: t("not in the cluster now") })),
   ]);
   const storeFirst = $derived(sharedSelection.selected.kind === "store" ? sharedSelection.selected.id : (session.region?.leader?.storeId ?? 1));
-  const heartbeatsHidden = $derived(heartbeats.every((t) => draft.hiddenTypes.includes(t)));
+  const heartbeatsHidden = $derived(heartbeats.every((type) => draft.hiddenTypes.includes(type)));
 
   function missingIds(chosen: readonly number[] | null, there: readonly number[]): readonly number[] {
     return (chosen ?? []).filter((id) => !there.includes(id));
@@ -51,7 +52,7 @@
   }
 
   function hideHeartbeats(out: boolean): void {
-    const rest = draft.hiddenTypes.filter((t) => !heartbeats.includes(t));
+    const rest = draft.hiddenTypes.filter((type) => !heartbeats.includes(type));
     draft = withHiddenTypes(draft, out ? [...rest, ...heartbeats] : rest);
   }
 
@@ -70,41 +71,40 @@
   }
 </script>
 
-<Dialog bind:open={liveConnection.filterDialogOpen} title="Choose events">
+<Dialog bind:open={liveConnection.filterDialogOpen} title={t("Choose events")}>
   <form onsubmit={submit}>
     <p class="muted">
-      The role, term, log and keys of every store are always shown. Choose for which regions, stores and message types you
-      also want to see each event. Your choice applies from now on, also after a reconnect.
+      {t("The role, term, log and keys of every store are always shown. Choose for which regions, stores and message types you also want to see each event. Your choice applies from now on, also after a reconnect.")}
     </p>
-    <FilterFields legend="Regions" all="All, including new ones" some="Only some" items={regions} first={session.regionId} bind:chosen={() => draft.regions, (regions) => (draft = { ...draft, regions })} />
-    <FilterFields legend="Stores" all="All, including new ones" some="Only some" items={stores} first={storeFirst} bind:chosen={() => draft.stores, (stores) => (draft = { ...draft, stores })} />
+    <FilterFields legend={t("Regions")} all={t("All, including new ones")} some={t("Only some")} items={regions} first={session.regionId} bind:chosen={() => draft.regions, (regions) => (draft = { ...draft, regions })} />
+    <FilterFields legend={t("Stores")} all={t("All, including new ones")} some={t("Only some")} items={stores} first={storeFirst} bind:chosen={() => draft.stores, (stores) => (draft = { ...draft, stores })} />
     <fieldset>
-      <legend>Messages</legend>
+      <legend>{t("Messages")}</legend>
       <div class="quick">
-        <label><input type="checkbox" checked={heartbeatsHidden} onchange={(e) => hideHeartbeats(e.currentTarget.checked)} />Hide heartbeats</label>
-        <button class="as-link" type="button" onclick={() => (draft = withHiddenTypes(draft, []))}>Select all</button>
-        <button class="as-link" type="button" onclick={() => (draft = withHiddenTypes(draft, messageTypes))}>Select none</button>
+        <label><input type="checkbox" checked={heartbeatsHidden} onchange={(e) => hideHeartbeats(e.currentTarget.checked)} />{t("Hide heartbeats")}</label>
+        <button class="as-link" type="button" onclick={() => (draft = withHiddenTypes(draft, []))}>{t("Select all")}</button>
+        <button class="as-link" type="button" onclick={() => (draft = withHiddenTypes(draft, messageTypes))}>{t("Select none")}</button>
       </div>
       <div class="types">
         {#each messageTypes as type (type)}
           <label title={messageTypeName(type)}>
             <input type="checkbox" checked={!draft.hiddenTypes.includes(type)} onchange={() => toggle(type)} />
-            {type === MessageType.OTHER ? "other" : messageTypeLabel(type)}
+            {type === MessageType.OTHER ? tc("message type", "other") : messageTypeLabel(type)}
           </label>
         {/each}
       </div>
     </fieldset>
     <fieldset>
-      <legend>Ticks</legend>
-      <label><input type="checkbox" checked={draft.ticks} onchange={(e) => (draft = { ...draft, ticks: e.currentTarget.checked })} />Show ticks; without them, the timer rings do not move</label>
+      <legend>{t("Ticks")}</legend>
+      <label><input type="checkbox" checked={draft.ticks} onchange={(e) => (draft = { ...draft, ticks: e.currentTarget.checked })} />{t("Show ticks; without them, the timer rings do not move")}</label>
     </fieldset>
     {#if error}<p class="bad" role="alert">{error}</p>{/if}
     <div class="end">
-      <p class="muted" aria-live="polite">{applying ? "Waiting for the server…" : `Shows ${describeLiveFilter(draft)}.`}</p>
+      <p class="muted" aria-live="polite">{applying ? t("Waiting for the server…") : t("Shows {events}.", { events: describeLiveFilter(draft) })}</p>
       {#if !isUnfiltered(draft) || !isUnfiltered(liveConnection.eventFilter)}
-        <button class="btn" type="button" disabled={applying} onclick={() => void applyFilter(showEverything)}>Show everything</button>
+        <button class="btn" type="button" disabled={applying} onclick={() => void applyFilter(showEverything)}>{t("Show everything")}</button>
       {/if}
-      <button class="btn primary" type="submit" disabled={applying}>Show</button>
+      <button class="btn primary" type="submit" disabled={applying}>{tc("apply a filter", "Show")}</button>
     </div>
   </form>
 </Dialog>

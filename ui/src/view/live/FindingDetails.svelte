@@ -1,6 +1,7 @@
 <!-- What follows the sentence about a finding or a change of leader: its election, the lines that prove it, and what to do next. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { t } from "../../i18n";
   import { placeOf } from "../../model/answerMarkdown";
   import type { Evidence } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logs/logExcerpt";
@@ -37,10 +38,10 @@
     reading.abort();
     const { signal } = (reading = new AbortController());
     const readRange = openedRecording.opened?.readRange;
-    opened = opened?.line === line ? null : { line, excerpt: readRange ? "Looking for the line in its log…" : "" };
+    opened = opened?.line === line ? null : { line, excerpt: readRange ? t("Looking for the line in its log…") : "" };
     if (!opened || !readRange) return;
     const excerpt = await readExcerpt((from, to) => readRange(line.file, from, to, signal), Number(line.line), Number(line.offset)).catch(
-      () => "The log cannot be read again. If it has changed, open it once more.",
+      () => t("The log cannot be read again. If it has changed, open it once more."),
     );
     if (!signal.aborted) opened = { line, excerpt };
   }
@@ -48,25 +49,25 @@
 
 {#if change}
   <div class="button-row">
-    <button class="btn primary" type="button" onclick={() => void playElection(change)}>Play the election</button>
+    <button class="btn primary" type="button" onclick={() => void playElection(change)}>{t("Play the election")}</button>
     {#if change.causes[0] !== "unknown" && change.fromStore}
       <button
         class="btn"
         type="button"
-        title="Opens a simulated cluster shortly before the same fault, to try what would have helped"
+        title={t("Opens a simulated cluster shortly before the same fault, to try what would have helped")}
         onclick={() => void simulateChange(change)}
       >
-        What if?
+        {t("What if?")}
       </button>
     {/if}
   </div>
 {/if}
 {#if evidence.length > 0}
-  <h3>Evidence</h3>
-  <ol aria-label="Evidence">
+  <h3>{t("Evidence")}</h3>
+  <ol aria-label={t("Evidence")}>
     {#each evidence as line, at (at)}
       {@const excerpt = opened?.line === line ? opened.excerpt : ""}
-      {@const title = seqOf(line) > 0 ? "Go to this moment, and show the line in its log" : "Show the line in its log"}
+      {@const title = seqOf(line) > 0 ? t("Go to this moment, and show the line in its log") : t("Show the line in its log")}
       <li>
         <button
           type="button"
@@ -75,14 +76,22 @@
           onclick={() => void open(line)}
         >
           <span translate="no">{line.text}</span>
-          <span class="muted mono">{timeOf(line)} {placeOf(line)}</span>
+          <span class="muted mono" translate="no">{timeOf(line)} {placeOf(line)}</span>
         </button>
         {#if typeof excerpt !== "string"}
           <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-          <div class="log mono" role="region" aria-label="{line.file}, around line {line.line}" tabindex="0">
+          <div
+            class="log mono"
+            role="region"
+            aria-label={t("{file}, around line {line}", { file: line.file, line: line.line })}
+            tabindex="0"
+          >
             {#each excerpt.lines as text, index (index)}
               {@const number = excerpt.first + index}
-              <div class:here={number === Number(line.line)} title={text}><span class="muted">{number}</span> {shortLine(text)}</div>
+              <div translate="no" class:here={number === Number(line.line)} title={text}>
+                <span class="muted">{number}</span>
+                {shortLine(text)}
+              </div>
             {/each}
           </div>
         {:else if excerpt}<p class="muted status" role="status">{excerpt}</p>{/if}
@@ -91,7 +100,7 @@
   </ol>
 {/if}
 {#if advice.length > 0}
-  <h3>What to do next</h3>
+  <h3>{t("What to do next")}</h3>
   {#each advice as text, at (at)}<p><AdviceText {text} hasLinks /></p>{/each}
 {/if}
 

@@ -1,5 +1,6 @@
 <!-- Each change of leader that the logs of a cluster show: a sentence, the lines that prove it, and what to do next. -->
 <script lang="ts">
+  import { fromCore, t, tc } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { formatDate, formatSeconds } from "../../model/format";
   import type { Evidence } from "../../pb/etcdpb/v1/etcdpb_pb";
@@ -27,6 +28,22 @@
     return event ? formatSeconds(Number(event.timeMicros)) : "";
   }
 
+  function causeLabel(cause: string): string {
+    const labels = new Map([
+      ["killed", tc("why a leader was lost", "killed")],
+      ["stopped", tc("why a leader was lost", "stopped")],
+      ["transferred", tc("why a leader was lost", "transferred")],
+      ["removed", tc("why a leader was lost", "removed")],
+      ["frozen", tc("why a leader was lost", "frozen")],
+      ["disk", tc("why a leader was lost", "disk")],
+      ["network", tc("why a leader was lost", "network")],
+      ["quorum_lost", tc("why a leader was lost", "quorum lost")],
+      ["disturbed", tc("why a leader was lost", "disturbed")],
+      ["unknown", tc("why a leader was lost", "unknown")],
+    ]);
+    return labels.get(cause) ?? cause;
+  }
+
   function choose(seq: number): void {
     chosenSeq = seq;
     void session.seek(seq);
@@ -34,9 +51,9 @@
 </script>
 
 <section aria-labelledby={inAnswer ? undefined : "changes-title"}>
-  {#if !inAnswer}<h2 id="changes-title">Why the leader changed</h2>{/if}
+  {#if !inAnswer}<h2 id="changes-title">{t("Why the leader changed")}</h2>{/if}
   {#if changes.length > 1}
-    <ol class="changes" aria-label="Changes of leader">
+    <ol class="changes" aria-label={t("Changes of leader")}>
       {#each changes as change (change.seq)}
         <li>
           <button type="button" aria-pressed={change === chosen} onclick={() => choose(change.seq)}>
@@ -46,9 +63,9 @@
             <span>
               {change.fromStore ? storeName(Number(change.fromStore)) : "?"} → {change.toStore
                 ? storeName(Number(change.toStore))
-                : "nobody"}
+                : tc("as the new leader", "nobody")}
             </span>
-            <span class="muted">{change.causes[0].replaceAll("_", " ")}</span>
+            <span class="muted">{causeLabel(change.causes[0])}</span>
           </button>
         </li>
       {/each}
@@ -58,7 +75,7 @@
     <p class="sentence">{chosen.sentence}</p>
     <FindingDetails change={chosen} evidence={chosen.evidence} advice={chosen.advice} {seqOf} {timeOf} />
   {/if}
-  {#each notes as note (note)}<p class="muted">{note}</p>{/each}
+  {#each notes as note (note)}<p class="muted">{fromCore(note)}</p>{/each}
 </section>
 
 <style>

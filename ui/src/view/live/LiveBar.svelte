@@ -1,9 +1,10 @@
 <!-- The state of the connection, the delay of playback, and which events are not shown. -->
 <script lang="ts">
+  import { fromCore, t, tc, tn } from "../../i18n";
   import { replaceStore } from "../../model/actions/builders";
   import { storeName } from "../../model/describe";
   import { redundancy } from "../../model/describe/redundancy";
-  import { formatCount } from "../../model/format";
+  import { withDetail } from "../../model/format";
   import { memberOn } from "../../model/members";
   import { Capability, ViewerRole } from "../../pb/sessionpb/v1/session_pb";
   import { announcer } from "../session/announcer.svelte";
@@ -20,14 +21,14 @@
   const connection = $derived(liveConnection.connection);
   const position = $derived(liveConnection.position);
   const live = $derived(session.status?.live);
-  const role = $derived(session.hello?.live?.hidden ? "read-only" : session.hello?.live?.role === ViewerRole.OPERATOR ? "operator" : "viewer");
+  const role = $derived(session.hello?.live?.hidden ? t("read-only") : session.hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"));
   const behindOnPurpose = $derived(position.paused || position.byHand);
   const positionLabel = $derived.by(() => {
-    if (connection.kind === "connecting") return "Connecting…";
-    if (connection.kind === "waiting") return "Reconnecting…";
-    if (connection.kind === "closed") return "Not connected";
-    if (position.paused) return `Paused, ${formatDelay(position.behindMicros)} behind`;
-    return position.byHand ? `${formatDelay(position.behindMicros)} behind` : `Live · ${role}`;
+    if (connection.kind === "connecting") return t("Connecting…");
+    if (connection.kind === "waiting") return t("Reconnecting…");
+    if (connection.kind === "closed") return t("Not connected");
+    if (position.paused) return t("Paused, {delay} behind", { delay: formatDelay(position.behindMicros) });
+    return position.byHand ? t("{delay} behind", { delay: formatDelay(position.behindMicros) }) : t("Live · {role}", { role });
   });
   const shownShare = $derived(live ? describeShownShare(Number(live.events), Number(live.eventsShown)) : "");
   const filtered = $derived(!isUnfiltered(liveConnection.eventFilter));
@@ -45,7 +46,7 @@
   let lackedReplica = false;
   $effect(() => {
     if (!replicas) return;
-    if (lackedReplica && replicas.full) announcer.announce(`${replicas.label} again.`);
+    if (lackedReplica && replicas.full) announcer.announce(t("{state} again.", { state: replicas.label }));
     lackedReplica = !replicas.full;
   });
 
@@ -53,65 +54,66 @@
   $effect(() => {
     const last = liveConnection.eventsSkipped;
     if (!last) return;
-    skippedNotice = `skipped ${formatCount(last.events)} ${last.events === 1 ? "event" : "events"}`;
+    skippedNotice = tn(last.events, "skipped {count} event", "skipped {count} events");
     const timer = setTimeout(() => (skippedNotice = ""), skippedNoticeMillis);
     return () => clearTimeout(timer);
   });
 </script>
 
-<section class="page-bar live" aria-label="Live cluster">
+<section class="page-bar live" aria-label={t("Live cluster")}>
   <span class="chip state {connection.kind}" class:behind={behindOnPurpose}>{positionLabel}</span>
   {#if behindOnPurpose && connection.kind === "attached" && !session.contributed("follows")}
-    <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>Back to live</button>
+    <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to live")}</button>
   {/if}
   {#if connection.kind === "waiting" || connection.kind === "closed"}
     <span class="notice" class:bad={connection.kind === "closed"}>{connection.sentence}</span>
     {#if connection.kind === "waiting"}
-      <button class="btn" type="button" onclick={() => liveConnection.retryNow()}>Try now</button>
+      <button class="btn" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
     {/if}
   {:else if connection.kind === "attached"}
     {#if !isOfClass}
-      <span class="muted" title="Pages that show this cluster, including this one">{live?.viewers ?? 1} {(live?.viewers ?? 1) === 1 ? "viewer" : "viewers"}</span>
+      <span class="muted" title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
     {/if}
-    {#if shownShare}<span class="notice" title="There are more events than a page can receive. The list of events shows where some are missing">{shownShare}</span>{/if}
+    {#if shownShare}<span class="notice" title={t("There are more events than a page can receive. The list of events shows where some are missing")}>{shownShare}</span>{/if}
     {#each unreachable as { storeId, reason } (storeId)}
       {@const needed = storeId === 0n || session.regions.some((r) => memberOn(r.region, Number(storeId)))}
-      <span class="notice" class:bad={needed} class:muted={!needed} title={needed ? undefined : "No region has a replica on it"}>
-        {storeId > 0n ? storeName(Number(storeId)) : "The cluster"} is not reachable{reason && needed ? `: ${reason}` : ""}
+      {@const statement = storeId > 0n ? t("{store} is not reachable", { store: storeName(Number(storeId)) }) : t("The cluster is not reachable")}
+      <span class="notice" class:bad={needed} class:muted={!needed} title={needed ? undefined : t("No region has a replica on it")}>
+        {reason && needed ? withDetail(statement, fromCore(reason)) : statement}
       </span>
     {/each}
     {#if replacement}
       <span class="notice" class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
       {#if session.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
-        <button class="btn" type="button" onclick={() => void session.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? "Dismiss" : "Stop replacing"}</button>
+        <button class="btn" type="button" onclick={() => void session.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
       {/if}
     {/if}
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
       <span class="notice" class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
     {/if}
-    {#each problems as problem (problem)}<span class="notice bad">{problem}</span>{/each}
+    {#each problems as problem (problem)}<span class="notice bad">{fromCore(problem)}</span>{/each}
     {#if leaderChanged && !liveConnection.explained}
-      <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>Why did the leader change?</button>
+      <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>{t("Why did the leader change?")}</button>
     {/if}
-    {#if skippedNotice}<span class="notice" title="Playback was too far behind the cluster, so it skipped to the present">{skippedNotice}</span>{/if}
+    {#if skippedNotice}<span class="notice" title={t("Playback was too far behind the cluster, so it skipped to the present")}>{skippedNotice}</span>{/if}
   {/if}
   {#if filtered}
-    <button class="btn event-filter filtered" type="button" aria-haspopup="dialog" title="Choose which events are shown" onclick={() => (liveConnection.filterDialogOpen = true)}>Showing {describeLiveFilter(liveConnection.eventFilter)}</button>
-    <button class="btn" type="button" onclick={() => void liveConnection.showEverything()}>Show everything</button>
+    <button class="btn event-filter filtered" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing {events}", { events: describeLiveFilter(liveConnection.eventFilter) })}</button>
+    <button class="btn" type="button" onclick={() => void liveConnection.showEverything()}>{t("Show everything")}</button>
   {:else if session.can(Capability.FILTER_EVENTS) && !session.contributed("follows")}
-    <button class="btn event-filter" type="button" aria-haspopup="dialog" title="Choose which events are shown" onclick={() => (liveConnection.filterDialogOpen = true)}>Showing: everything</button>
+    <button class="btn event-filter" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing: everything")}</button>
   {/if}
   {#if !session.contributed("follows")}
     <div class="button-row">
       {#if liveConnection.recordingStart}
         {@const { moment, when } = liveConnection.recordingStart}
-        <button class="btn primary" type="button" title="Saves all events since then to a file" onclick={() => void liveConnection.save(moment)}>Save since {when}</button>
-        <button class="btn" type="button" title="Saves all events that this page still has to a file" onclick={() => void liveConnection.save()}>Save all</button>
+        <button class="btn primary" type="button" title={t("Saves all events since then to a file")} onclick={() => void liveConnection.save(moment)}>{t("Save since {time}", { time: when })}</button>
+        <button class="btn" type="button" title={t("Saves all events that this page still has to a file")} onclick={() => void liveConnection.save()}>{t("Save all")}</button>
       {:else}
-        <button class="btn" type="button" disabled={connection.kind !== "attached"} title="Starts a recording of all events from now on" onclick={() => void liveConnection.startRecording()}>Record from now</button>
-        <button class="btn" type="button" disabled={session.headSeq === 0} title="Saves all events that this page still has to a file" onclick={() => void liveConnection.save()}>Save recording</button>
+        <button class="btn" type="button" disabled={connection.kind !== "attached"} title={t("Starts a recording of all events from now on")} onclick={() => void liveConnection.startRecording()}>{t("Record from now")}</button>
+        <button class="btn" type="button" disabled={session.headSeq === 0} title={t("Saves all events that this page still has to a file")} onclick={() => void liveConnection.save()}>{t("Save recording")}</button>
       {/if}
-      {#if !isOfClass}<button class="btn" type="button" onclick={() => (liveConnection.connectDialogOpen = true)}>Connect…</button>{/if}
+      {#if !isOfClass}<button class="btn" type="button" onclick={() => (liveConnection.connectDialogOpen = true)}>{t("Connect…")}</button>{/if}
     </div>
   {/if}
 </section>

@@ -2,6 +2,7 @@
 <script lang="ts">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { tick } from "svelte";
+  import { t, tn } from "../../i18n";
   import { formatCount } from "../../model/format";
   import type { Answer, Finding } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { router } from "../navigation/router.svelte";
@@ -12,13 +13,16 @@
   import FindingDetails from "./FindingDetails.svelte";
   import LeaderChanges from "./LeaderChanges.svelte";
   import { openedRecording } from "./openedRecording.svelte";
+  import { wordAnswer, wordPhrase } from "../../model/phrase";
+  import { describeUnused } from "../../source/logs/unusedFiles";
 
   const { opened, answer, hasEvents, finding: first } = openedRecording;
-  const { findings = [], notes = [], recording = 0, title = "" }: Partial<Answer> = answer ?? {};
+  const { findings = [], notes = [], recording = 0, title = "" }: Partial<Answer> = $derived(answer ? wordAnswer(answer) : {});
   const changes = $derived(leaderChanges());
   /** The position of the list of all changes. */
-  const allChanges = findings.length;
+  const allChanges = answer?.findings.length ?? 0;
   const hasOtherChanges = $derived(changes.some(({ seq }) => !findings.some((f) => f.recording === recording && Number(f.seq) === seq)));
+  const ignored = $derived(opened?.unused && describeUnused(opened.unused).ignored);
   /** -1: none. */
   let open = $state(first);
 
@@ -26,6 +30,8 @@
   /** Which other recording shows a finding, or -1. A saved file has only one. */
   const elsewhere = (finding: Finding): number =>
     finding.seq > 0n && finding.recording !== recording ? (opened?.answers.findIndex((a) => a?.recording === finding.recording) ?? -1) : -1;
+
+  const titleOf = (at: number): string => wordPhrase(opened?.answers[at]?.titlePhrase, opened?.answers[at]?.title ?? "");
 
   function toggle(event: Event, at: number): void {
     event.preventDefault();
@@ -54,7 +60,7 @@
   {@const other = elsewhere(finding)}
   {#if other >= 0 && !session.contributed("follows")}
     <div class="button-row">
-      <button class="btn primary" type="button" onclick={() => show(at)}>Show {opened?.answers[other]?.title}</button>
+      <button class="btn primary" type="button" onclick={() => show(at)}>{t("Show {cluster}", { cluster: titleOf(other) })}</button>
     </div>
   {/if}
   <FindingDetails
@@ -68,10 +74,12 @@
 
 <section class:alone={!hasEvents} aria-labelledby="answer-title">
   <header>
-    <h2 id="answer-title">What the logs show</h2>
+    <h2 id="answer-title">{t("What the logs show")}</h2>
     <CopyAnswer />
   </header>
-  {#if findings.length > 1}<p class="muted">{findings.length} findings, the most important one first:</p>{/if}
+  {#if findings.length > 1}<p class="muted">
+      {tn(findings.length, "{count} finding:", "{count} findings, the most important one first:")}
+    </p>{/if}
   {#each findings as finding, at (at)}
     {#if findings.length === 1 && !hasOtherChanges}
       <p class="sentence">{finding.text}</p>
@@ -89,13 +97,17 @@
     <details open={open === allChanges}>
       <summary onclick={(event) => toggle(event, allChanges)}>
         <ChevronRight aria-hidden="true" />
-        <span>All changes of leader{(opened?.answers.length ?? 0) > 1 ? ` in ${title}` : ""} ({formatCount(changes.length)})</span>
+        <span>
+          {(opened?.answers.length ?? 0) > 1
+            ? t("All changes of leader in {cluster} ({count})", { cluster: title, count: formatCount(changes.length) })
+            : t("All changes of leader ({count})", { count: formatCount(changes.length) })}
+        </span>
       </summary>
       {#if open === allChanges}<div class="body"><LeaderChanges inAnswer /></div>{/if}
     </details>
   {/if}
   {#each notes as text, at (at)}<p class="muted"><AdviceText {text} /></p>{/each}
-  {#if opened?.ignored}<p class="muted">{opened.ignored}</p>{/if}
+  {#if ignored}<p class="muted">{ignored}</p>{/if}
 </section>
 
 <style>

@@ -1,5 +1,6 @@
 <!-- What a member of an etcd cluster reports about its database, its disk and its connections. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { formatDuration, formatSize } from "../../model/format";
   import { session } from "../session/session.svelte";
@@ -16,22 +17,23 @@
 </script>
 
 {#if member?.databaseBytes}
-  <section aria-label="Metrics of {storeName(storeId)}">
-    <h2>Metrics</h2>
+  {@const sizes = { size: size(member.databaseBytes), used: size(member.databaseBytesUsed), limit: size(member.databaseBytesMax) }}
+  <section aria-label={t("Metrics of {store}", { store: storeName(storeId) })}>
+    <h2>{t("Metrics")}</h2>
     <dl class="property-list short">
-      <dt>database</dt>
-      <dd>{size(member.databaseBytes)}{member.databaseBytesMax > 0n ? ` of at most ${size(member.databaseBytesMax)}` : ""}, {size(member.databaseBytesUsed)} in use</dd>
+      <dt>{t("database")}</dt>
+      <dd>{member.databaseBytesMax > 0n ? t("{size} of at most {limit}, {used} in use", sizes) : t("{size}, {used} in use", sizes)}</dd>
       {#if member.syncP99Micros > 0n}
-        <dt>log syncs</dt>
-        <dd>99% within {formatDuration(Number(member.syncP99Micros))}</dd>
+        <dt>{t("log syncs")}</dt>
+        <dd>{t("99% within {duration}", { duration: formatDuration(Number(member.syncP99Micros)) })}</dd>
       {/if}
       {#if member.commitP99Micros > 0n}
-        <dt>database commits</dt>
-        <dd>99% within {formatDuration(Number(member.commitP99Micros))}</dd>
+        <dt>{t("database commits")}</dt>
+        <dd>{t("99% within {duration}", { duration: formatDuration(Number(member.commitP99Micros)) })}</dd>
       {/if}
       {#each member.roundTrips as { toStore, p99Micros } (toStore)}
-        <dt>round trip to {storeName(Number(toStore))}</dt>
-        <dd>99% within {formatDuration(Number(p99Micros))}</dd>
+        <dt>{t("round trip to {store}", { store: storeName(Number(toStore)) })}</dt>
+        <dd>{t("99% within {duration}", { duration: formatDuration(Number(p99Micros)) })}</dd>
       {/each}
     </dl>
   </section>

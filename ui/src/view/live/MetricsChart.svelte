@@ -5,6 +5,7 @@
   import "uplot/dist/uPlot.min.css";
   import { preferences } from "../session/preferences.svelte";
   import { isolatedPoints, type Chart } from "./metrics";
+  import { joinFacts } from "../../model/format";
 
   interface Props {
     chart: Chart;
@@ -65,7 +66,7 @@
       // Half a label is above the highest line.
       padding: [Math.ceil(px * 0.75), px * 1.6, 0, 0],
       axes: [
-        { ...axis, size: px + 12, gap: 6, space: 80, values: (_, ticks) => ticks.map((t) => `${t} s`) },
+        { ...axis, size: px + 12, gap: 6, space: 80, values: (_, ticks) => ticks.map((tick) => `${tick} s`) },
         { ...axis, size: px * 3.2, gap: 4, space: 26, incrs: whole ? steps.filter((step) => step >= 1) : steps },
       ],
       series: [
@@ -90,7 +91,7 @@
   }
 </script>
 
-<figure aria-label="{chart.title}, {chart.unit}">
+<figure aria-label={joinFacts([chart.title, chart.unit])}>
   <figcaption>
     <b>{chart.title}</b> <span class="muted">{chart.unit}</span>
     <span class="now mono">{chart.now}</span>

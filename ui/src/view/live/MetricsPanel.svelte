@@ -1,5 +1,6 @@
 <!-- The cluster's metrics over time: commands per second, latency and leader changes, as charts and as text. -->
 <script lang="ts">
+  import { t } from "../../i18n";
   import MetricsChart from "./MetricsChart.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { buildCharts, describeMetrics, pointsMax } from "./metrics";
@@ -13,7 +14,7 @@
 <div class="metrics">
   {#if points.length < 2}
     <p class="muted">
-      {openedRecording.shown ? "The recording is too short for metrics." : "The first values will appear within two seconds."}
+      {openedRecording.shown ? t("The recording is too short for metrics.") : t("The first values will appear within two seconds.")}
     </p>
   {:else}
     {#each charts as chart (chart.title)}

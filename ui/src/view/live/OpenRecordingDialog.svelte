@@ -1,5 +1,6 @@
 <!-- Opens logs of etcd or TiKV, a recording or a run. -->
 <script lang="ts">
+  import { msg, t } from "../../i18n";
   import { filesOfChosenFolder, pastedFile } from "../../source/files/chosenFiles";
   import { openFiles } from "../navigation/openFiles";
   import { router } from "../navigation/router.svelte";
@@ -7,6 +8,7 @@
   import { session } from "../session/session.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { openedRecording } from "./openedRecording.svelte";
+  import Rich from "../widgets/Rich.svelte";
 
   const editedCharactersMax = 200_000;
   const touch = matchMedia("(pointer: coarse)").matches;
@@ -42,7 +44,7 @@
 
   function explain(): void {
     if (text.trim()) void open([pastedFile(text)]);
-    else error = "Paste some lines first, or choose files.";
+    else error = t("Paste some lines first, or choose files.");
   }
 
   /** A text area takes seconds to lay out a whole log, so that is explained at once. */
@@ -54,11 +56,10 @@
   }
 </script>
 
-<Dialog bind:open={() => dialogs.files, close} title="Explain logs">
+<Dialog bind:open={() => dialogs.files, close} title={t("Explain logs")}>
   <p>
-    The page reads logs of <b>etcd</b> or <b>TiKV</b>, and says what went wrong and what to do next. A few lines can be enough, and the logs of all
-    members are best.
-    {session.contributed("isWatched") ? "Your class will see what you open, with names and addresses." : "They do not leave this browser."}
+    <Rich message={msg("The page reads logs of <b>etcd</b> or <b>TiKV</b>, and says what went wrong and what to do next. A few lines can be enough, and the logs of all members are best.")} />
+    {session.contributed("isWatched") ? t("Your class will see what you open, with names and addresses.") : t("They do not leave this browser.")}
   </p>
   <!-- svelte-ignore a11y_autofocus -->
   <textarea
@@ -68,28 +69,28 @@
     spellcheck="false"
     autocapitalize="off"
     autofocus={!touch}
-    aria-label="Lines of a log"
-    placeholder="Paste lines of a log here"
+    aria-label={t("Lines of a log")}
+    placeholder={t("Paste lines of a log here")}
     aria-describedby={error ? `${id}-wrong` : undefined}
     bind:value={text}
     {onpaste}
     onkeydown={(e) => e.key === "Enter" && (e.ctrlKey || e.metaKey) && explain()}
   ></textarea>
   <div class="button-row">
-    <button class="btn primary" type="button" disabled={isReading} onclick={explain}>Explain</button>
-    <button class="btn" type="button" disabled={isReading} onclick={() => filesInput?.click()}>Choose files…</button>
-    <button class="btn" type="button" disabled={isReading} onclick={() => folderInput?.click()}>Choose a folder…</button>
-    <input bind:this={filesInput} type="file" multiple hidden aria-label="Files" onchange={choose} />
-    <input bind:this={folderInput} type="file" webkitdirectory hidden aria-label="Folder" onchange={choose} />
+    <button class="btn primary" type="button" disabled={isReading} onclick={explain}>{t("Explain")}</button>
+    <button class="btn" type="button" disabled={isReading} onclick={() => filesInput?.click()}>{t("Choose files…")}</button>
+    <button class="btn" type="button" disabled={isReading} onclick={() => folderInput?.click()}>{t("Choose a folder…")}</button>
+    <input bind:this={filesInput} type="file" multiple hidden aria-label={t("Files")} onchange={choose} />
+    <input bind:this={folderInput} type="file" webkitdirectory hidden aria-label={t("Folder")} onchange={choose} />
   </div>
   {#if openedRecording.reading !== null}
     <div class="reading">
-      <progress aria-label="Reading the logs" value={openedRecording.reading}></progress>
-      <button class="btn" type="button" onclick={() => router.stay()}>Cancel</button>
+      <progress aria-label={t("Reading the logs")} value={openedRecording.reading}></progress>
+      <button class="btn" type="button" onclick={() => router.stay()}>{t("Cancel")}</button>
     </div>
   {/if}
   {#if error}<p id="{id}-wrong" class="bad" role="alert">{error}</p>{/if}
-  <p class="muted">You can also drop files, folders and archives anywhere on the page. A saved recording or an exported run opens in the same way.</p>
+  <p class="muted">{t("You can also drop files, folders and archives anywhere on the page. A saved recording or an exported run opens in the same way.")}</p>
 </Dialog>
 
 <style>

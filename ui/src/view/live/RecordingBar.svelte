@@ -1,7 +1,8 @@
 <!-- Information about the recording that is shown. -->
 <script lang="ts">
+  import { t, tn, locale } from "../../i18n";
   import { storeName } from "../../model/describe";
-  import { formatCount, formatDuration } from "../../model/format";
+  import { formatDuration, formatSeries, joinClauses, joinFacts } from "../../model/format";
   import { withoutNames } from "../../source/recording/anonymousRecording";
   import { encodeRecording } from "../../source/recording/recording";
   import { router } from "../navigation/router.svelte";
@@ -10,6 +11,7 @@
   import Dialog from "../widgets/Dialog.svelte";
   import { downloadRecording } from "./liveConnection.svelte";
   import { openedRecording } from "./openedRecording.svelte";
+  import { wordPhrase } from "../../model/phrase";
 
   const { opened, shown, saved, isFromLogs, hasEvents, hasTimes, hasDate } = openedRecording;
   const { segments, wallMicros } = shown!;
@@ -19,9 +21,14 @@
   const gapEvents = segments.reduce((sum, s) => sum + Number(s.gap?.events ?? 0n), 0);
   const began = new Date(Number((wallMicros + first) / 1000n));
   // Other times are as in the logs.
-  const when = isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString() : "unknown date";
-  const facts = [...(hasDate ? [when] : []), ...(hasTimes ? [formatDuration(Number(end - first))] : []), ""].join(", ");
-  const titles = opened!.clusters.map((cluster, at) => opened!.answers[at]?.title || cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))).join(", "));
+  const when = $derived(isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString(locale()) : t("unknown date"));
+  const facts = $derived(joinFacts([hasDate && when, hasTimes && formatDuration(Number(end - first)), tn(session.headSeq, "{count} event", "{count} events")]));
+  const titles = $derived(
+    opened!.clusters.map((cluster, at) => {
+      const { titlePhrase, title = "" } = opened!.answers[at] ?? {};
+      return wordPhrase(titlePhrase, title) || formatSeries(cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))));
+    }),
+  );
   let saving = $state(false);
   let anonymous = $state(false);
 
@@ -31,11 +38,11 @@
   }
 </script>
 
-<section class="page-bar" aria-label="Recording">
-  <span class="chip">{isFromLogs ? "From logs" : "Recording"}</span>
+<section class="page-bar" aria-label={t("Recording")}>
+  <span class="chip">{isFromLogs ? t("From logs") : t("Recording")}</span>
   <span class="name">{session.activity.title}</span>
   {#if opened!.clusters.length > 1}
-    <select class="field" aria-label={openedRecording.isOfTiKV ? "Region" : "Cluster"} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
+    <select class="field" aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
       {#each opened!.clusters as cluster, at (at)}
         <option selected={cluster === shown}>{titles[at]}</option>
       {/each}
@@ -43,20 +50,20 @@
   {/if}
   {#if hasEvents || !isFromLogs}
     <span class="muted">
-      {facts}{formatCount(session.headSeq)} events{gapEvents > 0 ? `; ${formatCount(gapEvents)} more were not recorded` : ""}
+      {joinClauses([facts, gapEvents > 0 && tn(gapEvents, "{count} more was not recorded", "{count} more were not recorded")])}
     </span>
   {/if}
   <span class="gap"></span>
   {#if !session.contributed("follows")}
-    {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>Save recording…</button>{/if}
-    <button class="btn open" type="button" onclick={() => (dialogs.files = true)}>Open…</button>
+    {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>{t("Save recording…")}</button>{/if}
+    <button class="btn open" type="button" onclick={() => (dialogs.files = true)}>{t("Open…")}</button>
   {/if}
 </section>
 
-<Dialog bind:open={saving} title="Save recording">
-  <p>The file has what this page shows, and not the logs themselves. Anybody can open it here, without a server.</p>
-  <label><input type="checkbox" bind:checked={anonymous} /> Remove names and addresses</label>
-  <div class="button-row end"><button class="btn primary" type="button" onclick={() => void save()}>Save</button></div>
+<Dialog bind:open={saving} title={t("Save recording")}>
+  <p>{t("The file has what this page shows, and not the logs themselves. Anybody can open it here, without a server.")}</p>
+  <label><input type="checkbox" bind:checked={anonymous} /> {t("Remove names and addresses")}</label>
+  <div class="button-row end"><button class="btn primary" type="button" onclick={() => void save()}>{t("Save")}</button></div>
 </Dialog>
 
 <style>

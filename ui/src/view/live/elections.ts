@@ -1,13 +1,15 @@
 /** The changes of leader that logs explain, and what the user can do with one. */
-import { fromBinary } from "@bufbuild/protobuf";
+import { fromCore, t } from "../../i18n";
 import { incidentRun } from "../../model/actions/incidentRun";
 import { storeName } from "../../model/describe";
-import { LeaderChangeSchema, type LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
-import { Role, type Event } from "../../pb/sessionpb/v1/event_pb";
+import type { LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
+import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { router } from "../navigation/router.svelte";
 import { session } from "../session/session.svelte";
 import { spanMicrosDefault, spanMicrosMin } from "../timeline/chart/followPlayhead";
 import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
+import { describeChange, leaderChangeOf } from "../../model/phrase";
+import { joinFacts } from "../../model/format";
 
 export type Change = LeaderChange & { readonly sentence: string; readonly seq: number; readonly timeMicros: number };
 
@@ -17,17 +19,12 @@ export const isSmallScreen = (): boolean => matchMedia("(max-width: 860px)").mat
 const explainedAfterMicros = 4e6;
 const electionEventsMax = 200;
 
-/** An event stays the same, and so does what it explains. */
-const explanations = new WeakMap<Event, LeaderChange>();
-
 /** Those of the cluster that is shown. */
 export function leaderChanges(): Change[] {
   return (session.run.events?.summary.marks ?? []).flatMap(({ event, seq, timeMicros }) => {
     if (event.body.case !== "foundInLog" || event.body.value.leaderChange.length === 0) return [];
-    const { leaderChange, text } = event.body.value;
-    const change = explanations.get(event) ?? fromBinary(LeaderChangeSchema, leaderChange);
-    explanations.set(event, change);
-    return [{ ...change, sentence: text, seq, timeMicros }];
+    const change = leaderChangeOf(event.body.value);
+    return [{ ...change, sentence: describeChange(event.body.value), advice: change.advice.map(fromCore), seq, timeMicros }];
   });
 }
 
@@ -62,7 +59,7 @@ export async function playElection({ evidence, seq, timeMicros, withoutLeaderMic
 /** Opens a simulated cluster shortly before the same fault. */
 export async function simulateChange(change: Change): Promise<void> {
   const logged = { raft: session.config?.raft, stores: session.cluster.stores.length };
-  const names = session.cluster.stores.map((s) => `S${s.id} is ${storeName(s.id)}`);
+  const names = session.cluster.stores.map((s) => t("S{id} is {member}", { id: s.id, member: storeName(s.id) }));
   await router.navigate(router.playground);
   const { signal, activity } = session;
   await session.loaded();
@@ -72,10 +69,13 @@ export async function simulateChange(change: Change): Promise<void> {
   if (!run) {
     session.notice = {
       tone: "bad",
-      sentence: "The simulation cannot show this: the logs do not tell the cause, or the cluster is too large.",
+      sentence: t("The simulation cannot show this: the logs do not tell the cause, or the cluster is too large."),
     };
     return;
   }
-  const sentence = `This simulated cluster is about to lose its leader for the same reason: ${names.join(", ")}. Press Play to see it. Then open “seed”, and try the same run with pre-vote, longer timeouts or more stores.`;
+  const sentence = t(
+    "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then open “seed”, and try the same run with pre-vote, longer timeouts or more stores.",
+    { names: joinFacts(names) },
+  );
   await session.reset(run, { restorePosition: true, keepPrevious: true, sentence });
 }

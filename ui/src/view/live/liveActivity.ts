@@ -1,4 +1,5 @@
 /** A live cluster as an activity. */
+import { t } from "../../i18n";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
 import { StateViewer } from "../../source/stateViewer";
 import type { Activity } from "../session/activity";
@@ -8,19 +9,24 @@ import { liveConnection } from "./liveConnection.svelte";
 import { LiveRequests } from "./liveRequests.svelte";
 import MemberMetrics from "./MemberMetrics.svelte";
 import { rememberInTab, savedAddress, savedToken, websocketURL } from "./serverAddress";
+import { describeLeaderChangesWith } from "../../model/describe/events";
+import { headlineOfChange } from "../../model/phrase";
 
 /** What all clusters of real stores have, also in a recording. */
 export const realCluster = {
   storeDetails: MemberMetrics,
   metrics: () => import("./MetricsPanel.svelte"),
-  words: {
-    about: "These are real stores with real disks and network connections. The page plays their events slowly enough to follow.",
-    starting: "The cluster will appear here when the page is connected.",
-    inPast: "in the past: actions affect the cluster now",
-    noCommands: "You can only watch this cluster. To send commands, connect with an operator's token.",
-    noResponse: "The connection was lost before a response arrived. Check whether the command was applied before you send it again.",
-  },
 } satisfies Partial<Activity>;
+
+export const realClusterWords = (): NonNullable<Activity["words"]> => ({
+  about: t("These are real stores with real disks and network connections. The page plays their events slowly enough to follow."),
+  starting: t("The cluster will appear here when the page is connected."),
+  inPast: t("in the past: actions affect the cluster now"),
+  noCommands: t("You can only watch this cluster. To send commands, connect with an operator's token."),
+  noResponse: t("The connection was lost before a response arrived. Check whether the command was applied before you send it again."),
+});
+
+describeLeaderChangesWith(headlineOfChange);
 
 /** Shows the cluster that is served at the URL of a websocket, and before that the events of a recording. */
 export function liveActivity(url: string, token: string, past: Recording | null = null): Activity {
@@ -29,7 +35,12 @@ export function liveActivity(url: string, token: string, past: Recording | null 
   const requests = new LiveRequests();
   return {
     ...realCluster,
-    title: "Live cluster",
+    get words() {
+      return realClusterWords();
+    },
+    get title() {
+      return t("Live cluster");
+    },
     source,
     viewer,
     bar: LiveBar,

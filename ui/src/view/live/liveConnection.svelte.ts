@@ -1,4 +1,5 @@
 /** The state of the connection to a live cluster, beside the cluster itself. */
+import { t, locale } from "../../i18n";
 import { formatCount } from "../../model/format";
 import type { MetricsPoint, Recording } from "../../pb/sessionpb/v1/session_pb";
 import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/live/liveCluster";
@@ -76,14 +77,14 @@ class LiveConnection {
   /** Changes the event filter. Returns an error sentence if the server refuses; the filter then stays as it is. */
   async setEventFilter(eventFilter: LiveEventFilter): Promise<string> {
     const live = this.#live;
-    if (!live) return "This page shows no live cluster.";
+    if (!live) return t("This page shows no live cluster.");
     const refusal = await live.setEventFilter(filterToProto(eventFilter));
     if (refusal) return describeRefusal(refusal);
     if (live !== this.#live) return "";
     this.eventFilter = eventFilter;
     // Show a region that the filter includes; others would not change any more.
     if (eventFilter.regions && !eventFilter.regions.includes(session.regionId)) session.showRegion(eventFilter.regions[0]);
-    announcer.announce(`Showing ${describeLiveFilter(eventFilter)}.`);
+    announcer.announce(t("Showing {events}.", { events: describeLiveFilter(eventFilter) }));
     return "";
   }
 
@@ -113,11 +114,11 @@ class LiveConnection {
     const moment = await live?.startRecording();
     if (live !== this.#live) return;
     if (!moment) {
-      session.notice = { tone: "bad", sentence: "The cluster did not send its current state, so the recording was not started. Try again." };
+      session.notice = { tone: "bad", sentence: t("The cluster did not send its current state, so the recording was not started. Try again.") };
       return;
     }
-    this.recordingStart = { moment, when: new Date().toLocaleTimeString() };
-    announcer.announce("Recording started.");
+    this.recordingStart = { moment, when: new Date().toLocaleTimeString(locale()) };
+    announcer.announce(t("Recording started."));
   }
 
   /** Saves all buffered events, or those since the recording was started, which ends it. */
@@ -130,7 +131,7 @@ class LiveConnection {
 
   #onReconnect(): void {
     const awayMillis = performance.now() - this.#lostMillis;
-    const sentence = `Connected again. Events from the ${formatDelay(awayMillis * 1000)} in between are missing.`;
+    const sentence = t("Connected again. Events from the {duration} in between are missing.", { duration: formatDelay(awayMillis * 1000) });
     const notice = { tone: "info", sentence } as const;
     session.notice = notice;
     announcer.announce(sentence);
@@ -143,7 +144,7 @@ class LiveConnection {
     if (this.connection.kind === "attached") this.#lostMillis = performance.now();
     this.connection = link;
     if (link.kind === "waiting" || link.kind === "closed") announcer.announce(link.sentence, 3);
-    else if (link.kind === "attached") announcer.announce("Connected to the live cluster.");
+    else if (link.kind === "attached") announcer.announce(t("Connected to the live cluster."));
     if (link.kind === "closed" && link.token) this.connectDialogOpen = true;
   }
 }
@@ -152,7 +153,7 @@ class LiveConnection {
 function reportViolation(event: SecurityPolicyViolationEvent): void {
   if (event.effectiveDirective !== "connect-src" || session.notice?.tone === "bad") return;
   const { origin, host } = new URL(event.blockedURI);
-  const sentence = `This page is not allowed to connect to ${host}. To allow it, start this page's server with --allow-connect ${origin}.`;
+  const sentence = t("This page is not allowed to connect to {host}. To allow it, start this page's server with --allow-connect {origin}.", { host, origin });
   session.notice = { tone: "bad", sentence };
   announcer.announce(sentence, 3);
 }
@@ -160,7 +161,7 @@ function reportViolation(event: SecurityPolicyViolationEvent): void {
 export function downloadRecording(blob: Blob): void {
   const name = `raftplay-${new Date().toISOString().slice(0, 19).replace(/[:T]/g, "-")}.raftplay`;
   download(blob, blob.type, name);
-  announcer.announce(`Saved as ${name}, ${formatCount(Math.ceil(blob.size / 1000))} kB.`);
+  announcer.announce(t("Saved as {file}, {kilobytes} kB.", { file: name, kilobytes: formatCount(Math.ceil(blob.size / 1000)) }));
 }
 
 export const liveConnection = new LiveConnection();

@@ -1,7 +1,8 @@
 /** Which events the server of a live cluster sends. The state of every store is always sent. */
-import { isHeartbeat, messageTypeLabel } from "../../model/describe/messages";
+import { fromCore, t, tc, tn } from "../../i18n";
+import { isHeartbeat, messagesLabel } from "../../model/describe/messages";
 import { storeName } from "../../model/describe/names";
-import { formatList } from "../../model/format";
+import { formatList, formatSeries } from "../../model/format";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { EventFilterInit } from "../../source/live/serverConnection";
 
@@ -50,7 +51,7 @@ export function isUnfiltered({ regions, stores, hiddenTypes, ticks }: LiveEventF
 /** Returns the filter with other message types hidden. */
 export function withHiddenTypes(filter: LiveEventFilter, types: Iterable<MessageType>): LiveEventFilter {
   const out = new Set(types);
-  return { ...filter, hiddenTypes: messageTypes.filter((t) => out.has(t)) };
+  return { ...filter, hiddenTypes: messageTypes.filter((type) => out.has(type)) };
 }
 
 export function filterToProto({ regions, stores, hiddenTypes, ticks }: LiveEventFilter): EventFilterInit {
@@ -60,46 +61,47 @@ export function filterToProto({ regions, stores, hiddenTypes, ticks }: LiveEvent
 
 /** Describes what is wrong with a filter in one sentence; empty if it is valid. */
 export function validationError({ regions, stores }: LiveEventFilter): string {
-  if (regions?.length === 0) return "Select at least one region, or choose all regions.";
-  if (stores?.length === 0) return "Select at least one store, or choose all stores.";
+  if (regions?.length === 0) return t("Select at least one region, or choose all regions.");
+  if (stores?.length === 0) return t("Select at least one store, or choose all stores.");
   return "";
 }
 
 /** Turns the server's refusal of a filter into a sentence. */
 export function describeRefusal(refusal: string): string {
-  return `The server refused the change: ${refusal.replace(/[.\s]+$/, "")}. The page shows the same events as before.`;
+  return t("The server refused the change: {reason}. The page shows the same events as before.", { reason: fromCore(refusal).replace(/[.。\s]+$/, "") });
 }
 
 /** "region 2 on S1, S3, without heartbeats", "everything except heartbeats and ticks", "everything". */
 export function describeLiveFilter(filter: LiveEventFilter): string {
   const { regions, stores } = filter;
-  const whose = (regions ? formatRegions(regions) : "everything") + (stores ? ` on ${formatStores(stores)}` : "");
-  const out = describeHidden(filter);
-  if (out.length === 0) return whose;
-  return regions || stores ? `${whose}, without ${formatList(out)}` : `${whose} except ${formatList(out)}`;
+  const shown = regions ? formatRegions(regions) : tc("events", "everything");
+  const events = stores ? t("{events} on {stores}", { events: shown, stores: formatStores(stores) }) : shown;
+  const hidden = formatList(describeHidden(filter));
+  if (!hidden) return events;
+  return regions || stores ? t("{events}, without {hidden}", { events, hidden }) : t("everything except {hidden}", { hidden });
 }
 
 function formatRegions(ids: readonly number[]): string {
-  if (ids.length === 1) return `region ${ids[0]}`;
-  return ids.length > namedMax ? `${ids.length} regions` : `regions ${formatList(ids.map(String))}`;
+  if (ids.length === 1) return t("region {region}", { region: ids[0] });
+  return ids.length > namedMax ? tn(ids.length, "{count} region", "{count} regions") : t("regions {regions}", { regions: formatList(ids.map(String)) });
 }
 
 function formatStores(ids: readonly number[]): string {
-  return ids.length > namedMax ? `${ids.length} stores` : ids.map(storeName).join(", ");
+  return ids.length > namedMax ? tn(ids.length, "{count} store", "{count} stores") : formatSeries(ids.map(storeName));
 }
 
 function describeHidden({ hiddenTypes, ticks }: LiveEventFilter): string[] {
   const hidden: string[] = [];
   if (hiddenTypes.length === messageTypes.length) {
-    hidden.push("messages");
+    hidden.push(t("messages"));
   } else {
-    const allHeartbeats = heartbeats.every((t) => hiddenTypes.includes(t));
-    const rest = allHeartbeats ? hiddenTypes.filter((t) => !isHeartbeat(t)) : hiddenTypes;
-    if (allHeartbeats) hidden.push("heartbeats");
-    if (rest.length > namedMax) hidden.push(`${rest.length} ${allHeartbeats ? "other " : ""}message types`);
+    const allHeartbeats = heartbeats.every((type) => hiddenTypes.includes(type));
+    const rest = allHeartbeats ? hiddenTypes.filter((type) => !isHeartbeat(type)) : hiddenTypes;
+    if (allHeartbeats) hidden.push(t("heartbeats"));
+    if (rest.length > namedMax) hidden.push(allHeartbeats ? tn(rest.length, "{count} other message type", "{count} other message types") : tn(rest.length, "{count} message type", "{count} message types"));
     else hidden.push(...rest.map(messageTypePlural));
   }
-  if (!ticks) hidden.push("ticks");
+  if (!ticks) hidden.push(t("ticks"));
   return hidden;
 }
 
@@ -109,12 +111,12 @@ function describeHidden({ hiddenTypes, ticks }: LiveEventFilter): string[] {
 function messageTypePlural(type: MessageType): string {
   switch (type) {
     case MessageType.HEARTBEAT:
-      return "leaders' heartbeats";
+      return t("leaders' heartbeats");
     case MessageType.PEER_REMOVED:
-      return "removal confirmations";
+      return t("removal confirmations");
     case MessageType.OTHER:
-      return "other messages";
+      return t("other messages");
     default:
-      return `${messageTypeLabel(type)}s`;
+      return messagesLabel(type);
   }
 }

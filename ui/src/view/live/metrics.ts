@@ -1,5 +1,6 @@
 /** The data and the text description of the charts of a live cluster's metrics. */
-import { formatCount, formatDuration } from "../../model/format";
+import { t, tc, tn } from "../../i18n";
+import { formatCount, formatDuration, joinClauses, withDetail, withFullStop } from "../../model/format";
 import type { MetricsPoint } from "../../pb/sessionpb/v1/session_pb";
 
 /** Five minutes. */
@@ -59,56 +60,56 @@ export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
   });
   const leaders = points.reduce((sum, p) => sum + Number(p.leaderChanges), 0);
   const leaderChanges: Chart = {
-    title: "Leader changes",
-    unit: "per second",
+    title: t("Leader changes"),
+    unit: t("per second"),
     whole: true,
-    now: `${formatCount(leaders)} in ${formatDuration(totalMicros(points))}`,
+    now: t("{count} in {duration}", { count: formatCount(leaders), duration: formatDuration(totalMicros(points)) }),
     seconds,
-    series: [series("changes", "--vote", (p) => Number(p.leaderChanges) || null, { bars: true })],
+    series: [series(tc("curve", "changes"), "--vote", (p) => Number(p.leaderChanges) || null, { bars: true })],
   };
   // etcd does not say how long commands take, but how long its disks do.
   if (last.members.length > 0) {
     const disk = points.findLast((p) => p.syncP99Micros > 0n);
     return [
       {
-        title: "Log entries",
-        unit: "per second",
+        title: t("Log entries"),
+        unit: t("per second"),
         whole: true,
-        now: `${formatCount(Math.round(perSecond(last.applied, last)))} applied`,
+        now: t("{count} applied", { count: formatCount(Math.round(perSecond(last.applied, last))) }),
         seconds,
-        series: [series("applied", "--good", (p) => perSecond(p.applied, p))],
+        series: [series(tc("curve", "applied"), "--good", (p) => perSecond(p.applied, p))],
       },
       {
-        title: "Log syncs",
+        title: t("Log syncs"),
         unit: "ms",
         whole: false,
-        now: disk ? `99% within ${formatDuration(Number(disk.syncP99Micros))}` : "none seen",
+        now: disk ? t("99% within {duration}", { duration: formatDuration(Number(disk.syncP99Micros)) }) : t("none seen"),
         seconds,
-        series: [series("median", "--follower", (p) => millis(p.syncP50Micros), { sparse: true }), series("99%", "--leader", (p) => millis(p.syncP99Micros), { dashed: true, sparse: true })],
+        series: [series(tc("curve", "median"), "--follower", (p) => millis(p.syncP50Micros), { sparse: true }), series("99%", "--leader", (p) => millis(p.syncP99Micros), { dashed: true, sparse: true })],
       },
       leaderChanges,
     ];
   }
   return [
     {
-      title: "Commands",
-      unit: "per second",
+      title: t("Commands"),
+      unit: t("per second"),
       whole: true,
-      now: `${formatCount(Math.round(perSecond(last.answered, last)))} completed`,
+      now: t("{count} completed", { count: formatCount(Math.round(perSecond(last.answered, last))) }),
       seconds,
       series: [
-        series("completed", "--follower", (p) => perSecond(p.answered, p)),
-        series("applied", "--good", (p) => perSecond(p.applied, p), { dashed: true }),
+        series(tc("curve", "completed"), "--follower", (p) => perSecond(p.answered, p)),
+        series(tc("curve", "applied"), "--good", (p) => perSecond(p.applied, p), { dashed: true }),
       ],
     },
     {
-      title: "Latency",
+      title: t("Latency"),
       unit: "ms",
       whole: false,
       now: formatLatency(last),
       seconds,
       series: [
-        series("median", "--follower", (p) => millis(p.latencyP50Micros)),
+        series(tc("curve", "median"), "--follower", (p) => millis(p.latencyP50Micros)),
         series("99%", "--leader", (p) => millis(p.latencyP99Micros), { dashed: true }),
       ],
     },
@@ -117,7 +118,7 @@ export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
 }
 
 function formatLatency(p: MetricsPoint): string {
-  if (p.latencyP50Micros === 0n) return "no commands";
+  if (p.latencyP50Micros === 0n) return t("no commands");
   return formatDuration(Number(p.latencyP50Micros));
 }
 
@@ -129,15 +130,18 @@ function totalMicros(points: readonly MetricsPoint[]): number {
 export function describeMetrics(points: readonly MetricsPoint[]): string {
   const last = points[points.length - 1];
   if (!last) return "";
-  if (last.members.length > 0) return `${buildCharts(points).map(({ title, now }) => `${title}: ${now}`).join("; ")}.`;
+  if (last.members.length > 0) return withFullStop(joinClauses(buildCharts(points).map(({ title, now }) => withDetail(title, now))));
   const most = Math.max(...points.map((p) => perSecond(p.answered, p)));
   const leaders = points.reduce((sum, p) => sum + Number(p.leaderChanges), 0);
-  const latency =
-    last.latencyP50Micros > 0n
-      ? `; half of them within ${formatDuration(Number(last.latencyP50Micros))}, 99% within ${formatDuration(Number(last.latencyP99Micros))}`
-      : "";
-  return (
-    `In the last ${formatDuration(totalMicros(points))}: ${formatCount(Math.round(perSecond(last.answered, last)))} commands per second now${latency}, ` +
-    `${formatCount(Math.round(most))} per second at most, and ${formatCount(leaders)} leader ${leaders === 1 ? "change" : "changes"}.`
-  );
+  const values = {
+    duration: formatDuration(totalMicros(points)),
+    rate: formatCount(Math.round(perSecond(last.answered, last))),
+    median: formatDuration(Number(last.latencyP50Micros)),
+    slow: formatDuration(Number(last.latencyP99Micros)),
+    highestRate: formatCount(Math.round(most)),
+    changes: tn(leaders, "{count} leader change", "{count} leader changes"),
+  };
+  return last.latencyP50Micros > 0n
+    ? t("In the last {duration}: {rate} commands per second now; half of them within {median}, 99% within {slow}, {highestRate} per second at most, and {changes}.", values)
+    : t("In the last {duration}: {rate} commands per second now, {highestRate} per second at most, and {changes}.", values);
 }

@@ -1,6 +1,7 @@
 /** The recording that the page shows, and the files that it comes from. */
-import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
+import { LogTimes, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
+import type { UnusedFiles } from "../../source/logs/unusedFiles";
 
 export interface Opened {
   readonly id: string;
@@ -11,16 +12,20 @@ export interface Opened {
   readonly answers: readonly (Answer | null)[];
   /** Reads bytes of a log's text. A saved recording does not have its logs. */
   readonly readRange?: (name: string, from: number, to: number, signal: AbortSignal) => Promise<Uint8Array>;
-  /** What could not be read, in sentences. */
-  readonly problems: string;
-  /** A sentence about the files that are no logs. */
-  readonly ignored?: string;
+  /** The files that are no logs, or could not be read. */
+  readonly unused?: UnusedFiles;
 }
 
 export const hasEvents = ({ segments }: Recording): boolean => segments.some(({ events }) => events.length > 0);
 
-/** core/etcdlog keeps these words in its notes. */
-const hasNote = (answer: Answer | null, words: string): boolean => answer?.notes.some((note) => note.includes(words)) ?? false;
+/** The answers of earlier versions state their times only in their notes, which are stored in English. */
+function timesOf(answer: Answer | null): LogTimes {
+  if (answer?.times) return answer.times;
+  const hasNote = (words: string): boolean => answer?.notes.some((note) => note.includes(words)) ?? false;
+  return hasNote("have no times") ? LogTimes.NONE : hasNote("state no year") ? LogTimes.WITHOUT_YEAR : LogTimes.WITH_YEAR;
+}
+
+const isOfRegion = ({ times, region, title }: Answer): boolean => (times ? region > 0n : /^region \d+$/.test(title));
 
 class OpenedRecording {
   opened = $state.raw<Opened | null>(null);
@@ -30,10 +35,10 @@ class OpenedRecording {
   /** That of the recording that is shown, with the page's numbers for its events. */
   answer = $state.raw<Answer | null>(null);
   readonly isFromLogs = $derived(this.answer !== null || (this.shown?.notes.length ?? 0) > 0);
-  readonly isOfTiKV = $derived(/^region \d+$/.test(this.answer?.title ?? ""));
+  readonly isOfTiKV = $derived(this.answer !== null && isOfRegion(this.answer));
   readonly hasEvents = $derived(this.shown !== null && hasEvents(this.shown));
-  readonly hasTimes = $derived(!hasNote(this.answer, "have no times"));
-  readonly hasDate = $derived(this.hasTimes && !hasNote(this.answer, "state no year"));
+  readonly hasTimes = $derived(timesOf(this.answer) !== LogTimes.NONE);
+  readonly hasDate = $derived(timesOf(this.answer) === LogTimes.WITH_YEAR);
   /** The position of the finding that is open at first, and of the one for which the user is going to another recording. */
   finding = 0;
   wantedFinding: number | null = null;

@@ -1,11 +1,12 @@
 /** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
-import { showClockTimes, toSentence } from "../../model/format";
+import { fromCore, msg, t, tc, type Message } from "../../i18n";
+import { joinSentences, showClockTimes, toSentence } from "../../model/format";
 import type { Route } from "../../model/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
 import { pastedName } from "../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
-import { FileProblem } from "../../source/files/packedFile";
+import { describeProblem, FileProblem } from "../../source/files/packedFile";
 import { readSavedFile, runText, type SavedFile } from "../../source/files/savedFile";
 import { binaryProblem } from "../../source/files/savedText";
 import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
@@ -19,19 +20,19 @@ import type { Activity } from "../session/activity";
 import { dialogs } from "../session/dialogs.svelte";
 import { session } from "../session/session.svelte";
 import LeaderChanges from "./LeaderChanges.svelte";
-import { realCluster } from "./liveActivity";
+import { realCluster, realClusterWords } from "./liveActivity";
 import { liveConnection } from "./liveConnection.svelte";
 import LogAnswer from "./LogAnswer.svelte";
 import { hasEvents, openedRecording, type Opened } from "./openedRecording.svelte";
 import RecordingBar from "./RecordingBar.svelte";
 
-type Found = Pick<Opened, "clusters" | "problems" | "ignored" | "readRange">;
+type Found = Pick<Opened, "clusters" | "unused" | "readRange">;
 
 export async function findRecording(route: Route & { kind: "recording" }, signal: AbortSignal): Promise<Place | string> {
   let { opened } = openedRecording;
   if (opened?.id !== route.file) {
     const files = await findFiles(route.file);
-    if (!files) return filesGone;
+    if (!files) return filesGone();
     const found = await read(files, signal);
     if (typeof found === "string" || "route" in found) return found;
     opened = { ...found, id: route.file, files, answers: found.clusters.map(answerOf) };
@@ -46,11 +47,11 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   const mayBeLog = !name.endsWith(".raftplay");
   const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
   // Logs are read as far as possible, so the problem counts only if they are none.
-  if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? "" : saved.problem);
-  if (saved.kind === "backup") return `${name} is a backup of a cluster's keys, which “raftplay ctl import” reads.`;
+  if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
+  if (saved.kind === "backup") return t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
   if (saved.kind === "run") return openRun(name, saved);
   try {
-    return { clusters: [parseRecording(name, saved)], problems: "" };
+    return { clusters: [parseRecording(name, saved)] };
   } catch (error) {
     if (error instanceof RecordingError) return error.message;
     throw error;
@@ -58,21 +59,24 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
 }
 
 async function openRun(name: string, { problem, content }: SavedFile): Promise<Place | string> {
-  if (problem) return `${name} ${problem}.`;
+  if (problem) return describeProblem(name, problem);
   try {
     const run = parseRun(runText(content));
-    if (!run.config) throw new Error("it has no configuration");
+    if (!run.config) throw new Error(t("it has no configuration"));
     const place = await findPlayground(router.playground.link);
     return typeof place === "string"
       ? place
       : { ...place, arrived: () => void session.reset(run, { restorePosition: true, keepPrevious: true }) };
   } catch (error) {
-    if (error instanceof FileProblem) return `${name} ${error.message}.`;
-    return `${name} is not an exported run (${(error instanceof Error ? error.message : String(error)).slice(0, 200)}).`;
+    if (error instanceof FileProblem) return describeProblem(name, error.problem);
+    return t("{file} is not an exported run ({reason}).", {
+      file: name,
+      reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
+    });
   }
 }
 
-async function openLogs(files: readonly File[], signal: AbortSignal, problem = ""): Promise<Found | string> {
+async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | string> {
   if (signal.aborted) return "";
   // The dialog shows the progress of files that were dropped on the page, unless they are read at once.
   const wasOpen = dialogs.files;
@@ -89,23 +93,24 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem = "
   try {
     result = await readLogs(files, (share) => (openedRecording.reading = share), signal);
   } catch (error) {
-    if (error instanceof RangeError) return `${error.message}.`;
-    if (problem) return `${files[0].name} ${problem}.`;
-    return `The logs could not be read (${error instanceof Error ? error.message : String(error)}). Try again.`;
+    if (error instanceof RangeError) return error.message;
+    if (problem) return describeProblem(files[0].name, problem);
+    return t("The logs could not be read ({reason}). Try again.", { reason: error instanceof Error ? error.message : String(error) });
   } finally {
     if (!signal.aborted) end();
   }
   const { recordings, plain, ignored, failures, hasLines, unsupported } = result;
   const unused = describeUnused(result);
-  if (recordings.length > 0) return { clusters: recordings, ...unused, readRange: (...range) => readRange(files, plain, ...range) };
-  if (hasLines) return "These logs have no line that shows a member or a leader. Add logs from before the change.";
-  if (unsupported) return toSentence(unsupported);
+  if (recordings.length > 0)
+    return { clusters: recordings, unused: { ignored, failures }, readRange: (...range) => readRange(files, plain, ...range) };
+  if (hasLines) return t("These logs have no line that shows a member or a leader. Add logs from before the change.");
+  if (unsupported) return toSentence(fromCore(unsupported));
   const { name } = files[0];
-  if (name === pastedName && files.length === 1) return "There are no lines of etcd or TiKV in the text that you pasted.";
+  if (name === pastedName && files.length === 1) return t("There are no lines of etcd or TiKV in the text that you pasted.");
   // Of a single file, more is known than that it has no lines.
   const isSingle = files.length === 1 && failures.length === 0 && ignored.length <= 1;
-  if (isSingle) return `${name} ${problem || "is neither a recording nor a log of etcd or TiKV"}.`;
-  return `${unused.problems} ${unused.ignored}`.trim() || `There are no lines of etcd or TiKV in ${titleOf(files)}.`;
+  if (isSingle) return describeProblem(name, problem ?? msg("{file} is neither a recording nor a log of etcd or TiKV."));
+  return joinSentences([unused.problems, unused.ignored]) || t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) });
 }
 
 /** Names a folder instead of its files. */
@@ -133,13 +138,25 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
   const isAlone = answer !== null && !hasEvents(recording);
   return {
     ...realCluster,
-    words: { ...realCluster.words, inPast: "paused in the past", noCommands: "You cannot send commands to a recording." },
-    title: titleOf(opened.files),
+    get words() {
+      return { ...realClusterWords(), inPast: t("paused in the past"), noCommands: t("You cannot send commands to a recording.") };
+    },
+    get title() {
+      return titleOf(opened.files);
+    },
     source,
     viewer,
     bar: RecordingBar,
     explanation: answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined,
-    card: isAlone ? { component: LogAnswer, label: "Answer", layout: "alone" } : undefined,
+    card: isAlone
+      ? {
+          component: LogAnswer,
+          get label() {
+            return tc("about logs", "Answer");
+          },
+          layout: "alone",
+        }
+      : undefined,
     guided: isAlone,
     operations: [],
     enter(signal) {
@@ -154,7 +171,8 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       });
       void keepFiles(opened.id);
       source.start();
-      if (opened.problems) session.notice = { tone: "info", sentence: opened.problems };
+      const problems = opened.unused && describeUnused(opened.unused).problems;
+      if (problems) session.notice = { tone: "info", sentence: problems };
       if (!isFromLogs) return;
       if (openedRecording.hasTimes) showClockTimes(Number(recording.wallMicros));
       // It begins with the finding that is open, or else with the newest change of leader.

@@ -77,7 +77,7 @@ class Router {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice}`);
+    const place = await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice()}`);
     if (signal.aborted) return "";
     if (typeof place === "string") {
       if (this.hasPlace) this.stay();

@@ -36,7 +36,7 @@
     try {
       await work();
     } catch {
-      error = joinSentences([t("The scene could not be loaded."), loadAdvice]);
+      error = joinSentences([t("The scene could not be loaded."), loadAdvice()]);
     }
   }
 

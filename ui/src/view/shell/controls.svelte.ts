@@ -50,7 +50,7 @@ function open(given: string | readonly Dropped[]): void {
   const { signal } = session;
   import("../navigation/openFiles").then(
     ({ openGiven }) => openGiven(given, signal),
-    () => (session.notice = { tone: "bad", sentence: joinSentences([t("A part of the page could not be loaded."), loadAdvice]) }),
+    () => (session.notice = { tone: "bad", sentence: joinSentences([t("A part of the page could not be loaded."), loadAdvice()]) }),
   );
 }
 

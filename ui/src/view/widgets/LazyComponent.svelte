@@ -26,7 +26,7 @@
       .then(
         (module) => (component = module.default),
         () => {
-          const sentence = joinSentences([t("A part of the page could not be loaded."), loadAdvice]);
+          const sentence = joinSentences([t("A part of the page could not be loaded."), loadAdvice()]);
           session.notice = { tone: "bad", sentence };
         },
       )
