@@ -60,9 +60,9 @@ test("refusals are translated", async () => {
   const config = cluster.state.hello!.configDefault!;
   await cluster.send({ case: "reset", value: { run: { config } } });
   const commands: CommandInit[] = [
-    { case: "act", value: { action: { case: "restartStore", value: { storeId: 1n } } } },
-    { case: "act", value: { action: { case: "crashStore", value: { storeId: 99n } } } },
-    { case: "act", value: { action: { case: "deliverMessage", value: { id: 999_999n } } } },
+    { case: "act", value: { action: { action: { case: "restartStore", value: { storeId: 1n } } } } },
+    { case: "act", value: { action: { action: { case: "crashStore", value: { storeId: 99n } } } } },
+    { case: "act", value: { action: { action: { case: "deliverMessage", value: { id: 999_999n } } } } },
     { case: "seek", value: { seq: 999_999n } },
     { case: "setWatches", value: { watches: [{ id: 1, condition: "pigs fly" }] } },
     { case: "reset", value: { run: { config: { ...config, stores: 99 } } } },

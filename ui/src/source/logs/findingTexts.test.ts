@@ -10,7 +10,7 @@ import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { answerWithoutNames } from "../recording/anonymousRecording";
 
-declare const globalThis: {
+const scope = globalThis as unknown as {
   Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };
   raftplayLogs: { open(name: string): void; write(piece: Uint8Array): unknown; close(): void; finish(): { recordings: Uint8Array[] } };
 };
@@ -27,14 +27,14 @@ beforeAll(async () => {
 afterEach(() => activate(english));
 
 async function explain(folder: string): Promise<{ recording: Recording; answer: Answer }> {
-  const go = new globalThis.Go();
+  const go = new scope.Go();
   void go.run(await WebAssembly.instantiate(module, go.importObject));
   for (const name of readdirSync(`${testdata}/${folder}`).filter((file) => file.endsWith(".gz"))) {
-    globalThis.raftplayLogs.open(name);
-    globalThis.raftplayLogs.write(gunzipSync(readFileSync(`${testdata}/${folder}/${name}`)));
-    globalThis.raftplayLogs.close();
+    scope.raftplayLogs.open(name);
+    scope.raftplayLogs.write(gunzipSync(readFileSync(`${testdata}/${folder}/${name}`)));
+    scope.raftplayLogs.close();
   }
-  const recording = fromBinary(RecordingSchema, globalThis.raftplayLogs.finish().recordings[0]);
+  const recording = fromBinary(RecordingSchema, scope.raftplayLogs.finish().recordings[0]);
   return { recording, answer: fromBinary(AnswerSchema, recording.answer) };
 }
 
