@@ -1,6 +1,6 @@
 <script lang="ts">
   import { tick } from "svelte";
-  import { msg, t } from "../../i18n";
+  import { catalog, msg, t } from "../../i18n";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { forRegion } from "../../model/actions/regionRequests";
@@ -83,6 +83,7 @@
 
   $effect(() => {
     void session.runNumber;
+    void catalog();
     error = confirmation = offer = "";
   });
 

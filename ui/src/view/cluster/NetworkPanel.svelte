@@ -109,35 +109,47 @@
 {#if sliders.length === 0}
   <p class="muted">{t("The settings will appear when the cluster starts.")}</p>
 {/if}
-{#each sliders as slider (slider.name)}
-  <div class="slider">
-    <span class="muted"><GlossaryTerm of={slider.term} /></span>
-    <input
-      type="range"
-      aria-label={termName(slider.term)}
-      aria-valuetext={slider.format(shown(slider))}
-      min="0"
-      max={slider.stops.length - 1}
-      step="1"
-      value={nearestStop(slider.stops, shown(slider))}
-      disabled={!slider.enabled || slider.stops.length < 2}
-      oninput={(e) => (dragged = { name: slider.name, value: slider.stops[e.currentTarget.valueAsNumber] })}
-      onchange={(e) => void change(slider, e.currentTarget.valueAsNumber)}
-    />
-    <span class="mono value" aria-hidden="true">{slider.format(shown(slider))}</span>
-  </div>
-{/each}
+<div class="sliders">
+  {#each sliders as slider (slider.name)}
+    <div class="slider">
+      <span class="muted"><GlossaryTerm of={slider.term} /></span>
+      <input
+        type="range"
+        aria-label={termName(slider.term)}
+        aria-valuetext={slider.format(shown(slider))}
+        min="0"
+        max={slider.stops.length - 1}
+        step="1"
+        value={nearestStop(slider.stops, shown(slider))}
+        disabled={!slider.enabled || slider.stops.length < 2}
+        oninput={(e) => (dragged = { name: slider.name, value: slider.stops[e.currentTarget.valueAsNumber] })}
+        onchange={(e) => void change(slider, e.currentTarget.valueAsNumber)}
+      />
+      <span class="mono value" aria-hidden="true">{slider.format(shown(slider))}</span>
+    </div>
+  {/each}
+</div>
 
 <style>
   p {
     margin: 0;
   }
 
+  .sliders {
+    display: grid;
+    grid-template-columns: minmax(3.9rem, max-content) minmax(0, 1fr) 4.2rem;
+    column-gap: 0.6rem;
+  }
+  
   .slider {
     display: grid;
-    grid-template-columns: 3.9rem 1fr 4.2rem;
+    grid-column: 1 / -1;
+    grid-template-columns: subgrid;
     align-items: center;
-    gap: 0.6rem;
+  }
+  
+  input {
+    min-width: 0;
   }
 
   .value {

@@ -48,7 +48,7 @@ export function drawPicture({ content, width, height, background, colour, font, 
 const measure = document.createElement("canvas").getContext("2d")!;
 
 function wrap(text: string, width: number, font: string): readonly string[] {
-  measure.font = `${captionPixels}px ${font}`;
+  measure.font = `${captionPixels}px ${portableFonts(font)}`;
   return wrapText(text.trim().replace(/\s+/g, " "), width, Infinity, (part) => measure.measureText(part).width);
 }
 

@@ -112,6 +112,11 @@
     overflow-wrap: normal;
   }
 
+  /* A long translation breaks within its word, so that the table still fits. */
+  :global(html:not([lang="en"])) th :global(.term) {
+    overflow-wrap: anywhere;
+  }
+  
   .learner {
     color: var(--learner);
   }

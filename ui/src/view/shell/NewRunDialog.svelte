@@ -246,7 +246,7 @@
 
   .grid {
     display: grid;
-    grid-template-columns: auto minmax(0, 1fr);
+    grid-template-columns: minmax(0, auto) minmax(max-content, 1fr);
     align-items: center;
     gap: 0.45rem 0.8rem;
     margin-top: 0.6rem;

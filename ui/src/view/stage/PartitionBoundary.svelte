@@ -3,6 +3,8 @@
   import { t } from "../../i18n";
   import { storeNames } from "../../model/describe";
   import type { Sides } from "../../model/linkState";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import { squeeze } from "../widgets/fitText";
   import type { Box } from "./geometry";
   import type { Layout, StorePlacement } from "./stageLayout";
 
@@ -35,6 +37,9 @@
   );
   /** Points the way that messages still pass, as seen from the label. */
   const arrow = $derived(layout.cells[0].x + layout.cells[0].y < layout.cells[1].x + layout.cells[1].y ? "↑" : "↓");
+  const words = $derived(oneWay ? t("{arrow} one way only", { arrow }) : t("network partition"));
+  /** Chinese is not turned. Its characters stand below each other. */
+  const upright = $derived(first.width === 0 && /\p{sc=Han}/u.test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null);
   const label = $derived(
     oneWay
       ? t("Network partition: no message from {stores} reaches the others", { stores: storeNames(sides[0]) })
@@ -45,7 +50,11 @@
 <g role="img" aria-label={label}>
   {#each sides as side (side[0])}<rect {...groundOf(side)} rx={layout.mode === "small" ? 12 : 26} />{/each}
   {#each layout.boundaries as { x, y, width, height }, at (at)}<path d="M{x} {y}l{width} {height}" />{/each}
-  <text transform={labelAt} y="4">{oneWay ? t("{arrow} one way only", { arrow }) : t("network partition")}</text>
+  {#if upright}
+    {#each upright as character, at (at)}<text class="upright" x={first.x} y={first.y + 17 + 14 * at}>{character}</text>{/each}
+  {:else}
+    <text transform={labelAt} y="4" {...squeeze(canvasTheme.measure(words, 12, "bold"), first.width + first.height - 6)}>{words}</text>
+  {/if}
 </g>
 
 <style>
@@ -70,5 +79,10 @@
     stroke: var(--bg);
     stroke-width: 9px;
     stroke-linejoin: round;
+  }
+
+  .upright {
+    text-anchor: middle;
+    stroke-width: 4px;
   }
 </style>
