@@ -154,11 +154,18 @@ export function describeNetwork(n: Network): string {
   return joinFacts([
     t("latency {latency} ± {jitter}", { latency: formatDuration(Number(n.latencyMicros)), jitter: formatDuration(Number(n.jitterMicros)) }),
     t("loss {percent}", { percent: formatPercent(n.lossPpm) }),
+    ...describeRareSettings(n),
+  ]);
+}
+
+/** The settings in use other than latency and loss. */
+export function describeRareSettings(n: Network): string[] {
+  return [
     n.slowPpm > 0 && t("{percent} delayed by {duration}", { percent: formatPercent(n.slowPpm), duration: formatDuration(Number(n.slowMicros)) }),
     n.duplicatePpm > 0 && t("{percent} arrive twice", { percent: formatPercent(n.duplicatePpm) }),
     n.reorderPpm > 0 && t("{percent} out of order", { percent: formatPercent(n.reorderPpm) }),
     n.bytesPerSecond > 0n && `${formatSize(Number(n.bytesPerSecond))}/s`,
-  ]);
+  ].filter((setting) => setting !== false);
 }
 
 export function describeDisk(d: Disk): string {

@@ -3,8 +3,8 @@
   import { t, tc } from "../../i18n";
   import { linkActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
-  import { formatPercent, storeName, linkLabel } from "../../model/describe";
-  import { formatDuration, formatSize, joinFacts } from "../../model/format";
+  import { describeRareSettings, formatPercent, storeName, linkLabel } from "../../model/describe";
+  import { formatDuration, joinFacts } from "../../model/format";
   import { linkState, type LinkState } from "../../model/linkState";
   import { type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -30,16 +30,10 @@
   }
 
   function settingRows(network: Network): Row[] {
-    const others = [
-      network.slowPpm > 0 && t("{percent} delayed by {duration}", { percent: formatPercent(network.slowPpm), duration: formatDuration(Number(network.slowMicros)) }),
-      network.duplicatePpm > 0 && t("{percent} arrive twice", { percent: formatPercent(network.duplicatePpm) }),
-      network.reorderPpm > 0 && t("{percent} out of order", { percent: formatPercent(network.reorderPpm) }),
-      network.bytesPerSecond > 0n && `${formatSize(Number(network.bytesPerSecond))}/s`,
-    ];
     return [
       termRow("latency", `${formatDuration(Number(network.latencyMicros))} ± ${formatDuration(Number(network.jitterMicros))}`),
       termRow("loss", formatPercent(network.lossPpm)),
-      ...others.filter((setting) => setting !== false).map((setting): Row => [tc("setting of a link", "other"), setting]),
+      ...describeRareSettings(network).map((setting): Row => [tc("setting of a link", "other"), setting]),
     ];
   }
 

@@ -250,6 +250,10 @@
     align-items: center;
     gap: 0.45rem 0.8rem;
     margin-top: 0.6rem;
+    
+    @media (max-width: 520px) {
+      grid-template-columns: minmax(0, 1fr);
+    }
   }
 
   form :global(code) {
