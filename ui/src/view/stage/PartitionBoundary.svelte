@@ -39,7 +39,9 @@
   const arrow = $derived(layout.cells[0].x + layout.cells[0].y < layout.cells[1].x + layout.cells[1].y ? "↑" : "↓");
   const words = $derived(oneWay ? t("{arrow} one way only", { arrow }) : t("network partition"));
   /** Chinese is not turned. Its characters stand below each other. */
-  const upright = $derived(first.width === 0 && /\p{sc=Han}/u.test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null);
+  const upright = $derived(
+    first.width === 0 && /\p{sc=Han}/u.test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null,
+  );
   const label = $derived(
     oneWay
       ? t("Network partition: no message from {stores} reaches the others", { stores: storeNames(sides[0]) })
