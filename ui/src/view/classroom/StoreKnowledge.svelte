@@ -1,12 +1,12 @@
 <!-- What the store on this device knows: its term, whom it believes to be the leader, its log, and the messages that have reached it. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { describeEntryState, isHeartbeat, messageDetail, messageTypeLabel, storeName, storeNames } from "../../model/describe";
+  import { describeEntryState, displayRoleLabel, isHeartbeat, messageDetail, messageTypeLabel, storeName, storeNames } from "../../model/describe";
   import { displayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
   import { session } from "../session/session.svelte";
   import { termColour } from "../widgets/termColour";
-  import PropertyList from "../widgets/PropertyList.svelte";
+  import PropertyList, { termRow } from "../widgets/PropertyList.svelte";
   import { messagesLabel } from "../../model/describe/messages";
 
   const shownMax = 6;
@@ -23,13 +23,14 @@
 </script>
 
 {#if peer}
+  {@const role = displayRole(store, peer)}
   <PropertyList
     title={t("What it knows")}
     rows={[
-      [t("role"), displayRole(store, peer)],
-      [t("term"), peer.term],
-      [t("voted for"), peer.vote ? storeName(peer.vote) : tc("voted for", "none")],
-      [t("leader"), peer.leader ? storeName(peer.leader) : t("unknown")],
+      [t("role"), displayRoleLabel(role, session.regionId), undefined, role === "none" || role === "waiting" ? undefined : role],
+      termRow("term", peer.term),
+      termRow("voted for", peer.vote ? storeName(peer.vote) : tc("voted for", "none")),
+      termRow("leader", peer.leader ? storeName(peer.leader) : t("unknown")),
     ]}
   />
   <section aria-label={t("Log")}>
