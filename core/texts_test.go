@@ -26,8 +26,8 @@ const templatePath = "../ui/locales/core.pot"
 var foldersWithTexts = strings.Fields(`
 	core/check core/check/history core/condition core/etcdlog core/event core/event/record core/export core/pb/sessionpb/v1 core/region core/session
 	core/sim core/store wasm wasm/store wasm/tools
-	server/classroom server/classroom/device server/client server/cluster server/disk server/etcd server/gateway server/node server/transport
-	server/web`)
+	server/classroom server/classroom/device server/client server/cluster server/disk server/etcd server/gateway server/health server/node
+	server/transport server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
 // line and the log. A single declaration is left out with the comment //raftplay:untranslated.
@@ -43,6 +43,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	server/cluster/(admission|config|registry|store|survivor)
 	server/disk/(data_dir|folder|id_allocator|options|owner)
 	server/gateway/recording
+	server/health/health
 	server/node/(config|export|prometheus|region_monitor)
 	server/transport/(config|grpc_server|handshake|tls_.*)
 	server/web/(handler|health|http_server|lessons|options|origin|proxy|static_files)`), "|") + `)\.go$`)

@@ -38,7 +38,6 @@ const (
 	verbatimForm form = iota
 	templateForm
 	listForm
-	countForm
 	tenthsForm
 	dayForm
 	messageForm
@@ -85,8 +84,6 @@ func verbatim(text string) phrase { return phrase{text: text} }
 
 // byFormat is a text that is not made of phrases, such as an error. The page translates it by its format.
 func byFormat(text string) phrase { return phrase{form: messageForm, text: text} }
-
-func counted(n int) phrase { return phrase{form: countForm, number: int64(n)} }
 
 func (p phrase) isEmpty() bool { return p.text == "" && len(p.parts) == 0 && p.form <= listForm }
 
@@ -162,8 +159,6 @@ func (p phrase) String() string {
 			}
 			text += item.String()
 		}
-	case countForm:
-		text = numeral(int(p.number))
 	case tenthsForm:
 		text = strings.TrimSuffix(strconv.FormatInt(p.number/10, 10)+"."+strconv.FormatInt(p.number%10, 10), ".0")
 	case dayForm:
@@ -208,8 +203,6 @@ func (p phrase) encode() *etcdpb.Phrase {
 		encoded.Form = &etcdpb.Phrase_Template{Template: &etcdpb.Template{English: p.text, Placeholders: p.placeholders(), Values: parts, Count: uint64(p.number)}}
 	case listForm:
 		encoded.Form = &etcdpb.Phrase_List{List: &etcdpb.List{Kind: p.list, Items: parts}}
-	case countForm:
-		encoded.Form = &etcdpb.Phrase_Count{Count: uint64(p.number)}
 	case tenthsForm:
 		encoded.Form = &etcdpb.Phrase_Tenths{Tenths: p.number}
 	case dayForm:

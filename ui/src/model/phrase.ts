@@ -24,8 +24,6 @@ function word({ form }: Phrase): string | null {
       return form.value;
     case "message":
       return fromCore(form.value);
-    case "count":
-      return formatNumber(form.value);
     case "tenths":
       return formatNumber(Number(form.value) / 10);
     case "dayMicros": {

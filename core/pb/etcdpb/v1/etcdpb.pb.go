@@ -511,7 +511,6 @@ type Phrase struct {
 	//	*Phrase_Verbatim
 	//	*Phrase_Template
 	//	*Phrase_List
-	//	*Phrase_Count
 	//	*Phrase_Tenths
 	//	*Phrase_DayMicros
 	//	*Phrase_Message
@@ -570,15 +569,6 @@ func (x *Phrase) GetList() *List {
 	return nil
 }
 
-func (x *Phrase) GetCount() uint64 {
-	if x != nil {
-		if x, ok := x.Form.(*Phrase_Count); ok {
-			return x.Count
-		}
-	}
-	return 0
-}
-
 func (x *Phrase) GetTenths() int64 {
 	if x != nil {
 		if x, ok := x.Form.(*Phrase_Tenths); ok {
@@ -623,23 +613,19 @@ type Phrase_List struct {
 	List *List `protobuf:"bytes,3,opt,name=list,proto3,oneof"`
 }
 
-type Phrase_Count struct {
-	Count uint64 `protobuf:"varint,4,opt,name=count,proto3,oneof"`
-}
-
 type Phrase_Tenths struct {
 	// A number with one decimal place, times ten.
-	Tenths int64 `protobuf:"varint,5,opt,name=tenths,proto3,oneof"`
+	Tenths int64 `protobuf:"varint,4,opt,name=tenths,proto3,oneof"`
 }
 
 type Phrase_DayMicros struct {
 	// A day without its year, in microseconds since 1970 and UTC.
-	DayMicros int64 `protobuf:"varint,6,opt,name=day_micros,json=dayMicros,proto3,oneof"`
+	DayMicros int64 `protobuf:"varint,5,opt,name=day_micros,json=dayMicros,proto3,oneof"`
 }
 
 type Phrase_Message struct {
 	// English that is translated by its format, as errors are.
-	Message string `protobuf:"bytes,7,opt,name=message,proto3,oneof"`
+	Message string `protobuf:"bytes,6,opt,name=message,proto3,oneof"`
 }
 
 func (*Phrase_Verbatim) isPhrase_Form() {}
@@ -647,8 +633,6 @@ func (*Phrase_Verbatim) isPhrase_Form() {}
 func (*Phrase_Template) isPhrase_Form() {}
 
 func (*Phrase_List) isPhrase_Form() {}
-
-func (*Phrase_Count) isPhrase_Form() {}
 
 func (*Phrase_Tenths) isPhrase_Form() {}
 
@@ -795,16 +779,15 @@ const file_etcdpb_v1_etcdpb_proto_rawDesc = "" +
 	"\x06advice\x18\x04 \x03(\tR\x06advice\x12\x1c\n" +
 	"\trecording\x18\x05 \x01(\rR\trecording\x12\x10\n" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12)\n" +
-	"\x06phrase\x18\a \x01(\v2\x11.etcdpb.v1.PhraseR\x06phrase\"\xf7\x01\n" +
+	"\x06phrase\x18\a \x01(\v2\x11.etcdpb.v1.PhraseR\x06phrase\"\xdf\x01\n" +
 	"\x06Phrase\x12\x1c\n" +
 	"\bverbatim\x18\x01 \x01(\tH\x00R\bverbatim\x121\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.etcdpb.v1.TemplateH\x00R\btemplate\x12%\n" +
-	"\x04list\x18\x03 \x01(\v2\x0f.etcdpb.v1.ListH\x00R\x04list\x12\x16\n" +
-	"\x05count\x18\x04 \x01(\x04H\x00R\x05count\x12\x18\n" +
-	"\x06tenths\x18\x05 \x01(\x03H\x00R\x06tenths\x12\x1f\n" +
+	"\x04list\x18\x03 \x01(\v2\x0f.etcdpb.v1.ListH\x00R\x04list\x12\x18\n" +
+	"\x06tenths\x18\x04 \x01(\x03H\x00R\x06tenths\x12\x1f\n" +
 	"\n" +
-	"day_micros\x18\x06 \x01(\x03H\x00R\tdayMicros\x12\x1a\n" +
-	"\amessage\x18\a \x01(\tH\x00R\amessageB\x06\n" +
+	"day_micros\x18\x05 \x01(\x03H\x00R\tdayMicros\x12\x1a\n" +
+	"\amessage\x18\x06 \x01(\tH\x00R\amessageB\x06\n" +
 	"\x04form\"\x89\x01\n" +
 	"\bTemplate\x12\x18\n" +
 	"\aenglish\x18\x01 \x01(\tR\aenglish\x12\"\n" +
@@ -871,7 +854,6 @@ func file_etcdpb_v1_etcdpb_proto_init() {
 		(*Phrase_Verbatim)(nil),
 		(*Phrase_Template)(nil),
 		(*Phrase_List)(nil),
-		(*Phrase_Count)(nil),
 		(*Phrase_Tenths)(nil),
 		(*Phrase_DayMicros)(nil),
 		(*Phrase_Message)(nil),

@@ -6,7 +6,7 @@ const network = ["10.0.0.5:8080", "192.168.1.5:8080"];
 describe("the address in an invitation", () => {
   it.each([
     ["http://class.example:8080/#learn", "http://class.example:8080/", "class.example:8080"],
-    ["http://class.example/raft/?x", "http://class.example/raft/", "class.example/raft/"],
+    ["http://class.example/raft/?lang=zh-CN", "http://class.example/raft/", "class.example/raft/"],
     ["https://raft.example:8443/raft/index.html", "https://raft.example:8443/raft/", "https://raft.example:8443/raft/"],
     ["http://localhost.example/", "http://localhost.example/", "localhost.example"],
   ])("is the folder of %s", (page, url, typed) => {
