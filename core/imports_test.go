@@ -265,7 +265,7 @@ var uiMayImport = map[string][]string{
 	// Not part of the page: it checks what the page says.
 	"claims": {"pb", "i18n", "model", "lesson", "view"},
 	// Not part of the page: it collects its texts, and makes the catalogues.
-	"gettext": {"i18n"},
+	"gettext": {"i18n", "model", "lesson"},
 	// Not part of the page: it runs the linters.
 	"lint": {},
 }

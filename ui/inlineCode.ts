@@ -6,7 +6,8 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { minify, transformWithOxc, type Plugin, type Rolldown } from "vite";
 
-const sources = ["src/startFailure.ts", "src/preloadLesson.ts"];
+/** They become one script, so they can import only each other. */
+const sources = ["src/i18n/choice.ts", "src/startFailure.ts", "src/preloadLesson.ts"];
 
 export function inlineCode(): Plugin {
   return {
@@ -18,7 +19,7 @@ export function inlineCode(): Plugin {
         // It must also run in browsers that are too old for the page.
         const target = "es2017";
         const source = sources.map((name) => readFileSync(new URL(name, import.meta.url), "utf8")).join("\n");
-        const { code } = await transformWithOxc(source, "inline.ts", { target });
+        const { code } = await transformWithOxc(source.replace(/^import .*|^export /gm, ""), "inline.ts", { target });
         const { code: script } = await minify("inline.js", `(() => {${code}})()`, { compress: { target } });
         const hashes = [script, /<style>(.*)<\/style>/s.exec(html)![1]].map(
           (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`,

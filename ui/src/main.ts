@@ -2,24 +2,39 @@ import { flushSync, mount } from "svelte";
 import "./theme.css";
 import "./elements.css";
 import App from "./App.svelte";
+import { t } from "./i18n";
+import { chooseLanguage } from "./i18n/choice";
 import { openAddress } from "./places";
 import { loadWasm } from "./source/simulation/loadWasm";
 import { address } from "./view/navigation/address";
-import { loadLanguage } from "./view/session/language.svelte";
+import { language } from "./view/session/language.svelte";
+import { session } from "./view/session/session.svelte";
 import { whenIdle } from "./view/widgets/whenIdle";
 
-await loadLanguage(new URLSearchParams(address.with("").split("?")[1]).get("lang") ?? "en");
-const opened = openAddress();
 const target = document.getElementById("app")!;
-mount(App, { target });
-flushSync();
-// Without this mark, startFailure.ts explains why the page has not started.
-target.dataset.started = "";
-import("./view/widgets/browser/adapt").catch(() => {}); // The page works without it.
 
-// Browsers have service workers only over https and on localhost.
-const keepForOffline = () => navigator.serviceWorker?.register("sw.js").then((registration) => registration.update()).catch(() => {});
-// On a slow network, the core would hold up the small files of the first place.
-void opened
-  .then(() => loadWasm({ inAdvance: true }))
-  .then(() => import.meta.env.PROD && !address.embedded && whenIdle(keepForOffline));
+function start(): Promise<void> {
+  const opened = openAddress();
+  mount(App, { target });
+  flushSync();
+  // Without this mark, startFailure.ts explains why the page has not started.
+  target.dataset.started = "";
+  import("./view/widgets/browser/adapt").catch(() => {}); // The page works without it.
+  // On a slow network, the core would hold up the small files of the first place.
+  void opened
+    .then(() => void language.loadRest())
+    .then(() => loadWasm({ inAdvance: true }))
+    .then(() => import.meta.env.PROD && !address.embedded && whenIdle(() => language.keepForOffline()));
+  return opened;
+}
+
+/** Nothing is shown before the catalogue has arrived, which may be after the load event. */
+async function startIn(tag: string): Promise<void> {
+  target.dataset.started = "";
+  const isLoaded = await language.loadFirst(tag);
+  await start();
+  if (!isLoaded) session.notice = { tone: "bad", sentence: t("Your language could not be loaded. Reload the page to try again.") };
+}
+
+const chosen = chooseLanguage(address.search());
+void (chosen === "en" ? start() : startIn(chosen));

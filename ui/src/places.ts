@@ -1,4 +1,5 @@
 /** Which activity a route leads to. All but the playground are loaded when they are first needed. */
+import { t } from "./i18n";
 import { lessonRoute, ownRun } from "./model/route";
 import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
@@ -14,10 +15,10 @@ const findPlace: FindPlace = async (route, signal) => {
       return findPlayground(route.link);
     case "learn": {
       const part = await import("./view/learn/lessonActivity").catch(() => null);
-      return part?.findLesson(route) ?? `The lessons could not be loaded. ${loadAdvice()}`;
+      return part?.findLesson(route) ?? t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }
     case "live":
-      if (isStaticSite) return "This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.";
+      if (isStaticSite) return t("This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.");
       return { route, activity: (await import("./view/live/liveActivity")).savedCluster() };
     case "recording":
       return (await import("./view/live/recordingActivity")).findRecording(route, signal);
@@ -30,10 +31,10 @@ const findPlace: FindPlace = async (route, signal) => {
       return activity ? { route, activity } : findPlace(route.over, signal);
     }
     case "join":
-      if (isStaticSite) return "This site has no classes. Ask your teacher for the address of the class.";
+      if (isStaticSite) return t("This site has no classes. Ask your teacher for the address of the class.");
       return (await import("./view/classroom/ClassroomButton.svelte")).enterClass(route.code);
     case "unknown":
-      return `This page has no place called “#${route.text.slice(0, 40)}”. Check the address, or choose a place at the top.`;
+      return t("This page has no place called “#{text}”. Check the address, or choose a place at the top.", { text: route.text.slice(0, 40) });
   }
 };
 

@@ -1,7 +1,9 @@
 /**
- * If the page is about to open a lesson, asks for its files together with the page's own, which saves several round trips. The build puts
- * this script into index.html (inlineCode.ts), so it can import nothing. A wrong guess only costs time: places.ts decides what is opened.
+ * Asks for the catalogue of the user's language, and for the files of a lesson that the page is about to open, together with the page's own.
+ * That saves several round trips. The build puts this script into index.html (inlineCode.ts). A wrong guess only costs time: places.ts
+ * decides what is opened.
  */
+import { catalogAddresses, chooseLanguage } from "./i18n/choice";
 
 /** The build lists the files in the page, so that the hash of this script does not depend on them. */
 const listed = (name: string): string[] => document.querySelector<HTMLMetaElement>(`[name=raftplay-${name}]`)!.content.split(" ");
@@ -16,7 +18,8 @@ function filesOfFirstPlace(): readonly string[] {
   }
 }
 
-for (const href of filesOfFirstPlace()) {
+const catalogFile = catalogAddresses().get(chooseLanguage(location.search));
+for (const href of [...(catalogFile ? [catalogFile] : []), ...filesOfFirstPlace()]) {
   const kind = href.endsWith(".js") ? { rel: "modulepreload" } : { rel: "preload", as: href.endsWith(".css") ? "style" : "fetch" };
   document.head.append(Object.assign(document.createElement("link"), kind, { crossOrigin: "", href }));
 }

@@ -25,8 +25,11 @@ declare const FILES: readonly string[];
 const answerMillisMax = 3_000;
 const scope = self as unknown as ServiceWorkerScope;
 const { scope: home } = scope.registration;
+/** The page registers this script with its language, if that is not English. */
+const language = new URLSearchParams(self.location.search).get("lang");
+const needed = FILES.filter((name) => !name.includes(".catalog-") || name.startsWith(`assets/${language}.catalog-`));
 /** The page itself comes last, so that it is never stored without its files. */
-const urls = [...FILES, ""].map((name) => home + name);
+const urls = [...needed, ""].map((name) => home + name);
 // Other pages of the same host may have caches, too.
 const opened = () => caches.open(`raftplay ${home}`);
 const neverChanges = (url: string) => url.startsWith(`${home}assets/`);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { GettextExtractor, JsExtractors } from "gettext-extractor";
 import { parse } from "svelte/compiler";
 import ts from "typescript";
+import { parsePhrases } from "../model/command/conditionPhrases";
 import type { Entry } from "./poFile";
 
 export interface Extracted {
@@ -25,7 +26,12 @@ const functions: Readonly<Record<string, { text: number; textPlural?: number; co
 export function readSources(folder: string): Map<string, string> {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) => path.replaceAll("\\", "/"));
   const own = paths.filter((path) => /\.(ts|svelte)$/.test(path) && !/\.test\.ts$|^(pb|claims|lint|gettext)\/|^i18n\/text\.ts$/.test(path));
-  return new Map(own.sort().map((path) => [path, readFileSync(join(folder, path), "utf8")]));
+  const sources = new Map(own.sort().map((path) => [path, readFileSync(join(folder, path), "utf8")]));
+  // The help for conditions is written beside their parser.
+  const groups = parsePhrases(readFileSync(join(folder, "../../core/condition/phrases.txt"), "utf8"));
+  const help = groups.flatMap(({ title, conditions }) => [title, ...conditions.map(({ means }) => means)]).filter(Boolean);
+  const path = "model/command/conditions.ts";
+  return sources.set(path, sources.get(path) + help.map((text) => `msg(${JSON.stringify(text)});\n`).join(""));
 }
 
 export function extract(sources: ReadonlyMap<string, string>): Extracted {
@@ -36,7 +42,7 @@ export function extract(sources: ReadonlyMap<string, string>): Extracted {
   );
   const mistakes: string[] = [];
   for (const [path, source] of sources) {
-    if (!/\/i18n(\/text)?"|"\.\/text"/.test(source)) continue;
+    if (!/\b(t[cn]?|msgn?)\(/.test(source)) continue;
     const script = path.endsWith(".svelte") ? scriptOfComponent(source) : source;
     mistakes.push(...findMistakes(script).map((mistake) => `${path}: ${mistake}`));
     try {

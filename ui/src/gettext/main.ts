@@ -1,7 +1,7 @@
 /** `npm run texts` brings the template of the page's texts and all PO files up to date. With a tag, it adds that language. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { readPoFile, templatePath, translatedTags, translationPath } from "./catalogs";
+import { readLessons, readPoFile, templatePath, translatedTags, translationPath } from "./catalogs";
 import { extract, readSources } from "./extract";
 import { domains, isTranslated, merge, writePo } from "./poFile";
 
@@ -18,4 +18,7 @@ for (const tag of new Set([...translatedTags(), ...process.argv.slice(2)])) {
     writeFileSync(path, writePo(file, domain));
     console.log(`${tag}, ${domain}: ${file.entries.filter(isTranslated).length} of ${file.entries.length} texts are translated`);
   }
+  const lessons = readLessons(tag);
+  console.log(`${tag}, lessons: ${lessons.filter(({ texts }) => texts.length > 0).length} of ${lessons.length} files are translated`);
+  for (const { problem } of lessons) if (problem) console.log(`  ${problem}`);
 }

@@ -1,11 +1,9 @@
 /** A language for tests. It has no ASCII letters, so that English stands out, and is a third longer, so that narrow places do. */
 
-export const pseudoTag = "en-XA";
-
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const accented = "áƀçđéƒğĥíĵķĺɱñóþɋŕšţúṽŵẋýžÁƁÇĐÉƑĞĤÍĴĶĹṀÑÓÞɊŔŠŢÚṼŴẊÝŽ";
-/** Placeholders, Go's verbs, tags, code and the targets of links. */
-const kept = /(\{\w+\}|%(?:\[\d+\])?[-+#\d.]*(?:\[\d+\])?[a-zA-Z%]|<(?:code|kbd)>.*?<\/\w+>|<\/?\w+>|`[^`]*`|\]\([^)]*\))/;
+/** Placeholders, Go's verbs, tags, code, names of stores and the targets of links. */
+const kept = /(\bS(?=\d\b|\{)|\{\w+\}|%(?:\[\d+\])?[-+#\d.]*(?:\[\d+\])?[a-zA-Z%]|<(?:code|kbd)>.*?<\/\w+>|<\/?\w+>|`[^`]*`|\]\([^)]*\))/;
 
 export function pseudoText(text: string): string {
   let letters = 0;

@@ -12,6 +12,15 @@ export interface Catalog {
   readonly page: Translations;
   /** By Go's format strings. */
   readonly core: Translations;
+  /** The texts of each lesson; see lesson/translation.ts. */
+  readonly lessons: Readonly<Record<string, readonly string[] | undefined>>;
+  /** The titles and notes in the list of lessons. */
+  readonly list: Readonly<Record<string, string | undefined>>;
+}
+
+/** As the page loads it. The sentences of Go are a file of their own, because the first click does not need them. */
+export interface CatalogFile extends Omit<Catalog, "core"> {
+  readonly coreAddress: string;
 }
 
 export type Value = string | number | bigint | Message;
@@ -27,7 +36,7 @@ export interface Message {
 type Names<Text> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Names<Rest> : never;
 type Needed<Name extends string> = [Name] extends [never] ? [values?: Values] : [values: Readonly<Record<Name, Value>>];
 
-export const english: Catalog = { tag: "en", page: {}, core: {} };
+export const english: Catalog = { tag: "en", page: {}, core: {}, lessons: {}, list: {} };
 
 interface Formats {
   readonly plural: Intl.PluralRules;

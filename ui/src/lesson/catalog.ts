@@ -1,7 +1,9 @@
 /** The list of lessons, challenges and scenes, as README.md in the lessons' folder has it. */
+import { catalog } from "../i18n";
 import { linkedLesson } from "./lessonAddress";
 import { visibleLines } from "./markdown";
 import { parseBlocks, plainText, type RichElement, type RichNode } from "./richText";
+import type { LessonText } from "./translation";
 
 export { lessonsFolder } from "./lessonAddress";
 
@@ -46,6 +48,25 @@ export function parseCatalog(source: string): Catalog {
     scenes: sections.filter(isScenes).flatMap((s) => s.lessons),
     problem: /<!-- problem: (.*) -->\s*$/.exec(source)?.[1] ?? "",
   };
+}
+
+/** The list with other texts. The function also gets what the text belongs to. */
+function mapTexts(list: Catalog, change: (text: string, kind: string) => string): Catalog {
+  const items = (all: readonly CatalogItem[]) => all.map((item) => ({ ...item, title: change(item.title, `the title of ${item.name}`), note: item.note && change(item.note, "a note") }));
+  const chapters = list.chapters.map(({ title, lessons }) => ({ title: change(title, "a chapter"), lessons: items(lessons) }));
+  return { ...list, chapters, challenges: items(list.challenges), scenes: items(list.scenes) };
+}
+
+export function listedTexts(list: Catalog): LessonText[] {
+  const texts: LessonText[] = [];
+  mapTexts(list, (text, kind) => (texts.push({ kind, text }), text));
+  return texts;
+}
+
+/** The list in the page's language. What a teacher has added stays as it is written. */
+export function translateCatalog(list: Catalog): Catalog {
+  const { list: translations } = catalog();
+  return mapTexts(list, (text) => (Object.hasOwn(translations, text) && translations[text]) || text);
 }
 
 /** All elements of a tree, in the order of the text. */

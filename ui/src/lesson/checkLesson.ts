@@ -1,4 +1,5 @@
 /** Plays a lesson and lists its mistakes, for `make lessons` and for the page. */
+import { t } from "../i18n";
 import { toSentence } from "../model/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { Lesson, Mistake, ScriptLine, Task } from "./lesson";
@@ -31,7 +32,7 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
       if (task && !player.running) found.push(...(await checkTask(player, task, signal)));
     };
     if (!signal.aborted) await Promise.race([play(), stopped]);
-    if (signal.aborted) found.push({ line, sentence: "The check has stopped here, because the lesson takes too long: wait for less time" });
+    if (signal.aborted) found.push({ line, sentence: t("The check has stopped here, because the lesson takes too long: wait for less time") });
     // The scene has not started, and all that follows would only repeat that.
     else if (player.running) player.mistakes.splice(known + 1);
     if (signal.aborted || player.running) break;
@@ -44,17 +45,17 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
 async function checkTask(player: LessonPlayer, { check: { line }, wrong, solution }: Task, signal: AbortSignal): Promise<Mistake[]> {
   // The condition has a mistake, so nothing can be said about attempts.
   if (player.mistakes.some((mistake) => mistake.line === line)) return [];
-  if (player.solved) return [{ line, sentence: "The task is solved before the learner has done anything" }];
+  if (player.solved) return [{ line, sentence: t("The task is solved before the learner has done anything") }];
   const solves = async (attempt: readonly ScriptLine[]): Promise<boolean> => {
     if (!signal.aborted) await player.attempt(attempt);
     return player.solved;
   };
   const sentences: string[] = [];
-  if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push("The task is solved by doing nothing for 20 s");
-  for (const [i, attempt] of wrong.entries()) if (await solves(attempt)) sentences.push(`The task is solved by wrong attempt ${i + 1}`);
+  if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push(t("The task is solved by doing nothing for 20 s"));
+  for (const [i, attempt] of wrong.entries()) if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
   if (!(await solves(solution))) {
-    sentences.push(solution.length > 0 ? "The solution does not solve the task" : "The task needs a block that begins with ```solution");
+    sentences.push(solution.length > 0 ? t("The solution does not solve the task") : t("The task needs a block that begins with ```solution"));
   }
-  if (player.refusal) sentences.push(`The solution breaks the rules: ${player.refusal}`);
+  if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
   return sentences.map((sentence) => ({ line, sentence }));
 }

@@ -42,6 +42,11 @@ export interface Note {
   readonly text: string;
 }
 
+/** Ask this of the original's note, not of a translation. */
+export function isForTeachers({ label }: Note): boolean {
+  return /teacher|教师|老师/i.test(label);
+}
+
 export interface Scene {
   /** The scene repeats what has happened up to the end of a step, with other settings, and the page shows both. */
   readonly repeats: Repeat | null;

@@ -3,6 +3,7 @@
  * how many pieces it is played.
  */
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { fromCore, t } from "../i18n";
 import { commandActions } from "../model/command/commandActions";
 import type { CommandLimits } from "../model/command/limits";
 import { parseCommand } from "../model/command/parseCommand";
@@ -248,7 +249,7 @@ export class LessonPlayer {
     const { repeats } = scene;
     const from = repeats && this.#ends[repeats.step - 1];
     if (repeats && !from) {
-      this.#report(repeats.line, `no step before this one is step ${repeats.step}`);
+      this.#report(repeats.line, t("no step before this one is step {step}", { step: repeats.step }));
       return;
     }
     const config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
@@ -298,7 +299,7 @@ export class LessonPlayer {
           await this.#runCommand(line);
           break;
         case "back":
-          if (!this.#ends[line.step - 1]) this.#report(line.line, `no step before this one is step ${line.step}`);
+          if (!this.#ends[line.step - 1]) this.#report(line.line, t("no step before this one is step {step}", { step: line.step }));
           await this.#restore(this.#ends[line.step - 1]);
           break;
         case "wait":
@@ -327,7 +328,7 @@ export class LessonPlayer {
     const parsed = parseCommand(text, limits);
     const actions = commandActions(parsed, cluster, limits.regionSelected);
     if (parsed.kind === "invalid") this.#report(line, parsed.sentence);
-    else if (actions.length === 0) this.#report(line, `"${text}" does nothing in a lesson`);
+    else if (actions.length === 0) this.#report(line, t('"{command}" does nothing in a lesson', { command: text }));
     for (const action of actions) {
       const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, action, this.actions) : "";
       if (refusal) {
@@ -356,7 +357,7 @@ export class LessonPlayer {
     const met = await ended;
     if (turn !== this.#turn) return; // Another step may be waiting by now.
     this.#waiting = null;
-    if (met?.expired) this.#report(line, `this did not happen within ${microsMax / 1e6} s: ${condition}`);
+    if (met?.expired) this.#report(line, t("this did not happen within {seconds} s: {condition}", { seconds: microsMax / 1e6, condition }));
   }
 
   async #hurry(): Promise<void> {
@@ -370,7 +371,7 @@ export class LessonPlayer {
 
   async #send(line: number, command: CommandInit): Promise<Reply | null> {
     const reply = await this.#cluster.send(command);
-    if (reply?.failure) this.#report(line, reply.failure);
+    if (reply?.failure) this.#report(line, fromCore(reply.failure));
     return reply;
   }
 

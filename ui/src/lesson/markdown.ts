@@ -96,11 +96,21 @@ function outerBlocks(tokens: readonly Token[], lines: readonly string[]): { toke
   );
 }
 
+const unspaced = String.raw`[\p{sc=Han}\p{scx=Hiragana}\p{scx=Katakana}]`;
+const fullWidth = String.raw`[\u3001-\u303f\uff01-\uff60]`;
+const quote = "[“”‘’…—]*";
+const needsNoSpace = new RegExp(`${fullWidth}${quote}\n|\n${quote}${fullWidth}|${unspaced}${quote}\n${quote}${unspaced}`, "u");
+
+/** What stands between two lines of a paragraph: a space, but nothing within Chinese or Japanese. */
+export function lineGap(before: string, after: string): string {
+  return needsNoSpace.test(`${before.trimEnd().slice(-8)}\n${after.trimStart().slice(0, 8)}`.replace(/[*_~[\]]/g, "")) ? "" : " ";
+}
+
 /** A paragraph becomes one line, except at its hard line breaks. */
 function textOf(token: Token, lines: readonly string[]): string {
   if (token.type !== "paragraph_open") return lines.join("\n").trimEnd();
-  const end = (line: string): string => (line.endsWith("  ") ? "  \n" : /(^|\s|[.,:;!?])\\$/.test(line) ? "\n" : " ");
-  return lines.map((line, at) => line.trim() + (at + 1 < lines.length ? end(line) : "")).join("");
+  const end = (line: string, next: string): string => (line.endsWith("  ") ? "  \n" : /(^|\s|[.,:;!?])\\$/.test(line) ? "\n" : lineGap(line, next));
+  return lines.map((line, at) => line.trim() + (at + 1 < lines.length ? end(line, lines[at + 1]) : "")).join("");
 }
 
 /** The text of a hint or of feedback. */

@@ -36,13 +36,13 @@ const letter = String.raw`(?!${unspaced})[\p{L}\p{N}\p{M}_]`;
 const wordStart = `(?<!${letter})`;
 const wordEnd = `(?!${letter})`;
 const number = String.raw`(?:\d{1,3}(?:,\d{3})+|\d+)${wordEnd}(?!\.\d)`;
-const through = String.raw`\s+(?:to|through)\s+|\s*[-–]\s*`;
-const numbers = String.raw`${number}(?:(?:,\s+${number})*(?:,?\s+(?:and|or)\s+|${through})${number})*`;
+const through = String.raw`\s+(?:to|through)\s+|\s*[-–到至]\s*`;
+const numbers = String.raw`${number}(?:(?:,\s+${number})*(?:,?\s+(?:and|or)\s+|\s*[、和或与]\s*|${through})${number})*`;
 
 const storePattern = new RegExp(`${wordStart}S([1-9])${wordEnd}`, "gu");
-const entryPattern = new RegExp(String.raw`${wordStart}(?:[Ee]ntry\s+${number}|[Ee]ntries\s+${numbers})`, "gu");
+const entryPattern = new RegExp(String.raw`${wordStart}(?:[Ee]ntry\s+${number}|[Ee]ntries\s+${numbers})|条目\s*${numbers}`, "gu");
 const numberPattern = new RegExp(`(${through})?(${number})`, "gu");
-const possessive = /(?:S([1-9])['’]s|\b[Ii]ts)\s+(?:(?:own|new|newer|old|older|empty)\s+)?$/;
+const possessive = /(?:S([1-9])['’]s|\b[Ii]ts)\s+(?:(?:own|new|newer|old|older|empty)\s+)?$|(?<!S\d\s*[、和或与]\s*)S([1-9])\s*(?:自己|磁盘上|上)?的[新旧空]?(?:日志)?$|自己的(?:日志)?$/;
 /** Of "entry 3 on S1 and S2", neither is the only owner. */
 const ownerAfter = /^\s+(?:of|on|in|at)\s+S([1-9])(?!\w|(?:['’]s(?: \w+)?)?(?:,| and| or) S\d)/;
 const rangeLengthMax = 20;
@@ -75,7 +75,7 @@ const namedValue = (value: string): Named => ({ kind: "value", text: formatBytes
 const escape = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
 
 function findValues(text: string, { key, value }: Written): Mention[] {
-  const before = ordinary.test(value) ? String.raw`(?<=${wordStart}${escape(key)}(?:\s*=\s*| is ))` : "";
+  const before = ordinary.test(value) ? String.raw`(?<=${wordStart}${escape(key)}(?:\s*[=是为]\s*| is ))` : "";
   const [start, end] = [new RegExp(`^${unspaced}`, "u").test(value) ? "" : wordStart, new RegExp(`${unspaced}$`, "u").test(value)];
   const pattern = new RegExp(before + start + escape(value) + (end ? "" : String.raw`${wordEnd}(?![.,]\d)`), "gu");
   return [...text.matchAll(pattern)].map(({ index }) => ({ start: index, end: index + value.length, things: [namedValue(value)] }));
@@ -83,8 +83,8 @@ function findValues(text: string, { key, value }: Written): Mention[] {
 
 /** "S5's entry 3", or "its entry 3" in a sentence that has named only one store. */
 function ownerBefore(text: string): string | undefined {
-  const sentence = text.split(/[.!?\0]/).at(-1)!;
-  const [words, named] = possessive.exec(sentence) ?? [];
+  const sentence = text.split(/[.!?。！？\0]/).at(-1)!;
+  const [words, english, named = english] = possessive.exec(sentence) ?? [];
   const [first, second] = new Set([...sentence.matchAll(storePattern)].map(([, id]) => id));
   return named ?? (words && !second ? first : undefined);
 }

@@ -1,22 +1,34 @@
 /** Reads a lesson from its file. docs/lessons.md describes the format. */
+import { t } from "../i18n";
 import { plainCondition } from "../model/command/plainCondition";
+import { formatSeries } from "../model/format";
 import { panelNames, storeParts, type Answer, type Lesson, type Mistake, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
 import { isSetting } from "./scene";
 import { parseScriptLine } from "./script";
+import { translateBlocks } from "./translation";
 
 export function parseLesson(source: string): Lesson {
-  const parser = new Parser();
+  return parseBlocks(splitMarkdown(source));
+}
+
+/** The same lesson with the texts of the page's language, if it has a translation. */
+export function parseTranslatedLesson(source: string): Lesson {
   const { blocks, references } = splitMarkdown(source);
+  return parseBlocks({ blocks: translateBlocks(blocks), references });
+}
+
+function parseBlocks({ blocks, references }: ReturnType<typeof splitMarkdown>): Lesson {
+  const parser = new Parser();
   const title = blocks[0]?.kind === "heading" && blocks[0].level === 1 ? blocks.shift()!.text : "";
-  if (title === "") parser.report(1, "A lesson begins with its title, on a line such as: # Who leads?");
+  if (title === "") parser.report(1, t("A lesson begins with its title, on a line such as: # Who leads?"));
   const promise = blocks[0]?.kind === "text" ? blocks.shift()!.text : "";
-  if (promise === "") parser.report(1, "Below the title, say in one sentence what the reader will see");
+  if (promise === "") parser.report(1, t("Below the title, say in one sentence what the reader will see"));
   const parts: MarkdownBlock[][] = [[]];
   for (const block of blocks) block.kind === "rule" ? parts.push([]) : parts[parts.length - 1].push(block);
   const steps = parts.filter((p) => p.length > 0).map((p) => parser.step(p));
-  if (steps.length === 0) parser.report(1, "The lesson has no steps");
-  else if (!steps[0].scene) parser.report(steps[0].line, "The first step needs a block that begins with ```scene and starts the cluster");
+  if (steps.length === 0) parser.report(1, t("The lesson has no steps"));
+  else if (!steps[0].scene) parser.report(steps[0].line, t("The first step needs a block that begins with ```scene and starts the cluster"));
   return { title, promise, steps, references, mistakes: parser.mistakes };
 }
 
@@ -41,17 +53,17 @@ class Parser {
       const note = block.kind === "text" ? parseNote(block.text) : null;
       const isAmongAnswers = block.kind === "text" && [blocks[at - 1], blocks[at + 1]].some((b) => b?.kind === "answer" && b.marker === block.marker);
       if (note) notes.push(note);
-      else if (isAmongAnswers && question) this.report(block.line, "Begin each answer with - [ ], and the right one with - [x]");
+      else if (isAmongAnswers && question) this.report(block.line, t("Begin each answer with - [ ], and the right one with - [x]"));
       else if (block.kind === "text") text.push(block.text);
       else if (block.kind === "quote") hints.push(block.text);
       else if (block.kind === "heading" && block.level === 2) {
-        if (answers.some((a) => a.right)) this.report(block.line, "A step can have one question: begin a new step with --- above this one");
+        if (answers.some((a) => a.right)) this.report(block.line, t("A step can have one question: begin a new step with --- above this one"));
         question = block;
-      } else if (block.kind === "heading") this.report(block.line, "A question begins with ##");
+      } else if (block.kind === "heading") this.report(block.line, t("A question begins with ##"));
       else if (block.kind === "answer" && question) answers.push({ text: block.text, right: block.right, feedback: block.feedback });
-      else if (block.kind === "answer") this.report(block.line, "An answer needs a question: put that above the answers, after ##");
+      else if (block.kind === "answer") this.report(block.line, t("An answer needs a question: put that above the answers, after ##"));
       else if (block.kind === "code") {
-        if (!block.closed) this.report(block.line, "The ``` that ends this block is missing");
+        if (!block.closed) this.report(block.line, t("The ``` that ends this block is missing"));
         switch (block.info) {
           case "":
             for (const line of block.lines) lines.push(line);
@@ -66,7 +78,7 @@ class Parser {
             wrong.push(this.#script(block.lines));
             break;
           default:
-            this.report(block.line, `There is no block "${block.info}": a block is a scene, a solution, wrong or, without a word, what happens in the step`);
+            this.report(block.line, t("There is no block \"{info}\": a block is a scene, a solution, wrong or, without a word, what happens in the step", { info: block.info }));
         }
       }
     }
@@ -77,11 +89,11 @@ class Parser {
       text.push(lead.text);
       notes.shift();
     }
-    if (text.length === 0) this.report(line, "The step has no text");
-    if (question && answers.filter((a) => a.right).length !== 1) this.report(question.line, "Mark one answer with [x] as the right one");
+    if (text.length === 0) this.report(line, t("The step has no text"));
+    if (question && answers.filter((a) => a.right).length !== 1) this.report(question.line, t("Mark one answer with [x] as the right one"));
     const { task, ...directives } = this.#directives(lines, hints, solution, wrong);
     if (!task && (hints.length > 0 || solution.length > 0 || wrong.length > 0)) {
-      this.report(line, "Hints and solutions belong to a task, which needs a line such as: check two stores lead");
+      this.report(line, t("Hints and solutions belong to a task, which needs a line such as: check two stores lead"));
     }
     return { line, text: text.join("\n\n"), notes, scene, ...directives, question: question && { line: question.line, text: question.text, answers }, task };
   }
@@ -127,7 +139,7 @@ class Parser {
           break;
         case "at most":
           rules.commandsMax = Number(/^(\d+) commands?$/i.exec(rest)?.[1] ?? 0);
-          if (rules.commandsMax === 0) this.report(line, "Write, for example: at most 3 commands");
+          if (rules.commandsMax === 0) this.report(line, t("Write, for example: at most 3 commands"));
           break;
         default:
           script.push({ line, text });
@@ -178,12 +190,12 @@ function parseParts(text: string): readonly Part[] {
   if (words === "messages" || words === "answer") return [{ kind: words }];
   const panel = panelNames.find((p) => p === words);
   if (panel) return [{ kind: "panel", panel }];
-  throw new Error(`The page has no part "${text}": point at S1, S1's log (or ${storeParts.filter((p) => p !== "log").join(", ")}), entry 3 of S2, the link S1 S2, the messages, the answer or a panel`);
+  throw new Error(t(`The page has no part "{text}": point at S1, S1's log (or {parts}), entry 3 of S2, the link S1 S2, the messages, the answer or a panel`, { text, parts: formatSeries(storeParts.filter((p) => p !== "log")) }));
 }
 
 function parsePanel(text: string): Panel {
   const [, name = "", store = "0"] = /^(?:the\s+)?(\w+)(?:\s+of\s+s(\d))?$/i.exec(text) ?? [];
   const known = panelNames.find((p) => p === name.toLowerCase());
-  if (!known) throw new Error(`There is no panel "${text}": the panels are ${panelNames.join(", ")}`);
+  if (!known) throw new Error(t("There is no panel \"{text}\": the panels are {panels}", { text, panels: formatSeries(panelNames) }));
   return { name: known, storeId: Number(store) };
 }

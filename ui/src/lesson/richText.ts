@@ -1,6 +1,6 @@
 /** Turns the Markdown of a lesson's text into a tree that the page can show. HTML stays text. */
 import MarkdownIt, { type Token } from "markdown-it";
-import type { References } from "./markdown";
+import { lineGap, type References } from "./markdown";
 
 export type RichNode = string | RichElement;
 
@@ -36,7 +36,9 @@ const depthMax = 40;
 
 function toTree(tokens: readonly Token[]): RichNode[] {
   const open: RichNode[][] = [[]];
-  for (const token of tokens.flatMap((t) => (t.type === "inline" ? (t.children ?? []) : [t]))) {
+  const all = tokens.flatMap((t) => (t.type === "inline" ? (t.children ?? []) : [t]));
+  const words = (from: number, to: number): string => all.slice(Math.max(0, from), to).reduce((text, { content }) => text + content, "");
+  for (const [at, token] of all.entries()) {
     const siblings = open.at(-1)!;
     const element = (children: RichNode[]): RichNode[] => {
       const attributes = Object.fromEntries((token.attrs ?? []).map(([name, value]) => [name, String(value)]));
@@ -46,7 +48,7 @@ function toTree(tokens: readonly Token[]): RichNode[] {
     if (token.hidden) continue;
     if (token.nesting < 0) open.pop();
     else if (token.nesting > 0) open.push(open.length > depthMax ? siblings : element([]));
-    else if (token.type === "softbreak") siblings.push(" ");
+    else if (token.type === "softbreak") siblings.push(lineGap(words(at - 3, at), words(at + 1, at + 4)));
     else if (token.type === "image") element([plainText(toTree(token.children ?? []))]);
     else if (token.tag) element(token.content ? [token.content] : []);
     else if (token.content) siblings.push(token.content);

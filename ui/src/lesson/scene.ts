@@ -1,5 +1,6 @@
 /** The settings with which a lesson starts its cluster: "seed 68", "pre-vote off", "bug Forget the vote". */
 import { clone, create } from "@bufbuild/protobuf";
+import { t } from "../i18n";
 import { bugDescriptions } from "../model/describe/plantedBugs";
 import type { Bug } from "../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../pb/sessionpb/v1/run_pb";
@@ -43,7 +44,7 @@ export function sceneConfig(lines: readonly MarkdownLine[], defaults: Config, re
     try {
       settings[setting.name](config, setting.value);
     } catch (error) {
-      report({ line, sentence: `${setting.name}: ${error instanceof Error ? error.message : String(error)}` });
+      report({ line, sentence: t("{setting}: {mistake}", { setting: setting.name, mistake: error instanceof Error ? error.message : String(error) }) });
     }
   }
   return create(ConfigSchema, config);
@@ -56,17 +57,17 @@ function settingOf(line: string): { name: string; value: string } | null {
 
 function wholeNumber(text: string, min: number, max: number): number {
   const value = /^\d{1,16}$/.test(text.trim()) ? Number(text) : NaN;
-  if (!(value >= min && value <= max)) throw new Error(`write a whole number from ${min} to ${max}, not ${text}`);
+  if (!(value >= min && value <= max)) throw new Error(t("write a whole number from {min} to {max}, not {text}", { min, max, text }));
   return value;
 }
 
 function isOn(text: string): boolean {
-  if (!/^(on|off)$/i.test(text)) throw new Error(`write on or off, not ${text}`);
+  if (!/^(on|off)$/i.test(text)) throw new Error(t("write on or off, not {text}", { text }));
   return text.toLowerCase() === "on";
 }
 
 function bugNamed(name: string): Bug {
   const found = Object.entries(bugDescriptions).find(([, d]) => d.englishName.toLowerCase() === name.toLowerCase());
-  if (!found) throw new Error(`there is no planted bug "${name}"; "New run" lists them`);
+  if (!found) throw new Error(t('there is no planted bug "{name}"; "New run" lists them', { name }));
   return Number(found[0]) as Bug;
 }

@@ -1,4 +1,5 @@
 /** What happens in a step, line by line: commands, conditions and times. */
+import { t } from "../i18n";
 import { plainCondition } from "../model/command/plainCondition";
 import { plainText } from "../model/command/typedText";
 import { parseDuration } from "../model/command/units";
@@ -15,13 +16,13 @@ export function parseScriptLine({ line, text }: MarkdownLine): ScriptLine {
   const until = /^until\s+(.*?\S)(?:\s+within\s+([\d.]+\s*\w+))?$/i.exec(rest);
   if (until) return { kind: "until", line, text, condition: until[1], microsMax: duration(until[2] ?? "0") || untilMicrosMax, hidden };
   if (/^[\d.]+\s*(us|µs|ms|s|min)$/i.test(rest)) return { kind: "wait", line, text, micros: duration(rest), hidden };
-  if (hidden) throw new Error(`After skip comes a time or a condition, for example: skip 8 s, not ${rest}`);
+  if (hidden) throw new Error(t("After skip comes a time or a condition, for example: skip 8 s, not {text}", { text: rest }));
   const back = /^back to step (\d{1,3})$/i.exec(plain);
   return back ? { kind: "back", line, text, step: Number(back[1]) } : { kind: "command", line, text };
 }
 
 export function duration(text: string): number {
-  return parseDuration(text.replace(/\s+/g, ""), "A time");
+  return parseDuration(text.replace(/\s+/g, ""), t("A time"));
 }
 
 /** Reports whether a line is a command of a client, not one that changes the cluster. */

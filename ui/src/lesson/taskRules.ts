@@ -1,4 +1,6 @@
 /** The rules of a task: which commands it allows, and how many. */
+import { t, tn } from "../i18n";
+import { formatSeries } from "../model/format";
 import { ReadMode } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
 import type { Action } from "../pb/sessionpb/v1/run_pb";
 import type { TaskRules } from "./lesson";
@@ -65,10 +67,10 @@ export function namesOf({ action }: Action): readonly string[] {
 export function taskRefusal(rules: TaskRules, action: Action, done: number): string {
   const names = namesOf(action);
   const excluded = [...names, ...flagsOf(action)].find((n) => rules.without.includes(n));
-  if (excluded) return `This task has to be solved without ${excluded}.`;
-  if (rules.only.length > 0 && !names.some((n) => rules.only.includes(n))) return `This task allows only ${rules.only.join(", ")}.`;
+  if (excluded) return t("This task has to be solved without {command}.", { command: excluded });
+  if (rules.only.length > 0 && !names.some((n) => rules.only.includes(n))) return t("This task allows only {commands}.", { commands: formatSeries(rules.only) });
   if (rules.commandsMax > 0 && done >= rules.commandsMax) {
-    return `This task allows ${rules.commandsMax === 1 ? "one command" : `${rules.commandsMax} commands`}. Start it again to try something else.`;
+    return tn(rules.commandsMax, "This task allows one command. Start it again to try something else.", "This task allows {count} commands. Start it again to try something else.");
   }
   return "";
 }

@@ -1,25 +1,24 @@
 /** Help and completions for conditions, such as "two stores lead". The simulation parses and evaluates them. */
 import text from "../../../../core/condition/phrases.txt?raw";
+import { say } from "../../i18n";
+import { parsePhrases, type ConditionGroup } from "./conditionPhrases";
 
-export interface ConditionHelp {
-  readonly examples: readonly string[];
-  readonly means: string;
-}
+const groups = parsePhrases(text);
 
-/** Each group has a title. */
-export const conditionGroups: readonly { readonly title: string; readonly conditions: readonly ConditionHelp[] }[] = text
-  .trim()
-  .split("\n\n")
-  .map((group) => {
-    const [title, ...lines] = group.split("\n");
-    const conditions = lines.map((line) => {
-      const [examples, ...means] = line.split(": ");
-      return { examples: examples.split(" | "), means: means.join(": ") };
-    });
-    return { title: title.replace("# ", ""), conditions };
-  });
+/** In the page's language: src/gettext collects the titles and meanings from the same file. */
+export const conditionGroups: readonly ConditionGroup[] = groups.map(({ title, conditions }) => ({
+  get title() {
+    return say({ text: title });
+  },
+  conditions: conditions.map(({ examples, means }) => ({
+    examples,
+    get means() {
+      return say({ text: means });
+    },
+  })),
+}));
 
-const examples = conditionGroups.flatMap((g) => g.conditions.flatMap((c) => c.examples.map((e) => e.split(" "))));
+const examples = groups.flatMap((g) => g.conditions.flatMap((c) => c.examples.map((e) => e.split(" "))));
 
 /** Words that can stand for each other. */
 const kinds = [/^S\d('s)?$/i, /^\d+$/, /^(a|no|one|1)$/i, /^(all|two|three|four|five|six|seven|eight|nine|[2-9])$/i];

@@ -1,5 +1,6 @@
 /** Commands on keys: reads, writes and their conditions. */
 import { create } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
 import {
   CompareSchema,
   RaftCommandRequestSchema,
@@ -9,6 +10,7 @@ import {
   type RaftCommandRequest,
   type Request,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { formatList } from "../format";
 import { encodeWithin, parseKey, parseValue, type CommandLimits } from "./limits";
 import { takeFlags, CommandSyntaxError, type Token } from "./tokenizer";
 
@@ -23,20 +25,20 @@ export const readFlags = ["--log", "--lease", "--stale", "--reverse"] as const;
 export function parseKeyCommand(given: readonly Token[], limits: CommandLimits): RaftCommandRequest {
   const { rest: words, flags } = takeFlags(given, readFlags);
   const modes = [...flags].filter((f) => readModes.has(f));
-  if (modes.length > 1) throw new CommandSyntaxError(`A read takes only one of ${modes.join(" and ")}`);
+  if (modes.length > 1) throw new CommandSyntaxError(t("A read takes only one of {flags}", { flags: formatList(modes) }));
   const readMode = readModes.get(modes[0]) ?? ReadMode.UNSPECIFIED;
   const at = words.findIndex((w) => !w.quoted && w.text.toLowerCase() === "if");
   const compares = at >= 0 ? parseConditions(words.slice(at + 1), limits) : [];
   const parts = splitTokens(at >= 0 ? words.slice(0, at) : words, (w) => w.text === ";");
   const requests = parts.filter((p) => p.length > 0).map((p) => parseRequest(p, limits, flags.has("--reverse"), parts.length > 1));
-  if (requests.length === 0) throw new CommandSyntaxError("Type a command before “if”, for example: put city Oslo if city = Kyoto");
+  if (requests.length === 0) throw new CommandSyntaxError(t("Type a command before “if”, for example: put city Oslo if city = Kyoto"));
   if (requests.length > limits.requestsMax) {
-    throw new CommandSyntaxError(`At most ${limits.requestsMax} commands can be combined, not ${requests.length}`);
+    throw new CommandSyntaxError(t("At most {limit} commands can be combined, not {count}", { limit: limits.requestsMax, count: requests.length }));
   }
   const writes = requests.some((r) => r.request.case === "put" || r.request.case === "delete");
-  if (writes && modes.length > 0) throw new CommandSyntaxError(`${modes[0]} works only for reads; writes always go through the log`);
+  if (writes && modes.length > 0) throw new CommandSyntaxError(t("{flag} works only for reads; writes always go through the log", { flag: modes[0] }));
   if (flags.has("--reverse") && !requests.some((r) => r.request.case === "scan")) {
-    throw new CommandSyntaxError("--reverse works only for scan, for example: scan a z 10 --reverse");
+    throw new CommandSyntaxError(t("--reverse works only for scan, for example: scan a z 10 --reverse"));
   }
   return create(RaftCommandRequestSchema, {
     header: { readMode },
@@ -48,41 +50,41 @@ export function parseKeyCommand(given: readonly Token[], limits: CommandLimits):
 function parseRequest(words: readonly Token[], limits: CommandLimits, reverse: boolean, ofSeveral: boolean): Request {
   const name = words[0].text.toLowerCase();
   const args = words.slice(1);
-  const takes = (count: number, what: string, example: string) => {
-    if (args.length !== count) throw new CommandSyntaxError(`${name} takes ${what}, for example: ${example}`);
+  const takesKey = (example: string) => {
+    if (args.length !== 1) throw new CommandSyntaxError(t("{command} takes one key, for example: {example}", { command: name, example }));
   };
   switch (name) {
     case "put":
-      takes(2, "a key and a value (use quotes if they contain spaces)", 'put city "New York"');
+      if (args.length !== 2) throw new CommandSyntaxError(t('put takes a key and a value (use quotes if they contain spaces), for example: put city "New York"'));
       return create(RequestSchema, {
         request: { case: "put", value: { key: parseKey(args[0], limits), value: parseValue(args[1], limits) } },
       });
     case "get":
-      takes(1, "one key", "get city");
+      takesKey("get city");
       return create(RequestSchema, { request: { case: "get", value: { key: parseKey(args[0], limits) } } });
     case "seek":
-      takes(1, "one key", "seek c");
+      takesKey("seek c");
       return create(RequestSchema, { request: { case: "seek", value: { key: parseKey(args[0], limits) } } });
     case "delete":
-      takes(1, "one key", "delete city");
+      takesKey("delete city");
       return create(RequestSchema, { request: { case: "delete", value: { key: parseKey(args[0], limits) } } });
     case "scan":
       return parseScan(args, limits, reverse, /^[ -~]+$/.test(words[0].typed ?? ""));
     default:
-      if (ofSeveral) throw new CommandSyntaxError(`Only put, get, seek, scan and delete can be combined with “;”, not ${words[0].text}`);
-      throw new CommandSyntaxError(`There is no command ${words[0].text}; type help for a list`);
+      if (ofSeveral) throw new CommandSyntaxError(t("Only put, get, seek, scan and delete can be combined with “;”, not {text}", { text: words[0].text }));
+      throw new CommandSyntaxError(t("There is no command {text}; type help for a list", { text: words[0].text }));
   }
 }
 
 /** After a plain command word, full-width digits in the second place are the end key, as in scan １ ５. */
 function parseScan(args: readonly Token[], limits: CommandLimits, reverse: boolean, plain: boolean): Request {
-  if (args.length > 3) throw new CommandSyntaxError("scan takes a first key, an end key and a limit, for example: scan a z 10");
+  if (args.length > 3) throw new CommandSyntaxError(t("scan takes a first key, an end key and a limit, for example: scan a z 10"));
   const isLimit = (t: Token | undefined) => t !== undefined && !t.quoted && /^\d+$/.test(t.text);
   let end = args[1];
   let limit = args[2];
   if (args.length === 2 && isLimit(end) && (!plain || /^\d+$/.test(end.typed ?? ""))) [end, limit] = [{ text: "", quoted: true }, end];
   if (limit && (!isLimit(limit) || Number(limit.text) < 1 || Number(limit.text) > 1000)) {
-    throw new CommandSyntaxError(`The limit of scan must be a whole number from 1 to 1,000, not ${limit.text}`);
+    throw new CommandSyntaxError(t("The limit of scan must be a whole number from 1 to 1,000, not {text}", { text: limit.text }));
   }
   return create(RequestSchema, {
     request: {
@@ -108,7 +110,7 @@ function parseConditions(words: readonly Token[], limits: CommandLimits): Compar
         expect: { case: "value", value: parseValue(part[2], limits) },
       });
     }
-    throw new CommandSyntaxError("A condition looks like this: if city = Kyoto, or: if absent city");
+    throw new CommandSyntaxError(t("A condition looks like this: if city = Kyoto, or: if absent city"));
   });
 }
 

@@ -1,5 +1,6 @@
 /** The stores and regions that a command may name, and the maximum sizes of keys, values and requests. */
-import { formatSize, encodeText } from "../format";
+import { t } from "../../i18n";
+import { formatSeries, formatSize, encodeText } from "../format";
 import type { Cluster } from "../state";
 import { CommandSyntaxError, type Token } from "./tokenizer";
 
@@ -21,7 +22,7 @@ export interface CommandLimits {
 }
 
 export function parseKey(token: Token, limits: CommandLimits): Uint8Array {
-  if ((token.typed ?? token.text) === "") throw new CommandSyntaxError("A key cannot be empty");
+  if ((token.typed ?? token.text) === "") throw new CommandSyntaxError(t("A key cannot be empty"));
   return encodeWithin(token, limits.keyBytesMax, "key");
 }
 
@@ -29,10 +30,11 @@ export function parseValue(token: Token, limits: CommandLimits): Uint8Array {
   return encodeWithin(token, limits.valueBytesMax, "value");
 }
 
-export function encodeWithin(token: Token, sizeMax: number, what: string): Uint8Array {
+export function encodeWithin(token: Token, sizeMax: number, what: "key" | "value"): Uint8Array {
   const encoded = token.bytes ?? encodeText(token.typed ?? token.text);
   if (encoded.length > sizeMax) {
-    throw new CommandSyntaxError(`The ${what} is ${formatSize(encoded.length)} long; the limit is ${formatSize(sizeMax)}`);
+    const sizes = { size: formatSize(encoded.length), limit: formatSize(sizeMax) };
+    throw new CommandSyntaxError(what === "key" ? t("The key is {size} long; the limit is {limit}", sizes) : t("The value is {size} long; the limit is {limit}", sizes));
   }
   return encoded;
 }
@@ -42,7 +44,7 @@ export function parseStoreId(text: string, limits: CommandLimits): number {
   if (!limits.storeIds.includes(id)) {
     const first = limits.storeIds[0] ?? 1;
     const last = limits.storeIds[limits.storeIds.length - 1] ?? 1;
-    throw new CommandSyntaxError(text ? `There is no store ${text}; the stores are S${first} to S${last}` : `Name a store, from S${first} to S${last}`);
+    throw new CommandSyntaxError(text ? t("There is no store {text}; the stores are S{first} to S{last}", { text, first, last }) : t("Name a store, from S{first} to S{last}", { first, last }));
   }
   return id;
 }
@@ -57,8 +59,8 @@ export function parseRegionId(text: string, limits: CommandLimits): number {
   const id = /^\d{1,9}$/.test(text) ? Number(text) : 0;
   if (!limits.regionIds.includes(id)) {
     const all = limits.regionIds.slice(0, 8).map((r) => `#${r}`);
-    const more = limits.regionIds.length > 8 ? ", …" : "";
-    throw new CommandSyntaxError(`${text ? `There is no region ${text}` : "Name a region"}; the regions are ${all.join(", ")}${more}`);
+    const regions = formatSeries(limits.regionIds.length > 8 ? [...all, "…"] : all);
+    throw new CommandSyntaxError(text ? t("There is no region {text}; the regions are {regions}", { text, regions }) : t("Name a region; the regions are {regions}", { regions }));
   }
   return id;
 }
@@ -68,7 +70,7 @@ export function parseNewStoreId(text: string, limits: CommandLimits, newest: { i
   const id = parseStoreNumber(text);
   if (limits.storeIds.includes(id) || id === 0) return parseStoreId(text, limits);
   if (nextStoreId(limits) === 0 || newest.id + 1 > limits.storesMax) return parseStoreId(text, limits);
-  if (id !== newest.id + 1) throw new CommandSyntaxError(`There is no store S${id}; the next one is S${newest.id + 1}`);
+  if (id !== newest.id + 1) throw new CommandSyntaxError(t("There is no store S{id}; the next one is S{next}", { id, next: newest.id + 1 }));
   newest.id = id;
   return id;
 }
@@ -77,4 +79,8 @@ export function parseNewStoreId(text: string, limits: CommandLimits, newest: { i
 export function nextStoreId(limits: CommandLimits): number {
   const next = (limits.storeIds[limits.storeIds.length - 1] ?? 0) + 1;
   return next <= limits.storesMax ? next : 0;
+}
+
+export function exampleStore(limits: CommandLimits): string {
+  return `S${limits.storeIds[0] ?? 1}`;
 }

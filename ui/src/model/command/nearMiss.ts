@@ -35,7 +35,7 @@ const keyCommands = ["put", "get", "seek", "scan", "delete", "split"];
 const asksForValue = /^put \S+ $/;
 const lineLengthMax = 1000;
 
-/** A valid command; "" if none is near. sentence says why the line was refused, and begun is what the page had typed for the user. */
+/** A valid command; "" if none is near. sentence is the core's untranslated refusal, and begun is what the page had typed for the user. */
 export function nearestCommand(typed: string, limits: CommandLimits, sentence = "", begun = ""): string {
   if (typed.length > lineLengthMax) return "";
   const isValid = (line: string): boolean => parseCommand(line, limits).kind !== "invalid";

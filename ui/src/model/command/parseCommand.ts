@@ -19,10 +19,11 @@
  *   disk S2 full|write-error|sync-error|slow|ok · clock S2 2x|+5s|late 50ms|ok
  */
 import { create } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { addStore, timeOutStore, type Action } from "../actions/builders";
 import { parseKeyCommand } from "./keyCommands";
-import { nextStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
+import { exampleStore, nextStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
 import { parseLinkCommand } from "./linkCommands";
 import { plainCondition } from "./plainCondition";
 import { parseRegionCommand } from "./regionCommands";
@@ -75,13 +76,13 @@ function orInvalid(parseLine: () => ParsedCommand): ParsedCommand {
 
 function parseWatch(line: string): ParsedCommand {
   const [, name = "until", condition] = watchCommand.exec(line) ?? [];
-  if (!condition) throw new CommandSyntaxError(`Type a condition, for example: ${name} two stores lead`);
+  if (!condition) throw new CommandSyntaxError(t("Type a condition, for example: {command} two stores lead", { command: name }));
   return { kind: "until", condition, once: name.toLowerCase() === "until" };
 }
 
 function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
   const { storeId, regionId, words } = parseAddress(line, limits);
-  if (words.length === 0) throw new CommandSyntaxError("Type a command, for example: put city Kyoto");
+  if (words.length === 0) throw new CommandSyntaxError(t("Type a command, for example: put city Kyoto"));
   const name = words[0].text.toLowerCase();
   switch (name) {
     case "help":
@@ -90,12 +91,12 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
     case "clients":
       return { kind: "clients", ...parseWorkloadCommand(words.slice(1), limits.clientsMax) };
     case "recover":
-      if (words.length > 1) throw new CommandSyntaxError("recover takes no arguments");
+      if (words.length > 1) throw new CommandSyntaxError(t("recover takes no arguments"));
       return { kind: "recover" };
     case "timeout":
-      return parseStoreAction((id) => timeOutStore(id, regionId || limits.regionSelected), "times out", words, limits);
+      return parseTimeout(words, regionId || limits.regionSelected, limits);
     case "status": {
-      if (words.length > 2) throw new CommandSyntaxError("status takes at most one store, for example: status S2");
+      if (words.length > 2) throw new CommandSyntaxError(t("status takes at most one store, for example: status S2"));
       const of = words.length === 2 ? parseStoreId(words[1].text, limits) : storeId;
       const request = create(RaftCommandRequestSchema, { header: {}, status: { type: StatusType.PEER } });
       return { kind: "propose", storeId: of, regionId, addStores: 0, request };
@@ -136,14 +137,13 @@ function parseAddress(line: readonly Token[], limits: CommandLimits): { storeId:
 function parseAddStore(limits: CommandLimits): ParsedCommand {
   const next = nextStoreId(limits);
   if (next === 0) {
-    throw new CommandSyntaxError(limits.storesMax > 0 ? `There can be at most ${limits.storesMax} stores` : "Stores cannot be added here");
+    throw new CommandSyntaxError(limits.storesMax > 0 ? t("There can be at most {limit} stores", { limit: limits.storesMax }) : t("Stores cannot be added here"));
   }
-  return { kind: "act", action: addStore(), followUps: [], description: `S${next} joins the cluster` };
+  return { kind: "act", action: addStore(), followUps: [], description: t("{store} joins the cluster", { store: `S${next}` }) };
 }
 
-function parseStoreAction(make: (id: number) => Action, verb: string, words: readonly Token[], limits: CommandLimits): ParsedCommand {
-  const name = words[0].text.toLowerCase();
-  if (words.length !== 2) throw new CommandSyntaxError(`${name} takes one store, for example: ${name} S${limits.storeIds[0] ?? 1}`);
+function parseTimeout(words: readonly Token[], regionId: number, limits: CommandLimits): ParsedCommand {
+  if (words.length !== 2) throw new CommandSyntaxError(t("{command} takes one store, for example: {command} {store}", { command: "timeout", store: exampleStore(limits) }));
   const id = parseStoreId(words[1].text, limits);
-  return { kind: "act", action: make(id), followUps: [], description: `S${id} ${verb}` };
+  return { kind: "act", action: timeOutStore(id, regionId), followUps: [], description: t("{store} times out", { store: `S${id}` }) };
 }

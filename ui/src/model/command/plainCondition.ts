@@ -1,4 +1,5 @@
 /** Rewrites a typed condition in the characters that core/condition reads. Its keys and values stay as they were typed. */
+import { t } from "../../i18n";
 import { CommandSyntaxError, readQuoted, type Token } from "./tokenizer";
 import { plainText } from "./typedText";
 
@@ -48,7 +49,7 @@ function quote({ text: typed, bytes }: Token): string {
   const text = bytes ? decode(bytes) : typed;
   if (!text.includes('"')) return `"${text}"`;
   if (/^"|[\s()=,]/.test(text)) {
-    throw new CommandSyntaxError('In a condition, a key or value cannot begin with ", or have both a " and a space, comma, bracket or =');
+    throw new CommandSyntaxError(t('In a condition, a key or value cannot begin with ", or have both a " and a space, comma, bracket or ='));
   }
   return text;
 }
@@ -57,6 +58,6 @@ function decode(bytes: Uint8Array): string {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    throw new CommandSyntaxError("In a condition, keys and values must be text");
+    throw new CommandSyntaxError(t("In a condition, keys and values must be text"));
   }
 }

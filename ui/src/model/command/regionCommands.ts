@@ -1,4 +1,5 @@
 /** Commands on a region: its range, its members, its leader, its log. */
+import { t } from "../../i18n";
 import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import {
   addLearner,
@@ -13,7 +14,7 @@ import {
   transferLeader,
   type PeerChange,
 } from "../actions/regionRequests";
-import { parseKey, parseNewStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
+import { exampleStore, parseKey, parseNewStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
 import { takeFlags, CommandSyntaxError, type Token } from "./tokenizer";
 
 export interface RegionCommand {
@@ -51,15 +52,15 @@ function parseSimpleCommand(name: string, given: readonly Token[], limits: Comma
   const { regionId, rest } = takeRegion(takeFlags(given, []).rest, limits);
   switch (name) {
     case "split":
-      if (rest.length !== 1) throw new CommandSyntaxError("split takes the first key of the new region, for example: split m");
+      if (rest.length !== 1) throw new CommandSyntaxError(t("split takes the first key of the new region, for example: split m"));
       return { regionId, request: splitRegion(parseKey(rest[0], limits)) };
     case "transfer":
-      if (rest.length !== 1) throw new CommandSyntaxError(`transfer takes one store, for example: transfer S${limits.storeIds[0] ?? 1}`);
+      if (rest.length !== 1) throw new CommandSyntaxError(t("{command} takes one store, for example: {command} {store}", { command: name, store: exampleStore(limits) }));
       return { regionId, request: transferLeader(parseStoreId(rest[0].text, limits)) };
     default: {
       const index = rest[0]?.text ?? "0";
       if (rest.length > 1 || !/^\d{1,15}$/.test(index)) {
-        throw new CommandSyntaxError("compact takes at most the index of the last entry to drop, for example: compact 40");
+        throw new CommandSyntaxError(t("compact takes at most the index of the last entry to drop, for example: compact 40"));
       }
       return { regionId, request: compactLog(Number(index)) };
     }
@@ -71,13 +72,13 @@ function parseMembershipChange(name: string, given: readonly Token[], limits: Co
   const { regionId, rest } = takeRegion(unflagged, limits);
   const force = flags.has("--force");
   if (name === "leave") {
-    if (rest.length > 0) throw new CommandSyntaxError("leave takes no arguments: it leaves the joint configuration");
+    if (rest.length > 0) throw new CommandSyntaxError(t("leave takes no arguments: it leaves the joint configuration"));
     return { regionId, request: leaveJoint(force), addStores: 0 };
   }
   const newest = { id: limits.storeIds[limits.storeIds.length - 1] ?? 0 };
   const words = name === "change" ? rest : [{ text: name, quoted: false }, ...rest];
   const changes = parseChanges(words, limits, newest);
-  if (name !== "change" && changes.length > 1) throw new CommandSyntaxError("To make several changes at once, begin with change: change add S6 remove S2");
+  if (name !== "change" && changes.length > 1) throw new CommandSyntaxError(t("To make several changes at once, begin with change: change add S6 remove S2"));
   const addStores = Math.max(0, newest.id - (limits.storeIds[limits.storeIds.length - 1] ?? 0));
   return { regionId, request: changePeers(changes, { explicit: flags.has("--explicit"), force }), addStores };
 }
@@ -87,13 +88,13 @@ function parseChanges(words: readonly Token[], limits: CommandLimits, newest: { 
   const named = new Set<number>();
   for (let at = 0; at < words.length; ) {
     const verb = words[at++].text.toLowerCase();
-    if (!verbs.includes(verb)) throw new CommandSyntaxError("A change looks like this: add S6, add learner S6, promote S6, demote S3 or remove S2");
+    if (!verbs.includes(verb)) throw new CommandSyntaxError(t("A change looks like this: add S6, add learner S6, promote S6, demote S3 or remove S2"));
     const learner = verb === "add" && words[at]?.text.toLowerCase() === "learner";
     if (learner) at++;
     const word = words[at++]?.text;
-    if (word === undefined) throw new CommandSyntaxError(`${verb} takes a store, for example: ${verb} S${limits.storeIds[0] ?? 1}`);
+    if (word === undefined) throw new CommandSyntaxError(t("{command} takes a store, for example: {command} {store}", { command: verb, store: exampleStore(limits) }));
     const id = verb === "add" ? parseNewStoreId(word, limits, newest) : parseStoreId(word, limits);
-    if (named.has(id)) throw new CommandSyntaxError(`S${id} is named twice; each store can change only once`);
+    if (named.has(id)) throw new CommandSyntaxError(t("S{id} is named twice; each store can change only once", { id }));
     named.add(id);
     if (verb === "remove") changes.push(removePeer(id));
     else if (verb === "promote") changes.push(promotePeer(id));
@@ -101,7 +102,7 @@ function parseChanges(words: readonly Token[], limits: CommandLimits, newest: { 
     else if (learner) changes.push(addLearner(id));
     else changes.push(addVoter(id));
   }
-  if (changes.length === 0) throw new CommandSyntaxError("change takes one or more changes, for example: change add S6 remove S2");
+  if (changes.length === 0) throw new CommandSyntaxError(t("change takes one or more changes, for example: change add S6 remove S2"));
   return changes;
 }
 

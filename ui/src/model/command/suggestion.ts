@@ -1,4 +1,5 @@
 /** What the user could try next while nothing is happening. */
+import { t } from "../../i18n";
 import { storeName } from "../describe/names";
 import { formatRequest } from "../describe/requests";
 import type { History } from "../history/history";
@@ -24,17 +25,17 @@ export function suggestCommand(cluster: Cluster, history: History, regionId: num
 
   const leader = findLeader(cluster, regionId);
   const down = cluster.stores.find((s) => !s.up);
-  const restart = down ? { sentence: `Restart ${storeName(down.id)}`, command: `restart ${storeName(down.id)}` } : null;
+  const restart = down ? { sentence: t("Restart {store}", { store: storeName(down.id) }), command: `restart ${storeName(down.id)}` } : null;
   if (!leader) return restart;
 
   const name = storeName(leader.storeId);
   const sent = new Set(operations.map((o) => formatRequest(o.operation.request).split(" ")[0]));
   const key = leader.keys.find((k) => /^\w+$/.test(k.key))?.key;
-  if (!sent.has("put")) return { sentence: "Write something: put city Kyoto", command: "put city Kyoto" };
-  if (!marks.some((m) => m.kind === "storeCrashed")) return { sentence: "Crash the leader", command: `crash ${name}` };
-  if (!sent.has("get") && key) return { sentence: `See whether ${key} is still there`, command: `get ${key}` };
+  if (!sent.has("put")) return { sentence: t("Write something: put city Kyoto"), command: "put city Kyoto" };
+  if (!marks.some((m) => m.kind === "storeCrashed")) return { sentence: t("Crash the leader"), command: `crash ${name}` };
+  if (!sent.has("get") && key) return { sentence: t("See whether {key} is still there", { key }), command: `get ${key}` };
   if (restart) return restart;
-  if (changedLinks(cluster.config?.links ?? []).length > 0) return { sentence: "Repair the network", command: "repair" };
-  if (!marks.some((m) => m.kind === "settingsChanged")) return { sentence: `Cut ${name} off from the others`, command: `partition ${name}` };
+  if (changedLinks(cluster.config?.links ?? []).length > 0) return { sentence: t("Repair the network"), command: "repair" };
+  if (!marks.some((m) => m.kind === "settingsChanged")) return { sentence: t("Cut {store} off from the others", { store: name }), command: `partition ${name}` };
   return null;
 }

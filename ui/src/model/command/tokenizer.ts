@@ -8,7 +8,8 @@
  * Curly and other national quotes work like straight ones; typedText.ts lists them.
  * After the word if, = is a token of its own. formatBytes writes keys and values in the same notation.
  */
-import { encodeText } from "../format";
+import { t } from "../../i18n";
+import { encodeText, formatSeries } from "../format";
 import { plainText, readQuotation } from "./typedText";
 
 export interface Token {
@@ -68,11 +69,11 @@ export function readQuoted(text: string, endsWord: (rest: string) => boolean): {
   const quotation = readQuotation(text, escapes ? 1 : 0, endsWord, escapes);
   if (!quotation) {
     // Other quotes also begin ordinary words: ’90s, 「東京」は.
-    if (`"'`.includes(quote) || /^[“„][^\s”“"][^”“"]*$/.test(text)) throw new CommandSyntaxError(`The closing ${quote === "“" ? "”" : quote === "„" ? "“" : quote} is missing`);
+    if (`"'`.includes(quote) || /^[“„][^\s”“"][^”“"]*$/.test(text)) throw new CommandSyntaxError(t("The closing {quote} is missing", { quote: quote === "“" ? "”" : quote === "„" ? "“" : quote }));
     return null;
   }
   if (!endsWord(text.slice(quotation.end))) {
-    throw new CommandSyntaxError(`A space must follow the closing ${quote}. To store a ${quote}, use the other kind of quotes around it`);
+    throw new CommandSyntaxError(t("A space must follow the closing {quote}. To store a {quote}, use the other kind of quotes around it", { quote }));
   }
   const token = { text: quotation.text, quoted: true, bytes: escapes ? unescape(quotation.text) : undefined };
   return { token, end: quotation.end };
@@ -86,7 +87,7 @@ function unescape(text: string): Uint8Array {
     if (!escape) bytes.push(...encodeText(part));
     else if (hex) bytes.push(parseInt(hex, 16));
     else if (escape in escapedBytes) bytes.push(escapedBytes[escape]);
-    else throw new CommandSyntaxError(`Between $' and ', a backslash begins one of \\n, \\t, \\r, \\\\, \\' and \\xff, not ${part}`);
+    else throw new CommandSyntaxError(t("Between $' and ', a backslash begins one of \\n, \\t, \\r, \\\\, \\' and \\xff, not {text}", { text: part }));
   }
   return Uint8Array.from(bytes);
 }
@@ -100,8 +101,8 @@ export function takeFlags(words: readonly Token[], known: readonly string[]): { 
     if (!known.includes(flag)) {
       // A value may begin with a dash.
       if (w.typed?.startsWith("--") === false) return true;
-      const offered = known.length > 0 ? `; possible here: ${known.join(", ")}` : "";
-      throw new CommandSyntaxError(`This command has no option ${w.text}${offered}`);
+      const values = { text: w.text, options: formatSeries(known) };
+      throw new CommandSyntaxError(known.length > 0 ? t("This command has no option {text}; possible here: {options}", values) : t("This command has no option {text}", values));
     }
     flags.add(flag);
     return false;

@@ -1,4 +1,5 @@
 /** Commands on workload clients: clients registers 4, clients bank off, clients off. */
+import { t } from "../../i18n";
 import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
 import { workloadKinds } from "../actions/workloadSettings";
 import { workloadDescriptions } from "../describe/workloads";
@@ -19,13 +20,13 @@ export function parseWorkloadCommand(args: readonly Token[], clientsMax: number)
   const workload = workloadKinds.find((k) => workloadDescriptions[k].name === first);
   if (workload === undefined) {
     const names = formatList(workloadKinds.map((k) => workloadDescriptions[k].name));
-    throw new CommandSyntaxError(`Choose a workload: ${names}. For example: clients registers 4. To stop all clients: clients off`);
+    throw new CommandSyntaxError(t("Choose a workload: {names}. For example: clients registers 4. To stop all clients: clients off", { names }));
   }
-  if (args.length > 2) throw new CommandSyntaxError(`clients ${first} takes a number, for example: clients ${first} 4`);
+  if (args.length > 2) throw new CommandSyntaxError(t("clients {workload} takes a number, for example: clients {workload} 4", { workload: first }));
   if (second === "off") return { workload, clients: 0 };
   const clients = second === undefined ? 1 : /^\d{1,9}$/.test(second) ? Number(second) : NaN;
   if (!(clients <= clientsMax)) {
-    throw new CommandSyntaxError(`The number of clients must be a whole number from 0 to ${clientsMax}, not ${args[1].text}`);
+    throw new CommandSyntaxError(t("The number of clients must be a whole number from 0 to {limit}, not {text}", { limit: clientsMax, text: args[1].text }));
   }
   return { workload, clients };
 }

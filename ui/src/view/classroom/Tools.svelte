@@ -2,6 +2,7 @@
 <script lang="ts">
   import { t, tc, tn } from "../../i18n";
   import LessonText from "../learn/LessonText.svelte";
+  import { isForTeachers } from "../../lesson/lesson";
   import { learn } from "../learn/learn.svelte";
   import { session } from "../session/session.svelte";
   import { byHand } from "./byHand.svelte";
@@ -19,8 +20,8 @@
   const { rules, counts, question } = $derived(classroom);
   const lines = $derived(answers.split("\n").map((line) => line.trim()).filter(Boolean));
   const mistake = $derived(lines.length > answersMax ? t("A question can have {limit} answers.", { limit: answersMax }) : lines.length === 1 ? t("A question needs at least two answers.") : "");
-  const notes = $derived(learn.player?.step.notes.filter((n) => /teacher/i.test(n.label)) ?? []);
-  const next = $derived(learn.player?.lesson.steps[learn.player.stepIndex + 1]);
+  const notes = $derived(learn.step?.notes.filter((note, at) => isForTeachers(learn.player!.step.notes[at] ?? note)) ?? []);
+  const next = $derived(learn.player && learn.lesson?.steps[learn.player.stepIndex + 1]);
 
   function ask(event: SubmitEvent): void {
     event.preventDefault();

@@ -31,6 +31,8 @@
 
   let line = $state("");
   let error = $state("");
+  /** The core's own words for the error, if it comes from there. */
+  let failure = "";
   let confirmation = $state("");
   let history: string[] = [];
   let historyIndex = 0;
@@ -152,7 +154,7 @@
     await run((await loadParser())?.withValue(text, limits, begun) || text);
     if (sent !== edits) return;
     submitted = -1;
-    if (error) offer = parser?.nearestCommand(text, limits, error, begun) ?? "";
+    if (error) offer = parser?.nearestCommand(text, limits, failure, begun) ?? "";
     else line = begun = "";
   }
 
@@ -232,6 +234,7 @@
     if (signal.aborted) return false;
     if (session.notice?.tone === "bad") {
       error = session.notice.sentence;
+      failure = session.notice.failure ?? "";
       session.notice = null;
     } else {
       error = session.words.noResponse;

@@ -2,6 +2,7 @@
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
+  import { t, tc, tn } from "../../i18n";
   import LessonText from "./LessonText.svelte";
 
   interface Props {
@@ -20,18 +21,24 @@
   }
 
   const { answers, chosen, right = -1, disabled, results, onchoose, brief = false, linked = false }: Props = $props();
+
+  function describeVotes(votes: number, total: number, round: number): string {
+    if (brief) return tn(votes, "{count} vote", "{count} votes");
+    if (results.length === 1) return tc("votes", "{votes} of {total}", { votes, total });
+    return round === 0 ? t("{votes} of {total} at first", { votes, total }) : t("{votes} of {total} in the second vote", { votes, total });
+  }
 </script>
 
-<div role="group" class:brief aria-label="Answers">
+<div role="group" class:brief aria-label={t("Answers")}>
   {#each answers as { index, text }, at (index)}
     {@const wrong = right >= 0 && index !== right && index === chosen}
     <button class="answer" class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
       {#if !brief}<span class="letter" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
-      {#if index === right}<Check class="good" role="img" aria-label="Right answer" />{:else if wrong}<X class="bad" role="img" aria-label="Wrong answer" />{/if}
+      {#if index === right}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
       {#each results as votes, round}
         {@const total = votes.reduce((sum, n) => sum + n, 0)}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">
-          {#if brief}{votes[index]} {votes[index] === 1 ? "vote" : "votes"}{:else}{votes[index]} of {total}{results.length > 1 ? (round === 0 ? " at first" : " in the second vote") : ""}{/if}
+          {describeVotes(votes[index], total, round)}
         </span>
       {/each}
     </button>

@@ -1,7 +1,7 @@
 <!-- What a first visit opens with: a cluster, one sentence and one thing to do. It is a lesson without a card. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import type { Question } from "../../lesson/lesson";
+  import { t, tc } from "../../i18n";
   import { router } from "../navigation/router.svelte";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -12,12 +12,12 @@
   import "./lessonLayout.css";
 
   const touch = matchMedia("(pointer: coarse)").matches;
-  const step = $derived(learn.player?.step);
+  const step = $derived(learn.step);
   /** The visitor's prediction, whose verdict is shown during the step after it. */
-  let prediction = $state.raw<{ question: Question; answer: number; stepIndex: number }>();
+  let prediction = $state.raw<{ answer: number; stepIndex: number }>();
 
   const guessing = $derived(!!step?.question && learn.player!.answer < 0);
-  const waiting = $derived(session.condition.kind === "failed" || coreStatus.problem ? "" : "A cluster of five computers is starting…");
+  const waiting = $derived(session.condition.kind === "failed" || coreStatus.problem ? "" : t("A cluster of five computers is starting…"));
   const headline = $derived(step?.question && guessing && !learn.player!.running ? step.question.text : (step?.text ?? waiting));
 
   // A prediction, and a command that was answered, lead on by themselves.
@@ -25,7 +25,7 @@
     const { player } = learn;
     if (!player) return;
     const { answer, stepIndex, solved } = player;
-    if (step?.question && answer >= 0) prediction = { question: step.question, answer, stepIndex };
+    if (step?.question && answer >= 0) prediction = { answer, stepIndex };
     if ((answer >= 0 || solved) && !learn.starting) untrack(() => void player.next());
   });
 
@@ -42,22 +42,22 @@
   <h1 aria-live="polite"><LessonText text={headline} linked /></h1>
   <p role="status">
     {#if guessing && !learn.player?.running}
-      {touch ? "Tap one of them." : "Click one of them, or press its number."}
+      {touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}
     {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
-      <Verdict question={prediction.question} answer={prediction.answer} />
+      <Verdict question={learn.lesson!.steps[prediction.stepIndex].question!} answer={prediction.answer} />
     {/if}
   </p>
   {#if learn.player?.atEnd}
     <div class="doors">
-      <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>Why does that work?</button>
-      <button class="btn" type="button" onclick={openPlayground}>Let me try things</button>
-      <button class="btn" type="button" onclick={() => void learn.open()}>I know Raft</button>
+      <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>{t("Why does that work?")}</button>
+      <button class="btn" type="button" onclick={openPlayground}>{t("Let me try things")}</button>
+      <button class="btn" type="button" onclick={() => void learn.open()}>{t("I know Raft")}</button>
     </div>
   {:else if learn.player && step && !step.question && !step.task && !learn.player.running}
-    <button bind:this={wayOn} class="btn primary" type="button" disabled={learn.starting} onclick={() => void learn.player?.next()}>{step.button || "Next"}</button>
+    <button bind:this={wayOn} class="btn primary" type="button" disabled={learn.starting} onclick={() => void learn.player?.next()}>{step.button || tc("next step of a lesson", "Next")}</button>
   {/if}
-  <button class="as-link skip" type="button" onclick={openPlayground}>Skip</button>
-  <button class="as-link skip logs" type="button" onclick={() => (dialogs.files = true)}>Explain logs of etcd or TiKV</button>
+  <button class="as-link skip" type="button" onclick={openPlayground}>{t("Skip")}</button>
+  <button class="as-link skip logs" type="button" onclick={() => (dialogs.files = true)}>{t("Explain logs of etcd or TiKV")}</button>
 </div>
 
 <style>

@@ -3,7 +3,8 @@
   import Pause from "@lucide/svelte/icons/pause";
   import Play from "@lucide/svelte/icons/play";
   import { tick, untrack } from "svelte";
-  import type { Answer, Question } from "../../lesson/lesson";
+  import { t, tc, tn } from "../../i18n";
+  import { isForTeachers, type Question } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { session } from "../session/session.svelte";
@@ -16,26 +17,28 @@
   import { learn } from "./learn.svelte";
   import "./lessonLayout.css";
 
-  const step = $derived(learn.player?.step);
+  const step = $derived(learn.step);
+  /** In the original language. */
+  const original = $derived(learn.player?.step);
   const number = $derived(learn.chapter ? learn.items.indexOf(learn.item!) + 1 : 0);
   const lessonsTotal = $derived(learn.catalog?.chapters.reduce((sum, c) => sum + c.lessons.length, 0) ?? 0);
-  const title = $derived(learn.player?.lesson.title || learn.item?.title || decodeName(learn.name));
-  const mistake = $derived(learn.player?.mistake ?? learn.player?.lesson.mistakes[0] ?? null);
+  const title = $derived(learn.lesson?.title || learn.item?.title || decodeName(learn.name));
+  const mistake = $derived(learn.player?.mistake ?? learn.lesson?.mistakes[0] ?? null);
 
-  /** The same order for everybody, so that a class can vote by letter, but not the author's order. */
-  const answers = $derived(step?.question ? shuffle(step.question) : []);
+  /** The same order in every language, so that a class can vote by letter, but not the author's order. */
+  const answers = $derived(original?.question ? shuffle(original.question) : []);
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
   /** The lesson, if its author has dropped it on this page. */
   const own = $derived(learn.file && !follows ? learn.player?.lesson : undefined);
   const waitsForAnswer = $derived(!!step?.question && !!learn.player && learn.player.answer < 0);
   /** Otherwise, the look of the answers would show which of them name something that exists. */
-  const namedInAnswers = $derived(step?.question ? namedIn(step.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
+  const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
   const answersExist = $derived(namedInAnswers.every((thing) => lookOf(thing, session.cluster, session.regionId)));
 
-  function shuffle({ text, answers }: Question): readonly { answer: Answer; index: number }[] {
+  function shuffle({ text, answers }: Question): readonly number[] {
     let state = [...text].reduce((hash, c) => (Math.imul(hash, 31) + c.charCodeAt(0)) | 0, 7) >>> 0;
-    const order = answers.map((answer, index) => ({ answer, index }));
+    const order = answers.map((_, index) => index);
     for (let i = order.length - 1; i > 0; i--) {
       state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
       const j = Math.floor((state / 2 ** 32) * (i + 1));
@@ -65,34 +68,34 @@
   });
   // A new step is read from its beginning.
   $effect(() => {
-    void step;
+    void original;
     untrack(() => {
       // If the card is too small for everything, the title that the reader already knows goes first.
       const text = learn.player?.stepIndex ? card?.querySelector<HTMLElement>(".text") : null;
       card?.scrollTo({ top: text && card.clientHeight < 400 ? text.offsetTop - 8 : 0 });
     });
   });
-  $effect(() => step && card && keepPictureInView(step, card.parentElement!));
+  $effect(() => original && card && keepPictureInView(original, card.parentElement!));
 </script>
 
 <div class="card step-card">
   <div class="content" bind:this={card}>
     <nav>
-      <button class="as-link" type="button" onclick={() => void learn.open()}>All lessons</button>
-      {#if number > 0}<span class="muted">Lesson {number} of {lessonsTotal}</span>{:else if learn.item}<span class="muted">Challenge</span>{/if}
+      <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
+      {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: lessonsTotal })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
     </nav>
     <h2><LessonText text={title} inline /></h2>
     {#if !learn.player || !step}
-      {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">The cluster is starting…</p>{/if}
+      {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
     {:else}
-      {#if learn.player.stepIndex === 0}<p class="promise"><LessonText text={learn.player.lesson.promise} /></p>{/if}
+      {#if learn.player.stepIndex === 0}<p class="promise"><LessonText text={learn.lesson!.promise} /></p>{/if}
       <p class="text"><LessonText text={step.text} linked /></p>
 
       {#if step.question}
-        <section class="question" aria-label="Prediction">
+        <section class="question" aria-label={t("Prediction")}>
           <h3><LessonText text={step.question.text} inline linked /></h3>
           <AnswerList
-            answers={answers.map(({ answer, index }) => ({ index, text: answer.text }))}
+            answers={answers.map((index) => ({ index, text: step.question!.answers[index].text }))}
             chosen={(follows ? classVote?.chosen : learn.player.answer) ?? -1}
             right={waitsForAnswer ? -1 : step.question.answers.findIndex((a) => a.right)}
             disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && learn.player?.answer !== index))}
@@ -104,68 +107,68 @@
           <p class="feedback" role="status">
             {#if !waitsForAnswer}
               <span {@attach reveal}><Verdict question={step.question} answer={learn.player.answer} /></span>
-            {:else if follows && classVote?.open}{classVote.chosen < 0 ? `What do you think${classVote.results.length > 0 ? " now" : ""}?` : "Your teacher will show the answers. Until then, you can change yours."}{/if}
+            {:else if follows && classVote?.open}{classVote.chosen < 0 ? (classVote.results.length > 0 ? t("What do you think now?") : t("What do you think?")) : t("Your teacher will show the answers. Until then, you can change yours.")}{/if}
           </p>
           {#if waitsForAnswer && !follows}
-            <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => giveUp(event.currentTarget)}>I don’t know</button>
+            <button class="as-link" type="button" disabled={learn.starting} onclick={(event) => giveUp(event.currentTarget)}>{t("I don’t know")}</button>
           {/if}
         </section>
       {/if}
 
       {#if step.task}
-        <section class="task" class:solved={learn.player.solved} aria-label="Task">
+        <section class="task" class:solved={learn.player.solved} aria-label={t("Task")}>
           {#if learn.player.solved}
-            <p class="done" role="status">Solved{learn.player.actions > 0 ? ` with ${learn.player.actions} ${learn.player.actions === 1 ? "command" : "commands"}` : ""}.</p>
+            <p class="done" role="status">{learn.player.actions > 0 ? tn(learn.player.actions, "Solved with {count} command.", "Solved with {count} commands.") : t("Solved.")}</p>
           {:else}
             {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} linked /></p>{/each}
             {#if learn.player.actions === 0 && sharedSelection.opened > 0}
-              <p class="muted">Type a command below the store.</p>
-            {:else if learn.player.actions === 0}<p class="muted">Type a command below the stage, or {touch ? "press and hold" : "right-click"} a store.</p>{/if}
+              <p class="muted">{t("Type a command below the store.")}</p>
+            {:else if learn.player.actions === 0}<p class="muted">{touch ? t("Type a command below the stage, or press and hold a store.") : t("Type a command below the stage, or right-click a store.")}</p>{/if}
             <div class="help">
-              <button class="btn icon" type="button" aria-label={session.playing ? "Pause" : "Play"} onclick={() => learn.togglePlay()}>
+              <button class="btn icon" type="button" aria-label={session.playing ? t("Pause") : t("Play")} onclick={() => learn.togglePlay()}>
                 {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
               </button>
               {#if learn.player.hints < step.task.hints.length}
-                <button class="btn" type="button" onclick={() => learn.player?.showHint()}>{learn.player.hints === 0 ? "Hint" : "Another hint"}</button>
+                <button class="btn" type="button" onclick={() => learn.player?.showHint()}>{learn.player.hints === 0 ? t("Hint") : t("Another hint")}</button>
               {:else if step.task.solution.length > 0}
-                <button class="btn" type="button" onclick={() => void learn.player?.showSolution()}>Show me</button>
+                <button class="btn" type="button" onclick={() => void learn.player?.showSolution()}>{t("Show me")}</button>
               {/if}
-              {#if learn.player.wandered}<button class="btn" type="button" onclick={() => void learn.player?.returnToLesson()}>Start the task again</button>{/if}
+              {#if learn.player.wandered}<button class="btn" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Start the task again")}</button>{/if}
             </div>
           {/if}
         </section>
       {/if}
 
-      {#each step.notes as note}
-        {#if !/teacher/i.test(note.label)}
-          <p class="note"><b>{note.label}:</b> <LessonText text={note.text} /></p>
+      {#each step.notes as note, at}
+        {#if !isForTeachers(original!.notes[at] ?? note)}
+          <p class="note"><b>{tc("label of a note", "{label}:", { label: note.label })}</b> <LessonText text={note.text} /></p>
         {:else if !classVote}
           <details class="note"><summary>{note.label}</summary><p><LessonText text={note.text} /></p></details>
         {/if}
       {/each}
-      {#if mistake && !own}<p class="mistake" role="alert">Line {mistake.line} of the lesson: {mistake.sentence}</p>{/if}
+      {#if mistake && !own}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
     {/if}
     {#if own}<LessonCheck lesson={own} quiet={learn.player?.stepIndex !== 0} />{/if}
   </div>
 
   {#if learn.player && step && !follows}
     {#if learn.player.wandered && !step.task}
-      <p class="wandered">You have tried something of your own. <button class="as-link" type="button" onclick={() => void learn.player?.returnToLesson()}>Back to the lesson</button></p>
+      <p class="wandered">{t("You have tried something of your own.")} <button class="as-link" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Back to the lesson")}</button></p>
     {/if}
     <footer>
-      <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>Back</button>
+      <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
       {#if learn.player.atEnd && !learn.player.running}
         {#if learn.following}
-          <button class="btn primary" type="button" onclick={() => void learn.next()}>Next lesson</button>
+          <button class="btn primary" type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
         {:else}
-          <button class="btn primary" type="button" onclick={() => void learn.open()}>All lessons</button>
+          <button class="btn primary" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
         {/if}
       {:else}
         <button class="btn" class:primary={!step.task || learn.player.solved} type="button" disabled={learn.starting || (!learn.player.running && !learn.player.canContinue)} onclick={() => void learn.next()}>
-          {learn.player.running ? "Skip ahead" : step.task && !learn.player.solved ? "Skip the task" : "Next"}
+          {learn.player.running ? t("Skip ahead") : step.task && !learn.player.solved ? t("Skip the task") : tc("next step of a lesson", "Next")}
         </button>
       {/if}
-      <ol class="dots" aria-label="Step {learn.player.stepIndex + 1} of {learn.player.lesson.steps.length}">
+      <ol class="dots" aria-label={t("Step {number} of {total}", { number: learn.player.stepIndex + 1, total: learn.player.lesson.steps.length })}>
         {#each learn.player.lesson.steps as _, at}<li class:done={at <= learn.player.stepIndex}></li>{/each}
       </ol>
     </footer>

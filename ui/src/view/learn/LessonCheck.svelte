@@ -1,5 +1,6 @@
 <!-- Checks a lesson that its author has dropped on the page, for as long as it is shown, and lists the mistakes. -->
 <script lang="ts">
+  import { msg, say, t, tn, type Message } from "../../i18n";
   import { checkLesson, checkMillisMax } from "../../lesson/checkLesson";
   import type { Lesson, Mistake } from "../../lesson/lesson";
   import { withUnseenSimulation } from "../../lesson/unseenSimulation";
@@ -13,7 +14,7 @@
 
   const shownMax = 200;
   let mistakes = $state.raw<readonly Mistake[]>([]);
-  let status = $state("");
+  let status = $state.raw<Message | string>("");
 
   $effect(() => {
     // Reading it here starts a new check for each lesson.
@@ -23,11 +24,11 @@
     let millis = 0;
     const timer = setInterval(() => !document.hidden && (millis += 1000) > checkMillisMax && late.abort(), 1000);
     mistakes = [];
-    status = "Checking your lesson…";
+    status = msg("Checking your lesson…");
     void withUnseenSimulation((cluster) => checkLesson(checked, cluster, late.signal), left.signal)
       .then(
-        (found) => ([mistakes, status] = [found, "Checked: your lesson plays to its end without a mistake."]),
-        (error: Error) => left.signal.aborted || (status = `Your lesson could not be checked. ${error.message}`),
+        (found) => ([mistakes, status] = [found, msg("Checked: your lesson plays to its end without a mistake.")]),
+        (error: Error) => left.signal.aborted || (status = msg("Your lesson could not be checked. {reason}", { reason: error.message })),
       )
       .finally(() => clearInterval(timer));
     return () => {
@@ -40,14 +41,14 @@
 <div role="status">
   {#if mistakes.length > 0}
     <details open>
-      <summary>Your lesson has {mistakes.length === 1 ? "one mistake" : `${mistakes.length} mistakes`}</summary>
+      <summary>{tn(mistakes.length, "Your lesson has one mistake", "Your lesson has {count} mistakes")}</summary>
       <ul>
-        {#each mistakes.slice(0, shownMax) as mistake (mistake)}<li><b>Line {mistake.line}:</b> {mistake.sentence}</li>{/each}
+        {#each mistakes.slice(0, shownMax) as mistake (mistake)}<li><b>{t("Line {line}:", { line: mistake.line })}</b> {mistake.sentence}</li>{/each}
       </ul>
-      <p>Correct the file, and drop it on the page again.</p>
+      <p>{t("Correct the file, and drop it on the page again.")}</p>
     </details>
   {:else if !quiet}
-    <p>{status}</p>
+    <p>{say(status)}</p>
   {/if}
 </div>
 

@@ -1,8 +1,10 @@
 <!-- All lessons by chapter, and the challenges. -->
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
+  import { fromCore, msg, t } from "../../i18n";
   import type { CatalogItem } from "../../lesson/catalog";
   import { openFiles } from "../navigation/openFiles";
+  import Rich from "../widgets/Rich.svelte";
   import { learn } from "./learn.svelte";
 
   const finished = $derived(new Set(learn.progress.finished));
@@ -26,21 +28,21 @@
   <li>
     <button type="button" class:next={item === next} onclick={() => open(item)}>
       <span class="title">{item.title}</span>
-      {#if finished.has(item.name)}<Check aria-label="Finished" />{:else}<span class="muted">{item.note}</span>{/if}
+      {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{item.note}</span>{/if}
     </button>
   </li>
 {/snippet}
 
 <div class="list">
   <div class="intro">
-    <h2>Learn Raft</h2>
-    <p>Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.</p>
-    {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? `Continue: ${next.title}` : "Start"}</button>{/if}
-    {#if learn.error || learn.catalog?.problem}<p class="bad" role="alert">{learn.error || learn.catalog?.problem}</p>{/if}
+    <h2>{t("Learn Raft")}</h2>
+    <p>{t("Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.")}</p>
+    {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? t("Continue: {title}", { title: next.title }) : t("Start")}</button>{/if}
+    {#if learn.error || learn.catalog?.problem}<p class="bad" role="alert">{learn.error || fromCore(learn.catalog?.problem ?? "")}</p>{/if}
   </div>
   {#if learn.catalog}
-    <section aria-label="Lessons">
-      <div class="chapters" role="list" aria-label="Lessons">
+    <section aria-label={t("Lessons")}>
+      <div class="chapters" role="list" aria-label={t("Lessons")}>
         {#each learn.catalog.chapters as chapter (chapter)}
           <div role="listitem" class="chapter">
             <h3>{chapter.title}</h3>
@@ -50,13 +52,15 @@
       </div>
     </section>
     <section class="challenges">
-      <h3 id="challenges">Challenges</h3>
-      <p class="muted">Can you do it with fewer commands than the best known solution?</p>
+      <h3 id="challenges">{t("Challenges")}</h3>
+      <p class="muted">{t("Can you do it with fewer commands than the best known solution?")}</p>
       <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item (item)}{@render lesson(item)}{/each}</ol>
     </section>
   {/if}
   <p class="own muted">
-    <button class="as-link" type="button" onclick={() => chooser?.click()}>Open a lesson of your own</button>, or drop its Markdown file here. The page checks it for mistakes.
+    <Rich message={msg("<choose>Open a lesson of your own</choose>, or drop its Markdown file here. The page checks it for mistakes.")}>
+      {#snippet choose(words: string)}<button class="as-link" type="button" onclick={() => chooser?.click()}>{words}</button>{/snippet}
+    </Rich>
     <input bind:this={chooser} type="file" accept=".md,.markdown,image/*" multiple hidden onchange={openChosen} />
   </p>
 </div>

@@ -2,6 +2,7 @@
 <script lang="ts">
   import Check from "@lucide/svelte/icons/check";
   import X from "@lucide/svelte/icons/x";
+  import { t } from "../../i18n";
   import type { Question } from "../../lesson/lesson";
   import LessonText from "./LessonText.svelte";
 
@@ -19,15 +20,15 @@
 {#if chosen}
   <span>
     {#if chosen.right}
-      <b class="good"><Check aria-hidden="true" /> Your answer is right.</b>
+      <b class="good"><Check aria-hidden="true" /> {t("Your answer is right.")}</b>
     {:else}
-      <b class="bad"><X aria-hidden="true" /> Your answer is wrong.</b>
+      <b class="bad"><X aria-hidden="true" /> {t("Your answer is wrong.")}</b>
     {/if}
     <LessonText text={chosen.feedback} linked />
   </span>
 {/if}
 {#if right && !chosen?.right}
-  <span><b>The right answer is:</b> <LessonText text={right.text} inline linked /></span>
+  <span><b>{t("The right answer is:")}</b> <LessonText text={right.text} inline linked /></span>
   {#if !chosen}<span><LessonText text={right.feedback} linked /></span>{/if}
 {/if}
 

@@ -1,10 +1,12 @@
 /** The lesson that is open, and the list of all lessons. */
-import { lessonsFolder, parseCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
+import { fromCore, t } from "../../i18n";
+import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import type { Written } from "../../lesson/mentions";
-import { parseLesson } from "../../lesson/parseLesson";
+import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
 import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
+import { toSentence } from "../../model/format";
 import { lessonRoute, type Route } from "../../model/route";
 import { isStaticSite, loadAdvice } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison";
@@ -36,10 +38,10 @@ export interface LoadedLesson {
 export async function fetchLesson(name: string): Promise<LoadedLesson | string> {
   try {
     const response = await fetch(`${lessonsFolder}${name}.md`);
-    if (response.status === 422) return await response.text();
+    if (response.status === 422) return fromCore(await response.text());
     return response.ok ? { name, text: await response.text(), changedAt: response.headers.get("last-modified") } : "";
   } catch {
-    return `The lesson could not be loaded. ${loadAdvice()}`;
+    return t("The lesson could not be loaded. {advice}", { advice: loadAdvice() });
   }
 }
 
@@ -57,7 +59,8 @@ interface ClassVote {
 }
 
 class Learn {
-  catalog = $state.raw<Catalog | null>(null);
+  #list = $state.raw<Catalog | null>(null);
+  readonly catalog = $derived(this.#list && translateCatalog(this.#list));
   /** The name of the open lesson; empty: the list is shown. */
   name = $state("");
   /** The file of the open lesson; null if the server has it. */
@@ -83,6 +86,11 @@ class Learn {
   readonly nextUnfinished = $derived(this.items.find((i) => !this.progress.finished.includes(i.name)));
 
   readonly #lesson = $derived(this.current?.player.lesson);
+  #source = $state("");
+  readonly #translated = $derived(parseTranslatedLesson(this.#source));
+  /** The open lesson and its step in the page's language. The player has the original, which decides everything but the words. */
+  readonly lesson = $derived(this.current ? this.#translated : undefined);
+  readonly step = $derived(this.current ? this.#translated.steps[this.current.player.stepIndex] : undefined);
   readonly #writtenInLesson = $derived(this.#lesson ? writtenInLesson(this.#lesson) : []);
   /** As text, which stays equal while the run goes on. */
   readonly #writtenInRun = $derived(JSON.stringify(writtenInRun(session.cluster)));
@@ -140,8 +148,8 @@ class Learn {
   async loadCatalog(): Promise<string> {
     if (this.catalog) return "";
     const list = await fetchLesson("README");
-    if (typeof list === "string") return list || "This page has no lessons.";
-    this.catalog = parseCatalog(list.text);
+    if (typeof list === "string") return list || t("This page has no lessons.");
+    this.#list = parseCatalog(list.text);
     return "";
   }
 
@@ -149,10 +157,11 @@ class Learn {
     const lesson = parseLesson(loaded.text);
     if (loaded.changedAt && !isStaticSite) this.#reloadWhenChanged(loaded, signal);
     if (lesson.steps.length === 0) {
-      this.error = `Line ${lesson.mistakes[0].line} of the lesson: ${lesson.mistakes[0].sentence}.`;
+      this.error = t("Line {line} of the lesson: {mistake}", { line: lesson.mistakes[0].line, mistake: toSentence(lesson.mistakes[0].sentence) });
       return;
     }
     this.current?.player.stop();
+    this.#source = loaded.text;
     const { viewer } = session.activity;
     const player: LessonPlayer = new LessonPlayer(
       lesson,
@@ -204,7 +213,7 @@ class Learn {
     this.#updateFocus();
     if (stepBefore === player.step) return;
     this.#shownStep = player.step;
-    announcer.announce(plainText(parseBlocks(player.step.text, player.lesson.references)).trim());
+    announcer.announce(plainText(parseBlocks(this.#translated.steps[player.stepIndex].text, player.lesson.references)).trim());
     // The steps that the player only passes on its way get no address. It knows its target once this call has returned.
     queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
     // Those who have crashed a leader in their first minute have done what the first lesson is about.

@@ -1,4 +1,5 @@
 /** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
+import { t } from "../../i18n";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../lesson/richText";
 import { lessonRoute, type Route } from "../../model/route";
@@ -36,7 +37,7 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   }
   const isKnown = name === firstMinute || !learn.catalog || learn.items.some((item) => item.name === name);
   const lesson = name
-    ? (isKnown && (await fetchLesson(name))) || `There is no lesson "${decodeName(name)}". Choose one from the list.`
+    ? (isKnown && (await fetchLesson(name))) || t("There is no lesson \"{name}\". Choose one from the list.", { name: decodeName(name) })
     : problem;
   const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
   return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
@@ -50,20 +51,24 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
   if (typeof lesson === "string") {
     return {
       ...common,
-      title: "Learn",
-      card: { component: LessonList, label: "Learn", layout: "alone" },
+      get title() {
+        return t("Learn");
+      },
+      get card() {
+        return { component: LessonList, label: t("Learn"), layout: "alone" } as const;
+      },
       enter: () => (learn.error = lesson),
     };
   }
   return {
     ...common,
     get title() {
-      return plainText(parseInline(learn.player?.lesson.title ?? "")) || learn.item?.title || "Learn";
+      return plainText(parseInline(learn.lesson?.title ?? "")) || learn.item?.title || t("Learn");
     },
-    card:
-      route.name === firstMinute
-        ? { component: FirstMinute, label: "Lesson", layout: "opening" }
-        : { component: LessonCard, label: "Lesson" },
+    get card() {
+      const label = t("Lesson");
+      return route.name === firstMinute ? ({ component: FirstMinute, label, layout: "opening" } as const) : { component: LessonCard, label };
+    },
     admit: (action) => learn.player?.admit(action) ?? "",
     watchMet: (met) => learn.player?.watchMet(met),
     pick: (storeId) => learn.pick(storeId),

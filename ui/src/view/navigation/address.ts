@@ -3,16 +3,23 @@
 // A chat program has escaped the # after a query. The server deals with one in the path.
 if (!location.hash && location.search.includes("%23")) history.replaceState(null, "", location.href.replace("%23", "#"));
 
+function withoutLanguage(href: string): string {
+  return href.replace(/(?<=^[^#]*[?&])lang=[^&#]*&?/g, "").replace(/^([^#]*)[?&](?=#|$)/, "$1");
+}
+
 export const address = {
   /** The page is in an iframe of another one, which shows a lesson or a run and nothing else: ?embed#learn/03-network-splits */
   embedded: new URLSearchParams(location.search).has("embed"),
   hash: (): string => location.hash,
-  /** The whole address of this page with another hash. */
-  with: (hash: string): string => location.href.replace(/#.*/, "") + hash,
+  search: (): string => location.search,
+  /** The address of this page with another hash, for other people, who have their own language. */
+  with: (hash: string): string => withoutLanguage(location.href.replace(/#.*/, "")) + hash,
+  /** Removes ?lang=, which would override the user's choice after a reload. */
+  forgetLanguage: (): void => history.replaceState(null, "", withoutLanguage(location.href)),
   reload: (): void => location.reload(),
   /** The user has gone back or forward, or has changed the address. */
   onChange: (call: () => void): void => addEventListener("popstate", call),
   set(hash: string, how: "push" | "replace"): void {
-    if (hash !== location.hash) history[`${how}State`](null, "", address.with(hash));
+    if (hash !== location.hash) history[`${how}State`](null, "", location.href.replace(/#.*/, "") + hash);
   },
 };

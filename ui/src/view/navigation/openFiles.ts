@@ -1,4 +1,5 @@
 /** Opens a lesson, a recording, a run or logs, wherever they were chosen, dropped or pasted. */
+import { t } from "../../i18n";
 import type { Route } from "../../model/route";
 import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../source/files/chosenFiles";
 import { addFiles } from "../../source/files/keptFiles";
@@ -19,5 +20,5 @@ export async function openGiven(given: string | readonly Dropped[], signal: Abor
   const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
   if (signal.aborted) return;
   if (files.length > 0) await openFiles(files);
-  else session.notice = { tone: "bad", sentence: "That folder has no files." };
+  else session.notice = { tone: "bad", sentence: t("That folder has no files.") };
 }

@@ -1,4 +1,5 @@
 /** Takes the page from one place to another. The old one stays until the new one has loaded, and if that fails. */
+import { t } from "../../i18n";
 import { fileOf, formatRoute, ownRun, parseRoute, type Route } from "../../model/route";
 import { coreDownload } from "../../source/simulation/coreDownload";
 import { loadAdvice } from "../../source/staticSite";
@@ -77,7 +78,7 @@ class Router {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = await this.#find(route, signal).catch(() => `A part of the page could not be loaded. ${loadAdvice()}`);
+    const place = await this.#find(route, signal).catch(() => t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() }));
     if (signal.aborted) return "";
     if (typeof place === "string") {
       if (this.hasPlace) this.stay();

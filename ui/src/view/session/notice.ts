@@ -6,4 +6,6 @@ export interface Notice {
   readonly action?: { readonly label: string; readonly run: () => void };
   /** It is the only way back to a run, so the playground shows it again when the user returns. */
   readonly waits?: boolean;
+  /** The core's refusal, as it has worded it. */
+  readonly failure?: string;
 }

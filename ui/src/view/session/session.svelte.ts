@@ -520,7 +520,7 @@ class Session {
     const replies = await Promise.all(commands.map((command) => this.activity.source.send(command)));
     if (signal.aborted) return null;
     const failed = replies.find((r) => r?.failure);
-    if (failed) this.notice = { tone: "bad", sentence: toSentence(fromCore(failed.failure)) };
+    if (failed) this.notice = { tone: "bad", sentence: toSentence(fromCore(failed.failure)), failure: failed.failure };
     return failed ?? replies[replies.length - 1];
   }
 

@@ -1,7 +1,7 @@
 <!-- Opens a run just before something interesting happens. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { lessonsFolder, parseCatalog, type CatalogItem } from "../../lesson/catalog";
+  import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
   import { joinSentences } from "../../model/format";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
@@ -11,13 +11,14 @@
   import Dialog from "../widgets/Dialog.svelte";
   import { playScene } from "./sceneRun";
 
-  let scenes = $state.raw<readonly CatalogItem[]>([]);
+  let list = $state.raw<Catalog | null>(null);
+  const scenes = $derived(list ? translateCatalog(list).scenes : []);
   /** The scene that is being prepared. */
   let chosen = $state.raw<CatalogItem | null>(null);
   let error = $state("");
 
   $effect(() => {
-    if (dialogs.scenes && scenes.length === 0) void attempt(async () => (scenes = parseCatalog(await load("README")).scenes));
+    if (dialogs.scenes && !list) void attempt(async () => (list = parseCatalog(await load("README"))));
   });
 
   function startNew(): void {

@@ -9,6 +9,7 @@
   import { preferences, type TextSize } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
+  import LanguageMenu from "./LanguageMenu.svelte";
   import ModeSwitch from "./ModeSwitch.svelte";
 
   const { children }: { children: Snippet } = $props();
@@ -40,6 +41,7 @@
     <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{session.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
   {/if}
   {@render children()}
+  <LanguageMenu />
   <button class="btn icon" type="button" aria-label={sizeNames[preferences.textSize]} title={t("Change the text size")} onclick={nextSize}>{sizeLabels[preferences.textSize]}</button>
   <button
     class="btn icon"

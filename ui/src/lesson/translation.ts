@@ -1,0 +1,45 @@
+/**
+ * A translation of a lesson has only its texts. Scenes, scripts, checks and the right answers are always those of the original. The
+ * catalogue has the texts under a fingerprint of the original's, so a lesson that somebody has changed appears as it is written.
+ */
+import { catalog } from "../i18n";
+import type { MarkdownBlock } from "./markdown";
+
+const buttonLine = /^(button\s+)(.*)$/i;
+
+/** The blocks with other texts. The function gets each text that a reader sees, in order, and what kind of text it is. */
+function mapTexts(blocks: readonly MarkdownBlock[], change: (text: string, kind: string) => string): MarkdownBlock[] {
+  return blocks.map((block) => {
+    if (block.kind === "code") {
+      const button = (text: string): string => text.replace(buttonLine, (_, word: string, label: string) => word + change(label, "button"));
+      return { ...block, lines: block.lines.map(({ line, text }) => ({ line, text: button(text) })) };
+    }
+    if (block.kind !== "answer") return { ...block, text: change(block.text, block.kind) };
+    return { ...block, text: change(block.text, block.right ? "right answer" : "wrong answer"), feedback: change(block.feedback, "feedback") };
+  });
+}
+
+export interface LessonText {
+  readonly kind: string;
+  readonly text: string;
+}
+
+export function textsOf(blocks: readonly MarkdownBlock[]): LessonText[] {
+  const texts: LessonText[] = [];
+  mapTexts(blocks, (text, kind) => (texts.push({ kind, text }), text));
+  return texts;
+}
+
+/** FNV-1a, as eight hexadecimal digits. */
+export function fingerprint(texts: readonly LessonText[]): string {
+  let hash = 0x811c9dc5;
+  for (const byte of new TextEncoder().encode(JSON.stringify(texts))) hash = Math.imul(hash ^ byte, 0x01000193);
+  return (hash >>> 0).toString(16).padStart(8, "0");
+}
+
+/** The blocks in the page's language, or as they are if there is no translation. */
+export function translateBlocks(blocks: readonly MarkdownBlock[]): MarkdownBlock[] {
+  const texts = catalog().lessons[fingerprint(textsOf(blocks))];
+  let at = 0;
+  return mapTexts(blocks, (text) => texts?.[at++] ?? text);
+}
