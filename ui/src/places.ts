@@ -34,7 +34,9 @@ const findPlace: FindPlace = async (route, signal) => {
       if (isStaticSite) return t("This site has no classes. Ask your teacher for the address of the class.");
       return (await import("./view/classroom/ClassroomButton.svelte")).enterClass(route.code);
     case "unknown":
-      return t("This page has no place called “#{text}”. Check the address, or choose a place at the top.", { text: route.text.slice(0, 40) });
+      return t("This page has no place called “#{text}”. Check the address, or choose a place at the top.", {
+        text: route.text.slice(0, 40),
+      });
   }
 };
 

@@ -45,7 +45,9 @@ async function findCause(): Promise<string> {
   if (!isRecent) return t("This browser is too old: the page needs Safari or iOS 17, Firefox 125, or Chrome or Edge 114.");
   const { protocol, pathname, origin, search, hash } = location;
   if (protocol === "file:") {
-    return t("Browsers do not run this page from a disk: upload its folder to a web server, or run “python3 -m http.server” in it and open http://localhost:8000/.");
+    return t(
+      "Browsers do not run this page from a disk: upload its folder to a web server, or run “python3 -m http.server” in it and open http://localhost:8000/.",
+    );
   }
   const request = (url: string) => fetch(url, { cache: "no-store" }).catch(() => null);
   const files = document.querySelectorAll<HTMLScriptElement | HTMLLinkElement>("script[src], [rel=modulepreload], [rel=stylesheet]");
@@ -63,10 +65,17 @@ async function findCause(): Promise<string> {
       return "";
     }
     const name = new URL(url).pathname;
-    if (!response) return t("The file {file} did not arrive: check your connection and your content blocker, then reload the page.", { file: name });
+    if (!response)
+      return t("The file {file} did not arrive: check your connection and your content blocker, then reload the page.", { file: name });
     if (!response.ok)
-      return t("The host does not send {file} (status {status}): reload the page, or ask whoever runs the site to restore the file.", { file: name, status: response.status });
-    return t("The host sends {file} as {type}, which browsers refuse: whoever runs the site must make it send this file as text/{expected}.", { file: name, type, expected });
+      return t("The host does not send {file} (status {status}): reload the page, or ask whoever runs the site to restore the file.", {
+        file: name,
+        status: response.status,
+      });
+    return t(
+      "The host sends {file} as {type}, which browsers refuse: whoever runs the site must make it send this file as text/{expected}.",
+      { file: name, type, expected },
+    );
   }
   if (thrown) return t("Its script has failed ({error}): reload the page, or open it in a current browser.", { error: thrown });
   return t("Its files did not load: reload the page, or open it in a current browser.");

@@ -37,7 +37,11 @@ export function readCatalog(tag: string): Catalog {
     return Object.fromEntries(entries.filter(isTranslated).map((e) => [keyOf(e), e.plural ? e.translations : e.translations![0]]));
   };
   const translations = readLessons(tag).filter(({ texts }) => texts.length > 0);
-  const lessons = translations.filter(({ file }) => file !== listFile).map(({ original, texts }) => [fingerprint(original), texts] as const);
-  const list = translations.filter(({ file }) => file === listFile).flatMap(({ original, texts }) => original.map(({ text }, at) => [text, texts[at]] as const));
+  const lessons = translations
+    .filter(({ file }) => file !== listFile)
+    .map(({ original, texts }) => [fingerprint(original), texts] as const);
+  const list = translations
+    .filter(({ file }) => file === listFile)
+    .flatMap(({ original, texts }) => original.map(({ text }, at) => [text, texts[at]] as const));
   return { tag, page: read("page"), core: read("core"), lessons: Object.fromEntries(lessons), list: Object.fromEntries(list) };
 }

@@ -11,6 +11,7 @@ beforeEach(() => activate(pseudo));
 afterEach(() => activate(english));
 
 const chinese: Catalog = {
+  ...english,
   tag: "zh-CN",
   page: { "the page reconnected": "页面重新连接过" },
   core: {

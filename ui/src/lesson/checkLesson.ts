@@ -32,7 +32,8 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
       if (task && !player.running) found.push(...(await checkTask(player, task, signal)));
     };
     if (!signal.aborted) await Promise.race([play(), stopped]);
-    if (signal.aborted) found.push({ line, sentence: t("The check has stopped here, because the lesson takes too long: wait for less time") });
+    if (signal.aborted)
+      found.push({ line, sentence: t("The check has stopped here, because the lesson takes too long: wait for less time") });
     // The scene has not started, and all that follows would only repeat that.
     else if (player.running) player.mistakes.splice(known + 1);
     if (signal.aborted || player.running) break;
@@ -52,9 +53,12 @@ async function checkTask(player: LessonPlayer, { check: { line }, wrong, solutio
   };
   const sentences: string[] = [];
   if (await solves([parseScriptLine({ line, text: "20 s" })])) sentences.push(t("The task is solved by doing nothing for 20 s"));
-  for (const [i, attempt] of wrong.entries()) if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
+  for (const [i, attempt] of wrong.entries())
+    if (await solves(attempt)) sentences.push(t("The task is solved by wrong attempt {number}", { number: i + 1 }));
   if (!(await solves(solution))) {
-    sentences.push(solution.length > 0 ? t("The solution does not solve the task") : t("The task needs a block that begins with ```solution"));
+    sentences.push(
+      solution.length > 0 ? t("The solution does not solve the task") : t("The task needs a block that begins with ```solution"),
+    );
   }
   if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
   return sentences.map((sentence) => ({ line, sentence }));

@@ -62,7 +62,7 @@ test("refusals are translated", async () => {
   const commands: CommandInit[] = [
     { case: "act", value: { action: { action: { case: "restartStore", value: { storeId: 1n } } } } },
     { case: "act", value: { action: { action: { case: "crashStore", value: { storeId: 99n } } } } },
-    { case: "act", value: { action: { action: { case: "deliverMessage", value: { id: 999_999n } } } } },
+    { case: "act", value: { action: { action: { case: "deliverMessage", value: { messageId: 999_999n } } } } },
     { case: "seek", value: { seq: 999_999n } },
     { case: "setWatches", value: { watches: [{ id: 1, condition: "pigs fly" }] } },
     { case: "reset", value: { run: { config: { ...config, stores: 99 } } } },

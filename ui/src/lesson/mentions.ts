@@ -42,7 +42,8 @@ const numbers = String.raw`${number}(?:(?:,\s+${number})*(?:,?\s+(?:and|or)\s+|\
 const storePattern = new RegExp(`${wordStart}S([1-9])${wordEnd}`, "gu");
 const entryPattern = new RegExp(String.raw`${wordStart}(?:[Ee]ntry\s+${number}|[Ee]ntries\s+${numbers})|条目\s*${numbers}`, "gu");
 const numberPattern = new RegExp(`(${through})?(${number})`, "gu");
-const possessive = /(?:S([1-9])['’]s|\b[Ii]ts)\s+(?:(?:own|new|newer|old|older|empty)\s+)?$|(?<!S\d\s*[、和或与]\s*)S([1-9])\s*(?:自己|磁盘上|上)?的[新旧空]?(?:日志)?$|自己的(?:日志)?$/;
+const possessive =
+  /(?:S([1-9])['’]s|\b[Ii]ts)\s+(?:(?:own|new|newer|old|older|empty)\s+)?$|(?<!S\d\s*[、和或与]\s*)S([1-9])\s*(?:自己|磁盘上|上)?的[新旧空]?(?:日志)?$|自己的(?:日志)?$/;
 /** Of "entry 3 on S1 and S2", neither is the only owner. */
 const ownerAfter = /^\s+(?:of|on|in|at)\s+S([1-9])(?!\w|(?:['’]s(?: \w+)?)?(?:,| and| or) S\d)/;
 const rangeLengthMax = 20;

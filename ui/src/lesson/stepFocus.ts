@@ -60,7 +60,10 @@ function isInLogs(part: Part | Named): boolean {
 function isAboutLogs(step: Step, lesson: Lesson): boolean {
   const later = [...(step.question?.answers.map(({ feedback }) => feedback) ?? []), ...(step.task?.hints ?? [])];
   const words = textsAtFirst(step).map((text) => plainText(parseBlocks(text, lesson.references)));
-  return [...step.pointsAt, ...namedIn(later, lesson, [])].some(isInLogs) || /\b(entry|entries|logs?|disks?)\b|条目|日志|磁盘/i.test(words.join(" "));
+  return (
+    [...step.pointsAt, ...namedIn(later, lesson, [])].some(isInLogs) ||
+    /\b(entry|entries|logs?|disks?)\b|条目|日志|磁盘/i.test(words.join(" "))
+  );
 }
 
 /** The panels that the lesson has introduced up to a step. opening: it is the first minute. */

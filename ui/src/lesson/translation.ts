@@ -15,7 +15,11 @@ function mapTexts(blocks: readonly MarkdownBlock[], change: (text: string, kind:
       return { ...block, lines: block.lines.map(({ line, text }) => ({ line, text: button(text) })) };
     }
     if (block.kind !== "answer") return { ...block, text: change(block.text, block.kind) };
-    return { ...block, text: change(block.text, block.right ? "right answer" : "wrong answer"), feedback: change(block.feedback, "feedback") };
+    return {
+      ...block,
+      text: change(block.text, block.right ? "right answer" : "wrong answer"),
+      feedback: change(block.feedback, "feedback"),
+    };
   });
 }
 

@@ -49,7 +49,9 @@ function quote({ text: typed, bytes }: Token): string {
   const text = bytes ? decode(bytes) : typed;
   if (!text.includes('"')) return `"${text}"`;
   if (/^"|[\s()=,]/.test(text)) {
-    throw new CommandSyntaxError(t('In a condition, a key or value cannot begin with ", or have both a " and a space, comma, bracket or ='));
+    throw new CommandSyntaxError(
+      t('In a condition, a key or value cannot begin with ", or have both a " and a space, comma, bracket or ='),
+    );
   }
   return text;
 }

@@ -43,7 +43,10 @@
     <details open>
       <summary>{tn(mistakes.length, "Your lesson has one mistake", "Your lesson has {count} mistakes")}</summary>
       <ul>
-        {#each mistakes.slice(0, shownMax) as mistake (mistake)}<li><b>{t("Line {line}:", { line: mistake.line })}</b> {mistake.sentence}</li>{/each}
+        {#each mistakes.slice(0, shownMax) as mistake (mistake)}<li>
+            <b>{t("Line {line}:", { line: mistake.line })}</b>
+            {mistake.sentence}
+          </li>{/each}
       </ul>
       <p>{t("Correct the file, and drop it on the page again.")}</p>
     </details>

@@ -37,7 +37,7 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   }
   const isKnown = name === firstMinute || !learn.catalog || learn.items.some((item) => item.name === name);
   const lesson = name
-    ? (isKnown && (await fetchLesson(name))) || t("There is no lesson \"{name}\". Choose one from the list.", { name: decodeName(name) })
+    ? (isKnown && (await fetchLesson(name))) || t('There is no lesson "{name}". Choose one from the list.', { name: decodeName(name) })
     : problem;
   const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
   return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
@@ -67,7 +67,9 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
     },
     get card() {
       const label = t("Lesson");
-      return route.name === firstMinute ? ({ component: FirstMinute, label, layout: "opening" } as const) : { component: LessonCard, label };
+      return route.name === firstMinute
+        ? ({ component: FirstMinute, label, layout: "opening" } as const)
+        : { component: LessonCard, label };
     },
     admit: (action) => learn.player?.admit(action) ?? "",
     watchMet: (met) => learn.player?.watchMet(met),

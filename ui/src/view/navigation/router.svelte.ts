@@ -78,7 +78,9 @@ class Router {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = await this.#find(route, signal).catch(() => t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() }));
+    const place = await this.#find(route, signal).catch(() =>
+      t("A part of the page could not be loaded. {advice}", { advice: loadAdvice() }),
+    );
     if (signal.aborted) return "";
     if (typeof place === "string") {
       if (this.hasPlace) this.stay();

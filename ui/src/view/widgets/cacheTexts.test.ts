@@ -9,6 +9,6 @@ test("texts are made once, and again in another language", () => {
   const entry = { term: 4 };
   expect(textsOf(entry)).toBe(textsOf(entry));
   expect(textsOf(entry).label).toBe("term 4");
-  activate({ tag: "zh-CN", page: { "term {term}": "任期 {term}" }, core: {} });
+  activate({ ...english, tag: "zh-CN", page: { "term {term}": "任期 {term}" } });
   expect(textsOf(entry).label).toBe("任期 4");
 });
