@@ -23,7 +23,7 @@ const (
 var (
 	formatVerb = regexp.MustCompile(`%[-+#\d.]*[a-zA-Z%]`)
 	// verbatimName matches the end of an expression for a key, a name or the like, which may be the user's own.
-	verbatimName = regexp.MustCompile(`(?i)(key|value|quote|\bname|GetName|path|file|dir|address|addr|endpoint|host|url|origin|version|room|code|called)(s|Text)?(\(.*\))?$`)
+	verbatimName = regexp.MustCompile(`(?i)(key|value|quote|\bname|GetName|path|file|dir|address|addr|endpoint|host|url|origin|version|room|code)(s|Text)?(\(.*\))?$`)
 	// silentCall matches the functions whose arguments never reach the page.
 	silentCall = regexp.MustCompile(`^(panic|regexp\..*|random\.New|prometheus\..*|strings\.(Has|Contains|Cut|Trim|Index|Split|Fields|Replace|NewRepl).*|` +
 		`.*\.(Debug|Info|Warn|Panic|Fatal)\w*|.*\.warn|.*([lL]og|[lL]ogger)(\(\))?\.(Error|Log|With)|.*Header(\(\))?\.(Set|Add)|.*\.Format)$`)

@@ -20,7 +20,11 @@ import (
 
 var update = flag.Bool("update", false, "write ui/locales/core.pot")
 
-const templatePath = "../ui/locales/core.pot"
+const (
+	templatePath = "../ui/locales/core.pot"
+	// namesPath has the words from which the devices of a class get their names.
+	namesPath = "server/classroom/names.go"
+)
 
 // foldersWithTexts make sentences that the page shows.
 var foldersWithTexts = strings.Fields(`
@@ -56,6 +60,8 @@ var otherTexts = []string{
 	"{v1} = {q2}", "{v1} = {q2}…",
 	// Single words in core/sim/recovery.go and core/check.
 	"one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "down", "durability", "linearizability",
+	// What core/etcdlog calls a member that has no name. Its findings have these as phrases, but its recordings do not.
+	"a member", "the member", "the member in {v1}", "a store", "the store", "the store in {v1}", "node {v1}", "store {d1}",
 	// etcd/raft.
 	"raft proposal dropped", "raft: cannot step raft local message", "raft: cannot step as peer not found",
 	"requested index is unavailable due to compaction", "requested entry at index is unavailable",
@@ -64,6 +70,16 @@ var otherTexts = []string{
 	"context deadline exceeded", "context canceled", "unexpected EOF", "i/o timeout", "connection refused", "connection reset by peer",
 	"no route to host", "network is unreachable", "no such host", "no space left on device", "input/output error", "permission denied",
 	"cannot parse invalid wire-format data",
+}
+
+// lessonProblems are what server/internal/input can say about the file of a teacher's lesson, after its name.
+var lessonProblems = []string{
+	"is not a file", "is too large: it has more than {v2}", "is a binary file, not text", "is rich text (RTF): save it as plain text",
+	"is a web page (HTML) that was saved instead of the file: download the file itself, such as with a Raw or Download button",
+	"mixes UTF-8 and UTF-16, as after PowerShell's >>: write it again as UTF-8", "is truncated: it ends inside a character of {v2}",
+	"has a zero byte in line {d2}, so it is damaged or mixes encodings: save it as UTF-8",
+	"has an encoding that cannot be recognised, as line {d2} is not {v3}: " +
+		"save it as UTF-8, or convert it with a command such as `iconv -f WINDOWS-1252 -t UTF-8`",
 }
 
 var (
@@ -102,6 +118,16 @@ func TestTemplateHasTheSentencesOfGo(t *testing.T) {
 	for _, text := range otherTexts {
 		add(entry{text: text}, "core/texts_test.go")
 	}
+	for _, problem := range lessonProblems {
+		add(entry{text: "{v1} " + problem + "."}, "server/web/lessons.go")
+	}
+	add(entry{text: "cannot read {v1}: {s2}."}, "server/web/lessons.go")
+	add(entry{context: "name", text: "{adjective} {animal}"}, namesPath)
+	for _, list := range regexp.MustCompile("(adjective|animal)s = strings.Fields\\(`([^`]*)`").FindAllStringSubmatch(sourceOf(t, namesPath), -1) {
+		for word := range strings.FieldsSeq(list[2]) {
+			add(entry{context: list[1], text: word}, namesPath)
+		}
+	}
 
 	var template strings.Builder
 	template.WriteString(templateHeader)
@@ -131,10 +157,31 @@ func TestTemplateHasTheSentencesOfGo(t *testing.T) {
 	}
 }
 
+func TestLessonProblemsAreThoseOfTheServer(t *testing.T) {
+	source := sourceOf(t, "server/internal/input/text.go") + sourceOf(t, "server/internal/lessons/lessons.go")
+	source = regexp.MustCompile(`"\s*\+\s*"`).ReplaceAllString(source, "")
+	verbs := strings.NewReplacer("{d2}", "%d", "{v2}", "%s", "{v3}", "%s")
+	for _, problem := range lessonProblems {
+		if !strings.Contains(source, `"`+verbs.Replace(problem)+`"`) {
+			t.Errorf("the server no longer says %q: change it in lessonProblems, too", problem)
+		}
+	}
+}
+
+func sourceOf(t *testing.T, file string) string {
+	t.Helper()
+	source, err := os.ReadFile(filepath.Join("..", file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(source)
+}
+
 const templateHeader = `# The sentences that Go makes for the page. Written by: go test ./core -run Template -update
 # {d1} is a number, {q1} a text in quotation marks, {v1} a name or value, and {s1} a quantity or another of these texts.
 # The context "logs" has the findings about logs. A text that begins or ends with a space or a comma is a part that others may have, such
 # as {opening}, {when} and {often}. {reason} says what happened to the former leader, which is its subject.
+# The contexts "name", "adjective" and "animal" make the friendly names of students, such as "calm otter".
 msgid ""
 msgstr ""
 "Content-Type: text/plain; charset=utf-8\n"

@@ -44,14 +44,14 @@ test.each([
 });
 
 test("every format is recognised, and not taken for another", () => {
-  const formats = Object.keys(pseudo.core).filter((format) => !format.startsWith("logs\u0004"));
+  const formats = Object.keys(pseudo.core).filter((format) => !format.includes("\u0004"));
   const samples: Record<string, string> = { d: "12", q: '"a: b"', v: "m1", s: "7" };
   const wrong = formats.filter((format) => {
     const values = Object.fromEntries([...format.matchAll(/\{((\w)\d+)\}/g)].map(([, name, kind]) => [name, samples[kind]]));
     const text = fill(format, values);
     return !/^\{s1\}.{1,5}\{s2\}$/s.test(format) && fromCore(text) !== fill(pseudo.core[format] as string, values);
   });
-  expect(formats.length).toBe(readFileSync("locales/core.pot", "utf8").match(/(?<!"logs"\n)^msgid ".+"$/gm)?.length);
+  expect(formats.length).toBe(readFileSync("locales/core.pot", "utf8").match(/(?<!^msgctxt .*\n)^msgid ".+"$/gm)?.length);
   expect(wrong).toEqual([]);
 });
 

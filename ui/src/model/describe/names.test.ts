@@ -1,4 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
+import { readCatalog } from "../../gettext/catalogs";
+import { activate, english } from "../../i18n";
 import type { Store } from "../state";
 import { nameStores, shortStoreName, storeName } from "./names";
 
@@ -19,5 +21,13 @@ describe("names of stores", () => {
     name(...names);
     expect([1, 2].map(shortStoreName)).toEqual(short);
     expect(storeName(1)).toBe(names[0] || "S1");
+  });
+
+  it("are translated only if they describe a member without a name", ({ onTestFinished }) => {
+    onTestFinished(() => activate(english));
+    activate(readCatalog("en-XA"));
+    name("the member", "peer 5", "one", "m1 (a1b2)");
+    expect([1, 2].map(storeName).join()).not.toMatch(/[a-z]/);
+    expect([3, 4].map(storeName)).toEqual(["one", "m1 (a1b2)"]);
   });
 });

@@ -1,5 +1,5 @@
 /** Names of stores, roles and states. */
-import { formatNumber, t, tc, tn } from "../../i18n";
+import { formatNumber, fromCore, t, tc, tn } from "../../i18n";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
@@ -24,8 +24,13 @@ export function shortStoreName(id: number): string {
   return characters.length > 9 ? `…${characters.slice(-8).join("")}` : host;
 }
 
+/** A member that its logs do not name is described, as "the member" or "peer 5". A single word is a real name, even if it is "one". */
+export function wordStoreName(name: string): string {
+  return name.includes(" ") ? fromCore(name) : name;
+}
+
 export function storeName(id: number): string {
-  return names.get(id) ?? `S${id}`;
+  return wordStoreName(names.get(id) ?? `S${id}`);
 }
 
 /** The user is "Client"; workload clients have numbers. */

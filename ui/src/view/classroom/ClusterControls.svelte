@@ -14,6 +14,7 @@
   import { classPlace } from "./classPlace";
   import { classroom, clusterUrl } from "./classroom.svelte";
   import ConfirmButton from "./ConfirmButton.svelte";
+  import { wordName } from "./friendlyName";
 
   /** The server makes larger clusters if the class does not divide evenly, and adds stores of its own if it is too small. */
   const storesPerCluster = 5;
@@ -49,7 +50,7 @@
   const connected = $derived(stores.filter((s) => s.connected));
   // People look for their own store.
   $effect(() => {
-    lessonFocus.owners = new Map(stores.map((s) => [s.id, s.server ? t("the server") : s.name]));
+    lessonFocus.owners = new Map(stores.map((s) => [s.id, s.server ? t("the server") : wordName(s.name)]));
     lessonFocus.awaitDevices = stores.filter((s) => s.awaitsDevice).map((s) => s.id);
     return () => Object.assign(lessonFocus, { owners: new Map(), awaitDevices: [] });
   });

@@ -2,7 +2,9 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { classroom } from "./classroom.svelte";
+  import { wordName } from "./friendlyName";
 
+  const name = $derived(wordName(classroom.name));
   let typed = $state("");
   let editing = $state(false);
 
@@ -20,9 +22,9 @@
     <button class="btn" type="submit">{t("Save")}</button>
   </form>
 {:else if classroom.rules.ownNames}
-  <button class="as-link" type="button" title={t("Change your name")} onclick={() => ((typed = ""), (editing = true))}>{classroom.name}</button>
+  <button class="as-link" type="button" title={t("Change your name")} onclick={() => ((typed = ""), (editing = true))}>{name}</button>
 {:else}
-  <span class="muted">{t("You are {name}", { name: classroom.name })}</span>
+  <span class="muted">{t("You are {name}", { name })}</span>
 {/if}
 
 <style>

@@ -38,7 +38,7 @@
   );
   const log = $derived(peer ? peer.entries.slice(-logShownMax).reverse() : []);
   const uncommitted = $derived(peer ? firstUncommitted(session.cluster, peer.regionId, store.id) : null);
-  const title = $derived(store.name || joinFacts([t("Store {id}", { id: store.id }), lessonFocus.owners.get(store.id)]));
+  const title = $derived(store.name ? storeName(store.id) : joinFacts([t("Store {id}", { id: store.id }), lessonFocus.owners.get(store.id)]));
   /** Members of an etcd cluster have one region, and their logs and keys are not known. */
   const namesRegion = $derived(store.up && !store.name);
   const isLogKnown = $derived(peer !== undefined && !peer.uninitialized && peer.firstIndex > 0);

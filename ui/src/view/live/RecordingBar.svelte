@@ -1,7 +1,7 @@
 <!-- Information about the recording that is shown. -->
 <script lang="ts">
   import { t, tn, locale } from "../../i18n";
-  import { storeName } from "../../model/describe";
+  import { storeName, wordStoreName } from "../../model/describe";
   import { formatDuration, formatSeries, joinClauses, joinFacts } from "../../model/format";
   import { withoutNames } from "../../source/recording/anonymousRecording";
   import { encodeRecording } from "../../source/recording/recording";
@@ -26,7 +26,7 @@
   const titles = $derived(
     opened!.clusters.map((cluster, at) => {
       const { titlePhrase, title = "" } = opened!.answers[at] ?? {};
-      return wordPhrase(titlePhrase, title) || formatSeries(cluster.segments[0].keyframe!.stores.map((s) => s.name || storeName(Number(s.id))));
+      return wordPhrase(titlePhrase, title) || formatSeries(cluster.segments[0].keyframe!.stores.map((s) => wordStoreName(s.name) || storeName(Number(s.id))));
     }),
   );
   let saving = $state(false);

@@ -95,7 +95,7 @@ export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
       title: t("Commands"),
       unit: t("per second"),
       whole: true,
-      now: t("{count} completed", { count: formatCount(Math.round(perSecond(last.answered, last))) }),
+      now: tn(Math.round(perSecond(last.answered, last)), "{count} completed", "{count} completed"),
       seconds,
       series: [
         series(tc("curve", "completed"), "--follower", (p) => perSecond(p.answered, p)),

@@ -62,13 +62,14 @@ async function openRun(name: string, { problem, content }: SavedFile): Promise<P
   if (problem) return describeProblem(name, problem);
   try {
     const run = parseRun(runText(content));
-    if (!run.config) throw new Error(t("it has no configuration"));
+    if (!run.config) return t("{file} is not an exported run (it has no configuration).", { file: name });
     const place = await findPlayground(router.playground.link);
     return typeof place === "string"
       ? place
       : { ...place, arrived: () => void session.reset(run, { restorePosition: true, keepPrevious: true }) };
   } catch (error) {
     if (error instanceof FileProblem) return describeProblem(name, error.problem);
+    // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
     return t("{file} is not an exported run ({reason}).", {
       file: name,
       reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
