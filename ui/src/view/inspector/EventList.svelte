@@ -178,11 +178,11 @@
 
   .chips {
     display: flex;
+    flex-wrap: wrap;
     gap: 0.3rem;
   }
 
   .types {
-    flex-wrap: wrap;
     margin-bottom: 0.5rem;
   }
 

@@ -1,7 +1,7 @@
 <!-- The space-time diagram: a lane per store, messages as slanted lines, and a playhead that can be dragged. A click goes to that moment. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import { t, tn } from "../../../i18n";
+  import { catalog, t, tn } from "../../../i18n";
   import { messageDetail, messageTitle, shortStoreName } from "../../../model/describe";
   import { formatDuration, formatSeconds, joinClauses } from "../../../model/format";
   import { eventAt, HistoryEvent, type History } from "../../../model/history/history";
@@ -171,6 +171,7 @@
   // The text description is updated only once a second, so that it can be read.
   let description = $state("");
   $effect(() => {
+    catalog(); // Another language is shown at once.
     const read = () => {
       const next = describeScene(scene, nowMicros);
       if (next !== description) description = next;
