@@ -1,61 +1,8 @@
 /** A class in one room, over plain http at an address that browsers do not treat as secure, as on a school's network. */
-import { spawn, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import type { BrowserContextOptions, Page } from "@playwright/test";
-import { drop, etcdLogs, expect, test as base, violations } from "./playground";
-
-/** Opens the page on a device of its own. */
-type Device = (options?: BrowserContextOptions) => Promise<Page>;
-
-class Server {
-  port = 0;
-  process!: ChildProcess;
-  readonly stores: number;
-
-  constructor(stores: number) {
-    this.stores = stores;
-  }
-
-  async start(): Promise<void> {
-    const listen = `127.0.0.1:${this.port}`;
-    this.process = spawn("../bin/raftplay", ["serve", "--classroom", "--stores", `${this.stores}`, "--listen", listen, "--host", "class.test"], { stdio: ["ignore", "pipe", "inherit"] });
-    const [printed] = (await once(this.process.stdout!, "data")) as [Buffer];
-    this.port = Number(/:(\d+)\//.exec(printed.toString())![1]);
-  }
-
-  async stop(signal?: NodeJS.Signals): Promise<void> {
-    this.process.kill(signal);
-    await once(this.process, "exit");
-  }
-}
-
-const test = base.extend<{ stores: number; server: Server; device: Device }>({
-  /** Of the server's live cluster. */
-  stores: [0, { option: true }],
-  server: async ({ stores }, use) => {
-    const server = new Server(stores);
-    await server.start();
-    await use(server);
-    await server.stop();
-  },
-  device: async ({ browser, server }, use) => {
-    const { port } = server;
-    const messages: string[] = [];
-    // Chromium reports that this header has no effect without TLS, and that a server is away or has just returned.
-    const expected = /Cross-Origin-Opener-Policy|ERR_CONNECTION_REFUSED|(WebSocket|status of).* (404|426)/;
-    await use(async (options) => {
-      const context = await browser.newContext({ baseURL: `http://class.test:${port}/`, ...options });
-      await context.addInitScript(() => localStorage.setItem("raftplay.lessons", "{}"));
-      const page = await context.newPage();
-      page.on("console", (m) => ["error", "warning"].includes(m.type()) && !expected.test(m.text()) && messages.push(m.text()));
-      page.on("pageerror", (e) => messages.push(e.message));
-      return page;
-    });
-    await Promise.all(browser.contexts().map((context) => context.close()));
-    expect(messages, "the consoles").toEqual([]);
-  },
-});
+import type { Page } from "@playwright/test";
+import { test } from "./devices";
+import { drop, etcdLogs, expect, violations } from "./playground";
 
 const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
 const bar = (page: Page) => page.getByRole("region", { name: "Class", exact: true });

@@ -1,0 +1,62 @@
+/** A server of the test's own that allows classes, and devices that use it. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import type { BrowserContextOptions, Page } from "@playwright/test";
+import { expect, test as base } from "./playground";
+
+/** Opens the page on a device of its own. */
+type Device = (options?: BrowserContextOptions) => Promise<Page>;
+
+class Server {
+  port = 0;
+  process!: ChildProcess;
+  readonly stores: number;
+
+  constructor(stores: number) {
+    this.stores = stores;
+  }
+
+  async start(): Promise<void> {
+    const listen = `127.0.0.1:${this.port}`;
+    this.process = spawn(
+      "../bin/raftplay",
+      ["serve", "--classroom", "--stores", `${this.stores}`, "--listen", listen, "--host", "class.test"],
+      { stdio: ["ignore", "pipe", "inherit"] },
+    );
+    const [printed] = (await once(this.process.stdout!, "data")) as [Buffer];
+    this.port = Number(/:(\d+)\//.exec(printed.toString())![1]);
+  }
+
+  async stop(signal?: NodeJS.Signals): Promise<void> {
+    if (this.process.exitCode !== null || this.process.signalCode !== null) return;
+    this.process.kill(signal);
+    await once(this.process, "exit");
+  }
+}
+
+export const test = base.extend<{ stores: number; server: Server; device: Device }>({
+  /** Of the server's live cluster. */
+  stores: [0, { option: true }],
+  server: async ({ stores }, use) => {
+    const server = new Server(stores);
+    await server.start();
+    await use(server);
+    await server.stop();
+  },
+  device: async ({ browser, server }, use) => {
+    const { port } = server;
+    const messages: string[] = [];
+    // Chromium reports that this header has no effect without TLS, and that a server is away or has just returned.
+    const expected = /Cross-Origin-Opener-Policy|ERR_CONNECTION_REFUSED|(WebSocket|status of).* (404|426)/;
+    await use(async (options) => {
+      const context = await browser.newContext({ baseURL: `http://class.test:${port}/`, ...options });
+      await context.addInitScript(() => localStorage.setItem("raftplay.lessons", "{}"));
+      const page = await context.newPage();
+      page.on("console", (m) => ["error", "warning"].includes(m.type()) && !expected.test(m.text()) && messages.push(m.text()));
+      page.on("pageerror", (e) => messages.push(e.message));
+      return page;
+    });
+    await Promise.all(browser.contexts().map((context) => context.close()));
+    expect(messages, "the consoles").toEqual([]);
+  },
+});
