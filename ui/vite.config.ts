@@ -5,8 +5,8 @@ import { svelte } from "@sveltejs/vite-plugin-svelte";
 import type { Plugin } from "vite";
 import { defineConfig } from "vitest/config";
 import { builtInlineHashes, inlineCode } from "./inlineCode.ts";
+import { languages } from "./languages.ts";
 import { licenses } from "./licenses.ts";
-import { catalogs } from "./src/gettext/vitePlugin.ts";
 
 /** Names the simulation in the page, for programs that measure or check it. A preload would hold up the small files on a slow network. */
 function nameWasm(): Plugin {
@@ -52,6 +52,8 @@ const chunkGroups = [
   { name: "page", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
   { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$/ },
   { name: "timeTravel", test: /src\/source\/simulation\/timeTravel\.ts$/ },
+  // As files of their own, these would be smaller than their headers and their loss in compression.
+  { name: "small", test: /\/(termColour|inputMethod|storeLogs|keptFiles|chosenFiles|plantedBugs|unseenSimulation|openFiles)\.ts$/ },
 ];
 
 /** These tests call vi.mock. */
@@ -63,7 +65,7 @@ const inline = builtInlineHashes(new URL("../static/dist/index.html", import.met
 export default defineConfig(({ isSsrBuild }) => ({
   // Relative URLs work under any path of a static host.
   base: "./",
-  plugins: [svelte(), nameWasm(), catalogs(), inlineCode(), serviceWorker(), pageLicenses],
+  plugins: [svelte(), nameWasm(), languages(), inlineCode(), serviceWorker(), pageLicenses],
   define: { WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0 },
   build: {
     outDir: "../static/dist",

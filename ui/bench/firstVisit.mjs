@@ -80,6 +80,12 @@ function clickFirst({ name, effect }) {
 }
 
 export const firstMinute = { hash: "", name: "Crash S1", effect: '[data-store-id="1"][aria-label*="down"]' };
+export const firstMinuteInChinese = {
+  ...firstMinute,
+  locale: "zh-CN",
+  name: "让 S1 崩溃",
+  effect: '[data-store-id="1"][aria-label*="宕机"]',
+};
 export const addressedLesson = {
   hash: "#learn/01-leader-crashes",
   name: "Next",
@@ -87,9 +93,9 @@ export const addressedLesson = {
 };
 
 /** Returns when the first click had its effect, when the wasm had arrived, and all bytes until the core ran, with headers. */
-export async function firstVisit(browser, serverPort, { hash, ...click }) {
+export async function firstVisit(browser, serverPort, { hash, locale = "en-US", ...click }) {
   const network = await slowNetwork(serverPort);
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  const context = await browser.newContext({ locale, viewport: { width: 1440, height: 900 } });
   try {
     const page = await context.newPage();
     await page.addInitScript(clickFirst, click);

@@ -6,7 +6,7 @@ import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { executablePath } from "../chromium.js";
-import { addressedLesson, firstMinute, firstVisit } from "./firstVisit.mjs";
+import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
 import { coldStart, playback } from "./page.mjs";
@@ -110,11 +110,17 @@ async function measureLogs(browser, url) {
 async function measureFirstVisit(browser) {
   const visits = [];
   // The network decides these times, so they vary little.
-  for (let i = 0; i < 3; i++) visits.push(await firstVisit(browser, port, firstMinute));
+  const inChinese = [];
+  for (let i = 0; i < 3; i++) {
+    visits.push(await firstVisit(browser, port, firstMinute));
+    inChinese.push(await firstVisit(browser, port, firstMinuteInChinese));
+  }
   const share = median(visits.map((v) => v.clickMillis / v.wasmMillis));
   printRow("1.6 Mbit/s, 150 ms: first click (ms)", median(visits.map((v) => v.clickMillis)).toFixed(0));
   printRow("1.6 Mbit/s, 150 ms: the wasm has arrived (ms)", median(visits.map((v) => v.wasmMillis)).toFixed(0));
   printRow("first click, share of the time until the wasm has arrived", share.toFixed(2), "0.33", share <= 1 / 3);
+  const later = median(inChinese.map((v, i) => v.clickMillis - visits[i].clickMillis));
+  printRow("first click in Chinese, later than in English (ms)", later.toFixed(0), "500", later <= 500);
   const lesson = await firstVisit(browser, port, addressedLesson);
   printRow("the same in a lesson that is opened by its address", (lesson.clickMillis / lesson.wasmMillis).toFixed(2));
   const megabytes = median(visits.map((v) => v.bytes)) / 1e6;

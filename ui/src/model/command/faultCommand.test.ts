@@ -88,7 +88,7 @@ describe("fault commands", () => {
     ["disk S2 slow 1s", "S2's disk: write 50 ms, fsync 1 s"],
     ["disk S2 ok", "S2's disk is repaired"],
     ["clock S2 2x", "S2's clock runs at 2×"],
-    ["clock S2 0.5x +5s", "S2's clock runs at 0.5× and jumps 5 s ahead"],
+    ["clock S2 0.5x +5s", "S2's clock runs at 0.5×; S2's clock jumps 5 s ahead"],
     ["clock S2 -300ms", "S2's clock jumps 300 ms back"],
     ["clock S2 late 50ms", "S2's clock ticks late by up to 50 ms"],
     ["hold 123", "Message 123 is held"],

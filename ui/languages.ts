@@ -1,11 +1,11 @@
 /** Gives the page its catalogues as JSON files, and their addresses in a meta element, which the script in index.html can read, too. */
 import { createHash } from "node:crypto";
+import { createJiti } from "jiti";
 import type { Plugin } from "vite";
-import { pseudoTag } from "../i18n/choice";
-import type { CatalogFile, Translations } from "../i18n/text";
-import { readCatalog, translatedTags } from "./catalogs";
+import { pseudoTag } from "./src/i18n/choice.ts";
+import type { CatalogFile, Translations } from "./src/i18n/text.ts";
 
-export function catalogs(): Plugin {
+export function languages(): Plugin {
   const files = new Map<string, string>();
   const add = (name: string, content: CatalogFile | Translations): string => {
     const json = JSON.stringify(content);
@@ -13,12 +13,17 @@ export function catalogs(): Plugin {
     files.set(fileName, json);
     return fileName;
   };
-  const addLanguage = (tag: string): string => {
-    const { core, ...first } = readCatalog(tag);
-    return add(`${tag}.catalog`, { ...first, coreAddress: add(`${tag}.catalog-core`, core) });
+  /** Returns tag=address for each language. */
+  const addAll = async (): Promise<string[]> => {
+    // Node cannot load the page's modules by itself.
+    const source = await createJiti(import.meta.url).import<typeof import("./src/gettext/catalogs.ts")>("./src/gettext/catalogs.ts");
+    return [...source.translatedTags(), pseudoTag].map((tag) => {
+      const { core, ...first } = source.readCatalog(tag);
+      return `${tag}=${add(`${tag}.catalog`, { ...first, coreAddress: add(`${tag}.catalog-core`, core) })}`;
+    });
   };
   return {
-    name: "catalogs",
+    name: "languages",
     apply: (_config, { isSsrBuild }) => !isSsrBuild,
     configureServer(server) {
       server.middlewares.use((request, response, next) => {
@@ -29,8 +34,8 @@ export function catalogs(): Plugin {
     },
     transformIndexHtml: {
       order: "pre",
-      handler(html) {
-        const list = [...translatedTags(), pseudoTag].map((tag) => `${tag}=${addLanguage(tag)}`).join(" ");
+      async handler(html) {
+        const list = (await addAll()).join(" ");
         return html.replace("<title>", `<meta name="raftplay-catalogs" content="${list}" />\n    <title>`);
       },
     },
