@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { readLessons, readPoFile, templatePath, translatedTags, translationPath } from "./catalogs";
 import { extract, readSources } from "./extract";
