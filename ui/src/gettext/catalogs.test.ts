@@ -68,6 +68,11 @@ test("texts are found in scripts and in markup, and calls that cannot follow the
   ]);
 });
 
+test("a text cannot be a plural in one place only", () => {
+  const source = 'const f = () => [tn(n, "{count} done", "{count} done"), t("{count} done", { count })];';
+  expect(extract(new Map([["a.ts", source]])).mistakes).toEqual(['"{count} done" has a count in one place, and none in another']);
+});
+
 test("a file from a translator's editor is read with its mark, line ends and folded lines, and keeps its comments", () => {
   const saved =
     '\ufeffmsgid ""\r\nmsgstr ""\r\n\r\n# unsure\r\n#, fuzzy\r\nmsgid "Play"\r\nmsgstr "播放"\r\n\r\nmsgid ""\r\n"Step "\r\n"back"\r\nmsgstr "回退"\r\n';

@@ -59,6 +59,10 @@ export function extract(sources: ReadonlyMap<string, string>): Extracted {
     files: [...new Set(message.references.map((reference) => reference.replace(/:\d+$/, "")))].sort(),
     note: message.comments.join("\n"),
   }));
+  for (const { context, text } of entries.filter(({ plural }) => plural)) {
+    if (!context && [...sources.values()].some((script) => script.includes(`t(${JSON.stringify(text)}`)))
+      mistakes.push(`"${text}" has a count in one place, and none in another`);
+  }
   // The texts of a file stay together, in the order in which they appear there.
   const place = ({ files, text }: Entry): number => sources.get(files[0])!.indexOf(text);
   entries.sort((a, b) => (a.files[0] === b.files[0] ? place(a) - place(b) : a.files[0] < b.files[0] ? -1 : 1));
