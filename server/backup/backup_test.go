@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,6 +21,25 @@ import (
 	"raftplay/server/cluster"
 	"raftplay/server/internal/input/inputtest"
 )
+
+// split splits a region. On a busy machine, its leader may change meanwhile, and only the regions can then show the outcome.
+func split(t *testing.T, c *client.Client, key []byte) {
+	t.Helper()
+	for ctx := within(t); ; {
+		_, _, err := c.Split(ctx, key)
+		if err == nil {
+			return
+		}
+		regions, failed := c.Regions(ctx)
+		must(t, failed)
+		if slices.ContainsFunc(regions, func(r client.RegionInfo) bool { return bytes.Equal(r.Region.GetStartKey(), key) }) {
+			return
+		}
+		if unknown := (*client.UnknownOutcome)(nil); !errors.As(err, &unknown) {
+			t.Fatal(err)
+		}
+	}
+}
 
 // three starts a cluster of three live stores, and a client.
 func three(t *testing.T) (*cluster.Embedded, *client.Client) {
@@ -124,11 +144,9 @@ func TestAnExportReadsBackIntoAnotherClusterByteForByte(t *testing.T) {
 	}
 	put(t, from, pairs)
 	for _, key := range []string{"many/100", "\x01"} {
-		_, _, err := from.Split(within(t), []byte(key))
-		must(t, err)
+		split(t, from, []byte(key))
 	}
-	_, _, err := to.Split(within(t), []byte("many/250"))
-	must(t, err)
+	split(t, to, []byte("many/250"))
 
 	file := export(t, from, func() {})
 	if contents(t, file) != scan(t, from) {
@@ -191,8 +209,7 @@ func TestImportSortsOutAnyMixtureOfMissingSameAndOtherValues(t *testing.T) {
 	want := scan(t, c)
 	write(0, "")
 	for _, key := range []string{"005", "200"} {
-		_, _, err := c.Split(within(t), []byte(key))
-		must(t, err)
+		split(t, c, []byte(key))
 	}
 	if done := importAll(t, c, file, false); done.Written != keys/3 || done.Unchanged != keys/3 || done.Kept != keys/3 {
 		t.Errorf("imported %+v", done)
@@ -236,8 +253,7 @@ func TestAnExportIsConsistentPerRegionWhileRegionsSplitAndLeadersCrash(t *testin
 		file := export(t, c, func() {
 			regions, err := c.Regions(within(t))
 			must(t, err)
-			_, _, err = c.Split(within(t), fmt.Appendf(nil, "k%d5", round+1))
-			must(t, err)
+			split(t, c, fmt.Appendf(nil, "k%d5", round+1))
 			leader := regions[0].Leader.GetStoreId()
 			must(t, e.Crash(leader))
 			must(t, e.Restart(leader))
