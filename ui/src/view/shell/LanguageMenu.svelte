@@ -21,7 +21,7 @@
     if (await language.choose(menu.value)) {
       address.forgetLanguage();
       // This also replaces the last announcement, which is in the other language.
-      announcer.announce(nameOf(language.tag));
+      announcer.announce(t("The language has changed."));
       return;
     }
     menu.value = language.tag;
