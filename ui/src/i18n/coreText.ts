@@ -30,19 +30,22 @@ function patternOf(format: string): RegExp {
   return new RegExp(`^${source}`);
 }
 
-function translate(text: string, depth: number): string {
+/** null if the text is not known. */
+function translate(text: string, depth: number): string | null {
   for (const [format, pattern] of depth < depthMax ? formats : []) {
     const found = pattern.exec(text);
     if (!found) continue;
     const values = { ...found.groups };
-    let hasChanged = !onlyJoins.test(format);
+    let isKnown = !onlyJoins.test(format);
     for (const [name, value] of Object.entries(values)) {
-      if (/^s\d+$/.test(name) && (values[name] = translate(value, depth + 1)) !== value) hasChanged = true;
+      const part = /^s\d+$/.test(name) ? translate(value, depth + 1) : null;
+      values[name] = part ?? value;
+      isKnown ||= part !== null;
     }
     // English that is not known keeps its punctuation, too.
-    return hasChanged ? fill(compiledFor!.core[format] as string, values) : text;
+    return isKnown ? fill(compiledFor!.core[format] as string, values) : null;
   }
-  return text;
+  return null;
 }
 
 /**
@@ -60,7 +63,7 @@ export function fromCore(text: string): string {
       .sort((a, b) => specificity(b) - specificity(a))
       .map((format) => [format, patternOf(format)]);
   }
-  if (!cache.has(text)) cache.set(text, translate(text, 0));
+  if (!cache.has(text)) cache.set(text, translate(text, 0) ?? text);
   const found = cache.get(text)!;
   return found === text ? say({ text }) : found;
 }

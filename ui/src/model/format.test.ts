@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { nameStores, shortStoreName } from "./describe/names";
 import { cutText, encodeText, formatBytes } from "./format";
 import type { Store } from "./state";
@@ -19,6 +19,7 @@ test("half a character that would be shown is not hidden", () => {
 });
 
 test("a short name begins with a whole character", () => {
+  onTestFinished(() => nameStores([]));
   nameStores([{ id: 1, name: `${"😀".repeat(9)}a` } as Store]);
   expect(shortStoreName(1)).toBe(`…${"😀".repeat(7)}a`);
 });
