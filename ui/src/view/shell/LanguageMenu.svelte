@@ -5,7 +5,6 @@
   import { catalogAddresses, pseudoTag } from "../../i18n/choice";
   import { loadAdvice } from "../../source/staticSite";
   import { address } from "../navigation/address";
-  import { announcer } from "../session/announcer.svelte";
   import { language } from "../session/language.svelte";
   import { session } from "../session/session.svelte";
 
@@ -18,12 +17,7 @@
   }
 
   async function choose(menu: HTMLSelectElement): Promise<void> {
-    if (await language.choose(menu.value)) {
-      address.forgetLanguage();
-      // This also replaces the last announcement, which is in the other language.
-      announcer.announce(t("The language has changed."));
-      return;
-    }
+    if (await language.choose(menu.value)) return address.forgetLanguage();
     menu.value = language.tag;
     session.notice = { tone: "bad", sentence: t("That language could not be loaded. {advice}", { advice: loadAdvice() }) };
   }
