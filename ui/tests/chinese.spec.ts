@@ -159,7 +159,8 @@ test("the menu keeps the run, the step and the answer, and is remembered unless 
   await languageMenu(page).selectOption("en");
   await expect(html).toHaveAttribute("lang", "en");
   await expect(playground.store(/^S5, down/)).toBeVisible();
-  await expect(playground.events).toContainText("becomes leader");
+  await expect(playground.events).toContainText(/S\d [a-z]+/);
+  await expect(playground.events).not.toContainText(chinese);
   expect(/[\d.]+/.exec((await page.getByText(/^t = /).textContent())!)![0]).toBe(/[\d.]+/.exec(time!)![0]);
 
   await page.goto("./#learn/03-network-splits/2");
