@@ -31,9 +31,11 @@
     panel.querySelector("button")?.focus();
   });
 
-  function close(): void {
-    panel.hidePopover();
-    anchor.focus();
+  /** The toggle event would come later, when the user may have asked for the panel again. */
+  function beforeToggle({ newState }: ToggleEvent): void {
+    if (newState === "open") return;
+    if (panel.contains(document.activeElement)) anchor.focus();
+    onclose();
   }
 
   async function show(branch: ListedBranch): Promise<void> {
@@ -41,7 +43,8 @@
   }
 
   async function compare(branch: ListedBranch | null): Promise<void> {
-    close();
+    panel.hidePopover();
+    anchor.focus();
     const comparison = await openComparison();
     await (branch ? comparison?.withBranch(branch.id, () => branch.name) : comparison?.tryBoth());
   }
@@ -77,7 +80,7 @@
   }
 </script>
 
-<div class="panel" bind:this={panel} popover="auto" role="dialog" aria-label={t("Branches")} ontoggle={(e) => e.newState === "closed" && onclose()}>
+<div class="panel" bind:this={panel} popover="auto" role="dialog" aria-label={t("Branches")} onbeforetoggle={beforeToggle}>
   <button class="btn try" type="button" onclick={() => void compare(null)}>
     <Columns2 aria-hidden="true" /> {t("Try both")}
   </button>

@@ -25,14 +25,17 @@
     return open && pauses ? untrack(() => session.pauseForNow()) : undefined;
   });
 
-  /** A press outside the dialog closes it, as Escape does. */
-  function closeOnOutsidePress(event: MouseEvent): void {
+  /**
+   * For Escape and for a press outside the dialog. Its close event comes later, when the user may have asked for it again. Its content has
+   * events of the same types.
+   */
+  function close(event: Event): void {
     if (event.target === dialog) open = false;
   }
 </script>
 
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-<dialog bind:this={dialog} aria-labelledby={id} onclose={() => (open = false)} onclick={closeOnOutsidePress}>
+<dialog bind:this={dialog} aria-labelledby={id} oncancel={close} onclick={close} onclose={() => (open = dialog.open)}>
   {#if open}
     <div class="box">
       <header>
