@@ -3,7 +3,7 @@
  * a database of its own. It holds a lock as long as it is open, so that the others can tell which runs nobody uses any more.
  */
 import { create, equals, fromBinary } from "@bufbuild/protobuf";
-import { clear, createStore, entries, get, set, setMany, type UseStore } from "idb-keyval";
+import { clear, createStore, entries, get, promisifyRequest, set, type UseStore } from "idb-keyval";
 import type { CheckResults } from "../../model/history/violations";
 import type { SessionState } from "../../model/history/sessionState";
 import type { Cluster } from "../../model/state";
@@ -103,7 +103,12 @@ export class RunStore {
       this.#state = { branchId, cluster, checkResults };
       changed.push(["state", copy(this.#state)]);
     }
-    await setMany(changed, this.#store);
+    await this.#store("readwrite", (store) => {
+      for (const [key, value] of changed) store.put(value, key);
+      // Otherwise, the browser would drop the transaction of a page that is being left.
+      store.transaction.commit();
+      return promisifyRequest(store.transaction);
+    });
   }
 
   /** Returns null if nothing usable is stored. */
@@ -160,6 +165,7 @@ export class RunKeeper {
   readonly #hello: Hello;
   readonly #link: string;
   #store: Promise<RunStore> | null = null;
+  #keeps = false;
   #stopped = false;
 
   /** link: the share link that the run comes from, or "". */
@@ -207,6 +213,8 @@ export class RunKeeper {
 
   /** Stores the run from now on, until that fails. */
   async keep(): Promise<void> {
+    if (this.#keeps) return;
+    this.#keeps = true;
     const save = async () => {
       const { known } = this.#simulation;
       if (known) await (await this.#open()).save(known.run, known.state);

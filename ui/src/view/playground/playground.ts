@@ -129,6 +129,8 @@ class Playground implements Activity {
         sentence: joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]),
       };
     } else this.#greet(run, first);
+    // A stored run must stay current, or the next reload would lose its branches. A first visit has other files to load first.
+    void this.#keeper?.keep();
     setTimeout(() => void this.#keep(), storeAfterMillis);
   }
 
