@@ -17,6 +17,8 @@
   let value = $state("Kyoto");
   let requests = $state.raw<readonly Request[]>([]);
   const waiting = $derived(requests.length > 0 && !requests[0].answer);
+  /** Without a connection, a request would be lost. */
+  const canSend = $derived(classroom.connected && !waiting);
 
   $effect(() => {
     classroom.onAnswer = receive;
@@ -59,8 +61,8 @@
     <label>{t("Key")} <input class="field" bind:value={key} required maxlength="50" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
     <label>{t("Value")} <input class="field" bind:value maxlength="100" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
     <div class="button-row">
-      <button class="btn primary" type="submit" disabled={waiting}>{tc("verb", "Write")}</button>
-      <button class="btn" type="button" disabled={waiting || !key} onclick={() => send()}>{tc("verb", "Read")}</button>
+      <button class="btn primary" type="submit" disabled={!canSend}>{tc("verb", "Write")}</button>
+      <button class="btn" type="button" disabled={!canSend || !key} onclick={() => send()}>{tc("verb", "Read")}</button>
     </div>
   </form>
   <ol class="mono" aria-label={t("Responses")} aria-live="polite">
