@@ -9,21 +9,25 @@ export default defineConfig({
   testDir: "tests",
   workers: 2,
   fullyParallel: true,
-  // Other tests compute at the same time. A test that fails at first is reported as flaky.
-  retries: 2,
-  timeout: 120_000,
-  expect: { timeout: 10_000 },
-  reporter: process.env.CI ? "line" : "list",
+  // These only take pictures for the docs.
+  grepInvert: process.env.RAFTPLAY_PICTURE ? undefined : /@picture/,
+  retries: 0,
+  forbidOnly: true,
+  // The limits are only there for tests that never end.
+  timeout: 600_000,
+  expect: { timeout: 120_000 },
+  reporter: [["list"], ["./tools/playwrightReporter.ts"]],
   use: {
     baseURL: runningUrl ?? `http://127.0.0.1:${port}/`,
+    actionTimeout: 120_000,
     viewport: { width: 1440, height: 900 },
     colorScheme: "dark",
-    // Animations cost a quarter of the time. playback.spec.ts and story.spec.ts have them.
+    // Animations cost a quarter of the time. playback.spec.ts has them.
     contextOptions: { reducedMotion: "reduce" },
     // Only the tests in offline.spec.ts are about what the browser stores.
     serviceWorkers: "block",
-    // Traces make the tests several times slower. A failed test leaves a screenshot, the accessibility tree and the console
-    // output; run it with --trace on for more.
+    // Traces make the tests several times slower. A failed test leaves a screenshot, the accessibility tree, the console,
+    // and the command that repeats it with a trace.
     trace: "off",
     screenshot: "only-on-failure",
     launchOptions: {
@@ -39,8 +43,11 @@ export default defineConfig({
         "--disable-sync",
         // The host name of classroom.spec.ts.
         "--host-resolver-rules=MAP class.test 127.0.0.1",
-        // The core and the page compile once for each test. To optimise them would take longer than it saves.
-        "--js-flags=--liftoff-only --no-maglev --no-turbofan",
+        // Fewer processes and threads take less CPU time.
+        "--disable-site-isolation-trials",
+        "--num-raster-threads=1",
+        // The core and the page compile once for each test. To optimise them fully would take longer than it saves.
+        "--js-flags=--liftoff-only --sparkplug --no-turbofan --min-semi-space-size=16 --single-threaded-gc",
       ],
     },
   },
@@ -49,6 +56,7 @@ export default defineConfig({
     : {
         command: `../bin/raftplay serve --listen 127.0.0.1:${port}`,
         url: `http://127.0.0.1:${port}/`,
+        timeout: 600_000,
         reuseExistingServer: false,
         gracefulShutdown: { signal: "SIGTERM", timeout: 5000 },
       },

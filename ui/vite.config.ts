@@ -7,6 +7,7 @@ import { defineConfig } from "vitest/config";
 import { builtInlineHashes, inlineCode } from "./inlineCode.ts";
 import { languages } from "./languages.ts";
 import { licenses } from "./licenses.ts";
+import { RepeatReporter } from "./tools/vitestReporter.ts";
 
 /** Names the simulation in the page, for programs that measure or check it. A preload would hold up the small files on a slow network. */
 function nameWasm(): Plugin {
@@ -58,14 +59,17 @@ const chunkGroups = [
 
 /** These tests call vi.mock. */
 const replaceModules = ["src/lesson/openings.test.ts", "src/source/simulation/loadWasm.test.ts", "src/places.test.ts", "src/source/simulation/insideQuery.test.ts", "src/source/simulation/linearizabilityCheck.test.ts", "src/source/simulation/longSession.test.ts", "src/source/simulation/timeTravel.test.ts"];
+/** Like components, their names begin with a capital. */
+const componentTests = "src/**/[A-Z]*.test.ts";
 
 const { page: pageLicenses, workers: workerLicenses } = licenses();
 const inline = builtInlineHashes(new URL("../static/dist/index.html", import.meta.url));
 
-export default defineConfig(({ isSsrBuild }) => ({
+export default defineConfig(({ isSsrBuild, mode }) => ({
   // Relative URLs work under any path of a static host.
   base: "./",
-  plugins: [svelte(), nameWasm(), languages(), inlineCode(), serviceWorker(), pageLicenses],
+  // Svelte's checks for development double the time of component tests.
+  plugins: [svelte(mode === "test" ? { compilerOptions: { dev: false } } : {}), nameWasm(), languages(), inlineCode(), serviceWorker(), pageLicenses],
   define: { WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0 },
   build: {
     outDir: "../static/dist",
@@ -106,10 +110,17 @@ export default defineConfig(({ isSsrBuild }) => ({
   test: {
     testTimeout: 900_000,
     hookTimeout: 900_000,
+    allowOnly: false,
+    reporters: ["default", new RepeatReporter()],
     // One process runs all tests, so that it loads every module once, except for tests that replace modules for others, too.
     projects: [
-      { extends: true, test: { name: "shared", include: ["src/**/*.test.ts"], exclude: replaceModules, isolate: false } },
+      { extends: true, test: { name: "shared", include: ["src/**/*.test.ts"], exclude: [...replaceModules, componentTests], isolate: false } },
       { extends: true, test: { name: "isolated", include: replaceModules } },
+      {
+        extends: true,
+        resolve: { conditions: ["browser", "production"] },
+        test: { name: "components", include: [componentTests], environment: "happy-dom", isolate: false },
+      },
     ],
   },
 }));

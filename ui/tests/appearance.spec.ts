@@ -1,7 +1,8 @@
-import { existsSync, mkdirSync } from "node:fs";
-import { dirname } from "node:path";
+import { mkdirSync } from "node:fs";
 import type { Page } from "@playwright/test";
-import { expect, test, violations, type Playground } from "./playground";
+import { expect, skipAhead, test, violations, type Playground } from "./playground";
+
+test.use({ everythingOpen: true });
 
 const sizes = [
   { width: 1440, height: 900 },
@@ -11,51 +12,41 @@ const sizes = [
 
 /** A cluster with a leader, messages in flight, a store that is down, and several responses. */
 async function busy(playground: Playground): Promise<void> {
-  await playground.setSpeed(9);
-  const leader = await playground.leaderName();
-  await playground.send("put lang Go");
-  await expect(playground.newest()).toContainText("ok");
-  await playground.send("put city Oslo");
-  await expect(playground.newest()).toContainText("ok");
-  await playground.send(`@${leader === "S1" ? "S2" : "S1"} get lang`);
-  await expect(playground.newest()).toContainText("not leader");
-  await playground.send(`crash ${leader === "S5" ? "S4" : "S5"}`);
-  await playground.pause();
-  await playground.setSpeed(6);
-  await playground.send("put city Kyoto");
+  const leader = await playground.elect();
+  await playground.run("put lang Go", "ok");
+  await playground.run("put city Oslo", "ok");
+  await playground.run(`@${leader === "S1" ? "S2" : "S1"} get lang`, "not leader");
+  await playground.order(`crash ${leader === "S5" ? "S4" : "S5"}`);
+  await playground.order("put city Kyoto");
   await playground.button("Next message").click();
   await playground.button("Next message").click();
 }
 
 /** Several regions. The one shown has a joint configuration, a store without a peer, one that is down, and compacted logs. Help is open. */
 async function divided(playground: Playground): Promise<void> {
-  await playground.setSpeed(9);
-  const leader = await playground.leaderName();
+  const leader = await playground.elect();
   const others = ["S1", "S2", "S3", "S4", "S5"].filter((name) => name !== leader);
-  for (const line of ["put apple 1", "put melon 2", "put zebra 3", "split m"]) await playground.ask(line, "ok");
+  for (const line of ["put apple 1", "put melon 2", "put zebra 3", "split m"]) await playground.run(line, "ok");
+  await playground.until("0.5 s pass");
   await expect(playground.regions.getByRole("button", { name: /^Region 2, .*, leader S/ })).toBeVisible();
-  await playground.ask("split t", "ok");
+  await playground.run("split t", "ok");
   await expect(playground.regions.getByRole("listitem")).toHaveCount(3);
-  await playground.send("add store");
+  await playground.order("add store");
   await expect(playground.stores.getByRole("listitem")).toHaveCount(6);
-  for (const line of ["#2 put nut 4", "#2 compact", "#2 add learner S7"]) await playground.ask(line, "ok");
+  for (const line of ["#2 put nut 4", "#2 compact", "#2 add learner S7"]) await playground.run(line, "ok");
+  await playground.until("1 s pass");
   await expect(playground.store(/^S7, learner/)).toBeVisible();
-  await playground.ask(`#2 change promote S7 remove ${others[0]} --explicit`, "ok");
-  await playground.send(`crash ${others[3]}`);
-  await playground.pause();
-  await playground.setSpeed(6);
-  await playground.send("#2 put pear 5");
+  await playground.run(`#2 change promote S7 remove ${others[0]} --explicit`, "ok");
+  await playground.order(`crash ${others[3]}`);
+  await playground.order("#2 put pear 5");
   await playground.button("Next message").click();
-  await playground.send("help");
+  await playground.order("help");
 }
 
 /** Many faults at once: a partition, changed links, a paused store, disk and clock faults, and held messages. */
 async function broken(playground: Playground): Promise<void> {
-  await playground.setSpeed(9);
-  const leader = await playground.leaderName();
-  await playground.ask("put lang Go", "ok");
-  await playground.pause();
-  await playground.setSpeed(6);
+  const leader = await playground.elect();
+  await playground.run("put lang Go", "ok");
   const [one, two, three, four] = ["S1", "S2", "S3", "S4", "S5"].filter((name) => name !== leader);
   const lines = [
     `partition ${one} ${two}`,
@@ -318,7 +309,7 @@ test.describe("lessons", () => {
             await expect(place === "#learn" ? page.getByRole("list", { name: "Lessons" }) : page.getByRole("list", { name: /^Step \d+ of/ })).toBeVisible();
             // The text is there before the cluster, which then plays the earlier steps.
             if (place !== "#learn") await expect(page.getByRole("button", { name: "Back", exact: true })).toBeEnabled();
-            await page.getByRole("button", { name: "Skip ahead" }).waitFor({ state: "hidden" });
+            await skipAhead(page.getByRole("button", { name: "Skip ahead" }));
             expect(await violations(page)).toEqual([]);
             const name = place.replace(/\W+/g, "-");
             await everySize(page, (size) => check(`${size}${name}`));
@@ -335,44 +326,28 @@ test.describe("lessons", () => {
   }
 });
 
-test("the docs' screenshot can be taken from the page", async ({ playground, page }) => {
+test("the docs' screenshot", { tag: "@picture" }, async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(8);
-  const first = await playground.leaderName();
-  for (const line of ["put lang Go", "put city Oslo"]) {
-    await playground.send(line);
-    await expect(playground.newest()).toContainText("ok");
-  }
-  await playground.send(`crash ${first}`);
-  await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${first}, down`) })).toBeVisible();
+  const first = await playground.elect();
+  for (const line of ["put lang Go", "put city Oslo"]) await playground.run(line, "ok");
+  await playground.order(`crash ${first}`);
+  await playground.until("all stores follow one leader");
   const second = await playground.leaderName();
-  for (const line of ["put team red", "get city", "put city Bergen if city = Oslo"]) {
-    await playground.send(line);
-    await expect(playground.newest().locator("span").first()).not.toContainText("pending");
-  }
+  for (const line of ["put team red", "get city", "put city Bergen if city = Oslo"]) await playground.run(line, /ok|Oslo/);
   await playground.stores.getByRole("button", { name: /, leader, / }).click();
-  await playground.pause();
   await playground.setSpeed(6);
-  await playground.send("put city Kyoto");
+  await playground.order("put city Kyoto");
   for (let i = 0; i < 3; i++) await playground.button("Next message").click();
   await expect(page.getByText(`Store ${second.slice(1)} — leader`).first()).toBeVisible();
   await page.mouse.move(700, 20);
   await settle(page);
-  await keepPicture(page, "screenshot");
+  await page.screenshot({ path: "../docs/screenshot.png" });
 });
 
-test("the docs' picture of a lesson can be taken from the page", async ({ page }) => {
+test("the docs' picture of a lesson", { tag: "@picture" }, async ({ page }) => {
   await page.goto("./#learn/03-network-splits/2");
   await expect(page.getByRole("img", { name: /^Network partition/ })).toBeVisible();
   await expect(page.getByRole("heading", { name: "What will S1 do with the write?" })).toBeVisible();
   await settle(page);
-  await keepPicture(page, "lesson");
+  await page.screenshot({ path: "../docs/lesson.png" });
 });
-
-/** Saves a picture for the docs. Two are never identical, so the one in docs changes only on request. */
-async function keepPicture(page: Page, name: string): Promise<void> {
-  const kept = `../docs/${name}.png`;
-  const path = process.env.RAFTPLAY_PICTURE || !existsSync(kept) ? kept : `test-results/look/${name}.png`;
-  mkdirSync(dirname(path), { recursive: true });
-  await page.screenshot({ path });
-}

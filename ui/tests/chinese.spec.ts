@@ -1,7 +1,8 @@
 /** The page in a browser that prefers Simplified Chinese. */
 import type { Locator, Page } from "@playwright/test";
+import { read } from "./clock";
 import { test } from "./devices";
-import { expect } from "./playground";
+import { expect, skipAhead } from "./playground";
 import { shownTexts } from "./shownTexts";
 import { TranslatedPage } from "./translatedPage";
 
@@ -19,14 +20,7 @@ async function expectNoEnglish(page: Page): Promise<void> {
   expect((await page.evaluate(shownTexts)).filter(({ text }) => isEnglish(text))).toEqual([]);
 }
 
-/** The same button leads on once the step has ended, so its label is read in the instant of the click. */
-async function skipAhead(ui: TranslatedPage): Promise<void> {
-  const button = ui.get("button", "Skip ahead");
-  await button.evaluateAll((found: HTMLElement[], label) => {
-    if (new RegExp(label).test(found[0]?.innerText ?? "")) found[0].click();
-  }, ui.name("Skip ahead").source);
-  await button.waitFor({ state: "hidden", timeout: 60_000 });
-}
+const endStep = (ui: TranslatedPage): Promise<void> => skipAhead(ui.get("button", "Skip ahead"), ui.name("Skip ahead"));
 
 /** Plays a lesson to its end with the first answers and the solutions. Returns how many questions and tasks it had. */
 async function finish(ui: TranslatedPage): Promise<{ questions: number; tasks: number }> {
@@ -36,12 +30,12 @@ async function finish(ui: TranslatedPage): Promise<{ questions: number; tasks: n
   const stepShown = (number: number): Locator => ui.get("list", "Step {number} of {total}", { number });
   for (let step = 1; step <= steps; step++) {
     await stepShown(step).waitFor();
-    await skipAhead(ui);
+    await endStep(ui);
     if (await ui.get("region", "Prediction").isVisible()) {
       met.questions++;
       await ui.answers().first().click();
       await expect(ui.get("region", "Prediction").getByRole("status")).toContainText(chinese);
-      await skipAhead(ui);
+      await endStep(ui);
     }
     const task = ui.get("region", "Task");
     if (await task.isVisible()) {
@@ -50,16 +44,13 @@ async function finish(ui: TranslatedPage): Promise<{ questions: number; tasks: n
       await expectNoEnglish(ui.page);
       await ui.click("Show me");
       await task.getByRole("status").or(ui.get("button", "Skip ahead")).first().waitFor();
-      await skipAhead(ui);
-      await task.getByRole("status").waitFor({ timeout: 60_000 });
+      await endStep(ui);
+      await task.getByRole("status").waitFor();
     }
     await expectNoEnglish(ui.page);
     if (step === steps) break;
-    // The page ignores a click that comes just after the end of a step.
-    await expect(async () => {
-      if (await stepShown(step).isVisible()) await card.getByRole("button", { name: ui.name("Next") }).click({ timeout: 1000 });
-      await stepShown(step + 1).waitFor({ timeout: 300 });
-    }).toPass({ timeout: 60_000 });
+    await read(ui.page);
+    await card.getByRole("button", { name: ui.name("Next") }).click();
   }
   await expect(ui.get("button", "Next lesson")).toBeVisible();
   return met;
@@ -108,7 +99,7 @@ test("three lessons are played to their end without an English sentence", async 
     await ui.get("list", "Lessons").waitFor();
     await expectNoEnglish(page);
     await page.goto(`./#learn/${lesson}`);
-    await expect(ui.get("button", "Next").or(ui.get("button", "Skip ahead"))).toBeEnabled({ timeout: 60_000 });
+    await expect(ui.get("button", "Next").or(ui.get("button", "Skip ahead"))).toBeEnabled();
     const { questions, tasks } = await finish(ui);
     met.questions += questions;
     met.tasks += tasks;
@@ -152,7 +143,7 @@ test("the menu keeps the run, the step and the answer, and is remembered unless 
   const ui = new TranslatedPage(page, "zh-CN");
   const html = page.locator("html");
   await page.goto("./");
-  await ui.get("slider", "Speed").fill("10", { timeout: 60_000 });
+  await ui.pause();
   await ui.send("crash S5");
   await ui.runUntil("S1 has applied entry 1");
   const time = await page.getByText(/^t = /).textContent();
@@ -184,7 +175,7 @@ test("the menu keeps the run, the step and the answer, and is remembered unless 
 });
 
 test.describe("in an English browser that keeps the page", () => {
-  test.use({ locale: "en-US", serviceWorkers: "allow", preloads: true, calm: true });
+  test.use({ locale: "en-US", serviceWorkers: "allow", preloads: true });
 
   test("no catalogue is loaded or kept until Chinese is chosen, which then works offline", async ({
     page,
@@ -207,7 +198,7 @@ test.describe("in an English browser that keeps the page", () => {
     expect(await keptCatalogs()).toEqual([]);
 
     await languageMenu(page).selectOption("zh-CN");
-    await expect.poll(keptCatalogs, { timeout: 60_000 }).toEqual(["zh-CN.catalog", "zh-CN.catalog-core"]);
+    await expect.poll(keptCatalogs).toEqual(["zh-CN.catalog", "zh-CN.catalog-core"]);
     await server.stop();
     await page.reload();
     await expect(new TranslatedPage(page, "zh-CN").get("list", "Stores")).toBeVisible();

@@ -1,6 +1,7 @@
 /** A class in one room, over plain http at an address that browsers do not treat as secure, as on a school's network. */
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
+import { passTime, read } from "./clock";
 import { test } from "./devices";
 import { drop, etcdLogs, expect, violations } from "./playground";
 
@@ -8,8 +9,16 @@ const button = (page: Page, name: string | RegExp) => page.getByRole("button", {
 const bar = (page: Page) => page.getByRole("region", { name: "Class", exact: true });
 const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
 
+/** Returns the code of the class. */
+async function openClass(teacher: Page): Promise<string> {
+  await button(teacher, "Classroom").click();
+  await button(teacher, "Open a class").click();
+  const code = await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).innerText();
+  await button(teacher, "Close").click();
+  return code;
+}
+
 test("a class follows a lesson, predicts together, and tries things alone", async ({ device }) => {
-  test.slow(); // Three devices are one machine here.
   const teacher = await device();
   await teacher.goto("./#learn/06-missed-write/2");
   await button(teacher, "Classroom").click();
@@ -64,6 +73,7 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   await button(phone, "Try it yourself").click();
   await answers(teacher).first().click();
   await expect(laptop.getByRole("region", { name: "Prediction" }).getByRole("status")).not.toBeEmpty();
+  await read(teacher);
   await button(teacher, "Next").click();
   await expect(question).toBeHidden();
   await expect(laptop.getByRole("region", { name: "Prediction" })).toBeHidden();
@@ -86,10 +96,7 @@ test("a class follows a simulated run", async ({ device }) => {
   const teacher = await device();
   await teacher.goto("./");
   await button(teacher, "Pause").click();
-  await button(teacher, "Classroom").click();
-  await button(teacher, "Open a class").click();
-  const code = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
-  await button(teacher, "Close").click();
+  const code = await openClass(teacher);
   const student = await device();
   const stores = (page: Page) => page.getByRole("list", { name: "Stores" });
   const command = (page: Page) => page.getByRole("textbox", { name: "Command" });
@@ -118,6 +125,7 @@ test("a class follows a simulated run", async ({ device }) => {
   await expect(pointedAt).toBeVisible();
   await button(teacher, "Play").click();
   await expect(button(student, "Pause")).toBeVisible();
+  await passTime(teacher, 2000);
   await button(teacher, "Pause").click();
   await expect(button(student, "Play")).toBeVisible();
   const states = (page: Page) => stores(page).getByRole("listitem").evaluateAll((items) => items.map((item) => item.getAttribute("aria-label")));
@@ -145,7 +153,7 @@ test("a class follows a simulated run", async ({ device }) => {
   // Somebody else opens a link during the class. Its run is kept, although this address is not secure.
   const visitor = await device();
   await visitor.goto(`./${readFileSync("../server/raftplay/testdata/version-0.2.0-7426f54a/link.txt", "utf8").trim()}`);
-  await expect.poll(() => visitor.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join()), { timeout: 60_000 }).toContain("raftplay run");
+  await expect.poll(() => visitor.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join())).toContain("raftplay run");
   await expect(button(visitor, "Classroom")).toBeVisible();
   await expect(visitor.getByRole("dialog")).toBeHidden();
 });
@@ -156,10 +164,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await drop(teacher, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
   const change = (page: Page) => page.getByRole("region", { name: "What the logs show" });
   await expect(change(teacher)).toBeVisible();
-  await button(teacher, "Classroom").click();
-  await button(teacher, "Open a class").click();
-  const code = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
-  await button(teacher, "Close").click();
+  const code = await openClass(teacher);
   const student = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
   await student.goto(`./#class=${code}`);
   // These logs were opened before the class.
@@ -191,10 +196,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await button(teacher, "End the class").click();
   await button(teacher, "End it").click();
   await expect(student.getByText("The class has ended.")).toBeVisible();
-  await button(teacher, "Classroom").click();
-  await button(teacher, "Open a class").click();
-  const next = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
-  await button(teacher, "Close").click();
+  const next = await openClass(teacher);
   await student.getByLabel("The code that your teacher shows").fill(next);
   await student.keyboard.press("Enter");
   await expect(bar(student)).toContainText("Your teacher has not started yet.");
@@ -210,36 +212,27 @@ test.describe("with a live cluster", () => {
   test.use({ stores: 3 });
 
   test("a device that joins while its teacher has paused the cluster sees the same instant", async ({ device }) => {
-    test.slow(); // Two devices and three stores are one machine here.
-    const eventually = expect.configure({ timeout: 60_000 });
     const teacher = await device();
     await teacher.goto("./");
     await button(teacher, "Live cluster").click();
-    await eventually(teacher.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /leader/ })).toBeVisible();
-    await button(teacher, "Classroom").click();
-    await button(teacher, "Open a class").click();
-    const code = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
-    await button(teacher, "Close").click();
+    await expect(teacher.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /leader/ })).toBeVisible();
+    const code = await openClass(teacher);
     await button(teacher, "Pause").click();
     const time = (page: Page) => page.getByText(/^t = /).textContent();
     const student = await device();
     await student.goto(`./#class=${code}`);
-    await eventually.poll(async () => (await time(student)) === (await time(teacher))).toBe(true);
-    await eventually(student.getByText(/^Paused, /)).toBeVisible();
+    await expect.poll(async () => (await time(student)) === (await time(teacher))).toBe(true);
+    await expect(student.getByText(/^Paused, /)).toBeVisible();
     await button(teacher, "Back to live").click();
-    await eventually(student.getByText(/^Paused, /)).toBeHidden();
+    await expect(student.getByText(/^Paused, /)).toBeHidden();
   });
 });
 
 test("a teacher asks, and decides about the devices", async ({ device }) => {
-  test.slow(); // Three devices are one machine here.
   const teacher = await device();
   await teacher.goto("./");
   await button(teacher, "Pause").click();
-  await button(teacher, "Classroom").click();
-  await button(teacher, "Open a class").click();
-  const code = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
-  await button(teacher, "Close").click();
+  const code = await openClass(teacher);
   const student = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
   await student.goto("./");
   await student.getByLabel("The code that your teacher shows").fill(code);
@@ -295,7 +288,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await expect(button(returned, "<i>Ada")).toBeVisible();
   const late = await student.context().newPage();
   await late.goto(`./#class=${code}`);
-  await expect(late.getByRole("alert")).toContainText("Your teacher lets nobody else join", { timeout: 60_000 });
+  await expect(late.getByRole("alert")).toContainText("Your teacher lets nobody else join");
 
   await teacher.close();
   const again = await teacher.context().newPage();
@@ -305,73 +298,68 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
 });
 
 test("a class predicts, and becomes a cluster whose leader crashes when its tab is closed", async ({ device, server }) => {
-  test.slow(); // Five devices are one machine here.
-  const eventually = expect.configure({ timeout: 60_000 });
   const teacher = await device();
   await teacher.goto("./#learn/06-missed-write/2");
-  await button(teacher, "Classroom").click();
-  await button(teacher, "Open a class").click();
-  const code = (await teacher.getByRole("dialog").getByText(/^[A-Z]{5}$/).textContent())!;
-  await button(teacher, "Close").click();
+  const code = await openClass(teacher);
   const laptops = [await device(), await device()];
   // Two tabs are two devices.
   laptops.push(await laptops[0].context().newPage());
   const phone = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
   await Promise.all([...laptops, phone].map((page) => page.goto(`./#class=${code}`)));
   for (const page of laptops) await answers(page).first().click();
-  await eventually(bar(teacher)).toContainText("3 have answered");
+  await expect(bar(teacher)).toContainText("3 have answered");
   await button(teacher, "Show the answers").click();
   for (const page of [teacher, phone]) await expect(answers(page).first()).toContainText("3 of 3");
   await button(teacher, "Tools").click();
   await button(teacher, "Make a cluster").click();
-  await eventually(bar(teacher)).toContainText("3 devices are ready to run a store");
+  await expect(bar(teacher)).toContainText("3 devices are ready to run a store");
   await button(teacher, "Start the cluster").click();
 
   await button(phone, "Write").click();
-  await eventually(phone.getByRole("list", { name: "Responses" })).toContainText("put city Kyoto ok");
+  await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Kyoto ok");
   const stores = teacher.getByRole("list", { name: "Stores" }).getByRole("listitem");
   const leaders = stores.filter({ hasText: /leader/ });
-  await eventually(leaders).toHaveCount(1);
+  await expect(leaders).toHaveCount(1);
   const leader = /^S\d/.exec((await leaders.getAttribute("aria-label"))!)![0];
   const runs = (page: Page, name: string) => page.getByRole("heading", { name: `This device runs ${name}` });
-  const has = (page: Page, command: string) => eventually(page.getByRole("region", { name: "Log", exact: true })).toContainText(command);
+  const has = (page: Page, command: string) => expect(page.getByRole("region", { name: "Log", exact: true })).toContainText(command);
   for (const page of laptops) await has(page, "put city Kyoto");
   const closed = (await Promise.all(laptops.map(async (page) => ((await runs(page, leader).isVisible()) ? page : null)))).find(Boolean)!;
   const card = { part: "[aria-label='This device']" };
   expect(await violations(closed, card)).toEqual([]);
   const browser = closed.context();
   await closed.close();
-  await eventually(leaders.filter({ hasNotText: leader })).toHaveCount(1);
+  await expect(leaders.filter({ hasNotText: leader })).toHaveCount(1);
   await stores.getByRole("button", { name: new RegExp(`^${leader}, down`) }).click();
   await expect(button(teacher, `Remove ${leader}`)).toBeVisible();
   await expect(button(teacher, /^Restart|^Heal all/)).toHaveCount(0);
   await phone.getByLabel("Value").fill("Oslo");
   await button(phone, "Write").click();
-  await eventually(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");
-  await eventually(teacher.getByRole("list", { name: "Events" })).toContainText("put city Oslo");
+  await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");
+  await expect(teacher.getByRole("list", { name: "Events" })).toContainText("put city Oslo");
   expect(await violations(phone, card)).toEqual([]);
 
   const again = await browser.newPage();
   await again.goto(`./#class=${code}`);
-  await eventually(runs(again, leader)).toBeVisible();
+  await expect(runs(again, leader)).toBeVisible();
   await has(again, "put city Kyoto");
   await has(again, "put city Oslo");
   const name = /You are (\w+ \w+)/.exec((await bar(again).textContent())!)![1];
   await expect(teacher.getByRole("main", { name: "Stage" })).toContainText(name);
 
   await server.stop("SIGKILL");
+  await expect(button(phone, "Write")).toBeDisabled();
   await server.start();
-  await eventually(runs(again, leader)).toBeVisible();
-  await expect(async () => {
-    await phone.getByLabel("Value").fill("Lima");
-    await button(phone, "Write").click();
-    await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Lima ok");
-  }).toPass({ timeout: 60_000 });
+  await expect(runs(again, leader)).toBeVisible();
+  await phone.getByLabel("Value").fill("Lima");
+  await button(phone, "Write").click();
+  await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Lima ok");
+  await has(again, "put city Lima");
   await has(again, "put city Oslo");
 
   await teacher.reload();
-  await eventually(leaders).toHaveCount(1);
+  await expect(leaders).toHaveCount(1);
   await button(teacher, "End the cluster").click();
   await button(teacher, "End it").click();
-  for (const page of [teacher, again, phone]) await eventually(page.getByRole("region", { name: "Prediction" })).toBeVisible();
+  for (const page of [teacher, again, phone]) await expect(page.getByRole("region", { name: "Prediction" })).toBeVisible();
 });

@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { BrowserContextOptions, Page } from "@playwright/test";
-import { expect, test as base } from "./playground";
+import { test as base } from "./playground";
 
 /** Opens the page on a device of its own. */
 type Device = (options?: BrowserContextOptions) => Promise<Page>;
@@ -43,20 +43,13 @@ export const test = base.extend<{ stores: number; server: Server; device: Device
     await use(server);
     await server.stop();
   },
-  device: async ({ browser, server }, use) => {
-    const { port } = server;
-    const messages: string[] = [];
-    // Chromium reports that this header has no effect without TLS, and that a server is away or has just returned.
-    const expected = /Cross-Origin-Opener-Policy|ERR_CONNECTION_REFUSED|(WebSocket|status of).* (404|426)/;
-    await use(async (options) => {
-      const context = await browser.newContext({ baseURL: `http://class.test:${port}/`, ...options });
-      await context.addInitScript(() => localStorage.setItem("raftplay.lessons", "{}"));
-      const page = await context.newPage();
-      page.on("console", (m) => ["error", "warning"].includes(m.type()) && !expected.test(m.text()) && messages.push(m.text()));
-      page.on("pageerror", (e) => messages.push(e.message));
+  // Chromium reports that this header has no effect without TLS, and that a server is away or has just returned.
+  expectedErrors: /Cross-Origin-Opener-Policy|ERR_CONNECTION_REFUSED|(WebSocket|status of).* (404|426)/,
+  // The server comes first, so that it stops after the browsers.
+  device: ({ server, otherBrowser }, use) =>
+    use(async (options) => {
+      const page = await otherBrowser({ baseURL: `http://class.test:${server.port}/`, ...options });
+      await page.context().addInitScript(() => origin === "null" || localStorage.setItem("raftplay.lessons", "{}"));
       return page;
-    });
-    await Promise.all(browser.contexts().map((context) => context.close()));
-    expect(messages, "the consoles").toEqual([]);
-  },
+    }),
 });

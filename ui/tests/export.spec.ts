@@ -6,22 +6,17 @@ import { expect, test, violations, type Playground } from "./playground";
 
 /** A leader acknowledges a write and crashes, and another one takes over. The same happens in each run. Returns when it began. */
 async function failover(playground: Playground): Promise<number> {
-  await playground.openPaused();
-  await playground.setSpeed(13);
-  const play = async (condition: string) => {
-    await playground.send(`until ${condition}`);
-    await expect(playground.page.getByText(`paused: ${condition}`, { exact: true })).toBeVisible();
-  };
-  await play("a store leads");
+  await playground.open();
+  await playground.until("a store leads");
   const leader = await playground.leaderName();
-  await play("entry 1 is committed");
+  await playground.until("entry 1 is committed");
   const start = Number(/t = ([\d.]+) s/.exec((await playground.page.getByText(/^t = /).textContent()) ?? "")?.[1]);
-  await playground.send("put city Oslo");
-  await play("entry 2 is committed");
+  await playground.order("put city Oslo");
+  await playground.until("entry 2 is committed");
   await playground.order(`crash ${leader}`);
-  await play("a store leads");
-  await playground.send("put city Kyoto");
-  await play("entry 4 is committed");
+  await playground.until("a store leads");
+  await playground.order("put city Kyoto");
+  await playground.until("entry 4 is committed");
   return start;
 }
 
@@ -40,7 +35,6 @@ async function download(dialog: Locator, button: string): Promise<string> {
 }
 
 test("a picture, data and an animation of a failover can be downloaded", async ({ playground, page }) => {
-  test.slow();
   const start = await failover(playground);
   const dialog = await share(playground, "Picture");
   expect(await violations(page, { part: "dialog[open]" })).toEqual([]);
@@ -86,7 +80,7 @@ test("a picture, data and an animation of a failover can be downloaded", async (
   await dialog.getByText("Animation", { exact: true }).click();
   await dialog.getByRole("spinbutton", { name: "From" }).fill(String(start));
   await dialog.getByRole("textbox", { name: "Caption" }).fill("The leader crashes, and another store takes over");
-  await dialog.getByRole("combobox", { name: "Speed" }).selectOption("1×");
+  await dialog.getByRole("combobox", { name: "Speed" }).selectOption("2×");
   const announced = Number(/will be ([\d.]+) s long/.exec((await dialog.getByText("The animation will be").textContent()) ?? "")?.[1]);
   const gif = readFileSync(await download(dialog, "Download animation"));
   const { frames, seconds } = await page.evaluate(async (base64) => {

@@ -1,13 +1,14 @@
 import type { Locator } from "@playwright/test";
 import { expect, test, type Playground } from "./playground";
 
+test.use({ everythingOpen: true });
+
 const all = ["S1", "S2", "S3", "S4", "S5"];
 
 /** Opens a paused cluster with a leader. Returns the leader and the other stores. */
 async function ready(playground: Playground): Promise<{ leader: string; others: string[] }> {
   await playground.open();
   const leader = await playground.elect();
-  await playground.setSpeed(6);
   return { leader, others: all.filter((name) => name !== leader) };
 }
 
@@ -174,38 +175,5 @@ test("a store that crashes between write and sync loses what it had not synced",
   await expect(entries.getByRole("cell", { name: /Kyoto/ })).toHaveCount(0);
   await expect(faults(playground)).toHaveText([new RegExp(`^${store} is down`)]);
   await faults(playground).getByRole("button", { name: /^Restart/ }).click();
-  await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
-});
-
-test("a store's menu pauses and resumes it, and changes its clock", async ({ playground, page }) => {
-  const { others } = await ready(playground);
-  const [one, two] = others;
-  await playground.menu(one, "Pause");
-  await expect(playground.store(new RegExp(`^${one}, follower, .*paused$`))).toBeVisible();
-  await expect(figure(playground, one)).toHaveAccessibleName(/paused/);
-  await playground.menu(one, "Resume");
-  await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
-
-  await page.getByRole("button", { name: `Actions for ${two}` }).focus();
-  await page.keyboard.press("Enter");
-  await page.getByRole("menuitem", { name: "Clock", exact: true }).focus();
-  await page.keyboard.press("ArrowRight");
-  await expect(page.getByRole("menuitem", { name: "Run at 2×" })).toBeFocused();
-  await page.keyboard.press("Enter");
-  await expect(faults(playground)).toHaveText([new RegExp(`^${two}'s clock runs at 2×`)]);
-  await expect(figure(playground, two)).toHaveAccessibleName(/clock 2×/);
-  await playground.send(`clock ${two} +5s`);
-  await expect(faults(playground)).toHaveText([new RegExp(`^${two}'s clock runs at 2× and is 5 s ahead`)]);
-  await faults(playground).getByRole("button", { name: /^Correct/ }).click();
-  await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
-});
-
-test("bad input gets one sentence and changes nothing", async ({ playground, page }) => {
-  await ready(playground);
-  await playground.send("loss 130% S1 > S2");
-  await expect(page.getByRole("alert")).toHaveText("The loss must be from 0% to 100%, not 130%");
-  await expect(playground.command).toHaveValue("loss 130% S1 > S2");
-  await playground.send("partition S1 | S9");
-  await expect(page.getByRole("alert")).toHaveText("There is no store S9; the stores are S1 to S5");
   await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
 });

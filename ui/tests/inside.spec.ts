@@ -2,10 +2,8 @@ import { expect, test, violations } from "./playground";
 
 test("a store opens with a key, shows a callback forwards and backwards, and gives the focus back", async ({ playground, page }) => {
   await playground.open();
-  await playground.elect();
-  const leader = await playground.leaderName();
-  await playground.command.fill("put city Kyoto");
-  await playground.command.press("Enter");
+  const leader = await playground.elect();
+  await playground.order("put city Kyoto");
   await playground.button("Tick").focus();
   await page.keyboard.press("i");
   const inside = page.getByRole("region", { name: `Inside ${leader}` });

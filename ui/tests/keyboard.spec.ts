@@ -1,5 +1,7 @@
 import { expect, test } from "./playground";
 
+test.use({ everythingOpen: true });
+
 test("every control can be reached with Tab and has a name", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
@@ -46,14 +48,18 @@ test("stepping, selecting, crashing, sending a command and playing work by keybo
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${leader}, down`) })).toBeVisible();
   await page.keyboard.press("Space");
   await expect(playground.button("Pause")).toBeVisible();
-  await expect(playground.leader()).toHaveCount(1, { timeout: 30_000 });
+  await page.keyboard.press("Space");
+  await playground.button("Play").waitFor();
+  await playground.until("another store leads");
+  await page.keyboard.press("Escape");
   await page.keyboard.press("c");
   await expect(playground.command).toBeFocused();
   // In a text field, letters are not shortcuts.
   await page.keyboard.type("put k t");
   await expect(playground.command).toHaveValue("put k t");
   await page.keyboard.press("Enter");
-  await expect(playground.newest()).toContainText(/put k t\s*ok/, { timeout: 20_000 });
+  await expect(playground.newest()).toContainText("put k t");
+  await expect(playground.command).toHaveValue("");
   await page.keyboard.press("ArrowUp");
   await expect(playground.command).toHaveValue("put k t");
   await page.keyboard.press("Escape");
@@ -64,16 +70,18 @@ test("stepping, selecting, crashing, sending a command and playing work by keybo
 });
 
 test("single keys can be switched off, and stay off", async ({ playground, page }) => {
-  await playground.openPaused();
+  await playground.open();
   await playground.button("Keyboard shortcuts and help").click();
   await page.getByRole("checkbox", { name: /single-key/ }).uncheck();
   await page.keyboard.press("Escape");
+  await playground.order("crash S4");
   await page.reload();
-  await expect(playground.button("Pause")).toBeVisible();
+  await playground.store(/^S4, down/).waitFor();
   await page.locator("body").click({ position: { x: 5, y: 5 } });
   await page.keyboard.press("Space");
-  await page.waitForTimeout(300);
-  await expect(playground.button("Pause")).toBeVisible();
+  // Commands are carried out in order, so playback would have begun by now.
+  await playground.order("crash S5");
+  await expect(playground.button("Play")).toBeVisible();
 });
 
 test("a store's menu opens, moves and closes by keyboard", async ({ playground, page }) => {
@@ -93,4 +101,25 @@ test("a store's menu opens, moves and closes by keyboard", async ({ playground, 
   await page.keyboard.press("Enter");
   await page.keyboard.press("Enter");
   await expect(playground.stores.getByRole("listitem", { name: /^S1, down/ })).toBeVisible();
+});
+
+test("a dialog or a panel gives the focus back, and opens again at once", async ({ playground, page }) => {
+  await playground.open();
+  for (const name of ["Will it recover?", "Branches"]) {
+    const dialog = page.getByRole("dialog", { name });
+    await playground.button(name).press("Enter");
+    await dialog.waitFor();
+    await page.keyboard.press("Escape");
+    await expect(playground.button(name)).toBeFocused();
+    await page.keyboard.press("Enter");
+    await dialog.waitFor();
+    // On a busy machine, the next key can come before the browser reports that it has closed. Here, it never does.
+    await dialog.evaluate((element) => {
+      for (const type of ["close", "toggle"]) element.addEventListener(type, (event) => event.stopImmediatePropagation(), true);
+    });
+    await page.keyboard.press("Escape");
+    await page.keyboard.press("Enter");
+    await expect(dialog).toBeVisible();
+    await page.keyboard.press("Escape");
+  }
 });

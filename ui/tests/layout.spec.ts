@@ -1,6 +1,8 @@
 import type { Locator, Page } from "@playwright/test";
 import { expect, test, type Playground } from "./playground";
 
+test.use({ everythingOpen: true });
+
 /** Expects that an element is completely on the screen and that nothing covers it. */
 async function expectInView(element: Locator): Promise<void> {
   await expect(element).toBeInViewport({ ratio: 1 });
@@ -23,14 +25,13 @@ async function expectNextToCommand(playground: Playground, answer: Locator): Pro
 
 test("every answer is in view with the command line, at every size and with the list of commands open", async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(9);
-  await playground.leaderName();
+  await playground.elect();
   for (const [width, height] of [[1440, 900], [1280, 720], [1024, 768], [390, 844]]) {
     await page.setViewportSize({ width, height });
     for (const list of ["closed", "open"]) {
       await test.step(`at ${width}×${height}, with the list ${list}`, async () => {
         if (list === "open") await playground.button("Commands").click();
-        await playground.ask(`put size ${width}`, "ok");
+        await playground.run(`put size ${width}`, "ok");
         await expectInView(playground.client(`You, put size ${width}, ok`));
         await expectInView(playground.command);
         await playground.send("crash S77");
@@ -47,15 +48,21 @@ test("every answer is in view with the command line, at every size and with the 
 });
 
 test.describe("before anybody has used a panel", () => {
-  test.use({ calm: true });
+  test.use({ everythingOpen: false });
 
   test("the page shows what matters, opens panels when they are in use, and suggests what to try", async ({ playground, page }) => {
     await playground.open();
+    await playground.until("a store leads");
     const leader = await playground.leaderName();
     const folded = (name: RegExp) => expect(page.getByRole("button", { name })).toHaveAttribute("aria-expanded", "false");
     for (const name of [/^Workloads$/, /^Network and disks$/, /^Faults$/, /^Leader$/, /^Charts$/]) await folded(name);
     await expect(playground.events.getByRole("listitem").first()).toContainText(`${leader} becomes leader`);
+    await playground.until("2 s pass");
+    await playground.button("Play").click();
     await page.getByRole("button", { name: "Write something: put city Kyoto" }).click();
+    await expect(playground.newest()).toContainText("put city Kyoto");
+    await playground.pause();
+    await playground.until("the client is answered");
     await expect(playground.newest()).toContainText("ok");
     await playground.send("cut S1 S2");
     await expect(page.getByRole("button", { name: /^Faults/ })).toHaveAttribute("aria-expanded", "true");
@@ -63,7 +70,7 @@ test.describe("before anybody has used a panel", () => {
 });
 
 test("every symbol and term is explained, by keyboard too", async ({ playground, page }) => {
-  await playground.openPaused();
+  await playground.open();
   await expect(playground.stage.getByRole("button", { name: /^S1 on the stage/ })).toBeAttached();
   await playground.button("Legend").focus();
   await page.keyboard.press("Enter");
@@ -103,7 +110,7 @@ test.describe("on a phone", () => {
     await playground.open();
     await expectInView(playground.command);
     await playground.elect();
-    await playground.send("put city Kyoto");
+    await playground.order("put city Kyoto");
     await playground.button("Next message").tap();
     expect(await smallTargets(page)).toEqual([]);
 

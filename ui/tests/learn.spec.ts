@@ -1,5 +1,6 @@
 import type { Locator, Page } from "@playwright/test";
-import { expect, test, violations } from "./playground";
+import { read } from "./clock";
+import { expect, skipAhead, test, violations } from "./playground";
 
 const card = (page: Page) => page.getByRole("region", { name: "Lesson" });
 
@@ -12,16 +13,16 @@ test.describe("the first visit", () => {
     await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
     await page.getByRole("button", { name: /^S3 on the stage/ }).click();
     await expect(page.getByText("Yes, S3")).toBeVisible();
-    await page.getByRole("button", { name: "Next", exact: true }).click({ timeout: 30_000 });
+    await page.getByRole("button", { name: "Next", exact: true }).click();
     const command = page.getByRole("textbox", { name: "Command" });
     await expect(command).toHaveValue("get city");
     await command.press("Enter");
-    await expect(page.getByRole("heading", { name: /nothing was lost/ })).toBeVisible({ timeout: 20_000 });
+    await expect(page.getByRole("heading", { name: /nothing was lost/ })).toBeVisible();
     expect(await violations(page)).toEqual([]);
     await page.getByRole("button", { name: "Next", exact: true }).click();
     await command.pressSequentially("Oslo");
     await command.press("Enter");
-    await page.getByRole("button", { name: "Why does that work?" }).click({ timeout: 20_000 });
+    await page.getByRole("button", { name: "Why does that work?" }).click();
     await expect(card(page)).toContainText("Lesson 2 of 28");
     // The page knows its visitor now.
     await page.goto("./");
@@ -52,11 +53,10 @@ async function finish(page: Page, press: (button: Locator) => Promise<void>, che
   const steps = await dots.getByRole("listitem").count();
   for (let step = 1; step <= steps; step++) {
     await expect(page.getByRole("list", { name: `Step ${step} of ${steps}`, exact: true })).toBeVisible();
-    await button("Skip ahead").waitFor({ state: "hidden", timeout: 60_000 });
+    await skipAhead(button("Skip ahead"));
     if (await button("I don’t know").isVisible()) await button("I don’t know").press("Enter");
     await check();
-    // A press that comes just after the end of a step was meant to skip the rest of it.
-    await page.waitForTimeout(300);
+    await read(page);
     if (step < steps) await press(button(/^(Next|Skip the task)$/));
   }
   await expect(button("Next lesson")).toBeVisible();
@@ -78,8 +78,9 @@ test("a lesson is played with the keys of a presenter's remote", async ({ page }
   await page.goto("./#learn/03-network-splits");
   await expect(card(page)).toContainText("Lesson 3 of 28");
   await finish(page, (button) => button.press("PageDown"));
+  const steps = await page.getByRole("list", { name: /^Step \d+ of/ }).getByRole("listitem").count();
   await page.keyboard.press("PageUp");
-  await expect(page.getByRole("list", { name: /^Step \d+ of/ })).toBeVisible();
+  await expect(page.getByRole("list", { name: `Step ${steps - 1} of ${steps}` })).toBeVisible();
 });
 
 test.describe("on a phone", () => {
@@ -132,7 +133,7 @@ test("a task is solved by the learner's own commands, within its rules", async (
   expect(await violations(page)).toEqual([]);
   await expect(card(page).getByRole("button", { name: "Next lesson" })).toBeVisible();
   await playground.send("partition S1");
-  await expect(card(page)).toContainText("Solved with 1 command", { timeout: 30_000 });
+  await expect(card(page)).toContainText("Solved with 1 command");
 });
 
 test("a link to a lesson that does not exist leads to the list, with a sentence", async ({ page }) => {
@@ -158,7 +159,7 @@ test("a teacher's file looks as on GitHub, and is checked", async ({ page }) => 
   await expect(card(page).getByRole("img", { name: "A dot" })).toHaveJSProperty("naturalWidth", 9);
   await expect(card(page).getByRole("cell")).toHaveText("1");
   await expect(card(page)).toContainText("<b>x</b> [no](javascript:alert(1)) the tie");
-  await expect(card(page).getByRole("status")).toContainText(/one mistake\s*Line 21: /, { timeout: 30_000 });
+  await expect(card(page).getByRole("status")).toContainText(/one mistake\s*Line 21: /);
   expect(await violations(page)).toEqual([]);
   await page.route("**/img/dot.svg", (route) => route.fulfill({ body: "no image" }));
   const corrected = await page.evaluateHandle((text) => {
@@ -167,7 +168,7 @@ test("a teacher's file looks as on GitHub, and is checked", async ({ page }) => 
     return data;
   }, text.replace("S9", "S2"));
   await card(page).dispatchEvent("drop", { dataTransfer: corrected });
-  await expect(card(page).getByRole("status")).toContainText("without a mistake", { timeout: 30_000 });
+  await expect(card(page).getByRole("status")).toContainText("without a mistake");
   await expect(card(page)).toContainText("A dot <b>");
   await card(page).getByRole("link", { name: "the tie" }).click();
   await expect(card(page)).toContainText("Lesson 5 of 28");

@@ -5,6 +5,8 @@ import { expect, test, violations, type Playground } from "./playground";
 // They share one cluster, so they run one after the other.
 test.describe.configure({ mode: "default" });
 
+test.use({ everythingOpen: true });
+
 async function attach(playground: Playground): Promise<void> {
   await playground.page.goto("./");
   await playground.button("Live cluster").click();
@@ -68,7 +70,8 @@ test("pauses while the cluster goes on, steps, and goes back to live", async ({ 
   const now = playground.page.getByText(/^event [\d,]+ of/);
   const event = async () => (await now.textContent())?.split(" of")[0] ?? "";
   const stood = await event();
-  await playground.page.waitForTimeout(1200);
+  const newest = async () => (await now.textContent())?.split(" of")[1];
+  await expect.poll(newest, "the cluster goes on").not.toBe(await newest());
   expect(await event()).toBe(stood);
   await playground.page.keyboard.press("ArrowRight");
   await expect.poll(event).not.toBe(stood);
@@ -131,7 +134,7 @@ test("reconnects when its connection is closed", async ({ playground, page }) =>
   await playground.send("put lost nowhere");
   await expect(page.getByText(/not connected, so nothing was sent/)).toBeVisible();
   refused = false;
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible({ timeout: 15_000 });
+  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
   await playground.ask("put again here", "ok");
 });
 
@@ -168,8 +171,10 @@ test("hides heartbeats on request and still shows a put", async ({ playground, p
   await expect(playground.events).toContainText("the event filter was changed");
   await playground.ask("put calm sea", "ok");
   await expect(playground.events).toContainText("put calm");
-  // Heartbeats come several times a second.
-  await page.waitForTimeout(1200);
+  // The leader confirms a read with a round of heartbeats.
+  await playground.ask("get calm", "sea");
+  await playground.ask("put calm air", "ok");
+  await expect(playground.events).toContainText("put calm air");
   await playground.pause();
   const later = await since("the event filter was changed");
   expect(later.filter((text) => text.includes("put calm")).length).toBeGreaterThan(0);

@@ -4,10 +4,9 @@ test("the table of logs opens with a key, and arrow keys lead to its older entri
   await page.setViewportSize({ width: 900, height: 768 });
   await playground.open();
   await playground.elect();
-  await playground.button("Play").click();
-  for (const city of ["Kyoto", "Oslo", "Lima", "Rome", "Bern"]) await playground.ask(`put city ${city}`, "ok");
-  await playground.pause();
-  await page.keyboard.press("l");
+  for (const city of ["Kyoto", "Oslo", "Lima", "Rome", "Bern"]) await playground.run(`put city ${city}`, "ok");
+  await playground.until("all stores have applied entry 6");
+  await playground.button("Play").press("l");
   const { logs } = playground;
   await expect(logs.getByRole("rowheader")).toHaveCount(5);
   await expect(logs.getByRole("cell", { name: /Kyoto/ })).toHaveCount(0);

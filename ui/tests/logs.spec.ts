@@ -4,15 +4,14 @@ import { resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { drop, etcdLogs, expect, test, violations } from "./playground";
 
-/** The reader of logs is loaded and compiled first. */
-const readingMillisMax = 60_000;
+test.use({ everythingOpen: true });
 
 test("shows from the logs of etcd why the leader changed, vote by vote, and simulates it", async ({ playground, page }) => {
-  await playground.openPaused();
+  await playground.open();
   await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
 
   const changes = page.getByRole("region", { name: "What the logs show" });
-  await expect(changes).toContainText("m2 took over from m1, which had been frozen for at least 3 s", { timeout: readingMillisMax });
+  await expect(changes).toContainText("m2 took over from m1, which had been frozen for at least 3 s");
   await expect(playground.store(/^m1, leader, term 2, paused/)).toBeVisible();
   const evidence = changes.getByRole("list", { name: "Evidence" });
   await evidence.getByRole("button", { name: /received a MsgApp message with higher term/ }).click();
@@ -38,8 +37,7 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   await changes.getByRole("button", { name: "What if?" }).click();
   await expect(page.getByText("This simulated cluster is about to lose its leader for the same reason")).toBeVisible();
   await expect(playground.store(/^S1, leader, term 1/)).toBeVisible();
-  await playground.setSpeed(7);
-  await playground.button("Play").click();
+  await playground.until("another store leads");
   await expect(playground.store(/^S[23], leader, term 2/)).toBeVisible();
 
   await playground.button("Explain logs").click();
@@ -57,11 +55,11 @@ test("marks where lines of a log are missing, and exports what happened with the
   const [m1, m3] = etcdLogs("leader-cut-off", ["m1", "m3"]);
   const lines = m3.text.split("\n");
   lines.splice(lines.length * 0.6, lines.length * 0.2);
-  await playground.openPaused();
+  await playground.open();
   await drop(page, [m1, { ...m3, text: lines.join("\n") }]);
 
   const changes = page.getByRole("region", { name: "What the logs show" });
-  await expect(changes).toContainText("Lines are missing from the log of m3, probably between 16:53:32 and 16:53:40", { timeout: readingMillisMax });
+  await expect(changes).toContainText("Lines are missing from the log of m3, probably between 16:53:32 and 16:53:40");
   await expect(playground.store(/^m1, leader, term 3$/)).toBeVisible();
   await expect(playground.store(/^m3, .*, no log$/)).toBeVisible();
   expect(await violations(page)).toEqual([]);
@@ -88,12 +86,12 @@ test.describe("on a first visit", () => {
     await page.getByLabel("Lines of a log").fill(lines.join("\n"));
     await playground.button("Explain").click();
     const answer = page.getByRole("region", { name: "What the logs show" });
-    await expect(answer).toContainText(/certificate has expired.*192\.0\.2\.2.*<b>/s, { timeout: readingMillisMax });
+    await expect(answer).toContainText(/certificate has expired.*192\.0\.2\.2.*<b>/s);
     await expect(page.getByRole("main", { name: "Stage" })).toBeHidden();
     expect(await violations(page)).toEqual([]);
 
     await page.reload();
-    await playground.button("Copy the answer…").click({ timeout: readingMillisMax });
+    await playground.button("Copy the answer…").click();
     await page.getByLabel("Remove names and addresses").check();
     await playground.button("Copy").click();
     await expect(page.getByText("Copied.")).toBeVisible();
@@ -125,7 +123,7 @@ test("gives the command's answer about TiKV in an archive, and shows each region
   await page.getByLabel("Files").setInputFiles(`${outputDir}/bundle.tgz`);
   const answer = page.getByRole("region", { name: "What the logs show" });
   const summaries = answer.locator("summary");
-  await expect(summaries).toHaveText(findings.map(({ text }) => text), { timeout: readingMillisMax });
+  await expect(summaries).toHaveText(findings.map(({ text }) => text));
   await expect(playground.store(/11, leader, term 7/)).toBeVisible();
 
   await summaries.nth(1).click();

@@ -6,7 +6,7 @@ import type { Page } from "@playwright/test";
 import { preview } from "vite";
 import { expect, test, type Playground } from "./playground";
 
-test.use({ serviceWorkers: "allow", preloads: true, calm: true });
+test.use({ serviceWorkers: "allow", preloads: true });
 
 let server: ChildProcess;
 let url: string;
@@ -27,7 +27,8 @@ async function stopServer(): Promise<void> {
 
 async function visit(playground: Playground): Promise<void> {
   await playground.page.goto(url);
-  await expect(playground.button("Pause")).toBeVisible();
+  await playground.pause();
+  await playground.order("crash S5");
   await playground.page.evaluate(async () => void (await navigator.serviceWorker.ready));
 }
 
@@ -48,9 +49,8 @@ test("after a first visit, simulation, lessons, dialogs and exports work without
   await visit(playground);
   await stopServer();
   await page.reload();
-  await playground.setSpeed(10);
-  await playground.leaderName();
-  await playground.ask("put city Kyoto", "ok");
+  await playground.store(/^S5, down/).waitFor();
+  await playground.run("put city Kyoto", "ok");
 
   await playground.button("Share").click();
   const dialog = page.getByRole("dialog", { name: "Share this run" });
@@ -65,7 +65,6 @@ test("after a first visit, simulation, lessons, dialogs and exports work without
 
 test("after an upgrade, a reload shows the new page, and an old tab works until it is closed", async ({ playground, page, context }, { outputDir }) => {
   await visit(playground);
-  await playground.pause();
   await stopServer();
   writeNextVersion(outputDir);
   const { port, hostname: host } = new URL(url);
@@ -81,7 +80,7 @@ test("after an upgrade, a reload shows the new page, and an old tab works until 
     await tab.goto(url);
     await expect(tab).toHaveTitle("the next version");
     await tab.getByRole("button", { name: "Pause" }).click();
-    await expect.poll(() => storage(tab), { timeout: 60_000 }).toEqual({ complete: true, old: true, next: true });
+    await expect.poll(() => storage(tab)).toEqual({ complete: true, old: true, next: true });
 
     await expect(page).toHaveTitle("raftplay");
     await playground.button("Share").click();
@@ -89,7 +88,7 @@ test("after an upgrade, a reload shows the new page, and an old tab works until 
     await page.keyboard.press("Escape");
     await page.reload();
     await expect(page).toHaveTitle("the next version");
-    await expect(playground.button("Play")).toBeVisible();
+    await expect(playground.store(/^S5, down/)).toBeVisible();
 
     await Promise.all([page.close(), tab.close()]);
     // The browser may notice only later that both are closed; then the old version goes with the next tab.
@@ -99,7 +98,7 @@ test("after an upgrade, a reload shows the new page, and an old tab works until 
       const stored = await storage(later);
       await later.close();
       expect(stored).toEqual({ complete: true, old: false, next: true });
-    }).toPass({ timeout: 60_000 });
+    }).toPass();
   } finally {
     await next.close();
   }

@@ -17,7 +17,7 @@ test.describe("the first minute", () => {
     await playground.button("Crash S1").click();
     await page.getByRole("heading", { name: "Which store will take over?" }).waitFor();
     await page.getByRole("button", { name: /^S3 on the stage/ }).click();
-    await playground.button("Next").click({ timeout: 60_000 });
+    await playground.button("Next").click();
     await expect(page.getByRole("button", { name: /^S3 on the stage.*leader/ })).toBeVisible();
     await expect(playground.command).toHaveValue("get city");
     await expect(page.getByRole("progressbar")).toHaveCount(0);
@@ -28,7 +28,7 @@ test.describe("the first minute", () => {
     expect(await violations(page)).toEqual([]);
 
     await held[0].continue();
-    await expect(page.getByRole("heading", { name: /nothing was lost/ })).toBeVisible({ timeout: 60_000 });
+    await expect(page.getByRole("heading", { name: /nothing was lost/ })).toBeVisible();
     await expect(playground.answers.getByRole("listitem").filter({ hasText: "get city" })).toHaveCount(1);
     await expect(page.getByRole("progressbar")).toHaveCount(0);
     expect(held).toHaveLength(1);
@@ -47,6 +47,6 @@ test("the playground keeps a command while the download of the core fails and is
   await playground.button("Try again").press("Enter");
   await expect.poll(() => held.length).toBe(2);
   await held[1].continue();
-  await expect(playground.answers).toContainText("Oslo", { timeout: 60_000 });
+  await expect(playground.answers).toContainText("Oslo");
   await expect(page.getByRole("alert")).toHaveCount(0);
 });

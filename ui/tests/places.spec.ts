@@ -1,16 +1,15 @@
 /** Moving around in a real browser. src/places.test.ts tries many more ways without one. */
 import { readFileSync } from "node:fs";
+import { passTime } from "./clock";
 import { drop, expect, test } from "./playground";
 
 const released = "../server/raftplay/testdata/version-0.2.0-7426f54a";
 const link = readFileSync(`${released}/link.txt`, "utf8").trim();
 
-test.use({ calm: true });
-
 test("Back, Forward and a reload lead to each place, and nothing of one shows in another", async ({ playground, page }) => {
   const lesson = page.getByRole("region", { name: "Lesson" });
   const confirmation = page.getByRole("region", { name: "Client" }).getByText("S2 crashes.");
-  await playground.openPaused();
+  await playground.open();
   await playground.order("crash S2");
   await expect(confirmation).toBeVisible();
   await playground.button("Live cluster").click();
@@ -50,7 +49,7 @@ test("Back, Forward and a reload lead to each place, and nothing of one shows in
 
 test("in Try both, commands reach the chosen run, and equal runs have no difference", async ({ playground, page }) => {
   await playground.open();
-  await playground.leaderName();
+  await playground.elect();
   await playground.button("Branches").click();
   await playground.button("Try both").click();
   const target = page.getByRole("combobox", { name: "Commands go to" });
@@ -58,8 +57,10 @@ test("in Try both, commands reach the chosen run, and equal runs have no differe
   const same = page.getByText("Both runs are the same so far.");
   await expect(target).toHaveValue("both");
   await playground.button("Play").click();
+  await playground.button("Pause").waitFor();
   await playground.order("crash S3");
   await expect(other(/^S3.*down/)).toBeVisible();
+  await passTime(page, 10);
   await playground.pause();
   await playground.button("Next event").click();
   await playground.order("restart S3");

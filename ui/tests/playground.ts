@@ -5,7 +5,9 @@ import { readFileSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { gunzipSync } from "node:zlib";
 import AxeBuilder from "@axe-core/playwright";
-import { test as base, expect, type Locator, type Page } from "@playwright/test";
+import { test as base, expect, type BrowserContext, type BrowserContextOptions, type Locator, type Page } from "@playwright/test";
+import { installClock, whileTimePasses } from "./clock";
+import { ConsoleLog } from "./consoleLog";
 
 export { expect };
 
@@ -44,19 +46,15 @@ export class Playground {
     await this.page.getByRole("button", { name: /^seed \d+$/ }).click();
   }
 
+  /** Opens the playground, paused at its first instant. */
   async open(hash = ""): Promise<void> {
     await this.page.goto(`./${hash}`);
-    await this.button("Pause").waitFor(); // While `expect` waits, it describes the whole page again and again.
-  }
-
-  async openPaused(): Promise<void> {
-    await this.open();
     await this.pause();
   }
 
   async pause(): Promise<void> {
     await this.button("Pause").click();
-    await this.button("Play").waitFor();
+    await this.button("Play").waitFor(); // While `expect` waits, it describes the whole page again and again.
   }
 
   /** Stops on the speed slider: 0 is 1/100×, 6 is Story, 7 is 1×, 13 is 100×. */
@@ -107,12 +105,29 @@ export class Playground {
     await expect(this.command).toHaveValue("");
   }
 
-  /** Sends a command and waits for its response. */
+  /** Sends a command to a live cluster, and waits for its response. */
   async ask(line: string, response: string | RegExp): Promise<void> {
     const before = await this.answers.getByRole("listitem").count();
     await this.send(line);
     await expect(this.answers.getByRole("listitem")).toHaveCount(before + 1);
-    await expect(this.newest()).toContainText(response, { timeout: 20_000 });
+    await expect(this.newest()).toContainText(response);
+  }
+
+  /** Plays a paused simulation at full speed until a condition is true, which is always at the same event. */
+  async until(condition: string): Promise<void> {
+    await this.setSpeed(13);
+    await whileTimePasses(this.page, async () => {
+      await this.order(`until ${condition}`);
+      // A phone has no room for it.
+      await this.page.getByText(`paused: ${condition}`, { exact: true }).waitFor({ state: "attached" });
+    });
+  }
+
+  /** Sends a command to a paused simulation, and plays until its response. */
+  async run(line: string, response: string | RegExp): Promise<void> {
+    await this.order(line);
+    await this.until("the client is answered");
+    await expect(this.newest()).toContainText(response);
   }
 
   /** The client on the stage, by the beginning of what it shows. */
@@ -125,13 +140,17 @@ export class Playground {
     return this.answers.getByRole("listitem").first();
   }
 
-  /** Runs until there is a leader that all stores know, which is always at the same instant. Pauses, and returns the leader's name. */
+  /** Plays until there is a leader that all stores know, and returns its name. */
   async elect(): Promise<string> {
-    await this.send("until all stores have applied entry 1");
-    await this.setSpeed(10);
-    await this.button("Play").waitFor();
+    await this.until("all stores have applied entry 1");
     return this.leaderName();
   }
+}
+
+/** Ends a lesson's step at once, if it still plays. The same button leads on afterwards, so its label is read in the instant of the click. */
+export async function skipAhead(button: Locator, label = /^Skip ahead$/): Promise<void> {
+  await button.evaluateAll((found: HTMLElement[], pattern) => void (pattern.test(found[0]?.innerText ?? "") && found[0].click()), label);
+  await button.waitFor({ state: "hidden" });
 }
 
 /** The axe rules about colours, whose results depend on the theme. */
@@ -147,8 +166,7 @@ export async function violations(page: Page, about: { part?: string; but?: strin
   return (await axe.analyze()).violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html).join(" | ")}`);
 }
 
-/** What somebody who uses everything has chosen: all panels are open, and the list has every event in detail. */
-const everythingOpen = {
+const openPreferences = {
   panels: { workloads: true, network: true, faults: true, leader: true, charts: true },
   eventGroups: ["roles", "regions", "snapshots", "messages", "heartbeats", "log", "disk", "client", "faults"],
 };
@@ -176,31 +194,61 @@ export async function drop(page: Page, files: readonly TextFile[]): Promise<void
   await page.dispatchEvent("body", "drop", { dataTransfer });
 }
 
-/**
- * Every test fails if the console has an error or a warning. firstVisit: the page opens with the first minute. calm: panels are folded, as on
- * a second visit. preloads: the page loads all of its parts when it is idle, which takes dozens of requests, and not only those that it needs.
- */
-export const test = base.extend<{ playground: Playground; firstVisit: boolean; calm: boolean; preloads: boolean; quiet: void }>({
+interface Options {
+  /** The page opens with the first minute. */
+  firstVisit: boolean;
+  /** All panels are open, and the list has every event in detail. That makes each action take half as long again. */
+  everythingOpen: boolean;
+  /** The page loads all of its parts when it is idle, which takes dozens of requests, and not only those that it needs. */
+  preloads: boolean;
+  /** Matches the errors and warnings in the console that the test provokes. Any other one fails it. */
+  expectedErrors: RegExp | undefined;
+}
+
+interface Fixtures {
+  playground: Playground;
+  consoleLog: ConsoleLog;
+  /** Gives a browser the tests' clock, and watches its console. */
+  prepare: (context: BrowserContext) => Promise<void>;
+  /** Opens a tab in another browser, which has stored nothing. */
+  otherBrowser: (options?: BrowserContextOptions) => Promise<Page>;
+}
+
+export const test = base.extend<Options & Fixtures>({
   firstVisit: [false, { option: true }],
-  calm: [false, { option: true }],
+  everythingOpen: [false, { option: true }],
   preloads: [false, { option: true }],
-  quiet: [
-    async ({ page, firstVisit, calm, preloads }, use) => {
-      if (!preloads) await page.addInitScript(() => (window.requestIdleCallback = () => 0));
-      const preferences = JSON.stringify(calm ? {} : everythingOpen);
-      if (!firstVisit) await page.addInitScript((chosen) => localStorage.getItem("raftplay") ?? localStorage.setItem("raftplay", chosen), preferences);
-      const messages: string[] = [];
-      page.on("console", (m) => {
-        // The page loads its dialogs when it is idle. Some tests go offline before that.
-        const expected = ["Service Worker registration blocked by Playwright", "Failed to load resource: net::ERR_INTERNET_DISCONNECTED"].includes(m.text());
-        if ((m.type() === "error" || m.type() === "warning") && !expected) messages.push(`${m.text()} (${m.location().url})`);
-      });
-      page.on("pageerror", (e) => messages.push(e.message));
-      await use();
-      expect(messages, "the console").toEqual([]);
-    },
-    { auto: true },
-  ],
+  expectedErrors: [undefined, { option: true }],
+  // Playwright requires the braces.
+  consoleLog: async ({}, use, testInfo) => {
+    const log = new ConsoleLog();
+    await use(log);
+    await log.check(testInfo);
+  },
+  prepare: ({ consoleLog, expectedErrors, preloads }, use) =>
+    use(async (context) => {
+      consoleLog.watch(context, expectedErrors);
+      await installClock(context);
+      if (!preloads) await context.addInitScript(() => (window.requestIdleCallback = () => 0));
+    }),
+  context: async ({ context, prepare, firstVisit, everythingOpen }, use) => {
+    await prepare(context);
+    const preferences = JSON.stringify(everythingOpen ? openPreferences : {});
+    // A blank tab has no storage.
+    const choose = (chosen: string) => origin === "null" || (localStorage.getItem("raftplay") ?? localStorage.setItem("raftplay", chosen));
+    if (!firstVisit) await context.addInitScript(choose, preferences);
+    await use(context);
+  },
+  otherBrowser: async ({ browser, prepare }, use) => {
+    const contexts: BrowserContext[] = [];
+    await use(async (options) => {
+      const context = await browser.newContext(options);
+      contexts.push(context);
+      await prepare(context);
+      return context.newPage();
+    });
+    await Promise.all(contexts.map((context) => context.close()));
+  },
   playground: async ({ page }, use) => use(new Playground(page)),
 });
 

@@ -57,7 +57,7 @@ for (const release of releasesWith("visit.json.gz")) {
 
   test(`the run of a closed tab of ${release} can be continued`, async ({ page, playground }) => {
     await writeStorage(page, { ...visit.stored, session: {} });
-    await playground.openPaused();
+    await playground.open();
     await eventually(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
     await playground.button("Continue it").click();
     await expectRun(page, visit, "the run of the closed tab");

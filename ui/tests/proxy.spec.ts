@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join, resolve } from "node:path";
-import { test as base, expect, type Page } from "@playwright/test";
+import type { Page } from "@playwright/test";
 import { generate } from "lean-qr";
 import { toSvgPath } from "lean-qr/extras/svg";
-import { freeAddresses } from "./playground";
+import { expect, freeAddresses, test as base } from "./playground";
 
 const raftplay = resolve("../bin/raftplay");
 const token = "operator-token-0123456789";
@@ -41,10 +41,6 @@ async function start(address: string, cwd: string, program: string, args: string
 
 const test = base.extend<{ site: Site }>({
   site: async ({ context }, use, { outputDir: dir }) => {
-    await context.addInitScript(() => {
-      localStorage.setItem("raftplay.lessons", "{}");
-      window.requestIdleCallback = () => 0;
-    });
     // No test here needs the simulation, which takes long to compile.
     await context.route(/raftplay-.*\.wasm$/, (route) => route.abort());
     const [outside, inside] = await freeAddresses(2);
@@ -74,20 +70,19 @@ const test = base.extend<{ site: Site }>({
   },
 });
 
-test.use({ ignoreHTTPSErrors: true });
+test.use({ ignoreHTTPSErrors: true, expectedErrors: /^error: (WebSocket connection|Failed to load resource)/ });
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const withoutUpgrade = (text: string) => text.replace(/proxy_set_header Upgrade.*/, "");
 const blocked = "websockets do not get through";
 
 test("a class is told that websockets do not get through, and begins when they do", async ({ page: teacher, context, site }) => {
-  test.slow();
   await site.configure(withoutUpgrade);
   await teacher.goto(`${site.url.slice(0, -1)}#learn`);
   await button(teacher, "Classroom").click();
   await button(teacher, "Open a class").click();
   const dialog = teacher.getByRole("dialog");
-  await expect(dialog).toContainText(blocked, { timeout: 30_000 });
+  await expect(dialog).toContainText(blocked);
   await expect(dialog).not.toContainText("Code");
 
   await site.configure();
@@ -99,20 +94,19 @@ test("a class is told that websockets do not get through, and begins when they d
   await site.configure(withoutUpgrade);
   const student = await context.newPage();
   await student.goto(link);
-  await expect(student.getByRole("region", { name: "Class", exact: true })).toContainText(blocked, { timeout: 30_000 });
+  await expect(student.getByRole("region", { name: "Class", exact: true })).toContainText(blocked);
 
   await site.configure((text) => text.replace("location /raft/", "location = /raft/api/classroom/store { return 403; }\n$&"));
-  await expect(dialog).toContainText("1 device in the class", { timeout: 30_000 });
+  await expect(dialog).toContainText("1 device in the class");
   await teacher.keyboard.press("Escape");
   await button(teacher, "Tools").click();
   await button(teacher, "Make a cluster").click();
-  await expect(student.getByText("A proxy answers in place of the server (status 403)")).toBeVisible({ timeout: 30_000 });
+  await expect(student.getByText("A proxy answers in place of the server (status 403)")).toBeVisible();
 });
 
 test("a live cluster names what keeps it from connecting, and no proxy if nothing answers", async ({ page, site }) => {
-  test.slow();
   const bar = page.getByRole("region", { name: "Live cluster" });
-  const says = (text: string | RegExp) => expect(bar).toContainText(text, { timeout: 60_000 });
+  const says = (text: string | RegExp) => expect(bar).toContainText(text);
   await site.configure(withoutUpgrade);
   await page.goto(`${site.url}#live`);
   await says(blocked);

@@ -6,6 +6,8 @@ import { drop, etcdLogs, expect } from "./playground";
 import { clippedTexts, shownTexts } from "./shownTexts";
 import { TranslatedPage } from "./translatedPage";
 
+test.use({ everythingOpen: true });
+
 const laptop = { width: 1440, height: 900 };
 const phone = { width: 390, height: 844 };
 
@@ -47,13 +49,20 @@ async function switchTo(page: Page, tag: string): Promise<void> {
   await page.locator(`html[lang="${tag}"]`).waitFor({ state: "attached" });
 }
 
+/** The page hears of a new size in its next frame. */
+async function resize(page: Page, size: typeof laptop): Promise<void> {
+  await page.setViewportSize(size);
+  await page.waitForFunction((width) => innerWidth === width, size.width);
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+}
+
 /** Layout that depends on measurements takes a few frames, so only what stays is a fault. */
 async function lasting(page: Page, find: () => Promise<string[]>): Promise<string[]> {
   await page.evaluate(() => new Promise(requestAnimationFrame));
   let faults = await find();
   if (faults.length === 0) return faults;
   await expect
-    .poll(async () => (faults = await find()), { timeout: 5000 })
+    .poll(async () => (faults = await find()))
     .toEqual([])
     .catch(() => {});
   return faults;
@@ -64,7 +73,6 @@ class PseudoPage extends TranslatedPage {
 
   constructor(page: Page) {
     super(page, pseudoTag);
-    page.setDefaultTimeout(30_000);
   }
 
   async open(hash = ""): Promise<void> {
@@ -77,7 +85,7 @@ class PseudoPage extends TranslatedPage {
     const fresh = (faults: string[]): string[] => faults.filter((fault) => !this.#reported.has(fault));
     const faults: string[] = [];
     for (const size of [phone, laptop]) {
-      await page.setViewportSize(size);
+      await resize(page, size);
       const clipped = async (): Promise<string[]> =>
         fresh((await page.evaluate(clippedTexts)).map((fault) => `at ${size.width} px, ${fault}`));
       faults.push(...(await lasting(page, clipped)), ...(await englishTexts(page)));
@@ -109,11 +117,9 @@ class PseudoPage extends TranslatedPage {
   /** A menu closes when the window changes its size, so it is opened in each. */
   async lookAtMenu(button: Locator): Promise<void> {
     for (const size of [phone, laptop]) {
-      await this.page.setViewportSize(size);
-      await expect(async () => {
-        await button.press("Enter");
-        await this.page.getByRole("menu").waitFor({ timeout: 1000 });
-      }).toPass();
+      await resize(this.page, size);
+      await button.press("Enter");
+      await this.page.getByRole("menu").waitFor();
       expect
         .soft(
           [...(await englishTexts(this.page)), ...(await this.page.evaluate(clippedTexts))]
@@ -128,7 +134,7 @@ class PseudoPage extends TranslatedPage {
 
   async openPlayground(): Promise<void> {
     await this.open();
-    await this.get("slider", "Speed").fill("10", { timeout: 60_000 });
+    await this.pause();
     await this.runUntil("all stores have applied entry 1");
   }
 }
@@ -267,7 +273,7 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
   await page.getByText(ui.name("No fsync")).click();
   await ui.click("Start run");
   await ui.get("dialog", "New run").waitFor({ state: "hidden" });
-  await ui.get("slider", "Speed").fill("10");
+  await ui.pause();
   await ui.runUntil("all stores have applied entry 1");
   await ui.send("crash S1");
   await ui.get("region", "Violation").waitFor();
@@ -282,9 +288,9 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
 test("the diagnosis of logs is translated and fits", async ({ page }) => {
   const ui = new PseudoPage(page);
   await ui.open();
-  await ui.get("button", "Pause").click({ timeout: 60_000 });
+  await ui.pause();
   await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
-  await ui.get("list", "Evidence").getByRole("button").first().click({ timeout: 60_000 });
+  await ui.get("list", "Evidence").getByRole("button").first().click();
   await ui.look("a diagnosis", { switches: true });
   await ui.click("Copy the answer…");
   await ui.lookAtDialog("Copy the answer");

@@ -4,10 +4,8 @@ import { expect, test } from "./playground";
 
 test("a run, its position and its responses are there again after a reload", async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(9);
-  await playground.leaderName();
-  await playground.ask("put city Kyoto", "ok");
-  await playground.pause();
+  await playground.elect();
+  await playground.run("put city Kyoto", "ok");
   await playground.order("partition S1 S2");
   await expect(page.getByRole("list", { name: "Faults" })).toContainText("Partition: S1, S2 | S3, S4, S5");
   const position = () => page.getByText(/^event /).textContent();
@@ -29,7 +27,21 @@ test("a run, its position and its responses are there again after a reload", asy
   await page.reload();
   await expect(playground.button("Pause")).toBeVisible();
   await playground.button("Start a new run").click();
-  await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
+  await expect(page.getByRole("list", { name: "Faults" })).toBeHidden();
+});
+
+test("branches that were made just before a reload are kept, also just after another one", async ({ playground, page }) => {
+  await playground.open();
+  await playground.until("a store leads");
+  await expect.poll(() => page.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join())).toContain("raftplay run");
+  for (const [i, store] of ["S4", "S5"].entries()) {
+    await playground.until("0.1 s pass");
+    await playground.button("First event").click();
+    await playground.order(`crash ${store}`);
+    await page.reload();
+    await page.getByText("Your run continues after the reload.").waitFor();
+    await expect(playground.button("Branches")).toHaveText(`${i + 2}`);
+  }
 });
 
 test("the browser asks before a run is lost that it cannot save", async ({ playground, page }) => {
@@ -49,76 +61,13 @@ test("the browser asks before a run is lost that it cannot save", async ({ playg
   await leaving;
 });
 
-test("a new run starts without the faults, the selection and the zoom of the previous one", async ({ playground, page }) => {
+test("the list of faults shows all of them, and says how many there are", async ({ playground, page }) => {
   await playground.open();
-  await playground.elect();
-  await playground.order("partition S1 S2");
-  await playground.order("lose append-response");
-  await playground.order("clock S3 2x");
-  await playground.order("latency 50ms");
-  await playground.stores.getByRole("button", { name: /^S3/ }).first().click();
-  for (let i = 0; i < 3; i++) await playground.button("Zoom in").click();
-  await playground.openNewRun();
-  await page.getByRole("dialog", { name: "New run" }).getByRole("button", { name: "Start run" }).click();
-  await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
-  await expect(page.getByRole("slider", { name: "latency" })).toHaveAttribute("aria-valuetext", /20 ms/);
-  await expect(page.getByRole("heading", { name: /^Store 3/ })).toBeHidden();
-  await playground.elect();
-  await playground.button("Share").click();
-  const hash = page.getByTestId("run-hash");
-  await expect(hash).toHaveText(/^[0-9a-f]{64}$/, { timeout: 20_000 });
-});
-
-test("everything is still there after acting in the past and returning to the main branch", async ({ playground, page }) => {
-  await playground.open();
-  await playground.elect();
-  const before = await playground.listed();
-  const diagram = page.getByRole("tabpanel", { name: "Messages" });
-  await playground.button("First event").click();
-  await expect(page.getByText("in the past: actions start a branch")).toBeVisible();
-  await playground.order("crash S5");
-  await expect.poll(() => playground.listed()).toBeLessThan(before);
-  await playground.button("Branches").click();
-  await page.getByRole("dialog", { name: "Branches" }).getByRole("button", { name: /^The first run/ }).click();
-  await page.keyboard.press("Escape");
-  // The branch is shown at its last event, which can be one that belongs to the same step as the one before.
-  await expect.poll(() => playground.listed()).toBeGreaterThanOrEqual(before);
-  await expect(diagram).toBeVisible();
-});
-
-for (const [button, dialog] of [
-  ["Share", "Share this run"],
-  ["Will it recover?", "Will it recover?"],
-]) {
-  test(`a run that was playing continues when "${dialog}" is closed`, async ({ playground, page }) => {
-    await playground.open();
-    await playground.leaderName();
-    await playground.button(button).click();
-    await expect(page.getByRole("dialog", { name: dialog })).toBeVisible();
-    await expect(page.getByRole("button", { name: "Play", exact: true, includeHidden: true })).toBeAttached();
-    await page.keyboard.press("Escape");
-    await expect(playground.button("Pause")).toBeVisible();
-    // One that was paused stays paused.
-    await playground.pause();
-    await playground.button(button).click();
-    await expect(page.getByRole("dialog", { name: dialog })).toBeVisible();
-    await page.keyboard.press("Escape");
-    await page.waitForTimeout(300);
-    await expect(playground.button("Play")).toBeVisible();
-  });
-}
-
-test.describe("with panels that open when they are in use", () => {
-  test.use({ calm: true });
-
-  test("the list of faults shows all of them, and says how many there are", async ({ playground, page }) => {
-    await playground.openPaused();
-    for (const [a, b] of ["14", "15", "23", "24"]) await playground.order(`cut S${a} S${b}`);
-    await expect(page.getByRole("heading", { name: "Faults · 4" })).toBeVisible();
-    const faults = page.getByRole("list", { name: "Faults" });
-    await expect(faults).not.toContainText("connect");
-    for (const stores of ["S1 and S4", "S1 and S5", "S2 and S3", "S2 and S4"]) await expect(faults.getByText(`${stores} cannot reach each other`)).toBeInViewport();
-  });
+  for (const [a, b] of ["14", "15", "23", "24"]) await playground.order(`cut S${a} S${b}`);
+  await expect(page.getByRole("heading", { name: "Faults · 4" })).toBeVisible();
+  const faults = page.getByRole("list", { name: "Faults" });
+  await expect(faults).not.toContainText("connect");
+  for (const stores of ["S1 and S4", "S1 and S5", "S2 and S3", "S2 and S4"]) await expect(faults.getByText(`${stores} cannot reach each other`)).toBeInViewport();
 });
 
 test("a run and a recording open in each other's dialog, however they were saved", async ({ playground, page }) => {

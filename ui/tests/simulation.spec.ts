@@ -1,46 +1,47 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { execFileSync } from "node:child_process";
+import { whileTimePasses } from "./clock";
 import { expect, test } from "./playground";
 
 test("a killed worker is replaced and replayed to where it was", async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(9);
-  await playground.leaderName();
-  await playground.send("put city Kyoto");
-  await expect(playground.newest()).toContainText("ok");
-  await playground.pause();
+  await playground.elect();
+  await playground.run("put city Kyoto", "ok");
   const where = await page.getByText(/^event /).textContent();
   const [worker] = page.workers();
   await worker.evaluate(() => self.close()).catch(() => {});
   await playground.button("Play").click();
-  await expect(page.getByText("It was replayed to the same event")).toBeVisible({ timeout: 20_000 });
+  await expect(page.getByText("It was replayed to the same event")).toBeVisible();
   await expect(playground.answers).toContainText(/put city Kyoto\s*ok/);
-  const seq = (text: string | null) => Number(/event ([\d,]+)/.exec(text ?? "")?.[1].replaceAll(",", ""));
-  expect(seq(await page.getByText(/^event /).textContent())).toBeGreaterThanOrEqual(seq(where));
-  await playground.send("get city");
-  await expect(playground.newest()).toContainText(/get city\s*Kyoto/);
+  await playground.pause();
+  await expect(page.getByText(/^event /)).toHaveText(where!);
+  await playground.run("get city", /get city\s*Kyoto/);
 });
 
 test("a worker killed during playback continues playing", async ({ playground, page }) => {
   await playground.open();
-  await playground.leaderName();
+  await playground.elect();
+  await playground.setSpeed(7);
+  await playground.button("Play").click();
+  await playground.button("Pause").waitFor();
   const [worker] = page.workers();
   await worker.evaluate(() => self.close()).catch(() => {});
-  await expect(page.getByText("It was replayed to the same event")).toBeVisible({ timeout: 20_000 });
+  await expect(page.getByText("It was replayed to the same event")).toBeVisible();
   await expect(playground.button("Pause")).toBeVisible();
-  const before = await playground.listed();
-  await expect.poll(() => playground.listed()).toBeGreaterThan(before);
+  const position = page.getByText(/^event /);
+  const before = await position.innerText();
+  await whileTimePasses(page, () => expect(position).not.toHaveText(before));
 });
 
 test("a share link leads to the same event, and its hash is the run's", async ({ playground, page, context }) => {
   await playground.open();
   const leader = await playground.elect();
-  await playground.send("put city Kyoto");
+  await playground.order("put city Kyoto");
   await playground.send(`crash ${leader}`);
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${leader}, down`) })).toBeVisible();
   await playground.button("Share").click();
   const hash = page.getByTestId("run-hash");
-  await expect(hash).toHaveText(/^[0-9a-f]{64}$/, { timeout: 20_000 });
+  await expect(hash).toHaveText(/^[0-9a-f]{64}$/);
   const field = page.getByRole("textbox", { name: "Link" });
   const linkWithoutNote = await field.inputValue();
   await page.getByRole("textbox", { name: "Note" }).fill("look at <b>S3</b>");
@@ -65,9 +66,7 @@ test("a share link leads to the same event, and its hash is the run's", async ({
   await expect(note).toBeHidden();
   await other.close();
 
-  const raftplay = "../bin/raftplay";
-  expect(existsSync(raftplay), "make build builds bin/raftplay").toBe(true);
-  const output = JSON.parse(execFileSync(raftplay, ["sim", "run", "--actions", file, "--json"], { encoding: "utf8" }));
+  const output = JSON.parse(execFileSync("../bin/raftplay", ["sim", "run", "--actions", file, "--json"], { encoding: "utf8" }));
   expect(output.hash).toBe(await hash.textContent());
 });
 
@@ -92,14 +91,13 @@ test("a truncated link is reported in a sentence, and the default run starts", a
   await playground.open("#run=Y2RgYGBg");
   await expect(page.getByRole("alert")).toContainText("starts the default run");
   await expect(page.getByRole("button", { name: "seed 68", exact: true })).toBeVisible();
-  await playground.leaderName();
+  await playground.elect();
 });
 
 test.describe("without the core", () => {
-  test.use({ bypassCSP: false });
+  test.use({ firstVisit: true, expectedErrors: /status of 404/ });
 
-  test("a wasm file that fails to load is reported in a sentence", async ({ browser, baseURL }) => {
-    const page = await (await browser.newContext({ baseURL })).newPage();
+  test("a wasm file that fails to load is reported in a sentence", async ({ page }) => {
     await page.route(/\.wasm/, (route) => route.fulfill({ status: 404, body: "" }));
     await page.goto("./");
     // On a first visit, and later.
@@ -108,20 +106,17 @@ test.describe("without the core", () => {
     await page.reload();
     await expect(page.getByRole("alert")).toContainText("could not be loaded");
     await expect(page.getByRole("button", { name: "Next event" })).toBeDisabled();
-    await page.close();
   });
 
-  test("a browser without WebAssembly is reported in a sentence", async ({ browser, baseURL }) => {
-    const page = await (await browser.newContext({ baseURL })).newPage();
+  test("a browser without WebAssembly is reported in a sentence", async ({ page }) => {
     await page.addInitScript(() => Reflect.deleteProperty(globalThis, "WebAssembly"));
     await page.goto("./");
     await expect(page.getByRole("alert")).toContainText("has no WebAssembly");
-    await page.close();
   });
 });
 
 test("a run that asks for too much is refused, and the current one continues", async ({ playground, page }) => {
-  await playground.openPaused();
+  await playground.open();
   await playground.order("put city Kyoto");
   const where = await page.getByText(/^event /).textContent();
   const { config } = JSON.parse(readFileSync("../core/session/testdata/version-0.1.0/late.json").toString()) as { config: object };
@@ -141,7 +136,7 @@ test("a run that asks for too much is refused, and the current one continues", a
 });
 
 test("opening a long run can be stopped, and the previous one restored", async ({ playground, page }) => {
-  await playground.openPaused();
+  await playground.open();
   await playground.order("put city Kyoto");
   const { config } = JSON.parse(readFileSync("../core/session/testdata/version-0.1.0/late.json").toString()) as { config: object };
   await playground.button("Share").click();

@@ -48,8 +48,6 @@ const test = base.extend<{ host: Host }>({
   },
 });
 
-test.use({ calm: true });
-
 test("runs after at most 4 MB, offers nothing that needs a server, and plays lessons", async ({ playground, page, host }) => {
   await page.goto(`${host.url}#live`);
   await playground.pause();
@@ -78,22 +76,23 @@ test.describe(() => {
     await page.goto(`${host.url}#class=ABCDE`);
     await playground.pause();
     await expect(page.getByText("This site has no classes.")).toBeVisible();
+    await playground.order("crash S5");
     await page.evaluate(async () => void (await navigator.serviceWorker.ready));
     host.stop();
     await page.reload();
-    await playground.button("Play").waitFor();
+    await playground.store(/^S5, down/).waitFor();
     await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
-    await expect(page.getByRole("region", { name: "What the logs show" })).toContainText("m2 took over from m1", { timeout: 60_000 });
+    await expect(page.getByRole("region", { name: "What the logs show" })).toContainText("m2 took over from m1");
   });
 });
 
 test.describe("a page that cannot start", () => {
   // Browsers report these failures in the console.
-  const failing = test.extend({ quiet: undefined });
+  test.use({ expectedErrors: /MIME type|Failed to load resource|Access to .* at 'file:|no luck/ });
   const explanation = (page: Page) => page.getByRole("main").filter({ hasText: "raftplay cannot start" });
   const entry = /assets\/index-.*\.js$/;
 
-  failing("says why, on a site and with `raftplay serve`", async ({ page, host, baseURL }, { outputDir }) => {
+  test("says why, on a site and with `raftplay serve`", async ({ page, host, baseURL }, { outputDir }) => {
     await page.route("**/*.wasm*", (route) => route.abort());
     const failures = [
       [entry, { contentType: "text/plain", body: "0" }, /sends .*index-.*js as text\/plain.* as text\/javascript/],
@@ -114,7 +113,7 @@ test.describe("a page that cannot start", () => {
     await expect(explanation(page)).toContainText("Browsers do not run this page from a disk");
   });
 
-  failing("adds the last slash to its address, and says nothing while it loads", async ({ page, host }) => {
+  test("adds the last slash to its address, and says nothing while it loads", async ({ page, host }) => {
     await page.route(host.url.slice(0, -1), async (route) => route.fulfill({ response: await route.fetch({ url: host.url }) }));
     const slow = new Promise<() => Promise<void>>(
       (resolve) => void page.route(`${host.url}assets/index-*.js`, (route) => resolve(() => route.continue())),
@@ -137,7 +136,7 @@ test.describe("a page that cannot start", () => {
   test.describe(() => {
     test.use({ javaScriptEnabled: false });
 
-    failing("asks for JavaScript", async ({ page }) => {
+    test("asks for JavaScript", async ({ page }) => {
       await page.goto("./");
       await expect(page.getByRole("paragraph")).toBeInViewport();
       expect(await page.getByRole("paragraph").textContent()).toContain("JavaScript is turned off");

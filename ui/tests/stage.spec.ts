@@ -6,27 +6,23 @@ test("stores that are cut off keep their old value, the client shows a stale ans
   playground,
   page,
 }) => {
-  await playground.openPaused();
-  const play = async (condition: string) => {
-    await playground.send(`until ${condition}`);
-    await expect(page.getByText(`paused: ${condition}`, { exact: true })).toBeVisible();
-  };
+  await playground.open();
   const store = (name: string, city: string) =>
     playground.stage.getByRole("button", { name: new RegExp(`^${name} on the stage.*city = ${city}`) });
   expect(await playground.elect()).toBe("S1");
   await playground.order("put city Kyoto");
   await expect(playground.client("You, put city Kyoto, no answer yet, waiting for S1")).toBeVisible();
-  await play("city = Kyoto on all stores");
+  await playground.until("city = Kyoto on all stores");
 
   await playground.order("partition S1 S2");
   await expect(playground.stage.getByRole("img", { name: "Network partition: S1, S2 | S3, S4, S5" })).toBeVisible();
   await playground.order("@S1 put city Oslo");
-  await play("another store leads");
+  await playground.until("another store leads");
   await playground.order("put city Lima");
-  await play("city = Lima on three stores");
+  await playground.until("city = Lima on three stores");
   await expect(store("S2", "Kyoto")).toBeVisible();
   await expect(store("S5", "Lima")).toBeVisible();
-  await playground.order("@S2 get city --stale");
+  await playground.run("@S2 get city --stale", "Kyoto");
   const client = playground.client("You, @S2 get city --stale, Kyoto, Stale: Lima was already confirmed");
   await expect(client).toBeVisible();
   expect(await violations(page, { part: "main" })).toEqual([]);

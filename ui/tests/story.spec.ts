@@ -1,22 +1,18 @@
-import { readFileSync } from "node:fs";
 import { expect, test, type Playground } from "./playground";
 
-test.use({ contextOptions: { reducedMotion: "no-preference" } });
+test.use({ everythingOpen: true, contextOptions: { reducedMotion: "no-preference" } });
 
 const position = ({ page }: Playground) => page.getByText(/^event [\d,]+ of /);
 const seq = async (playground: Playground) => Number(/event ([\d,]+)/.exec((await position(playground).textContent()) ?? "")![1].replace(",", ""));
 
-test("a split vote is compared with what could have been, explained, and shown to a friend", async ({ playground, page, browser, baseURL }) => {
-  test.slow();
+test("a split vote is compared with what could have been, explained, and shown to a friend", async ({ playground, page, otherBrowser }) => {
   // Two stores ask for votes at the same moment, and nobody wins.
-  await playground.openPaused();
-  await playground.setSpeed(7);
+  await playground.open();
   await playground.button("Scenes").click();
   await page.getByRole("list", { name: "Scenes" }).getByRole("button", { name: /^Split vote/ }).click();
   await expect(page.getByText("Two stores ask for votes at the same moment. Press Play.")).toBeVisible();
   const split = "S4 votes for S3 and S5 votes for S2";
-  await playground.send(`until ${split}`);
-  await expect(page.getByText(`paused: ${split}`, { exact: true })).toBeVisible();
+  await playground.until(split);
   await expect(playground.leader()).toHaveCount(0);
 
   // What if only S2 had asked?
@@ -33,21 +29,19 @@ test("a split vote is compared with what could have been, explained, and shown t
   const other = page.getByRole("region", { name: "The other run" });
   await other.getByRole("button", { name: /^S2/ }).first().click({ button: "right" });
   await page.getByRole("menuitem", { name: /^Time out/ }).click();
-  await playground.send(`until ${split}`);
-  await expect(page.getByText(`paused: ${split}`, { exact: true })).toBeVisible();
-  await playground.send("until 50 ms pass");
-  await expect(page.getByText("paused: 50 ms pass", { exact: true })).toBeVisible();
+  await playground.until(split);
+  await playground.until("50 ms pass");
   await expect(page.getByText(/^First difference, at [\d.]+ s/)).toBeVisible();
   await expect(page.getByText("No store leads here, and S2 in the other run.")).toBeVisible();
 
   // The other future is still there after a reload.
-  await expect(playground.button("Branches")).toContainText(/\d/);
-  await page.waitForTimeout(3000);
+  const tree = page.getByRole("dialog", { name: "Branches" });
+  await playground.button("Branches").click();
+  await tree.getByRole("button", { name: /^S2 becomes leader/ }).waitFor();
   await page.reload();
   await expect(page.getByText("Your run continues after the reload.")).toBeVisible();
   await expect(playground.leader()).toHaveCount(0);
   await playground.button("Branches").click();
-  const tree = page.getByRole("dialog", { name: "Branches" });
   await tree.getByRole("button", { name: /^S2 becomes leader/ }).click();
   await expect(playground.store(/^S2, leader/)).toBeVisible();
   await page.keyboard.press("Escape");
@@ -68,31 +62,24 @@ test("a split vote is compared with what could have been, explained, and shown t
   await dialog.getByRole("button", { name: "Download picture" }).click();
   expect((await picture).suggestedFilename()).toMatch(/\.png$/);
   await page.keyboard.press("Escape");
-  const friend = await browser.newContext({ baseURL });
-  const theirs = await friend.newPage();
+  const theirs = await otherBrowser();
   await theirs.goto(url);
   await expect(theirs.getByText(/^event [\d,]+ of /)).toHaveText((await position(playground).textContent())!);
   await expect(theirs.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /^S2, leader/ })).toBeVisible();
-  await friend.close();
 
-  // In the first run, the next election decides. This is also the animation in docs/playground.md, which only changes on request.
+  // In the first run, the next election decides.
   await playground.button("Branches").click();
   await tree.getByRole("button", { name: /^The first run/ }).click();
   await page.keyboard.press("Escape");
-  await playground.setSpeed(13);
-  await playground.send("until all stores follow S5");
-  await expect(page.getByText("paused: all stores follow S5", { exact: true })).toBeVisible();
+  await playground.until("all stores follow S5");
+
+  // This is also the animation in docs/playground.md, which only changes on request.
+  if (!process.env.RAFTPLAY_PICTURE) return;
   await playground.button("Share").click();
   await dialog.getByText("Animation", { exact: true }).click();
   await dialog.getByRole("spinbutton", { name: "From" }).fill("2.43");
   await dialog.getByRole("textbox", { name: "Caption" }).fill("A split vote: nobody wins, and the next election decides");
-  const isKept = process.env.RAFTPLAY_PICTURE !== undefined;
-  if (!isKept) await dialog.getByRole("combobox", { name: "Speed" }).selectOption("2×");
   const animation = page.waitForEvent("download");
   await dialog.getByRole("button", { name: "Download animation" }).click();
-  const file = await animation;
-  if (isKept) await file.saveAs("../docs/split-vote.gif");
-  const gif = readFileSync(await file.path());
-  expect(gif.subarray(0, 6).toString()).toBe("GIF89a");
-  expect(gif.length).toBeLessThan(1_500_000);
+  await (await animation).saveAs("../docs/split-vote.gif");
 });

@@ -1,12 +1,14 @@
 import { expect, test } from "./playground";
 
+test.use({ everythingOpen: true });
+
 test("the overview shows the whole run and goes to any instant, by mouse and by keyboard", async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(12);
-  const first = await playground.leaderName();
+  const first = await playground.elect();
   await playground.order(`crash ${first}`);
-  await expect(playground.leader()).toHaveAccessibleName(new RegExp(`^(?!${first},)`), { timeout: 30_000 });
-  await playground.pause();
+  await playground.until("another store leads");
+  // The rest of the last step.
+  await playground.until("1 ms pass");
   const overview = page.getByRole("slider", { name: "Position in the run" });
   await expect(overview).toHaveAccessibleDescription(/^The run has 2 changes of leader, 1 fault, /);
   const last = await overview.getAttribute("aria-valuemax");
@@ -33,10 +35,9 @@ test("the overview shows the whole run and goes to any instant, by mouse and by 
 
 test("the charts show the whole run, and a few microseconds of it", async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(12);
+  await playground.elect();
   await playground.order("clients registers 4");
-  await playground.leaderName();
-  await playground.pause();
+  await playground.until("0.2 s pass");
   const playhead = page.getByRole("slider", { name: "Playhead" });
   const zoom = async (key: string, button: string) => {
     while (await playground.button(button).isEnabled()) await playhead.press(key);

@@ -2,6 +2,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { readCatalog } from "../src/gettext/catalogs";
 import type { Translations } from "../src/i18n/text";
+import { whileTimePasses } from "./clock";
 import { expect } from "./playground";
 
 type Role = Parameters<Page["getByRole"]>[0];
@@ -46,13 +47,21 @@ export class TranslatedPage {
     const command = this.get("textbox", "Command");
     await command.fill(line);
     await command.press("Enter");
-    await expect(command).toHaveValue("", { timeout: 60_000 });
+    await expect(command).toHaveValue("");
   }
 
-  /** Runs until the condition holds. */
+  async pause(): Promise<void> {
+    await this.get("button", "Pause").click();
+    await this.get("button", "Play").waitFor();
+  }
+
+  /** Plays a paused simulation at full speed until a condition is true. */
   async runUntil(condition: string): Promise<void> {
-    await this.send(`until ${condition}`);
-    await this.page.getByText(this.name("paused: {condition}", { condition })).waitFor();
+    await this.get("slider", "Speed").fill("13");
+    await whileTimePasses(this.page, async () => {
+      await this.send(`until ${condition}`);
+      await this.page.getByText(this.name("paused: {condition}", { condition })).waitFor();
+    });
   }
 
   answers(): Locator {
@@ -74,7 +83,7 @@ export class TranslatedPage {
     const { page } = this;
     const [next, command] = [this.get("button", "Next"), this.get("textbox", "Command")];
     const act = async (on: Locator, action: () => Promise<void> = () => on.click()): Promise<void> => {
-      await on.waitFor({ timeout: 60_000 });
+      await on.waitFor();
       await look();
       await action();
     };

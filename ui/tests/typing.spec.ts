@@ -1,8 +1,7 @@
 /** What people type, and what their browsers do to the page. The parsers have unit tests. */
 import type { Page } from "@playwright/test";
+import { read } from "./clock";
 import { expect, test } from "./playground";
-
-test.use({ calm: true });
 
 /** Waits until the page has loaded its adaptations to the browser. */
 async function adapted(page: Page): Promise<void> {
@@ -10,7 +9,7 @@ async function adapted(page: Page): Promise<void> {
 }
 
 test("the command line offers what a near miss means, and leaves an input method its keys", async ({ playground, page }) => {
-  await playground.openPaused();
+  await playground.open();
   await adapted(page);
   await playground.send("kill s1");
   await playground.button("crash S1").waitFor();
@@ -72,18 +71,15 @@ test("a translated page stays current, and its commands stay as they are", async
     .innerText();
   await expect(lesson.getByRole("button", { name: "¡Next¡" })).toBeEnabled();
   await lesson.getByRole("heading").first().click();
-  // The key is ignored while a step runs and shortly after it.
-  await expect(async () => {
-    if (await page.getByRole("list", { name: /^Step 1 of/ }).isVisible()) await page.keyboard.press("PageDown");
-    await expect(page.getByRole("list", { name: /^Step 2 of/ })).toBeVisible({ timeout: 1000 });
-  }).toPass();
+  await read(page);
+  await page.keyboard.press("PageDown");
   await expect(lesson).toContainText("¡The other three know nothing about");
   await expect(lesson).not.toContainText(first);
 });
 
 test("with forced colours, sliders, steps and choices are visible", async ({ playground, page }) => {
   await page.emulateMedia({ forcedColors: "active" });
-  await playground.openPaused();
+  await playground.open();
   await adapted(page);
   const slider = page.getByRole("slider", { name: "Speed" });
   const shown = await slider.screenshot();

@@ -2,12 +2,10 @@ import { expect, test, violations } from "./playground";
 
 test("the answer to Why? names the events that led there, and goes to each of them, with the keyboard alone", async ({ playground, page }) => {
   await playground.open();
-  await playground.setSpeed(10);
-  const before = await playground.leaderName();
+  const before = await playground.elect();
   await playground.order(`crash ${before}`);
-  await expect(playground.store(new RegExp(`^${before}, down`))).toBeVisible();
+  await playground.until("another store leads");
   const leader = await playground.leaderName();
-  await playground.pause();
   await playground.leader().getByRole("button").first().press("Enter");
   await page.getByRole("region", { name: /, leader|— leader/ }).getByRole("button", { name: "Why?" }).press("Enter");
   const answer = page.getByRole("region", { name: `Why did ${leader} become leader?` });
@@ -28,10 +26,7 @@ test("the answer to Why? names the events that led there, and goes to each of th
 test("a click on a command shows its path, and the quorum view what a loss would cost", async ({ playground, page }) => {
   await playground.open();
   const leader = await playground.elect();
-  await playground.setSpeed(7);
-  await playground.button("Play").click();
-  await playground.ask("put city Kyoto", "ok");
-  await playground.pause();
+  await playground.run("put city Kyoto", "ok");
   await playground.client("You, put city Kyoto").click();
   const path = page.getByRole("region", { name: /^Why did this take \d+ ms\?$/ }).getByRole("list").getByRole("button");
   await expect(path.first()).toContainText(`Client sends ${leader}: put city Kyoto.`);

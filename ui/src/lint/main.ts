@@ -1,4 +1,4 @@
-/** Runs ESLint and Prettier on the page's new files. With --fix, they correct what they can. */
+/** Runs ESLint and Prettier on the page's new files, or on those of them that are named. With --fix, they correct what they can. */
 import { spawnSync } from "node:child_process";
 import { filesToLint } from "./oldFiles";
 
@@ -9,10 +9,11 @@ function passes(command: string, ...args: string[]): boolean {
 }
 
 const fix = process.argv.includes("--fix");
-const files = filesToLint();
+const named = process.argv.slice(2).filter((arg) => arg !== "--fix");
+const files = filesToLint().filter((path) => named.length === 0 || named.includes(path));
 const scripts = files.filter((path) => /\.([cm]?[jt]s|svelte)$/.test(path));
-const linted = passes("eslint", "--max-warnings=0", ...(fix ? ["--fix"] : []), ...scripts);
-const formatted = passes("prettier", "--log-level=warn", fix ? "--write" : "--check", ...files);
+const linted = scripts.length === 0 || passes("eslint", "--max-warnings=0", ...(fix ? ["--fix"] : []), ...scripts);
+const formatted = files.length === 0 || passes("prettier", "--log-level=warn", fix ? "--write" : "--check", ...files);
 if (!linted || !formatted) {
   console.error(`
 lint: correct the files above${fix ? "" : "; `npm --prefix ui run format` does what can be done automatically"}.

@@ -3,11 +3,9 @@ import { readFileSync } from "node:fs";
 import { vi } from "vitest";
 import type { FromWorker, ToWorker } from "./workerMessages";
 
-/** The folder with raftplay.wasm, which `make wasm` builds. */
-const build = new URL("../../../build/", import.meta.url);
-
+/** `make wasm` builds it. */
 export function compileWasm(): Promise<WebAssembly.Module> {
-  return WebAssembly.compile(readFileSync(new URL("raftplay.wasm", build)));
+  return WebAssembly.compile(readFileSync(`${import.meta.dirname}/../../../build/raftplay.wasm`));
 }
 
 interface Scope {

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { alert, ask, click, elect, fill, find, findAll, items, leaders, select, send, stores, until, usePage } from "../testing/page";
+
+usePage();
+
+async function start(): Promise<void> {
+  await click("Start run");
+  await click("Pause");
+}
+
+test("a new run takes the seed and the stores that were asked for, while the old one goes on", async () => {
+  await click(/^seed \d+$/);
+  await fill(find("textbox", "Seed"), "-1");
+  await click("Start run");
+  expect(alert()).toContain("Enter a whole number");
+  await fill(find("textbox", "Seed"), "7");
+  await select("Stores", "3");
+  await send("latency 50ms");
+  await click("Tick");
+  await start();
+  expect(findAll("button", "seed 7")).toHaveLength(1);
+  await until("a store leads");
+  expect(stores()).toHaveLength(3);
+  expect(leaders()).toHaveLength(1);
+});
+
+test("a new run takes its members, its split size and its compaction", async () => {
+  await click(/^seed \d+$/);
+  await select("Initial members", "S1 to S3");
+  await select("Split regions larger than", "256 B");
+  await select("Compact logs longer than", "10 applied entries");
+  await start();
+  expect(stores()).toContain("S4, no peer of region 1");
+  await send("clients registers 2");
+  await until("the log is compacted");
+  await send("clients registers 0");
+  for (const key of ["a", "b", "c"]) expect(await ask(`put ${key} ${"x".repeat(120)}`)).toContain("ok");
+  await until("2 s pass");
+  expect(items("Regions").length).toBeGreaterThan(1);
+});
+
+test("a new run starts without the faults and the selection of the previous one", async () => {
+  await elect();
+  for (const line of ["partition S1 S2", "lose append-response", "clock S3 2x", "latency 50ms"]) await send(line);
+  await click(/^S3,/);
+  expect(findAll("heading", /^Store 3/)).toHaveLength(1);
+  await click(/^seed \d+$/);
+  await start();
+  expect(items("Faults")).toEqual([]);
+  await click("Network and disks");
+  expect(find("slider", "latency").getAttribute("aria-valuetext")).toContain("20 ms");
+  expect(findAll("heading", /^Store 3/)).toEqual([]);
+  await elect();
+  expect(leaders()).toEqual(["S1"]);
+});

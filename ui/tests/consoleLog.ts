@@ -1,0 +1,32 @@
+/** What the pages of a test print, and the errors that they do not catch. */
+import { writeFileSync } from "node:fs";
+import { expect, type BrowserContext, type TestInfo } from "@playwright/test";
+
+/** The page loads its dialogs when it is idle, and some tests go offline before that. */
+const alwaysExpected = /^warning: Service Worker registration blocked by Playwright|ERR_INTERNET_DISCONNECTED/;
+
+export class ConsoleLog {
+  readonly #lines: string[] = [];
+  readonly #problems: string[] = [];
+
+  /** expected: matches the errors and warnings that are no fault of the page. */
+  watch(context: BrowserContext, expected?: RegExp): void {
+    const add = (type: string, text: string): void => {
+      const line = `${type}: ${text}`;
+      this.#lines.push(line);
+      if (/^(error|warning|uncaught)$/.test(type) && !alwaysExpected.test(line) && !expected?.test(line)) this.#problems.push(line);
+    };
+    context.on("console", (message) => add(message.type(), `${message.text()} (${message.location().url})`));
+    context.on("weberror", (error) => add("uncaught", error.error().stack || error.error().message));
+  }
+
+  /** Fails the test if there was an error or a warning. A test that has failed keeps all lines in a file. */
+  async check(test: TestInfo): Promise<void> {
+    if (this.#problems.length > 0 || test.status !== test.expectedStatus) {
+      const path = test.outputPath("console.txt");
+      writeFileSync(path, this.#lines.map((line) => `${line}\n`).join("") || "The pages have printed nothing.\n");
+      await test.attach("console", { path });
+    }
+    expect(this.#problems, "the console").toEqual([]);
+  }
+}
