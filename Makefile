@@ -5,6 +5,10 @@
 .SUFFIXES:
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
+# The page is built in steps of which most use one core. The program's packages are compiled meanwhile.
+ifeq ($(filter-out build run install,$(MAKECMDGOALS)),)
+MAKEFLAGS += -j3
+endif
 
 SEED   ?= 7
 ABOUT  ?=
@@ -16,7 +20,7 @@ lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 go_files   := $(lists) $(filter-out wasm,$(shell find core server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/%,$(go_files))
 store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/oserr,server/$(folder)/%) wasm/store/%,$(go_files))
-ui_files   := $(shell find ui/src ui/public ui/locales ! -name '*.test.ts') $(wildcard ui/*.html ui/*.ts ui/*.js) $(lists)
+ui_files   := $(shell find ui/src ui/public ui/locales -name testing -prune -o ! -name '*.test.ts' -print) $(wildcard ui/*.html ui/*.ts ui/*.js) $(lists)
 
 wasm     := ui/build/raftplay.wasm
 wasm_js  := ui/build/wasm_exec.js
@@ -35,9 +39,11 @@ build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"
 
 # With the same flags everywhere, tests and linters included, Go compiles each package only once. with_tla lets raft report its
 # transitions to `raftplay sim run --tla`.
-export GOFLAGS := -trimpath -buildvcs=false -tags=with_tla
+export GOFLAGS := $(shell cat .ci/go-flags)
 # Without C, the program runs on any Linux, and can be built for other systems.
 export CGO_ENABLED := 0
+# Trades memory for a fifth of the time, in the compiler as in tests. Benchmarks and the program itself run with Go's default.
+bin/% ui/% static/% test check lint promises proto-check mutate: export GOGC = 400
 
 .PHONY: help
 help: ## list the targets
@@ -48,8 +54,12 @@ run: $(raftplay) ## set up and build everything, and serve the playground on thi
 	@$(raftplay) serve --listen $(LISTEN) $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: test
-test: ## set up everything and run all tests
-	@.ci/test
+test: ## set up what is needed and run all tests, or some parts: make test [PARTS="core page"]
+	@.ci/test $(PARTS)
+
+.PHONY: check
+check: ## lint, type-check and unit-test what differs from a commit, and what imports that: make check [REV=HEAD]
+	@.ci/check $(REV)
 
 .PHONY: build
 build: $(raftplay) ## build bin/raftplay, which contains the page
@@ -135,7 +145,7 @@ mutate: need-go ## break one line of the store at a time and check that a test f
 
 .PHONY: clean
 clean: ## delete everything that was built or installed
-	rm -rf bin dist ui/build ui/node_modules ui/test-results ui/playwright-report
+	rm -rf bin dist ui/build ui/node_modules ui/test-results ui/playwright-report ui/.svelte-check
 	find static/dist static/packed -mindepth 1 ! -name .gitkeep -delete
 
 .PHONY: need-go need-node
@@ -149,9 +159,15 @@ $(commit): FORCE
 .PHONY: FORCE
 
 # What `make install` needs looks for Go and Node only when there is something to build, because sudo has another PATH.
-$(raftplay): $(go_files) go.mod go.sum $(site) $(commit)
+$(raftplay): $(go_files) go.mod go.sum $(site) $(commit) | bin/compiled
 	@.ci/need go
 	$(build_raftplay) -o $@ ./server/raftplay
+	@touch $@
+
+# Fills Go's cache with all that the program imports. Two builds that run at the same time would both compile the packages that they share.
+bin/compiled: | bin/precompress
+	@.ci/need go
+	@nice go build $$(go list -e -f '{{join .Imports "\n"}}' ./server/raftplay | grep -vx raftplay/static)
 	@touch $@
 
 # Builds the program in the folder $(1) for browsers. Go would keep a file that it has built from the same source, and it would be
@@ -161,10 +177,16 @@ define build_wasm
 @mkdir -p $(@D)
 @rm -f $@
 .ci/wasm $(go_build) -o $@ $(1)
-go run ./wasm/exportglobals $@
+bin/exportglobals $@
 endef
 
-$(wasm) $(tools) $(store): $(core_files) $(wildcard wasm/exportglobals/*.go) .ci/wasm go.mod go.sum
+$(wasm) $(tools) $(store): $(core_files) bin/exportglobals .ci/wasm go.mod go.sum
+$(tools) $(store): | $(wasm)
+
+bin/exportglobals: $(filter wasm/exportglobals/%,$(go_files)) go.mod
+	@.ci/need go
+	$(go_build) -o $@ ./wasm/exportglobals
+	@touch $@
 
 $(wasm): $(wildcard wasm/*.go)
 	$(call build_wasm,./wasm)
@@ -193,9 +215,10 @@ $(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% s
 	@node $@ $(filter-out %/README.md,$(wildcard ui/public/lessons/en/*.md))
 	@touch $@
 
-bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum
+bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum | bin/exportglobals
 	@.ci/need go
 	$(go_build) -o $@ ./server/web/precompress
+	@touch $@
 
 $(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(openings) $(modules) bin/precompress
 	@.ci/need go node

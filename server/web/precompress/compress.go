@@ -20,7 +20,7 @@ import (
 )
 
 // encodings use the highest compression level, because files are compressed once but sent often. For large files that are loaded on
-// demand, brotli's is not worth its time: twenty times as long for a tenth of the size.
+// demand, it is not worth its time: brotli takes twenty times as long to save a tenth, and gzip four times as long to save a fiftieth.
 var encodings = []struct {
 	suffix string
 	writer func(w io.Writer, quick bool) (io.WriteCloser, error)
@@ -32,7 +32,12 @@ var encodings = []struct {
 		}
 		return brotli.NewWriterOptions(w, brotli.WriterOptions{Quality: quality, LGWin: 24}), nil
 	}},
-	{".gz", func(w io.Writer, _ bool) (io.WriteCloser, error) { return gzip.NewWriterLevel(w, gzip.BestCompression) }},
+	{".gz", func(w io.Writer, quick bool) (io.WriteCloser, error) {
+		if quick {
+			return gzip.NewWriter(w), nil
+		}
+		return gzip.NewWriterLevel(w, gzip.BestCompression)
+	}},
 }
 
 // plainSuffixes are the suffixes of files that are already compressed.
