@@ -9,7 +9,7 @@ import { executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
-import { coldStart, playback } from "./page.mjs";
+import { coldStart, pauseFrames, playback } from "./page.mjs";
 import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
@@ -56,6 +56,8 @@ async function measurePage(browser, url) {
   printRow("playback: tasks over 50 ms", frames.longTasks, "0", frames.longTasks === 0);
   printRow("playback: longest task (ms)", frames.longestMillis.toFixed(0), "50");
   printRow("playback: frames", frames.frames);
+  const pause = median(await pauseFrames(browser, url, rounds));
+  printRow("Pause at 100× takes effect, median (frames)", pause, "6", pause <= 6);
   const longRun = await playLongRun(browser, url);
   for (const chart of ["Messages", "Clients"]) {
     const millis = await panAndZoom(longRun, chart);

@@ -55,6 +55,26 @@ export async function coldStart(browser, url) {
   return { stepMillis, paintMillis };
 }
 
+/** Returns how many frames pass between a click on Pause and the pause, at 100×, for each of several clicks. */
+export async function pauseFrames(browser, url, clicks) {
+  const page = await openPage(browser);
+  await page.goto(url);
+  await page.getByRole("slider", { name: "Speed" }).fill("13");
+  const frames = [];
+  while (frames.length < clicks) {
+    await page.waitForTimeout(700);
+    const count = async (button) => {
+      let passed = 0;
+      for (button.click(); button.getAttribute("aria-label") !== "Play"; passed++) await new Promise(requestAnimationFrame);
+      return passed;
+    };
+    frames.push(await page.getByRole("button", { name: "Pause", exact: true }).evaluate(count));
+    await page.getByRole("button", { name: "Play", exact: true }).click();
+  }
+  await page.context().close();
+  return frames;
+}
+
 const categories = ["toplevel", "devtools.timeline", "devtools.timeline.frame", "disabled-by-default-devtools.timeline.frame"];
 const settleMillis = 2_000;
 const traceMillis = 10_000;
