@@ -114,7 +114,7 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
     reporters: ["default", new RepeatReporter()],
     // One process runs all tests, so that it loads every module once, except for tests that replace modules for others, too.
     projects: [
-      { extends: true, test: { name: "shared", include: ["src/**/*.test.ts"], exclude: [...replaceModules, componentTests], isolate: false } },
+      { extends: true, test: { name: "shared", include: ["{src,tools}/**/*.test.ts"], exclude: [...replaceModules, componentTests], isolate: false } },
       { extends: true, test: { name: "isolated", include: replaceModules } },
       {
         extends: true,
