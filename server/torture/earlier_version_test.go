@@ -488,6 +488,9 @@ func meaning(r *raftcmdpb.RaftCommandResponse) *raftcmdpb.RaftCommandResponse {
 	if status := r.GetStatus(); status.GetDetail() != nil {
 		status.Detail = &raftcmdpb.RegionDetail{Region: status.Detail.Region}
 	}
+	if stats := r.GetStatus().GetStats(); stats != nil {
+		stats.Hibernating = 0 // It depends on how long the regions have been idle.
+	}
 	if compacted := r.GetAdmin().GetCompactLog(); compacted != nil {
 		compacted.FirstIndex = 0
 	}
