@@ -15,7 +15,7 @@ import (
 )
 
 // recordData fills the cluster of `raftplay serve`, and saves its backup, its data directory and its pairs. The page has already
-// written its runs and its recording to dir; their results and events are added.
+// written its runs and its recordings to dir; their results and events are added.
 func recordData(t *testing.T, dir string) {
 	data := t.TempDir()
 	p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--data-dir", data)
@@ -35,12 +35,14 @@ func recordData(t *testing.T, dir string) {
 	for _, name := range []string{"run", "lesson-run"} {
 		writeLines(t, filepath.Join(dir, name+".result"), []string{replayRun(t, filepath.Join(dir, name+".json"))})
 	}
-	writeLines(t, filepath.Join(dir, "recording.events"), recordedEvents(t, filepath.Join(dir, "recording.raftplay")))
+	for _, name := range []string{"recording", "findings"} {
+		writeLines(t, filepath.Join(dir, name+".events"), recordedEvents(t, filepath.Join(dir, name+".raftplay")))
+	}
 }
 
 func mustCtl(t *testing.T, endpoints string, args ...string) string {
 	t.Helper()
-	code, stdout, stderr := runProgram(t, append([]string{"ctl", "--endpoints", endpoints, "--timeout", "1m"}, args...)...)
+	code, stdout, stderr := runProgram(t, append([]string{"ctl", "--endpoints", endpoints, "--timeout", hangLimit.String()}, args...)...)
 	if code != exitFine {
 		t.Fatalf("ctl %q: exit code %d, %s", args, code, stderr)
 	}
@@ -130,7 +132,7 @@ func recordedEvents(t *testing.T, file string) (events []string) {
 }
 
 func TestRecordingsOfReleasesKeepAllTheirEvents(t *testing.T) {
-	forEachRelease(t, "recording.events", func(t *testing.T, file string) {
+	forEachRelease(t, "*.events", func(t *testing.T, file string) {
 		recording := strings.TrimSuffix(file, ".events") + ".raftplay"
 		if gone := missing(readLines(t, file), recordedEvents(t, recording)); len(gone) > 0 {
 			t.Errorf("%s has lost %d events, first: %s", recording, len(gone), gone[0])

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/gorilla/websocket"
+	"github.com/spf13/cobra"
 
 	"raftplay/core/export"
 	"raftplay/server/loopback"
@@ -38,18 +38,14 @@ func recordProbes(t *testing.T, file string, probes []string, observe prober) {
 	writeLines(t, file, lines)
 }
 
-// repeatProbes fails the test if a fact of a baseline no longer holds. Until the deadline, it tries again.
-func repeatProbes(t *testing.T, file string, observe prober, deadline time.Time) {
+// repeatProbes fails the test if a fact of a baseline no longer holds.
+func repeatProbes(t *testing.T, file string, observe prober) {
 	for lines := readLines(t, file); len(lines) > 0; {
 		probe, released := lines[0], []string{}
 		for lines = lines[1:]; len(lines) > 0 && strings.HasPrefix(lines[0], "\t"); lines = lines[1:] {
 			released = append(released, lines[0][1:])
 		}
 		facts, text := observe(probe)
-		for len(missing(released, facts)) > 0 && time.Now().Before(deadline) {
-			time.Sleep(100 * time.Millisecond)
-			facts, text = observe(probe)
-		}
 		if gone := missing(released, facts); len(gone) > 0 {
 			t.Errorf("%s no longer has %q: %s", probe, gone, text)
 		}
@@ -57,15 +53,39 @@ func repeatProbes(t *testing.T, file string, observe prober, deadline time.Time)
 }
 
 func TestReleasedCommandLinesKeepTheirExitCodesAndJSONFields(t *testing.T) {
+	known := answers{}
 	forEachRelease(t, "commands.txt", func(t *testing.T, file string) {
-		repeatProbes(t, file, commandProber(t, filepath.Dir(file)), time.Time{})
+		repeatProbes(t, file, commandProber(t, filepath.Dir(file), known))
 	})
+}
+
+func TestTheNextReleaseRecordsEveryCommandAndItsJSON(t *testing.T) {
+	lines := commandLines(t)
+	var visit func(command *cobra.Command)
+	visit = func(command *cobra.Command) {
+		for _, sub := range command.Commands() {
+			visit(sub)
+		}
+		if command.HasSubCommands() {
+			return
+		}
+		name, wanted := strings.TrimPrefix(command.CommandPath(), "raftplay "), ""
+		if command.Flag("json") != nil {
+			wanted = " --json"
+		}
+		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line+" ", name+" ") && strings.Contains(line, wanted) }) {
+			t.Errorf("commandLines lacks `%s%s`", name, wanted)
+		}
+	}
+	visit((&Program{}).command())
 }
 
 // commandLines are run one after the other. commandProber defines the variables.
 func commandLines(t *testing.T) []string {
 	lines := []string{
 		"--version", "--help", "no-such-command", "serve --no-such-flag", "store", "recover --data-dir $TMP/none",
+		"help ctl", "completion bash", "completion fish", "completion powershell", "completion zsh",
+		"site $TMP/site", "site $TMP/site --lessons $TMP/none", "site $TMP",
 		"cert authority $TMP/secrets", "cert issue $TMP/secrets store1 --store 1 --host 127.0.0.1", "cert issue $TMP/none admin",
 		"ctl put city Oslo --json", "ctl put city Kyoto --if Oslo --json", "ctl put city Lima --if Oslo --json",
 		"ctl put city Lima --if-absent", "ctl put --hex ff00 ff --json", "ctl put city",
@@ -73,12 +93,15 @@ func commandLines(t *testing.T) []string {
 		"ctl get nothing --read stale", "ctl get nothing --json", "ctl seek c --json", "ctl scan --json", "ctl scan a z --reverse --limit 1",
 		"ctl export $TMP/backup.gz --json", "ctl delete city --json", "ctl import $TMP/backup.gz --json", "ctl import $RELEASE/run.json",
 		"ctl status --json", "ctl health --json", "ctl health --endpoints $NOBODY --timeout 10ms --json",
-		"ctl compact --json", "ctl transfer 1 --json", "ctl peer remove 4 --json", "ctl peer add-learner 4 --json", "ctl peer add 4 --json",
-		"ctl split m --json", "bench --clients 1 --for 100ms --json",
+		"ctl compact --json", "ctl transfer 1 --json", "ctl peer remove 4 --json", "ctl replace 3 --with 4 --json", "ctl replace 3 --with 3",
+		"ctl peer add-learner 3 --json", "ctl peer add 3 --json", "ctl split m --json", "bench --clients 1 --for 100ms --json",
 		"sim run --for 3s --events --json", "sim run --for 3s --workload registers,sets,counters,bank:2 --recover --json",
 		`sim run --until "a store leads" --json`, `sim run --for 1s --until "two stores lead"`, "sim run --actions $TMP/none",
-		"sim swarm --seeds 1 --json", "sim swarm --seeds 1 --bug wrong-quorum --json",
-		"explain --json $LOG1 $LOG2 $LOG3", "explain $RELEASE/run.json",
+		"sim run --exercise --json", "sim run --regions --json", "sim swarm --seeds 1 --coverage --json", "sim swarm --seeds 1 --json", "sim swarm --seeds 1 --bug wrong-quorum --json",
+		"explain --json $LOG1 $LOG2 $LOG3", "explain $RELEASE/run.json", "explain --json --findings $LOG1",
+		"explain --findings --all $LOG1 $LOG2 $LOG3", "explain --findings $LOGS/incidents/two-causes", "explain --findings $LOGS/troubles/majority-lost",
+		"explain --findings $LOGS/troubles/certificate-expired", "explain --findings $LOGS/troubles/restart-loop",
+		"trace $RELEASE/findings.raftplay",
 		"trace $RELEASE/recording.raftplay", "trace $RELEASE/run.json", "trace $RELEASE/lesson-run.json", "trace $LOG1",
 	}
 	for _, format := range export.Formats() {
@@ -98,16 +121,27 @@ func commandLines(t *testing.T) []string {
 	return lines
 }
 
+// answers holds the results of the probes that depend neither on a cluster nor on the files of a release. Baselines share most of them.
+type answers map[string]answer
+
+type answer struct {
+	facts []string
+	text  string
+}
+
 // commandProber starts a cluster for `ctl` and `bench`. release is the folder of a baseline.
-func commandProber(t *testing.T, release string) prober {
+func commandProber(t *testing.T, release string, known answers) prober {
 	endpoints := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "4").endpoints
 	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // so that only the variable names the cluster
 	t.Setenv("RAFTPLAY_ENDPOINTS", endpoints)
-	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t)}
+	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t), "LOGS": "../../core/etcdlog/testdata"}
 	for _, n := range []string{"1", "2", "3"} {
 		variables["LOG"+n] = incident("leader-frozen", "m"+n)
 	}
 	return func(probe string) ([]string, string) {
+		if a, is := known[probe]; is {
+			return a.facts, a.text
+		}
 		words := csv.NewReader(strings.NewReader(probe))
 		words.Comma = ' '
 		args, err := words.Read()
@@ -115,15 +149,20 @@ func commandProber(t *testing.T, release string) prober {
 		for i := range args {
 			args[i] = os.Expand(args[i], func(name string) string { return variables[name] })
 		}
-		if (args[0] == "ctl" || args[0] == "bench") && !slices.Contains(args, "--timeout") {
-			args = append(args, "--timeout", "1m") // for a busy machine
+		usesCluster := args[0] == "ctl" || args[0] == "bench"
+		if usesCluster && !slices.Contains(args, "--timeout") {
+			args = append(args, "--timeout", hangLimit.String())
 		}
 		code, stdout, stderr := runProgram(t, args...)
 		exit := fmt.Sprint("exit code ", code)
 		if strings.Contains(probe, "--for 1ms") && code != exitUsage { // Only the syntax matters.
 			exit = "understood"
 		}
-		return append([]string{exit}, jsonFacts(stdout)...), exit + "; " + stderr
+		a := answer{append([]string{exit}, jsonFacts(stdout)...), exit + "; " + stderr}
+		if !usesCluster && !strings.Contains(probe, "$RELEASE") && !strings.Contains(probe, "$TMP") {
+			known[probe] = a
+		}
+		return a.facts, a.text
 	}
 }
 
@@ -135,7 +174,7 @@ func freeAddress(t *testing.T) string {
 }
 
 // enumFields are the JSON fields whose values are names.
-var enumFields = regexp.MustCompile(`\.(type|role|encoding|linearizable|op|causes\[\])$`)
+var enumFields = regexp.MustCompile(`\.(type|role|encoding|linearizable|op|causes\[\])$|^\.kind$`)
 
 // jsonFacts returns the path and the type of each field in a stream of JSON objects. The paths in a trace begin with the event.
 func jsonFacts(text string) (facts []string) {
@@ -176,7 +215,7 @@ func jsonFacts(text string) (facts []string) {
 func TestReleasedRoutesAndMetricsAreStillServed(t *testing.T) {
 	observe := routeProber(t)
 	forEachRelease(t, "routes.txt", func(t *testing.T, file string) {
-		repeatProbes(t, file, observe, time.Now().Add(30*time.Second)) // A busy store is not ready for a moment.
+		repeatProbes(t, file, observe)
 	})
 }
 
@@ -185,7 +224,9 @@ var routes = []string{
 	"serve GET /", "serve GET /healthz", "serve GET /readyz", "serve GET /metrics", "serve GET /debug/pprof/", "serve GET /debug/pprof/cmdline",
 	"serve GET /lessons/en/README.md", "serve GET /lessons/en/mine.md", "serve GET /classroom.json", "serve GET /api/classroom",
 	"serve WEBSOCKET /api/live", "serve WEBSOCKET /api/classroom", "serve WEBSOCKET /api/classroom/store",
-	"serve PUT /api/classroom/file/ABCDE/1", "serve GET /api/classroom/votes/ABCDE",
+	"serve PUT /api/classroom/file/ABCDE/1", "serve GET /api/classroom/file/ABCDE/1", "serve GET /api/classroom/votes/ABCDE",
+	"serve GET /api/classroom/live/ABCDE/1", "serve WEBSOCKET /api/classroom?heartbeat", "serve GET /api/live?origin=https://foreign.example",
+	"serve GET /%23live", "serve GET /?lang=zh-CN&embed", "serve GET /debug/pprof/symbol",
 	"store GET /healthz", "store GET /readyz", "store GET /metrics", "store GET /debug/pprof/",
 }
 
@@ -230,15 +271,21 @@ func routeProber(t *testing.T) prober {
 		}
 		return sortedSet(facts), response.Status
 	}
-	deadline := time.Now().Add(time.Minute)
+	// A store is not ready until it has a leader, and a busy one may lose that for a moment.
+	whenReady := func(probe string) (facts []string, status string) {
+		if !eventually(func() bool { facts, status = observe(probe); return status != "503 Service Unavailable" }) {
+			t.Fatalf("%s: %s", probe, status)
+		}
+		return facts, status
+	}
 	for name := range servers {
-		for ; ; time.Sleep(20 * time.Millisecond) {
-			if _, status := observe(name + " GET /readyz"); status == "200 OK" {
-				break
-			} else if time.Now().After(deadline) {
-				t.Fatalf("/readyz of `raftplay %s` responds with %s", name, status)
-			}
+		whenReady(name + " GET /readyz")
+		if !eventually(func() bool {
+			facts, _ := observe(name + " GET /metrics")
+			return slices.Contains(facts, "raftplay_raft_term")
+		}) {
+			t.Fatalf("`raftplay %s` has no metrics of regions", name)
 		}
 	}
-	return observe
+	return whenReady
 }

@@ -11,7 +11,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
+
+// hangLimit ends a test that hangs. A busy machine never needs as long.
+const hangLimit = 3 * time.Minute
 
 var recordFolder = flag.String("record", "", "`folder` for the baseline of this version; see docs/compatibility.md")
 
@@ -22,8 +26,9 @@ func TestRecordARelease(t *testing.T) {
 	}
 	recordData(t, dir)
 	writeLines(t, filepath.Join(dir, "flags.txt"), commandsAndFlags(t))
+	writeLines(t, filepath.Join(dir, "defaults.txt"), flagDefaults(t))
 	writeLines(t, filepath.Join(dir, "objects.txt"), jsonObjects(t))
-	recordProbes(t, filepath.Join(dir, "commands.txt"), commandLines(t), commandProber(t, dir))
+	recordProbes(t, filepath.Join(dir, "commands.txt"), commandLines(t), commandProber(t, dir, answers{}))
 	recordProbes(t, filepath.Join(dir, "routes.txt"), routes, routeProber(t))
 }
 
@@ -47,6 +52,16 @@ func startServer(t *testing.T, args ...string) *Program {
 	t.Cleanup(func() { noError(t, p.Close()) })
 	noError(t, p.Run(t.Context()))
 	return p
+}
+
+// eventually waits until a condition holds, and reports whether it has before hangLimit.
+func eventually(holds func() bool) bool {
+	for end := time.Now().Add(hangLimit); !holds(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			return false
+		}
+	}
+	return true
 }
 
 // missing returns the released lines that are not among the current ones.

@@ -4,12 +4,11 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Page } from "@playwright/test";
-import { enterAddress, shareRun, test, type Class, type Visit } from "./baseline/baseline";
+import { enterAddress, expectFindings, openFiles, shareRun, test, type Class, type Files, type Visit } from "./baseline/baseline";
 import { writeStorage } from "./baseline/storage";
 import { expect, Playground } from "./playground";
 
 const testdata = "../server/raftplay/testdata";
-const eventually = expect.configure({ timeout: 60_000 });
 
 /** The baselines that have a file. */
 function releasesWith(file: string): string[] {
@@ -25,7 +24,7 @@ function load(release: string, file: string): unknown {
 /** A run repeats exactly within one version. Another one still shows what the user has done. */
 async function expectRun(page: Page, visit: Visit, what: string): Promise<void> {
   const playground = new Playground(page);
-  await eventually(playground.store(/^S5, down/), what).toBeVisible();
+  await expect(playground.store(/^S5, down/), what).toBeVisible();
   await expect(playground.answers, what).toContainText(/put city Kyoto\s*ok/);
   const version = execFileSync("../bin/raftplay", ["--version"], { encoding: "utf8" }).split(/\s/)[1];
   if (version !== visit.version) return;
@@ -49,7 +48,7 @@ for (const release of releasesWith("visit.json.gz")) {
 
     await enterAddress(page, "#learn");
     const lessons = page.getByRole("list", { name: "Lessons" });
-    await eventually(lessons, "#learn").toBeVisible();
+    await expect(lessons, "#learn").toBeVisible();
     await expect(lessons.getByRole("button").first().getByLabel("Finished"), "the finished lesson").toBeVisible();
     await page.getByRole("button", { name: /^Continue: / }).click();
     await expect(page, "the lesson that was begun").toHaveURL(/#learn\/03-network-splits\/2$/);
@@ -57,47 +56,80 @@ for (const release of releasesWith("visit.json.gz")) {
 
   test(`the run of a closed tab of ${release} can be continued`, async ({ page, playground }) => {
     await writeStorage(page, { ...visit.stored, session: {} });
-    await playground.open();
-    await eventually(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
+    await page.goto("./");
+    await expect(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
     await playground.button("Continue it").click();
     await expectRun(page, visit, "the run of the closed tab");
   });
+}
 
-  test(`the link and the addresses of ${release} still work`, async ({ page, playground, request }) => {
+test("the links and the addresses of all releases still work", async ({ page, playground, request }) => {
+  const visits = releasesWith("visit.json.gz").map((release) => ({ release, visit: load(release, "visit.json.gz") as Visit }));
+  for (const { release, visit } of visits) {
     await page.goto(`./${readFileSync(join(testdata, release, "link.txt"), "utf8").trim()}`);
-    await eventually(page.getByText("Look at S5"), "the note in #run=").toBeVisible();
-    await expectRun(page, visit, "#run=");
-    for (const file of ["sw.js", "manifest.webmanifest"]) await expect(await request.get(file), file).toBeOK();
+    await expect(page.getByText("Look at S5"), `the note in #run= of ${release}`).toBeVisible();
+    await expectRun(page, visit, `#run= of ${release}`);
+    // The next link shows a similar run.
+    await enterAddress(page, "#learn");
+    await expect(page.getByRole("list", { name: "Lessons" }), "#learn").toBeVisible();
+  }
+  await enterAddress(page, "#logs");
+  await expect(page.getByRole("dialog").getByLabel("Lines of a log"), "#logs").toBeVisible();
+  for (const file of ["sw.js", "manifest.webmanifest"]) await expect(await request.get(file), file).toBeOK();
 
-    await page.goto("./?embed#learn/03-network-splits/2");
-    await eventually(page.getByRole("list", { name: /^Step 2 of/ }), "#learn/NAME/STEP").toBeVisible();
-    await expect(playground.button("Learn"), "?embed hides the top bar").toBeHidden();
-    // To save time, only lessons that the list lacks are opened. A name that the page does not know leads to that list.
-    const list = await (await request.get("lessons/en/README.md")).text();
-    const title = page.getByRole("region", { name: "Lesson" }).getByRole("heading", { level: 2 });
-    for (const name of visit.lessons.filter((name) => !list.includes(`(${name}.md)`))) {
-      const before = (await title.allInnerTexts()).join();
-      await enterAddress(page, `#learn/${name}`);
-      const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
-      if (name !== "first-minute") await eventually(title, `#learn/${name}`).not.toHaveText(before);
-      await eventually(first, `#learn/${name}`).toBeVisible();
+  await page.goto("./?embed#learn/03-network-splits/2");
+  await expect(page.getByRole("list", { name: /^Step 2 of/ }), "#learn/NAME/STEP").toBeVisible();
+  await expect(playground.button("Learn"), "?embed hides the top bar").toBeHidden();
+  // To save time, only lessons that the list lacks are opened. A name that the page does not know leads to that list.
+  const list = await (await request.get("lessons/en/README.md")).text();
+  const title = page.getByRole("region", { name: "Lesson" }).getByRole("heading", { level: 2 });
+  for (const name of new Set(visits.flatMap(({ visit }) => visit.lessons).filter((name) => !list.includes(`(${name}.md)`)))) {
+    const before = (await title.allInnerTexts()).join();
+    await enterAddress(page, `#learn/${name}`);
+    const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
+    if (name !== "first-minute") await expect(title, `#learn/${name}`).not.toHaveText(before);
+    await expect(first, `#learn/${name}`).toBeVisible();
+  }
+});
+
+for (const release of releasesWith("files.json.gz")) {
+  test(`a browser of ${release} keeps its language and its files, and recordings keep their findings`, async ({ page, playground }) => {
+    const { stored, lesson, logs, recordings } = load(release, "files.json.gz") as Files;
+    await writeStorage(page, stored);
+    await page.goto("./#learn");
+    await expect(page.locator("html"), "the saved language").toHaveAttribute("lang", "zh-CN");
+
+    await page.goto(`./?lang=en${lesson}`);
+    await expect(page.getByRole("region", { name: "Lesson" }), "?lang= and #file/ID/STEP").toContainText("Second.");
+    await expect(page.getByRole("img", { name: "A dot" }), "the lesson's image").toHaveJSProperty("naturalWidth", 9);
+    await enterAddress(page, logs);
+    for (const member of ["m1", "m2", "m3"])
+      await expect(playground.store(new RegExp(`^${member}, `)), "#recording/ID of logs").toBeVisible();
+    for (const { address, findings } of recordings) {
+      await enterAddress(page, address);
+      await expect(page, "#recording/ID").toHaveTitle(/\.raftplay/);
+      await expectFindings(page, findings);
     }
+
+    await page.evaluate(() => localStorage.clear());
+    await page.goto("./?lang=zh-CN#learn");
+    await expect(page.locator("html"), "?lang=zh-CN").toHaveAttribute("lang", "zh-CN");
   });
 }
 
 test("#live shows the live cluster, and the recordings of all releases open", async ({ page, playground }) => {
   await page.goto("./#live");
-  await eventually(page.getByRole("region", { name: "Live cluster" }), "#live").toBeVisible();
+  await expect(page.getByRole("region", { name: "Live cluster" }), "#live").toBeVisible();
   for (const [i, release] of releasesWith("recording.events").entries()) {
     await playground.button(i === 0 ? "Explain logs" : "Open…").click();
     const buffer = readFileSync(join(testdata, release, "recording.raftplay"));
-    await page.getByRole("dialog").getByLabel("Files").setInputFiles({ name: release, mimeType: "", buffer });
+    await openFiles(page, { name: release, mimeType: "", buffer });
     const lines = readFileSync(join(testdata, release, "recording.events"), "utf8")
       .trim()
       .split("\n");
     const events = lines.filter((line) => !line.endsWith('"keyframe"')).length.toLocaleString("en");
     const bar = page.getByRole("region", { name: "Recording" });
-    await eventually(bar, `the recording of ${release}`).toContainText(new RegExp(`${release}.* ${events} events`, "s"));
+    await expect(bar, `the recording of ${release}`).toContainText(new RegExp(`${release}.* ${events} events`, "s"));
     await playground.button("Newest event").click();
     await playground.stores.getByRole("button", { name: /^S1, / }).click();
     await expect(page.getByRole("region", { name: "Keys on S1" }), `the recording of ${release}`).toContainText(/kept\s*here/);
@@ -110,12 +142,22 @@ for (const release of releasesWith("class.json.gz")) {
     await writeStorage(page, teacher);
     await page.goto("./");
     await playground.button("Classroom").click();
-    await eventually(playground.button("End the cluster"), "the teacher's saved class").toBeVisible();
+    await expect(playground.button("End the cluster"), "the teacher's saved class").toBeVisible();
     // The other stores ran on the former server, so the entry can only come from this disk.
     const device = await browser.newPage();
     await writeStorage(device, { ...student, session: {} }); // In a new tab, only the address names the class.
     await device.goto(`./#class=${code}`);
-    await eventually(device.getByRole("row", { name: /put city Kyoto/ }), "#class= and the student's saved store").toBeVisible();
+    await expect(device.getByRole("row", { name: /put city Kyoto/ }), "#class= and the student's saved store").toBeVisible();
     await device.close();
+    // Since 856c14b4, a class also outlasts its teacher's tab.
+    if (!teacher.local[`raftplay.class.${code}`]) return;
+    await page.goto("./healthz");
+    const reopened = await browser.newPage();
+    await writeStorage(reopened, { ...teacher, session: {} });
+    await reopened.goto("./");
+    const again = new Playground(reopened);
+    await again.button(`Continue your class ${code}`).click();
+    await expect(again.button("End the cluster"), "the class of a closed tab").toBeVisible();
+    await reopened.close();
   });
 }

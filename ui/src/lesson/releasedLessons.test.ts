@@ -2,7 +2,14 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { commandNames } from "../model/command/autocomplete";
+import { parsePhrases } from "../model/command/conditionPhrases";
 import { commandManual } from "../model/command/help";
+import { readFlags } from "../model/command/keyCommands";
+import { messageTypes } from "../model/command/linkCommands";
+import { changeFlags } from "../model/command/regionCommands";
+import { clockStates, diskStates } from "../model/command/storeCommands";
+import { workloadNames } from "../model/command/workloadCommands";
 import { bugDescriptions } from "../model/describe/plantedBugs";
 import { panelNames, storeParts, type Part, type ScriptLine } from "./lesson";
 import { parseLesson } from "./parseLesson";
@@ -25,6 +32,13 @@ function unused(objects: readonly (object | null | undefined)[]): string[] {
   return [...new Set(fields.map(([name]) => name))].filter((name) => !used.includes(name));
 }
 
+function expectAll(all: readonly string[], used: readonly unknown[]): void {
+  expect(
+    all.filter((name) => !used.includes(name)),
+    "what every-directive.md lacks",
+  ).toEqual([]);
+}
+
 test("every-directive.md, which the next release will record, uses all of the syntax", () => {
   const source = read("every-directive.md");
   const { steps, mistakes } = parseLesson(source);
@@ -41,14 +55,6 @@ test("every-directive.md, which the next release will record, uses all of the sy
   const lineKinds: Record<ScriptLine["kind"], 0> = { command: 0, until: 0, wait: 0, back: 0 };
   const firstWord = (text: string): string => text.split(" ")[0].replace(/\d+/, "");
   const documented = /^## Scenes$.*?```\n(.*?)```/ms.exec(readFileSync("../docs/lessons.md", "utf8"))![1].trim().split("\n");
-  const commands = commandManual(() => true).groups.flatMap((group) => group.commands.map(({ usage }) => firstWord(usage)));
-  // These need a dialog, or the number of a message.
-  const interactive = ["replace", "recover", "deliver"];
-  const expectAll = (all: readonly string[], used: readonly unknown[]): void =>
-    expect(
-      all.filter((name) => !used.includes(name)),
-      "what every-directive.md lacks",
-    ).toEqual([]);
   expectAll(
     Object.keys(partKinds),
     parts.map((part) => part.kind),
@@ -73,5 +79,28 @@ test("every-directive.md, which the next release will record, uses all of the sy
     Object.values(bugDescriptions).map(({ englishName }) => `bug ${englishName}`.toLowerCase()),
     source.toLowerCase().split("\n"),
   );
-  expectAll(commands, [...script.map(({ text }) => firstWord(text)), ...interactive]);
+});
+
+test("every-directive.md has every command and every condition in the run whose hash is recorded", () => {
+  const { steps } = parseLesson(read("every-directive.md"));
+  const script = steps.slice(steps.findLastIndex((step) => step.scene)).flatMap((step) => [...(step.scene?.script ?? []), ...step.script]);
+  const commands = script.filter(({ kind }) => kind === "command").map(({ text }) => text);
+  // These are no actions, so they do nothing in a lesson. It has an until of its own.
+  const isAction = (command: string): boolean => !/^(help|recover|until|pause when)\b/.test(command);
+  const withoutNumbers = (command: string): string => command.replace(/\d+/g, "1");
+  const usages = commandManual(() => true).groups.flatMap((group) => group.commands.map(({ usage }) => usage));
+  expectAll(usages.filter(isAction).map(withoutNumbers), commands.map(withoutNumbers));
+  expectAll(
+    commandNames.filter(isAction),
+    commands.map((command) => command.split(" ")[0]),
+  );
+  expectAll(
+    [...readFlags, ...changeFlags, ...diskStates, ...clockStates, ...workloadNames, ...messageTypes.keys()],
+    commands.flatMap((command) => command.split(" ")),
+  );
+  const phrases = parsePhrases(readFileSync("../core/condition/phrases.txt", "utf8"));
+  expectAll(
+    phrases.flatMap((group) => group.conditions.flatMap(({ examples }) => examples.map(withoutNumbers))),
+    script.flatMap((line) => (line.kind === "until" ? withoutNumbers(line.condition).split(" or ") : [])),
+  );
 });

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import type { Page } from "@playwright/test";
+import type { Locator, Page } from "@playwright/test";
 import { expect, test as base, Playground } from "../playground";
 import type { Stored } from "./storage";
 
@@ -21,6 +21,24 @@ export interface Class {
   readonly code: string;
   readonly teacher: Stored;
   readonly student: Stored;
+}
+
+/** The content of files.json.gz: a browser that has opened a lesson, logs and recordings, and whose user has then chosen Chinese. */
+export interface Files {
+  readonly stored: Stored;
+  /** The address of step 2 of a lesson with an image. */
+  readonly lesson: string;
+  /** The address of the logs of m1, m2 and m3. */
+  readonly logs: string;
+  /** Saved from logs, and opened again. findings: what `raftplay explain --findings` says about these logs. */
+  readonly recordings: readonly { readonly address: string; readonly findings: readonly Finding[] }[];
+}
+
+export interface Finding {
+  readonly text: string;
+  /** As the page showed it, with the names of members. */
+  readonly evidence: readonly string[];
+  readonly advice: readonly string[];
 }
 
 /** Every test has a server of its own, with classes and a live cluster. */
@@ -49,10 +67,31 @@ export async function enterAddress(page: Page, hash: string): Promise<void> {
   await page.evaluate((to) => void (location.hash = to), hash);
 }
 
+/** Chooses files in the dialog of #logs. */
+export async function openFiles(page: Page, files: Parameters<Locator["setInputFiles"]>[0]): Promise<void> {
+  await page.getByRole("dialog").getByLabel("Files").setInputFiles(files);
+}
+
+const answerOn = (page: Page): Locator => page.getByRole("region", { name: "What the logs show" });
+
+/** Opens a finding of a recording, and returns its lines of evidence. The first one is open at the beginning. */
+export async function openFinding(page: Page, at: number, text: string): Promise<Locator> {
+  await expect(answerOn(page), "a finding").toContainText(text);
+  if (at > 0) await answerOn(page).locator("summary").nth(at).click();
+  return answerOn(page).getByRole("list", { name: "Evidence" }).getByRole("listitem");
+}
+
+export async function expectFindings(page: Page, findings: readonly Finding[]): Promise<void> {
+  for (const [at, { text, evidence, advice }] of findings.entries()) {
+    await expect(await openFinding(page, at, text), `the evidence of: ${text}`).toContainText(evidence);
+    for (const sentence of advice) await expect(answerOn(page), `the advice of: ${text}`).toContainText(sentence.replaceAll("`", ""));
+  }
+}
+
 /** Opens the dialog for sharing, and returns the hash of the run. */
 export async function shareRun(page: Page): Promise<string> {
   await new Playground(page).button("Share").click();
   const hash = page.getByTestId("run-hash");
-  await expect(hash).toHaveText(/^[0-9a-f]{64}$/, { timeout: 60_000 });
+  await expect(hash).toHaveText(/^[0-9a-f]{64}$/);
   return hash.innerText();
 }

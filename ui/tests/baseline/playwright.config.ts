@@ -9,6 +9,7 @@ export default defineConfig({
   outputDir: "../../test-results",
   workers: 1,
   retries: 0,
-  expect: { timeout: 60_000 },
+  timeout: 600_000,
+  expect: { timeout: 120_000 },
   webServer: undefined,
 });

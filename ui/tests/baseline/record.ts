@@ -5,7 +5,18 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Page } from "@playwright/test";
 import { expect, Playground } from "../playground";
-import { enterAddress, shareRun, test, type Class, type Visit } from "./baseline";
+import {
+  enterAddress,
+  expectFindings,
+  openFiles,
+  openFinding,
+  shareRun,
+  test,
+  type Class,
+  type Files,
+  type Finding,
+  type Visit,
+} from "./baseline";
 import { readStorage } from "./storage";
 
 const { RELEASE: release = "", BASELINE: baseline = "" } = process.env;
@@ -22,9 +33,42 @@ async function download(page: Page, button: string, name: string): Promise<void>
   await file.saveAs(join(baseline, name));
 }
 
+/** Sends a command to a live cluster, and waits for its response. */
+async function ask(playground: Playground, line: string, response: string | RegExp): Promise<void> {
+  const responses = playground.answers.getByRole("listitem");
+  const before = await responses.count();
+  await playground.send(line);
+  await expect(responses).toHaveCount(before + 1);
+  await expect(responses.first()).toContainText(response);
+}
+
+async function playUntil(playground: Playground, condition: string): Promise<void> {
+  await playground.order(`until ${condition}`);
+  await playground.page.getByText(`paused: ${condition}`, { exact: true }).waitFor();
+}
+
+/** What the page has stored so far, which it does not show: the ids of its files, and the number of actions in its run. */
+function storedSoFar(page: Page): Promise<{ files: IDBValidKey[]; actions: number }> {
+  return page.evaluate(async () => {
+    const result = <T>(request: IDBRequest<T>): Promise<T> => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const stored = { files: [] as IDBValidKey[], actions: 0 };
+    for (const { name = "" } of await indexedDB.databases()) {
+      const db = await result(indexedDB.open(name));
+      const store = (name: string): IDBObjectStore => db.transaction(name).objectStore(name);
+      if (db.objectStoreNames.contains("files")) stored.files = await result(store("files").getAllKeys());
+      if (db.objectStoreNames.contains("run")) {
+        const run = (await result(store("run").get("run"))) as { actionSeqs: Map<number, number[]> } | undefined;
+        stored.actions += [...(run?.actionSeqs.values() ?? [])].flat().length;
+      }
+      db.close();
+    }
+    return stored;
+  });
+}
+
 test("a live cluster", async ({ page, playground, program, server }) => {
   // server/raftplay/earlier_page_test.go repeats the commands with this leader.
-  execFileSync(program, ["ctl", "transfer", "3", "--endpoints", server.endpoints, "--timeout", "1m"]);
+  execFileSync(program, ["ctl", "transfer", "3", "--endpoints", server.endpoints, "--timeout", "3m"]);
   const messages: object[] = [];
   page.on("websocket", (socket) => {
     socket.on("framesent", ({ payload }) => messages.push({ request: payload.toString("base64") }));
@@ -42,7 +86,7 @@ test("a live cluster", async ({ page, playground, program, server }) => {
     ["delete city", /ok|deleted/],
     ["put kept here", "ok"],
   ] as const) {
-    await playground.ask(command, response);
+    await ask(playground, command, response);
   }
   await playground.order("split m");
   await expect(playground.regions.getByRole("listitem")).toHaveCount(2);
@@ -64,16 +108,17 @@ test("a visit", async ({ page, playground }) => {
   await untilStored('"name":"03-network-splits","step":1');
   await page.goto("./healthz");
 
-  await playground.open();
+  await page.goto("./");
+  await playground.button("Pause").click();
+  await playUntil(playground, "all stores have applied entry 1");
   await playground.button("Light theme").click();
   await playground.button("Text size: normal").click();
   await playground.button("Charts").click();
   await playground.button("Keyboard shortcuts and help").click();
   await page.getByLabel("Enable single-key shortcuts").uncheck();
   await page.keyboard.press("Escape");
-  await playground.leaderName();
-  await playground.ask("put city Kyoto", "ok");
-  await playground.pause();
+  await playground.order("put city Kyoto");
+  await playUntil(playground, "a put succeeds");
   await playground.order("crash S5");
   await expect(playground.store(/^S5, down/)).toBeVisible();
   const hash = await shareRun(page);
@@ -83,14 +128,59 @@ test("a visit", async ({ page, playground }) => {
   await expect(link).not.toHaveValue(plainLink);
   writeFileSync(join(baseline, "link.txt"), `${new URL(await link.inputValue()).hash}\n`);
   await download(page, "Export run", "run.json");
-  // The page stores the events of a run every few seconds, and does not show when.
-  await page.waitForTimeout(10_000);
+  const { version, actions } = JSON.parse(readFileSync(join(baseline, "run.json"), "utf8")) as { version: string; actions: unknown[] };
+  await expect.poll(async () => (await storedSoFar(page)).actions).toBe(actions.length);
   const stored = await readStorage(page);
-  expect(stored.databases).not.toEqual([]);
 
-  const { version } = JSON.parse(readFileSync(join(baseline, "run.json"), "utf8")) as { version: string };
   const files = readdirSync(join(release, "ui/public/lessons/en")).filter((name) => name !== "README.md");
   save("visit.json.gz", { stored, version, hash, lessons: files.map((name) => name.replace(/\.md$/, "")) } satisfies Visit);
+});
+
+test("opened files", async ({ page, playground, program }) => {
+  /** Returns the address of the files, once the browser has stored them. */
+  const open = async (files: Parameters<typeof openFiles>[1]): Promise<string> => {
+    await enterAddress(page, "#logs");
+    await openFiles(page, files);
+    await expect(page).toHaveURL(/#(file|recording)\//);
+    const { hash } = new URL(page.url());
+    await expect.poll(async () => (await storedSoFar(page)).files).toContain(hash.split("/")[1]);
+    return hash;
+  };
+  await page.goto("./#logs");
+  const text = "# Mine\n\nA promise.\n\n```scene\nseed 7\n```\n\nFirst.\n\n---\n\nSecond. ![A dot](dot.svg)\n";
+  const lesson = await open([
+    { name: "mine.md", mimeType: "text/markdown", buffer: Buffer.from(text) },
+    { name: "dot.svg", mimeType: "image/svg+xml", buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>') },
+  ]);
+
+  const incident = ["m1", "m2", "m3"].map((member) => `../core/etcdlog/testdata/incidents/two-causes/${member}.log.gz`);
+  // These lines show no election, so their recording has no stores and no events.
+  const rejected = test.info().outputPath("rejected.log");
+  const fields = `"msg":"rejected connection","remote-addr":"192.0.2.2:41000","error":"tls: x509: certificate has expired or is not yet valid"`;
+  writeFileSync(rejected, [1, 2, 3].map((second) => `{"level":"warn","ts":"2026-04-07T09:00:0${second}.000Z",${fields}}\n`).join(""));
+  let logs = "";
+  const recordings: Files["recordings"][number][] = [];
+  for (const [name, files] of Object.entries({ "findings.raftplay": incident, "findings-alone.raftplay": [rejected] })) {
+    const printed = execFileSync(program, ["explain", "--findings", ...files], { encoding: "utf8", stdio: "pipe" });
+    const address = await open(files);
+    const findings: Finding[] = [];
+    for (const [at, line] of printed.trim().split("\n").entries()) {
+      const { text, advice, evidence } = JSON.parse(line) as { text: string; advice: string[]; evidence: unknown[] };
+      const lines = await openFinding(page, at, text);
+      await expect(lines).toHaveCount(evidence.length);
+      findings.push({ text, advice, evidence: await lines.locator("span:first-child").allInnerTexts() });
+    }
+    logs ||= address;
+    await playground.button("Save recording…").click();
+    await download(page, "Save", name);
+    recordings.push({ address: await open(join(baseline, name)), findings });
+    await expectFindings(page, findings);
+  }
+
+  await enterAddress(page, "#learn");
+  await page.getByRole("combobox", { name: "Language" }).selectOption("zh-CN");
+  await expect(page.locator("html")).toHaveAttribute("lang", "zh-CN");
+  save("files.json.gz", { stored: await readStorage(page), lesson: `${lesson}/2`, logs, recordings } satisfies Files);
 });
 
 test("a class", async ({ page, playground: teacher, browser }) => {
@@ -107,8 +197,8 @@ test("a class", async ({ page, playground: teacher, browser }) => {
   await teacher.button("Tools").click();
   await teacher.button("Make a cluster").click();
   await teacher.button("Start the cluster").click();
-  await teacher.leaderName();
-  await teacher.ask("put city Kyoto", "ok");
+  await expect(teacher.store(/, leader, /)).toBeVisible();
+  await ask(teacher, "put city Kyoto", "ok");
   await expect(student.getByRole("row", { name: /put city Kyoto.*applied/ })).toBeVisible();
   save("class.json.gz", { code, teacher: await readStorage(page), student: await readStorage(student) } satisfies Class);
 });
