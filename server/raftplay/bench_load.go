@@ -140,7 +140,7 @@ func (o *bench) client(c *client.Client, latencies *latency.Histogram) *benchCli
 func (b *benchClient) run(ctx context.Context, over *atomic.Bool) {
 	key := []byte(benchKey(0))
 	b.get.Key, b.put.Key = key, key
-	for !over.Load() {
+	for first := true; first || !over.Load(); first = false { // A measurement without a command would report nothing.
 		n := b.keyNumbers.IntN(benchKeys)
 		for i := len(key) - 1; n > 0 || key[i] != '-'; i-- {
 			key[i] = '0' + byte(n%10)
