@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -108,9 +109,10 @@ func TestAStoreRefusesTheCertificateOfAnotherStore(t *testing.T) {
 }
 
 func TestOperatorsAreWarnedBeforeAnyCertificateExpires(t *testing.T) {
-	folder := t.TempDir()
+	folder, address := t.TempDir(), freeAddress(t)
+	host, _, _ := net.SplitHostPort(address)
 	for _, args := range []string{
-		"authority " + folder, "issue " + folder + " store --store 1 --host 127.0.0.1 --days 20",
+		"authority " + folder, "issue " + folder + " store --store 1 --host " + host + " --days 20",
 		"issue " + folder + " admin --days 5", "issue " + folder + " page --host 127.0.0.1 --days 2",
 	} {
 		if code, _, stderr := runProgram(t, append([]string{"cert"}, strings.Fields(args)...)...); code != exitFine {
@@ -160,7 +162,6 @@ func TestOperatorsAreWarnedBeforeAnyCertificateExpires(t *testing.T) {
 	certificate := func(name string) string {
 		return fmt.Sprintf(" --tls-ca %[1]s/ca.pem --tls-cert %[1]s/%[2]s.pem --tls-key %[1]s/%[2]s.key", folder, name)
 	}
-	address := onThisMachine(t)("10.0.0.1:7000")
 	store, storeLog := start("store --id 1 --http 127.0.0.1:0 --peers 1=" + address + " --data-dir " + folder + "/data" + certificate("store"))
 	page, pageLog := start("serve --listen 127.0.0.1:0 --attach " + address + certificate("admin") + " --https-cert " + folder + "/page.pem --https-key " + folder + "/page.key")
 
@@ -171,7 +172,7 @@ func TestOperatorsAreWarnedBeforeAnyCertificateExpires(t *testing.T) {
 		args string
 		want []string // in this order
 	}{
-		{"ctl put a 1 --timeout 20s", nil}, // waits for a leader
+		{"ctl put a 1", nil}, // waits for a leader
 		{"ctl status", []string{"REGION", "\n" + problem("admin", 4), "\nS1: " + problem("store", 19)}},
 		{"ctl health", []string{"S1: " + problem("store", 19)}},
 	} {

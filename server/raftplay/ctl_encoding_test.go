@@ -129,7 +129,7 @@ func TestKeysAndValuesMayBeginWithADash(t *testing.T) {
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put temp -5", stdout: "ok\n"},
 		{args: "get temp", stdout: "-5"},
-		{args: "put -5 --timeout 3s -cold --if-absent", stdout: "ok\n"},
+		{args: "put -5 --timeout 3m -cold --if-absent", stdout: "ok\n"},
 		{args: "get -5 --json", stdout: `{"key":"-5","found":true,"value":"-cold","encoding":"text"}` + "\n"},
 		{args: "put -5 -6 --if -cold", stdout: "ok\n"},
 		{args: "seek -5", stdout: "-5  -6\n"},

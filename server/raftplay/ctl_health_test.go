@@ -68,11 +68,15 @@ func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
 	if status.Regions[0].Leader != 0 || len(down) != 3 || down[0] || !down[1] || !down[2] {
 		t.Errorf("leader %d, members that are down: %v", status.Regions[0].Leader, down)
 	}
-	ctlScript(t, cluster, []ctlStep{
-		{args: "get a --timeout 2s", code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3); start one of them again"},
-		{args: "put a 1 --timeout 2s", code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
-		{args: "split m --timeout 2s", code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
-	})
+	var waiting sync.WaitGroup
+	for _, step := range []ctlStep{
+		{args: "get a" + inVain, code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3); start one of them again"},
+		{args: "put a 1" + inVain, code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
+		{args: "split m" + inVain, code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
+	} {
+		waiting.Go(func() { ctlScript(t, cluster, []ctlStep{step}) })
+	}
+	waiting.Wait()
 
 	cluster.Crash(1)
 	for _, args := range []string{"status", "health", "get a", "put a 1"} {
@@ -94,7 +98,7 @@ func TestStatusTellsRegionsApart(t *testing.T) {
 	})
 	// Region 1001 moves to S3, S4 and S5.
 	for _, change := range []string{"add 4", "add 5", "remove 1", "remove 2"} {
-		if code, _, stderr := runCtl(t, cluster, "", "peer", strings.Fields(change)[0], strings.Fields(change)[1], "--region", "1001", "--timeout", "20s"); code != exitFine {
+		if code, _, stderr := runCtl(t, cluster, "", "peer", strings.Fields(change)[0], strings.Fields(change)[1], "--region", "1001"); code != exitFine {
 			t.Fatalf("%s: %s", change, stderr)
 		}
 	}
@@ -104,7 +108,7 @@ func TestStatusTellsRegionsApart(t *testing.T) {
 	checkHealth(t, cluster, health.Unavailable, `region 1001 has no leader: 2 of 3 voters are down (S4, S5); start one of them again`)
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 2", stdout: "ok\n"},
-		{args: "put z 2 --timeout 2s", code: exitFailed, stderr: "region 1001 has no leader: 2 of 3 voters are down (S4, S5)"},
+		{args: "put z 2" + inVain, code: exitFailed, stderr: "region 1001 has no leader: 2 of 3 voters are down (S4, S5)"},
 	})
 	cluster.Crash(3)
 	checkHealth(t, cluster, health.Unavailable, `no store that answers has the region of the keys from "m" on; S3, S4 and S5 may have it, but must be started first`)

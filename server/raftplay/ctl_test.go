@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
@@ -19,10 +18,10 @@ import (
 func runCtl(t *testing.T, cluster *clienttest.Cluster, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hangLimit)
 	defer cancel()
 	args = append([]string{"ctl", "--endpoints", strings.Join(cluster.Endpoints(), ",")}, args...)
-	code = execute(ctx, &Program{Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Site: onePage}, args)
+	code = execute(ctx, &Program{Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Site: onePage}, patiently(args))
 	return code, out.String(), errs.String()
 }
 
@@ -42,6 +41,9 @@ func ctlScript(t *testing.T, cluster *clienttest.Cluster, script []ctlStep) {
 		}
 	}
 }
+
+// inVain is for commands that must give up. It is as long as they wait for users, and leaves a busy machine the time to reach the stores.
+const inVain = " --timeout 5s"
 
 type ctlStep struct {
 	args, stdin    string
@@ -93,7 +95,7 @@ func TestCtlChangesACluster(t *testing.T) {
 	cluster.Eventually("S4 has the data", func() bool { return cluster.Data(4, 1)["a"] == "1" })
 	ctlScript(t, cluster, []ctlStep{
 		{args: "peer add 4", stdout: "region 1 is on S1, S2, S3 and S4\n"},
-		{args: "transfer 4 --timeout 20s", stdout: "S4 leads region 1\n"},
+		{args: "transfer 4", stdout: "S4 leads region 1\n"},
 		{args: "peer remove 1", stdout: "region 1 is on S2, S3 and S4\n"},
 		{args: "peer remove 1", code: exitFailed, stderr: "S1"},
 		{args: "transfer 1", code: exitFailed, stderr: "S1"},
@@ -110,9 +112,12 @@ func TestCtlChangesACluster(t *testing.T) {
 }
 
 func TestCtlShowsTheStatusOfACluster(t *testing.T) {
-	cluster := clienttest.Start(t, clienttest.Options{})
+	// As the only voter, S2 leads however busy the machine is.
+	cluster := clienttest.Start(t, clienttest.Options{Stores: 2, Spare: 1})
+	for _, change := range []string{"remove 1", "add-learner 3"} {
+		mustCtl(t, strings.Join(cluster.Endpoints(), ","), strings.Fields("peer "+change)...)
+	}
 	cluster.Crash(3)
-	cluster.Transfer(1, 2)
 	code, stdout, stderr := runCtl(t, cluster, "", "status", "--json")
 	var got statusResult
 	if err := json.Unmarshal([]byte(stdout), &got); code != exitFine || err != nil {
@@ -122,7 +127,7 @@ func TestCtlShowsTheStatusOfACluster(t *testing.T) {
 		!strings.Contains(got.Stores[2].Error, "connection refused") {
 		t.Errorf("stores: %s", stdout)
 	}
-	if r := got.Regions[0]; len(got.Regions) != 1 || r.Leader != 2 || r.Log == nil || r.Log.Applied == 0 || len(r.Peers) != 3 || r.Peers[0].Role != "voter" {
+	if r := got.Regions[0]; len(got.Regions) != 1 || r.Leader != 2 || r.Log == nil || r.Log.Applied == 0 || len(r.Peers) != 2 || r.Peers[0].Role != "voter" || r.Peers[1].Role != "learner" {
 		t.Errorf("regions: %s", stdout)
 	}
 	code, stdout, stderr = runCtl(t, cluster, "", "status")
@@ -131,16 +136,17 @@ func TestCtlShowsTheStatusOfACluster(t *testing.T) {
 		strings.Join(strings.Fields(lines[2]), " ") != "STORE ADDRESS REGIONS LEADS VERSION" ||
 		strings.Join(strings.Fields(lines[4]), " ") != "S2 "+cluster.Address(2)+" 1 1 test" ||
 		strings.Join(strings.Fields(lines[5]), " ") != "S3 "+cluster.Address(3)+" - - unreachable: connection refused" ||
-		!strings.HasPrefix(strings.Join(strings.Fields(lines[8]), " "), "1 - - 1.1 S2 ") {
+		!strings.HasPrefix(strings.Join(strings.Fields(lines[8]), " "), "1 - - 1.3 S2 ") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 }
 
 func TestCtlReportsAnUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
 	ctlScript(t, cluster, []ctlStep{{args: "put a 1", stdout: "ok\n"}})
 	cluster.Pause(1, true)
-	ctlScript(t, cluster, []ctlStep{{args: "put a 2 --timeout 200ms", code: exitFailed, stderr: "the outcome is unknown after"}})
+	ctlScript(t, cluster, []ctlStep{{args: "put a 2" + inVain, code: exitFailed, stderr: "the outcome is unknown after"}})
 }
 
 func TestCtlSendsItsToken(t *testing.T) {

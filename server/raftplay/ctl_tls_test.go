@@ -63,8 +63,8 @@ func TestCtlUsesTLSWithClientCertificates(t *testing.T) {
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 1 --tls-ca " + certFile + own, stdout: "ok\n"},
 		{args: "put a 1 --tls-ca " + otherFile + own, code: exitFailed, stderr: "certificate signed by unknown authority"},
-		{args: "put a 1 --tls-ca " + certFile + " --timeout 1s", code: exitFailed, stderr: "no store answers"},
-		{args: "put a 1 --timeout 1s", code: exitFailed, stderr: "no store answers"},
+		{args: "put a 1 --tls-ca " + certFile, code: exitFailed, stderr: "no store answers"},
+		{args: "put a 1", code: exitFailed, stderr: "no store answers"},
 	})
 	ctlScript(t, clienttest.Start(t, clienttest.Options{Stores: 1}), []ctlStep{
 		{args: "get a --tls-ca " + certFile, code: exitFailed, stderr: "does not use TLS, but this client does"},

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,9 +28,11 @@ const (
 	endpointsLine = `(?m)^endpoints (.*)\n`
 )
 
+var ctlLine = `"$raftplay" ctl --timeout ` + hangLimit.String() + " "
+
 func (m *machine) mustTakeAPut(endpoints string) {
 	m.t.Helper()
-	m.mustRun(`"$raftplay" ctl put city Oslo --timeout 50s --endpoints ` + endpoints)
+	m.mustRun(ctlLine + "put city Oslo --endpoints " + endpoints)
 }
 
 func listens(address string) bool {
@@ -94,8 +97,20 @@ func TestOtherCommandsEndQuietlyWhenTheirReaderDoes(t *testing.T) {
 	}
 }
 
+func TestASignalShutsServeDown(t *testing.T) {
+	m := newMachine(t)
+	for _, signal := range []os.Signal{syscall.SIGTERM, os.Interrupt} {
+		p := m.start(`exec "$raftplay" serve --listen 127.0.0.1:0`)
+		p.await("raftplay is at")
+		p.stop(signal)
+	}
+}
+
 func TestClosingTheTerminalStopsAServerInOrder(t *testing.T) {
 	m := newMachine(t)
+	if signal.Ignored(syscall.SIGHUP) { // If the tests run under nohup, their processes would ignore it too.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
 	serve, store := m.start("exec "+serveLine), m.start(storeLine+"--id 1 --data-dir data --peers 1="+freeAddress(t))
 	serve.await("endpoints")
 	store.await("serves at")
@@ -133,7 +148,7 @@ func TestOnlyTheTemporaryDataOfAKilledServerIsRemoved(t *testing.T) {
 	m.mustRun(fmt.Sprintf("mkdir %s && cp -r %s %s && ln -s %s %s", own, leftover, copied, copied, link))
 
 	p := m.start("exec " + serveLine + "--data-dir " + named)
-	if city := m.mustRun(`"$raftplay" ctl get city --timeout 50s --endpoints ` + p.await(endpointsLine)); !strings.HasPrefix(city, "Oslo") {
+	if city := m.mustRun(ctlLine + "get city --endpoints " + p.await(endpointsLine)); !strings.HasPrefix(city, "Oslo") {
 		t.Errorf("the rescued folder has %q", city)
 	}
 	p.kill()
@@ -264,7 +279,7 @@ func TestAProxyThatSwallowsConnectionsIsNamed(t *testing.T) {
 	m.setNames("s1.test", "s2.test")
 	stores, addresses := m.startNamedStores(false)
 	stores[0].await(`HTTPS_PROXY names the proxy 127\.0\.0\.1:\d+: if it is not for stores, add s2.test to NO_PROXY`)
-	code, said := m.run(`"$raftplay" ctl status --endpoints ` + addresses[0])
+	code, said := m.run(ctlLine + "status --endpoints " + addresses[0])
 	if code != exitFailed || !strings.Contains(said, "HTTPS_PROXY") || !strings.Contains(said, "add s1.test to NO_PROXY") {
 		t.Errorf("code %d, %s", code, said)
 	}
@@ -284,7 +299,7 @@ func TestAStoreDoesNotStartEmptyBesideItsMisreadFolder(t *testing.T) {
 			mustHaveCity := func(warned bool) {
 				p := m.start(configured)
 				p.await("serves at")
-				city := m.mustRun(`"$raftplay" ctl get city --timeout 50s --endpoints ` + address)
+				city := m.mustRun(ctlLine + "get city --endpoints " + address)
 				if p.stop(syscall.SIGTERM); !strings.HasPrefix(city, "Oslo") || strings.Contains(p.printed(), "rename that folder") != warned {
 					t.Errorf("the city is %q, and it printed: %s", city, p.printed())
 				}

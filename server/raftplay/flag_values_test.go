@@ -107,7 +107,7 @@ func TestEveryEndpointOfAListWithSpacesIsUsed(t *testing.T) {
 	list := freeAddress(t) + ", http://" + startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "1").endpoints + "/, "
 	mustCtl(t, list, "put", "city", "Oslo")
 	t.Setenv(endpointsVariable, list)
-	if code, city, said := runProgram(t, "ctl", "get", "city", "--timeout", "1 min"); code != exitFine || !strings.HasPrefix(city, "Oslo") {
+	if code, city, said := runProgram(t, "ctl", "get", "city", "--timeout", "3 min"); code != exitFine || !strings.HasPrefix(city, "Oslo") {
 		t.Errorf("code %d, %s%s", code, city, said)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"raftplay/server/cluster"
+	"raftplay/server/loopback"
 	"raftplay/server/transport"
 )
 
@@ -62,20 +63,16 @@ func blocksOf(t *testing.T, file string) []block {
 // onThisMachine returns a function that replaces the addresses in docs/operating.md by free ports of the loopback interface.
 func onThisMachine(t *testing.T) func(string) string {
 	t.Helper()
-	ports := map[string]string{}
+	ports, free := map[string]string{}, loopback.Addresses(t, 20)
+	host, _, _ := net.SplitHostPort(free[0])
 	address := regexp.MustCompile(`10\.0\.0\.\d(:\d+)?`)
 	return func(text string) string {
 		return address.ReplaceAllStringFunc(text, func(of string) string {
 			if !strings.Contains(of, ":") {
-				return "127.0.0.1"
+				return host
 			}
 			if ports[of] == "" {
-				listener, err := net.Listen("tcp", "127.0.0.1:0")
-				if err != nil {
-					t.Fatal(err)
-				}
-				ports[of] = listener.Addr().String()
-				_ = listener.Close()
+				ports[of] = free[len(ports)]
 			}
 			return ports[of]
 		})
@@ -91,11 +88,12 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The commands use the name raftplay, which refers to the test binary here.
-	if err := os.Symlink(program, filepath.Join(dir, "raftplay")); err != nil {
+	// The commands use the name raftplay, which refers to the test binary here. Its ctl takes as long as it needs.
+	script := fmt.Sprintf("#!/bin/sh\n[ \"$1\" != ctl ] || { shift; set -- ctl --timeout %v \"$@\"; }\nexec '%s' \"$@\"\n", hangLimit, program)
+	if err := os.WriteFile(filepath.Join(dir, "raftplay"), []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	environment := append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "PATH="+dir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+dir)
+	environment := append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "PATH="+dir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+dir, "no_proxy=*")
 	here := onThisMachine(t)
 	shells, started := 0, 0
 	var running []func() // stop the commands in the background
@@ -119,7 +117,7 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 				}
 			}
 			// A store that has just started may have no leader yet. All commands but curl wait for that.
-			text = strings.ReplaceAll(text, "curl -sf", "curl -sf --retry 20 --retry-delay 1 --retry-all-errors")
+			text = strings.ReplaceAll(text, "curl -sf", fmt.Sprintf("curl -sf --retry %.0f --retry-delay 1", hangLimit.Seconds()))
 			command := exec.Command("bash", "-euo", "pipefail", "-c", text)
 			command.Dir, command.Env = dir, environment
 			if out, err := command.CombinedOutput(); err != nil {
@@ -165,7 +163,7 @@ func runInBackground(t *testing.T, dir string, environment []string, where, text
 			if err != nil {
 				t.Errorf("%s: %s ended with %v: %s", where, text, err, stderr.String())
 			}
-		case <-time.After(time.Minute):
+		case <-time.After(hangLimit):
 			_ = command.Process.Kill()
 			t.Errorf("%s: %s does not end", where, text)
 		}
@@ -176,7 +174,7 @@ func runInBackground(t *testing.T, dir string, environment []string, where, text
 		if !is {
 			t.Fatalf("%s: %s ended: %s", where, text, stderr.String())
 		}
-	case <-time.After(time.Minute):
+	case <-time.After(hangLimit):
 		t.Fatalf("%s: %s does not serve: %s", where, text, stderr.String())
 	}
 	return stop

@@ -135,14 +135,11 @@ func (m *machine) mustRun(line string) string {
 	return printed
 }
 
-// processWait allows for a busy machine.
-const processWait = time.Minute
-
 func (p *process) exitCode() int {
 	p.t.Helper()
 	select {
 	case <-p.ended:
-	case <-time.After(processWait):
+	case <-time.After(hangLimit):
 		p.t.Fatalf("the process does not end: %s", p.printed())
 	}
 	return p.command.ProcessState.ExitCode()
@@ -151,12 +148,12 @@ func (p *process) exitCode() int {
 // until waits for a condition, while the process must run.
 func (p *process) until(what string, holds func() bool) {
 	p.t.Helper()
-	for deadline := time.After(processWait); !holds(); {
+	for deadline := time.After(hangLimit); !holds(); {
 		select {
 		case <-p.ended:
 			p.t.Fatalf("%v before %s: %s", p.command.ProcessState, what, p.printed())
 		case <-deadline:
-			p.t.Fatalf("not within %v: %s: %s", processWait, what, p.printed())
+			p.t.Fatalf("not within %v: %s: %s", hangLimit, what, p.printed())
 		case <-time.After(10 * time.Millisecond):
 		}
 	}

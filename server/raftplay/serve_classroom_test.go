@@ -42,7 +42,7 @@ func TestAClassWatchesItsCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
+	_ = conn.SetReadDeadline(time.Now().Add(hangLimit))
 	for len(room.Clusters.Clusters) == 0 || room.Secret == "" {
 		if err := conn.ReadJSON(&room); err != nil {
 			t.Fatal(err)
@@ -109,7 +109,7 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { conn.Close() })
-		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
+		_ = conn.SetReadDeadline(time.Now().Add(hangLimit))
 		if err := conn.WriteMessage(websocket.TextMessage, []byte(first)); err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +156,7 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 	}
 	show(`{"shown":{"lesson":"b"}}`)
 	until(student, func(r *room) bool { return r.Shown.Lesson == "b" && r.Code != "" && r.Live.ID == "" })
-	_ = watcher.conn.SetReadDeadline(time.Now().Add(time.Minute))
+	_ = watcher.conn.SetReadDeadline(time.Now().Add(hangLimit))
 	for {
 		if _, _, err := watcher.conn.ReadMessage(); err != nil {
 			if !websocket.IsCloseError(err, websocket.CloseGoingAway) {

@@ -4,8 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"raftplay/core/pb/sessionpb/v1"
 )
 
 func TestAServeThatFailsToStartKeepsTheEndpointsOfTheRunningOne(t *testing.T) {
@@ -77,13 +75,7 @@ func TestServeReplacesItsTokensWithoutARestart(t *testing.T) {
 func TestServeWithOnlyAViewerTokenShowsItsCluster(t *testing.T) {
 	viewer := tokenFile(t, "viewer-token-0123456789")
 	_, v := serveAndAttach(t, "viewer-token-0123456789", "--viewer-token-file", viewer)
-	for range 100 {
-		if len(v.roles)+len(v.applied) > 0 {
-			return
-		}
-		v.request(&sessionpb.Request{})
-	}
-	t.Error("nothing of the cluster was shown")
+	v.until("a store", func() bool { return len(v.roles) > 0 })
 }
 
 func TestErrorsThatTheUserCanCorrectHaveTheUsageExitCode(t *testing.T) {

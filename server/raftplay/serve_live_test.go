@@ -84,7 +84,7 @@ func (v *testViewer) request(r *sessionpb.Request) *sessionpb.Frame {
 	if err := v.conn.WriteMessage(websocket.BinaryMessage, data); err != nil {
 		v.t.Fatal(err)
 	}
-	if err := v.conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+	if err := v.conn.SetReadDeadline(time.Now().Add(hangLimit)); err != nil {
 		v.t.Fatal(err)
 	}
 	_, data, err = v.conn.ReadMessage()
@@ -154,7 +154,7 @@ func (v *testViewer) shown(s *sessionpb.StoreState) {
 // until requests frames until a condition holds.
 func (v *testViewer) until(what string, is func() bool) {
 	v.t.Helper()
-	for deadline := time.Now().Add(time.Minute); !is(); {
+	for deadline := time.Now().Add(hangLimit); !is(); {
 		if time.Now().After(deadline) {
 			v.t.Fatalf("it never came: %s; roles %v, keys %v", what, v.roles, v.applied)
 		}

@@ -6,14 +6,11 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"github.com/gorilla/websocket"
 
@@ -26,10 +23,18 @@ var onePage = fstest.MapFS{"index.html": {Data: []byte("<title>raftplay</title>"
 func runProgram(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, err bytes.Buffer
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hangLimit)
 	defer cancel()
-	code = execute(ctx, &Program{Stdout: &out, Stderr: &err, Site: onePage}, args)
+	code = execute(ctx, &Program{Stdout: &out, Stderr: &err, Site: onePage}, patiently(args))
 	return code, out.String(), err.String()
+}
+
+// patiently gives ctl and bench as long as they need, unless the arguments have a --timeout of their own.
+func patiently(args []string) []string {
+	if len(args) == 0 || args[0] != "ctl" && args[0] != "bench" || slices.Contains(args, "replace") { // which has no limit anyway
+		return args
+	}
+	return slices.Insert(slices.Clone(args), 1, "--timeout", hangLimit.String())
 }
 
 // checkOneSentence fails the test unless text is a single readable line.
@@ -126,7 +131,14 @@ func TestMain(m *testing.M) {
 	if os.Getenv("RAFTPLAY_TEST_MAIN") == "1" {
 		os.Exit(untilSignal(onePage))
 	}
-	os.Exit(m.Run())
+	// `raftplay serve` leaves its endpoints there.
+	cache, err := os.MkdirTemp("", "cache")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(cache)
+	os.Setenv("XDG_CACHE_HOME", cache)
+	m.Run()
 }
 
 func TestAClassReachesThePageButNoCluster(t *testing.T) {
@@ -168,56 +180,4 @@ func TestAClassReachesThePageButNoCluster(t *testing.T) {
 			t.Errorf("%s: code %d, %s", flags, code, stderr)
 		}
 	}
-}
-
-func TestASignalShutsServeDown(t *testing.T) {
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, signal := range []os.Signal{syscall.SIGTERM, os.Interrupt} {
-		out, err := os.Create(filepath.Join(t.TempDir(), "stdout"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		command := exec.Command(program, "serve", "--listen", "127.0.0.1:0")
-		command.Env = append(os.Environ(), "RAFTPLAY_TEST_MAIN=1")
-		command.Stdout = out
-		var stderr bytes.Buffer
-		command.Stderr = &stderr
-		if err := command.Start(); err != nil {
-			t.Fatal(err)
-		}
-		ended := make(chan error, 1)
-		go func() { ended <- command.Wait() }()
-		waitForAddress(t, out.Name(), ended)
-		if err := command.Process.Signal(signal); err != nil {
-			t.Fatal(err)
-		}
-		select {
-		case err := <-ended:
-			if err != nil {
-				t.Errorf("%v: ended with %v: %s", signal, err, stderr.String())
-			}
-		case <-time.After(time.Minute):
-			_ = command.Process.Kill()
-			t.Errorf("%v: still running after 10 s", signal)
-		}
-	}
-}
-
-// waitForAddress waits until the program has printed its address.
-func waitForAddress(t *testing.T, stdout string, ended <-chan error) {
-	t.Helper()
-	for range 1000 {
-		if printed, err := os.ReadFile(stdout); err == nil && strings.Contains(string(printed), "\n") {
-			return
-		}
-		select {
-		case err := <-ended:
-			t.Fatalf("ended by itself: %v", err)
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
-	t.Fatal("no address after 10 s")
 }

@@ -19,7 +19,7 @@ import (
 
 // cappedProcess returns a process of the program that has 1 GiB for its data, and is killed if it never ends.
 func cappedProcess(t *testing.T, args ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hangLimit)
 	t.Cleanup(cancel)
 	command := exec.CommandContext(ctx, "sh", append([]string{"-c", `ulimit -d 1048576 && exec "$0" "$@"`, os.Args[0]}, args...)...)
 	command.Env = append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "GOMAXPROCS=2")

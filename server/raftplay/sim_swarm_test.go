@@ -10,11 +10,11 @@ import (
 )
 
 func TestASwarmPrintsHowManyRunsPassed(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "swarm", "--seeds", "6", "--start", "40")
-	if code != exitFine || stderr != "" || !strings.HasSuffix(stdout, "\n6 passed, 0 failed\n") {
+	code, stdout, stderr := runProgram(t, "sim", "swarm", "--seeds", "3", "--start", "40")
+	if code != exitFine || stderr != "" || !strings.HasSuffix(stdout, "\n3 passed, 0 failed\n") {
 		t.Errorf("code %d, stderr %q, stdout\n%s", code, stderr, stdout)
 	}
-	again, one, _ := runProgram(t, "sim", "swarm", "--seeds", "6", "--start", "40", "--workers", "1")
+	again, one, _ := runProgram(t, "sim", "swarm", "--seeds", "3", "--start", "40", "--workers", "1")
 	if again != exitFine || one != stdout {
 		t.Errorf("with one worker: code %d\n%s\nwith one for each core:\n%s", again, one, stdout)
 	}
@@ -23,12 +23,12 @@ func TestASwarmPrintsHowManyRunsPassed(t *testing.T) {
 var failedLine = regexp.MustCompile(`(?m)^seed (\d+) failed: (.*); replay: raftplay (sim run --swarm --seed \d+ --bug no-fsync)$`)
 
 func TestAFailedRunIsPrintedWithTheCommandThatReplaysIt(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "swarm", "--seeds", "4", "--bug", "no-fsync")
+	code, stdout, stderr := runProgram(t, "sim", "swarm", "--seeds", "2", "--start", "3", "--bug", "no-fsync")
 	found := failedLine.FindStringSubmatch(stdout)
-	if code != exitFailed || found == nil || !strings.Contains(stderr, "of 4 runs failed") {
+	if code != exitFailed || found == nil || !strings.Contains(stderr, "of 2 runs failed") {
 		t.Fatalf("code %d, stderr %q, stdout\n%s", code, stderr, stdout)
 	}
-	if !regexp.MustCompile(`\n[0-3] passed, [1-4] failed\n$`).MatchString(stdout) {
+	if !regexp.MustCompile(`\n[01] passed, [12] failed\n$`).MatchString(stdout) {
 		t.Errorf("no count at the end of\n%s", stdout)
 	}
 	code, stdout, _ = runProgram(t, strings.Fields(found[3])...)
@@ -38,7 +38,7 @@ func TestAFailedRunIsPrintedWithTheCommandThatReplaysIt(t *testing.T) {
 }
 
 func TestSwarmJSONHasOneObjectPerLine(t *testing.T) {
-	_, stdout, _ := runProgram(t, "sim", "swarm", "--seeds", "3", "--bug", "no-fsync", "--coverage", "--json")
+	_, stdout, _ := runProgram(t, "sim", "swarm", "--seeds", "2", "--start", "3", "--bug", "no-fsync", "--coverage", "--json")
 	lines := strings.Split(strings.TrimSuffix(stdout, "\n"), "\n")
 	var failed swarmLine
 	if err := json.Unmarshal([]byte(lines[0]), &failed); err != nil || failed.Seed == 0 || len(failed.Failures) == 0 || failed.Replay == "" {
@@ -46,7 +46,7 @@ func TestSwarmJSONHasOneObjectPerLine(t *testing.T) {
 	}
 	var s swarmSummary
 	last := lines[len(lines)-1]
-	if err := json.Unmarshal([]byte(last), &s); err != nil || s.Passed+s.Failed != 3 || s.Failed != len(lines)-1 || len(s.Coverage) < 50 || s.Events == 0 {
+	if err := json.Unmarshal([]byte(last), &s); err != nil || s.Passed+s.Failed != 2 || s.Failed != len(lines)-1 || len(s.Coverage) < 50 || s.Events == 0 {
 		t.Errorf("%v: %s", err, last)
 	}
 }

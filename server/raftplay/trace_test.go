@@ -216,6 +216,7 @@ func TestTraceReportsInvalidInputInOneSentence(t *testing.T) {
 	}
 	truncated, noRun, longRun := filepath.Join(folder, "truncated"), filepath.Join(folder, "no-run"), filepath.Join(folder, "run.json")
 	manyClients, clients := filepath.Join(folder, "clients.json"), generate.BusyRun(1)
+	clients.Actions, clients.NowMicros = nil, 10_000_000
 	clients.Config.Workloads = []*sessionpb.Workload{{
 		Kind: sessionpb.WorkloadKind_WORKLOAD_KIND_REGISTERS, Clients: 20, Objects: 3, ThinkMicros: 1_000, TimeoutMicros: 1_000_000, AttemptsMax: 3}}
 	for name, content := range map[string]string{
