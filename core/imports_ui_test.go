@@ -30,7 +30,14 @@ func checkUI(name, source string) []string {
 	if !known {
 		return []string{fmt.Sprintf("ui/%s: its folder is in no row of uiMayImport in core/imports_test.go: add a row", name)}
 	}
-	blank := func(text string) string { return regexp.MustCompile(`[^\n]`).ReplaceAllString(text, " ") }
+	blank := func(text string) string {
+		return strings.Map(func(r rune) rune {
+			if r == '\n' {
+				return r
+			}
+			return ' '
+		}, text)
+	}
 	code := uiComment.ReplaceAllStringFunc(source, blank)
 	var problems []string
 	report := func(at int, what, rule string) {

@@ -14,6 +14,9 @@ import (
 
 func TestRewindRestoresExactState(t *testing.T) {
 	for seed := uint64(1); seed <= 8; seed++ {
+		if testing.Short() && seed != 2 && seed != 5 {
+			continue
+		}
 		rng := rand.New(rand.NewPCG(seed, 1))
 		run := generate.BusyRun(seed)
 		if seed > 4 {

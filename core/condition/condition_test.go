@@ -176,7 +176,11 @@ func splitBrain(untilMicros int64) *sessionpb.Run {
 
 func TestConditionsAboutThePresentAreTrueExactlyWhenTheyShouldBe(t *testing.T) {
 	changes := map[string]int{}
-	for _, run := range []*sessionpb.Run{generate.BusyRun(3), generate.RegionRun(5), splitBrain(10_000_000)} {
+	runs := []*sessionpb.Run{splitBrain(10_000_000), generate.BusyRun(3), generate.RegionRun(5)}
+	if testing.Short() {
+		runs = runs[:1]
+	}
+	for _, run := range runs {
 		w := &watcher{holds: make([]bool, len(states))}
 		for _, s := range states {
 			w.conditions = append(w.conditions, parse(t, s.condition))
@@ -204,7 +208,7 @@ func TestConditionsAboutThePresentAreTrueExactlyWhenTheyShouldBe(t *testing.T) {
 		}
 	}
 	for _, s := range states {
-		if changes[s.condition] == 0 {
+		if changes[s.condition] == 0 && !testing.Short() {
 			t.Errorf("%q is never true", s.condition)
 		}
 	}

@@ -38,7 +38,11 @@ func exercise(t *testing.T, rng *rand.Rand) string {
 }
 
 func TestMemoryMatchesTheModelThroughWritesAndCrashes(t *testing.T) {
-	enginetest.Seeds(t, pkg, 12, func(t *testing.T, rng *rand.Rand) { exercise(t, rng) })
+	seeds := uint64(12)
+	if testing.Short() {
+		seeds = 3
+	}
+	enginetest.Seeds(t, pkg, seeds, func(t *testing.T, rng *rand.Rand) { exercise(t, rng) })
 }
 
 func TestMemoryIsDeterministic(t *testing.T) {

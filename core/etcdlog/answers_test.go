@@ -457,7 +457,11 @@ func TestAnyOrderOfKnownLinesGetsAnAnswer(t *testing.T) {
 		errorSlot: {"EOF", "unexpected EOF", "refused", "timeout", "tls: bad certificate"}, voteSlot: {"rejection"},
 	}
 	pool := slices.Concat(raftWordings[:22], raftWordings[:12], textWordings[:1], textWordings[8:20], tikvWordings[15:19])
-	for round := range uint64(*rounds * 80) {
+	count := uint64(*rounds * 80)
+	if testing.Short() {
+		count /= 10
+	}
+	for round := range count {
 		random, logs := rand.New(rand.NewPCG(*seed, round)), map[string][]byte{}
 		prefix := []string{"2026-05-04 10:%02d:%02d.5 I | raft: ", "2026/05/04 10:%02d:%02d.500 INFO raft.rs:1: [region 5] "}[round%2]
 		for i, at := 0, 0; i < 2+int(round%40); i, at = i+1, at+random.IntN(3)*random.IntN(8) {

@@ -11,6 +11,9 @@ import (
 
 func TestLaterPartOfALinearizableHistoryIsNoViolation(t *testing.T) {
 	for seed := range uint64(60) {
+		if testing.Short() && seed == 10 {
+			break
+		}
 		rng := rand.New(rand.NewPCG(seed, 3))
 		ops := concurrent(rng, 60, 4, 3, int(seed%2)*5, 30)
 		from := rng.Int64N(150)

@@ -36,7 +36,7 @@ func TestHistoryIsLinearizableDespiteCrashesAndLoss(t *testing.T) {
 	checked, unknown := 0, 0
 	seeds := uint64(20)
 	if testing.Short() {
-		seeds = 4
+		seeds = 1
 	}
 	for seed := uint64(1); seed <= seeds; seed++ {
 		recorder := history.NewCollector()
