@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -27,6 +28,8 @@ type Options struct {
 	TLS       *tls.Config // nil: plain text
 	// ClientSessionsMax is store.Limits.ClientSessionsMax.
 	ClientSessionsMax int
+	// InMemory does without sockets, so that the cluster can run on the clock of testing/synctest. Clients then need Cluster.Dial.
+	InMemory bool
 }
 
 // Ticks are short for fast elections: a follower campaigns after 100 to 200 ms.
@@ -43,6 +46,8 @@ type Cluster struct {
 	options Options
 	stores  []*testStore // by id - 1
 	lastID  atomic.Uint64
+	stopped chan struct{}
+	ticking sync.WaitGroup
 
 	mu  sync.RWMutex
 	cut map[uint64]bool
@@ -57,7 +62,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	if o.ClusterID == 0 {
 		o.ClusterID = 7
 	}
-	c := &Cluster{t: t, options: o, cut: map[uint64]bool{}}
+	c := &Cluster{t: t, options: o, stopped: make(chan struct{}), cut: map[uint64]bool{}}
 	c.lastID.Store(1000)
 	region := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
 	for id := uint64(1); id <= uint64(o.Stores); id++ {
@@ -75,6 +80,9 @@ func Start(t testing.TB, o Options) *Cluster {
 		}
 		c.must(ts.engine.Write(batch))
 		c.must(ts.engine.Sync())
+		if o.InMemory {
+			ts.address = fmt.Sprintf("store-%d", id)
+		}
 		ts.listen(net.JoinHostPort(host, "0"))
 		c.stores = append(c.stores, ts)
 	}
@@ -82,8 +90,26 @@ func Start(t testing.TB, o Options) *Cluster {
 	for _, ts := range c.stores {
 		ts.start()
 	}
+	c.ticking.Go(c.tickStores)
 	c.Campaign(1, 1)
 	return c
+}
+
+// tickStores ticks one store after the other, each when it has handled its earlier inputs. So a heartbeat arrives within two ticks even on
+// a busy machine, and leaders change only if a test causes that.
+func (c *Cluster) tickStores() {
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-c.stopped:
+			return
+		}
+		for _, ts := range c.stores {
+			ts.do(ts.tick)
+		}
+	}
 }
 
 func (c *Cluster) must(err error) {
@@ -94,6 +120,8 @@ func (c *Cluster) must(err error) {
 }
 
 func (c *Cluster) stop() {
+	close(c.stopped)
+	c.ticking.Wait()
 	for _, ts := range c.stores {
 		ts.crash()
 	}
@@ -110,6 +138,16 @@ func (c *Cluster) Endpoints() []string {
 
 // Address returns the address of a store.
 func (c *Cluster) Address(storeID uint64) string { return c.stores[storeID-1].address }
+
+// Dial is the client.Config.Dial for a cluster with Options.InMemory.
+func (c *Cluster) Dial(ctx context.Context, address string) (net.Conn, error) {
+	for _, ts := range c.stores {
+		if pipes := ts.pipes.Load(); pipes != nil && ts.address == address {
+			return pipes.DialContext(ctx)
+		}
+	}
+	return nil, fmt.Errorf("no store in memory has the address %s", address)
+}
 
 // Crash stops a store. It loses what was not synced, and its connections break.
 func (c *Cluster) Crash(storeID uint64) { c.stores[storeID-1].crash() }

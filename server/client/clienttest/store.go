@@ -5,11 +5,13 @@ import (
 	"iter"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/raft/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/test/bufconn"
 
 	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
@@ -30,6 +32,7 @@ type testStore struct {
 	incarnation uint64
 
 	listener net.Listener
+	pipes    atomic.Pointer[bufconn.Listener] // the same, if it is in memory
 	api      *api.Server
 	server   *grpc.Server
 	served   chan struct{}
@@ -56,6 +59,11 @@ type input struct {
 
 func (ts *testStore) listen(address string) {
 	ts.c.t.Helper()
+	if ts.c.options.InMemory {
+		ts.pipes.Store(bufconn.Listen(64 << 10))
+		ts.listener = ts.pipes.Load()
+		return
+	}
 	var err error
 	ts.listener, err = net.Listen("tcp", address)
 	ts.c.must(err)
@@ -78,9 +86,9 @@ func (ts *testStore) start() {
 	}
 	s, err := store.Open(cfg)
 	ts.c.must(err)
-	ts.wake, ts.quit, ts.ended, ts.served = make(chan struct{}, 1), make(chan struct{}), make(chan struct{}), make(chan struct{})
 	ts.watchers = map[*watcher]bool{}
 	ts.mu.Lock()
+	ts.wake, ts.quit, ts.ended, ts.served = make(chan struct{}, 1), make(chan struct{}), make(chan struct{}), make(chan struct{})
 	ts.up, ts.inputs = true, nil
 	ts.mu.Unlock()
 	go ts.loop(s)
@@ -133,7 +141,9 @@ func (ts *testStore) enqueue(in input) bool {
 // do runs work on the loop and waits for it, unless the store is down.
 func (ts *testStore) do(work func(*store.Store)) {
 	done := make(chan struct{})
+	ts.mu.Lock()
 	ended := ts.ended
+	ts.mu.Unlock()
 	if !ts.enqueue(input{work: func(s *store.Store) { work(s); close(done) }}) {
 		return
 	}
@@ -143,24 +153,16 @@ func (ts *testStore) do(work func(*store.Store)) {
 	}
 }
 
-// loop passes inputs and ticks to the store, and does the work that it returns.
+// loop passes inputs to the store, and does the work that it returns.
 func (ts *testStore) loop(s *store.Store) {
 	defer close(ts.ended)
 	defer s.Stop()
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
 	var batch []input
 	for {
 		select {
 		case <-ts.quit:
 			ts.drain(s)
 			return
-		case <-ticker.C:
-			if !ts.isPaused() {
-				s.Tick()
-				ts.ticks++
-				ts.notifyWatchers()
-			}
 		case <-ts.wake:
 		}
 		ts.mu.Lock()
@@ -186,10 +188,15 @@ func (ts *testStore) loop(s *store.Store) {
 	}
 }
 
-func (ts *testStore) isPaused() bool {
+func (ts *testStore) tick(s *store.Store) {
 	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	return ts.paused
+	paused := ts.paused
+	ts.mu.Unlock()
+	if !paused {
+		s.Tick()
+		ts.ticks++
+		ts.notifyWatchers()
+	}
 }
 
 func (ts *testStore) apply(s *store.Store, in input) {
