@@ -9,7 +9,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -22,23 +21,10 @@ import (
 	"raftplay/server/internal/input/inputtest"
 )
 
-// split splits a region. On a busy machine, its leader may change meanwhile, and only the regions can then show the outcome.
 func split(t *testing.T, c *client.Client, key []byte) {
 	t.Helper()
-	for ctx := within(t); ; {
-		_, _, err := c.Split(ctx, key)
-		if err == nil {
-			return
-		}
-		regions, failed := c.Regions(ctx)
-		must(t, failed)
-		if slices.ContainsFunc(regions, func(r client.RegionInfo) bool { return bytes.Equal(r.Region.GetStartKey(), key) }) {
-			return
-		}
-		if unknown := (*client.UnknownOutcome)(nil); !errors.As(err, &unknown) {
-			t.Fatal(err)
-		}
-	}
+	_, _, err := c.Split(within(t), key)
+	must(t, err)
 }
 
 // three starts a cluster of three live stores, and a client.
@@ -251,10 +237,10 @@ func TestAnExportIsConsistentPerRegionWhileRegionsSplitAndLeadersCrash(t *testin
 		}
 		before := written.Load()
 		file := export(t, c, func() {
-			regions, err := c.Regions(within(t))
+			status, err := c.Status(within(t), 1)
 			must(t, err)
 			split(t, c, fmt.Appendf(nil, "k%d5", round+1))
-			leader := regions[0].Leader.GetStoreId()
+			leader := status.GetLeader().GetStoreId()
 			must(t, e.Crash(leader))
 			must(t, e.Restart(leader))
 		})

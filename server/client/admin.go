@@ -11,7 +11,8 @@ import (
 // Admin commands carry the region's current epoch. A repetition of one that has been applied is refused because the epoch
 // has changed, so they are never applied twice.
 
-// Split splits the region that holds a key. The key becomes the start of the right region.
+// Split splits the region that holds a key. The key becomes the start of the right region. If a response is lost, the regions show whether
+// the split has happened, so the outcome is only unknown if ctx ends first or a later attempt is refused.
 func (c *Client) Split(ctx context.Context, key []byte) (left, right *metapb.Region, err error) {
 	response, err := c.doAdmin(ctx, 0, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{
 		Split: &raftcmdpb.SplitRequest{SplitKey: key}}})
@@ -76,4 +77,26 @@ func (c *Client) StoreStats(ctx context.Context, storeID uint64) (*raftcmdpb.Sto
 		err = &NotApplied{StoreError: e, Cause: &storeError{e}}
 	}
 	return response.GetStatus().GetStats(), err
+}
+
+// isSplitByKey reports whether the command splits whichever region holds its key. Regions are never merged, so that can be repeated.
+func (r *requestRunner) isSplitByKey() bool {
+	return len(r.req.GetAdmin().GetSplit().GetSplitKey()) > 0 && r.regionID() == 0
+}
+
+// completeSplit ends a split whose response was lost, once a region is known to begin at its key.
+func (r *requestRunner) completeSplit(ctx context.Context, right *metapb.Region) retryDecision {
+	left, found := r.c.regions.lastBefore(right.GetStartKey())
+	if !found {
+		if err := r.c.Discover(ctx); err != nil {
+			return r.handleAttemptError(ctx, err)
+		}
+		return retryLater
+	}
+	r.response = &raftcmdpb.RaftCommandResponse{
+		Header: &raftcmdpb.ResponseHeader{RegionId: left.region.GetId()},
+		Admin: &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_Split{
+			Split: &raftcmdpb.SplitResponse{Left: left.region, Right: right}}},
+	}
+	return done
 }

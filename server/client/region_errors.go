@@ -76,12 +76,12 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 }
 
 // handleRegionChange decides how to go on when the region's range or members have changed. An admin command that may have
-// caused the change itself is not repeated on the new region.
+// caused the change itself is not repeated on the new region, unless it is a split by key.
 func (r *requestRunner) handleRegionChange() retryDecision {
 	if r.req.GetHeader().GetRegionEpoch() != nil {
 		return giveUp
 	}
-	if r.req.GetAdmin() != nil && r.uncertain {
+	if r.req.GetAdmin() != nil && r.uncertain && !r.isSplitByKey() {
 		r.lastErr = errors.New("the region has changed meanwhile, perhaps by this command")
 		return giveUp
 	}

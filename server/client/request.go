@@ -91,6 +91,9 @@ func (r *requestRunner) attempt(ctx context.Context) retryDecision {
 		return r.handleAttemptError(ctx, err)
 	}
 	r.region = route.region
+	if r.uncertain && r.isSplitByKey() && bytes.Equal(route.region.GetStartKey(), raftcmdpb.RoutingKey(r.req)) {
+		return r.completeSplit(ctx, route.region)
+	}
 	address := r.c.regions.address(storeID)
 	if address == "" {
 		if err := r.c.Discover(ctx); err != nil {
