@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -21,14 +23,19 @@ import (
 	"raftplay/server/auth"
 	"raftplay/server/client"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/loopback"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const within = time.Minute
 
+// open returns a client. With real sockets, and so on the real clock, its default timeouts only end a test that hangs.
 func open(t *testing.T, cfg client.Config) *client.Client {
 	t.Helper()
+	if cfg.Dial == nil {
+		cfg.ConnectTimeout, cfg.AttemptTimeout = cmp.Or(cfg.ConnectTimeout, within), cmp.Or(cfg.AttemptTimeout, within)
+	}
 	c, err := client.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -39,6 +46,14 @@ func open(t *testing.T, cfg client.Config) *client.Client {
 		}
 	})
 	return c
+}
+
+// startInMemory starts a cluster and a client for a test on the clock of synctest.
+func startInMemory(t *testing.T, o clienttest.Options) (*clienttest.Cluster, *client.Client) {
+	t.Helper()
+	o.InMemory = true
+	cluster := clienttest.Start(t, o)
+	return cluster, open(t, client.Config{Endpoints: cluster.Endpoints(), Dial: cluster.Dial})
 }
 
 func testContext(t *testing.T) context.Context {
@@ -85,8 +100,13 @@ func TestOneEndpointIsEnoughToFindTheLeader(t *testing.T) {
 	if err != nil || string(failed.GetValue()) != "1" || read(t, c, "b") != "1" {
 		t.Errorf("put if 0: %v, %v", failed, err)
 	}
-	stores, err := c.Stores(ctx)
-	if err != nil || len(stores) != 3 || stores[0].Address != cluster.Address(1) || stores[0].Err != nil || stores[0].Version != "test" {
+	var stores []client.StoreInfo
+	cluster.Eventually("S1 is not too late for a discovery", func() bool {
+		stores, err = c.Stores(ctx)
+		must(t, err)
+		return stores[0].Err == nil
+	})
+	if len(stores) != 3 || stores[0].Address != cluster.Address(1) || stores[0].Version != "test" {
 		t.Errorf("stores: %v, %v", stores, err)
 	}
 	regions, err := c.Regions(ctx)
@@ -99,24 +119,30 @@ func TestOneEndpointIsEnoughToFindTheLeader(t *testing.T) {
 }
 
 func TestEndpointsOfTwoClustersAreRefused(t *testing.T) {
-	one := clienttest.Start(t, clienttest.Options{Stores: 1, ClusterID: 7})
-	two := clienttest.Start(t, clienttest.Options{Stores: 1, ClusterID: 8})
-	c := open(t, client.Config{Endpoints: []string{one.Address(1), two.Address(1)}})
-	ctx := testContext(t)
-	var foreign *client.ClusterMismatch
-	if err := c.Discover(ctx); !errors.As(err, &foreign) || !strings.Contains(err.Error(), "name endpoints of one cluster") {
-		t.Errorf("discover: %v", err)
-	}
-	if err := c.Put(ctx, []byte("a"), nil); !errors.As(err, &foreign) {
-		t.Errorf("put: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		clusters := map[string]*clienttest.Cluster{
+			"one": clienttest.Start(t, clienttest.Options{Stores: 1, ClusterID: 7, InMemory: true}),
+			"two": clienttest.Start(t, clienttest.Options{Stores: 1, ClusterID: 8, InMemory: true}),
+		}
+		c := open(t, client.Config{Endpoints: []string{"one", "two"}, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			if cluster := clusters[address]; cluster != nil {
+				return cluster.Dial(ctx, cluster.Address(1))
+			}
+			return nil, errors.New("no such host")
+		}})
+		ctx := testContext(t)
+		var foreign *client.ClusterMismatch
+		if err := c.Discover(ctx); !errors.As(err, &foreign) || !strings.Contains(err.Error(), "name endpoints of one cluster") {
+			t.Errorf("discover: %v", err)
+		}
+		if err := c.Put(ctx, []byte("a"), nil); !errors.As(err, &foreign) {
+			t.Errorf("put: %v", err)
+		}
+	})
 }
 
 func TestEndpointsWithoutAStoreAreReported(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	nobody := listener.Addr().String()
-	must(t, listener.Close())
+	nobody := loopback.Addresses(t, 1)[0]
 	c := open(t, client.Config{Endpoints: []string{nobody}})
 	if err := c.Discover(testContext(t)); err == nil || !strings.Contains(err.Error(), "no store answers: "+nobody) {
 		t.Errorf("%v", err)
@@ -217,7 +243,9 @@ func TestAClosedClientReturnsAnError(t *testing.T) {
 func TestDoOnStoreReturnsTheStoresOwnResponse(t *testing.T) {
 	c := clienttest.Start(t, clienttest.Options{})
 	cl := open(t, client.Config{Endpoints: c.Endpoints()})
+	must(t, cl.Put(testContext(t), []byte("fruit"), nil))
 	leader := c.Leader(1)
+	c.Eventually("the follower has heard from the leader", func() bool { return len(c.Data(leader%3+1, 1)) > 0 })
 	write := &raftcmdpb.RaftCommandRequest{Requests: []*raftcmdpb.Request{put("fruit", "quince")}}
 	response, err := cl.DoOnStore(testContext(t), leader, write)
 	if must(t, err); response.GetHeader().GetError() != nil || read(t, cl, "fruit") != "quince" {

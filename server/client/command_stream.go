@@ -29,6 +29,7 @@ type commandStream struct {
 	// takesMore is set once the store has said that it reads several commands in one message.
 	takesMore atomic.Bool
 	timer     *time.Timer // fires at or before the earliest deadline in waiting
+	calls     sync.Pool
 
 	mu       sync.Mutex
 	waiting  map[uint64]*call
@@ -48,7 +49,7 @@ type call struct {
 	abandoned bool // the caller has stopped waiting
 }
 
-var calls = sync.Pool{New: func() any { return &call{done: make(chan struct{}, 1)} }}
+func newCall() any { return &call{done: make(chan struct{}, 1)} }
 
 var errNoAnswer = errors.New("no answer in time")
 
@@ -62,6 +63,7 @@ const storeReplyGrace = 250 * time.Millisecond
 func newCommandStream(stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb.StreamResponse], cancel context.CancelFunc) *commandStream {
 	return &commandStream{
 		stream: stream, cancel: cancel, wake: make(chan struct{}, 1), timer: time.NewTimer(time.Hour), waiting: map[uint64]*call{},
+		calls: sync.Pool{New: newCall},
 	}
 }
 
@@ -69,7 +71,7 @@ func newCommandStream(stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb
 // command.
 func (s *commandStream) call(ctx context.Context, req *raftcmdpb.RaftCommandRequest, timeout time.Duration) (response *raftcmdpb.RaftCommandResponse, sent bool, err error) {
 	id := s.lastID.Add(1)
-	c := calls.Get().(*call)
+	c := s.calls.Get().(*call)
 	request := &rpcpb.StreamRequest{Id: id, Request: req, TimeoutMicros: timeout.Microseconds(), TakesMore: true}
 	if c.encoded, err = proto.Marshal(request); err != nil {
 		return nil, false, err
@@ -91,7 +93,7 @@ func (s *commandStream) call(ctx context.Context, req *raftcmdpb.RaftCommandRequ
 	if sent {
 		// It has left the queue, so nobody else uses it.
 		c.encoded, c.response, c.err, c.sent, c.abandoned = nil, nil, nil, false, false
-		calls.Put(c)
+		s.calls.Put(c)
 	}
 	return response, sent, err
 }

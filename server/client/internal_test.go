@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -63,25 +64,28 @@ func TestAbandonedCommandsDoNotAccumulateWhenAStoreStopsReading(t *testing.T) {
 }
 
 func TestClientIDsIncreaseWithTimeAndExceedTheFloor(t *testing.T) {
-	var one, other clientIDs
-	first := one.next(0)
-	if moment := time.Now().UnixNano() / int64(clockStep); first>>randomBits < uint64(moment)-32 || first>>randomBits > uint64(moment) {
-		t.Errorf("id %x does not contain the current time", first)
-	}
-	for before := first; ; {
-		next := one.next(0)
-		if next <= before {
-			t.Fatalf("%x follows %x", next, before)
+	synctest.Test(t, func(t *testing.T) {
+		var one, other clientIDs
+		first := one.next(0)
+		if moment := time.Now().UnixNano() / int64(clockStep); first>>randomBits != uint64(moment) {
+			t.Errorf("id %x does not contain the current time", first)
 		}
-		if before = next; next>>randomBits > first>>randomBits+1 {
-			break // the clock has advanced
+		for before := first; ; {
+			time.Sleep(clockStep / 4)
+			next := one.next(0)
+			if next <= before {
+				t.Fatalf("%x follows %x", next, before)
+			}
+			if before = next; next>>randomBits > first>>randomBits+1 {
+				break // the clock has advanced
+			}
 		}
-	}
-	// Clients whose clocks are behind the floor do not choose the same id above it.
-	floor := uint64(1) << 63
-	if a, b := one.next(floor), other.next(floor); a <= floor || b <= floor || a == b {
-		t.Errorf("%x and %x above %x", a, b, floor)
-	}
+		// Clients whose clocks are behind the floor do not choose the same id above it.
+		floor := uint64(1) << 63
+		if a, b := one.next(floor), other.next(floor); a <= floor || b <= floor || a == b {
+			t.Errorf("%x and %x above %x", a, b, floor)
+		}
+	})
 }
 
 // seen returns a region, its leader and the leader's term, which equals the version.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -20,13 +21,18 @@ import (
 // and t.
 func splitCluster(t *testing.T) (*clienttest.Cluster, *client.Client) {
 	t.Helper()
-	cluster := clienttest.Start(t, clienttest.Options{Spare: 2})
-	c := open(t, client.Config{Endpoints: cluster.Endpoints()[:1]})
+	cluster := clienttest.Start(t, clienttest.Options{Spare: 2, InMemory: true})
+	c := open(t, client.Config{Endpoints: cluster.Endpoints()[:1], Dial: cluster.Dial})
 	for _, key := range []string{"t", "m", "g"} {
 		_, _, err := c.Split(testContext(t), []byte(key))
 		must(t, err)
 	}
 	return cluster, c
+}
+
+// runInBubble runs a subtest on the clock of synctest.
+func runInBubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }
 
 // replacing collects the progress of a replacement.
@@ -105,6 +111,9 @@ func load(t *testing.T, c *client.Client) (stop func()) {
 					return
 				}
 				last[i] = n
+				// The clock only advances while everybody waits. The next write begins together with a tick of the stores.
+				const interval = 10 * time.Millisecond
+				time.Sleep(time.Until(time.Now().Truncate(interval).Add(interval)))
 			}
 		})
 	}
@@ -122,7 +131,7 @@ func load(t *testing.T, c *client.Client) (stop func()) {
 
 func TestAStoreIsReplacedUnderLoad(t *testing.T) {
 	for _, dead := range []bool{false, true} {
-		t.Run(fmt.Sprintf("dead=%v", dead), func(t *testing.T) {
+		runInBubble(t, fmt.Sprintf("dead=%v", dead), func(t *testing.T) {
 			cluster, c := splitCluster(t)
 			stop := load(t, c)
 			for id := range membersOfRegions(t, c) {
@@ -159,30 +168,32 @@ func TestAStoreIsReplacedUnderLoad(t *testing.T) {
 }
 
 func TestInvalidReplacementsChangeNothing(t *testing.T) {
-	cluster, c := splitCluster(t)
-	cluster.Crash(5)
-	hasty := open(t, client.Config{Endpoints: cluster.Endpoints(), ConnectTimeout: 400 * time.Millisecond})
-	for _, step := range []struct {
-		from, to uint64
-		invalid  bool
-		want     string
-	}{
-		{3, 3, true, "S3 cannot replace itself"},
-		{3, 9, true, "there is no store S9: start it first"},
-		{9, 4, true, "there is no store S9; the cluster has S1, S2, S3, S4 and S5"},
-		{3, 5, false, "S5 cannot replace S3 while it does not answer"},
-		{3, 2, false, "S2 already has one of its 3 replicas"},
-	} {
-		_, err := hasty.ReplaceStore(testContext(t), step.from, step.to, func(client.ReplaceProgress) {})
-		if err == nil || errors.As(err, new(*client.InvalidReplacement)) != step.invalid || !strings.Contains(err.Error(), step.want) {
-			t.Errorf("S%d with S%d: %v; want %q", step.from, step.to, err, step.want)
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := splitCluster(t)
+		cluster.Crash(5)
+		hasty := open(t, client.Config{Endpoints: cluster.Endpoints(), Dial: cluster.Dial, ConnectTimeout: 400 * time.Millisecond})
+		for _, step := range []struct {
+			from, to uint64
+			invalid  bool
+			want     string
+		}{
+			{3, 3, true, "S3 cannot replace itself"},
+			{3, 9, true, "there is no store S9: start it first"},
+			{9, 4, true, "there is no store S9; the cluster has S1, S2, S3, S4 and S5"},
+			{3, 5, false, "S5 cannot replace S3 while it does not answer"},
+			{3, 2, false, "S2 already has one of its 3 replicas"},
+		} {
+			_, err := hasty.ReplaceStore(testContext(t), step.from, step.to, func(client.ReplaceProgress) {})
+			if err == nil || errors.As(err, new(*client.InvalidReplacement)) != step.invalid || !strings.Contains(err.Error(), step.want) {
+				t.Errorf("S%d with S%d: %v; want %q", step.from, step.to, err, step.want)
+			}
 		}
-	}
-	for id, members := range membersOfRegions(t, c) {
-		if members != "S1 S2 S3" {
-			t.Errorf("region %d is on %s", id, members)
+		for id, members := range membersOfRegions(t, c) {
+			if members != "S1 S2 S3" {
+				t.Errorf("region %d is on %s", id, members)
+			}
 		}
-	}
+	})
 }
 
 // change changes the members of a region.
@@ -238,8 +249,7 @@ func TestAReplacementContinuesFromAnyStateOfARegion(t *testing.T) {
 		"the old store is a learner by now":    {addLearner(4), addVoter(4), addLearner(3)},
 		"the old store is gone":                {addLearner(4), addVoter(4), remove(3)},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, name, func(t *testing.T) {
 			cluster, c := splitCluster(t)
 			id := regionAt(t, c, "m")
 			for _, each := range before {
@@ -262,108 +272,118 @@ func TestAReplacementContinuesFromAnyStateOfARegion(t *testing.T) {
 }
 
 func TestAReplacedLearnerStaysALearner(t *testing.T) {
-	_, c := splitCluster(t)
-	id := regionAt(t, c, "m")
-	change(t, c, id, addLearner(5))
-	_, err := c.ReplaceStore(testContext(t), 5, 4, func(client.ReplaceProgress) {})
-	if got := membersOfRegions(t, c)[id]; err != nil || got != "S1 S2 S3 S4:PEER_ROLE_LEARNER" {
-		t.Errorf("the region is on %s, %v", got, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		_, c := splitCluster(t)
+		id := regionAt(t, c, "m")
+		change(t, c, id, addLearner(5))
+		_, err := c.ReplaceStore(testContext(t), 5, 4, func(client.ReplaceProgress) {})
+		if got := membersOfRegions(t, c)[id]; err != nil || got != "S1 S2 S3 S4:PEER_ROLE_LEARNER" {
+			t.Errorf("the region is on %s, %v", got, err)
+		}
+	})
 }
 
 func TestTheOnlyStoreOfARegionIsReplaced(t *testing.T) {
-	cluster := clienttest.Start(t, clienttest.Options{Stores: 1, Spare: 1})
-	c := open(t, client.Config{Endpoints: cluster.Endpoints()[:1]})
-	must(t, c.Put(testContext(t), []byte("a"), []byte("1")))
-	replace(t, c, 1, 2, "S2")
-	if got := read(t, c, "a"); got != "1" {
-		t.Errorf("a is %s", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cluster := clienttest.Start(t, clienttest.Options{Stores: 1, Spare: 1, InMemory: true})
+		c := open(t, client.Config{Endpoints: cluster.Endpoints()[:1], Dial: cluster.Dial})
+		must(t, c.Put(testContext(t), []byte("a"), []byte("1")))
+		replace(t, c, 1, 2, "S2")
+		if got := read(t, c, "a"); got != "1" {
+			t.Errorf("a is %s", got)
+		}
+	})
 }
 
 // Each call ends one report later than the one before, so that the replacement is interrupted at every step.
 func TestAnInterruptedReplacementIsContinued(t *testing.T) {
-	cluster, c := splitCluster(t)
-	stop := load(t, c)
-	cluster.Transfer(1, 3)
-	for calls := 1; ; calls++ {
-		ctx, cancel := context.WithCancel(testContext(t))
-		left := calls
-		r := &replacing{on: func(client.ReplaceProgress) {
-			if left--; left == 0 {
-				cancel()
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := splitCluster(t)
+		stop := load(t, c)
+		cluster.Transfer(1, 3)
+		for calls := 1; ; calls++ {
+			ctx, cancel := context.WithCancel(testContext(t))
+			left := calls
+			r := &replacing{on: func(client.ReplaceProgress) {
+				if left--; left == 0 {
+					cancel()
+				}
+			}}
+			_, err := c.ReplaceStore(ctx, 3, 4, r.report)
+			cancel()
+			if err == nil {
+				break
 			}
-		}}
-		_, err := c.ReplaceStore(ctx, 3, 4, r.report)
-		cancel()
-		if err == nil {
-			break
+			if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "S3 still has") || !strings.Contains(err.Error(), "repeat the command to continue") {
+				t.Fatalf("call %d: %v\n%s", calls, err, r)
+			}
 		}
-		if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "S3 still has") || !strings.Contains(err.Error(), "repeat the command to continue") {
-			t.Fatalf("call %d: %v\n%s", calls, err, r)
-		}
-	}
-	replace(t, c, 3, 4, "S1 S2 S4")
-	stop()
+		replace(t, c, 3, 4, "S1 S2 S4")
+		stop()
+	})
 }
 
 func TestRegionsMayChangeDuringAReplacement(t *testing.T) {
-	cluster, c := splitCluster(t)
-	stop := load(t, c)
-	for id := range membersOfRegions(t, c) {
-		cluster.Transfer(id, 3)
-	}
-	splits := []string{"c", "i", "p", "w"}
-	r := &replacing{on: func(p client.ReplaceProgress) {
-		ctx := testContext(t)
-		if len(splits) > 0 {
-			_, _, err := c.Split(ctx, []byte(splits[0]))
-			must(t, err)
-			splits = splits[1:]
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := splitCluster(t)
+		stop := load(t, c)
+		for id := range membersOfRegions(t, c) {
+			cluster.Transfer(id, 3)
 		}
-		_, _ = c.TransferLeader(ctx, p.RegionID, uint64(len(splits))%3+1) // may be refused
-	}}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	_, err := c.ReplaceStore(ctx, 3, 4, r.report)
-	must(t, err)
-	stop()
-	regions := membersOfRegions(t, c)
-	for id, members := range regions {
-		if members != "S1 S2 S4" {
-			t.Errorf("region %d is on %s\n%s", id, members, r)
+		splits := []string{"c", "i", "p", "w"}
+		r := &replacing{on: func(p client.ReplaceProgress) {
+			ctx := testContext(t)
+			if len(splits) > 0 {
+				_, _, err := c.Split(ctx, []byte(splits[0]))
+				must(t, err)
+				splits = splits[1:]
+			}
+			_, _ = c.TransferLeader(ctx, p.RegionID, uint64(len(splits))%3+1) // may be refused
+		}}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := c.ReplaceStore(ctx, 3, 4, r.report)
+		must(t, err)
+		stop()
+		regions := membersOfRegions(t, c)
+		for id, members := range regions {
+			if members != "S1 S2 S4" {
+				t.Errorf("region %d is on %s\n%s", id, members, r)
+			}
 		}
-	}
-	if len(regions) != 8 {
-		t.Errorf("%d regions", len(regions))
-	}
+		if len(regions) != 8 {
+			t.Errorf("%d regions", len(regions))
+		}
+	})
 }
 
 func TestARegionWithoutAQuorumDoesNotHoldUpTheOthers(t *testing.T) {
-	cluster, c := splitCluster(t)
-	lost := regionAt(t, c, "g")
-	change(t, c, lost, addLearner(5))
-	change(t, c, lost, addVoter(5))
-	cluster.Transfer(lost, 1)
-	change(t, c, lost, remove(2)) // on S1, S3 and S5
-	cluster.Crash(3)
-	cluster.Crash(5)
-	r := &replacing{}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() {
-		_, err := c.ReplaceStore(ctx, 3, 4, r.report)
-		done <- err
-	}()
-	cluster.Eventually("the other regions are moved", func() bool { return strings.Count(r.String(), "S4 has replaced S3") == 3 })
-	want := "the region has lost its quorum, because 2 of its 3 voters, S3 and S5, do not answer: start one of them again to continue"
-	cluster.Eventually("the reason is reported", func() bool { return strings.Contains(r.String(), want) })
-	cluster.Restart(5)
-	must(t, <-done)
-	if got := membersOfRegions(t, c)[lost]; got != "S1 S4 S5" {
-		t.Errorf("the region is on %s\n%s", got, r)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := splitCluster(t)
+		lost := regionAt(t, c, "g")
+		change(t, c, lost, addLearner(5))
+		change(t, c, lost, addVoter(5))
+		cluster.Transfer(lost, 1)
+		change(t, c, lost, remove(2)) // on S1, S3 and S5
+		cluster.Crash(3)
+		cluster.Crash(5)
+		r := &replacing{}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		done := make(chan error, 1)
+		go func() {
+			_, err := c.ReplaceStore(ctx, 3, 4, r.report)
+			done <- err
+		}()
+		cluster.Eventually("the other regions are moved", func() bool { return strings.Count(r.String(), "S4 has replaced S3") == 3 })
+		want := "the region has lost its quorum, because 2 of its 3 voters, S3 and S5, do not answer: start one of them again to continue"
+		cluster.Eventually("the reason is reported", func() bool { return strings.Contains(r.String(), want) })
+		cluster.Restart(5)
+		must(t, <-done)
+		if got := membersOfRegions(t, c)[lost]; got != "S1 S4 S5" {
+			t.Errorf("the region is on %s\n%s", got, r)
+		}
+	})
 }
 
 func TestTwoReplacementsAtATime(t *testing.T) {
@@ -374,7 +394,7 @@ func TestTwoReplacementsAtATime(t *testing.T) {
 		"one after another": {3, 4, 4, 5},
 		"there and back":    {3, 4, 4, 3},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runInBubble(t, name, func(t *testing.T) {
 			_, c := splitCluster(t)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
@@ -402,18 +422,20 @@ func TestTwoReplacementsAtATime(t *testing.T) {
 
 // The machine that was to replace another one is lost as well. A third one replaces both.
 func TestALostReplacementIsReplaced(t *testing.T) {
-	cluster, c := splitCluster(t)
-	cluster.Crash(3)
-	change(t, c, regionAt(t, c, "m"), addLearner(4))
-	cluster.Crash(4)
-	progress := &replacing{}
-	for _, lost := range []uint64{3, 4} {
-		_, err := c.ReplaceStore(testContext(t), lost, 5, progress.report)
-		must(t, err)
-	}
-	for id, members := range membersOfRegions(t, c) {
-		if members != "S1 S2 S5" {
-			t.Errorf("region %d is on %s\n%s", id, members, progress)
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := splitCluster(t)
+		cluster.Crash(3)
+		change(t, c, regionAt(t, c, "m"), addLearner(4))
+		cluster.Crash(4)
+		progress := &replacing{}
+		for _, lost := range []uint64{3, 4} {
+			_, err := c.ReplaceStore(testContext(t), lost, 5, progress.report)
+			must(t, err)
 		}
-	}
+		for id, members := range membersOfRegions(t, c) {
+			if members != "S1 S2 S5" {
+				t.Errorf("region %d is on %s\n%s", id, members, progress)
+			}
+		}
+	})
 }
