@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"sync"
 	"testing"
@@ -21,8 +22,6 @@ import (
 	"raftplay/server/client"
 	"raftplay/server/gateway"
 )
-
-func init() { raftTiming.BaseTickMicros = 20_000 }
 
 // fakeLive is a LiveHandler without sessions.
 type fakeLive struct{ http.Handler }
@@ -120,7 +119,7 @@ func (c *classDevice) setStatus(s ondevice.Status) {
 
 // connect connects the device, whose store may be running.
 func (c *classDevice) connect() {
-	conn, _, err := websocket.DefaultDialer.Dial(c.url, nil)
+	conn, _, err := dialer.Dial(c.url, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -208,11 +207,10 @@ func (c *classDevice) awaitStore() ondevice.Status {
 	return c.await("a store", func(s ondevice.Status) bool { return s.Connected && s.StoreID != 0 })
 }
 
-// class is a room whose teacher has asked for stores.
+// class is a room whose teacher has asked for stores. It needs the clock of synctest.
 type class struct {
+	*memoryServer
 	t       testing.TB
-	rooms   *Rooms
-	url     string
 	teacher *page
 	code    string
 }
@@ -227,7 +225,7 @@ func openClass(t testing.TB) *class {
 }
 
 func (c *class) serve() {
-	c.rooms, c.url = serveRooms(c.t, DefaultLimits)
+	c.memoryServer = serveInMemory(c.t, DefaultLimits)
 	c.rooms.NewLiveHandler = func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error) {
 		return fakeLive{http.NotFoundHandler()}, nil
 	}
@@ -263,8 +261,8 @@ func (c *class) cluster() *cluster {
 	return of.all[0]
 }
 
-// do sends a request to the cluster, again if it fails: devices that have just connected do not answer at once.
-func (c *class) do(request func(context.Context, *client.Client) error) {
+// poll asks the cluster until the answer is as wanted.
+func (c *class) poll(request func(context.Context, *client.Client) error) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 	defer cancel()
@@ -276,30 +274,50 @@ func (c *class) do(request func(context.Context, *client.Client) error) {
 		select {
 		case <-ctx.Done():
 			c.t.Fatal(err)
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }
 
 func (c *class) put(key, value string) {
 	c.t.Helper()
-	c.do(func(ctx context.Context, to *client.Client) error { return to.Put(ctx, []byte(key), []byte(value)) })
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	if err := c.cluster().client.Put(ctx, []byte(key), []byte(value)); err != nil {
+		c.t.Fatal(err)
+	}
 }
 
-func (c *class) get(key string) (value string) {
+func (c *class) get(key string) string {
 	c.t.Helper()
-	c.do(func(ctx context.Context, from *client.Client) error {
-		v, _, err := from.Get(ctx, []byte(key), raftcmdpb.ReadMode_READ_MODE_UNSPECIFIED)
-		value = string(v)
-		return err
-	})
-	return value
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	value, _, err := c.cluster().client.Get(ctx, []byte(key), raftcmdpb.ReadMode_READ_MODE_UNSPECIFIED)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return string(value)
+}
+
+// write lets a phone write a key, without waiting for the answer.
+func (c *class) write(phone *page, id int, key, value string) {
+	c.t.Helper()
+	phone.send(`{"key":{"id":%d,"cluster":%q,"key":%q,"value":%q}}`, id, c.cluster().name(), key, value)
+}
+
+// awaitSuccess waits for the answer to a request, which has read the value. A write reads nil.
+func (p *page) awaitSuccess(id int, value any) {
+	p.t.Helper()
+	p.await("answer.id", float64(id))
+	if want := (map[string]any{"id": float64(id), "value": value, "failure": "", "unknown": false}); !reflect.DeepEqual(p.told["answer"], want) {
+		p.t.Fatalf("the answer is %v, want %v", p.told["answer"], want)
+	}
 }
 
 // leader returns the device whose store leads.
 func (c *class) leader(devices []*classDevice) (leader *classDevice) {
 	c.t.Helper()
-	c.do(func(ctx context.Context, from *client.Client) error {
+	c.poll(func(ctx context.Context, from *client.Client) error {
 		status, err := from.Status(ctx, firstRegionID)
 		for _, d := range devices {
 			if err == nil && d.awaitStore().StoreID == status.GetLeader().GetStoreId() {
@@ -329,7 +347,7 @@ func (c *class) awaitStore(id uint64, key string, want any) {
 // awaitStores waits until these stores are the voters of the cluster.
 func (c *class) awaitStores(want ...uint64) {
 	c.t.Helper()
-	c.do(func(ctx context.Context, from *client.Client) error {
+	c.poll(func(ctx context.Context, from *client.Client) error {
 		regions, err := from.Regions(ctx)
 		if err != nil {
 			return err

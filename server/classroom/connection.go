@@ -20,9 +20,10 @@ const (
 	// perSecond and burst bound the messages of a teacher, whose page sends a position four times a second, and of a student.
 	teacherPerSecond, teacherBurst = 30, 120
 	studentPerSecond, studentBurst = 5, 20
+	// unansweredPingsMax allows a page about half a minute of silence.
+	unansweredPingsMax = 10
 
 	firstTimeout      = 10 * time.Second
-	pongTimeout       = 30 * time.Second
 	closeTimeout      = time.Second
 	socketBufferBytes = 64 << 10
 )
@@ -158,10 +159,10 @@ func (s *Rooms) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Unlock()
 	defer s.running.Done()
 	defer s.leave(c)
-	written := make(chan struct{})
+	written, pings := make(chan struct{}), newPinger(conn, c.heartbeat, unansweredPingsMax)
 	go func() {
 		defer close(written)
-		s.write(c)
+		s.write(c, pings)
 	}()
 	c.end(s.read(c))
 	<-written
@@ -196,7 +197,7 @@ func (s *Rooms) read(c *connection) error {
 	if err != nil {
 		return err
 	}
-	c.heartbeat.expectPongs(c.conn, pongTimeout)
+	_ = c.conn.SetReadDeadline(time.Time{})
 	for {
 		m, err := c.next()
 		switch {
@@ -237,8 +238,9 @@ func (c *connection) next() (*request, error) {
 }
 
 // write sends news, pings and heartbeats, and finally the reason for the end.
-func (s *Rooms) write(c *connection) {
+func (s *Rooms) write(c *connection, pings *pinger) {
 	defer c.conn.Close()
+	defer c.end(nil) // The reader may be waiting in answer.
 	ping := time.NewTicker(pingInterval)
 	defer ping.Stop()
 	send := func(message []byte, within time.Duration) error {
@@ -265,7 +267,7 @@ func (s *Rooms) write(c *connection) {
 		case <-c.heartbeat:
 			err = send(nil, s.limits.WriteTimeout)
 		case <-ping.C:
-			err = c.conn.WriteControl(websocket.PingMessage, nil, time.Now().Add(s.limits.WriteTimeout))
+			err = pings.ping(s.limits.WriteTimeout)
 		}
 		if err != nil {
 			return

@@ -143,6 +143,7 @@ func TestAnUploadThatDoesNotContinueEndsWithTheNextOne(t *testing.T) {
 }
 
 func TestADeviceAtAnotherServerGetsTheTeachersFile(t *testing.T) {
+	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	var urls []string
 	for range 2 {

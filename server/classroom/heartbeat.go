@@ -2,6 +2,8 @@ package classroom
 
 import (
 	"net/http"
+	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -35,12 +37,29 @@ func (h heartbeat) beat() {
 	}
 }
 
-// expectPongs lets reads fail if there has been no pong for a time.
-func (h heartbeat) expectPongs(conn *websocket.Conn, within time.Duration) {
-	_ = conn.SetReadDeadline(time.Now().Add(within))
+// pinger notices that a device has gone silent. Silence is counted in pings and not read from a clock, so the time in which the server itself
+// does not get to run does not count.
+type pinger struct {
+	conn          *websocket.Conn
+	unanswered    atomic.Int32
+	unansweredMax int32
+}
+
+// newPinger makes each pong a heartbeat. Nothing may read from conn yet.
+func newPinger(conn *websocket.Conn, h heartbeat, unansweredMax int32) *pinger {
+	p := &pinger{conn: conn, unansweredMax: unansweredMax}
 	conn.SetPongHandler(func(string) error {
+		p.unanswered.Store(0)
 		h.beat()
-		_ = conn.SetReadDeadline(time.Now().Add(within))
 		return nil
 	})
+	return p
+}
+
+// ping is called every pingInterval. After an error, the connection has to be closed.
+func (p *pinger) ping(within time.Duration) error {
+	if p.unanswered.Add(1) > p.unansweredMax {
+		return os.ErrDeadlineExceeded
+	}
+	return p.conn.WriteControl(websocket.PingMessage, nil, time.Now().Add(within))
 }

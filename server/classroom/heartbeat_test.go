@@ -2,6 +2,7 @@ package classroom
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -31,36 +32,72 @@ func heartbeatsUntilPing(t *testing.T, conn *websocket.Conn, pings int) (heartbe
 	}
 }
 
-func TestOnlyPagesThatAskGetHeartbeats(t *testing.T) {
-	c := openClass(t)
-	student := func(t *testing.T, query string) *websocket.Conn {
-		return connect(t, c.url+"?"+query, `{"join":{"code":%q}}`, c.code).conn
+func (c *class) connectStudent(query string) *websocket.Conn {
+	return connect(c.t, c.url+"?"+query, `{"join":{"code":%q}}`, c.code).conn
+}
+
+func (c *class) connectStore(query string) *websocket.Conn {
+	conn, _, err := dialer.Dial(c.url+storePath+"?device="+join(c.t, c.url, c.code).told["device"].(string)+"&"+query, nil)
+	if err != nil {
+		c.t.Fatal(err)
 	}
-	store := func(t *testing.T, query string) *websocket.Conn {
-		conn, _, err := websocket.DefaultDialer.Dial(c.url+storePath+"?device="+join(t, c.url, c.code).told["device"].(string)+"&"+query, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		hello, _ := proto.Marshal(&rpcpb.DeviceFrame{Frame: &rpcpb.DeviceFrame_Hello{Hello: &rpcpb.DeviceHello{Room: c.code, Device: newDeviceID()}}})
-		if err := conn.WriteMessage(websocket.BinaryMessage, hello); err != nil {
-			t.Fatal(err)
-		}
-		return conn
+	hello, _ := proto.Marshal(&rpcpb.DeviceFrame{Frame: &rpcpb.DeviceFrame_Hello{Hello: &rpcpb.DeviceHello{Room: c.code, Device: newDeviceID()}}})
+	if err := conn.WriteMessage(websocket.BinaryMessage, hello); err != nil {
+		c.t.Fatal(err)
 	}
-	for name, test := range map[string]struct {
-		open  func(*testing.T, string) *websocket.Conn
-		query string
-		// want is one at the start, and one for the pong.
-		want int
-	}{
-		"a student": {student, heartbeatParameter, 2}, "a student of version 0.2": {student, "", 0},
-		"a store": {store, heartbeatParameter, 2}, "a store of version 0.2": {store, "", 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			if got := heartbeatsUntilPing(t, test.open(t, test.query), 2); got != test.want {
-				t.Errorf("%d heartbeats, not %d", got, test.want)
-			}
+	return conn
+}
+
+// forStudentAndStore runs a test with each kind of connection, and with the number of pings that this may leave unanswered.
+func forStudentAndStore(t *testing.T, test func(t *testing.T, c *class, open func(query string) *websocket.Conn, unansweredMax int)) {
+	t.Run("a student", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			c := openClass(t)
+			test(t, c, c.connectStudent, unansweredPingsMax)
 		})
-	}
+	})
+	t.Run("a store", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			c := openClass(t)
+			test(t, c, c.connectStore, storeUnansweredPingsMax)
+		})
+	})
+}
+
+func TestOnlyPagesThatAskGetHeartbeats(t *testing.T) {
+	forStudentAndStore(t, func(t *testing.T, _ *class, open func(string) *websocket.Conn, _ int) {
+		// There is one at the start, and one for the pong. Pages of version 0.2 do not ask.
+		for query, want := range map[string]int{heartbeatParameter: 2, "": 0} {
+			if got := heartbeatsUntilPing(t, open(query), 2); got != want {
+				t.Errorf("%d heartbeats with %q, not %d", got, query, want)
+			}
+		}
+	})
+}
+
+func TestAServerThatStallsKeepsItsConnections(t *testing.T) {
+	forStudentAndStore(t, func(t *testing.T, c *class, open func(string) *websocket.Conn, unansweredMax int) {
+		conn := open("")
+		synctest.Wait()
+		c.stallEnds.Store(time.Now().Add(time.Minute).UnixNano())
+		heartbeatsUntilPing(t, conn, 2*unansweredMax)
+	})
+}
+
+func TestADeviceThatAnswersNoPingsIsDisconnected(t *testing.T) {
+	forStudentAndStore(t, func(t *testing.T, _ *class, open func(string) *websocket.Conn, unansweredMax int) {
+		conn, pings := open(""), 0
+		conn.SetPingHandler(func(string) error {
+			if pings++; pings > unansweredMax {
+				return conn.Close()
+			}
+			return nil
+		})
+		for err := error(nil); err == nil; {
+			_, _, err = conn.ReadMessage()
+		}
+		if pings != unansweredMax {
+			t.Errorf("%d pings, want %d", pings, unansweredMax)
+		}
+	})
 }

@@ -2,7 +2,6 @@ package classroom
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"strings"
 	"sync"
@@ -42,12 +41,13 @@ const (
 	dataBytesMax = 1 << 20
 )
 
-// answerKey queues the answer to a request. It does not wait.
+// answerKey answers a request exactly once, unless the connection ends first. It does not wait for the cluster.
 func (s *clusters) answerKey(c *connection, r *keyRequest) {
 	select {
 	case c.keys <- struct{}{}:
 	default:
-		return // The page waits for its earlier requests.
+		c.answer(keyAnswer{ID: r.ID, Failure: errRate.Error()})
+		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,22 +56,21 @@ func (s *clusters) answerKey(c *connection, r *keyRequest) {
 		return
 	}
 	s.work.Go(func() {
-		defer func() { <-c.keys }()
-		answer := keyAnswer{ID: r.ID}
-		if of == nil {
-			answer.Failure = errNoCluster.Error()
-		} else {
+		answer := keyAnswer{ID: r.ID, Failure: errNoCluster.Error()}
+		if of != nil {
 			answer = of.execute(s.ctx, r)
 		}
-		encoded, err := json.Marshal(map[string]keyAnswer{"answer": answer})
-		if err != nil {
-			panic(err) // a plain struct
-		}
-		select {
-		case c.answers <- encoded:
-		case <-c.ended:
-		}
+		c.answer(answer)
+		<-c.keys
 	})
+}
+
+// answer waits until the connection's writer has taken an answer.
+func (c *connection) answer(a keyAnswer) {
+	select {
+	case c.answers <- encode(map[string]keyAnswer{"answer": a}):
+	case <-c.ended:
+	}
 }
 
 var (

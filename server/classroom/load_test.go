@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -18,14 +19,16 @@ type lecture struct {
 }
 
 // begin lets devices join, and makes some of them leave and return, and others never read.
-func begin(t testing.TB, limits Limits, devices, returning, deaf int) *lecture {
-	l := &lecture{url: serve(t, limits), received: make(chan time.Time, devices)}
+func begin(t testing.TB, url string, devices, returning, deaf int) *lecture {
+	l := &lecture{url: url, received: make(chan time.Time, devices)}
 	l.teacher, l.code = openRoom(t, l.url)
 	l.teacher.send(`{"shown":{"run":%q}}`, strings.Repeat("r", messageBytesMax/2))
 	for n := range devices {
 		p := join(t, l.url, l.code)
 		if n < deaf {
-			_ = p.conn.NetConn().(*net.TCPConn).SetReadBuffer(studentBytesMax)
+			if tcp, is := p.conn.NetConn().(*net.TCPConn); is {
+				_ = tcp.SetReadBuffer(studentBytesMax)
+			}
 			continue
 		}
 		if n < deaf+returning {
@@ -94,24 +97,26 @@ func memory() uint64 {
 }
 
 func TestDevicesThatNeverReadDisturbNobody(t *testing.T) {
-	limits := DefaultLimits
-	limits.WriteTimeout = 2 * time.Second
-	const devices, returning, deaf = 40, 8, 3
-	before := memory()
-	l := begin(t, limits, devices, returning, deaf)
-	l.dropDeaf(devices - deaf)
-	l.step(devices - deaf)
-	// This includes the devices themselves. It can be negative, because what earlier tests have used may only be freed now.
-	if perDevice := (int64(memory()) - int64(before)) / devices; perDevice > 100<<10 {
-		t.Errorf("each device takes %d KiB", perDevice>>10)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		limits := DefaultLimits
+		limits.WriteTimeout = 2 * time.Second // long before they have missed too many pings
+		const devices, returning, deaf = 40, 8, 3
+		before := memory()
+		l := begin(t, serveInMemory(t, limits).url, devices, returning, deaf)
+		l.dropDeaf(devices - deaf)
+		l.step(devices - deaf)
+		// This includes the devices themselves. It can be negative, because what earlier tests have used may only be freed now.
+		if perDevice := (int64(memory()) - int64(before)) / devices; perDevice > 100<<10 {
+			t.Errorf("each device takes %d KiB", perDevice>>10)
+		}
+	})
 }
 
 // BenchmarkLecture measures how long it takes until 1,000 devices have joined, and then until they have a new position.
 func BenchmarkLecture(b *testing.B) {
 	const devices, returning, deaf = 1000, 200, 50
 	before, began := memory(), time.Now()
-	l := begin(b, DefaultLimits, devices, returning, deaf)
+	l := begin(b, serve(b, DefaultLimits), devices, returning, deaf)
 	joined, bytes := time.Since(began), memory()-before
 	l.dropDeaf(devices - deaf)
 	var delays []time.Duration

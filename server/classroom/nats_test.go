@@ -19,6 +19,7 @@ func (l logLines) Write(line []byte) (int, error) {
 }
 
 func TestTheLogSaysWhenNATSComesAndGoes(t *testing.T) {
+	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	broker.kill()
 	_, port, _ := strings.Cut(broker.address, ":")

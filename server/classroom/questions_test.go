@@ -149,20 +149,26 @@ func TestARoomForgetsItsOldestQuestionsAtItsLimits(t *testing.T) {
 		rooms := New(nil, DefaultLimits)
 		defer rooms.Close()
 		r := rooms.add("ACDEF", "secret")
-		for n := range 2 * questionsMax {
+		kept := min(questionsMax, votesMax/devices)
+		const forgotten = 3
+		class := make([]device, devices)
+		for i := range class {
+			class[i].id = fmt.Sprint(i)
+		}
+		for n := range kept + forgotten {
 			r.ask(&request{Ask: &question{ID: fmt.Sprint(n), Answers: 2}})
-			for id := range devices {
-				r.cast(&device{id: fmt.Sprint(id)}, 1)
+			for i := range class {
+				r.cast(&class[i], 1)
 			}
 		}
-		kept := min(questionsMax, votesMax/devices)
-		if rows := r.votesTable(); len(rows) != 1+2*kept || rows[1][2] != fmt.Sprint(2*questionsMax-kept) || r.ballots != kept*devices {
+		if rows := r.votesTable(); len(rows) != 1+2*kept || rows[1][2] != fmt.Sprint(forgotten) || r.ballots != kept*devices {
 			t.Errorf("of %d devices, %d votes are kept in %d rows, from %v on", devices, r.ballots, len(rows), rows[1])
 		}
 	}
 }
 
 func TestServersShareTheVotesOfEarlierQuestions(t *testing.T) {
+	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	share := func() (*Rooms, string) {
 		rooms, url := serveRooms(t, sharingLimits)

@@ -3,8 +3,8 @@ package classroom
 import (
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
-	"net/http/httptest"
 	"reflect"
 	"strconv"
 	"strings"
@@ -27,32 +27,38 @@ func serve(t testing.TB, limits Limits) (url string) {
 }
 
 func serveRooms(t testing.TB, limits Limits) (rooms *Rooms, url string) {
-	rooms = New([]string{"10.0.0.1:8080"}, limits)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return serveOn(t, listener, limits), "ws://" + listener.Addr().String()
+}
+
+func serveOn(t testing.TB, listener net.Listener, limits Limits) *Rooms {
+	rooms := New([]string{"10.0.0.1:8080"}, limits)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if from := r.URL.Query().Get("from"); from != "" {
 			r.RemoteAddr = from + ":1"
 		}
 		rooms.ServeHTTP(w, r)
-	}))
+	})}
+	go func() { _ = server.Serve(listener) }() // until Close
 	t.Cleanup(func() {
 		rooms.Close()
-		server.Close()
+		_ = server.Close()
 	})
-	return rooms, "ws" + strings.TrimPrefix(server.URL, "http")
+	return rooms
 }
 
 // connect opens a connection, and sends a first message.
 func connect(t testing.TB, url, first string, a ...any) *page {
 	t.Helper()
-	conn, _, err := websocket.DefaultDialer.Dial(url, nil)
+	conn, _, err := dialer.Dial(url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	// By default, a connection is given up if a pong cannot be sent within a second.
-	conn.SetPingHandler(func(data string) error {
-		return conn.WriteControl(websocket.PongMessage, []byte(data), time.Now().Add(time.Minute))
-	})
+	answerPings(conn)
 	p := &page{t: t, conn: conn, told: map[string]any{}}
 	p.send(first, a...)
 	return p

@@ -186,6 +186,7 @@ func (p *page) vote(question string, answer int) {
 }
 
 func TestAClassContinuesOnAnotherServer(t *testing.T) {
+	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	url := "nats://" + broker.address
 	first, second := startServer(t, url), startServer(t, url)
@@ -250,6 +251,7 @@ func TestAClassContinuesOnAnotherServer(t *testing.T) {
 }
 
 func TestTheOlderOfTwoClassesKeepsTheirCode(t *testing.T) {
+	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	broker.kill()
 	var urls []string

@@ -30,7 +30,7 @@ const (
 	frameBytes                   = 4 << 10
 
 	// A device that sleeps is to be seen soon.
-	storePongTimeout = 10 * time.Second
+	storeUnansweredPingsMax = 3
 )
 
 // storeDevice is what the device of a store makes of 16 random bytes.
@@ -117,16 +117,16 @@ func (s *Rooms) serveStore(w http.ResponseWriter, r *http.Request) {
 	defer s.running.Done()
 	l, written := newLink(), make(chan struct{})
 	l.heartbeat = startHeartbeat(conn, r)
+	pings := newPinger(conn, l.heartbeat, storeUnansweredPingsMax)
 	go func() {
 		defer close(written)
 		defer conn.Close()
 		ping := time.NewTicker(pingInterval)
 		defer ping.Stop()
-		deadline := func() time.Time { return time.Now().Add(s.limits.WriteTimeout) }
 		l.run(func(frame []byte) error {
-			_ = conn.SetWriteDeadline(deadline())
+			_ = conn.SetWriteDeadline(time.Now().Add(s.limits.WriteTimeout))
 			return conn.WriteMessage(websocket.BinaryMessage, frame)
-		}, ping.C, func() error { return conn.WriteControl(websocket.PingMessage, nil, deadline()) })
+		}, ping.C, func() error { return pings.ping(s.limits.WriteTimeout) })
 	}()
 	reason := ""
 	if err := s.readStore(conn, l, r.URL.Query().Get("device")); err != nil {
@@ -177,7 +177,7 @@ func (s *Rooms) readStore(conn *websocket.Conn, l *link, token string) error {
 		return err
 	}
 	defer r.clusters.disconnect(l)
-	l.heartbeat.expectPongs(conn, storePongTimeout)
+	_ = conn.SetReadDeadline(time.Time{})
 	limiter := rate.NewLimiter(framesPerSecond, framesBurst)
 	for f := next(); f != nil; f = next() {
 		time.Sleep(limiter.ReserveN(time.Now(), 1+proto.Size(f)/frameBytes).Delay())
