@@ -4,7 +4,9 @@ package torture
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -20,6 +22,7 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
+	"golang.org/x/time/rate"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -152,11 +155,12 @@ func openClassroom(t testing.TB) *classroom {
 	}
 	t.Cleanup(func() { _ = c.conn.Close() })
 	go func() {
-		for {
-			c.mu.Lock()
-			next := c.state
-			c.mu.Unlock()
-			if c.conn.ReadJSON(&next) != nil {
+		// Each message has only what has changed. A state is decoded anew, because those who have an earlier one still read it.
+		told := map[string]json.RawMessage{}
+		for c.conn.ReadJSON(&told) == nil {
+			var next classState
+			all, err := json.Marshal(told)
+			if err != nil || json.Unmarshal(all, &next) != nil {
 				return
 			}
 			c.mu.Lock()
@@ -174,7 +178,13 @@ func (c *classroom) connect(first string) (*websocket.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	answerPings(conn)
 	return conn, conn.WriteMessage(websocket.TextMessage, []byte(first))
+}
+
+// answerPings does so as a browser does. The default handler gives a connection up if a pong cannot be sent within a second.
+func answerPings(conn *websocket.Conn) {
+	conn.SetPingHandler(func(data string) error { return conn.WriteControl(websocket.PongMessage, []byte(data), time.Time{}) })
 }
 
 func (c *classroom) teach(t testing.TB, request string) {
@@ -242,8 +252,10 @@ type phone struct {
 	conn    *websocket.Conn
 	cluster string
 	n, last int
-	// answers is closed when the connection has ended.
+	allowed *rate.Limiter
+	// answers is closed when the connection has ended. ended is then the reason.
 	answers chan phoneAnswer
+	ended   error
 }
 
 type phoneAnswer struct {
@@ -263,12 +275,17 @@ func (c *classroom) join(t *testing.T, h *clientHistory, n int, cluster string) 
 	}
 	t.Cleanup(func() { _ = conn.Close() })
 	p := &phone{h: h, conn: conn, cluster: cluster, n: n, answers: make(chan phoneAnswer, 1)}
+	p.allowed = rate.NewLimiter(4, 1) // A student may send five messages a second.
 	// Only a connection that is being read answers pings.
 	go func() {
 		defer close(p.answers)
 		for {
-			var told struct{ Answer *phoneAnswer }
-			if conn.ReadJSON(&told) != nil {
+			var told struct {
+				Answer  *phoneAnswer
+				Failure string
+			}
+			if err := conn.ReadJSON(&told); err != nil || told.Failure != "" {
+				p.ended = cmp.Or(err, errors.New(told.Failure))
 				return
 			}
 			if told.Answer != nil {
@@ -281,6 +298,7 @@ func (c *classroom) join(t *testing.T, h *clientHistory, n int, cluster string) 
 
 // do reads a key, or writes it if there is a value, and records that.
 func (p *phone) do(key string, value *string) (served bool, err error) {
+	time.Sleep(p.allowed.Reserve().Delay())
 	op := &sessionpb.Operation{Request: get(key, raftcmdpb.ReadMode_READ_MODE_READ_INDEX), WorkloadClient: uint32(p.n), StartedMicros: p.h.now()}
 	if value != nil {
 		op.Request = put(key, *value)
@@ -293,9 +311,11 @@ func (p *phone) do(key string, value *string) (served bool, err error) {
 	if err := p.conn.WriteJSON(map[string]any{"key": request}); err != nil {
 		return false, err
 	}
-	answer := <-p.answers
-	if answer.ID != p.last {
-		return false, fmt.Errorf("phone %d has lost its connection", p.n)
+	answer, open := <-p.answers
+	if !open {
+		return false, fmt.Errorf("phone %d has lost its connection: %w", p.n, p.ended)
+	} else if answer.ID != p.last {
+		return false, fmt.Errorf("phone %d gets an answer to request %d, not to %d", p.n, answer.ID, p.last)
 	}
 	response := &raftcmdpb.Response{Response: &raftcmdpb.Response_Put{Put: &raftcmdpb.PutResponse{}}}
 	if value == nil {
@@ -341,7 +361,12 @@ func TestBrowsersAreACluster(t *testing.T) {
 	h := newHistory()
 	var work sync.WaitGroup
 	end, fault := make(chan struct{}), 0
-	var mu sync.Mutex // guards fault
+	stopPhones := sync.OnceFunc(func() {
+		close(end)
+		work.Wait()
+	})
+	defer stopPhones() // before their connections are closed
+	var mu sync.Mutex  // guards fault
 	key := func(n int) string {
 		mu.Lock()
 		defer mu.Unlock()
@@ -360,14 +385,22 @@ func TestBrowsersAreACluster(t *testing.T) {
 					return
 				}
 				select {
-				case <-time.After(200 * time.Millisecond): // A class may send five messages a second.
 				case <-end:
 					return
+				default:
 				}
 			}
 		})
 	}
 	checker := c.join(t, h, 9, cluster)
+	// untilServed repeats a request that has failed. Each attempt is part of the history.
+	untilServed := func(key string, value *string) {
+		eventually(t, "the cluster serves "+key, func() bool {
+			served, err := checker.do(key, value)
+			must(t, err)
+			return served
+		})
+	}
 	faults := []struct {
 		name       string
 		begin, end func(*browser) error
@@ -388,25 +421,15 @@ func TestBrowsersAreACluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.awaitStores(t, len(browsers))
-		for served := false; !served; {
-			value := "served"
-			var err error
-			if served, err = checker.do(key(0), &value); err != nil {
-				t.Fatal(err)
-			}
-		}
+		untilServed(key(0), new("served"))
 		mu.Lock()
 		fault++
 		mu.Unlock()
 	}
-	close(end)
-	work.Wait()
+	stopPhones()
 	for ; fault >= 0; fault-- {
 		for n := range keysPerEpoch {
-			if served, err := checker.do(key(n), nil); err != nil || !served {
-				t.Errorf("%s is not read back: %v", key(n), err)
-			}
-			time.Sleep(200 * time.Millisecond)
+			untilServed(key(n), nil)
 		}
 	}
 	h.mustBeLinearizable(t, "")

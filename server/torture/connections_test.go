@@ -44,7 +44,7 @@ func (a *attackers) hold(n int, connect func(ctx context.Context)) {
 			for a.ctx.Err() == nil {
 				connect(a.ctx)
 				select {
-				case <-time.After(50 * time.Millisecond):
+				case <-time.After(250 * time.Millisecond):
 				case <-a.ctx.Done():
 				}
 			}
@@ -124,7 +124,6 @@ func TestStoresServeWhileStrangersHoldAllConnections(t *testing.T) {
 		}},
 	} {
 		t.Run(attack.name, func(t *testing.T) {
-			t.Parallel()
 			g := newProcessCluster(t, 3)
 			g.openFilesMax = fewFiles
 			monitoring := freeAddresses(t, 3)
@@ -149,11 +148,7 @@ func TestStoresServeWhileStrangersHoldAllConnections(t *testing.T) {
 			must(t, g.start(old))
 			awaitValue(t, c, old, "after the election", "1")
 			for id := range monitoring {
-				if id != old {
-					if said := g.logTail(id); !strings.Contains(said, "the port has too many connections") {
-						t.Errorf("S%d does not report the attack:\n%s", id, said)
-					}
-				}
+				eventually(t, fmt.Sprintf("S%d reports the attack", id), func() bool { return id == old || g.hasLogged(id, "the port has too many connections") })
 			}
 			stop()
 			mustPut(t, open(t, g.endpoints()), "after", "1")
@@ -198,7 +193,7 @@ func hasClosedConnections(t testing.TB, address, port string) bool {
 
 // metricsOf returns the metrics served at address, or "" if they cannot be read at the moment.
 func metricsOf(t testing.TB, address string) string {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/metrics", nil)
 	must(t, err)

@@ -43,7 +43,10 @@ func forEachVersion(t *testing.T, test func(t *testing.T, dir string)) {
 		t.Fatalf("no recordings: %v", err)
 	}
 	for _, dir := range dirs {
-		t.Run(filepath.Base(dir), func(t *testing.T) { test(t, dir) })
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			t.Parallel()
+			test(t, dir)
+		})
 	}
 }
 
@@ -360,12 +363,7 @@ func TestStoresContinueWithTheFoldersOfEarlierVersions(t *testing.T) {
 		timing := cluster.Timing{BaseTick: 10 * time.Millisecond, ElectionTicks: 30}
 		peers := openFolders(t, dir, timing, cluster.StoreAddresses{})
 		c := open(t, slices.Collect(maps.Values(peers)))
-		var regions []client.RegionInfo
-		var err error
-		eventually(t, "there are three regions", func() bool {
-			regions, err = c.Regions(within(t))
-			return err == nil && len(regions) == 3
-		})
+		regions := awaitRegions(t, c, 3)
 		for _, r := range regions {
 			awaitLeader(t, c, r.Region.GetId(), 1)
 		}

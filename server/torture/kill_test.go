@@ -15,6 +15,9 @@ import (
 const cyclesShort = 8
 
 func TestAcknowledgedWritesSurviveKilledAndFrozenProcesses(t *testing.T) {
+	if testing.Short() {
+		t.Parallel()
+	}
 	cycles := *cyclesFlag
 	if cycles == 0 {
 		cycles = cyclesShort

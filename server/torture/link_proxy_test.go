@@ -15,10 +15,11 @@ import (
 )
 
 // linkProxy injects faults into each link between stores. Each store has its own HTTP proxy (CONNECT), through which it reaches the
-// others at addresses that do not exist outside the proxy.
+// others at addresses that lead to them only through the proxy.
 type linkProxy struct {
 	t         testing.TB
 	storeIDs  map[string]uint64 // by the address that the stores use
+	outside   map[uint64]string // the addresses that the stores use
 	listen    map[uint64]string // the stores' real addresses
 	proxies   map[uint64]net.Listener
 	mu        sync.Mutex
@@ -63,17 +64,24 @@ const (
 	backlogMax  = 256 // buffers that wait on a slow link
 )
 
-// newLinkProxy starts the proxies. Stores use the outside addresses for each other, and listen on the inside ones.
-func newLinkProxy(t testing.TB, outside, inside map[uint64]string) *linkProxy {
+// outsideHost is this machine. HTTPS_PROXY is ignored for loopback addresses and for "localhost", but not for this spelling.
+const outsideHost = "Localhost"
+
+// newLinkProxy starts the proxies. Stores use the outside addresses for each other, and listen on the inside ones. If its proxy fails, a
+// store connects directly. So an outside address has the port of a proxy, which closes such a connection.
+func newLinkProxy(t testing.TB, inside map[uint64]string) *linkProxy {
 	t.Helper()
-	x := &linkProxy{t: t, storeIDs: map[string]uint64{}, listen: inside, proxies: map[uint64]net.Listener{}, links: map[link]*linkState{}}
+	x := &linkProxy{
+		t: t, storeIDs: map[string]uint64{}, outside: map[uint64]string{}, listen: inside, proxies: map[uint64]net.Listener{}, links: map[link]*linkState{},
+	}
 	t.Cleanup(x.close)
-	for id, address := range outside {
-		x.storeIDs[address] = id
+	for id := range inside {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		must(t, err)
 		x.proxies[id] = listener
-		for other := range outside {
+		x.outside[id] = fmt.Sprintf("%s:%d", outsideHost, listener.Addr().(*net.TCPAddr).Port)
+		x.storeIDs[x.outside[id]] = id
+		for other := range inside {
 			if other != id {
 				x.links[link{id, other}] = &linkState{changed: make(chan struct{}), conns: map[net.Conn]bool{}}
 			}
@@ -165,7 +173,7 @@ func (x *linkProxy) serve(from uint64, conn net.Conn) error {
 		return err
 	}
 	request, err := http.ReadRequest(bufio.NewReader(conn)) // the client sends nothing more before the response
-	if err != nil {
+	if err != nil || request.Method == "PRI" {              // a direct connection with HTTP/2
 		return err
 	}
 	if err := conn.SetReadDeadline(time.Time{}); err != nil {

@@ -16,6 +16,7 @@ import (
 )
 
 func TestAClientFindsMoreRegionsThanAStoreDescribesAtOnce(t *testing.T) {
+	t.Parallel()
 	const regions = 5_000 // a description has 4,096
 	fs := vfs.NewMem()
 	engine, err := disk.Open(disk.Options{Dir: "data/store-1", FS: fs, ClusterID: 1, StoreID: 1})
@@ -46,7 +47,7 @@ func TestAClientFindsMoreRegionsThanAStoreDescribesAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	c, err := client.Open(client.Config{Endpoints: e.Endpoints()})
+	c, err := client.Open(client.Config{Endpoints: e.Endpoints(), ConnectTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,11 +32,14 @@ func ip(args ...string) error {
 	return nil
 }
 
+// ownNetworkVariable is set in the process that inOwnNetwork starts.
+const ownNetworkVariable = "RAFTPLAY_TORTURE_OWN_NETWORK"
+
 // inOwnNetwork runs the test again in another process, whose network has nothing but what the test adds to it. In the machine's own
 // network, each new interface would make browsers drop their connections. It returns false in that process, and true in this one.
 func inOwnNetwork(t *testing.T) bool {
 	t.Helper()
-	if os.Getenv(programVariable) != "" {
+	if os.Getenv(ownNetworkVariable) != "" {
 		must(t, ip("link", "set", "lo", "up"))
 		return false
 	}
@@ -45,7 +48,7 @@ func inOwnNetwork(t *testing.T) bool {
 	}
 	command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", fmt.Sprintf("-test.short=%t", testing.Short()),
 		fmt.Sprintf("-seed=%d", *seedFlag))
-	command.Env = append(os.Environ(), programVariable+"="+raftplay(t))
+	command.Env = append(os.Environ(), programVariable+"="+raftplay(t), ownNetworkVariable+"=1")
 	command.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 	output, err := command.CombinedOutput()
 	if errors.Is(err, syscall.EPERM) {
@@ -136,10 +139,11 @@ func TestResponsesAreLinearizableWithLossInTheKernelsNetwork(t *testing.T) {
 	g.args = func(uint64) []string { return []string{"--insecure"} }
 	g.startAll()
 	l := startLoad(t, g.endpoints(), *seedFlag)
+	l.patient = openForFaults(t, g.endpoints())
 	draw := rand.New(rand.NewPCG(*seedFlag, 0))
 	for n := range cycles {
 		l.epoch.Store(int64(n))
-		time.Sleep(drawMillis(draw, 200*time.Millisecond))
+		must(t, l.awaitWrite(t))
 		at := draw.Perm(3)
 		a, b := uint64(at[0]+1), uint64(at[1]+1)
 		pulled := n%2 == 0
@@ -166,9 +170,9 @@ func TestResponsesAreLinearizableWithLossInTheKernelsNetwork(t *testing.T) {
 	l.stop()
 	must(t, l.readBack(t))
 	key := keyOf(int64(cycles-1), 0)
-	mustPut(t, l.clients[0], key+"/last", "1")
+	mustPut(t, l.patient, key+"/last", "1")
 	for id := range g.peers {
-		awaitValue(t, l.clients[0], id, key+"/last", "1")
+		awaitValue(t, l.patient, id, key+"/last", "1")
 	}
 	l.h.mustBeLinearizable(t, g.dir)
 }

@@ -132,12 +132,16 @@ func useWebsockets(t *testing.T, p *proxied, pause time.Duration) (teacher, stud
 	})
 	answer := &student.told.Answer
 	allowed := rate.NewLimiter(4, 1) // A student may send five messages a second.
-	eventually(t, "the class's cluster accepts a write", func() bool {
+	request := func(value string) (failure string) {
 		must(t, allowed.Wait(t.Context()))
 		id := answer.ID + 1
-		student.ask(t, fmt.Sprintf(`{"key":{"id":%d,"cluster":%q,"key":"city","value":"Oslo"}}`, id, cluster), func() bool { return answer.ID == id })
-		return answer.Failure == ""
-	})
+		student.ask(t, fmt.Sprintf(`{"key":{"id":%d,"cluster":%q,"key":"city","value":%s}}`, id, cluster, value), func() bool { return answer.ID == id })
+		return answer.Failure
+	}
+	eventually(t, "the class's cluster serves a read", func() bool { return request("null") == "" })
+	if failure := request(`"Oslo"`); failure != "" {
+		t.Errorf("a write fails: %s", failure)
+	}
 	return teacher, student
 }
 

@@ -167,6 +167,7 @@ func (p *proxied) open(t *testing.T, path string) *socket {
 	t.Helper()
 	conn, err := p.dial(path)
 	must(t, err)
+	answerPings(conn)
 	s := &socket{Conn: conn, path: path, received: make(chan []byte, 1000)}
 	t.Cleanup(func() { _ = conn.Close() })
 	go func() {

@@ -37,7 +37,7 @@ type operator struct {
 // operate starts an operator for stores 1 to n.
 func (l *load) operate(stores uint64, seed uint64, pauseMax time.Duration) *operator {
 	o := &operator{
-		load: l, c: l.clients[0], draw: rand.New(rand.NewPCG(seed, 1000)), stores: stores, pause: pauseMax, done: map[string]int{},
+		load: l, c: l.patient, draw: rand.New(rand.NewPCG(seed, 1000)), stores: stores, pause: pauseMax, done: map[string]int{},
 	}
 	l.work.Go(func() {
 		for l.ctx.Err() == nil {

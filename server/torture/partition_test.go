@@ -15,12 +15,9 @@ import (
 func startWithLinkProxy(t testing.TB) (*processCluster, *linkProxy) {
 	t.Helper()
 	g := newProcessCluster(t, 3)
-	inside, outside := g.peers, map[uint64]string{}
-	for id := range inside {
-		outside[id] = fmt.Sprintf("10.255.255.%d:7000", id)
-	}
-	g.peers = outside
-	x := newLinkProxy(t, outside, inside)
+	inside := g.peers
+	x := newLinkProxy(t, inside)
+	g.peers = x.outside
 	g.args = func(id uint64) []string { return []string{"--listen", inside[id]} }
 	g.env = x.env
 	g.startAll()
@@ -43,7 +40,7 @@ func TestInAPartitionOnlyTheMajorityServes(t *testing.T) {
 		kinds = kinds[1:2]
 	}
 	g, x := startWithLinkProxy(t)
-	c := open(t, x.endpoints())
+	c := openForFaults(t, x.endpoints())
 	for _, kind := range kinds {
 		value := fmt.Sprintf("after links were %v", kind)
 		must(t, c.Put(within(t), []byte("a"), []byte("before")))
@@ -128,7 +125,7 @@ func TestResponsesAreLinearizableWithRandomNetworkFaults(t *testing.T) {
 func TestTheClusterServesWithOneBrokenLinkOfThree(t *testing.T) {
 	t.Parallel()
 	g, x := startWithLinkProxy(t)
-	c := open(t, x.endpoints())
+	c := openForFaults(t, x.endpoints())
 	must(t, c.Put(within(t), []byte("a"), []byte("0")))
 	leader := leaderOf(t, c)
 	x.setFaultBetween(leader, leader%3+1, linkFault{kind: stalled})

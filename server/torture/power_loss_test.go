@@ -185,34 +185,20 @@ func TestAcknowledgedWritesSurvivePowerCuts(t *testing.T) {
 // Without this test, the previous one could pass because it detects nothing.
 func TestAStoreThatDoesNotSyncIsDetected(t *testing.T) {
 	t.Parallel()
-	logReplayCommand(t)
-	const cyclesMax = 10
 	all := startMemoryCluster(t, true)
-	l := startLoad(t, all.endpoints(), *seedFlag)
-	draw := rand.New(rand.NewPCG(*seedFlag, 0))
-	for n := range cyclesMax {
-		l.epoch.Store(int64(n))
-		time.Sleep(drawMillis(draw, 100*time.Millisecond))
-		for _, m := range all {
-			m.crash(0, draw)
-		}
-		for _, m := range all {
-			if err := m.start(); err != nil {
-				t.Logf("a store detected it in cycle %d: %v", n+1, err)
-				return
-			}
-		}
-		_ = l.awaitWrite(t)
-		if err := all.stoppedByThemselves(); err != nil {
-			t.Logf("a store detected it in cycle %d: %v", n+1, err)
-			return
-		}
-		if v := l.h.check(); v.GetKind() == sessionpb.VerdictKind_VERDICT_KIND_VIOLATED {
-			t.Logf("the linearizability check detected it in cycle %d: %s", n+1, v.GetMessage())
-			return
-		}
+	// Without workers, no other command can explain why the key is gone.
+	l := &load{h: newHistory(), patient: open(t, all.endpoints())}
+	must(t, l.awaitWrite(t))
+	for _, m := range all {
+		m.crash(0, rand.New(rand.NewPCG(*seedFlag, 0)))
 	}
-	t.Errorf("%d cycles did not detect it", cyclesMax)
+	for _, m := range all {
+		must(t, m.start())
+	}
+	must(t, l.readBack(t))
+	if v := l.h.check(); v.GetKind() != sessionpb.VerdictKind_VERDICT_KIND_VIOLATED {
+		t.Errorf("%v: %s", v.GetKind(), v.GetMessage())
+	}
 }
 
 // crashableDisk is an in-memory disk until its power is cut. From then on it is useless; cut returns a disk with what has survived.

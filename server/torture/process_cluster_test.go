@@ -185,6 +185,13 @@ func (g *processCluster) logTail(id uint64) string {
 	return strings.Join(lines[max(0, len(lines)-linesMax):], "\n")
 }
 
+// hasLogged reports whether a store's log contains a text.
+func (g *processCluster) hasLogged(id uint64, text string) bool {
+	log, err := os.ReadFile(g.log(id))
+	must(g.t, err)
+	return strings.Contains(string(log), text)
+}
+
 // unexpectedExits returns an error for each store that has ended without being told to.
 func (g *processCluster) unexpectedExits() error {
 	g.mu.Lock()
@@ -220,12 +227,22 @@ func (g *processCluster) endpoints() []string {
 	return all
 }
 
-// open returns a client with short timeouts.
+// open returns a client that waits for a store on a busy machine, instead of adding to its load with more attempts.
 func open(t testing.TB, endpoints []string) *client.Client {
 	t.Helper()
-	c, err := client.Open(client.Config{
-		Endpoints: endpoints, AttemptTimeout: 500 * time.Millisecond, ConnectTimeout: 500 * time.Millisecond, BackoffMax: 100 * time.Millisecond,
-	})
+	return openWithTimeout(t, endpoints, 15*time.Second)
+}
+
+// openForFaults returns a client with the default timeouts, for stores that are frozen or isolated. Any single attempt may fail, so what the
+// client does not repeat by itself belongs in eventually.
+func openForFaults(t testing.TB, endpoints []string) *client.Client {
+	t.Helper()
+	return openWithTimeout(t, endpoints, 0)
+}
+
+func openWithTimeout(t testing.TB, endpoints []string, timeout time.Duration) *client.Client {
+	t.Helper()
+	c, err := client.Open(client.Config{Endpoints: endpoints, AttemptTimeout: timeout, ConnectTimeout: timeout, BackoffMax: 100 * time.Millisecond})
 	must(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	return c
@@ -281,6 +298,16 @@ func storesOf(t testing.TB, c *client.Client) map[uint64]string {
 		}
 	}
 	return all
+}
+
+// awaitRegions waits until the client knows so many regions, and returns them.
+func awaitRegions(t testing.TB, c *client.Client, count int) (regions []client.RegionInfo) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("there are %d regions", count), func() bool {
+		regions, _ = c.Regions(within(t)) // After an error, there are none.
+		return len(regions) == count
+	})
+	return regions
 }
 
 // awaitValue waits until a store has applied a value.

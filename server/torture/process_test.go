@@ -4,6 +4,7 @@ package torture
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -195,6 +196,8 @@ func TestMain(m *testing.M) {
 	if parallel := flag.Lookup("test.parallel"); parallel.Value.String() == parallel.DefValue {
 		_ = parallel.Value.Set("4")
 	}
+	// Clients learn the outside addresses of linkProxy from the stores, and must not ask this machine's proxy for them.
+	_ = os.Setenv("NO_PROXY", outsideHost+","+cmp.Or(os.Getenv("NO_PROXY"), os.Getenv("no_proxy")))
 	code := m.Run()
 	built.remove()
 	os.Exit(code)
@@ -239,13 +242,15 @@ type binary struct {
 
 var built binary
 
-// programVariable has the path of the program in a test that runs in a process of its own; see inOwnNetwork.
+// programVariable may have the absolute path of a program that is built already.
 const programVariable = "RAFTPLAY_TORTURE_PROGRAM"
 
 // raftplay returns the path of the program.
 func raftplay(t testing.TB) string {
 	t.Helper()
 	if path := os.Getenv(programVariable); path != "" {
+		_, err := os.Stat(path) // It also tells Go's cache of test results about the file.
+		must(t, err)
 		return path
 	}
 	built.once.Do(built.build)

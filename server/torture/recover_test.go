@@ -3,7 +3,6 @@
 package torture
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -15,8 +14,6 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-
-	"raftplay/server/client/clienttest"
 )
 
 // runRaftplay runs a command to its end, without a terminal.
@@ -31,6 +28,9 @@ func runRaftplay(t testing.TB, args ...string) (code int, output string) {
 	}
 	return command.ProcessState.ExitCode(), string(text)
 }
+
+// patient lets `raftplay ctl` wait for a busy machine.
+const patient = "--timeout=1m"
 
 func mustRun(t testing.TB, args ...string) string {
 	t.Helper()
@@ -48,8 +48,7 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 	for i := range 50 {
 		mustPut(t, c, fmt.Sprintf("key/%02d", i), fmt.Sprint(i))
 	}
-	_, _, err := c.Split(within(t), []byte("key/25"))
-	must(t, err)
+	mustSplit(t, c, "key/25")
 	awaitValue(t, c, 1, "key/49", "49")
 
 	recovery := []string{"recover", "--data-dir", g.dataDir(1), "--peers", g.peers.String()}
@@ -88,11 +87,15 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 	// An old member comes back. It belongs to the old cluster, and cannot find a majority there.
 	must(t, g.start(2))
 	mustPut(t, alone, "after", "its return")
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	if value, found, err := open(t, []string{g.peers[2]}).Get(ctx, []byte("key/00"), readIndex); err == nil {
-		t.Errorf("the old member serves %q, %v", value, found)
-	}
+	eventually(t, "the old member has reached S1", func() bool { return g.hasLogged(2, "S1 belongs to cluster") })
+	old := open(t, []string{g.peers[2]})
+	eventually(t, "the old member answers", func() bool {
+		answer, err := old.DoOnStore(within(t), 2, get("key/00", readIndex))
+		if err == nil && answer.GetHeader().GetError() == nil {
+			t.Errorf("the old member serves %v", answer)
+		}
+		return err == nil
+	})
 	must(t, g.kill(2))
 
 	for id, address := range freeAddresses(t, 5) {
@@ -108,14 +111,8 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 	}
 	for id := uint64(4); id <= 5; id++ {
 		must(t, g.start(id))
-		regions, err := alone.Regions(within(t))
-		must(t, err)
-		if len(regions) != 2 {
-			t.Fatalf("%d regions", len(regions))
-		}
-		for _, r := range regions {
-			_, err := alone.ChangePeers(within(t), r.Region.GetId(), clienttest.Change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id))
-			must(t, err)
+		for _, r := range awaitRegions(t, alone, 2) {
+			mustChange(t, alone, r.Region.GetId(), raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id)
 		}
 		awaitValue(t, alone, id, "key/00", "0")
 		awaitValue(t, alone, id, "key/49", "49")
@@ -157,7 +154,7 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 	}
 
 	// The leader is killed during an export, which goes on with the next one.
-	export = exec.Command(raftplay(t), "ctl", "export", file, endpoints)
+	export = exec.Command(raftplay(t), "ctl", "export", file, endpoints, patient)
 	must(t, export.Start())
 	must(t, from.kill(leaderOf(t, c)))
 	must(t, export.Wait())
@@ -167,7 +164,7 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 
 	destination := "--endpoints=" + to.peers[1]
 	target := open(t, to.endpoints())
-	imported := exec.Command(raftplay(t), "ctl", "import", file, destination)
+	imported := exec.Command(raftplay(t), "ctl", "import", file, destination, patient)
 	must(t, imported.Start())
 	eventually(t, "the import has written something", func() bool {
 		pair, err := target.Seek(within(t), nil, readIndex)
@@ -177,7 +174,7 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 	_ = imported.Wait()
 	must(t, to.kill(1))
 	must(t, to.start(1))
-	mustRun(t, "ctl", "import", file, destination)
+	mustRun(t, "ctl", "import", file, destination, patient)
 	for i := range 60 {
 		mustGet(t, target, fmt.Sprintf("key/%02d", i), value+fmt.Sprint(i))
 	}
@@ -188,15 +185,13 @@ func TestTwoSurvivorsWithDifferentRegionsAreMerged(t *testing.T) {
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())
-	left, right, err := c.Split(within(t), []byte("m"))
-	must(t, err)
+	left, right := mustSplit(t, c, "m")
 	mustPut(t, c, "a", "first")
 	mustPut(t, c, "z", "second")
 	for id, region := range map[uint64]uint64{1: left.GetId(), 2: right.GetId()} {
 		awaitValue(t, c, id, "a", "first")
 		awaitValue(t, c, id, "z", "second")
-		_, err := c.ChangePeers(within(t), region, clienttest.Change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, id))
-		must(t, err)
+		mustChange(t, c, region, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, id)
 		eventually(t, fmt.Sprintf("S%d has one region", id), func() bool {
 			stats, err := c.StoreStats(within(t), id)
 			return err == nil && stats.GetRegions() == 1
@@ -229,8 +224,8 @@ func TestTwoSurvivorsWithDifferentRegionsAreMerged(t *testing.T) {
 		must(t, g.start(id))
 	}
 	file := filepath.Join(g.dir, "backup.gz")
-	mustRun(t, "ctl", "export", file, "--endpoints", g.peers[2])
-	mustRun(t, "ctl", "import", file, "--endpoints", g.peers[1])
+	mustRun(t, "ctl", "export", file, "--endpoints", g.peers[2], patient)
+	mustRun(t, "ctl", "import", file, "--endpoints", g.peers[1], patient)
 	merged := open(t, []string{g.peers[1]})
 	mustGet(t, merged, "a", "first")
 	mustGet(t, merged, "z", "still the old cluster")

@@ -24,6 +24,9 @@ import (
 // each of these changes, another process is killed. Clients must not notice more than a delay, and after each change every region must again
 // have three voters that have all data.
 func TestMachinesCanBeReplacedUnderLoad(t *testing.T) {
+	if testing.Short() {
+		t.Parallel()
+	}
 	cycles := *cyclesFlag
 	if cycles == 0 {
 		cycles = cyclesShort / 2 // each kind of change once

@@ -5,8 +5,11 @@ package torture
 import (
 	"bufio"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftplay/server/client"
 )
 
 // A machine is lost for good. The operator's command, and then the new store, are killed while the machine is replaced.
@@ -16,8 +19,7 @@ func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
 	l := startLoad(t, g.endpoints(), *seedFlag)
 	c := open(t, g.endpoints())
 	for n := range keysPerEpoch {
-		_, _, err := c.Split(within(t), []byte(keyOf(0, n)))
-		must(t, err)
+		mustSplit(t, c, keyOf(0, n))
 	}
 	g.join(4)
 	must(t, g.kill(3))
@@ -48,16 +50,11 @@ func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
 	if err := repeated.Wait(); err != nil || !strings.Contains(said[len(said)-1], "no region has a replica on S3 any more") {
 		t.Fatalf("%v\n%s", err, strings.Join(said, "\n"))
 	}
-	regions, err := c.Regions(within(t))
-	must(t, err)
-	for _, r := range regions {
-		if members := r.Region.GetPeers(); len(members) != 3 || memberOn(r.Region, 3) != nil {
-			t.Errorf("region %d is on %v", r.Region.GetId(), members)
-		}
-	}
-	if len(regions) != 4 {
-		t.Errorf("%d regions", len(regions))
-	}
+	eventually(t, "each region has three members, and none on S3", func() bool {
+		return !slices.ContainsFunc(awaitRegions(t, c, 4), func(r client.RegionInfo) bool {
+			return len(r.Region.GetPeers()) != 3 || memberOn(r.Region, 3) != nil
+		})
+	})
 	must(t, g.kill(1)) // each region survives the loss of another store
 	must(t, l.awaitWrite(t))
 	l.stop()

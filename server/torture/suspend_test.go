@@ -3,50 +3,48 @@
 package torture
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // After a suspension, a leader does not know that time has passed. It must not serve reads with its old lease.
 func TestASuspendedLeaderServesNoStaleReads(t *testing.T) {
 	t.Parallel()
-	suspended := 5 * time.Second
-	if testing.Short() {
-		suspended = 2 * time.Second
-	}
 	g := startProcessCluster(t, 3)
 	l := startLoad(t, g.endpoints(), *seedFlag)
-	c := open(t, g.endpoints())
+	c := openForFaults(t, g.endpoints())
 	mustPut(t, c, "a", "old")
 	leader := leaderOf(t, c)
-	must(t, g.freeze(leader))
-	resumeAt := time.Now().Add(suspended)
-	mustPut(t, c, "a", "new")
-	// These requests are waiting when it resumes.
-	answers := make(chan error, 20)
-	asked := time.Until(resumeAt) - 300*time.Millisecond
-	for n := range cap(answers) {
-		time.AfterFunc(asked, func() {
-			mode := raftcmdpb.ReadMode_READ_MODE_LEASE
-			if n%4 == 0 {
-				mode = readIndex
-			}
-			answer, err := c.DoOnStore(within(t), leader, get("a", mode))
-			if err == nil && answer.GetHeader().GetError() == nil && string(answer.GetResponses()[0].GetGet().GetValue()) != "new" {
-				answers <- fmt.Errorf("S%d was suspended for %v and responds %v", leader, suspended, answer)
-				return
-			}
-			answers <- nil
-		})
+	// A stream that is open already lets requests wait in the socket, so that they are the first inputs of the store when it resumes.
+	stream, err := rpcpb.NewCommandServiceClient(dial(t, g.peers[leader])).Stream(within(t))
+	must(t, err)
+	region := awaitRegions(t, c, 1)[0].Region
+	ask := func(id uint64, mode raftcmdpb.ReadMode) {
+		must(t, stream.Send(&rpcpb.StreamRequest{Id: id, Request: inRegion(region, get("a", mode))}))
 	}
-	time.Sleep(time.Until(resumeAt))
+	ask(1, readIndex)
+	_, err = stream.Recv()
+	must(t, err)
+	must(t, g.freeze(leader))
+	mustPut(t, c, "a", "new") // The others have elected a leader.
+	const reads = 20
+	for n := range uint64(reads) {
+		mode := raftcmdpb.ReadMode_READ_MODE_LEASE
+		if n%4 == 3 {
+			mode = readIndex
+		}
+		ask(2+n, mode)
+	}
+	mustGet(t, c, "a", "new")
 	must(t, g.thaw(leader))
-	for range cap(answers) {
-		if err := <-answers; err != nil {
-			t.Error(err)
+	for range reads {
+		response, err := stream.Recv()
+		must(t, err)
+		if r := response.GetResponse(); r.GetHeader().GetError() == nil && string(r.GetResponses()[0].GetGet().GetValue()) != "new" {
+			t.Errorf("S%d was suspended and responds %v", leader, r)
 		}
 	}
 	must(t, l.awaitWrite(t))
@@ -64,9 +62,9 @@ func TestASuspendedClusterContinues(t *testing.T) {
 	l := startLoad(t, g.endpoints(), *seedFlag)
 	for epoch := range int64(2) {
 		l.epoch.Store(epoch)
-		time.Sleep(100 * time.Millisecond)
+		must(t, l.awaitWrite(t))
 		must(t, g.each(g.peers.IDs(), g.freeze))
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) // the fault: longer than any election timeout
 		must(t, g.each(g.peers.IDs(), g.thaw))
 		must(t, l.awaitWrite(t))
 	}

@@ -77,11 +77,10 @@ func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
 				}
 			}
 			must(t, g.each(down, g.kill))
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			if err := c.Put(ctx, []byte("during"), []byte("1")); err == nil {
-				t.Error("a write was acknowledged without a majority")
-			}
+			during := make(chan error, 1)
+			go func() { during <- c.Put(ctx, []byte("during"), []byte("1")) }()
 			for _, id := range up {
 				eventually(t, fmt.Sprintf("S%d knows no leader", id), func() bool {
 					answer, err := c.DoOnStore(within(t), id, put("during", "1"))
@@ -89,6 +88,9 @@ func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
 					return err == nil && e != nil && e.GetLeader() == nil
 				})
 				awaitNoValue(t, c, id, "during")
+			}
+			if cancel(); <-during == nil {
+				t.Error("a write was acknowledged without a majority")
 			}
 			must(t, g.start(down[0]))
 			mustPut(t, c, "after", "1")

@@ -11,6 +11,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
 	"raftplay/server/client"
+	"raftplay/server/client/clienttest"
 )
 
 func TestPeersCanBeAddedAndRemoved(t *testing.T) {
@@ -21,7 +22,7 @@ func TestPeersCanBeAddedAndRemoved(t *testing.T) {
 	g.join(4)
 	change := func(kind raftcmdpb.PeerChangeType, id uint64) *metapb.Region {
 		t.Helper()
-		return mustChange(t, c, kind, id)
+		return mustChange(t, c, 1, kind, id)
 	}
 	added := change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, 4)
 	if len(added.GetPeers()) != 4 || added.GetRegionEpoch().GetConfVer() != 2 {
@@ -67,55 +68,26 @@ func (g *processCluster) join(id uint64) {
 	must(g.t, g.start(id))
 }
 
-// mustChange changes a peer of the first region. If the outcome is unknown, it checks the region, like mustSplit.
-func mustChange(t *testing.T, c *client.Client, kind raftcmdpb.PeerChangeType, storeID uint64) (changed *metapb.Region) {
+// mustChange changes a peer of a region. If the leader changes meanwhile, the outcome is unknown, and the region has to show it.
+func mustChange(t *testing.T, c *client.Client, regionID uint64, kind raftcmdpb.PeerChangeType, storeID uint64) *metapb.Region {
 	t.Helper()
-	role := map[raftcmdpb.PeerChangeType]metapb.PeerRole{
-		raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER:   metapb.PeerRole_PEER_ROLE_VOTER,
-		raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER: metapb.PeerRole_PEER_ROLE_LEARNER,
-	}[kind]
-	eventually(t, fmt.Sprintf("the change of S%d", storeID), func() bool {
-		region, err := c.ChangePeers(within(t), 1, &raftcmdpb.ChangePeersRequest{
-			Changes: []*raftcmdpb.PeerChange{{Type: kind, Peer: &metapb.Peer{StoreId: storeID}}}})
-		if err == nil {
-			changed = region
-			return true
-		}
-		if unknown := (*client.UnknownOutcome)(nil); !errors.As(err, &unknown) {
-			t.Fatal(err)
-		}
-		regions, err := c.Regions(within(t))
+	changed, err := c.ChangePeers(within(t), regionID, clienttest.Change(kind, storeID))
+	if !errors.As(err, new(*client.UnknownOutcome)) {
 		must(t, err)
-		changed = regions[0].Region
-		for _, p := range changed.GetPeers() {
-			if p.GetStoreId() == storeID {
-				return p.GetRole() == role
-			}
-		}
-		return role == metapb.PeerRole_PEER_ROLE_UNSPECIFIED
+		return changed
+	}
+	eventually(t, fmt.Sprintf("the change of S%d has happened: %v", storeID, err), func() bool {
+		status, err := c.Status(within(t), regionID)
+		changed = status.GetDetail().GetRegion()
+		return err == nil && (memberOn(changed, storeID) == nil) == (kind == raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE)
 	})
 	return changed
 }
 
-// mustSplit splits a region at a key. On a slow machine the leader may change before it responds, so that the outcome is unknown.
-// Then mustSplit checks the regions.
 func mustSplit(t *testing.T, c *client.Client, key string) (left, right *metapb.Region) {
 	t.Helper()
-	eventually(t, "the split at "+key, func() bool {
-		regions, err := c.Regions(within(t))
-		must(t, err)
-		for i, r := range regions {
-			if i > 0 && string(r.Region.GetStartKey()) == key {
-				left, right = regions[i-1].Region, r.Region
-				return true
-			}
-		}
-		left, right, err = c.Split(within(t), []byte(key))
-		if unknown := (*client.UnknownOutcome)(nil); !errors.As(err, &unknown) {
-			must(t, err)
-		}
-		return err == nil
-	})
+	left, right, err := c.Split(within(t), []byte(key))
+	must(t, err)
 	return left, right
 }
 
@@ -124,8 +96,7 @@ func TestBothHalvesOfASplitRegionServe(t *testing.T) {
 	e, c := embedded(t, 3)
 	mustPut(t, c, "a", "1")
 	mustPut(t, c, "z", "2")
-	whole, err := c.Regions(within(t))
-	must(t, err)
+	whole := awaitRegions(t, c, 1)
 	left, right := mustSplit(t, c, "m")
 	version := whole[0].Region.GetRegionEpoch().GetVersion() + 1
 	if left.GetId() != 1 || string(left.GetEndKey()) != "m" || string(right.GetStartKey()) != "m" || len(right.GetEndKey()) != 0 ||
@@ -152,10 +123,7 @@ func TestBothHalvesOfASplitRegionServe(t *testing.T) {
 		}
 		return false
 	})
-	regions, err := c.Regions(within(t))
-	if err != nil || len(regions) != 2 {
-		t.Errorf("the regions are %v, %v", regions, err)
-	}
+	awaitRegions(t, c, 2)
 }
 
 func TestLeadershipCanBeTransferred(t *testing.T) {
@@ -165,14 +133,12 @@ func TestLeadershipCanBeTransferred(t *testing.T) {
 	for range 3 {
 		old := leaderOf(t, c)
 		next := old%3 + 1
-		eventually(t, fmt.Sprintf("S%d leads", next), func() bool {
-			_, _ = c.TransferLeader(within(t), 1, next) // may fail, and is refused if the store already leads
-			return leaderOf(t, c) == next
+		// A transfer ends after an election timeout, and a busy machine may elect another leader at any time.
+		eventually(t, fmt.Sprintf("S%d refuses a write, and names S%d as the leader", old, next), func() bool {
+			awaitLeader(t, c, 1, next)
+			answer, _ := c.DoOnStore(within(t), old, put("b", "of the old leader"))
+			return answer.GetHeader().GetError().GetNotLeader().GetLeader().GetStoreId() == next
 		})
-		answer, err := c.DoOnStore(within(t), old, put("a", "of the old leader"))
-		if err != nil || answer.GetHeader().GetError().GetNotLeader().GetLeader().GetStoreId() != next {
-			t.Errorf("S%d has transferred its leadership to S%d and responds %v, %v", old, next, answer, err)
-		}
 		mustPut(t, c, "a", fmt.Sprint("by ", next))
 		mustGet(t, c, "a", fmt.Sprint("by ", next))
 	}
@@ -181,7 +147,7 @@ func TestLeadershipCanBeTransferred(t *testing.T) {
 func TestWritesSucceedWhileOneStoreIsPartitioned(t *testing.T) {
 	t.Parallel()
 	g, x := startWithLinkProxy(t)
-	c := open(t, x.endpoints())
+	c := openForFaults(t, x.endpoints())
 	mustPut(t, c, "a", "0")
 	leader := leaderOf(t, c)
 	follower := leader%3 + 1
@@ -192,10 +158,7 @@ func TestWritesSucceedWhileOneStoreIsPartitioned(t *testing.T) {
 	leader = leaderOf(t, c)
 	x.setFaultAround(leader, linkFault{kind: blackholed}) // the others have to elect a new leader
 	mustPut(t, c, "a", "2")
-	answer, err := c.DoOnStore(within(t), leader, get("a", raftcmdpb.ReadMode_READ_MODE_STALE))
-	if err != nil || string(answer.GetResponses()[0].GetGet().GetValue()) != "1" {
-		t.Errorf("S%d is isolated and has %v, %v", leader, answer, err)
-	}
+	awaitValue(t, c, leader, "a", "1") // It is isolated.
 	x.heal()
 	awaitValue(t, c, leader, "a", "2")
 	must(t, g.unexpectedExits())

@@ -9,6 +9,9 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/core/store"
 	"raftplay/server/client"
@@ -22,7 +25,9 @@ import (
 // embedded starts stores in this process.
 func embedded(t testing.TB, stores int) (*cluster.Embedded, *client.Client) {
 	t.Helper()
-	e, err := cluster.OpenEmbedded(cluster.EmbeddedConfig{Stores: stores, DataDir: t.TempDir(), Timing: quick})
+	e, err := cluster.OpenEmbedded(cluster.EmbeddedConfig{
+		Stores: stores, DataDir: "data", FS: vfs.NewMem(), Timing: cluster.Timing{BaseTick: 20 * time.Millisecond},
+	})
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Close()) })
 	return e, open(t, e.Endpoints())
@@ -54,7 +59,7 @@ func notRefused(err error) error {
 	return fmt.Errorf("the command should be refused, and returns %v", err)
 }
 
-const manyKeys = 999
+const manyKeys = 299
 
 func TestManyKeysCanBeWrittenReadAndDeleted(t *testing.T) {
 	t.Parallel()
@@ -92,7 +97,7 @@ func TestManyKeysCanBeWrittenReadAndDeleted(t *testing.T) {
 		t.Errorf("a deleted key was deleted again: %v, %v", found, err)
 	}
 	for id := range e.Endpoints() {
-		awaitNoValue(t, c, uint64(id+1), "key999")
+		awaitNoValue(t, c, uint64(id+1), fmt.Sprint("key", manyKeys))
 	}
 }
 

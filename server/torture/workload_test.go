@@ -37,8 +37,10 @@ const (
 
 // load runs clients until it is stopped.
 type load struct {
-	h       *clientHistory
+	h *clientHistory
+	// clients soon try another store, and may never succeed on a busy machine. patient is for commands that have to succeed.
 	clients []*client.Client
+	patient *client.Client
 	epoch   atomic.Int64
 	ctx     context.Context // ends with stop
 	cancel  context.CancelFunc
@@ -48,7 +50,10 @@ type load struct {
 // startLoad starts the workers. They share two clients.
 func startLoad(t testing.TB, endpoints []string, seed uint64) *load {
 	t.Helper()
-	l := &load{h: newHistory(), clients: []*client.Client{open(t, endpoints), open(t, endpoints)}}
+	l := &load{h: newHistory(), patient: open(t, endpoints)}
+	for range 2 {
+		l.clients = append(l.clients, openWithTimeout(t, endpoints, 500*time.Millisecond))
+	}
 	l.ctx, l.cancel = context.WithCancel(t.Context())
 	for n := range workers {
 		w := worker{load: l, n: n + 1, c: l.clients[n%len(l.clients)], draw: rand.New(rand.NewPCG(seed, uint64(n+1))), known: map[string][]byte{}}
@@ -69,7 +74,7 @@ func keyOf(epoch int64, n int) string { return fmt.Sprintf("epoch-%04d/%d", epoc
 // awaitWrite waits until the cluster can write again.
 func (l *load) awaitWrite(t testing.TB) error {
 	began := time.Now()
-	_, err := l.h.do(within(t), l.clients[0], 0, put(keyOf(l.epoch.Load(), 0), fmt.Sprintf("served at %d", l.h.now())))
+	_, err := l.h.do(within(t), l.patient, 0, put(keyOf(l.epoch.Load(), 0), fmt.Sprintf("served at %d", l.h.now())))
 	if err != nil {
 		return fmt.Errorf("the cluster does not serve within %v: %w", time.Since(began).Round(time.Millisecond), err)
 	}
@@ -80,7 +85,7 @@ func (l *load) awaitWrite(t testing.TB) error {
 func (l *load) readBack(t testing.TB) error {
 	for epoch := range l.epoch.Load() + 1 {
 		for n := range keysPerEpoch {
-			if _, err := l.h.do(within(t), l.clients[0], 0, get(keyOf(epoch, n), raftcmdpb.ReadMode_READ_MODE_READ_INDEX)); err != nil {
+			if _, err := l.h.do(within(t), l.patient, 0, get(keyOf(epoch, n), raftcmdpb.ReadMode_READ_MODE_READ_INDEX)); err != nil {
 				return fmt.Errorf("key %s is not read back: %w", keyOf(epoch, n), err)
 			}
 		}
