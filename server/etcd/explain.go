@@ -16,6 +16,9 @@ import (
 // explainAfter is how long after a change of leader its explanation waits for what the members report about it.
 const explainAfter = 2 * time.Second
 
+// explainWithin is how long it waits for the metrics of the old leader, which are late if that is overloaded.
+const explainWithin = 3 * measureInterval
+
 // slowSyncMicros is how long a sync must have taken to explain a change: half of etcd's default election timeout.
 const slowSyncMicros = 500_000
 
@@ -53,6 +56,16 @@ func (s *sighting) newest() *measurement {
 		return &measurement{}
 	}
 	return s.measured[len(s.measured)-1]
+}
+
+// owesMetrics reports whether the member answers, and has reported metrics, but none since a time.
+func (s *sighting) owesMetrics(since time.Time) (owes bool) {
+	for _, m := range s.measured {
+		if m.hasMetrics {
+			owes = m.at.Before(since)
+		}
+	}
+	return owes && s.status != nil
 }
 
 // leadership is the latest one that any member knows.
@@ -100,6 +113,9 @@ func (c *Cluster) explainChange(now time.Time) *sessionpb.Event {
 		return nil
 	}
 	from, to := c.byID(c.leader.from), c.byID(c.leader.id)
+	if from != nil && from.last.owesMetrics(c.leader.at) && now.Sub(c.leader.at) < explainWithin {
+		return nil
+	}
 	c.leader.from = 0
 	if from == nil || to == nil {
 		return nil

@@ -68,6 +68,30 @@ func TestNothingIsSaidAboutMetricsThatWereNotRead(t *testing.T) {
 	}
 }
 
+func TestAnExplanationWaitsForLateMetricsOfTheOldLeader(t *testing.T) {
+	changed := time.Now()
+	before, failed := &measurement{at: changed.Add(-time.Second), hasMetrics: true}, &measurement{at: changed.Add(aftermath)}
+	after := &measurement{at: changed.Add(measureInterval), hasMetrics: true, disconnected: 2}
+	for _, each := range []struct {
+		measured []*measurement
+		waited   time.Duration
+		want     string
+	}{
+		{[]*measurement{before}, explainAfter, ""},
+		{[]*measurement{before, failed}, explainAfter, ""},
+		{[]*measurement{before, failed, after}, measureInterval, "m2 took over from m1, which had lost its connections to other members 2 times."},
+		{[]*measurement{before, failed}, explainWithin, "m2 took over from m1, which still runs."},
+	} {
+		c := twoMembers(t)
+		c.sawLeader(10, 2, before.at)
+		c.sawLeader(20, 3, changed)
+		c.members[0].last = sighting{status: &raftStatus{}, reached: true, measured: each.measured}
+		if got := c.explainChange(changed.Add(each.waited)).GetFoundInLog().GetText(); got != each.want {
+			t.Errorf("after %v and %d measurements: %q, want %q", each.waited, len(each.measured), got, each.want)
+		}
+	}
+}
+
 func TestALeaderThatDidNotAnswerIsNotCalledHealthy(t *testing.T) {
 	c := twoMembers(t)
 	c.members[0].last.stalled = time.Now()
