@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -34,6 +35,8 @@ const (
 	sentMax        = 10_000
 	// historyWait is how long it takes until what the logs already have is read. It is not shown.
 	historyWait = 3 * time.Second
+	// lateMax is by how much the line of a vote may be older than what the other logs have shown already.
+	lateMax = 3 * time.Second
 	// restartWait is the pause before a log that has ended is opened again.
 	restartWait = 2 * time.Second
 )
@@ -55,7 +58,28 @@ type logs struct {
 	opened       time.Time
 	until, ahead int64
 	sent         map[string]uint64 // IDs of recent messages, by what they are
+	passed       map[messageEvent]bool
 	messages     uint64
+}
+
+// messageEvent is the sending of a message, or its end: its arrival or loss.
+type messageEvent struct {
+	id    uint64
+	isEnd bool
+}
+
+// messageEventOf has the ID 0 if an event is not about a message.
+func messageEventOf(e *sessionpb.Event) messageEvent {
+	if sent := e.GetMessageSent(); sent != nil {
+		return messageEvent{id: sent.GetMessage().GetId()}
+	}
+	return messageEvent{cmp.Or(e.GetMessageDelivered().GetId(), e.GetMessageLost().GetId()), true}
+}
+
+// isVote reports whether a message is a request for a vote or its response. Two members exchange them once in a term, so they can be
+// recognized even if a later line corrects their time.
+func isVote(m *sessionpb.Message) bool {
+	return m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_VOTE || m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_VOTE_RESPONSE
 }
 
 // logSource is a file, or a command that prints a log and then what is added to it.
@@ -66,7 +90,7 @@ type logSource struct {
 
 func followLogs(c *Cluster, sources []string, log *slog.Logger) *logs {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &logs{c: c, log: log, cancel: cancel, changed: make(chan struct{}, 1), opened: time.Now(), sent: map[string]uint64{}}
+	l := &logs{c: c, log: log, cancel: cancel, changed: make(chan struct{}, 1), opened: time.Now(), sent: map[string]uint64{}, passed: map[messageEvent]bool{}}
 	for i, command := range sources {
 		s := &logSource{name: fmt.Sprintf("log %d", i+1), command: command} // A command may contain secrets.
 		if isLogFile(command) {
@@ -211,14 +235,20 @@ func (l *logs) passOn() {
 				m.SentMicros = at
 				messages[m.GetId()] = m
 			}
-			if len(e.GetFoundInLog().GetLeaderChange()) > 0 || at <= before {
+			vote := isVote(messages[messageEventOf(e).id])
+			if len(e.GetFoundInLog().GetLeaderChange()) > 0 || at <= before && !vote || at <= before-lateMax.Microseconds() {
 				continue
 			}
 			l.until = max(l.until, at)
-			if o := l.convert(e, messages, stores); o != nil {
-				o.Event.TimeMicros = at
-				events = append(events, o)
+			o := l.convert(e, messages, stores)
+			if o == nil || l.passed[messageEventOf(o.Event)] {
+				continue
 			}
+			if vote {
+				l.passed[messageEventOf(o.Event)] = true
+			}
+			o.Event.TimeMicros = at
+			events = append(events, o)
 		}
 	}
 	if len(events) == 0 || time.Since(l.opened) < historyWait {
@@ -263,10 +293,14 @@ func (l *logs) convert(e *sessionpb.Event, messages map[uint64]*sessionpb.Messag
 			return 0
 		}
 		o.FromStore, o.FromIncarnation = stores[m.GetFromStore()], l.c.incarnation
-		key := fmt.Sprint(m.GetType(), o.FromStore, stores[m.GetToStore()], m.GetTerm(), m.GetSentMicros())
+		key := fmt.Sprint(m.GetType(), o.FromStore, stores[m.GetToStore()], m.GetTerm())
+		if !isVote(m) {
+			key = fmt.Sprint(key, " ", m.GetSentMicros())
+		}
 		if l.sent[key] == 0 {
 			if len(l.sent) >= sentMax {
 				clear(l.sent)
+				clear(l.passed)
 			}
 			l.messages++
 			l.sent[key] = l.messages
