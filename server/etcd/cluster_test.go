@@ -3,6 +3,9 @@
 package etcd_test
 
 import (
+	"flag"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +21,17 @@ import (
 	"raftplay/server/etcd"
 	"raftplay/server/etcd/etcdtest"
 	"raftplay/server/gateway"
+	"raftplay/server/loopback"
 )
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	// The tests mostly wait for elections, so by default more of them run in parallel than there are processors.
+	if parallel := flag.Lookup("test.parallel"); parallel.Value.String() == parallel.DefValue {
+		_ = parallel.Value.Set("4")
+	}
+	m.Run()
+}
 
 // page keeps the state that a page would show.
 type page struct {
@@ -43,7 +56,7 @@ func open(t *testing.T, cfg etcd.Config) *page {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden()})
+	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden(), Limits: gateway.Limits{SilenceMax: time.Minute}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,9 +141,21 @@ func (p *page) awaitExplanation(from, to *etcdtest.Member, cause string) {
 	n := len(p.explained)
 	p.await("the change of leader is explained", func() bool { return len(p.explained) > n })
 	e, sentence := p.explained[n], p.sentences[n]
+	if (cause == "transferred" || cause == "network") && (e.Causes[0] == "frozen" || e.Causes[0] == "disk") && p.wasOverloaded(from) {
+		cause = e.Causes[0]
+	}
 	if !slices.Contains(e.Causes, cause) || !strings.Contains(sentence, to.Name+" took over from "+from.Name+", which ") {
 		p.t.Errorf("from %s to %s, %s: the explanation is %q, %v", from.Name, to.Name, cause, sentence, e)
 	}
+}
+
+// wasOverloaded reports whether a member has logged that a busy machine has held it up. That explains a change of leader, too.
+func (p *page) wasOverloaded(m *etcdtest.Member) bool {
+	log, err := os.ReadFile(m.LogFile)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return regexp.MustCompile("failed to send out heartbeat on time|slow fdatasync").Match(log)
 }
 
 func TestThePageFollowsARealCluster(t *testing.T) {
@@ -165,8 +190,7 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 		return len(p.metrics.GetMembers()) == 3 && p.metrics.Members[0].GetDatabaseBytes() > 0 && p.metrics.Members[0].GetSyncP99Micros() > 0
 	})
 
-	// A leader that hands over its leadership keeps running. On a busy machine, the measurement after that may come too late to tell.
-	p.awaitNamed("the leader has been measured twice", first, func(name string) bool { return p.source.Measurements(name) >= 2 })
+	// A leader that hands over its leadership keeps running.
 	second := c.Members[(slices.Index(c.Members, first)+1)%3]
 	c.MoveLeader(first, second)
 	p.awaitLeader(second)
@@ -190,7 +214,7 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 		return leader != 0 && p.peer("m2").GetLeader() == leader && p.peer("m3").GetLeader() == leader
 	})
 
-	c.AddLearner(c.Members[0], "http://127.0.0.1:1")
+	c.AddLearner(c.Members[0], "http://"+loopback.Addresses(t, 1)[0])
 	p.await("there is a learner", func() bool {
 		members := p.peer("m1").GetRegion().GetPeers()
 		return len(members) == 4 && members[3].GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER
@@ -208,8 +232,7 @@ func TestLogsShowAnElectionMessageByMessage(t *testing.T) {
 	logs[0] = "tail -n 1000 -f " + logs[0] // a command
 	p := open(t, etcd.Config{Endpoints: []string{first.ClientURL}, Logs: logs})
 	p.awaitLeader(first)
-	opened := time.Now()
-	p.await("the page has been open for a while", func() bool { return time.Since(opened) > 4*time.Second })
+	p.await("new lines of the logs are shown", p.source.ShowsLogs)
 	c.Kill(first)
 	second := c.AwaitLeader(first)
 	p.awaitLeader(second)

@@ -27,7 +27,7 @@ import (
 )
 
 // answerWait is how long a member may take to answer.
-const answerWait = 2 * time.Second
+var answerWait = 2 * time.Second
 
 // endpoint is a connection to a member's client URL. One goroutine uses it at a time.
 type endpoint struct {

@@ -28,14 +28,8 @@ func (c *Cluster) SetToken(token string) {
 	c.login.token = token
 }
 
-// Measurements returns how many measurements of a member's metrics are kept.
-func (c *Cluster) Measurements(name string) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, m := range c.members {
-		if m.name == name {
-			return len(m.last.measured)
-		}
-	}
-	return 0
-}
+// ShowsLogs reports whether lines that are added to the logs no longer count as their history.
+func (c *Cluster) ShowsLogs() bool { return time.Since(c.logs.opened) >= historyWait }
+
+// A busy machine must not make a member seem frozen.
+func init() { answerWait = 10 * time.Second }

@@ -126,7 +126,7 @@ func (c *Cluster) Run(m *Member) {
 	m.process = exec.Command("etcd", "--name", m.Name, "--data-dir", m.dir, "--logger", "zap",
 		"--listen-client-urls", m.ClientURL, "--advertise-client-urls", m.advertisedClientURL, "--listen-metrics-urls", m.MetricsURL,
 		"--listen-peer-urls", "http://"+m.listen, "--initial-advertise-peer-urls", "http://"+m.advertised,
-		"--initial-cluster", strings.Join(c.initial, ","), "--initial-cluster-state", m.clusterState, "--strict-reconfig-check=false",
+		"--initial-cluster", strings.Join(c.initial, ","), "--initial-cluster-state", m.clusterState, "--strict-reconfig-check=false", "--bcrypt-cost=4",
 		"--heartbeat-interval=300", "--election-timeout=3600") // long enough for a busy machine
 	m.process.Stderr = log
 	if err := m.process.Start(); err != nil {
