@@ -2,8 +2,10 @@ package web
 
 import (
 	"context"
-	"strings"
+	"errors"
+	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -40,31 +42,22 @@ func TestCloseTellsEveryViewerTheReason(t *testing.T) {
 	case <-time.After(testTimeout):
 		t.Error("the server did not close")
 	}
-	if _, _, err := h.tryDial(); err == nil {
-		t.Error("a closed server took a viewer")
+	if _, err := h.listener.Accept(); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("the port of a closed server: %v", err)
 	}
 }
 
 func TestCloseDoesNotWaitForAViewerThatDoesNotRead(t *testing.T) {
-	entered := make(chan struct{})
-	text := strings.Repeat("x", 8<<20) // more than fits into a connection's buffers
-	h := startServer(t, Options{Sessions: &fakeSessions{answer: func(_ context.Context, r *sessionpb.Request) *sessionpb.Frame {
-		if len(r.GetCommands()) > 0 {
-			defer close(entered)
+	synctest.Test(t, func(t *testing.T) {
+		h := startInMemory(t, Options{Sessions: &fakeSessions{answer: answerLargeFrame}})
+		sendRequests(t, h.dial(t), attach(""))
+		synctest.Wait() // The server has begun to write the frame, and cannot finish.
+		ctx, cancel := context.WithTimeout(t.Context(), shutdownTimeout)
+		defer cancel()
+		if err := h.handler.Close(ctx); err != nil {
+			t.Error(err)
 		}
-		return &sessionpb.Frame{Replies: []*sessionpb.Reply{{Failure: text}}}
-	}}}, ServerOptions{})
-	conn := h.dial(t)
-	sendRequests(t, conn, attach(""))
-	receiveFrame(t, conn)
-	sendRequests(t, conn, command(1))
-	<-entered
-	if _, _, err := conn.NextReader(); err != nil { // The server has begun to write the frame, and cannot finish.
-		t.Fatal(err)
-	}
-	if err := h.Close(); err != nil {
-		t.Error(err)
-	}
+	})
 }
 
 func TestCloseDisconnectsASessionThatDoesNotReturn(t *testing.T) {

@@ -45,10 +45,7 @@ func FuzzFrame(f *testing.F) {
 	sessions, token := &fakeSessions{}, rand.Text()
 	h, err := NewHandler(page(), Options{
 		Sessions: sessions, ProtocolVersion: version, Tokens: auth.Fixed("", token),
-		Limits: Limits{
-			UpgradesBurst: 1 << 30, WrongTokensBurst: 1 << 30, FirstTimeout: time.Second, MessageTimeout: time.Second,
-			CloseTimeout: 200 * time.Millisecond,
-		},
+		Limits: patient(Limits{UpgradesBurst: 1 << 30, WrongTokensBurst: 1 << 30}),
 	})
 	if err != nil {
 		f.Fatal(err)

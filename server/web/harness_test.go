@@ -2,9 +2,11 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -12,10 +14,11 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
-	"go.uber.org/goleak"
+	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/leaktest"
 )
 
 const (
@@ -160,14 +163,54 @@ func (j *logBuffer) waitFor(t *testing.T, text string, n int) {
 
 // testServer is a server with fake sessions.
 type testServer struct {
-	*Server
+	*Server                    // nil if it is in memory
+	memory   *bufconn.Listener // nil unless it is
 	handler  *Handler
 	sessions *fakeSessions
 	log      *logBuffer
 }
 
-// startServer starts a server. The test fails if a goroutine or a session is left at the end.
+// patient returns limits in which the timeouts that are not set only end a test that hangs.
+func patient(l Limits) Limits {
+	for _, timeout := range []*time.Duration{&l.HandshakeTimeout, &l.FirstTimeout, &l.MessageTimeout, &l.WriteTimeout, &l.PongTimeout, &l.CloseTimeout} {
+		*timeout = cmp.Or(*timeout, 2*testTimeout)
+	}
+	return l
+}
+
+// startServer starts a server on a port, with patient limits. The test fails if a goroutine or a session is left at the end.
 func startServer(t *testing.T, options Options, listen ServerOptions) *testServer {
+	t.Helper()
+	options.Limits = patient(options.Limits)
+	h := newTestServer(t, options)
+	listen.Log = h.handler.log
+	var err error
+	if h.Server, err = Open("127.0.0.1:0", h.handler, listen); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = h.Close()
+		http.DefaultClient.CloseIdleConnections()
+		leaktest.Check(t)
+	})
+	return h
+}
+
+// startInMemory starts a server for tests that are about time, and run in synctest.Test. A connection buffers 16 KiB.
+func startInMemory(t *testing.T, options Options) *testServer {
+	t.Helper()
+	h := newTestServer(t, options)
+	h.memory = bufconn.Listen(16 << 10)
+	server := &http.Server{Handler: h.handler}
+	go func() { _ = server.Serve(h.memory) }()
+	t.Cleanup(func() {
+		_ = server.Close()
+		_ = h.handler.Close(context.Background())
+	})
+	return h
+}
+
+func newTestServer(t *testing.T, options Options) *testServer {
 	t.Helper()
 	h := &testServer{sessions: &fakeSessions{}, log: newJournal()}
 	if c, ok := options.Sessions.(*fakeSessions); ok {
@@ -175,23 +218,16 @@ func startServer(t *testing.T, options Options, listen ServerOptions) *testServe
 	}
 	options.Sessions, options.ProtocolVersion = h.sessions, version
 	options.Log = slog.New(slog.NewTextHandler(h.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	listen.Log = options.Log
 	t.Cleanup(func() { checkNothingIsLeft(t, h) })
 	var err error
 	if h.handler, err = NewHandler(page(), options); err != nil {
 		t.Fatal(err)
 	}
-	if h.Server, err = Open("127.0.0.1:0", h.handler, listen); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = h.Close() })
 	return h
 }
 
 func checkNothingIsLeft(t *testing.T, h *testServer) {
 	t.Helper()
-	http.DefaultClient.CloseIdleConnections()
-	goleak.VerifyNone(t)
 	if opened, closed, _ := h.sessions.counts(); opened != closed {
 		t.Errorf("%d sessions were opened and %d closed", opened, closed)
 	}
@@ -224,6 +260,10 @@ func (h *testServer) tryDial(header ...string) (*websocket.Conn, *http.Response,
 	headers := http.Header{}
 	for i := 0; i < len(header); i += 2 {
 		headers.Add(header[i], header[i+1])
+	}
+	if h.memory != nil {
+		dialer.NetDial = func(string, string) (net.Conn, error) { return h.memory.Dial() }
+		return dialer.Dial("ws://localhost"+LivePath, headers)
 	}
 	return dialer.Dial(h.websocketURL(), headers)
 }
@@ -312,11 +352,14 @@ func (h *testServer) dialAttached(t testing.TB, token string) *websocket.Conn {
 	return conn
 }
 
-// Open starts a server on an address.
+// Open starts a server on an address. Its timeouts only end a test that hangs, unless the options set them.
 func Open(address string, handler http.Handler, options ServerOptions) (*Server, error) {
 	listener, err := Listen(address)
 	if err != nil {
 		return nil, err
 	}
-	return Serve(listener, handler, options), nil
+	options.HeaderTimeout = cmp.Or(options.HeaderTimeout, testTimeout)
+	s := Serve(listener, handler, options)
+	s.shutdownTimeout = testTimeout
+	return s, nil
 }

@@ -53,6 +53,8 @@ type Server struct {
 	secure   bool
 	http     http.Server
 	failed   chan error
+	// shutdownTimeout is how long Close waits.
+	shutdownTimeout time.Duration
 }
 
 // Listen listens on a TCP address. Its error tells the user what to do.
@@ -80,6 +82,8 @@ func Serve(listener net.Listener, handler http.Handler, options ServerOptions) *
 		handler:  handler,
 		secure:   options.TLS != nil,
 		failed:   make(chan error, 1),
+
+		shutdownTimeout: shutdownTimeout,
 		http: http.Server{
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				limited.Identify(r.RemoteAddr, connlimit.Client)
@@ -142,7 +146,7 @@ func (s *Server) Failed() <-chan error { return s.failed }
 // Close stops listening, disconnects the viewers, and waits up to shutdownTimeout for responses in progress. Then it closes the connections that
 // are left, such as those on which strangers have sent nothing.
 func (s *Server) Close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.shutdownTimeout)
 	defer cancel()
 	closed := make(chan error, 1)
 	go func() {

@@ -4,8 +4,8 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 )
 
 func open(t *testing.T, handler http.Handler) *Server {
@@ -87,12 +87,14 @@ func TestCloseWaitsForResponsesInProgress(t *testing.T) {
 		answers <- string(body)
 	}()
 	<-entered
-	closed := make(chan error, 1)
+	closing, closed := make(chan struct{}), make(chan error, 1)
+	s.http.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))
 	go func() { closed <- s.Close() }()
 	select {
 	case <-closed:
-		t.Error("closed while an answer was on its way")
-	case <-time.After(50 * time.Millisecond):
+		close(release)
+		t.Fatal("closed while an answer was on its way")
+	case <-closing:
 	}
 	close(release)
 	if got := <-answers; got != "whole" {

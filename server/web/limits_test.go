@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -17,14 +18,18 @@ import (
 	"raftplay/core/pb/sessionpb/v1"
 )
 
-// flood writes until the connection fails.
-func flood(conn *websocket.Conn, bytes []byte) {
-	_ = conn.NetConn().SetWriteDeadline(time.Now().Add(testTimeout))
-	for {
-		if _, err := conn.NetConn().Write(bytes); err != nil {
-			return
+// flood writes a thousand times a second until the connection fails, which the test waits for at its end.
+func flood(t *testing.T, conn *websocket.Conn, bytes []byte) {
+	var flooding sync.WaitGroup
+	t.Cleanup(flooding.Wait)
+	flooding.Go(func() {
+		for end := time.Now().Add(testTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
+			if _, err := conn.NetConn().Write(bytes); err != nil {
+				return
+			}
 		}
-	}
+		t.Error("the server keeps the connection open")
+	})
 }
 
 func TestAnEndlessMessageEndsTheConnection(t *testing.T) {
@@ -38,63 +43,42 @@ func TestAnEndlessMessageEndsTheConnection(t *testing.T) {
 		{"of bytes", make([]byte, 1000), CloseTooLarge, "a message is too large: at most 65536 bytes are accepted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := startServer(t, Options{Limits: Limits{MessageTimeout: 100 * time.Millisecond}}, ServerOptions{})
-			conn := h.dialAttached(t, "")
-			if _, err := conn.NetConn().Write(rawFrame(binaryFrame, 0, nil)); err != nil {
-				t.Fatal(err)
-			}
-			flooded := make(chan struct{})
-			go func() {
-				defer close(flooded)
-				flood(conn, rawFrame(continuation, uint64(len(c.payload)), c.payload))
-			}()
-			expectClose(t, conn, c.code, c.sentence)
-			<-flooded
+			synctest.Test(t, func(t *testing.T) {
+				h := startInMemory(t, Options{Limits: Limits{MessageTimeout: 100 * time.Millisecond}})
+				conn := h.dialAttached(t, "")
+				if _, err := conn.NetConn().Write(rawFrame(binaryFrame, 0, nil)); err != nil {
+					t.Fatal(err)
+				}
+				flood(t, conn, rawFrame(continuation, uint64(len(c.payload)), c.payload))
+				expectClose(t, conn, c.code, c.sentence)
+			})
 		})
 	}
 }
 
-func TestTooManyCommandsEndTheConnection(t *testing.T) {
+func TestTooManyCommandsRequestsOrPingsEndTheConnection(t *testing.T) {
 	raw := encode(t, command(1))
-	requests := "too many commands: at most 120 requests a second are accepted"
-	waiting := "too many commands: more than 16 requests are waiting"
-	commands := "too many commands: at most 50 a second are accepted"
-	h := startServer(t, Options{}, ServerOptions{})
-	conn := h.dialAttached(t, "")
-	flooded := make(chan struct{})
-	go func() {
-		defer close(flooded)
-		flood(conn, rawFrame(final|binaryFrame, uint64(len(raw)), raw))
-	}()
-	for {
-		f, err := receive(conn)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if reason := f.GetClosed(); reason != "" {
-			if reason != requests && reason != waiting && reason != commands {
-				t.Errorf("the close reason is %q", reason)
-			}
-			break
-		}
+	const requests = "too many commands: at most 120 requests a second are accepted"
+	for name, c := range map[string]struct {
+		frame    []byte
+		sentence string
+	}{
+		"commands": {rawFrame(final|binaryFrame, uint64(len(raw)), raw), "too many commands: at most 50 a second are accepted"},
+		"requests": {rawFrame(final|binaryFrame, 0, nil), requests},
+		"pings":    {[]byte{final | pingFrame, 0x80, 0, 0, 0, 0}, requests},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := startInMemory(t, Options{})
+				conn := h.dialAttached(t, "")
+				flood(t, conn, c.frame)
+				expectClose(t, conn, ClosePolicy, c.sentence)
+				if _, _, handled := h.sessions.counts(); handled > defaultLimits.RequestsBurst+defaultLimits.RequestsPerSecond {
+					t.Errorf("%d requests were handled", handled)
+				}
+			})
+		})
 	}
-	expectCloseCode(t, conn, ClosePolicy)
-	<-flooded
-	if _, _, handled := h.sessions.counts(); handled > defaultLimits.RequestsBurst+defaultLimits.RequestsPerSecond {
-		t.Errorf("%d requests were handled", handled)
-	}
-}
-
-func TestTooManyPingsEndTheConnection(t *testing.T) {
-	h := startServer(t, Options{}, ServerOptions{})
-	conn := h.dialAttached(t, "")
-	flooded := make(chan struct{})
-	go func() {
-		defer close(flooded)
-		flood(conn, []byte{final | pingFrame, 0x80, 0, 0, 0, 0})
-	}()
-	expectClose(t, conn, ClosePolicy, "too many commands: at most 120 requests a second are accepted")
-	<-flooded
 }
 
 func TestTooManyWaitingRequestsEndTheConnection(t *testing.T) {
@@ -146,52 +130,51 @@ func TestAViewerGetsTheCloseReasonEvenIfItGoesOnSending(t *testing.T) {
 }
 
 func TestAViewerThatDoesNotAttachInTimeIsDisconnected(t *testing.T) {
-	limits := Limits{FirstTimeout: 100 * time.Millisecond, PingInterval: 10 * time.Millisecond}
+	options := Options{Limits: Limits{FirstTimeout: 100 * time.Millisecond, PingInterval: 30 * time.Millisecond}}
 	sentence := "too slow: the first request did not arrive within 100ms"
 	t.Run("in silence", func(t *testing.T) {
-		h := startServer(t, Options{Limits: limits}, ServerOptions{})
-		expectClose(t, h.dial(t), ClosePolicy, sentence) // While reading, it responds to pings, which must not extend the timeout.
+		synctest.Test(t, func(t *testing.T) {
+			// While reading, it responds to pings, which must not extend the timeout.
+			expectClose(t, startInMemory(t, options).dial(t), ClosePolicy, sentence)
+		})
 	})
 	t.Run("byte by byte", func(t *testing.T) {
-		h := startServer(t, Options{Limits: limits}, ServerOptions{})
-		conn := h.dial(t)
-		conn.SetPingHandler(func(string) error { return nil }) // A pong would end up between the bytes.
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			frame := rawFrame(final|binaryFrame, 1000, make([]byte, 1000))
-			for i := range frame {
-				if _, err := conn.NetConn().Write(frame[i : i+1]); err != nil {
-					return
-				}
-				time.Sleep(5 * time.Millisecond) // makes the viewer slow
+		synctest.Test(t, func(t *testing.T) {
+			conn := startInMemory(t, options).dial(t)
+			conn.SetPingHandler(func(string) error { return nil }) // A pong would end up between the bytes.
+			if _, err := conn.NetConn().Write(rawFrame(final|binaryFrame, 1000, nil)); err != nil {
+				t.Fatal(err)
 			}
-		}()
-		expectClose(t, conn, ClosePolicy, sentence)
-		<-done
+			flood(t, conn, []byte{0})
+			expectClose(t, conn, ClosePolicy, sentence)
+		})
 	})
 }
 
 func TestAViewerThatDoesNotAnswerPingsIsDisconnected(t *testing.T) {
-	h := startServer(t, Options{Limits: Limits{PingInterval: 10 * time.Millisecond, PongTimeout: 200 * time.Millisecond}}, ServerOptions{})
-	conn := h.dialAttached(t, "")
-	conn.SetPingHandler(func(string) error { return nil })
-	expectClose(t, conn, ClosePolicy, "too slow: no response to pings for 200ms")
+	synctest.Test(t, func(t *testing.T) {
+		h := startInMemory(t, Options{})
+		conn := h.dialAttached(t, "")
+		conn.SetPingHandler(func(string) error { return nil })
+		expectClose(t, conn, ClosePolicy, "too slow: no response to pings for 30s")
+	})
 }
 
 func TestAnIdleViewerThatAnswersPingsStaysConnected(t *testing.T) {
-	h := startServer(t, Options{Limits: Limits{PingInterval: 10 * time.Millisecond, PongTimeout: 500 * time.Millisecond}}, ServerOptions{})
-	conn := h.dialAttached(t, "")
-	pings := 0
-	conn.SetPingHandler(func(payload string) error {
-		if pings++; pings == 60 { // longer than the timeout
-			sendRequests(t, conn, command(1))
+	synctest.Test(t, func(t *testing.T) {
+		h := startInMemory(t, Options{})
+		conn := h.dialAttached(t, "")
+		pings := 0
+		conn.SetPingHandler(func(payload string) error {
+			if pings++; pings == 5 { // longer than the timeout
+				sendRequests(t, conn, command(1))
+			}
+			return conn.WriteControl(websocket.PongMessage, []byte(payload), time.Now().Add(testTimeout))
+		})
+		if f := receiveFrame(t, conn); len(f.Replies) != 1 {
+			t.Errorf("received %v", f)
 		}
-		return conn.WriteControl(websocket.PongMessage, []byte(payload), time.Now().Add(testTimeout))
 	})
-	if f := receiveFrame(t, conn); len(f.Replies) != 1 {
-		t.Errorf("received %v", f)
-	}
 }
 
 // answerLargeFrame returns a frame of 256 KiB.
@@ -215,35 +198,22 @@ func TestAViewerThatDoesNotReadIsDisconnected(t *testing.T) {
 }
 
 func TestSlowHeadersEndTheConnection(t *testing.T) {
-	h := startServer(t, Options{}, ServerOptions{HeaderTimeout: 100 * time.Millisecond})
+	const timeout = 100 * time.Millisecond
+	h := startServer(t, Options{}, ServerOptions{HeaderTimeout: timeout})
+	began := time.Now()
 	conn, err := net.Dial("tcp", h.host())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_, _ = io.Copy(io.Discard, conn)
-	}()
-	if _, err := io.WriteString(conn, "GET /api/live HTTP/1.1\r\nX-Long: "); err != nil {
-		t.Fatal(err)
-	}
-	drip := time.NewTicker(5 * time.Millisecond)
-	defer drip.Stop()
-	began := time.Now()
-	for {
-		select {
-		case <-drip.C:
-			_, _ = io.WriteString(conn, "x")
-		case <-ended:
-			if took := time.Since(began); took < 50*time.Millisecond {
-				t.Errorf("it ended after %s: something else ended it", took)
-			}
-			return
-		case <-time.After(testTimeout):
+	_, err = io.WriteString(conn, "GET /api/live HTTP/1.1\r\nX-Long: ")
+	for ; err == nil; time.Sleep(5 * time.Millisecond) {
+		if _, err = io.WriteString(conn, "x"); time.Since(began) > testTimeout {
 			t.Fatal("a byte now and then keeps a connection open")
 		}
+	}
+	if took := time.Since(began); took < timeout {
+		t.Errorf("it ended after %s: something else ended it", took)
 	}
 }
 
@@ -301,57 +271,58 @@ func TestConnectionsAreLimitedInTotalAndByAddress(t *testing.T) {
 // Of 200 viewers, 50 never read the frames they request. They are disconnected, they use a bounded amount of memory until
 // then, and the others are not affected.
 func TestViewersThatDoNotReadDoNotAffectTheOthers(t *testing.T) {
-	const (
-		readers, silent = 150, 50
-		rounds          = 10
-		heapBytesMax    = 64 << 20
-	)
-	text := strings.Repeat("x", 256<<10)
-	h := startServer(t, Options{
-		Limits: Limits{WriteTimeout: time.Second},
-		Sessions: &fakeSessions{answer: func(_ context.Context, r *sessionpb.Request) *sessionpb.Frame {
-			if r.GetBudgetMicros() > 0 { // only set by the viewers that do not read
-				return &sessionpb.Frame{Replies: []*sessionpb.Reply{{Failure: text}}}
-			}
-			return &sessionpb.Frame{}
-		}},
-	}, ServerOptions{})
-	before := heapBytes()
-	for range silent {
-		conn := h.dial(t)
-		_ = conn.NetConn().(*net.TCPConn).SetReadBuffer(4 << 10)
-		sendRequests(t, conn, attach(""))
-		for range 12 {
-			sendRequests(t, conn, &sessionpb.Request{BudgetMicros: 1})
-		}
-	}
-	conns := make([]*websocket.Conn, readers)
-	for i := range conns {
-		conns[i] = h.dialAttached(t, "")
-	}
-	var all sync.WaitGroup
-	for _, conn := range conns {
-		all.Go(func() {
-			for range rounds {
-				if err := conn.WriteMessage(websocket.BinaryMessage, nil); err != nil {
-					t.Error(err)
-					return
+	synctest.Test(t, func(t *testing.T) {
+		const (
+			readers, silent = 150, 50
+			rounds          = 10
+			heapBytesMax    = 64 << 20
+		)
+		text := strings.Repeat("x", 256<<10)
+		h := startInMemory(t, Options{
+			Sessions: &fakeSessions{answer: func(_ context.Context, r *sessionpb.Request) *sessionpb.Frame {
+				if r.GetBudgetMicros() > 0 { // only set by the viewers that do not read
+					return &sessionpb.Frame{Replies: []*sessionpb.Reply{{Failure: text}}}
 				}
-				if f, err := receive(conn); err != nil || f.GetClosed() != "" {
-					t.Errorf("a viewer that reads received %v, error %v", f, err)
-					return
-				}
-			}
+				return &sessionpb.Frame{}
+			}},
 		})
-	}
-	all.Wait()
-	grown := int64(heapBytes()) - int64(before)
-	if grown > heapBytesMax {
-		t.Errorf("200 viewers, 50 of them silent, took %d bytes, want at most %d", grown, heapBytesMax)
-	}
-	t.Logf("200 viewers, 50 of them silent: %d KiB of heap", grown>>10)
-	h.log.waitFor(t, "too slow: a frame was not received within 1s", silent)
-	waitForViewers(t, h, readers)
+		before := heapBytes()
+		for range silent {
+			conn := h.dial(t)
+			sendRequests(t, conn, attach(""))
+			for range 12 {
+				sendRequests(t, conn, &sessionpb.Request{BudgetMicros: 1})
+			}
+		}
+		conns := make([]*websocket.Conn, readers)
+		for i := range conns {
+			conns[i] = h.dialAttached(t, "")
+		}
+		var all sync.WaitGroup
+		for _, conn := range conns {
+			all.Go(func() {
+				for range rounds {
+					if err := conn.WriteMessage(websocket.BinaryMessage, nil); err != nil {
+						t.Error(err)
+						return
+					}
+					if f, err := receive(conn); err != nil || f.GetClosed() != "" {
+						t.Errorf("a viewer that reads received %v, error %v", f, err)
+						return
+					}
+				}
+			})
+		}
+		all.Wait()
+		synctest.Wait()
+		grown := int64(heapBytes()) - int64(before)
+		if grown > heapBytesMax {
+			t.Errorf("200 viewers, 50 of them silent, took %d bytes, want at most %d", grown, heapBytesMax)
+		}
+		t.Logf("200 viewers, 50 of them silent: %d KiB of heap", grown>>10)
+		h.log.waitFor(t, "too slow: a frame was not received within 10s", silent)
+		waitForViewers(t, h, readers)
+	})
 }
 
 func heapBytes() uint64 {

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/gorilla/websocket"
 
@@ -243,26 +243,28 @@ func TestTheClientIsTheLastAddressThatIsNoTrustedProxy(t *testing.T) {
 }
 
 func TestAViewerWhoseTokenIsWithdrawnIsDisconnected(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "token")
-	write := func(tokens ...string) {
-		if err := os.WriteFile(path, []byte(strings.Join(tokens, "\n")), 0o600); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "token")
+		write := func(tokens ...string) {
+			if err := os.WriteFile(path, []byte(strings.Join(tokens, "\n")), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		const next = "next-token-0123456789"
+		write(operatorToken)
+		tokens, err := auth.ReadFiles("", path, func(string, ...any) {})
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	const next = "next-token-0123456789"
-	write(operatorToken)
-	tokens, err := auth.ReadFiles("", path, func(string, ...any) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	h := startServer(t, Options{Tokens: tokens, Limits: Limits{PingInterval: time.Millisecond}}, ServerOptions{})
-	withdrawn := h.dialAttached(t, operatorToken)
-	write(operatorToken, next)
-	stays := h.dialAttached(t, next)
-	sendRequests(t, withdrawn, command(1))
-	receiveFrame(t, withdrawn)
-	write(next)
-	expectClose(t, withdrawn, ClosePolicy, reasonWrongToken.Message)
-	sendRequests(t, stays, command(1))
-	receiveFrame(t, stays)
+		h := startInMemory(t, Options{Tokens: tokens})
+		withdrawn := h.dialAttached(t, operatorToken)
+		write(operatorToken, next)
+		stays := h.dialAttached(t, next)
+		sendRequests(t, withdrawn, command(1))
+		receiveFrame(t, withdrawn)
+		write(next)
+		expectClose(t, withdrawn, ClosePolicy, reasonWrongToken.Message)
+		sendRequests(t, stays, command(1))
+		receiveFrame(t, stays)
+	})
 }

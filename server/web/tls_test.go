@@ -100,7 +100,7 @@ func TestOldTLSVersionsAreRefused(t *testing.T) {
 func TestCompressionIsOnlyUsedIfEnabled(t *testing.T) {
 	for _, compress := range []bool{false, true} {
 		t.Run("", func(t *testing.T) {
-			h := startServer(t, Options{Compress: compress, Limits: Limits{MessageTimeout: 5 * time.Second}, Sessions: &fakeSessions{answer: answerLargeFrame}}, ServerOptions{})
+			h := startServer(t, Options{Compress: compress, Sessions: &fakeSessions{answer: answerLargeFrame}}, ServerOptions{})
 			dialer := websocket.Dialer{Subprotocols: []string{Subprotocol}, EnableCompression: true}
 			conn, response, err := dialer.Dial(h.websocketURL(), nil)
 			if err != nil {
@@ -115,7 +115,7 @@ func TestCompressionIsOnlyUsedIfEnabled(t *testing.T) {
 				t.Error("the frame came changed")
 			}
 			// The limit applies to the decompressed size.
-			bomb, err := proto.Marshal(&sessionpb.Request{Attach: &sessionpb.Attach{Token: strings.Repeat("0", 8<<20)}})
+			bomb, err := proto.Marshal(&sessionpb.Request{Attach: &sessionpb.Attach{Token: strings.Repeat("0", 2<<20)}})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -218,24 +219,22 @@ func TestWrongTokensAreLimitedByAddress(t *testing.T) {
 }
 
 func TestUpgradesAreLimitedByAddress(t *testing.T) {
-	h := startServer(t, Options{Limits: Limits{UpgradesBurst: 2, UpgradesPerSecond: 1}}, ServerOptions{})
-	for range 5 { // Foreign pages in the same browser must not use up the limit.
-		_, _, _ = h.tryDial("Origin", "http://evil.example")
-		httpRequest(t, "GET", h.URL()+"api/live")
-	}
-	h.dial(t)
-	h.dial(t)
-	for range 10 { // On a slow machine, a token may be added in the meantime.
-		conn, response, err := h.tryDial()
-		if err != nil {
-			if response.StatusCode != http.StatusTooManyRequests {
-				t.Errorf("got %v, %v", response, err)
-			}
-			return
+	synctest.Test(t, func(t *testing.T) {
+		h := startInMemory(t, Options{Limits: Limits{UpgradesBurst: 2, UpgradesPerSecond: 1}})
+		for range 5 { // Foreign pages in the same browser must not use up the limit.
+			_, _, _ = h.tryDial("Origin", "http://evil.example")
+			request := newRequest(t, LivePath, "localhost")
+			request.RemoteAddr = h.memory.Addr().String()
+			h.handler.ServeHTTP(newRecorder(), request)
 		}
-		_ = conn.Close()
-	}
-	t.Error("no number of upgrades is too many")
+		h.dial(t)
+		h.dial(t)
+		if _, response, err := h.tryDial(); response == nil || response.StatusCode != http.StatusTooManyRequests {
+			t.Errorf("a third upgrade gets %v, %v", response, err)
+		}
+		time.Sleep(time.Second)
+		h.dial(t)
+	})
 }
 
 func TestConnectingAndLeavingAreLoggedWithOneLineEach(t *testing.T) {
