@@ -2,12 +2,15 @@ package transport
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"time"
 
+	"raftplay/server/internal/dialer"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -36,7 +39,12 @@ type Config struct {
 	// Logger may be nil.
 	Logger *slog.Logger
 	Limits Limits
+
+	// dial is dialer.Connect, except in tests with a network in memory.
+	dial dialFunc
 }
+
+type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 // Limits bound the memory and the waiting of a Transport and a Server. A zero means the default.
 type Limits struct {
@@ -166,6 +174,9 @@ func (c *Config) validate() error {
 	}
 	if c.Unreachable == nil {
 		c.Unreachable = func(uint64) {}
+	}
+	if c.dial == nil {
+		c.dial = dialer.Connect
 	}
 	c.Logger = orDiscard(c.Logger)
 	c.Limits = c.Limits.withDefaults()

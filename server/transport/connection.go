@@ -15,7 +15,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
-	"raftplay/server/internal/dialer"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -37,7 +36,7 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 		ClusterId: r.t.cfg.ClusterID, FromStore: r.t.cfg.StoreID, ToStore: r.storeID, FromIncarnation: r.t.cfg.Incarnation,
 		FromAddress: r.t.cfg.Address, FromDisk: r.t.cfg.DiskID, FromStart: r.t.cfg.StartID,
 	}}
-	conn, err := connect(address, r.storeID, r.t.cfg.TLS, r.t.cfg.Limits, c.activity)
+	conn, err := connect(r.t.cfg.dial, address, r.storeID, r.t.cfg.TLS, r.t.cfg.Limits, c.activity)
 	if err != nil {
 		return 0, err
 	}
@@ -202,13 +201,13 @@ func (c *connection) sendSnapshotChunks(ctx context.Context) error {
 }
 
 // connect creates a connection; the first call opens it.
-func connect(address string, storeID uint64, secure func() *tls.Config, limits Limits, activity *readActivity) (*grpc.ClientConn, error) {
+func connect(dial dialFunc, address string, storeID uint64, secure func() *tls.Config, limits Limits, activity *readActivity) (*grpc.ClientConn, error) {
 	security := insecure.NewCredentials()
 	if secure != nil {
 		security = credentials.NewTLS(secure())
 	}
 	return grpc.NewClient("passthrough:///"+address,
-		grpc.WithContextDialer(dialer.Connect),
+		grpc.WithContextDialer(dial),
 		grpc.WithTransportCredentials(storeCredentials{security, storeID, activity}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(max(limits.MessageBytesMax, limits.BatchBytesMax)+requestOverheadBytes)),
 		// A broken connection is closed, and the remoteStore opens a new one.

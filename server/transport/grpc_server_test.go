@@ -216,10 +216,9 @@ func TestAMessageTooLargeForTheServerBreaksTheConnection(t *testing.T) {
 	must(t, one.transport.Send(2, message(1, 2, 1, 1<<20)))
 	eventually(t, "the connection breaks", func() bool { return strings.Contains(one.status(2).LastError, "larger than max") })
 	<-one.unreachable
-	eventually(t, "messages arrive again", func() bool {
-		_ = one.transport.Send(2, message(1, 2, 2, 0))
-		return two.inbox.has(1, 2)
-	})
+	one.awaitConnected(2)
+	must(t, one.transport.Send(2, message(1, 2, 2, 0)))
+	eventually(t, "messages arrive again", func() bool { return two.inbox.has(1, 2) })
 	if two.inbox.has(1, 1) {
 		t.Error("a message arrived that is too large")
 	}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -14,12 +15,13 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+	"raftplay/server/internal/leaktest"
+	"raftplay/server/loopback"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -28,7 +30,7 @@ const testCluster = 7
 // testTimeout is generous, because the machine may be busy.
 const testTimeout = time.Minute
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -150,11 +152,26 @@ type setup struct {
 	// ignoresAddresses: the store does not connect to the stores that connect to it. Otherwise they would learn its address
 	// and bypass a proxy.
 	ignoresAddresses bool
+	// memory replaces TCP, in tests that are about time.
+	memory *memoryNetwork
+}
+
+// patient returns limits in which the timeouts that are not set only end a test that hangs.
+func patient(l Limits) Limits {
+	l.ConnectTimeout, l.PingTimeout = cmp.Or(l.ConnectTimeout, testTimeout), cmp.Or(l.PingTimeout, testTimeout)
+	return l
 }
 
 // fastRetries returns limits for tests that wait for reconnects.
 func fastRetries() Limits {
 	return Limits{BackoffMin: 5 * time.Millisecond, BackoffMax: 50 * time.Millisecond, UnreachableInterval: 10 * time.Millisecond}
+}
+
+// shortQueues returns limits for tests that fill a queue. It holds more than the windows of a connection.
+func shortQueues() Limits {
+	l := fastRetries()
+	l.QueueBytesMax = connectionWindowBytes + streamWindowBytes
+	return l
 }
 
 // newTestStore starts the server and the transport of a store.
@@ -171,11 +188,15 @@ func newTestStore(t testing.TB, id uint64, s setup) *testStore {
 	if s.address == "" {
 		s.address = st.address
 	}
-	var err error
-	st.transport, err = Open(Config{
+	config := Config{
 		ClusterID: s.cluster, StoreID: id, Incarnation: s.incarnation, Address: s.address, Addresses: s.known, TLS: s.client,
-		Unreachable: func(storeID uint64) { st.unreachable <- storeID }, Logger: slog.New(st.log), Limits: s.limits,
-	})
+		Unreachable: func(storeID uint64) { st.unreachable <- storeID }, Logger: slog.New(st.log), Limits: patient(s.limits),
+	}
+	if s.memory != nil {
+		config.dial = s.memory.dial
+	}
+	var err error
+	st.transport, err = Open(config)
 	must(t, err)
 	st.learns.Store(st.transport)
 	t.Cleanup(st.transport.Close)
@@ -185,12 +206,20 @@ func newTestStore(t testing.TB, id uint64, s setup) *testStore {
 // serve starts only the server.
 func (st *testStore) serve(s setup) {
 	st.t.Helper()
-	if s.listen == "" {
-		s.listen = "127.0.0.1:0"
+	var listener net.Listener
+	if s.memory != nil {
+		listener, st.address = s.memory.listen()
+	} else {
+		host := "127.0.0.1" // for which certificates are valid
+		if s.serverTLS == nil {
+			host = loopback.Host()
+		}
+		var err error
+		listener, err = net.Listen("tcp", cmp.Or(s.listen, net.JoinHostPort(host, "0")))
+		must(st.t, err)
+		st.address = listener.Addr().String()
 	}
-	listener, err := net.Listen("tcp", s.listen)
-	must(st.t, err)
-	st.address = listener.Addr().String()
+	s.serverLimits = patient(s.serverLimits)
 	cluster := s.cluster
 	if cluster == 0 {
 		cluster = testCluster
@@ -218,7 +247,7 @@ func (st *testStore) serve(s setup) {
 
 func (st *testStore) setAddress(storeID uint64, address string) {
 	st.learned.Add(1)
-	if t := st.learns.Load(); t != nil && !st.ignoresAddresses {
+	if t := st.learns.Load(); t != nil && !st.ignoresAddresses && strings.HasPrefix(address, "127.") { // The others are made up.
 		t.SetAddress(storeID, address)
 	}
 }

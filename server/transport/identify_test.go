@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
+	"raftplay/server/loopback"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -66,7 +67,7 @@ func TestIdentifyChecksTheCertificatesOfBothStores(t *testing.T) {
 }
 
 func TestAStoreOfAnEarlierVersionIsConnectedWithoutIdentify(t *testing.T) {
-	two := newTestStore(t, 2, setup{})
+	two := newTestStore(t, 2, setup{ignoresAddresses: true})
 	if _, err := Identify(t.Context(), two.address, 2, nil, &rpcpb.StoreIdentity{StoreId: 1}); !errors.Is(err, ErrEarlierVersion) {
 		t.Errorf("the error is %v", err)
 	}
@@ -74,17 +75,17 @@ func TestAStoreOfAnEarlierVersionIsConnectedWithoutIdentify(t *testing.T) {
 		ClusterID: testCluster, StoreID: 1, Incarnation: 1, DiskID: 5, Address: "127.0.0.1:1", Addresses: map[uint64]string{2: two.address},
 		Identity:   func() *rpcpb.StoreIdentity { return &rpcpb.StoreIdentity{StoreId: 1} },
 		OnIdentity: func(uint64, *rpcpb.IdentifyResponse) error { return errors.New("there was a response") },
+		Limits:     patient(Limits{}),
 	})
 	must(t, err)
 	defer one.Close()
-	eventually(t, "a message arrives", func() bool {
-		_ = one.Send(2, message(1, 2, 1, 0))
-		return two.inbox.has(1, 1)
-	})
+	eventually(t, "S1 is connected", func() bool { return one.Status()[0].Connected })
+	must(t, one.Send(2, message(1, 2, 1, 0)))
+	eventually(t, "the message has arrived", func() bool { return two.inbox.has(1, 1) })
 }
 
 func TestAStoreWithoutMessagesIsTriedRarelyUntilThereIsOne(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", net.JoinHostPort(loopback.Host(), "0"))
 	must(t, err)
 	address := listener.Addr().String()
 	var attempts atomic.Int64
@@ -106,8 +107,6 @@ func TestAStoreWithoutMessagesIsTriedRarelyUntilThereIsOne(t *testing.T) {
 	_ = listener.Close()
 	<-closed
 	newTestStore(t, 2, setup{listen: address, incarnation: 1})
-	eventually(t, "a message opens a connection", func() bool {
-		_ = one.transport.Send(2, message(1, 2, 1, 0))
-		return one.status(2).Connected
-	})
+	_ = one.transport.Send(2, message(1, 2, 1, 0)) // It is refused, but opens a connection.
+	one.awaitConnected(2)
 }

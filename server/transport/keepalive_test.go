@@ -1,16 +1,47 @@
 package transport
 
 import (
+	"context"
+	"fmt"
 	"io"
 	"net"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"google.golang.org/grpc/test/bufconn"
 )
 
-// proxy forwards TCP connections to a target, and can delay, drop or cut them.
+// memoryNetwork has connections that work in synctest.Test.
+type memoryNetwork struct {
+	mu        sync.Mutex
+	listeners map[string]*bufconn.Listener
+}
+
+func newMemoryNetwork() *memoryNetwork {
+	return &memoryNetwork{listeners: map[string]*bufconn.Listener{}}
+}
+
+func (n *memoryNetwork) listen() (listener net.Listener, address string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	address = fmt.Sprint("127.0.0.1:", len(n.listeners)+1)
+	n.listeners[address] = bufconn.Listen(64 << 10)
+	return n.listeners[address], address
+}
+
+func (n *memoryNetwork) dial(ctx context.Context, address string) (net.Conn, error) {
+	n.mu.Lock()
+	listener := n.listeners[address]
+	n.mu.Unlock()
+	return listener.DialContext(ctx)
+}
+
+// proxy forwards connections to a target, and can delay, drop or cut them.
 type proxy struct {
+	network  *memoryNetwork
 	target   string
 	listener net.Listener
 	work     sync.WaitGroup
@@ -22,17 +53,19 @@ type proxy struct {
 	blackHole, closed bool
 }
 
-func newProxy(t *testing.T, target string) *proxy {
+// connectThroughProxy starts two stores in memory, and waits until S1 is connected to S2.
+func connectThroughProxy(t *testing.T, limits Limits) (one, two *testStore, p *proxy) {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	p := &proxy{target: target, listener: listener, conns: map[net.Conn]bool{}}
+	network := newMemoryNetwork()
+	two = newTestStore(t, 2, setup{memory: network, ignoresAddresses: true})
+	listener, address := network.listen()
+	p = &proxy{network: network, target: two.address, listener: listener, conns: map[net.Conn]bool{}}
 	p.work.Go(p.accept)
 	t.Cleanup(p.close)
-	return p
+	one = newTestStore(t, 1, setup{memory: network, known: map[uint64]string{2: address}, limits: limits})
+	one.awaitConnected(2)
+	return one, two, p
 }
-
-func (p *proxy) address() string { return p.listener.Addr().String() }
 
 func (p *proxy) accept() {
 	for {
@@ -40,7 +73,7 @@ func (p *proxy) accept() {
 		if err != nil {
 			return
 		}
-		far, err := net.Dial("tcp", p.target)
+		far, err := p.network.dial(context.Background(), p.target)
 		if err != nil {
 			_ = near.Close()
 			continue
@@ -129,83 +162,74 @@ func fastPings() Limits {
 }
 
 func TestASilentConnectionIsClosedAndReopened(t *testing.T) {
-	two := newTestStore(t, 2, setup{ignoresAddresses: true})
-	p := newProxy(t, two.address)
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: p.address()}, limits: fastPings()})
-	one.awaitConnected(2)
-	must(t, one.transport.Send(2, message(1, 2, 1, 0)))
-	eventually(t, "the message has arrived", func() bool { return two.inbox.has(1, 1) })
+	synctest.Test(t, func(t *testing.T) {
+		one, two, p := connectThroughProxy(t, fastPings())
+		must(t, one.transport.Send(2, message(1, 2, 1, 0)))
+		eventually(t, "the message has arrived", func() bool { return two.inbox.has(1, 1) })
 
-	p.setBlackHole(true)
-	started := time.Now()
-	// A connection that is busy sending notices it as well as an idle one.
-	eventually(t, "it is noticed", func() bool {
-		_ = one.transport.Send(2, message(1, 2, 2, 0))
-		return one.log.count("S2 has been silent for") > 0
-	})
-	if took := time.Since(started); took < 300*time.Millisecond {
-		t.Errorf("given up after %v", took)
-	}
-	if lost := <-one.unreachable; lost != 2 {
-		t.Errorf("S%d is unreachable", lost)
-	}
-	eventually(t, "a new connection times out too", func() bool {
-		return strings.HasPrefix(one.status(2).LastError, "S2 did not respond within 300ms")
-	})
-	p.setBlackHole(false)
-	one.awaitConnected(2)
-	eventually(t, "messages arrive again", func() bool {
-		_ = one.transport.Send(2, message(1, 2, 3, 0))
-		return two.inbox.has(1, 3)
+		p.setBlackHole(true)
+		started := time.Now()
+		// A connection that is busy sending notices it as well as an idle one.
+		eventually(t, "it is noticed", func() bool {
+			_ = one.transport.Send(2, message(1, 2, 2, 0))
+			return one.log.count("S2 has been silent for") > 0
+		})
+		if took := time.Since(started); took < 300*time.Millisecond || took > 400*time.Millisecond {
+			t.Errorf("given up after %v", took)
+		}
+		if lost := <-one.unreachable; lost != 2 {
+			t.Errorf("S%d is unreachable", lost)
+		}
+		eventually(t, "a new connection times out too", func() bool {
+			return strings.HasPrefix(one.status(2).LastError, "S2 did not respond within 300ms")
+		})
+		p.setBlackHole(false)
+		one.awaitConnected(2)
+		must(t, one.transport.Send(2, message(1, 2, 3, 0)))
+		eventually(t, "messages arrive again", func() bool { return two.inbox.has(1, 3) })
 	})
 }
 
 func TestAnIdleConnectionIsPingedAndStaysOpen(t *testing.T) {
-	two := newTestStore(t, 2, setup{})
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: Limits{
-		PingInterval: 5 * time.Millisecond, PingTimeout: 5 * time.Second,
-	}})
-	one.awaitConnected(2)
-	// Each ping opens a stream. It counts as neither refused nor as a message.
-	eventually(t, "it has been pinged several times", func() bool { return two.learned.Load() > 20 })
-	if state := one.status(2); !state.Connected || state.Connects != 1 || two.inbox.len() != 0 {
-		t.Errorf("the status is %+v, %d messages came", state, two.inbox.len())
-	}
+	synctest.Test(t, func(t *testing.T) {
+		one, two, _ := connectThroughProxy(t, fastPings())
+		// Each ping opens a stream. It counts as neither refused nor as a message.
+		eventually(t, "it has been pinged several times", func() bool { return two.learned.Load() > 20 })
+		if state := one.status(2); !state.Connected || state.Connects != 1 || two.inbox.len() != 0 {
+			t.Errorf("the status is %+v, %d messages came", state, two.inbox.len())
+		}
+	})
 }
 
 func TestASlowConnectionStaysOpen(t *testing.T) {
-	two := newTestStore(t, 2, setup{ignoresAddresses: true})
-	p := newProxy(t, two.address)
-	p.slow(20 * time.Millisecond)
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: p.address()}, limits: Limits{
-		PingInterval: 10 * time.Millisecond, PingTimeout: 5 * time.Second,
-	}})
-	one.awaitConnected(2)
-	for id := range uint64(50) {
-		must(t, one.transport.Send(2, message(1, 2, id+1, 1<<10)))
-	}
-	eventually(t, "all messages have arrived", func() bool { return two.inbox.len() == 50 })
-	if state := one.status(2); state.Connects != 1 {
-		t.Errorf("the status is %+v", state)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		one, two, p := connectThroughProxy(t, fastPings())
+		p.slow(100 * time.Millisecond) // more than PingInterval
+		for id := range uint64(50) {
+			must(t, one.transport.Send(2, message(1, 2, id+1, 1<<10)))
+		}
+		eventually(t, "all messages have arrived", func() bool { return two.inbox.len() == 50 })
+		eventually(t, "it has been pinged several times", func() bool { return two.learned.Load() > 5 })
+		if state := one.status(2); state.Connects != 1 {
+			t.Errorf("the status is %+v", state)
+		}
+	})
 }
 
 func TestABrokenConnectionIsReopened(t *testing.T) {
-	two := newTestStore(t, 2, setup{ignoresAddresses: true})
-	p := newProxy(t, two.address)
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: p.address()}, limits: fastRetries()})
-	for id := range uint64(5) {
-		eventually(t, "messages arrive", func() bool {
-			_ = one.transport.Send(2, message(1, 2, id+1, 0))
-			return two.inbox.has(1, id+1)
-		})
-		p.cut()
-		if lost := <-one.unreachable; lost != 2 {
-			t.Errorf("S%d is unreachable", lost)
+	synctest.Test(t, func(t *testing.T) {
+		one, two, p := connectThroughProxy(t, fastRetries())
+		for id := range uint64(5) {
+			must(t, one.transport.Send(2, message(1, 2, id+1, 0)))
+			eventually(t, "the message has arrived", func() bool { return two.inbox.has(1, id+1) })
+			p.cut()
+			if lost := <-one.unreachable; lost != 2 {
+				t.Errorf("S%d is unreachable", lost)
+			}
+			eventually(t, "a new connection is made", func() bool { return one.status(2).Connects >= id+2 })
 		}
-		eventually(t, "a new connection is made", func() bool { return one.status(2).Connects >= id+2 })
-	}
-	if one.log.count("the connection broke: ") == 0 {
-		t.Errorf("it was logged: %q", one.log.lines)
-	}
+		if one.log.count("the connection broke: ") == 0 {
+			t.Errorf("it was logged: %q", one.log.lines)
+		}
+	})
 }

@@ -121,9 +121,9 @@ func TestARestartedStoreIsReconnected(t *testing.T) {
 	if lost := <-one.unreachable; lost != 2 {
 		t.Fatalf("S%d is unreachable", lost)
 	}
-	eventually(t, "the connection is refused", func() bool { return strings.Contains(one.status(2).LastError, "refused") })
+	eventually(t, "the connection is refused", func() bool { return one.log.count("connection refused") > 0 })
 	err := one.transport.Send(2, message(1, 2, 1, 0))
-	if err == nil || !strings.HasPrefix(err.Error(), "S2 is not connected: dial tcp 127.0.0.1:") {
+	if err == nil || !strings.HasPrefix(err.Error(), "S2 is not connected: dial tcp "+two.address) {
 		t.Errorf("a message for a store that is down: %v", err)
 	}
 	// Repeated attempts log the same error only once.
@@ -179,7 +179,7 @@ func TestAQueueIsBoundedInBytes(t *testing.T) {
 
 func TestASlowStoreDoesNotDelayOthers(t *testing.T) {
 	two, three := newTestStore(t, 2, setup{}), newTestStore(t, 3, setup{})
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address, 3: three.address}, limits: fastRetries()})
+	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address, 3: three.address}, limits: shortQueues()})
 	one.awaitConnected(2)
 	one.awaitConnected(3)
 	two.inbox.block(t, false)
@@ -198,7 +198,7 @@ func TestASlowStoreDoesNotDelayOthers(t *testing.T) {
 
 func TestSnapshotChunksDoNotDelayHeartbeats(t *testing.T) {
 	two := newTestStore(t, 2, setup{})
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: fastRetries()})
+	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: shortQueues()})
 	one.awaitConnected(2)
 	open := two.inbox.block(t, true)
 	var full error

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
+	"raftplay/server/internal/leaktest"
 )
 
 func TestSendReturnsWhyAMessageWasNotQueued(t *testing.T) {
@@ -37,7 +37,7 @@ func TestSendReturnsWhyAMessageWasNotQueued(t *testing.T) {
 
 func TestNothingIsSentOnACutLink(t *testing.T) {
 	two := newTestStore(t, 2, setup{})
-	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: fastRetries()})
+	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: shortQueues()})
 	one.awaitConnected(2)
 	open := two.inbox.block(t, false)
 	for id := uint64(1); one.transport.Send(2, message(1, 2, id, 256<<10)) == nil; id++ {
@@ -101,7 +101,7 @@ func TestAStoreWithANewAddressIsReconnected(t *testing.T) {
 }
 
 func TestAStoreStaysReachableAfterAWrongAddress(t *testing.T) {
-	two := newTestStore(t, 2, setup{})
+	two := newTestStore(t, 2, setup{ignoresAddresses: true}) // or it would correct the address itself
 	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: fastRetries()})
 	one.awaitConnected(2)
 	gone := newTestStore(t, 9, setup{})
@@ -189,5 +189,5 @@ func TestCloseLeavesNoGoroutine(t *testing.T) {
 	two.transport.Close()
 	one.stop()
 	two.stop()
-	goleak.VerifyNone(t)
+	leaktest.Check(t)
 }
