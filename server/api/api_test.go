@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"context"
 	"errors"
 	"iter"
 	"net"
@@ -9,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
@@ -17,15 +17,17 @@ import (
 	"google.golang.org/grpc/metadata"
 	reflectionpb "google.golang.org/grpc/reflection/grpc_reflection_v1"
 	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/test/bufconn"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/api"
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/leaktest"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // manualStore is a Store whose responses the test sends, because these tests are about delays. Tests with real stores are in
 // server/client.
@@ -33,6 +35,8 @@ type manualStore struct {
 	mu    sync.Mutex
 	calls []pendingCall
 	came  chan struct{}
+	// exported is what each export consists of.
+	exported []*rpcpb.ExportResponse
 }
 
 type pendingCall struct {
@@ -68,29 +72,39 @@ func (*manualStore) Describe(uint64) *rpcpb.DescribeResponse {
 	return &rpcpb.DescribeResponse{ClusterId: 7, StoreId: 1}
 }
 
-func (*manualStore) Export([]byte) iter.Seq2[*rpcpb.ExportResponse, error] {
-	return func(func(*rpcpb.ExportResponse, error) bool) {}
+func (d *manualStore) Export([]byte) iter.Seq2[*rpcpb.ExportResponse, error] {
+	return func(yield func(*rpcpb.ExportResponse, error) bool) {
+		for _, response := range d.exported {
+			if !yield(response, nil) {
+				return
+			}
+		}
+	}
 }
 
 func (*manualStore) Watch(uint32) (api.Watcher, error) {
 	return nil, errors.New("there is nothing to see")
 }
 
-// serve starts a server on a free port, and returns it with a connection to it.
+// windowBytes is how much a stream buffers for a client that does not read.
+const windowBytes = 64 << 10
+
+// serve starts a server, and returns it with a connection to it. That is in memory, so that tests about time can use synctest.
 func serve(t *testing.T, cfg api.Config) (*api.Server, *grpc.ClientConn) {
 	t.Helper()
 	a, err := api.New(cfg)
 	must(t, err)
 	server := grpc.NewServer(cfg.Limits.ServerOptions()...)
 	a.Register(server)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	listener := bufconn.Listen(windowBytes)
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
 		_ = server.Serve(listener)
 	}()
-	conn, err := grpc.NewClient("passthrough:///"+listener.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("passthrough:///store", grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithStaticStreamWindowSize(windowBytes),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }))
 	must(t, err)
 	t.Cleanup(func() {
 		_ = conn.Close()

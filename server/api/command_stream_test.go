@@ -13,7 +13,7 @@ import (
 func TestOnlyClientsThatAskGetSeveralResponsesInOneMessage(t *testing.T) {
 	const commands = 600
 	large := &raftcmdpb.RaftCommandResponse{Responses: []*raftcmdpb.Response{{
-		Response: &raftcmdpb.Response_Get{Get: &raftcmdpb.GetResponse{Value: []byte(strings.Repeat("x", 1<<20))}},
+		Response: &raftcmdpb.Response_Get{Get: &raftcmdpb.GetResponse{Value: []byte(strings.Repeat("x", 2*windowBytes))}},
 	}}}
 	for _, takesMore := range []bool{false, true} {
 		store := newManualStore()

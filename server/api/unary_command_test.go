@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -46,70 +47,74 @@ func TestAThousandCommandsOnAStreamCompleteInAnyOrder(t *testing.T) {
 
 // When a client has StreamCommandsMax commands in flight, no more are read until one completes.
 func TestAStreamReadsNoMoreCommandsThanMayBeInFlight(t *testing.T) {
-	d := newManualStore()
-	_, conn := serve(t, api.Config{Store: d, Limits: api.Limits{StreamCommandsMax: 3}})
-	stream, err := rpcpb.NewCommandServiceClient(conn).Stream(t.Context())
-	must(t, err)
-	for i := uint64(1); i <= 5; i++ {
-		must(t, stream.Send(&rpcpb.StreamRequest{Id: i, Request: put("a", "")}))
-	}
-	calls := d.wait(t, 3)
-	// A separate call is served meanwhile, so the server had the chance to read on.
-	_, err = rpcpb.NewCommandServiceClient(conn).Describe(t.Context(), &rpcpb.DescribeRequest{})
-	must(t, err)
-	if len(d.came) > 0 {
-		t.Fatal("a fourth command is in flight")
-	}
-	calls[1].respond(answered(2))
-	if in, err := stream.Recv(); err != nil || in.GetId() != 2 {
-		t.Fatalf("%v, %v", in, err)
-	}
-	calls = append(calls, d.wait(t, 1)...)
-	for i, at := range []int{0, 2, 3} {
-		calls[at].respond(answered(uint64(i)))
-	}
-	d.wait(t, 1)[0].respond(answered(9))
-	for range 4 {
-		_, err := stream.Recv()
+	synctest.Test(t, func(t *testing.T) {
+		d := newManualStore()
+		_, conn := serve(t, api.Config{Store: d, Limits: api.Limits{StreamCommandsMax: 3}})
+		stream, err := rpcpb.NewCommandServiceClient(conn).Stream(t.Context())
 		must(t, err)
-	}
+		for i := uint64(1); i <= 5; i++ {
+			must(t, stream.Send(&rpcpb.StreamRequest{Id: i, Request: put("a", "")}))
+		}
+		calls := d.wait(t, 3)
+		_, err = rpcpb.NewCommandServiceClient(conn).Describe(t.Context(), &rpcpb.DescribeRequest{}) // Other calls are served meanwhile.
+		must(t, err)
+		synctest.Wait()
+		if len(d.came) > 0 {
+			t.Fatal("a fourth command is in flight")
+		}
+		calls[1].respond(answered(2))
+		if in, err := stream.Recv(); err != nil || in.GetId() != 2 {
+			t.Fatalf("%v, %v", in, err)
+		}
+		calls = append(calls, d.wait(t, 1)...)
+		for i, at := range []int{0, 2, 3} {
+			calls[at].respond(answered(uint64(i)))
+		}
+		d.wait(t, 1)[0].respond(answered(9))
+		for range 4 {
+			_, err := stream.Recv()
+			must(t, err)
+		}
+	})
 }
 
 func TestACommandThatTakesTooLongHasAnUnknownOutcome(t *testing.T) {
-	d := newManualStore()
-	_, conn := serve(t, api.Config{Store: d, Limits: api.Limits{CommandTimeoutMax: 50 * time.Millisecond}})
-	service := rpcpb.NewCommandServiceClient(conn)
-	stream, err := service.Stream(t.Context())
-	must(t, err)
-	must(t, stream.Send(&rpcpb.StreamRequest{Id: 1, Request: put("a", "")}))
-	must(t, stream.Send(&rpcpb.StreamRequest{Id: 2, Request: get("a"), TimeoutMicros: 1}))
-	late := d.wait(t, 2)
-	read, err := stream.Recv()
-	must(t, err)
-	write, err := stream.Recv()
-	must(t, err)
-	if read.GetId() != 2 {
-		read, write = write, read
-	}
-	wantTimeout(t, "the read", read.GetResponse(), errorpb.Outcome_OUTCOME_NOT_APPLIED)
-	wantTimeout(t, "the write", write.GetResponse(), errorpb.Outcome_OUTCOME_MAY_APPLY)
-	if h := write.GetResponse().GetHeader(); h.GetClient() != 5 || h.GetSequence() != 6 || h.GetRegionId() != 1 {
-		t.Errorf("the response has the wrong header: %v", h)
-	}
-	for _, c := range late {
-		c.respond(answered(1)) // too late, and ignored
-	}
-	unary, err := service.Command(t.Context(), &rpcpb.CommandRequest{Request: put("a", "")})
-	must(t, err)
-	wantTimeout(t, "one call", unary.GetResponse(), errorpb.Outcome_OUTCOME_MAY_APPLY)
+	synctest.Test(t, func(t *testing.T) {
+		d := newManualStore()
+		_, conn := serve(t, api.Config{Store: d, Limits: api.Limits{CommandTimeoutMax: 50 * time.Millisecond}})
+		service := rpcpb.NewCommandServiceClient(conn)
+		stream, err := service.Stream(t.Context())
+		must(t, err)
+		must(t, stream.Send(&rpcpb.StreamRequest{Id: 1, Request: put("a", "")}))
+		must(t, stream.Send(&rpcpb.StreamRequest{Id: 2, Request: get("a"), TimeoutMicros: 1}))
+		late := d.wait(t, 2)
+		read, err := stream.Recv()
+		must(t, err)
+		write, err := stream.Recv()
+		must(t, err)
+		if read.GetId() != 2 {
+			read, write = write, read
+		}
+		wantTimeout(t, "the read", read.GetResponse(), errorpb.Outcome_OUTCOME_NOT_APPLIED)
+		wantTimeout(t, "the write", write.GetResponse(), errorpb.Outcome_OUTCOME_MAY_APPLY)
+		if h := write.GetResponse().GetHeader(); h.GetClient() != 5 || h.GetSequence() != 6 || h.GetRegionId() != 1 {
+			t.Errorf("the response has the wrong header: %v", h)
+		}
+		for _, c := range late {
+			c.respond(answered(1)) // too late, and ignored
+		}
+		unary, err := service.Command(t.Context(), &rpcpb.CommandRequest{Request: put("a", "")})
+		must(t, err)
+		wantTimeout(t, "one call", unary.GetResponse(), errorpb.Outcome_OUTCOME_MAY_APPLY)
 
-	// The response comes before the caller's own deadline.
-	_, conn = serve(t, api.Config{Store: d})
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	unary, err = rpcpb.NewCommandServiceClient(conn).Command(ctx, &rpcpb.CommandRequest{Request: put("a", "")})
-	must(t, err)
-	wantTimeout(t, "one call with a deadline", unary.GetResponse(), errorpb.Outcome_OUTCOME_MAY_APPLY)
+		// The response comes before the caller's own deadline.
+		_, conn = serve(t, api.Config{Store: d})
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		unary, err = rpcpb.NewCommandServiceClient(conn).Command(ctx, &rpcpb.CommandRequest{Request: put("a", "")})
+		must(t, err)
+		wantTimeout(t, "one call with a deadline", unary.GetResponse(), errorpb.Outcome_OUTCOME_MAY_APPLY)
+	})
 }
 
 func wantTimeout(t *testing.T, what string, response *raftcmdpb.RaftCommandResponse, outcome errorpb.Outcome) {
