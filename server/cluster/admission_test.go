@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -15,6 +14,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
+	"raftplay/core/region"
 	"raftplay/server/client"
 	"raftplay/server/health"
 	"raftplay/server/loopback"
@@ -133,6 +133,16 @@ func (m *machines) client(ids ...uint64) *client.Client {
 	return c
 }
 
+// describe waits until a store is among those that answer in time, and returns all stores.
+func describe(t *testing.T, c *client.Client, id uint64) (stores []client.StoreInfo) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("S%d describes itself", id), func() bool {
+		stores, _ = c.Stores(t.Context())
+		return slices.ContainsFunc(stores, func(s client.StoreInfo) bool { return s.ID == id && s.Err == nil })
+	})
+	return stores
+}
+
 // awaitValue waits until stores have applied a value.
 func awaitValue(t *testing.T, c *client.Client, key, value string, ids ...uint64) {
 	t.Helper()
@@ -148,6 +158,7 @@ func awaitValue(t *testing.T, c *client.Client, key, value string, ids ...uint64
 }
 
 func TestAStoreThatHasLostItsFolderIsRefusedAfterRestartsOfAllOthers(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2, 3)
 	m.mustServe(1, 2, 3)
@@ -174,13 +185,13 @@ func TestAStoreThatHasLostItsFolderIsRefusedAfterRestartsOfAllOthers(t *testing.
 		c.Peers, c.Listen, c.Join, c.JoinAddresses = nil, m.peers[3], true, []string{m.peers[1]}
 	}, 4)
 	m.mustServe(4)
-	stores, err := m.client(1, 2, 4).Stores(within(t))
-	if err != nil || len(stores) != 4 || stores[3].Err != nil || stores[2].Err == nil || stores[2].Err.Error() != "S4 uses this address now" {
-		t.Errorf("the stores are %+v, %v", stores, err)
+	if stores := describe(t, m.client(1, 2, 4), 4); len(stores) != 4 || stores[2].Err == nil || stores[2].Err.Error() != "S4 uses this address now" {
+		t.Errorf("the stores are %+v", stores)
 	}
 }
 
 func TestAStoreThatHasLostItsFolderWaitsUntilAnotherStoreRuns(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2, 3)
 	m.mustServe(1, 2, 3)
@@ -196,6 +207,7 @@ func TestAStoreThatHasLostItsFolderWaitsUntilAnotherStoreRuns(t *testing.T) {
 }
 
 func TestAStoreThatHasLostItsFolderIsRefusedByAClusterOfAnEarlierVersion(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2, 3)
 	m.mustServe(1, 2, 3)
@@ -216,6 +228,7 @@ func TestAStoreThatHasLostItsFolderIsRefusedByAClusterOfAnEarlierVersion(t *test
 }
 
 func TestStoresThatLoseTheirFoldersBeforeTheClusterStartsCount(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2)
 	m.mustWait(1, "store 3 at ")
@@ -227,12 +240,12 @@ func TestStoresThatLoseTheirFoldersBeforeTheClusterStartsCount(t *testing.T) {
 	mustPut(t, m.client(1, 2, 3), "city", "Oslo")
 }
 
-func TestAWaitingStoreStopsAtOnce(t *testing.T) {
+func TestAWaitingStoreStopsWithoutTheOthers(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 2)
 	m.start(nil, 1)
 	m.mustWait(1, "store 2 at ")
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
+	ctx := within(t)
 	if err := m.stores[1].Stop(ctx); err != nil || ctx.Err() != nil || m.stores[1].Err() != nil {
 		t.Errorf("stopped with %v, %v, %v", err, ctx.Err(), m.stores[1].Err())
 	}
@@ -242,9 +255,12 @@ func TestAWaitingStoreStopsAtOnce(t *testing.T) {
 }
 
 func TestStoresThatWereStartedDifferentlySaySo(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 2)
 	m.start(nil, 1)
-	m.start(func(c *Config) { c.Peers = StoreAddresses{1: m.peers[1], 2: m.peers[2], 3: "127.0.0.1:1"} }, 2)
+	m.start(func(c *Config) {
+		c.Peers = StoreAddresses{1: m.peers[1], 2: m.peers[2], 3: loopback.Addresses(t, 1)[0]}
+	}, 2)
 	m.mustWait(1, "store 2 at "+m.peers[2]+" (it was started with other --peers")
 	m.kill(2)
 	m.start(func(c *Config) { c.Join, c.JoinAddresses = true, []string{m.peers[1]} }, 2)
@@ -280,16 +296,29 @@ func TestStoresThatWereStartedDifferentlySaySo(t *testing.T) {
 	}
 }
 
-// change changes a peer of the first region.
-func change(t *testing.T, c *client.Client, kind raftcmdpb.PeerChangeType, storeID uint64) {
+// mustHaveChanged checks the result of an admin command for the first region. If the leader has changed meanwhile, the outcome is unknown,
+// and only the region can show it.
+func mustHaveChanged(t *testing.T, c *client.Client, err error, hasChanged func(*metapb.Region) bool) {
 	t.Helper()
-	if _, err := c.ChangePeers(within(t), 1, &raftcmdpb.ChangePeersRequest{
-		Changes: []*raftcmdpb.PeerChange{{Type: kind, Peer: &metapb.Peer{StoreId: storeID}}}}); err != nil {
+	if err != nil && !errors.As(err, new(*client.UnknownOutcome)) {
 		t.Fatal(err)
 	}
+	eventually(t, fmt.Sprintf("the region shows the change (error: %v)", err), func() bool {
+		status, err := c.Status(within(t), firstRegionID)
+		return err == nil && hasChanged(status.GetDetail().GetRegion())
+	})
+}
+
+// addVoter adds a voter to the first region.
+func addVoter(t *testing.T, c *client.Client, storeID uint64) {
+	t.Helper()
+	_, err := c.ChangePeers(within(t), firstRegionID, &raftcmdpb.ChangePeersRequest{
+		Changes: []*raftcmdpb.PeerChange{{Type: raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, Peer: &metapb.Peer{StoreId: storeID}}}})
+	mustHaveChanged(t, c, err, func(r *metapb.Region) bool { return region.PeerOn(r, storeID) != nil })
 }
 
 func TestStoresThatJoinThroughOneAddressFindEachOther(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2, 3)
 	m.mustServe(1, 2, 3)
@@ -303,7 +332,7 @@ func TestStoresThatJoinThroughOneAddressFindEachOther(t *testing.T) {
 	m.mustServe(4, 5)
 	c := m.client(1, 2, 3)
 	for id := uint64(4); id <= 5; id++ {
-		change(t, c, raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id)
+		addVoter(t, c, id)
 	}
 	m.eventually("S4 leads", func() bool {
 		// An earlier attempt may have succeeded after all; then this one is refused.
@@ -322,6 +351,7 @@ func TestStoresThatJoinThroughOneAddressFindEachOther(t *testing.T) {
 }
 
 func TestStoresFindAStoreThatHasMovedWhileTheyWereDown(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2, 3)
 	m.mustServe(1, 2, 3)
@@ -344,6 +374,7 @@ func TestStoresFindAStoreThatHasMovedWhileTheyWereDown(t *testing.T) {
 }
 
 func TestAStoreWhoseIDBelongsToAnotherFolderIsNotReady(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2, 3)
 	m.mustServe(1, 2, 3)
@@ -358,15 +389,16 @@ func TestAStoreWhoseIDBelongsToAnotherFolderIsNotReady(t *testing.T) {
 		return err != nil && strings.Contains(err.Error(), "store id 3 belongs to another data folder")
 	})
 	mustPut(t, m.client(1, 2), "city", "Kyoto")
-	h, err := m.client(1, 2, 3).Health(within(t))
-	if want := (health.Problem{
-		State: health.Degraded, Text: "S3: the other stores refuse this one: store id 3 belongs to another data folder",
-	}); err != nil || !slices.Contains(h.Problems, want) {
-		t.Errorf("%v: the problems are %v, without %v", err, h.Problems, want)
-	}
+	c := m.client(1, 2, 3)
+	want := health.Problem{State: health.Degraded, Text: "S3: the other stores refuse this one: store id 3 belongs to another data folder"}
+	m.eventually("the cluster's health has the problem "+want.Text, func() bool { // It leaves out a store that is slow to answer.
+		h, err := c.Health(t.Context())
+		return err == nil && slices.Contains(h.Problems, want)
+	})
 }
 
 func TestTheOnlyInitialStoreExecutesNothingAfterItHasLostItsFolder(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 1)
 	m.start(nil, 1)
 	mustPut(t, m.client(1), "city", "Oslo")
@@ -375,7 +407,7 @@ func TestTheOnlyInitialStoreExecutesNothingAfterItHasLostItsFolder(t *testing.T)
 			c.Peers, c.Listen, c.Join, c.JoinAddresses = nil, loopback.Addresses(t, 1)[0], true, []string{m.peers[1]}
 		}, id)
 		m.mustServe(id)
-		change(t, m.client(1), raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, id)
+		addVoter(t, m.client(1), id)
 	}
 	awaitValue(t, m.client(2, 3), "city", "Oslo", 2, 3)
 	m.kill(1)
@@ -401,6 +433,7 @@ func (m *machines) copyDisk(id uint64) *vfs.MemFS {
 }
 
 func TestAStoreWithAnOldCopyOfItsFolderIsRefused(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 3)
 	m.start(nil, 1, 2)
 	m.start(nil, 3)

@@ -12,22 +12,25 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 
 	"raftplay/server/client"
 	"raftplay/server/disk"
+	"raftplay/server/loopback"
 )
 
 // quick makes elections short.
 var quick = Timing{BaseTick: 10 * time.Millisecond, HeartbeatTicks: 3, ElectionTicks: 15}
 
-// three starts a cluster of three stores, and a client.
+// three starts a cluster of three stores, and a client. Without a DataDir, their disk is in memory.
 func three(t *testing.T, config EmbeddedConfig) (*Embedded, *client.Client) {
 	t.Helper()
-	config.Stores, config.Timing = 3, quick
+	config.Stores, config.Timing, config.Listen = 3, quick, loopback.Host()+":0"
 	if config.DataDir == "" {
-		config.DataDir = t.TempDir()
+		config.DataDir, config.FS = "data", vfs.NewMem()
 	}
 	e, err := OpenEmbedded(config)
 	if err != nil {
@@ -81,6 +84,7 @@ func leaderOf(t *testing.T, c *client.Client) uint64 {
 }
 
 func TestStoresStoppingAtTheSameTimeDoNotWaitForEachOther(t *testing.T) {
+	t.Parallel()
 	e, c := three(t, EmbeddedConfig{})
 	mustPut(t, c, "city", "Oslo")
 	var work sync.WaitGroup
@@ -119,15 +123,12 @@ func (h *logLines) count(words string) (n int) {
 }
 
 func TestStoresClosedTogetherDoNotLogWarningsAboutEachOther(t *testing.T) {
+	t.Parallel()
 	var log logLines
 	e, c := three(t, EmbeddedConfig{Logger: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	mustPut(t, c, "city", "Oslo")
 	e.Store(3).Kill()
-	for ctx := within(t); log.count("is not connected") < 2; time.Sleep(time.Millisecond) {
-		if ctx.Err() != nil {
-			t.Fatalf("two stores did not log that the third is unreachable: %q", log.lines)
-		}
-	}
+	eventually(t, "two stores log that the third is unreachable", func() bool { return log.count(e.peers[3]+": connect: connection refused") >= 2 })
 	before := log.count("")
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
@@ -138,6 +139,7 @@ func TestStoresClosedTogetherDoNotLogWarningsAboutEachOther(t *testing.T) {
 }
 
 func TestThreeStoresKeepServingWhenTheLeaderCrashes(t *testing.T) {
+	t.Parallel()
 	e, c := three(t, EmbeddedConfig{})
 	mustPut(t, c, "city", "Oslo")
 	leader := leaderOf(t, c)
@@ -156,6 +158,7 @@ func TestThreeStoresKeepServingWhenTheLeaderCrashes(t *testing.T) {
 }
 
 func TestAcknowledgedWritesSurviveRestartsOfAllStores(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for round := range 3 {
 		e, err := OpenEmbedded(EmbeddedConfig{Stores: 3, DataDir: dir, Timing: quick})
@@ -185,6 +188,7 @@ func TestAcknowledgedWritesSurviveRestartsOfAllStores(t *testing.T) {
 }
 
 func TestLinksCanBeCutAndRestored(t *testing.T) {
+	t.Parallel()
 	e, c := three(t, EmbeddedConfig{})
 	mustPut(t, c, "a", "1")
 	leader := leaderOf(t, c)
@@ -207,6 +211,7 @@ func TestLinksCanBeCutAndRestored(t *testing.T) {
 }
 
 func TestABadFolderOfOneStoreReleasesTheOtherStores(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	bad := filepath.Join(dir, "store-2")
 	if err := os.WriteFile(bad, nil, 0o600); err != nil {
@@ -222,6 +227,7 @@ func TestABadFolderOfOneStoreReleasesTheOtherStores(t *testing.T) {
 }
 
 func TestAFolderOfAClusterWithAnotherNumberOfStoresIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	open := func(stores int) error {
 		e, err := OpenEmbedded(EmbeddedConfig{Stores: stores, DataDir: dir, Timing: quick})

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"raftplay/server/disk"
+	"raftplay/server/loopback"
 )
 
 // mustBeFree fails the test if the address is in use.
@@ -28,7 +28,7 @@ func mustBeFree(t *testing.T, address string) {
 }
 
 func TestAStoreThatCannotOpenReleasesItsPort(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", loopback.Host()+":0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,51 +48,41 @@ func TestAStoreThatCannotOpenReleasesItsPort(t *testing.T) {
 }
 
 func TestAStoreWithAHangingDiskIsNotReady(t *testing.T) {
-	var mu sync.Mutex // held while the disk hangs
-	fs := errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if op.Kind == errorfs.OpFileSync || op.Kind == errorfs.OpFileSyncData {
+	t.Parallel()
+	var mu sync.Mutex // held while the disk of S1 hangs
+	fs := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if (op.Kind == errorfs.OpFileSync || op.Kind == errorfs.OpFileSyncData) && strings.Contains(op.Path, "store-1") {
 			mu.Lock()
 			defer mu.Unlock()
 		}
 		return nil
 	}))
-	e, c := three(t, EmbeddedConfig{FS: fs})
+	e, c := three(t, EmbeddedConfig{FS: fs, DataDir: "data"})
 	mustPut(t, c, "city", "Oslo")
-	ready := func(want func(error) bool) error {
-		var err error
-		for ctx := within(t); ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-			if err = e.Store(1).Ready(); want(err) {
-				return nil
-			}
-		}
-		return err
-	}
-	if err := ready(func(err error) bool { return err == nil }); err != nil {
-		t.Fatal(err)
-	}
+	isReady := func() bool { return e.Store(1).Ready() == nil }
+	eventually(t, "S1 is ready", isReady)
 	mu.Lock()
+	recoverDisk := sync.OnceFunc(mu.Unlock)
+	defer recoverDisk()
 	written := make(chan error, 1)
 	go func() { written <- c.Put(within(t), []byte("city"), []byte("Bergen")) }()
-	err := ready(func(err error) bool {
-		return err != nil && strings.HasPrefix(err.Error(), "the disk has been writing for 1")
+	const problem = "the disk has been writing for "
+	eventually(t, "S1 says that its disk hangs", func() bool {
+		err := e.Store(1).Ready()
+		return err != nil && strings.HasPrefix(err.Error(), problem)
 	})
-	stores, describeErr := c.Stores(within(t))
-	mu.Unlock()
-	if err != nil {
-		t.Errorf("while the disk hangs: %v", err)
+	if stores := describe(t, c, 1); len(stores[0].Problems) != 1 || !strings.HasPrefix(stores[0].Problems[0], problem) {
+		t.Errorf("while the disk hangs, S1 is described as %+v", stores)
 	}
-	if describeErr != nil || len(stores[0].Problems) != 1 || !strings.HasPrefix(stores[0].Problems[0], "the disk has been writing for ") {
-		t.Errorf("while the disk hangs, S1 is described as %+v, %v", stores, describeErr)
-	}
-	if err := ready(func(err error) bool { return err == nil }); err != nil {
-		t.Errorf("after the disk has recovered: %v", err)
-	}
+	recoverDisk()
+	eventually(t, "S1 is ready again", isReady)
 	if err := <-written; err != nil {
 		t.Errorf("the pending command: %v", err)
 	}
 }
 
 func TestAStoppingLeaderTransfersLeadership(t *testing.T) {
+	t.Parallel()
 	e, c := three(t, EmbeddedConfig{})
 	mustPut(t, c, "a", "1")
 	leader := leaderOf(t, c)

@@ -9,9 +9,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
 	"raftplay/server/client"
+	"raftplay/server/loopback"
 )
 
 // openAlone opens the first store of a cluster whose others are gone.
@@ -21,11 +23,13 @@ func openAlone(t *testing.T, fs vfs.FS, dir string) (*Store, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	peers := StoreAddresses{1: listener.Addr().String(), 2: "127.0.0.1:1", 3: "127.0.0.1:2"}
+	gone := loopback.Addresses(t, 2)
+	peers := StoreAddresses{1: listener.Addr().String(), 2: gone[0], 3: gone[1]}
 	return Open(Config{StoreID: 1, Peers: peers, Listener: listener, DataDir: dir, FS: fs, Timing: quick})
 }
 
 func TestARecoveryThatCrashedAnywhereChangesNothingOrCanBeRepeated(t *testing.T) {
+	t.Parallel()
 	disk := vfs.NewCrashableMem()
 	mustSync := func(dir string) {
 		t.Helper()
@@ -40,9 +44,8 @@ func TestARecoveryThatCrashedAnywhereChangesNothingOrCanBeRepeated(t *testing.T)
 	e, c := three(t, EmbeddedConfig{FS: disk, DataDir: "data"})
 	mustPut(t, c, "city", "Oslo")
 	awaitValue(t, c, "city", "Oslo", 1) // The others are a majority without S1.
-	if _, _, err := c.Split(within(t), []byte("m")); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := c.Split(within(t), []byte("m"))
+	mustHaveChanged(t, c, err, func(r *metapb.Region) bool { return r.GetRegionEpoch().GetVersion() > 1 })
 	dir := e.storeDir(1)
 	if err := e.Close(); err != nil {
 		t.Fatal(err)

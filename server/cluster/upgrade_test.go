@@ -20,6 +20,7 @@ var rewriteFolder = flag.Bool("rewrite-folder", false, "recreate testdata/store-
 const earlierKeys = 40
 
 func TestAStoreOpensTheFolderOfAnEarlierVersion(t *testing.T) {
+	t.Parallel()
 	kept := filepath.Join("testdata", "store-1")
 	if *rewriteFolder {
 		if err := os.RemoveAll(kept); err != nil {
