@@ -10,9 +10,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
@@ -77,8 +79,8 @@ func (d *disk) Commit(b *engine.Batch, sync bool) error {
 	return nil
 }
 
-// liveStores runs three live stores in this process. Their gRPC services listen on the loopback interface. Raft messages
-// between them go through channels, so that links can be cut.
+// liveStores runs three live stores in this process. Their gRPC connections are in memory, so that they work in synctest.Test. Raft
+// messages between them go through channels, so that links can be cut.
 type liveStores struct {
 	t       *testing.T
 	ctx     context.Context
@@ -96,6 +98,7 @@ type member struct {
 	address     string
 	incarnation uint64
 	node        *node.Node
+	listener    *bufconn.Listener
 	served      *grpc.Server
 	api         *api.Server
 	inbox       chan func(*node.Node)
@@ -107,7 +110,9 @@ func startLiveStores(t *testing.T) *liveStores {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.ctx = ctx
 	for id := uint64(1); id <= 3; id++ {
-		c.cluster[id] = &member{id: id, disk: newDisk(), address: "127.0.0.1:0", inbox: make(chan func(*node.Node), 4_096)}
+		c.cluster[id] = &member{id: id, disk: newDisk(), address: fmt.Sprint("store:", id), inbox: make(chan func(*node.Node), 4_096)}
+	}
+	for id := uint64(1); id <= 3; id++ {
 		if err := c.start(id); err != nil {
 			t.Fatal(err)
 		}
@@ -181,17 +186,8 @@ func (c *liveStores) start(id uint64) error {
 	cfg.Store.StoreID, cfg.Store.Incarnation = id, m.incarnation
 	cfg.Store.AllocateID = func(store.IDKind) uint64 { return c.lastID.Add(1) }
 	cfg.Store.TickMicros, cfg.Store.HeartbeatTicks, cfg.Store.ElectionTicksMin = 20_000, 2, 10
-	listener, err := net.Listen("tcp", m.address)
-	if err != nil {
-		return err
-	}
-	c.mu.Lock()
-	m.address = listener.Addr().String()
-	c.mu.Unlock()
-	cfg.Address = m.address
 	n, err := node.Open(cfg)
 	if err != nil {
-		listener.Close()
 		return err
 	}
 	if m.api, err = api.New(api.Config{Store: service{n}}); err != nil {
@@ -200,24 +196,23 @@ func (c *liveStores) start(id uint64) error {
 	m.served = grpc.NewServer()
 	m.api.Register(m.served)
 	m.api.SetServing(true)
-	served := m.served
+	served, listener := m.served, bufconn.Listen(64<<10)
 	c.work.Go(func() { _ = served.Serve(listener) }) // returns after Stop
 	c.mu.Lock()
-	m.node = n
+	m.node, m.listener = n, listener
 	c.mu.Unlock()
 	return nil
 }
 
 func (c *liveStores) addresses() map[uint64]string {
+	return map[uint64]string{1: c.cluster[1].address, 2: c.cluster[2].address, 3: c.cluster[3].address}
+}
+
+func (c *liveStores) dial(ctx context.Context, address string) (net.Conn, error) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	known := map[uint64]string{}
-	for id := uint64(1); id <= 3; id++ {
-		if m := c.cluster[id]; m != nil {
-			known[id] = m.address
-		}
-	}
-	return known
+	listener := c.cluster[1+slices.IndexFunc(c.cluster[1:], func(m *member) bool { return m.address == address })].listener
+	c.mu.Unlock()
+	return listener.DialContext(ctx)
 }
 
 func (c *liveStores) stop(id uint64) {
@@ -259,7 +254,7 @@ func (c *liveStores) Cut(links []*sessionpb.Link) error {
 // open returns a gateway that is connected to the stores through a client.
 func (c *liveStores) open() (*Gateway, *client.Client) {
 	c.t.Helper()
-	cl, err := client.Open(client.Config{Endpoints: []string{c.cluster[1].address, c.cluster[2].address, c.cluster[3].address}})
+	cl, err := client.Open(client.Config{Endpoints: []string{c.cluster[1].address, c.cluster[2].address, c.cluster[3].address}, Dial: c.dial})
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -322,6 +317,10 @@ func compactAction() *sessionpb.Action {
 // Three real stores work under load, crash, split and compact. Whenever one reports its state, the events so far must have
 // led to the same state.
 func TestStateReportsOfRealStoresMatchTheirEvents(t *testing.T) {
+	synctest.Test(t, testStateReportsOfRealStores)
+}
+
+func testStateReportsOfRealStores(t *testing.T) {
 	c := startLiveStores(t)
 	g, cl := c.open()
 	v := attach(t, g, operator, nil)
@@ -354,9 +353,9 @@ func TestStateReportsOfRealStoresMatchTheirEvents(t *testing.T) {
 			case <-stop:
 				load <- nil
 				return
-			case <-time.After(2 * time.Millisecond):
+			case <-time.After(25 * time.Millisecond):
 			}
-			key := fmt.Appendf(nil, "key-%03d", i%300)
+			key := fmt.Appendf(nil, "key-%03d", i*37%300)
 			if err := cl.Put(t.Context(), key, fmt.Appendf(nil, "value %d", i)); err != nil {
 				load <- err
 				return
@@ -427,7 +426,9 @@ func hasKey(s *sessionpb.StoreState, key string) bool {
 
 // What a user types in the page gets the same answers as with `raftplay ctl`: reads continue in the next region, and a viewer may
 // read.
-func TestCommandsOnRealStores(t *testing.T) {
+func TestCommandsOnRealStores(t *testing.T) { synctest.Test(t, testCommandsOnRealStores) }
+
+func testCommandsOnRealStores(t *testing.T) {
 	c := startLiveStores(t)
 	g, _ := c.open()
 	admin, reader := attach(t, g, operator, nil), attach(t, g, viewer, nil)
