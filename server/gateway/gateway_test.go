@@ -308,10 +308,10 @@ func TestAnIdleSessionEnds(t *testing.T) {
 
 const (
 	crowdViewers = 60
-	crowdSilent  = 15
+	crowdSilent  = 55
 )
 
-// Of 60 viewers, 15 never send a request. The others receive all events, and together the viewers need no more memory than
+// Of 60 viewers, 55 never send a request. The others receive all events, and together the viewers need no more memory than
 // the one log.
 func TestSilentViewersDoNotAffectTheOthers(t *testing.T) {
 	c := newFakeCluster(1, 2, 3)

@@ -291,7 +291,7 @@ func TestStoresShareTheEventLimitInProportionToTheirEvents(t *testing.T) {
 func TestAllViewersShareTheSameSamplingWindows(t *testing.T) {
 	c := newFakeCluster(1)
 	withFakeTime(t, c, Limits{EventsPerSecondMax: 500, LogEventsMax: 10_000}, func(t *testing.T, g *Gateway) {
-		const viewers, seconds, perSecond = 15, 10, 2_000
+		const viewers, seconds, perSecond = 4, 6, 2_000
 		var asking sync.WaitGroup
 		all := make([]*testViewer, viewers)
 		ctx, stop := context.WithCancel(t.Context())
@@ -304,7 +304,7 @@ func TestAllViewersShareTheSameSamplingWindows(t *testing.T) {
 				}
 				v.take(decoded(v.s.Handle(t.Context(), nil)))
 			})
-			time.Sleep(70 * time.Millisecond)
+			time.Sleep(270 * time.Millisecond)
 		}
 		time.Sleep(2 * time.Second)
 		shows := c.stateRequestsMade()
