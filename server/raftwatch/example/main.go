@@ -25,13 +25,13 @@ func main() {
 	defer stop()
 	addresses := map[uint64]string{1: "127.0.0.1:7101", 2: "127.0.0.1:7102", 3: "127.0.0.1:7103"}
 	fmt.Println("to see this program: raftplay serve --attach 127.0.0.1:7101, then open the page and choose Live cluster")
-	if err := run(ctx, addresses); err != nil {
+	if err := run(ctx, addresses, 100*time.Millisecond); err != nil {
 		log.Fatal(err)
 	}
 }
 
-// run starts all nodes, and adds to the counter until ctx ends.
-func run(ctx context.Context, addresses map[uint64]string) error {
+// run starts all nodes, and adds to the counter every ten ticks until ctx ends.
+func run(ctx context.Context, addresses map[uint64]string, tick time.Duration) error {
 	var nodes sync.WaitGroup
 	defer nodes.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -47,7 +47,7 @@ func run(ctx context.Context, addresses map[uint64]string) error {
 		if err != nil {
 			return err
 		}
-		nodes.Go(func() { n.run(ctx) })
+		nodes.Go(func() { n.run(ctx, tick) })
 	}
 	<-ctx.Done()
 	return nil
@@ -77,10 +77,10 @@ func newNode(id uint64, peers []raft.Peer, addresses map[uint64]string, network 
 	return n, err
 }
 
-func (n *node) run(ctx context.Context) {
+func (n *node) run(ctx context.Context, tick time.Duration) {
 	defer n.raft.Stop()
 	defer n.watched.Close()
-	ticks, additions := time.NewTicker(100*time.Millisecond), time.NewTicker(time.Second)
+	ticks, additions := time.NewTicker(tick), time.NewTicker(10*tick)
 	defer ticks.Stop()
 	defer additions.Stop()
 	for {
@@ -91,7 +91,7 @@ func (n *node) run(ctx context.Context) {
 			n.raft.Tick()
 		case <-additions.C:
 			if status := n.raft.Status(); status.RaftState == raft.StateLeader {
-				go func() { _ = n.raft.Propose(ctx, []byte("add 1")) }() // The next second brings another one.
+				go func() { _ = n.raft.Propose(ctx, []byte("add 1")) }() // Another one follows soon.
 			}
 		case data := <-n.inbox:
 			m := &raftpb.Message{}

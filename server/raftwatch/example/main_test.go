@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -13,25 +12,18 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/client"
 	"raftplay/server/gateway"
+	"raftplay/server/loopback"
 )
 
 func TestThePageShowsTheProgram(t *testing.T) {
 	t.Parallel()
 	addresses := map[uint64]string{}
-	for id := range uint64(3) {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		addresses[id+1] = l.Addr().String()
-		defer l.Close()
-		if err := l.Close(); err != nil {
-			t.Fatal(err)
-		}
+	for i, address := range loopback.Addresses(t, 3) {
+		addresses[uint64(i+1)] = address
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
-	go func() { ended <- run(ctx, addresses) }()
+	go func() { ended <- run(ctx, addresses, 10*time.Millisecond) }()
 	defer func() {
 		stop()
 		if err := <-ended; err != nil {
@@ -44,7 +36,9 @@ func TestThePageShowsTheProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	g, err := gateway.Open(gateway.Config{Cluster: gateway.NewClientCluster(c)})
+	// However busy the machine is, nothing counts as lost, and no event is shown before its cause.
+	patient := gateway.Limits{LostAfter: time.Minute, SenderWait: time.Minute, SilenceMax: time.Minute}
+	g, err := gateway.Open(gateway.Config{Cluster: gateway.NewClientCluster(c), Limits: patient})
 	if err != nil {
 		t.Fatal(err)
 	}
