@@ -80,7 +80,7 @@ func TestAStoreReportsMembersThatAreDownAndRegionsWithoutALeader(t *testing.T) {
 		c.kill(first)
 		time.Sleep(4 * time.Second)
 		check("at once", 0, 1, "")
-		time.Sleep(10 * time.Minute)
+		time.Sleep(3 * time.Minute)
 		lacks := fmt.Sprintf("S%d is down, so region 1 lacks a replica; start it again, or replace it with `raftplay ctl replace %d --with STORE`", first, first)
 		check("with one store down", 0, 1, "", lacks)
 
@@ -103,13 +103,13 @@ func TestAMemberThatComesAndGoesDoesNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, followers, log := monitoredCluster(t)
 		defer c.close()
-		for i := range 60 { // for ten minutes
+		for i := range 18 { // for three times repeatedLogMicros
 			c.network.setCut(func(from, to uint64) bool { return i%2 == 0 && (from == followers[0] || to == followers[0]) })
 			time.Sleep(10 * time.Second)
 		}
 		synctest.Wait()
 		if lines := seenLines(log); len(lines) != 1 {
-			t.Errorf("%d lines in ten minutes:\n%s", len(lines), strings.Join(lines, "\n"))
+			t.Errorf("%d lines in three minutes:\n%s", len(lines), strings.Join(lines, "\n"))
 		}
 	})
 }
