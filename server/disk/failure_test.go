@@ -133,7 +133,7 @@ func TestNoAcknowledgedWriteIsLostWhicheverDiskWriteFails(t *testing.T) {
 			for from := int64(1); failAt(t, &faultInjector{err: c.err, from: from, once: c.once}, c.kind); from++ {
 				failures++
 				if testing.Short() { // most kinds of writes happen during the start
-					from += from / 12
+					from += from / 15
 				}
 			}
 			t.Logf("the disk failed in %d ways", failures)
