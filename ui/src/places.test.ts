@@ -17,7 +17,7 @@ vi.doMock("./source/simulation/loadWasm", () => ({ loadWasm: () => core }));
 
 const read = (path: string) => readFileSync(new URL(path, import.meta.url));
 const released = "../../server/raftplay/testdata/version-0.2.0-7426f54a";
-const { setTimeout: realTimeout, setInterval: realInterval, clearInterval: realClearInterval } = globalThis;
+const { setTimeout: realTimeout } = globalThis;
 const until = (condition: () => unknown) => vi.waitUntil(condition, { timeout: 120_000, interval: 2 });
 
 function storage() {
@@ -72,8 +72,9 @@ class Tab {
       },
       addEventListener: (type: string, call: () => void) => this.#window.addEventListener(type, call),
       setTimeout: (call: () => void, millis: number) => this.#timeouts[this.#timeouts.push(realTimeout(call, millis)) - 1],
-      setInterval: (call: () => void, millis: number) => [...intervals.add(realInterval(call, millis))].at(-1),
-      clearInterval: (timer: NodeJS.Timeout) => intervals.delete(timer) && realClearInterval(timer),
+      // Intervals are only counted. A watchdog that ran would take the worker of a busy machine for dead.
+      setInterval: () => [...intervals.add({})].at(-1),
+      clearInterval: (timer: unknown) => intervals.delete(timer),
       requestAnimationFrame: (call: () => void) => setTimeout(call),
       cancelAnimationFrame: clearTimeout,
       Worker: function (_url: URL, { name }: { name: string }) {
@@ -104,7 +105,7 @@ class Tab {
     this.entries[this.at] = hash;
     this.held &&= [];
     for (const worker of this.workers) worker.terminate();
-    for (const timer of this.intervals) clearInterval(timer as NodeJS.Timeout);
+    this.intervals.clear();
     for (const timer of this.#timeouts.splice(0)) clearTimeout(timer);
     FakeSocket.all = [];
   }

@@ -8,7 +8,7 @@ import { Pace, StepUnit } from "../pb/sessionpb/v1/session_pb";
 import { splitFrame } from "../source/events/encodedEvents";
 import { coreDownload } from "../source/simulation/coreDownload";
 import { decodeOpening, Opening, type Exchange } from "../source/simulation/opening";
-import { compileWasm, ProcessWorker } from "../source/simulation/processWorker";
+import { compileWasm, imitateBrowser, ProcessWorker, until } from "../source/simulation/processWorker";
 import { Simulation } from "../source/simulation/simulation";
 import { StandIn } from "../source/simulation/standIn";
 import type { CommandInit } from "../source/source";
@@ -26,23 +26,19 @@ const names = readdirSync(new URL("openings", build)).map((file) => file.replace
 const openingOf = (name: string): Exchange[] => decodeOpening(readFileSync(new URL(`openings/${name}.opening`, build)));
 const textOf = (name: string): string => readFileSync(new URL(`../../public/lessons/en/${name}.md`, import.meta.url), "utf8");
 const encoded = (event: Event): string => Buffer.from(toBinary(EventSchema, event)).toString("base64");
-const until = (condition: () => unknown): Promise<unknown> => vi.waitUntil(condition, { timeout: 300_000, interval: 1 });
 const story: CommandInit = { case: "play", value: { pace: Pace.STORY, flightMicros: 300_000n, speedPpm: 1_000_000n } };
 
 /** A core that was there from the start. */
 let reference: WasmCluster;
 
 beforeAll(async () => {
-  reference = await WasmCluster.start(build);
-  vi.stubGlobal("window", globalThis);
-  vi.stubGlobal("Worker", ProcessWorker);
+  await core;
   vi.stubGlobal("document", { hidden: false });
   vi.stubGlobal("navigator", { deviceMemory: 8 });
-  vi.stubGlobal("requestAnimationFrame", (call: () => void) => setTimeout(call));
-  vi.stubGlobal("cancelAnimationFrame", clearTimeout);
-  // Animations take an eighth of their time.
-  const now = performance.now.bind(performance);
-  performance.now = () => 8 * now();
+  // Animations take an eighth of their frames.
+  const stop = imitateBrowser(8);
+  reference = await WasmCluster.start(build);
+  return stop;
 });
 
 async function eventsOfReference(play: () => Promise<unknown>): Promise<string[]> {
@@ -180,8 +176,6 @@ test("a worker that is silent although the core has arrived is replaced, and the
     terminate(): void {}
   };
   vi.stubGlobal("Worker", silent);
-  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-  onTestFinished(() => void vi.useRealTimers());
   const visitor = new Visitor(firstMinute);
   vi.stubGlobal("Worker", ProcessWorker);
   await visitor.readTo(1);
@@ -190,8 +184,7 @@ test("a worker that is silent although the core has arrived is replaced, and the
   vi.advanceTimersByTime(600_000);
   expect(visitor.viewer.lastCondition.kind).toBe("running");
   visitor.letCoreArrive();
-  await until(() => (vi.advanceTimersByTime(1000), visitor.viewer.lastCondition.kind !== "running"));
-  vi.useRealTimers();
+  await until(() => visitor.viewer.lastCondition.kind !== "running");
   await until(() => visitor.viewer.lastCondition.kind === "running");
   expect(coreDownload.state.isNeeded).toBe(false);
   await visitor.player.goTo(2);

@@ -10,7 +10,7 @@ import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { StateViewer } from "../stateViewer";
 import { InsideQuery, type InsideQuestion } from "./insideQuery";
-import { ProcessWorker } from "./processWorker";
+import { imitateBrowser, until } from "./processWorker";
 import { Simulation } from "./simulation";
 
 vi.mock("./loadWasm", async () => ({ loadWasm: (await import("./processWorker")).compileWasm }));
@@ -18,7 +18,6 @@ vi.mock("./loadWasm", async () => ({ loadWasm: (await import("./processWorker"))
 const viewer = new StateViewer();
 const simulation = new Simulation(viewer);
 const query = new InsideQuery();
-const patience = { timeout: 120_000 };
 let leader = 0;
 
 const wait = (micros: number): Promise<unknown> =>
@@ -49,26 +48,24 @@ async function shown(part: "callbacks" | "ready" | "inputs", isAsked = true): Pr
   return insideModel({ cluster, store, regionId: 1, round, loop, missing: isAsked ? null : "unavailable" }).rows[part].map(rowText);
 }
 
+beforeAll(() => imitateBrowser());
+
 beforeAll(async () => {
-  vi.stubGlobal("window", globalThis);
-  vi.stubGlobal("Worker", ProcessWorker);
   vi.stubGlobal("navigator", { deviceMemory: 8 });
-  vi.stubGlobal("requestAnimationFrame", (call: () => void) => setTimeout(call));
-  vi.stubGlobal("cancelAnimationFrame", clearTimeout);
   simulation.start();
-  await vi.waitUntil(() => viewer.state.hello, patience);
+  await until(() => viewer.state.hello);
   await simulation.send({ case: "reset", value: { run: { config: viewer.state.hello!.configDefault } } });
-  await vi.waitUntil(() => simulation.events, patience);
+  await until(() => simulation.events);
   await wait(4_000_000);
   leader = findLeader(viewer.state.cluster, 1)!.storeId;
-}, patience.timeout);
+});
 
 afterAll(() => {
   query.stop();
   simulation.stop();
 });
 
-test("the inside follows a put forwards, backwards and onto another branch", patience, async () => {
+test("the inside follows a put forwards, backwards and onto another branch", async () => {
   const before = BigInt(viewer.state.cluster.seq);
   expect(await shown("callbacks")).toEqual(["none is waiting"]);
   await put("Kyoto");

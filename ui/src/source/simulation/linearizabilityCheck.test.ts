@@ -39,7 +39,8 @@ const history = create(HistorySchema, { operations: [{ id: 7n, workloadClient: 2
 test("the worker gets the history, returns a verdict and is terminated", async () => {
   const trial = checkHistory(history);
   const worker = FakeWorker.last;
-  await vi.waitFor(() => expect(worker.sent.map((m) => m.kind)).toEqual(["start"]));
+  await new Promise((resolve) => setImmediate(resolve)); // after all promises
+  expect(worker.sent.map((m) => m.kind)).toEqual(["start"]);
   worker.receive({ kind: "ready" });
   const given = worker.sent[1];
   if (given?.kind !== "checkHistory") throw new Error("no history was given");

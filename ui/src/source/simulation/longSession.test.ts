@@ -9,27 +9,23 @@ import type { CommandInit } from "../source";
 import { StateViewer } from "../stateViewer";
 import { followRun } from "./followRun";
 import { InsideQuery } from "./insideQuery";
-import { ProcessWorker } from "./processWorker";
+import { imitateBrowser, ProcessWorker, until } from "./processWorker";
 import { RunStore } from "./runStore";
 import { Simulation } from "./simulation";
 import { Snapshots, type Program } from "./snapshots";
 
 vi.hoisted(() => vi.stubGlobal("navigator", { deviceMemory: 8, locks: {} }));
 vi.mock("./loadWasm", async () => ({ loadWasm: (await import("./processWorker")).compileWasm }));
-vi.mock("@bufbuild/protobuf", { spy: true });
-
-beforeAll(() => {
-  vi.stubGlobal("window", globalThis);
-  vi.stubGlobal("Worker", ProcessWorker);
-  vi.stubGlobal("requestAnimationFrame", (call: () => void) => setImmediate(call));
-  vi.stubGlobal("cancelAnimationFrame", clearImmediate);
+vi.mock("@bufbuild/protobuf", async (original) => {
+  const real = await original<typeof import("@bufbuild/protobuf")>();
+  return { ...real, equals: vi.fn(real.equals), fromBinary: vi.fn(real.fromBinary), toBinary: vi.fn(real.toBinary) };
 });
+
+beforeAll(() => imitateBrowser());
 
 const pages: Page[] = [];
 afterEach(() => pages.splice(0).forEach((page) => page.simulation.stop()));
 
-/** Only for what never happens. */
-const patience = { timeout: 300_000 };
 const actionsTotal = 150;
 /** All actions together have more than 4,500 bytes. */
 const bytesMax = 1_000;
@@ -42,7 +38,7 @@ class Page {
     const page = new Page();
     pages.push(page);
     page.simulation.start();
-    await vi.waitFor(() => expect(page.simulation.known).not.toBeNull(), patience);
+    await until(() => page.simulation.known);
     await page.send({ case: "reset", value: { run: { config: page.viewer.state.hello!.configDefault } } });
     await page.passTime(4_000_000n);
     for (let i = 0; i < actions; i++) await page.put();
@@ -105,11 +101,11 @@ test("after many actions, another one costs little, also on a new branch", async
   expectSmall(await costOf(() => page.put()));
   await page.expectRunOfCore();
   // The core comes from a snapshot, and only needs the actions since then.
-  await vi.waitFor(async () => {
+  await until(async () => {
     await page.passTime(1_000_000n);
     const { seq } = page.simulation.knownPosition!;
-    expect(page.simulation.known!.run.snapshotBefore(1, Number(seq))?.actions).toBe(actionsTotal + 1);
-  }, patience);
+    return page.simulation.known!.run.snapshotBefore(1, Number(seq))?.actions === actionsTotal + 1;
+  });
   await page.passTime(1_000_000n);
   for (let branches = 2; branches < 5; branches++) {
     const { seq } = page.simulation.knownPosition!;

@@ -10,7 +10,7 @@ import { WorkloadKind, WorkloadSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { ActionSchema, ConfigSchema, type Action, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { Future, Pace, StepUnit, type Status } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "./followRun";
-import { ProcessWorker, compileWasm } from "./processWorker";
+import { ProcessWorker, compileWasm, imitateBrowser, until } from "./processWorker";
 import { Simulation } from "./simulation";
 import { Snapshots } from "./snapshots";
 import type { CommandInit, Condition, Viewer } from "../source";
@@ -18,20 +18,14 @@ import type { CommandInit, Condition, Viewer } from "../source";
 vi.mock("./loadWasm", () => ({ loadWasm: compileWasm }));
 
 beforeAll(() => {
-  vi.stubGlobal("window", globalThis);
-  vi.stubGlobal("Worker", ProcessWorker);
   vi.stubGlobal("navigator", { deviceMemory: 8 });
-  vi.stubGlobal("requestAnimationFrame", (call: () => void) => setTimeout(call));
-  vi.stubGlobal("cancelAnimationFrame", clearTimeout);
+  return imitateBrowser();
 });
 
 /** The same as expect(actual, story).toEqual(expected), which takes long for many objects, even if they are equal. */
 function expectEqual(actual: unknown, expected: unknown, story?: string): void {
   if (!isDeepStrictEqual(actual, expected)) expect(actual, story).toEqual(expected);
 }
-
-/** Only for what never happens. */
-const patience = { timeout: 300_000 };
 
 /** A page without a view. */
 class Page {
@@ -67,7 +61,7 @@ class Page {
     else {
       this.simulation = new Simulation(viewer);
       this.simulation.start();
-      this.ready = vi.waitFor(() => expect(this.state.hello).not.toBeNull(), patience);
+      this.ready = until(() => this.state.hello);
     }
   }
 
@@ -91,7 +85,7 @@ class Page {
     const to = this.seq + events;
     this.events.clear();
     const played = new Promise<void>((resolve) => (this.#played = { to, resolve }));
-    await this.send({ case: "play", value: { pace: Pace.FIXED, speedPpm: 50_000_000n } });
+    await this.send({ case: "play", value: { pace: Pace.FIXED, speedPpm: 10_000_000n } });
     await played;
     this.#played = null;
     await this.send({ case: "pause", value: {} });
@@ -127,8 +121,8 @@ const latency = (micros: number): Action =>
   create(ActionSchema, { action: { case: "setNetwork", value: { network: { latencyMicros: BigInt(micros) } } } });
 
 /** Clients keep the cluster busy. */
-function busyConfig(page: Page, seed: number): Config {
-  const workload = { kind: WorkloadKind.REGISTERS, clients: 4, objects: 3, thinkMicros: 100_000n, timeoutMicros: 500_000n, attemptsMax: 5 };
+function busyConfig(page: Page, seed: number, thinkMicros = 100_000n): Config {
+  const workload = { kind: WorkloadKind.REGISTERS, clients: 4, objects: 3, thinkMicros, timeoutMicros: 500_000n, attemptsMax: 5 };
   return create(ConfigSchema, { ...page.state.hello!.configDefault!, seed: BigInt(seed), workloads: [create(WorkloadSchema, workload)] });
 }
 
@@ -191,7 +185,7 @@ async function replay(page: Page, reference: Page): Promise<void> {
 /** The summary of the shown branch is the same as if it had been made of all its events at once. */
 async function expectCompleteSummary(page: Page, story: string): Promise<void> {
   const events = page.simulation.events!;
-  await vi.waitFor(() => expect(events.summary.lastSeq, story).toBe(events.lastSeq), patience);
+  await until(() => events.summary.lastSeq === events.lastSeq);
   const expected = new RunSummary(noCluster);
   for (let history = startHistory(noCluster); expected.lastSeq < events.lastSeq; expected.extend(history)) {
     history = extendHistory(history, events.eventsBetween(expected.lastSeq, expected.lastSeq + 5000));
@@ -210,7 +204,8 @@ test.each(seeds)("wherever a user has been, the run goes on as if it had been re
   const dice = new Dice(seed);
   const page = await Page.open();
   const reference = await Page.open();
-  await page.send({ case: "reset", value: { run: { config: busyConfig(page, seed) } } });
+  // The clients are slow, because a step to the next interesting event may last ten seconds.
+  await page.send({ case: "reset", value: { run: { config: busyConfig(page, seed, 800_000n) } } });
   await page.play(3000);
   const done: string[] = [];
   for (let i = 1; i <= steps; i++) {
@@ -254,7 +249,7 @@ test("a worker that dies is replaced, and the run continues where the page was",
   const { status, branches } = page.state;
   const keyframe = await page.takeKeyframe();
   ProcessWorker.last!.onmessage({ data: { kind: "died", reason: "test" } });
-  await vi.waitFor(() => expect(page.conditions.at(-1)).toEqual({ kind: "running" }), patience);
+  await until(() => page.conditions.at(-1)?.kind === "running");
   expect(comparable(page.state.status!)).toEqual(comparable(status!));
   expectEqual(await page.takeKeyframe(), keyframe);
   // The other branch is still there.
@@ -288,7 +283,7 @@ test("while a long run is repeated, only its beginning and its end are shown", a
   expect(await other.takeKeyframe()).toEqual(await page.takeKeyframe());
   page.simulation.stop();
   other.simulation.stop();
-}, 60_000);
+});
 
 test("a user who returns before the core has followed stays there", async () => {
   const page = await Page.open();
@@ -297,7 +292,7 @@ test("a user who returns before the core has followed stays there", async () => 
   const { seq } = page;
   const requests = ProcessWorker.sent.length;
   await page.send({ case: "seek", value: { seq: 1n } });
-  await vi.waitFor(() => expect(ProcessWorker.sent.length).toBeGreaterThan(requests), { ...patience, interval: 0 });
+  await until(() => ProcessWorker.sent.length > requests);
   await page.send({ case: "seek", value: { seq: 0n } });
   await page.simulation.send({ case: "exportRun", value: {} });
   expect(page.seq).toBe(seq);
