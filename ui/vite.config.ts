@@ -112,6 +112,8 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
     hookTimeout: 900_000,
     allowOnly: false,
     reporters: ["default", new RepeatReporter()],
+    // Most objects of a simulated run are short-lived, so a larger young generation saves collections.
+    execArgv: ["--max-semi-space-size=64"],
     // One process runs all tests, so that it loads every module once, except for tests that replace modules for others, too.
     projects: [
       { extends: true, test: { name: "shared", include: ["{src,tools}/**/*.test.ts"], exclude: [...replaceModules, componentTests], isolate: false } },

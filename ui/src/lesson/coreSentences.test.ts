@@ -43,13 +43,13 @@ test.each([
   "challenge-08-confirmed-then-lost",
   "challenge-09-same-term",
   "challenge-10-slow-clock",
-])("the violations and reasons of %s are translated", { timeout: 60_000 }, async (lesson) => {
+])("the violations and reasons of %s are translated", async (lesson) => {
   const { sentences } = await play(lesson);
   expect(sentences.length).toBeGreaterThan(0);
   expect(sentences.filter((sentence) => englishIn(sentence).length > 0)).toEqual([]);
 });
 
-test("a run has the same hash in every language", { timeout: 60_000 }, async () => {
+test("a run has the same hash in every language", async () => {
   const { hash } = await play("14-forgotten-vote");
   activate(english);
   expect(hash).toHaveLength(64);

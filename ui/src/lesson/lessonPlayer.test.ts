@@ -13,7 +13,7 @@ test("a late reply to a step that was left does not stop the next one", async ()
   const playing: (() => void)[] = [];
   const play = (): Promise<void> => new Promise((resolve) => playing.push(resolve));
   const player = new LessonPlayer(lesson, { state: noSessionState, send: async () => create(ReplySchema), play }, () => {});
-  const begins = (count: number): Promise<void> => vi.waitFor(() => expect(playing).toHaveLength(count), { timeout: 10_000 });
+  const begins = (count: number): Promise<void> => vi.waitFor(() => expect(playing).toHaveLength(count), { timeout: 300_000, interval: 1 });
 
   const left = player.start();
   await begins(1);

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
 import { encodeText, formatBytes } from "../format";
 import type { CommandLimits } from "./limits";
@@ -68,8 +69,10 @@ test("a value that is shown can be typed back", () => {
     const text = Array.from({ length: draw(7) }, () => parts[draw(parts.length)]).join("");
     const bytes = i % 4 === 0 ? Uint8Array.from({ length: draw(9) }, () => draw(256)) : encodeText(text);
     const shown = formatBytes(bytes);
-    expect(storedBy(`put k ${shown}`), shown).toEqual(bytes);
-    expect(storedBy(`put k ${shown} if k = ${shown}`), shown).toEqual(bytes);
+    for (const stored of [storedBy(`put k ${shown}`), storedBy(`put k ${shown} if k = ${shown}`)]) {
+      // Ten thousand calls of expect would take most of the time.
+      if (!isDeepStrictEqual(stored, bytes)) expect(stored, shown).toEqual(bytes);
+    }
   }
 });
 

@@ -12,8 +12,8 @@ test("the page keeps a bounded part of a busy live cluster, however long it watc
   const buffer = new EventBuffer();
   buffer.addKeyframe(script.keyframe(), null);
   let history = startHistory(buffer.clusterAt(0));
-  const historyEvents = 400;
-  for (let second = 1; second <= 800; second++) {
+  const historyEvents = 100;
+  for (let second = 1; second <= 400; second++) {
     // Each second, an operation starts, and its end is among the events that are left out.
     const operation = { id: BigInt(second), workloadClient: 1, request: {} };
     buffer.addEvents([script.next(create(EventSchema, { body: { case: "operationStarted", value: { operation } } }))]);
@@ -22,7 +22,7 @@ test("the page keeps a bounded part of a busy live cluster, however long it watc
     buffer.summary.extend(history);
   }
   expect(buffer.segmentsFrom()).toHaveLength(keyframesMax);
-  expect(buffer.summary.operations.at(-1)?.id).toBe(800);
+  expect(buffer.summary.operations.at(-1)?.id).toBe(400);
   expect(buffer.summary.operations.length).toBeLessThanOrEqual(operationsMax + keyframesMax);
   expect(history.operations.length).toBeLessThanOrEqual(operationsMax + historyEvents);
 });

@@ -24,7 +24,7 @@ async function open({ file = "", repeat = [] }: Case): Promise<{ kind: string; c
   return { kind, content: Buffer.from(content).toString("base64") };
 }
 
-describe("a saved file", { timeout: 60_000 }, () => {
+describe("a saved file", () => {
   it.each(cases.filter((c) => !c.problem))("is read as on the command line: $name", async (c) => {
     const content = c.kind === "run" ? (JSON.parse(run) as unknown) : c.kind === "recording" ? recording : "";
     expect(await open(c)).toEqual({ kind: c.kind, content });
