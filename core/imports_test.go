@@ -80,6 +80,7 @@ var importRules = []importRule{
 	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy"}},
 	{folder: "server/internal/output"},
 	{folder: "server/internal/tempdir"},
+	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
 	// The page as static files.
