@@ -87,6 +87,7 @@ var importRules = []importRule{
 	{folder: "server/internal/site", own: []string{"server/internal/lessons"}},
 	// Contains only tests.
 	{folder: "server/internal/disttest"},
+	{folder: "server/internal/citest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
 	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},

@@ -16,17 +16,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"go.uber.org/goleak"
-
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/api"
 	"raftplay/server/auth"
 	"raftplay/server/client"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/internal/leaktest"
 	"raftplay/server/loopback"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 const within = time.Minute
 

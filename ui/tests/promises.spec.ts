@@ -137,14 +137,14 @@ test("#live shows the live cluster, and the recordings of all releases open", as
 });
 
 for (const release of releasesWith("class.json.gz")) {
-  test(`a class of ${release} continues on a new server, and a student's store has its log`, async ({ page, playground, browser }) => {
+  test(`a class of ${release} continues on a new server, and a student's store has its log`, async ({ page, playground, otherBrowser }) => {
     const { code, teacher, student } = load(release, "class.json.gz") as Class;
     await writeStorage(page, teacher);
     await page.goto("./");
     await playground.button("Classroom").click();
     await expect(playground.button("End the cluster"), "the teacher's saved class").toBeVisible();
     // The other stores ran on the former server, so the entry can only come from this disk.
-    const device = await browser.newPage();
+    const device = await otherBrowser();
     await writeStorage(device, { ...student, session: {} }); // In a new tab, only the address names the class.
     await device.goto(`./#class=${code}`);
     await expect(device.getByRole("row", { name: /put city Kyoto/ }), "#class= and the student's saved store").toBeVisible();
@@ -152,7 +152,7 @@ for (const release of releasesWith("class.json.gz")) {
     // Since 856c14b4, a class also outlasts its teacher's tab.
     if (!teacher.local[`raftplay.class.${code}`]) return;
     await page.goto("./healthz");
-    const reopened = await browser.newPage();
+    const reopened = await otherBrowser();
     await writeStorage(reopened, { ...teacher, session: {} });
     await reopened.goto("./");
     const again = new Playground(reopened);

@@ -8,8 +8,5 @@ export default defineConfig({
   testMatch: "record.ts",
   outputDir: "../../test-results",
   workers: 1,
-  retries: 0,
-  timeout: 600_000,
-  expect: { timeout: 120_000 },
   webServer: undefined,
 });

@@ -33,20 +33,6 @@ async function download(page: Page, button: string, name: string): Promise<void>
   await file.saveAs(join(baseline, name));
 }
 
-/** Sends a command to a live cluster, and waits for its response. */
-async function ask(playground: Playground, line: string, response: string | RegExp): Promise<void> {
-  const responses = playground.answers.getByRole("listitem");
-  const before = await responses.count();
-  await playground.send(line);
-  await expect(responses).toHaveCount(before + 1);
-  await expect(responses.first()).toContainText(response);
-}
-
-async function playUntil(playground: Playground, condition: string): Promise<void> {
-  await playground.order(`until ${condition}`);
-  await playground.page.getByText(`paused: ${condition}`, { exact: true }).waitFor();
-}
-
 /** What the page has stored so far, which it does not show: the ids of its files, and the number of actions in its run. */
 function storedSoFar(page: Page): Promise<{ files: IDBValidKey[]; actions: number }> {
   return page.evaluate(async () => {
@@ -86,7 +72,7 @@ test("a live cluster", async ({ page, playground, program, server }) => {
     ["delete city", /ok|deleted/],
     ["put kept here", "ok"],
   ] as const) {
-    await ask(playground, command, response);
+    await playground.ask(command, response);
   }
   await playground.order("split m");
   await expect(playground.regions.getByRole("listitem")).toHaveCount(2);
@@ -108,17 +94,15 @@ test("a visit", async ({ page, playground }) => {
   await untilStored('"name":"03-network-splits","step":1');
   await page.goto("./healthz");
 
-  await page.goto("./");
-  await playground.button("Pause").click();
-  await playUntil(playground, "all stores have applied entry 1");
+  await playground.open();
+  await playground.elect();
   await playground.button("Light theme").click();
   await playground.button("Text size: normal").click();
   await playground.button("Charts").click();
   await playground.button("Keyboard shortcuts and help").click();
   await page.getByLabel("Enable single-key shortcuts").uncheck();
   await page.keyboard.press("Escape");
-  await playground.order("put city Kyoto");
-  await playUntil(playground, "a put succeeds");
+  await playground.run("put city Kyoto", "ok");
   await playground.order("crash S5");
   await expect(playground.store(/^S5, down/)).toBeVisible();
   const hash = await shareRun(page);
@@ -198,7 +182,7 @@ test("a class", async ({ page, playground: teacher, browser }) => {
   await teacher.button("Make a cluster").click();
   await teacher.button("Start the cluster").click();
   await expect(teacher.store(/, leader, /)).toBeVisible();
-  await ask(teacher, "put city Kyoto", "ok");
+  await teacher.ask("put city Kyoto", "ok");
   await expect(student.getByRole("row", { name: /put city Kyoto.*applied/ })).toBeVisible();
   save("class.json.gz", { code, teacher: await readStorage(page), student: await readStorage(student) } satisfies Class);
 });
