@@ -40,8 +40,8 @@ test("the core runs after at most 4 MB, from the server and from the static site
 
 /** Plays the open lesson to its end. The reader answers no question, and solves the task with this command. */
 async function finishLesson(tab: Tab, solution: string): Promise<void> {
-  await tab.find("list", /^Step 1 of/);
-  for (;;) {
+  for (let step = 1; ; step++) {
+    await tab.find("list", new RegExp(`^Step ${step} of`));
     await tab.find("button", /^(Next|Next lesson|I don’t know|Skip the task)$/);
     const has = async (button: string): Promise<boolean> => (await tab.all("button", button)).length > 0;
     if (await has("Next lesson")) return;
@@ -50,8 +50,14 @@ async function finishLesson(tab: Tab, solution: string): Promise<void> {
       await tab.send(solution);
       await tab.shows(/Solved with/);
     }
-    // The page ignores a click that comes just after the end of a step; then the loop repeats it.
-    if (await has("Next")) await tab.click("button", "Next");
+    // The page ignores a click that comes just after the end of a step, so its clock skips a reader's second.
+    await tab.find("button", /^(Next|Next lesson)$/);
+    await tab.evaluate(() => {
+      const now = window.performance.now.bind(window.performance);
+      window.performance.now = () => now() + 1000;
+    });
+    if (await has("Next lesson")) return;
+    await tab.click("button", "Next");
   }
 }
 

@@ -11,6 +11,7 @@ interface ClockState {
   leftMillis: number;
   /** How far performance.now() is ahead. */
   skippedMillis: number;
+  isOff?: boolean;
 }
 
 declare const testClock: ClockState;
@@ -26,7 +27,7 @@ function replaceElapsedTime(field: number): void {
 
   const { postMessage } = Worker.prototype;
   Worker.prototype.postMessage = function (message: { kind?: string; bytes: Uint8Array }, options) {
-    if (message.kind !== "request") return postMessage.call(this, message, options as StructuredSerializeOptions);
+    if (message.kind !== "request" || clock.isOff) return postMessage.call(this, message, options as StructuredSerializeOptions);
     const millis = document.querySelector(".step-card") ? requestMillisMax : Math.min(clock.leftMillis, requestMillisMax);
     clock.leftMillis = Math.max(0, clock.leftMillis - millis);
     const micros = millis * 1000;
@@ -54,6 +55,10 @@ export async function whileTimePasses(page: Page, wait: () => Promise<void>): Pr
   await page.evaluate(() => void (testClock.leftMillis = Infinity));
   await wait();
   await page.evaluate(() => void (testClock.leftMillis = 0));
+}
+
+export async function useRealTime(page: Page): Promise<void> {
+  await page.evaluate(() => void (testClock.isOff = true));
 }
 
 /** Takes a reader's second, without waiting for it. A lesson ignores a press that comes sooner after the end of a step. */

@@ -1,11 +1,12 @@
-import { passTime, whileTimePasses } from "./clock";
+import { passTime, useRealTime, whileTimePasses } from "./clock";
 import { expect, test, violations } from "./playground";
 
 test.use({ contextOptions: { reducedMotion: "no-preference" } });
 
-test("a leader is elected within five seconds of simulated time, without any action", async ({ playground, page }) => {
+test("a leader is elected within five seconds of simulated time, without any action, on the page's own clock", async ({ playground, page }) => {
   await page.goto("./");
-  await whileTimePasses(page, () => playground.leader().waitFor());
+  await useRealTime(page);
+  await playground.leader().waitFor();
   await expect(playground.stores.getByRole("listitem")).toHaveCount(5);
   const election = playground.events.getByRole("listitem").filter({ hasText: "becomes leader" });
   expect(Number.parseFloat((await election.textContent()) ?? "")).toBeLessThan(5);
