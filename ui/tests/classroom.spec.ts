@@ -349,7 +349,11 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
 
   await server.stop("SIGKILL");
   await expect(button(phone, "Write")).toBeDisabled();
+  const isLive = teacher.getByText(/^Live · /);
+  await expect(isLive).toBeHidden();
   await server.start();
+  await expect(isLive).toBeVisible();
+  await expect(leaders).toHaveCount(1);
   await expect(runs(again, leader)).toBeVisible();
   await phone.getByLabel("Value").fill("Lima");
   await button(phone, "Write").click();
