@@ -270,6 +270,8 @@ var uiMayImport = map[string][]string{
 	"gettext": {"i18n", "model", "lesson"},
 	// Not part of the page: it runs the linters.
 	"lint": {},
+	// Not part of the page: it mounts the page for component tests.
+	"testing": {"pb", "source", "model", "view", "places", "App.svelte"},
 }
 
 func TestUIFilesFollowImportRules(t *testing.T) {

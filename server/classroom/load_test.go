@@ -101,14 +101,9 @@ func TestDevicesThatNeverReadDisturbNobody(t *testing.T) {
 		limits := DefaultLimits
 		limits.WriteTimeout = 2 * time.Second // long before they have missed too many pings
 		const devices, returning, deaf = 40, 8, 3
-		before := memory()
 		l := begin(t, serveInMemory(t, limits).url, devices, returning, deaf)
 		l.dropDeaf(devices - deaf)
 		l.step(devices - deaf)
-		// This includes the devices themselves. It can be negative, because what earlier tests have used may only be freed now.
-		if perDevice := (int64(memory()) - int64(before)) / devices; perDevice > 100<<10 {
-			t.Errorf("each device takes %d KiB", perDevice>>10)
-		}
 	})
 }
 

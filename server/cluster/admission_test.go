@@ -125,7 +125,7 @@ func (m *machines) client(ids ...uint64) *client.Client {
 	for _, id := range ids {
 		endpoints = append(endpoints, m.stores[id].Address())
 	}
-	c, err := client.Open(client.Config{Endpoints: endpoints, AttemptTimeout: 500 * time.Millisecond, BackoffMax: 50 * time.Millisecond})
+	c, err := client.Open(client.Config{Endpoints: endpoints, AttemptTimeout: 5 * time.Second, BackoffMax: 50 * time.Millisecond})
 	if err != nil {
 		m.t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func open(t *testing.T, cfg etcd.Config) *page {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden(), Limits: gateway.Limits{SilenceMax: time.Minute}})
+	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden(), Limits: gateway.Limits{SilenceMax: time.Minute, SenderWait: 20 * time.Second}})
 	if err != nil {
 		t.Fatal(err)
 	}

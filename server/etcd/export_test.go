@@ -31,5 +31,5 @@ func (c *Cluster) SetToken(token string) {
 // ShowsLogs reports whether lines that are added to the logs no longer count as their history.
 func (c *Cluster) ShowsLogs() bool { return time.Since(c.logs.opened) >= historyWait }
 
-// A busy machine must not make a member seem frozen.
-func init() { answerWait = 10 * time.Second }
+// A busy machine must not make a member seem frozen, or its metrics missing.
+func init() { answerWait, searchWait = 10*time.Second, 10*time.Second }

@@ -88,11 +88,11 @@ func (c *Cluster) measure(ctx context.Context, e *endpoint, id uint64) (*measure
 // metricFamilies are a member's metrics by name.
 type metricFamilies map[string]*dto.MetricFamily
 
-const (
-	// searchInterval is how often the metrics of a member are looked for where they were not found, and searchWait for how long.
-	searchInterval = 30 * time.Second
-	searchWait     = time.Second
-)
+// searchInterval is how often the metrics of a member are looked for where they were not found.
+const searchInterval = 30 * time.Second
+
+// searchWait is for how long.
+var searchWait = time.Second
 
 // readMetrics returns the metrics of a member, or nil.
 func (c *Cluster) readMetrics(ctx context.Context, e *endpoint, id uint64) metricFamilies {

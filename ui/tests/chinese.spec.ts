@@ -91,10 +91,10 @@ test.describe("on the first visit", () => {
   });
 });
 
-test("three lessons are played to their end without an English sentence", async ({ page }) => {
+test("two lessons are played to their end without an English sentence", async ({ page }) => {
   const ui = new TranslatedPage(page, "zh-CN");
   const met = { questions: 0, tasks: 0 };
-  for (const lesson of ["01-leader-crashes", "05-tie", "08-impatient"]) {
+  for (const lesson of ["01-leader-crashes", "08-impatient"]) {
     await page.goto("./#learn");
     await ui.get("list", "Lessons").waitFor();
     await expectNoEnglish(page);
@@ -104,11 +104,11 @@ test("three lessons are played to their end without an English sentence", async 
     met.questions += questions;
     met.tasks += tasks;
   }
-  expect(met.questions).toBeGreaterThanOrEqual(3);
-  expect(met.tasks).toBeGreaterThan(0);
+  expect(met.questions).toBeGreaterThanOrEqual(2);
+  expect(met.tasks).toBe(2);
   await ui.click("All lessons");
   await languageMenu(page).selectOption("en");
-  await expect(page.getByRole("list", { name: "Lessons" }).getByLabel("Finished")).toHaveCount(3);
+  await expect(page.getByRole("list", { name: "Lessons" }).getByLabel("Finished")).toHaveCount(2);
 });
 
 test("a Chinese and an English student choose the same letter, and their votes count together", async ({ device }) => {

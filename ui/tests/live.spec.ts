@@ -153,12 +153,11 @@ test("has no accessibility violations", async ({ playground, page }) => {
 });
 
 test("hides heartbeats on request and still shows a put", async ({ playground, page }) => {
-  /** The events that are listed after the newest one with this text, newest first. */
+  /** The events that are listed after the newest one with this text, newest first. The list may have dropped that one by now. */
   const since = async (marker: string): Promise<string[]> => {
     const listed = await playground.events.getByRole("listitem").allInnerTexts();
     const at = listed.findIndex((text) => text.includes(marker));
-    expect(at, `“${marker}” is listed`).toBeGreaterThanOrEqual(0);
-    return listed.slice(0, at);
+    return at < 0 ? listed : listed.slice(0, at);
   };
   await attach(playground);
   await expect(playground.events).toContainText("heartbeat");

@@ -6,11 +6,11 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
 import { flushSync, mount, unmount } from "svelte";
 import { afterEach, beforeEach, vi } from "vitest";
-import { ownRun } from "../../model/route";
-import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
-import { RequestSchema } from "../../pb/sessionpb/v1/session_pb";
-import { compileWasm, ProcessWorker } from "../../source/simulation/processWorker";
-import type { ToWorker } from "../../source/simulation/workerMessages";
+import { ownRun } from "../model/route";
+import { RunSchema } from "../pb/sessionpb/v1/run_pb";
+import { RequestSchema } from "../pb/sessionpb/v1/session_pb";
+import { compileWasm, ProcessWorker } from "../source/simulation/processWorker";
+import type { ToWorker } from "../source/simulation/workerMessages";
 
 /** The time that each request tells the core has passed. A run that plays stays where it is while this is 0. */
 let requestMicros = 0n;
@@ -24,7 +24,7 @@ class WorkerWithTestClock extends ProcessWorker {
 }
 
 const core = compileWasm();
-vi.doMock("../../source/simulation/loadWasm", () => ({ loadWasm: () => core }));
+vi.doMock("../source/simulation/loadWasm", () => ({ loadWasm: () => core }));
 vi.stubGlobal("Worker", WorkerWithTestClock);
 vi.stubGlobal("fetch", () => Promise.resolve(new Response("", { status: 404 })));
 vi.stubGlobal("requestIdleCallback", () => 0);
@@ -35,13 +35,13 @@ HTMLElement.prototype.showPopover = HTMLElement.prototype.hidePopover = () => {}
 document.head.innerHTML = `<meta name="raftplay-catalogs" content="zh-CN=none">`;
 localStorage.setItem("raftplay", "{}");
 
-const { default: App } = await import("../../App.svelte");
-const { openAddress } = await import("../../places");
-const { Simulation } = await import("../../source/simulation/simulation");
-const { router } = await import("../navigation/router.svelte");
-const { closeDialogs } = await import("../session/dialogs.svelte");
-const { preferences } = await import("../session/preferences.svelte");
-const { session } = await import("../session/session.svelte");
+const { default: App } = await import("../App.svelte");
+const { openAddress } = await import("../places");
+const { Simulation } = await import("../source/simulation/simulation");
+const { router } = await import("../view/navigation/router.svelte");
+const { closeDialogs } = await import("../view/session/dialogs.svelte");
+const { preferences } = await import("../view/session/preferences.svelte");
+const { session } = await import("../view/session/session.svelte");
 
 /** The commands that wait for their replies. */
 const pending = new Set<Promise<unknown>>();
