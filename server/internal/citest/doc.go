@@ -1,2 +1,2 @@
-// Package citest has only tests: of the scripts behind `make check` and `make test`.
+// Package citest has only tests: of the scripts behind `make check`, `make test` and `make mutate`.
 package citest
