@@ -74,8 +74,9 @@ test("everything is still there after acting in the past and returning to the fi
   expect(listed()).toBeLessThan(before);
   await click("Branches");
   await click(/^The first run/);
-  // The branch is shown at its last event, which can be one that belongs to the same step as the one before.
-  expect(listed()).toBeGreaterThanOrEqual(before);
+  // The list gets the older events once the user stays there. The branch is shown at its last event, which can be one that belongs to the
+  // same step as the one before.
+  await expect.poll(listed, { timeout: 120_000 }).toBeGreaterThanOrEqual(before);
   expect(stores()[4]).toMatch(/^S5, follower/);
 });
 
