@@ -4,11 +4,45 @@ package core
 
 import (
 	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 )
+
+// uiMayImport is the import table of the page: for each folder of ui/src, the others that it and its subfolders may import.
+// Files directly in ui/src may import everything.
+var uiMayImport = map[string][]string{
+	"pb": {},
+	// Texts in the user's language.
+	"i18n":  {},
+	"model": {"pb", "i18n"},
+	// Playback of live clusters and recordings needs the state at any event; see docs/decisions/import-rules.md.
+	"source": {"pb", "i18n", "model"},
+	// Lessons: their files, and how they are played.
+	"lesson": {"pb", "i18n", "source", "model"},
+	"view":   {"pb", "i18n", "source", "model", "lesson"},
+	// Not part of the page: it checks what the page says.
+	"claims": {"pb", "i18n", "model", "lesson", "view"},
+	// Not part of the page: it collects its texts, and makes the catalogues.
+	"gettext": {"i18n", "model", "lesson"},
+	// Not part of the page: it runs the linters.
+	"lint": {},
+	// Not part of the page: it mounts the page for component tests.
+	"testing": {"pb", "source", "model", "view", "places", "App.svelte"},
+}
+
+func TestUIFilesFollowImportRules(t *testing.T) {
+	root := os.DirFS(filepath.Join("..", "ui"))
+	visit(t, root, "src", []string{".ts", ".svelte", ".js"}, func(name string, source []byte) {
+		for _, problem := range checkUI(name, string(source)) {
+			t.Error(problem)
+		}
+	})
+}
 
 var (
 	uiImport  = regexp.MustCompile(`(?m)(?:\bfrom|\bimport)\s*\(?\s*["'](\.{1,2}/[^"']*)["']`)
