@@ -1,14 +1,12 @@
 package store
 
 import (
-	"bytes"
 	"fmt"
 
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
-	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
@@ -92,144 +90,6 @@ func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChan
 	return &a.response, changes
 }
 
-// proposedCommand returns the command of an entry that was proposed on this store, which saves decoding it; nil for other
-// entries.
-func (p *peer) proposedCommand(e *raftpb.Entry) *raftcmdpb.RaftCommandRequest {
-	for i := range p.proposals[:p.indexedProposals] {
-		if w := &p.proposals[i]; w.index >= e.GetIndex() {
-			if w.index == e.GetIndex() && w.term == e.GetTerm() {
-				return w.request
-			}
-			return nil
-		}
-	}
-	return nil
-}
-
-// execute checks the compares, then executes the requests in order, each one seeing the writes of those before it.
-func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *engine.Batch, a *applyResult) []KeyChange {
-	resp := &a.response
-	overlay := p.s.overlay
-	if !p.s.cfg.Bugs.Has(BugCompareAtPropose) {
-		resp.CompareFailed = p.failedCompare(overlay, req.GetCompares())
-	}
-	if resp.CompareFailed != nil {
-		return nil
-	}
-	if resp.Responses = a.responses[:0]; len(req.GetRequests()) > len(a.responses) {
-		resp.Responses = make([]*raftcmdpb.Response, 0, len(req.GetRequests()))
-	}
-	var changes []KeyChange
-	watched := p.s.cfg.Observer != nil
-	// The response to a write is stored, and must be the same on stores of all versions. Its scans are short.
-	var scanBytes *int
-	if !raftcmdpb.IsWrite(req) {
-		scanBytes = new(scanBytesMax)
-	}
-	for _, r := range req.GetRequests() {
-		switch r := r.GetRequest().(type) {
-		case *raftcmdpb.Request_Put:
-			key, stored := encodePair(index, r.Put.GetKey(), r.Put.GetValue())
-			overlay.Put(key, stored)
-			p.size.bytesAdded += uint64(len(key) + len(stored))
-			batch.Put(key, stored)
-			if watched {
-				changes = append(changes, KeyChange{Key: r.Put.GetKey(), Value: r.Put.GetValue()})
-			}
-			resp.Responses = append(resp.Responses, putResponse)
-		case *raftcmdpb.Request_Delete:
-			key := dataKey(r.Delete.GetKey())
-			_, found := p.mustRead(overlay.Get(key))
-			if found {
-				overlay.Delete(key)
-				batch.Delete(key)
-				if watched {
-					changes = append(changes, KeyChange{Key: r.Delete.GetKey(), Deleted: true})
-				}
-			}
-			resp.Responses = append(resp.Responses, &raftcmdpb.Response{Response: &raftcmdpb.Response_Delete{
-				Delete: &raftcmdpb.DeleteResponse{Found: found}}})
-		default:
-			resp.Responses = append(resp.Responses, p.executeRead(overlay, r, scanBytes))
-		}
-	}
-	return changes
-}
-
-// failedCompare returns the first compare that does not hold, or nil.
-func (p *peer) failedCompare(reader engine.Reader, compares []*raftcmdpb.Compare) *raftcmdpb.CompareFailed {
-	for i, c := range compares {
-		stored, found := p.mustRead(reader.Get(dataKey(c.GetKey())))
-		var value []byte
-		if found {
-			_, value = decodeValue(stored)
-		}
-		holds := !found
-		if want, isValue := c.GetExpect().(*raftcmdpb.Compare_Value); isValue {
-			holds = found && bytes.Equal(value, want.Value)
-		}
-		if !holds {
-			return &raftcmdpb.CompareFailed{Position: uint32(i), Key: c.GetKey(), Found: found, Value: value}
-		}
-	}
-	return nil
-}
-
-// must panics if the engine cannot be read: continuing would let replicas diverge.
-func (p *peer) must(err error) {
-	if err != nil {
-		panic(fmt.Sprintf("region %d: read the engine: %v", p.region.GetId(), err))
-	}
-}
-
-func (p *peer) mustRead(value []byte, found bool, err error) ([]byte, bool) {
-	p.must(err)
-	return value, found
-}
-
-// completeProposals responds to the proposals whose place in the log is decided by an applied entry.
-func (p *peer) completeProposals(e *raftpb.Entry, resp *response) {
-	for p.indexedProposals > 0 && p.proposals[0].index <= e.GetIndex() {
-		waiting := p.proposals[0]
-		p.proposals = p.proposals[1:]
-		p.indexedProposals--
-		p.proposalBytes -= waiting.sizeBytes
-		if waiting.isConfChange() {
-			p.pendingConfChange = false
-		}
-		if waiting.index == e.GetIndex() && waiting.term == e.GetTerm() {
-			p.s.queueResponse(waiting.request, waiting.callback, resp)
-		} else {
-			p.s.queueResponse(waiting.request, waiting.callback, staleCommand())
-		}
-	}
-}
-
-// failPending responds to all pending commands with an error. Proposals are in the log and may still be applied under
-// another leader.
-func (p *peer) failPending(with func(errorpb.Outcome) *response) {
-	for _, waiting := range p.proposals {
-		p.s.queueResponse(waiting.request, waiting.callback, with(mayApply))
-	}
-	if p.s.cfg.Bugs.Has(BugCallbackTwice) {
-		p.proposals = p.proposals[:p.indexedProposals]
-	} else {
-		p.proposals, p.indexedProposals = nil, 0
-	}
-	p.proposalBytes = 0
-	if p.deferredConfChange != nil {
-		p.s.queueResponse(p.deferredConfChange.request, p.deferredConfChange.callback, with(notApplied))
-	}
-	p.pendingConfChange, p.deferredConfChange = false, nil
-	for _, waiting := range p.pendingReads {
-		p.s.queueResponse(waiting.request, waiting.callback, with(notApplied))
-	}
-	for _, waiting := range p.queuedReads {
-		p.s.queueResponse(waiting.request, waiting.callback, with(notApplied))
-	}
-	p.pendingReads, p.queuedReads = nil, nil
-}
-
 // CommandCache holds the commands decoded last, so that stores in one process, whose messages share the data of entries,
 // decode each entry once. Commands are added by the first follower, never by their proposer, so followers always apply what
 // the entry contains. Stores that share a cache must run in one goroutine. The zero CommandCache is ready to use; nil caches nothing.
@@ -263,4 +123,14 @@ func (c *CommandCache) decode(e *raftpb.Entry) (*raftcmdpb.RaftCommandRequest, e
 func decodeCommand(data []byte) (*raftcmdpb.RaftCommandRequest, error) {
 	request := &raftcmdpb.RaftCommandRequest{}
 	return request, proto.Unmarshal(data, request)
+}
+
+func (p *peer) putApplyState(batch *engine.Batch) {
+	batch.Put(p.applyStateKey, encodeApplyState(p.applyStatePrefix, p.applied, p.sessions.floor))
+}
+
+func (p *peer) encodeApplyStatePrefix() []byte {
+	state := newApplyState(p.log.confState, p.log.truncatedIndex, p.log.truncatedTerm)
+	state.AppliedIndex = 0
+	return encode(state)
 }

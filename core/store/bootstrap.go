@@ -1,8 +1,6 @@
 package store
 
 import (
-	"slices"
-
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftplay/core/engine"
@@ -53,32 +51,4 @@ func newApplyState(conf *raftpb.ConfState, truncated, truncatedTerm uint64) *raf
 		Voters: conf.GetVoters(), Learners: conf.GetLearners(), VotersOutgoing: conf.GetVotersOutgoing(),
 		LearnersNext: conf.GetLearnersNext(), AutoLeave: conf.GetAutoLeave(),
 	}
-}
-
-// newConfState returns raft's configuration for a region's members. A region does not record AutoLeave.
-func newConfState(region *metapb.Region) *raftpb.ConfState {
-	conf := &raftpb.ConfState{AutoLeave: new(false)}
-	for _, member := range region.GetPeers() {
-		id := member.GetId()
-		switch member.GetRole() {
-		case metapb.PeerRole_PEER_ROLE_LEARNER:
-			conf.Learners = append(conf.Learners, id)
-		case metapb.PeerRole_PEER_ROLE_INCOMING_VOTER:
-			conf.Voters = append(conf.Voters, id)
-		case metapb.PeerRole_PEER_ROLE_DEMOTING_VOTER:
-			conf.VotersOutgoing = append(conf.VotersOutgoing, id)
-			conf.LearnersNext = append(conf.LearnersNext, id)
-		case metapb.PeerRole_PEER_ROLE_LEAVING_VOTER:
-			conf.VotersOutgoing = append(conf.VotersOutgoing, id)
-		default:
-			conf.Voters = append(conf.Voters, id)
-			if region.GetJoint() {
-				conf.VotersOutgoing = append(conf.VotersOutgoing, id)
-			}
-		}
-	}
-	for _, ids := range [][]uint64{conf.Voters, conf.Learners, conf.VotersOutgoing, conf.LearnersNext} {
-		slices.Sort(ids)
-	}
-	return conf
 }

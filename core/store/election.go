@@ -108,3 +108,9 @@ func (p *peer) countVote(m *raftpb.Message) {
 func (p *peer) electionTimer() ElectionTimer {
 	return ElectionTimer{Elapsed: *p.internals.elapsed, Timeout: *p.internals.timeout}
 }
+
+func (p *peer) drawElectionTimeout() {
+	if p.s.cfg.DrawElectionTicks != nil {
+		*p.internals.timeout = p.s.cfg.DrawElectionTicks(p.region.GetId())
+	}
+}

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
@@ -64,21 +63,6 @@ func openLog(reader engine.Reader, regionID uint64, bugs Bugs) (*raftLog, *rafts
 	// If only the commit index changed, it is not written: the applied index implies it (see writeRaftState).
 	l.raftState.Commit = max(l.raftState.Commit, apply.GetAppliedIndex())
 	return l, apply, nil
-}
-
-// load reads a state that must exist.
-func load(reader engine.Reader, key []byte, into proto.Message) error {
-	data, found, err := reader.Get(key)
-	if err != nil {
-		return fmt.Errorf("read %x: %w", key, err)
-	}
-	if !found {
-		return fmt.Errorf("the engine has no %s", into.ProtoReflect().Descriptor().Name())
-	}
-	if err := proto.Unmarshal(data, into); err != nil {
-		return fmt.Errorf("read %s: %w", into.ProtoReflect().Descriptor().Name(), err)
-	}
-	return nil
 }
 
 // InitialState implements raft.Storage.
@@ -287,21 +271,30 @@ func (p *peer) entryCacheBytesMax() int {
 // entryMemoryBytes estimates the memory used by a cached entry.
 func entryMemoryBytes(e *raftpb.Entry) int { return len(e.GetData()) + 256 }
 
-// encodeLogEntry encodes an entry's key and value with a single allocation. The value is the term (8 bytes), the type (1
-// byte) and the data; the index is in the key.
-func encodeLogEntry(regionID uint64, e *raftpb.Entry) (key, stored []byte) {
-	out := appendLogKey(make([]byte, 0, logKeyBytes+9+len(e.GetData())), regionID, e.GetIndex())
-	out = binary.BigEndian.AppendUint64(out, e.GetTerm())
-	out = append(append(out, byte(e.GetType())), e.GetData()...)
-	return out[:logKeyBytes:logKeyBytes], out[logKeyBytes:]
+// recordConflict inspects an append or a snapshot on its way to raft. If it conflicts with the log, raft truncates its own
+// log immediately, while raftLog keeps the old entries until the next Ready.
+func (p *peer) recordConflict(r *raftpb.Message) {
+	entries, end := r.GetEntries(), r.GetSnapshot().GetMetadata().GetIndex()
+	conflicts := end > 0
+	if len(entries) > 0 {
+		end = entries[len(entries)-1].GetIndex()
+	}
+	for _, e := range entries {
+		term, err := p.log.Term(e.GetIndex())
+		conflicts = conflicts || err == nil && term != e.GetTerm()
+	}
+	if conflicts && !p.conflict {
+		p.conflict, p.conflictLastIndex = true, p.log.raftState.LastIndex
+	}
+	if p.conflict && end > 0 {
+		p.conflictLastIndex = min(p.conflictLastIndex, end)
+	}
 }
 
-func decodeLogEntry(index uint64, stored []byte) *raftpb.Entry {
-	e := &raftpb.Entry{
-		Term: new(binary.BigEndian.Uint64(stored)), Index: new(index), Type: raftpb.EntryType(stored[8]).Enum(),
+// lastIndexInRaft returns an index that raft's own log certainly reaches.
+func (p *peer) lastIndexInRaft() uint64 {
+	if p.conflict {
+		return p.conflictLastIndex
 	}
-	if len(stored) > 9 {
-		e.Data = stored[9:]
-	}
-	return e
+	return p.log.raftState.LastIndex
 }

@@ -83,3 +83,25 @@ func (p *peer) maybeCompactLog() {
 	req := p.adminRequest(compactRequest(index))
 	p.compactionProposed = p.proposeCompactLog(req, req.GetAdmin().GetCompactLog(), func(*response) { p.compactionProposed = false }) == nil
 }
+
+// truncateFirstEntry removes the first entry when the membership changes for the first time. A new member starts with an
+// empty log; now it needs a snapshot, which includes the state that the first members were bootstrapped with.
+func (p *peer) truncateFirstEntry(ready *Ready) {
+	if p.log.truncatedIndex == 0 {
+		p.truncateLogTo(1, ready.Batch)
+	}
+}
+
+// removeFirstEntry does the same for a peer that has lost its data. It reports whether there was anything to do.
+func (p *peer) removeFirstEntry(ready *Ready) bool {
+	if !p.firstEntryObsolete || p.applied == 0 {
+		return false
+	}
+	p.firstEntryObsolete = false
+	if p.log.truncatedIndex > 0 {
+		return false
+	}
+	p.truncateFirstEntry(ready)
+	p.putApplyState(ready.Batch)
+	return true
+}

@@ -188,3 +188,41 @@ func (p *peer) checkSender(m Message) error {
 	}
 	return fmt.Errorf("peer %d on S%d is not a member of region %d", m.FromPeer, m.FromStore, m.RegionID)
 }
+
+// newMessage returns a message to another peer, without content. ToStore is 0 if the peer's store is unknown.
+func (p *peer) newMessage(to uint64) Message {
+	store := p.member(to).GetStoreId()
+	if store == 0 {
+		store = p.lastKnownStore(to)
+	}
+	return newMessage(p.s, p.region, p.id, to, store)
+}
+
+func newMessage(s *Store, region *metapb.Region, from, to, toStore uint64) Message {
+	return Message{
+		RegionID: region.GetId(), FromStore: s.cfg.StoreID, ToStore: toStore, FromPeer: from, ToPeer: to,
+		ConfVer: region.GetRegionEpoch().GetConfVer(), Version: region.GetRegionEpoch().GetVersion(),
+	}
+}
+
+// stepStoreMessage handles the messages for a peer that are not raft's.
+func (s *Store) stepStoreMessage(p *peer, m Message) error {
+	switch extra := m.Extra.(type) {
+	case *raftserverpb.PeerGone:
+		return p.stepPeerGone(m, extra)
+	case *raftserverpb.PeerRemoved:
+		return p.stepPeerRemoved(m, extra)
+	case *raftserverpb.CheckPeer:
+		if p.initialized {
+			s.replyToStalePeer(p.region, p.id, nil, m)
+		}
+		return nil
+	case *raftserverpb.SnapshotChunk:
+		return s.stepSnapshotChunk(p, m, extra)
+	case *raftserverpb.SnapshotAck:
+		return p.stepSnapshotAck(m, extra)
+	case *raftserverpb.Hibernate:
+		return p.stepHibernate(m, extra)
+	}
+	return errors.New("this store does not know the message's type")
+}

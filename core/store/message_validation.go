@@ -65,16 +65,6 @@ func (p *peer) validateForm(r *raftpb.Message) error {
 	return nil
 }
 
-// checkVote refuses vote requests while a peer that has just started may be bound by a promise to a leader with a lease.
-func (p *peer) checkVote(r *raftpb.Message) error {
-	isTransfer := string(r.GetContext()) == "CampaignTransfer"
-	if now := p.s.cfg.Now(); now < p.lease.voteAllowedAt && !isTransfer {
-		return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms",
-			p.s.cfg.StoreID, (p.lease.voteAllowedAt-now+999)/1000)
-	}
-	return nil
-}
-
 // checkAppend requires entries without gaps, whose terms never decrease and do not exceed the message's.
 func (p *peer) checkAppend(r *raftpb.Message) error {
 	if (r.GetIndex() == 0) != (r.GetLogTerm() == 0) {
@@ -108,34 +98,6 @@ func (p *peer) checkAppend(r *raftpb.Message) error {
 
 func parsesAsConfChange(e *raftpb.Entry) bool {
 	return proto.Unmarshal(e.GetData(), &raftpb.ConfChangeV2{}) == nil
-}
-
-// recordConflict inspects an append or a snapshot on its way to raft. If it conflicts with the log, raft truncates its own
-// log immediately, while raftLog keeps the old entries until the next Ready.
-func (p *peer) recordConflict(r *raftpb.Message) {
-	entries, end := r.GetEntries(), r.GetSnapshot().GetMetadata().GetIndex()
-	conflicts := end > 0
-	if len(entries) > 0 {
-		end = entries[len(entries)-1].GetIndex()
-	}
-	for _, e := range entries {
-		term, err := p.log.Term(e.GetIndex())
-		conflicts = conflicts || err == nil && term != e.GetTerm()
-	}
-	if conflicts && !p.conflict {
-		p.conflict, p.conflictLastIndex = true, p.log.raftState.LastIndex
-	}
-	if p.conflict && end > 0 {
-		p.conflictLastIndex = min(p.conflictLastIndex, end)
-	}
-}
-
-// lastIndexInRaft returns an index that raft's own log certainly reaches.
-func (p *peer) lastIndexInRaft() uint64 {
-	if p.conflict {
-		return p.conflictLastIndex
-	}
-	return p.log.raftState.LastIndex
 }
 
 func (p *peer) checkAppendResponse(r *raftpb.Message) error {

@@ -1,15 +1,13 @@
 package store
 
 import (
+	"errors"
 	"fmt"
-	"slices"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
-	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
 )
@@ -84,14 +82,6 @@ type peer struct {
 	readyOutstanding bool // rd waits for Advance
 }
 
-// proposal is a proposed command whose callback waits until it is applied. Its index is known once Ready returns its entry.
-type proposal struct {
-	index, term uint64
-	sizeBytes   int
-	request     *raftcmdpb.RaftCommandRequest
-	callback    Callback
-}
-
 // openPeer opens a peer from its state in the engine, or in the overlay of the batch that is being built.
 func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 	r := state.GetRegion()
@@ -146,12 +136,6 @@ func newPeer(s *Store, region *metapb.Region, id uint64, initialized bool, log *
 	return p, nil
 }
 
-func (p *peer) drawElectionTimeout() {
-	if p.s.cfg.DrawElectionTicks != nil {
-		*p.internals.timeout = p.s.cfg.DrawElectionTicks(p.region.GetId())
-	}
-}
-
 // member returns the region's peer with that id, or nil.
 func (p *peer) member(id uint64) *metapb.Peer {
 	return region.Peer(p.region, id)
@@ -187,175 +171,51 @@ func (p *peer) afterStep() {
 	}
 }
 
-// appendToReady adds the peer's part to the store's Ready and reports whether there is any.
-func (p *peer) appendToReady(ready *Ready) bool {
-	if p.destroyed {
-		return false
+// step passes a validated message to raft.
+func (p *peer) step(m Message) error {
+	// Raft ignores entries from an older term, and entries sent to the leader of the current one.
+	if term := m.Raft.GetTerm(); term > p.term || term == p.term && p.state != raft.StateLeader {
+		p.recordConflict(m.Raft)
 	}
-	if p.destroyReason != "" {
-		p.destroy(ready.Batch, p.destroyReason)
-		return true
+	p.recordActivity(m.FromPeer, m.FromStore)
+	if t := m.Raft.GetType(); t != raftpb.MsgHeartbeat && t != raftpb.MsgHeartbeatResp || len(m.Raft.GetContext()) > 0 {
+		p.idleTicks = 0
 	}
-	hasWork := p.writeInitialState(ready)
-	hasWork = p.writeStagedPairs(ready) || hasWork
-	hasWork = p.removeFirstEntry(ready) || hasWork
-	p.requestReadIndex()
-	p.conflict = false // this Ready returns all of raft's log
-	if !p.rn.HasReady() {
-		p.settleIncomingSnapshot()
-		return hasWork
+	p.countVote(m.Raft)
+	if p.hibernating && !p.keepsHibernating(m.Raft) {
+		p.wake()
 	}
-	p.rd = p.rn.Ready()
-	p.readyOutstanding = true
-	rd := &p.rd
-	if !raft.IsEmptySnap(rd.Snapshot) {
-		p.restoreSnapshot(rd.Snapshot, ready)
+	err := p.rn.Step(m.Raft)
+	p.afterStep()
+	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
+		return fmt.Errorf("raft rejected the message: %w", err)
 	}
-	if len(rd.Entries) > 0 {
-		p.log.append(rd.Entries, ready.Batch)
-		p.assignProposalIndexes(rd.Entries)
-	}
-	p.queueMessages(rd.Messages, ready)
-	p.settleIncomingSnapshot()
-	committed := rd.CommittedEntries
-	if p.s.cfg.Bugs.Has(BugApplyBeforeCommit) {
-		committed = p.applyBeforeCommit(committed)
-	}
-	if len(committed) > 0 {
-		p.log.applying = rd.CommittedEntries
-		for _, e := range committed {
-			if p.apply(e, ready); p.destroyed {
-				p.readyOutstanding = false // the entry removed this peer: there is nothing left to write
-				return true
-			}
-		}
-		p.putApplyState(ready.Batch)
-	}
-	p.writeRaftState(ready)
-	p.onReadStates(rd.ReadStates)
-	ready.MustSync = ready.MustSync || rd.MustSync || !raft.IsEmptySnap(rd.Snapshot)
-	return true
+	return nil
 }
 
-// writeRaftState writes the raft state, unless only the commit index moved and the apply state implies it (see openLog).
-func (p *peer) writeRaftState(ready *Ready) {
-	rd, hard := &p.rd, &p.log.raftState
-	moved := len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot)
-	if rd.HardState != nil {
-		moved = moved || hard.Term != rd.HardState.GetTerm() || hard.Vote != rd.HardState.GetVote() ||
-			rd.HardState.GetCommit() > p.applied
-		hard.Term, hard.Vote, hard.Commit = rd.HardState.GetTerm(), rd.HardState.GetVote(), rd.HardState.GetCommit()
-	}
-	if !moved {
+// tick does the peer's periodic work outside raft. A peer without a leader checks from time to time whether it was removed:
+// a learner never campaigns, and would not find out otherwise.
+func (p *peer) tick() {
+	p.ticksSinceLeader++
+	p.idleTicks++
+	p.tickIncomingSnapshot()
+	p.tickSize()
+	p.maybeHibernate()
+	every := 3 * p.s.cfg.ElectionTicksMin
+	if p.state == raft.StateLeader || p.ticksSinceLeader%every != 0 {
 		return
 	}
-	p.putRaftState(ready, rd.Entries)
+	p.checkStalePeer()
 }
 
-func (p *peer) putRaftState(ready *Ready, entries []*raftpb.Entry) {
-	hard := &p.log.raftState
-	ready.Batch.Put(p.raftStateKey, encodeRaftState(hard))
-	ready.Writes = append(ready.Writes, PeerWrite{
-		RegionID: p.region.GetId(), Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, LastIndex: hard.LastIndex,
-		Entries: entries,
-	})
-}
-
-func (p *peer) putApplyState(batch *engine.Batch) {
-	batch.Put(p.applyStateKey, encodeApplyState(p.applyStatePrefix, p.applied, p.sessions.floor))
-}
-
-func (p *peer) encodeApplyStatePrefix() []byte {
-	state := newApplyState(p.log.confState, p.log.truncatedIndex, p.log.truncatedTerm)
-	state.AppliedIndex = 0
-	return encode(state)
-}
-
-// assignProposalIndexes matches new entries to the proposals without an index. Only the leader of a term creates its
-// entries, so entries with data are this leader's proposals, in order. Raft replaces a conf change that it does not accept
-// by an empty entry; such a proposal fails.
-func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
-	for _, e := range entries {
-		if len(e.GetData()) == 0 {
-			continue
-		}
-		for p.indexedProposals < len(p.proposals) && p.proposals[p.indexedProposals].isConfChange() && e.GetType() == raftpb.EntryNormal {
-			refused := p.proposals[p.indexedProposals]
-			p.proposals = slices.Delete(p.proposals, p.indexedProposals, p.indexedProposals+1)
-			p.proposalBytes -= refused.sizeBytes
-			p.pendingConfChange = false
-			p.s.queueResponse(refused.request, refused.callback, confChangePending(p.region, p.region.GetJoint()))
-		}
-		if p.indexedProposals == len(p.proposals) {
-			return
-		}
-		if next := &p.proposals[p.indexedProposals]; e.GetTerm() == next.term {
-			next.index = e.GetIndex()
-			p.indexedProposals++
-			if p.s.cfg.Bugs.Has(BugAnswerBeforeCommit) {
-				p.answerBeforeCommit(next)
-			}
-		}
+// must panics if the engine cannot be read: continuing would let replicas diverge.
+func (p *peer) must(err error) {
+	if err != nil {
+		panic(fmt.Sprintf("region %d: read the engine: %v", p.region.GetId(), err))
 	}
 }
 
-func (w *proposal) isConfChange() bool { return w.request.GetAdmin().GetChangePeers() != nil }
-
-// queueMessages sorts raft's messages. A leader's appends and heartbeats may be sent while its disk writes. Responses and
-// vote requests wait, because they promise what the batch contains (Raft dissertation, 10.2.1). A snapshot is sent in
-// chunks.
-func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
-	for _, m := range messages {
-		out := p.newMessage(m.GetTo())
-		if out.ToStore == 0 || m.GetTo() == p.transientLeader && m.GetType() == raftpb.MsgHeartbeatResp {
-			continue
-		}
-		out.Raft = m
-		switch m.GetType() {
-		case raftpb.MsgSnap:
-			p.startSnapshot(m, out.ToStore)
-		case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgTimeoutNow:
-			ready.Messages = append(ready.Messages, out)
-		default:
-			ready.MessagesAfterSync = append(ready.MessagesAfterSync, out)
-		}
-	}
-	p.transientLeader = 0
-}
-
-// newMessage returns a message to another peer, without content. ToStore is 0 if the peer's store is unknown.
-func (p *peer) newMessage(to uint64) Message {
-	store := p.member(to).GetStoreId()
-	if store == 0 {
-		store = p.lastKnownStore(to)
-	}
-	return newMessage(p.s, p.region, p.id, to, store)
-}
-
-func newMessage(s *Store, region *metapb.Region, from, to, toStore uint64) Message {
-	return Message{
-		RegionID: region.GetId(), FromStore: s.cfg.StoreID, ToStore: toStore, FromPeer: from, ToPeer: to,
-		ConfVer: region.GetRegionEpoch().GetConfVer(), Version: region.GetRegionEpoch().GetVersion(),
-	}
-}
-
-// advance runs once the batch is written.
-func (p *peer) advance() {
-	if p.destroyed {
-		p.rd = raft.Ready{}
-		return
-	}
-	p.log.evictCache(p.applied, p.entryCacheBytesMax())
-	if p.readyOutstanding {
-		rd := p.rd
-		p.rd, p.readyOutstanding = raft.Ready{}, false
-		p.rn.Advance(rd)
-		p.log.applying = nil
-		p.afterStep()
-	}
-	p.proposeDeferredConfChange()
-	p.stepIncomingSnapshot()
-	p.serveReads()
-	p.maybeSplitBySize()
-	p.maybeCompactLog()
+func (p *peer) mustRead(value []byte, found bool, err error) ([]byte, bool) {
+	p.must(err)
+	return value, found
 }

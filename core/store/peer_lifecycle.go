@@ -1,11 +1,9 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -13,7 +11,6 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
-	"raftplay/core/region"
 )
 
 // A peer is created by a split, or by a message for it; then it waits for its first snapshot. It is destroyed when its
@@ -168,46 +165,6 @@ func (p *peer) deleteRange(batch *engine.Batch, from, to []byte) {
 	}
 }
 
-// stepStoreMessage handles the messages for a peer that are not raft's.
-func (s *Store) stepStoreMessage(p *peer, m Message) error {
-	switch extra := m.Extra.(type) {
-	case *raftserverpb.PeerGone:
-		return p.stepPeerGone(m, extra)
-	case *raftserverpb.PeerRemoved:
-		return p.stepPeerRemoved(m, extra)
-	case *raftserverpb.CheckPeer:
-		if p.initialized {
-			s.replyToStalePeer(p.region, p.id, nil, m)
-		}
-		return nil
-	case *raftserverpb.SnapshotChunk:
-		return s.stepSnapshotChunk(p, m, extra)
-	case *raftserverpb.SnapshotAck:
-		return p.stepSnapshotAck(m, extra)
-	case *raftserverpb.Hibernate:
-		return p.stepHibernate(m, extra)
-	}
-	return errors.New("this store does not know the message's type")
-}
-
-// tick does the peer's periodic work outside raft. A peer without a leader checks from time to time whether it was removed:
-// a learner never campaigns, and would not find out otherwise.
-func (p *peer) tick() {
-	p.ticksSinceLeader++
-	p.idleTicks++
-	p.tickIncomingSnapshot()
-	p.tickSize()
-	p.maybeHibernate()
-	every := 3 * p.s.cfg.ElectionTicksMin
-	if p.state == raft.StateLeader || p.ticksSinceLeader%every != 0 {
-		return
-	}
-	p.checkStalePeer()
-}
-
-// The following messages resolve cases in which a removed peer, or the only remaining member, has not received the entry of
-// the removal. See docs/decisions/membership-changes.md.
-
 // scheduleDestroy destroys the peer with the next Ready.
 func (p *peer) scheduleDestroy(reason string) {
 	if p.destroyReason == "" {
@@ -232,112 +189,5 @@ func (s *Store) tombstone(regionID uint64) (*raftserverpb.RegionLocalState, erro
 	return state, nil
 }
 
-// needsMembershipReply reports whether a message may come from a peer that missed a membership change: it requests a vote,
-// or checks whether it is still a member.
-func needsMembershipReply(m Message) bool {
-	if m.Raft != nil {
-		return m.Raft.GetType() == raftpb.MsgVote || m.Raft.GetType() == raftpb.MsgPreVote
-	}
-	_, checks := m.Extra.(*raftserverpb.CheckPeer)
-	return checks
-}
-
-// replyToStalePeer replies to a sender with an older epoch. A sender that was removed is notified. A remaining member
-// learns from this store's tombstone that the entry which removed this store's peer is committed.
-func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *raftserverpb.RegionLocalState, m Message) {
-	if !needsMembershipReply(m) || m.FromPeer == 0 || m.FromStore == 0 || m.ConfVer >= r.GetRegionEpoch().GetConfVer() {
-		return
-	}
-	switch {
-	case region.Peer(r, m.FromPeer) == nil:
-		s.sendPeerGone(r, from, m.FromPeer, m.FromStore, removalEntry{})
-	case tombstone.GetRemovedIndex() > 0:
-		s.queueStoreMessage(newMessage(s, r, from, m.FromPeer, m.FromStore),
-			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()})
-	}
-}
-
 // removalEntry identifies the conf change entry that removed a peer; zero if unknown.
 type removalEntry struct{ index, term uint64 }
-
-// sendPeerGone notifies a peer of its own removal.
-func (s *Store) sendPeerGone(region *metapb.Region, from, to, toStore uint64, by removalEntry) {
-	s.queueStoreMessage(newMessage(s, region, from, to, toStore), &raftserverpb.PeerGone{Index: by.index, Term: by.term})
-}
-
-// stepPeerGone handles the notice that this peer was removed. All that is known about the region is an epoch at which this
-// peer is no member, and the tombstone records it.
-func (p *peer) stepPeerGone(m Message, gone *raftserverpb.PeerGone) error {
-	if m.ConfVer <= p.confVer() {
-		return fmt.Errorf("the removal notice has configuration version %d, but this peer already has version %d", m.ConfVer, p.confVer())
-	}
-	p.scheduleDestroy(fmt.Sprintf("S%d reported that it was removed from the region", m.FromStore))
-	p.removedBy = removalEntry{index: gone.GetIndex(), term: gone.GetTerm()}
-	p.removedAtEpoch = &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version}
-	return nil
-}
-
-// sendCommitHint sends a voter that requests a vote the commit index it is missing, if this peer became a learner and the
-// voter does not know that yet. A learner is not elected; but if it was the leader, its log may be the longest, so it does
-// not grant its vote either, and the voter could never commit the change.
-func (p *peer) sendCommitHint(m Message) {
-	if !needsMembershipReply(m) || !p.initialized || !p.isLearner() || m.ConfVer >= p.confVer() {
-		return
-	}
-	index := min(m.Raft.GetIndex(), p.applied)
-	term, err := p.log.Term(index)
-	if err != nil {
-		return // compacted: the voter needs a snapshot
-	}
-	p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore), &raftserverpb.PeerRemoved{Index: index, Term: term})
-}
-
-// stepPeerRemoved handles the notice that an entry is committed: the one that removed the sender, or one known to the
-// sender as a learner. If this log has the entry, everything before it is committed as well (log matching), whoever sent
-// the notice. Raft accepts it as a heartbeat from a leader that it forgets at once.
-func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) error {
-	index := removed.GetIndex()
-	term, err := p.log.Term(index)
-	if !p.initialized || p.state == raft.StateLeader || err != nil || term != removed.GetTerm() || index > p.lastIndexInRaft() ||
-		index <= p.rn.BasicStatus().GetCommit() || m.ConfVer <= p.confVer() || p.term == 0 {
-		return nil
-	}
-	p.wake()
-	p.transientLeader = m.FromPeer
-	err = p.rn.Step(&raftpb.Message{
-		Type: raftpb.MsgHeartbeat.Enum(), From: new(m.FromPeer), To: new(p.id), Term: new(p.term), Commit: new(index)})
-	if err == nil {
-		err = p.rn.ForgetLeader()
-	}
-	p.afterStep()
-	return err
-}
-
-// checkStalePeer asks all known stores whether this peer is still a member of its region.
-func (p *peer) checkStalePeer() {
-	for _, store := range p.s.knownStores(p) {
-		p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, 0, store), &raftserverpb.CheckPeer{})
-	}
-}
-
-// knownStores returns, in ascending order, the stores that have sent messages to the peer or hold members of any of this
-// store's regions.
-func (s *Store) knownStores(p *peer) []uint64 {
-	known := []uint64{p.createdBy.GetStoreId()}
-	for _, h := range p.activity {
-		known = append(known, h.storeID)
-	}
-	if s.memberStores == nil {
-		for _, id := range s.regionIDs {
-			for _, member := range s.peers[id].region.GetPeers() {
-				s.memberStores = append(s.memberStores, member.GetStoreId())
-			}
-		}
-		slices.Sort(s.memberStores)
-		s.memberStores = slices.Clone(slices.Compact(s.memberStores))
-	}
-	known = append(known, s.memberStores...)
-	slices.Sort(known)
-	known = slices.Compact(known)
-	return slices.DeleteFunc(known, func(id uint64) bool { return id == 0 || id == s.cfg.StoreID })
-}

@@ -6,7 +6,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
@@ -153,106 +152,4 @@ func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadM
 		resp.Responses = append(resp.Responses, p.executeRead(reader, r.GetRequest(), &scanBytes))
 	}
 	return resp
-}
-
-// scanBytesMax is how many bytes the scans of one command return. The response says that there is more, and the client
-// continues after the last pair.
-const scanBytesMax = 4 << 20
-
-// executeRead executes one get, seek or scan; r is the oneof of a raftcmdpb.Request. A scan ends once scanBytes is used up,
-// but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.
-func (p *peer) executeRead(reader engine.Reader, r any, scanBytes *int) *raftcmdpb.Response {
-	switch r := r.(type) {
-	case *raftcmdpb.Request_Get:
-		resp := &raftcmdpb.GetResponse{}
-		if stored, found := p.mustRead(reader.Get(dataKey(r.Get.GetKey()))); found {
-			resp.Found = true
-			_, resp.Value = decodeValue(stored)
-		}
-		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
-	case *raftcmdpb.Request_Seek:
-		resp := &raftcmdpb.SeekResponse{}
-		p.scan(reader.Ascend, r.Seek.GetKey(), nil, func(key, value []byte) bool {
-			resp.Found, resp.Key, resp.Value = true, key, value
-			return false
-		})
-		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Seek{Seek: resp}}
-	case *raftcmdpb.Request_Scan:
-		resp := &raftcmdpb.ScanResponse{}
-		walk := reader.Ascend
-		if r.Scan.GetReverse() {
-			walk = reader.Descend
-		}
-		p.scan(walk, r.Scan.GetStartKey(), r.Scan.GetEndKey(), func(key, value []byte) bool {
-			if len(resp.Pairs) == int(r.Scan.GetLimit()) || scanBytes != nil && *scanBytes <= 0 && len(resp.Pairs) > 0 {
-				resp.More = true
-				return false
-			}
-			resp.Pairs = append(resp.Pairs, &raftcmdpb.Pair{Key: key, Value: value})
-			if scanBytes != nil {
-				*scanBytes -= len(key) + len(value)
-			}
-			return true
-		})
-		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Scan{Scan: resp}}
-	}
-	return &raftcmdpb.Response{}
-}
-
-// iterateFunc is an engine's Ascend or Descend.
-type iterateFunc = func(from, to []byte, visit func(key, value []byte) bool) error
-
-// scan visits the user pairs in [start, end) that belong to the region, without their revisions.
-func (p *peer) scan(walk iterateFunc, start, end []byte, visit func(key, value []byte) bool) {
-	if regionEnd := p.region.GetEndKey(); len(regionEnd) > 0 && (len(end) == 0 || string(end) > string(regionEnd)) {
-		end = regionEnd
-	}
-	from, to := dataBounds(start, end)
-	err := walk(from, to, func(key, stored []byte) bool {
-		_, value := decodeValue(stored)
-		return visit(key[1:], value)
-	})
-	p.must(err)
-}
-
-// lease is the time for which a leader knows that nobody else leads (Raft dissertation, 6.4.1): with CheckQuorum, a
-// follower that has heard from a leader grants no vote for an election timeout. Raft's own lease knows no clock; this one
-// is on the clock of Config.Now and allows for clock drift.
-type lease struct {
-	transferredTerm uint64 // in this term a leadership transfer was started, and the lease is not renewed
-	expiresAt       int64
-	// voteAllowedAt is when this peer may vote again after a restart: it may have promised a leader not to vote, which is
-	// not stored.
-	voteAllowedAt int64
-}
-
-// leaseMicros returns how long a confirmation holds, from the start of its round. The follower's promise is in ticks, of
-// which the first may end at once; its clock may be the fastest allowed and this one the slowest.
-func (s *Store) leaseMicros() int64 {
-	promised := int64(s.cfg.ElectionTicksMin-1) * s.cfg.TickMicros
-	return promised - promised*2*s.cfg.ClockDriftPPMMax/1_000_000
-}
-
-// leasesEnabled reports whether leaders have leases. Without CheckQuorum no follower holds back its vote.
-func (s *Store) leasesEnabled() bool {
-	return s.cfg.LeaseReads && (s.cfg.CheckQuorum || s.cfg.Bugs.Has(BugLeaseWithoutQuorum))
-}
-
-func (l *lease) renew(term uint64, until int64) {
-	if l.transferredTerm == term {
-		return
-	}
-	l.expiresAt = max(l.expiresAt, until)
-}
-
-func (l *lease) expire() { l.expiresAt = 0 }
-
-func (l *lease) valid(now int64) bool { return now < l.expiresAt }
-
-// delayVotesAfterRestart sets voteAllowedAt. Forced campaigns and jumping clocks can still break a lease.
-func (p *peer) delayVotesAfterRestart() {
-	cfg := &p.s.cfg
-	if p.term > 0 && cfg.LeaseReads && cfg.CheckQuorum {
-		p.lease.voteAllowedAt = cfg.Now() + p.s.electionMicros()
-	}
 }

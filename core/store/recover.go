@@ -101,19 +101,6 @@ func (r *recovery) deleteRange(from, to []byte) {
 	r.batch.DeleteRange(from, to)
 }
 
-// regionStates returns the states of all peers, also of removed ones, by region id.
-func regionStates(reader engine.Reader) (states []*raftserverpb.RegionLocalState, err error) {
-	var broken error
-	err = reader.Ascend(regionKey(0), []byte{localPrefix, regionSpace + 1}, func(_, value []byte) bool {
-		state := &raftserverpb.RegionLocalState{}
-		if broken = proto.Unmarshal(value, state); broken == nil {
-			states = append(states, state)
-		}
-		return broken == nil
-	})
-	return states, errors.Join(err, broken)
-}
-
 // applyLogs marks all entries as committed, and lets a Store apply them. Without ticks and messages it does nothing else.
 func (r *recovery) applyLogs(before []*raftserverpb.RegionLocalState) error {
 	r.overlay, r.batch = engine.NewOverlay(r.reader), &engine.Batch{}

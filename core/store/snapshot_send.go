@@ -305,3 +305,6 @@ func (s *Store) OutgoingSnapshots() []SnapshotProgress {
 	}
 	return all
 }
+
+// snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
+const snapshotIDsPerIncarnation = 1_000_000

@@ -206,14 +206,6 @@ func (p *peer) detail() *raftcmdpb.RegionDetail {
 	return detail
 }
 
-// leaseExpiry returns when a leader's lease ends; 0 without a lease.
-func (p *peer) leaseExpiry() int64 {
-	if p.state != raft.StateLeader || !p.s.leasesEnabled() {
-		return 0
-	}
-	return p.lease.expiresAt
-}
-
 func boolToUint32(is bool) uint32 {
 	if is {
 		return 1

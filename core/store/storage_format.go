@@ -2,8 +2,10 @@ package store
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 
+	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
@@ -197,4 +199,54 @@ func appendUint(b []byte, field protowire.Number, v uint64) []byte {
 
 func appendBytes(b []byte, field protowire.Number, v []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(b, field, protowire.BytesType), v)
+}
+
+// load reads a state that must exist.
+func load(reader engine.Reader, key []byte, into proto.Message) error {
+	data, found, err := reader.Get(key)
+	if err != nil {
+		return fmt.Errorf("read %x: %w", key, err)
+	}
+	if !found {
+		return fmt.Errorf("the engine has no %s", into.ProtoReflect().Descriptor().Name())
+	}
+	if err := proto.Unmarshal(data, into); err != nil {
+		return fmt.Errorf("read %s: %w", into.ProtoReflect().Descriptor().Name(), err)
+	}
+	return nil
+}
+
+// encodeLogEntry encodes an entry's key and value with a single allocation. The value is the term (8 bytes), the type (1
+// byte) and the data; the index is in the key.
+func encodeLogEntry(regionID uint64, e *raftpb.Entry) (key, stored []byte) {
+	out := appendLogKey(make([]byte, 0, logKeyBytes+9+len(e.GetData())), regionID, e.GetIndex())
+	out = binary.BigEndian.AppendUint64(out, e.GetTerm())
+	out = append(append(out, byte(e.GetType())), e.GetData()...)
+	return out[:logKeyBytes:logKeyBytes], out[logKeyBytes:]
+}
+
+func decodeLogEntry(index uint64, stored []byte) *raftpb.Entry {
+	e := &raftpb.Entry{
+		Term: new(binary.BigEndian.Uint64(stored)), Index: new(index), Type: raftpb.EntryType(stored[8]).Enum(),
+	}
+	if len(stored) > 9 {
+		e.Data = stored[9:]
+	}
+	return e
+}
+
+// formatVersion is the version of the format in which a store keeps its state in the engine.
+const formatVersion = 2
+
+// regionStates returns the states of all peers, also of removed ones, by region id.
+func regionStates(reader engine.Reader) (states []*raftserverpb.RegionLocalState, err error) {
+	var broken error
+	err = reader.Ascend(regionKey(0), []byte{localPrefix, regionSpace + 1}, func(_, value []byte) bool {
+		state := &raftserverpb.RegionLocalState{}
+		if broken = proto.Unmarshal(value, state); broken == nil {
+			states = append(states, state)
+		}
+		return broken == nil
+	})
+	return states, errors.Join(err, broken)
 }

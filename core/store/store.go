@@ -35,7 +35,6 @@ import (
 
 	"github.com/tidwall/btree"
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
@@ -44,13 +43,6 @@ import (
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
 )
-
-// formatVersion is the version of the format in which a store keeps its state in the engine.
-const formatVersion = 2
-
-// Callback receives the response to a command. It is called exactly once, inside Advance, Respond or Stop. The response
-// belongs to the Store and must not be modified.
-type Callback func(*raftcmdpb.RaftCommandResponse)
 
 // Store holds one peer of each of its regions and drives them together. See the package documentation.
 type Store struct {
@@ -90,38 +82,6 @@ type Store struct {
 	commandsApplied uint64
 }
 
-type pendingCallback struct {
-	request  *raftcmdpb.RaftCommandRequest
-	callback Callback
-	response *response
-}
-
-// Ready is the driver's work for one round, for all regions together. The batch and the slices are valid until Advance. The
-// values put into the batch and the messages' contents are never modified.
-type Ready struct {
-	// Batch must be written atomically before Advance. It may be empty.
-	Batch *engine.Batch
-	// MustSync means that the batch must be durable before MessagesAfterSync are sent and Advance is called.
-	MustSync bool
-	// Messages may be sent before the batch is written: a leader's appends, heartbeats and snapshot chunks.
-	Messages []Message
-	// MessagesAfterSync must wait until the batch is durable: acknowledgements and votes promise what it contains.
-	MessagesAfterSync []Message
-	// Writes describes the raft state in the batch, region by region, for observers.
-	Writes []PeerWrite
-}
-
-// PeerWrite is the part of a batch that holds one region's raft state.
-type PeerWrite struct {
-	RegionID  uint64
-	Term      uint64
-	Vote      uint64
-	Commit    uint64
-	LastIndex uint64
-	// Entries replace the log from the first one's index on. Read only.
-	Entries []*raftpb.Entry
-}
-
 // Open starts a store from the state in its engine. It fails if the engine is empty, belongs to another store, has an
 // unknown format or is inconsistent, and if the raft library no longer has the fields that control the election timer.
 func Open(cfg Config) (*Store, error) {
@@ -154,9 +114,6 @@ func Open(cfg Config) (*Store, error) {
 	}
 	return s, nil
 }
-
-// snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
-const snapshotIDsPerIncarnation = 1_000_000
 
 // openRegion opens the peer of a stored RegionLocalState, unless it is a tombstone.
 func (s *Store) openRegion(stored []byte) error {
@@ -221,28 +178,6 @@ func (s *Store) Step(m Message) error {
 	return p.step(m)
 }
 
-// step passes a validated message to raft.
-func (p *peer) step(m Message) error {
-	// Raft ignores entries from an older term, and entries sent to the leader of the current one.
-	if term := m.Raft.GetTerm(); term > p.term || term == p.term && p.state != raft.StateLeader {
-		p.recordConflict(m.Raft)
-	}
-	p.recordActivity(m.FromPeer, m.FromStore)
-	if t := m.Raft.GetType(); t != raftpb.MsgHeartbeat && t != raftpb.MsgHeartbeatResp || len(m.Raft.GetContext()) > 0 {
-		p.idleTicks = 0
-	}
-	p.countVote(m.Raft)
-	if p.hibernating && !p.keepsHibernating(m.Raft) {
-		p.wake()
-	}
-	err := p.rn.Step(m.Raft)
-	p.afterStep()
-	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
-		return fmt.Errorf("raft rejected the message: %w", err)
-	}
-	return nil
-}
-
 // Tick advances the timers of all regions that do not hibernate by one tick.
 func (s *Store) Tick() {
 	s.tickHibernated()
@@ -283,116 +218,6 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 	}
 	if resp := p.propose(req, callback); resp != nil {
 		s.queueResponse(req, callback, resp)
-	}
-}
-
-// routeCommand finds the peer that a command is for. If the command names no region, its header is filled in with the
-// region of its first key.
-func (s *Store) routeCommand(req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.RaftCommandRequest, *peer) {
-	if id := req.GetHeader().GetRegionId(); id != 0 {
-		return req, s.peers[id]
-	}
-	p := s.peerForKey(raftcmdpb.RoutingKey(req))
-	if p == nil {
-		return req, nil
-	}
-	h := req.GetHeader()
-	return &raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{
-			RegionId: p.region.GetId(), RegionEpoch: p.region.GetRegionEpoch(),
-			Client: h.GetClient(), Sequence: h.GetSequence(), ReadMode: h.GetReadMode(),
-		},
-		Requests: req.GetRequests(), Compares: req.GetCompares(), Status: req.GetStatus(), Admin: req.GetAdmin(),
-	}, p
-}
-
-func (s *Store) queueResponse(req *raftcmdpb.RaftCommandRequest, callback Callback, resp *response) {
-	s.pendingCallbacks = append(s.pendingCallbacks, pendingCallback{req, callback, resp})
-}
-
-// queueStoreMessage adds a message of the store itself to the next Ready, to be sent at once.
-func (s *Store) queueStoreMessage(m Message, extra proto.Message) {
-	m.Extra = extra
-	s.storeMessages = append(s.storeMessages, m)
-}
-
-// Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
-func (s *Store) Ready() (Ready, bool) {
-	if s.readyOutstanding || s.stopped ||
-		len(s.dirty) == 0 && len(s.pendingCallbacks) == 0 && len(s.storeMessages) == 0 && len(s.storeMessagesAfterSync) == 0 {
-		return Ready{}, false
-	}
-	s.batch.Reset()
-	ready := Ready{Batch: &s.batch, Messages: s.messages[:0], MessagesAfterSync: s.afterSync[:0], Writes: s.writes[:0]}
-	s.readyPeers = s.readyPeers[:0]
-	s.buildingReady = true
-	// A split appends its new peers to the list; they wait for the next Ready.
-	due := len(s.dirty)
-	for _, p := range s.dirty[:due] {
-		p.dirty = false
-		if p.appendToReady(&ready) {
-			s.readyPeers = append(s.readyPeers, p)
-		}
-	}
-	s.dirty = append(s.dirty[:0], s.dirty[due:]...)
-	s.sendSnapshotChunks()
-	hasWork := len(s.readyPeers) > 0 || len(s.pendingCallbacks) > 0 || len(s.storeMessages) > 0 || len(s.storeMessagesAfterSync) > 0
-	ready.Messages = append(ready.Messages, s.storeMessages...)
-	ready.MessagesAfterSync = append(ready.MessagesAfterSync, s.storeMessagesAfterSync...)
-	clear(s.storeMessages)
-	clear(s.storeMessagesAfterSync)
-	s.storeMessages, s.storeMessagesAfterSync = s.storeMessages[:0], s.storeMessagesAfterSync[:0]
-	s.messages, s.afterSync, s.writes = ready.Messages, ready.MessagesAfterSync, ready.Writes
-	s.readyOutstanding, s.buildingReady, s.readsServed, s.mustSync = hasWork, false, false, ready.MustSync
-	if !hasWork {
-		return Ready{}, false
-	}
-	return ready, true
-}
-
-// Advance confirms that the last Ready's batch is written, and durable if MustSync was set. It calls the callbacks of
-// completed commands.
-func (s *Store) Advance() {
-	if !s.readyOutstanding {
-		panic("store: Advance without a Ready")
-	}
-	s.readyOutstanding = false
-	if s.mustSync {
-		for i := range s.writes {
-			if p := s.peers[s.writes[i].RegionID]; p != nil {
-				p.log.syncedIndex = s.writes[i].LastIndex
-			}
-		}
-	}
-	s.overlay.Reset()
-	s.scanBudget = scanBudgetFull
-	s.pinSnapshots()
-	for _, p := range s.readyPeers {
-		p.advance()
-	}
-	s.runCallbacks()
-}
-
-// Respond calls the callbacks of completed commands without waiting for the disk. An applied command is committed, so a
-// quorum has it whether or not this store's own batch is durable. Reads whose index is applied are served as well. Calling
-// it is optional.
-func (s *Store) Respond() {
-	if s.readyOutstanding && !s.readsServed {
-		s.readsServed = true // more reads can become ready only with the next Ready
-		for _, p := range s.readyPeers {
-			if !p.destroyed {
-				p.serveReads()
-			}
-		}
-	}
-	s.runCallbacks()
-}
-
-func (s *Store) runCallbacks() {
-	callbacks := s.pendingCallbacks
-	s.pendingCallbacks = nil
-	for _, c := range callbacks {
-		c.callback(c.response)
 	}
 }
 

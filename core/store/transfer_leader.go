@@ -57,11 +57,3 @@ func (p *peer) transferLeader(req *raftcmdpb.TransferLeaderRequest) *response {
 			TransferLeader: &raftcmdpb.TransferLeaderResponse{Peer: to}}},
 	}
 }
-
-// proposalDropped returns the error response for a proposal that raft did not accept.
-func (p *peer) proposalDropped() *response {
-	if to := p.rn.BasicStatus().LeadTransferee; to != 0 {
-		return leaderTransferring(p.member(to))
-	}
-	return serverIsBusy("UncommittedBytesMax", int(p.s.cfg.Limits.UncommittedBytesMax))
-}

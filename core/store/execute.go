@@ -1,0 +1,137 @@
+package store
+
+import (
+	"bytes"
+
+	"raftplay/core/engine"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+)
+
+// execute checks the compares, then executes the requests in order, each one seeing the writes of those before it.
+func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *engine.Batch, a *applyResult) []KeyChange {
+	resp := &a.response
+	overlay := p.s.overlay
+	if !p.s.cfg.Bugs.Has(BugCompareAtPropose) {
+		resp.CompareFailed = p.failedCompare(overlay, req.GetCompares())
+	}
+	if resp.CompareFailed != nil {
+		return nil
+	}
+	if resp.Responses = a.responses[:0]; len(req.GetRequests()) > len(a.responses) {
+		resp.Responses = make([]*raftcmdpb.Response, 0, len(req.GetRequests()))
+	}
+	var changes []KeyChange
+	watched := p.s.cfg.Observer != nil
+	// The response to a write is stored, and must be the same on stores of all versions. Its scans are short.
+	var scanBytes *int
+	if !raftcmdpb.IsWrite(req) {
+		scanBytes = new(scanBytesMax)
+	}
+	for _, r := range req.GetRequests() {
+		switch r := r.GetRequest().(type) {
+		case *raftcmdpb.Request_Put:
+			key, stored := encodePair(index, r.Put.GetKey(), r.Put.GetValue())
+			overlay.Put(key, stored)
+			p.size.bytesAdded += uint64(len(key) + len(stored))
+			batch.Put(key, stored)
+			if watched {
+				changes = append(changes, KeyChange{Key: r.Put.GetKey(), Value: r.Put.GetValue()})
+			}
+			resp.Responses = append(resp.Responses, putResponse)
+		case *raftcmdpb.Request_Delete:
+			key := dataKey(r.Delete.GetKey())
+			_, found := p.mustRead(overlay.Get(key))
+			if found {
+				overlay.Delete(key)
+				batch.Delete(key)
+				if watched {
+					changes = append(changes, KeyChange{Key: r.Delete.GetKey(), Deleted: true})
+				}
+			}
+			resp.Responses = append(resp.Responses, &raftcmdpb.Response{Response: &raftcmdpb.Response_Delete{
+				Delete: &raftcmdpb.DeleteResponse{Found: found}}})
+		default:
+			resp.Responses = append(resp.Responses, p.executeRead(overlay, r, scanBytes))
+		}
+	}
+	return changes
+}
+
+// failedCompare returns the first compare that does not hold, or nil.
+func (p *peer) failedCompare(reader engine.Reader, compares []*raftcmdpb.Compare) *raftcmdpb.CompareFailed {
+	for i, c := range compares {
+		stored, found := p.mustRead(reader.Get(dataKey(c.GetKey())))
+		var value []byte
+		if found {
+			_, value = decodeValue(stored)
+		}
+		holds := !found
+		if want, isValue := c.GetExpect().(*raftcmdpb.Compare_Value); isValue {
+			holds = found && bytes.Equal(value, want.Value)
+		}
+		if !holds {
+			return &raftcmdpb.CompareFailed{Position: uint32(i), Key: c.GetKey(), Found: found, Value: value}
+		}
+	}
+	return nil
+}
+
+// scanBytesMax is how many bytes the scans of one command return. The response says that there is more, and the client
+// continues after the last pair.
+const scanBytesMax = 4 << 20
+
+// executeRead executes one get, seek or scan; r is the oneof of a raftcmdpb.Request. A scan ends once scanBytes is used up,
+// but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.
+func (p *peer) executeRead(reader engine.Reader, r any, scanBytes *int) *raftcmdpb.Response {
+	switch r := r.(type) {
+	case *raftcmdpb.Request_Get:
+		resp := &raftcmdpb.GetResponse{}
+		if stored, found := p.mustRead(reader.Get(dataKey(r.Get.GetKey()))); found {
+			resp.Found = true
+			_, resp.Value = decodeValue(stored)
+		}
+		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
+	case *raftcmdpb.Request_Seek:
+		resp := &raftcmdpb.SeekResponse{}
+		p.scan(reader.Ascend, r.Seek.GetKey(), nil, func(key, value []byte) bool {
+			resp.Found, resp.Key, resp.Value = true, key, value
+			return false
+		})
+		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Seek{Seek: resp}}
+	case *raftcmdpb.Request_Scan:
+		resp := &raftcmdpb.ScanResponse{}
+		walk := reader.Ascend
+		if r.Scan.GetReverse() {
+			walk = reader.Descend
+		}
+		p.scan(walk, r.Scan.GetStartKey(), r.Scan.GetEndKey(), func(key, value []byte) bool {
+			if len(resp.Pairs) == int(r.Scan.GetLimit()) || scanBytes != nil && *scanBytes <= 0 && len(resp.Pairs) > 0 {
+				resp.More = true
+				return false
+			}
+			resp.Pairs = append(resp.Pairs, &raftcmdpb.Pair{Key: key, Value: value})
+			if scanBytes != nil {
+				*scanBytes -= len(key) + len(value)
+			}
+			return true
+		})
+		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Scan{Scan: resp}}
+	}
+	return &raftcmdpb.Response{}
+}
+
+// iterateFunc is an engine's Ascend or Descend.
+type iterateFunc = func(from, to []byte, visit func(key, value []byte) bool) error
+
+// scan visits the user pairs in [start, end) that belong to the region, without their revisions.
+func (p *peer) scan(walk iterateFunc, start, end []byte, visit func(key, value []byte) bool) {
+	if regionEnd := p.region.GetEndKey(); len(regionEnd) > 0 && (len(end) == 0 || string(end) > string(regionEnd)) {
+		end = regionEnd
+	}
+	from, to := dataBounds(start, end)
+	err := walk(from, to, func(key, stored []byte) bool {
+		_, value := decodeValue(stored)
+		return visit(key[1:], value)
+	})
+	p.must(err)
+}

@@ -1,0 +1,145 @@
+package store
+
+import (
+	"go.etcd.io/raft/v3"
+
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+)
+
+// sizeEstimate is a region's approximate size.
+type sizeEstimate struct {
+	bytes         uint64 // when last measured
+	bytesAdded    uint64 // written since then
+	stale         bool   // measure again, from the beginning
+	splitProposed bool   // by size, and not yet completed
+	// measuring and halving read the region: first to measure it, then to find the key in the middle. They are nil if they
+	// are not in progress. A large region takes many ticks, so that the store does not stop for it.
+	measuring, halving *regionScan
+}
+
+// costlyRegionBytes is the size from which a region takes long to measure.
+const costlyRegionBytes = 16 << 20
+
+// mayExceed reports whether enough was written to measure the region again. Overwriting counts as adding, so a region just below the
+// limit would be read again and again. A large one therefore waits for a sixteenth of its size, as in TiKV.
+func (s *sizeEstimate) mayExceed(limit uint64) bool {
+	if s.bytes >= costlyRegionBytes && s.bytes <= limit && s.bytesAdded < s.bytes/16 {
+		return false
+	}
+	return s.bytes+s.bytesAdded > limit
+}
+
+// regionScan reads a region's pairs in parts.
+type regionScan struct {
+	next        []byte // the engine key to continue from
+	bytes       uint64
+	pairs       int
+	bytesBefore uint64 // sizeEstimate.bytesAdded at the beginning
+}
+
+// scanBudget is how much the scans of all regions may still read until the next tick or Advance.
+type scanBudget struct{ pairs, bytes int }
+
+var scanBudgetFull = scanBudget{pairs: 1 << 10, bytes: 1 << 20}
+
+// scanRegion continues to read the region's pairs, as they are stored, until visit returns false. It returns false if it has to
+// continue later.
+func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done bool) {
+	from, to := dataBounds(p.region.GetStartKey(), p.region.GetEndKey())
+	if scan.next != nil {
+		from = scan.next
+	}
+	budget := &p.s.scanBudget
+	done = true
+	p.must(p.s.overlay.Ascend(from, to, func(key, value []byte) bool {
+		if done = budget.pairs > 0 && budget.bytes > 0; !done {
+			scan.next = key
+			return false
+		}
+		budget.pairs--
+		budget.bytes -= len(key) + len(value)
+		scan.pairs++
+		scan.bytes += uint64(len(key) + len(value))
+		return visit(key)
+	}))
+	return done
+}
+
+// maybeSplitBySize proposes to split the region in the middle if this peer leads it and it exceeds RegionBytesMax. It
+// measures the region only after enough writes.
+func (p *peer) maybeSplitBySize() {
+	limit, size := p.s.cfg.RegionBytesMax, &p.size
+	if limit == 0 || p.s.cfg.AllocateID == nil || p.state != raft.StateLeader || size.splitProposed || p.region.GetJoint() {
+		return
+	}
+	if size.halving == nil || size.stale {
+		if !size.stale && size.measuring == nil && !size.mayExceed(limit) {
+			return
+		}
+		if !p.measureSize() || size.bytes <= limit {
+			return
+		}
+		size.halving = &regionScan{}
+	}
+	key, done := p.splitKeyBySize()
+	if !done {
+		return
+	}
+	size.halving = nil
+	if key == nil {
+		return
+	}
+	size.splitProposed = true
+	req := p.adminRequest(&raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: key}}})
+	finished := func(*response) { p.size.splitProposed = false }
+	if p.proposeAdmin(req, finished) != nil {
+		size.splitProposed = false
+	}
+}
+
+// tickSize continues to read a large region.
+func (p *peer) tickSize() {
+	if p.size.measuring != nil || p.size.halving != nil {
+		p.maybeSplitBySize()
+	}
+	if p.size.measuring != nil {
+		p.measureSize() // for a status command, if regions are not split by size
+	}
+}
+
+// measureSize determines the region's size. It returns false if it has to continue later.
+func (p *peer) measureSize() bool {
+	size := &p.size
+	if size.stale || size.measuring == nil {
+		size.stale, size.halving = false, nil
+		size.measuring = &regionScan{bytesBefore: size.bytesAdded}
+	}
+	if !p.scanRegion(size.measuring, func([]byte) bool { return true }) {
+		return false
+	}
+	size.bytes, size.bytesAdded, size.measuring = size.measuring.bytes, size.bytesAdded-size.measuring.bytesBefore, nil
+	return true
+}
+
+// sizeBytes returns the region's size as far as it is known.
+func (p *peer) sizeBytes() uint64 {
+	known := p.size.bytes + p.size.bytesAdded
+	if p.size.measuring != nil {
+		known = max(known, p.size.measuring.bytes)
+	}
+	return known
+}
+
+// splitKeyBySize returns the user's key at which an automatic split divides the region: the first one with half of the
+// region's bytes before or in its pair, but never the region's first key. The key is nil if the region has only one pair.
+// done is false if the search has to continue later.
+func (p *peer) splitKeyBySize() (key []byte, done bool) {
+	scan := p.size.halving
+	done = p.scanRegion(scan, func(at []byte) bool {
+		if scan.pairs > 1 {
+			key = at[1:]
+		}
+		return 2*scan.bytes < p.size.bytes || key == nil
+	})
+	return key, done
+}

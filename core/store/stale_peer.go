@@ -1,0 +1,135 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+	"raftplay/core/region"
+)
+
+// The following messages resolve cases in which a removed peer, or the only remaining member, has not received the entry of
+// the removal. See docs/decisions/membership-changes.md.
+
+// needsMembershipReply reports whether a message may come from a peer that missed a membership change: it requests a vote,
+// or checks whether it is still a member.
+func needsMembershipReply(m Message) bool {
+	if m.Raft != nil {
+		return m.Raft.GetType() == raftpb.MsgVote || m.Raft.GetType() == raftpb.MsgPreVote
+	}
+	_, checks := m.Extra.(*raftserverpb.CheckPeer)
+	return checks
+}
+
+// replyToStalePeer replies to a sender with an older epoch. A sender that was removed is notified. A remaining member
+// learns from this store's tombstone that the entry which removed this store's peer is committed.
+func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *raftserverpb.RegionLocalState, m Message) {
+	if !needsMembershipReply(m) || m.FromPeer == 0 || m.FromStore == 0 || m.ConfVer >= r.GetRegionEpoch().GetConfVer() {
+		return
+	}
+	switch {
+	case region.Peer(r, m.FromPeer) == nil:
+		s.sendPeerGone(r, from, m.FromPeer, m.FromStore, removalEntry{})
+	case tombstone.GetRemovedIndex() > 0:
+		s.queueStoreMessage(newMessage(s, r, from, m.FromPeer, m.FromStore),
+			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()})
+	}
+}
+
+// sendPeerGone notifies a peer of its own removal.
+func (s *Store) sendPeerGone(region *metapb.Region, from, to, toStore uint64, by removalEntry) {
+	s.queueStoreMessage(newMessage(s, region, from, to, toStore), &raftserverpb.PeerGone{Index: by.index, Term: by.term})
+}
+
+// stepPeerGone handles the notice that this peer was removed. All that is known about the region is an epoch at which this
+// peer is no member, and the tombstone records it.
+func (p *peer) stepPeerGone(m Message, gone *raftserverpb.PeerGone) error {
+	if m.ConfVer <= p.confVer() {
+		return fmt.Errorf("the removal notice has configuration version %d, but this peer already has version %d", m.ConfVer, p.confVer())
+	}
+	p.scheduleDestroy(fmt.Sprintf("S%d reported that it was removed from the region", m.FromStore))
+	p.removedBy = removalEntry{index: gone.GetIndex(), term: gone.GetTerm()}
+	p.removedAtEpoch = &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version}
+	return nil
+}
+
+// sendCommitHint sends a voter that requests a vote the commit index it is missing, if this peer became a learner and the
+// voter does not know that yet. A learner is not elected; but if it was the leader, its log may be the longest, so it does
+// not grant its vote either, and the voter could never commit the change.
+func (p *peer) sendCommitHint(m Message) {
+	if !needsMembershipReply(m) || !p.initialized || !p.isLearner() || m.ConfVer >= p.confVer() {
+		return
+	}
+	index := min(m.Raft.GetIndex(), p.applied)
+	term, err := p.log.Term(index)
+	if err != nil {
+		return // compacted: the voter needs a snapshot
+	}
+	p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore), &raftserverpb.PeerRemoved{Index: index, Term: term})
+}
+
+// stepPeerRemoved handles the notice that an entry is committed: the one that removed the sender, or one known to the
+// sender as a learner. If this log has the entry, everything before it is committed as well (log matching), whoever sent
+// the notice. Raft accepts it as a heartbeat from a leader that it forgets at once.
+func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) error {
+	index := removed.GetIndex()
+	term, err := p.log.Term(index)
+	if !p.initialized || p.state == raft.StateLeader || err != nil || term != removed.GetTerm() || index > p.lastIndexInRaft() ||
+		index <= p.rn.BasicStatus().GetCommit() || m.ConfVer <= p.confVer() || p.term == 0 {
+		return nil
+	}
+	p.wake()
+	p.transientLeader = m.FromPeer
+	err = p.rn.Step(&raftpb.Message{
+		Type: raftpb.MsgHeartbeat.Enum(), From: new(m.FromPeer), To: new(p.id), Term: new(p.term), Commit: new(index)})
+	if err == nil {
+		err = p.rn.ForgetLeader()
+	}
+	p.afterStep()
+	return err
+}
+
+// checkStalePeer asks all known stores whether this peer is still a member of its region.
+func (p *peer) checkStalePeer() {
+	for _, store := range p.s.knownStores(p) {
+		p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, 0, store), &raftserverpb.CheckPeer{})
+	}
+}
+
+// knownStores returns, in ascending order, the stores that have sent messages to the peer or hold members of any of this
+// store's regions.
+func (s *Store) knownStores(p *peer) []uint64 {
+	known := []uint64{p.createdBy.GetStoreId()}
+	for _, h := range p.activity {
+		known = append(known, h.storeID)
+	}
+	if s.memberStores == nil {
+		for _, id := range s.regionIDs {
+			for _, member := range s.peers[id].region.GetPeers() {
+				s.memberStores = append(s.memberStores, member.GetStoreId())
+			}
+		}
+		slices.Sort(s.memberStores)
+		s.memberStores = slices.Clone(slices.Compact(s.memberStores))
+	}
+	known = append(known, s.memberStores...)
+	slices.Sort(known)
+	known = slices.Compact(known)
+	return slices.DeleteFunc(known, func(id uint64) bool { return id == 0 || id == s.cfg.StoreID })
+}
+
+// notifyRemovedPeers sends a message to the peers that a conf change removed, because they may never receive its entry.
+func (p *peer) notifyRemovedPeers(before *metapb.Region, by removalEntry) {
+	if p.state != raft.StateLeader {
+		return
+	}
+	for _, old := range before.GetPeers() {
+		if old.GetId() != p.id && p.member(old.GetId()) == nil {
+			p.s.sendPeerGone(p.region, p.id, old.GetId(), old.GetStoreId(), by)
+		}
+	}
+}
