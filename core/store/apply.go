@@ -3,20 +3,79 @@ package store
 import (
 	"fmt"
 
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// apply applies one committed entry: it adds the writes to the batch and completes the entry's proposal. The result depends
-// only on the entry and the replicated state, so it is the same on every replica.
-func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
-	if e.GetIndex() != p.applied+1 {
-		panic(fmt.Sprintf("region %d: entry %d applied after %d", p.region.GetId(), e.GetIndex(), p.applied))
+// Applying an entry adds its writes to the batch of the Ready that is being built. The result depends only on the entry and the
+// replicated state (keys, client sessions and region), so it is the same on every replica.
+
+// applyState says how far the replicated state has come. It is written in the same batch as that state, so after a crash both are
+// at the same entry, and the entries after it are applied again.
+type applyState struct {
+	// index and term are those of the last applied entry. Entries are applied in order, each once, and only when committed, so
+	// log.truncatedIndex <= index <= raft's commit index.
+	index, term uint64
+	key         []byte
+	// encodedRest has those parts of the stored RaftApplyState that most entries do not change: configuration and truncation.
+	// Whatever changes these calls refreshApplyState.
+	encodedRest []byte
+}
+
+func (p *peer) openApplyState(stored *raftserverpb.RaftApplyState) (err error) {
+	regionID := p.region.GetId()
+	p.applied = applyState{index: stored.GetAppliedIndex(), key: raftKey(regionID, applySuffix)}
+	if p.applied.term, err = p.log.Term(p.applied.index); err != nil {
+		return fmt.Errorf("region %d: term of applied entry %d: %w", regionID, p.applied.index, err)
 	}
-	p.applied, p.appliedTerm = e.GetIndex(), e.GetTerm()
+	p.refreshApplyState()
+	p.sessions, err = openClientSessions(p.s.overlay, regionID, stored.GetClientFloor(), p.s.cfg.Limits.ClientSessionsMax)
+	return err
+}
+
+func (a *applyState) moveTo(index, term uint64) { a.index, a.term = index, term }
+
+func (p *peer) refreshApplyState() {
+	state := newApplyState(p.log.confState, p.log.truncatedIndex, p.log.truncatedTerm)
+	state.AppliedIndex = 0
+	p.applied.encodedRest = encode(state)
+}
+
+func (p *peer) putApplyState(batch *engine.Batch) {
+	batch.Put(p.applied.key, encodeApplyState(p.applied.encodedRest, p.applied.index, p.sessions.floor))
+}
+
+// applyCommitted applies what raft's Ready allows, until an entry destroys the peer.
+func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
+	entries := p.entriesToApply(rd)
+	if len(entries) == 0 {
+		return
+	}
+	p.log.applying = rd.CommittedEntries
+	for _, e := range entries {
+		if p.apply(e, ready); p.destroyed() {
+			return
+		}
+	}
+	p.putApplyState(ready.Batch)
+}
+
+// entriesToApply returns only committed entries. Another leader may replace any other, and applying cannot be undone.
+func (p *peer) entriesToApply(rd *raft.Ready) []*raftpb.Entry {
+	return p.bugApplyBeforeCommit(rd.CommittedEntries)
+}
+
+// apply applies one entry, and completes its proposal if that waits on this store.
+func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
+	if e.GetIndex() != p.applied.index+1 {
+		panic(fmt.Sprintf("region %d: entry %d applied after %d", p.region.GetId(), e.GetIndex(), p.applied.index))
+	}
+	p.applied.moveTo(e.GetIndex(), e.GetTerm())
 	done := AppliedEntry{RegionID: p.region.GetId(), Entry: e}
 	var resp *response
 	switch {
@@ -31,15 +90,68 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 		p.s.cfg.Observer.Applied(done)
 	}
 	p.completeProposals(e, resp)
-	if e.GetType() != raftpb.EntryConfChangeV2 {
-		return
+	if e.GetType() == raftpb.EntryConfChangeV2 {
+		p.afterConfChange(e, ready)
 	}
-	if p.member(p.id) == nil {
-		p.removedBy = removalEntry{index: e.GetIndex(), term: e.GetTerm()}
-		p.destroy(ready.Batch, "it applied its own removal from the region")
-		return
+}
+
+func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChange) {
+	req := p.proposals.requestOf(e)
+	if req == nil {
+		var err error
+		if req, err = p.s.cfg.CommandCache.decode(e); err != nil {
+			// The same bytes fail on every replica, but protobuf's error texts differ between builds.
+			return invalidRequest(fmt.Errorf("entry %d is not a valid command", e.GetIndex())), nil
+		}
 	}
-	p.afterStep()
+	switch admin := req.GetAdmin().GetRequest().(type) {
+	case nil:
+		return p.applyRequests(req, e, ready.Batch)
+	case *raftcmdpb.AdminRequest_Split:
+		return p.applySplit(req, e, ready), nil
+	case *raftcmdpb.AdminRequest_CompactLog:
+		return p.applyCompactLog(admin.CompactLog, e, ready), nil
+	}
+	return invalidRequest(fmt.Errorf("entry %d has a command that cannot be applied from the log", e.GetIndex())), nil
+}
+
+// applyRequests applies a command that reads and writes keys.
+func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, batch *engine.Batch) (*response, []KeyChange) {
+	if resp := p.checkKeysInRegion(req); resp != nil {
+		return resp, nil
+	}
+	h, once := req.GetHeader(), p.appliesOnce(req)
+	if once {
+		if resp := p.sessions.checkDuplicate(h); resp != nil {
+			return resp, nil
+		}
+	}
+	a := &applyResult{}
+	a.header.Client, a.header.Sequence, a.header.RegionId = h.GetClient(), h.GetSequence(), p.region.GetId()
+	a.header.Term, a.header.Index, a.header.ReadMode = e.GetTerm(), e.GetIndex(), logRead
+	resp := &a.response
+	resp.Header = &a.header
+	var changes []KeyChange
+	if resp.CompareFailed = p.compareWhenApplied(req); resp.CompareFailed == nil {
+		resp.Responses, changes = p.execute(req, e.GetIndex(), batch, a.responses[:0])
+	}
+	if once {
+		p.sessions.record(h.GetClient(), h.GetSequence(), resp, batch)
+	}
+	return resp, changes
+}
+
+// appliesOnce reports whether a command goes through its client's session. A retried write can be in the log twice.
+func (p *peer) appliesOnce(req *raftcmdpb.RaftCommandRequest) bool {
+	return hasSession(req) && !p.has(BugRetryAppliedAgain)
+}
+
+// compareWhenApplied checks a command's compares at its place in the log, where nothing can come between them and its writes.
+func (p *peer) compareWhenApplied(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.CompareFailed {
+	if p.has(BugCompareAtPropose) {
+		return nil
+	}
+	return p.failedCompare(req.GetCompares())
 }
 
 // applyResult allocates an applied command's response and its parts together: every store creates one per
@@ -50,44 +162,12 @@ type applyResult struct {
 	responses [1]*raftcmdpb.Response
 }
 
-func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChange) {
-	batch := ready.Batch
-	req := p.proposedCommand(e)
-	if req == nil {
-		var err error
-		if req, err = p.s.cfg.CommandCache.decode(e); err != nil {
-			// The same bytes fail on every replica, but protobuf's error texts differ between builds.
-			return invalidRequest(fmt.Errorf("entry %d is not a valid command", e.GetIndex())), nil
-		}
+// adminResponse returns the response to an applied admin command.
+func (p *peer) adminResponse(e *raftpb.Entry, done *raftcmdpb.AdminResponse) *response {
+	return &response{
+		Header: &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: e.GetTerm(), Index: e.GetIndex(), ReadMode: logRead},
+		Admin:  done,
 	}
-	switch admin := req.GetAdmin().GetRequest().(type) {
-	case nil:
-	case *raftcmdpb.AdminRequest_Split:
-		return p.applySplit(req, e, ready), nil
-	case *raftcmdpb.AdminRequest_CompactLog:
-		return p.applyCompactLog(admin.CompactLog, e, ready), nil
-	default:
-		return invalidRequest(fmt.Errorf("entry %d has a command that cannot be applied from the log", e.GetIndex())), nil
-	}
-	if resp := p.s.checkKeysInRegion(req, p.region); resp != nil {
-		return resp, nil
-	}
-	client, sequence := req.GetHeader().GetClient(), req.GetHeader().GetSequence()
-	once := client != 0 && raftcmdpb.IsWrite(req) && !p.s.cfg.Bugs.Has(BugRetryAppliedAgain)
-	if once {
-		if resp := p.sessions.checkDuplicate(client, sequence); resp != nil {
-			return resp, nil
-		}
-	}
-	a := &applyResult{}
-	changes := p.execute(req, e.GetIndex(), batch, a)
-	a.header.Client, a.header.Sequence, a.header.RegionId = client, sequence, p.region.GetId()
-	a.header.Term, a.header.Index, a.header.ReadMode = e.GetTerm(), e.GetIndex(), raftcmdpb.ReadMode_READ_MODE_LOG
-	a.response.Header = &a.header
-	if once {
-		p.sessions.record(client, sequence, &a.response, batch)
-	}
-	return &a.response, changes
 }
 
 // CommandCache holds the commands decoded last, so that stores in one process, whose messages share the data of entries,
@@ -123,14 +203,4 @@ func (c *CommandCache) decode(e *raftpb.Entry) (*raftcmdpb.RaftCommandRequest, e
 func decodeCommand(data []byte) (*raftcmdpb.RaftCommandRequest, error) {
 	request := &raftcmdpb.RaftCommandRequest{}
 	return request, proto.Unmarshal(data, request)
-}
-
-func (p *peer) putApplyState(batch *engine.Batch) {
-	batch.Put(p.applyStateKey, encodeApplyState(p.applyStatePrefix, p.applied, p.sessions.floor))
-}
-
-func (p *peer) encodeApplyStatePrefix() []byte {
-	state := newApplyState(p.log.confState, p.log.truncatedIndex, p.log.truncatedTerm)
-	state.AppliedIndex = 0
-	return encode(state)
 }

@@ -8,7 +8,7 @@ import (
 
 func TestTheCommandCacheRecognizesEntriesByTheirDataSlice(t *testing.T) {
 	entry := func(key string, index uint64) *raftpb.Entry {
-		return &raftpb.Entry{Index: &index, Data: encode(command(put(key, "v")))}
+		return &raftpb.Entry{Index: &index, Data: encode(commandOf(put(key, "v")))}
 	}
 	key := func(c *CommandCache, e *raftpb.Entry) string {
 		t.Helper()

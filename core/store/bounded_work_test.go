@@ -66,7 +66,7 @@ func newLargeRegion(t *testing.T, configure func(*Config)) *largeRegion {
 		for at := i; at < i+100; at++ {
 			puts = append(puts, put(fmt.Sprintf("key%05d", at), value))
 		}
-		l.call(1, command(puts...))
+		l.call(1, commandOf(puts...))
 	}
 	l.engines[2] = engine.NewMemory()
 	must(t, l.engines[2].Write(BootstrapStore(2, 7)))
@@ -167,7 +167,7 @@ func TestOverwritingARegionJustBelowItsLimitDoesNotReadItAgainAndAgain(t *testin
 			for at := 20 * i; at < 20*(i+1); at++ {
 				puts = append(puts, put(fmt.Sprintf("%s%05d", prefix, at), strings.Repeat("w", 4000)))
 			}
-			l.propose(command(puts...))
+			l.propose(commandOf(puts...))
 			l.run(20)
 		}
 	}
@@ -230,7 +230,7 @@ func TestAScanOfLargeValuesEndsEarlyAndSaysSo(t *testing.T) {
 	l := newLargeRegion(t, func(*Config) {})
 	l.run(40)
 	for _, mode := range []raftcmdpb.ReadMode{raftcmdpb.ReadMode_READ_MODE_READ_INDEX, raftcmdpb.ReadMode_READ_MODE_LOG, raftcmdpb.ReadMode_READ_MODE_STALE} {
-		req := command(scan("", "", 1024), scan("key01000", "", 1024), scan("key02000", "", 1024), scan("key04000", "", 3))
+		req := commandOf(scan("", "", 1024), scan("key01000", "", 1024), scan("key02000", "", 1024), scan("key04000", "", 3))
 		req.Header.ReadMode = mode
 		start, pairs := "", 0
 		for _, r := range l.propose(req).GetResponses() {

@@ -1,133 +1,184 @@
 package store
 
 import (
-	"slices"
-
 	"go.etcd.io/raft/v3/raftpb"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
+// A callback stays in the memory of the store that got the command; it is not part of the log. It succeeds when the entry with
+// its index and term is applied, or when its read is served. It fails in these cases, and the error's outcome says whether the
+// command may still take effect:
+//
+//	when                                                        where                    outcome
+//	the command is refused before it reaches the log            propose.go, read.go      not applied
+//	raft turns a membership change into an empty entry          assignProposalIndexes    not applied
+//	an entry of another term is applied at its index            completeProposals        not applied
+//	it is refused when applied or read, as after a split        applyCommand, serveRead  not applied
+//	its client's session is newer than the command, or evicted  checkDuplicate           an earlier attempt may be
+//	its peer stops leading or is destroyed, or the store stops  failPending              may apply, if raft has it
+//
+// The store has no timeout: while a leader that cannot commit stays the leader, its callbacks wait. After a crash they are never
+// called. A compare that does not hold is a result, not an error.
+
 // Callback receives the response to a command. It is called exactly once, inside Advance, Respond or Stop. The response
 // belongs to the Store and must not be modified.
 type Callback func(*raftcmdpb.RaftCommandResponse)
 
-type pendingCallback struct {
+// command is a request with the callback that waits for its response. It is in one place at a time: in a proposalQueue, in a
+// readQueue or in Store.responses. That is why its callback is called once.
+type command struct {
 	request  *raftcmdpb.RaftCommandRequest
 	callback Callback
-	response *response
 }
 
-func (s *Store) queueResponse(req *raftcmdpb.RaftCommandRequest, callback Callback, resp *response) {
-	s.pendingCallbacks = append(s.pendingCallbacks, pendingCallback{req, callback, resp})
-}
+func (c *command) isConfChange() bool { return c.request.GetAdmin().GetChangePeers() != nil }
 
-func (s *Store) runCallbacks() {
-	callbacks := s.pendingCallbacks
-	s.pendingCallbacks = nil
-	for _, c := range callbacks {
-		c.callback(c.response)
-	}
-}
-
-// proposal is a proposed command whose callback waits until it is applied. Its index is known once Ready returns its entry.
+// proposal is a command that raft has accepted as an entry of term.
 type proposal struct {
-	index, term uint64
-	sizeBytes   int
-	request     *raftcmdpb.RaftCommandRequest
-	callback    Callback
+	command
+	term      uint64
+	index     uint64 // 0 until a Ready returns the entry
+	sizeBytes int
 }
 
-func (w *proposal) isConfChange() bool { return w.request.GetAdmin().GetChangePeers() != nil }
+// proposalQueue has the commands that wait for their entries. It is empty unless the peer leads.
+type proposalQueue struct {
+	// waiting is in the order of the log. All have the leader's term, and none is applied.
+	waiting []proposal
+	// The first indexed proposals have an index, and the others do not.
+	indexed int
+	// bytes is the sum of their sizes.
+	bytes int
+	// deferred is a membership change that raft will get after the next Advance, or nil.
+	deferred *command
+	// confChangePending is set if deferred or one of waiting is a membership change. At most one of them is.
+	confChangePending bool
+}
 
-// assignProposalIndexes matches new entries to the proposals without an index. Only the leader of a term creates its
-// entries, so entries with data are this leader's proposals, in order. Raft replaces a conf change that it does not accept
-// by an empty entry; such a proposal fails.
-func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
-	for _, e := range entries {
-		if len(e.GetData()) == 0 {
-			continue
-		}
-		for p.indexedProposals < len(p.proposals) && p.proposals[p.indexedProposals].isConfChange() && e.GetType() == raftpb.EntryNormal {
-			refused := p.proposals[p.indexedProposals]
-			p.proposals = slices.Delete(p.proposals, p.indexedProposals, p.indexedProposals+1)
-			p.proposalBytes -= refused.sizeBytes
-			p.pendingConfChange = false
-			p.s.queueResponse(refused.request, refused.callback, confChangePending(p.region, p.region.GetJoint()))
-		}
-		if p.indexedProposals == len(p.proposals) {
-			return
-		}
-		if next := &p.proposals[p.indexedProposals]; e.GetTerm() == next.term {
-			next.index = e.GetIndex()
-			p.indexedProposals++
-			if p.s.cfg.Bugs.Has(BugAnswerBeforeCommit) {
-				p.answerBeforeCommit(next)
-			}
-		}
+func (q *proposalQueue) add(w proposal) {
+	q.waiting = append(q.waiting, w)
+	q.bytes += w.sizeBytes
+	q.confChangePending = q.confChangePending || w.isConfChange()
+}
+
+// take removes the proposal at a position, and returns it.
+func (q *proposalQueue) take(at int) proposal {
+	w := q.waiting[at]
+	copy(q.waiting[1:], q.waiting[:at])
+	q.waiting = q.waiting[1:]
+	if at < q.indexed {
+		q.indexed--
 	}
+	q.bytes -= w.sizeBytes
+	q.confChangePending = q.confChangePending && !w.isConfChange()
+	return w
 }
 
-// trackProposal records a command that raft has accepted and whose callback is due when it is applied.
-func (p *peer) trackProposal(req *raftcmdpb.RaftCommandRequest, bytes int, callback Callback) {
-	p.proposals = append(p.proposals, proposal{term: p.term, sizeBytes: bytes, request: req, callback: callback})
-	p.proposalBytes += bytes
+func (q *proposalQueue) deferConfChange(cmd command) { q.deferred, q.confChangePending = &cmd, true }
+
+// takeDeferred removes the deferred membership change, and returns it or nil.
+func (q *proposalQueue) takeDeferred() *command {
+	cmd := q.deferred
+	if cmd != nil {
+		q.deferred, q.confChangePending = nil, false
+	}
+	return cmd
 }
 
-// proposedCommand returns the command of an entry that was proposed on this store, which saves decoding it; nil for other
-// entries.
-func (p *peer) proposedCommand(e *raftpb.Entry) *raftcmdpb.RaftCommandRequest {
-	for i := range p.proposals[:p.indexedProposals] {
-		if w := &p.proposals[i]; w.index >= e.GetIndex() {
-			if w.index == e.GetIndex() && w.term == e.GetTerm() {
-				return w.request
-			}
-			return nil
+// requestOf returns the request of an entry that was proposed on this store, which saves decoding it; nil for other entries.
+func (q *proposalQueue) requestOf(e *raftpb.Entry) *raftcmdpb.RaftCommandRequest {
+	for i := range q.waiting[:q.indexed] {
+		if w := &q.waiting[i]; w.isFor(e) {
+			return w.request
+		} else if w.index >= e.GetIndex() {
+			break
 		}
 	}
 	return nil
 }
 
+// isFor reports whether an entry is the proposal's. The index alone does not say so: another leader may have put its own entry
+// there. Index and term together identify an entry (log matching).
+func (w *proposal) isFor(e *raftpb.Entry) bool {
+	return w.index == e.GetIndex() && w.term == e.GetTerm()
+}
+
+// assignProposalIndexes matches new entries to the proposals without an index. Only the leader of a term creates its
+// entries, so entries with data are this leader's proposals, in order. Raft replaces a conf change that it does not accept
+// by an empty entry; such a proposal fails.
+func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
+	q := &p.proposals
+	for _, e := range entries {
+		if len(e.GetData()) == 0 {
+			continue
+		}
+		for q.indexed < len(q.waiting) && q.waiting[q.indexed].isConfChange() && e.GetType() == raftpb.EntryNormal {
+			p.s.queueResponse(q.take(q.indexed).command, confChangePending(p.region, p.region.GetJoint()))
+		}
+		if q.indexed < len(q.waiting) && q.waiting[q.indexed].term == e.GetTerm() {
+			p.awaitCommit(&q.waiting[q.indexed], e)
+		}
+	}
+}
+
+// awaitCommit gives a proposal its index, and no response: the entry is only in this log so far, and may still be replaced.
+func (p *peer) awaitCommit(w *proposal, e *raftpb.Entry) {
+	w.index = e.GetIndex()
+	p.proposals.indexed++
+	p.bugAnswerBeforeCommit(w)
+}
+
 // completeProposals responds to the proposals whose place in the log is decided by an applied entry.
 func (p *peer) completeProposals(e *raftpb.Entry, resp *response) {
-	for p.indexedProposals > 0 && p.proposals[0].index <= e.GetIndex() {
-		waiting := p.proposals[0]
-		p.proposals = p.proposals[1:]
-		p.indexedProposals--
-		p.proposalBytes -= waiting.sizeBytes
-		if waiting.isConfChange() {
-			p.pendingConfChange = false
-		}
-		if waiting.index == e.GetIndex() && waiting.term == e.GetTerm() {
-			p.s.queueResponse(waiting.request, waiting.callback, resp)
+	for q := &p.proposals; q.indexed > 0 && q.waiting[0].index <= e.GetIndex(); {
+		if w := q.take(0); w.isFor(e) {
+			p.s.queueResponse(w.command, resp)
 		} else {
-			p.s.queueResponse(waiting.request, waiting.callback, staleCommand())
+			p.s.queueResponse(w.command, staleCommand())
 		}
 	}
 }
 
 // failPending responds to all pending commands with an error. Proposals are in the log and may still be applied under
-// another leader.
+// another leader. TiKV lets them wait for their entries instead, which can take as long as a partition.
 func (p *peer) failPending(with func(errorpb.Outcome) *response) {
-	for _, waiting := range p.proposals {
-		p.s.queueResponse(waiting.request, waiting.callback, with(mayApply))
+	for _, w := range p.proposals.waiting {
+		p.s.queueResponse(w.command, with(mayApply))
 	}
-	if p.s.cfg.Bugs.Has(BugCallbackTwice) {
-		p.proposals = p.proposals[:p.indexedProposals]
-	} else {
-		p.proposals, p.indexedProposals = nil, 0
+	if deferred := p.proposals.takeDeferred(); deferred != nil {
+		p.s.queueResponse(*deferred, with(notApplied))
 	}
-	p.proposalBytes = 0
-	if p.deferredConfChange != nil {
-		p.s.queueResponse(p.deferredConfChange.request, p.deferredConfChange.callback, with(notApplied))
+	p.forgetProposals()
+	for _, r := range p.reads.takeAll() {
+		p.s.queueResponse(r.command, with(notApplied))
 	}
-	p.pendingConfChange, p.deferredConfChange = false, nil
-	for _, waiting := range p.pendingReads {
-		p.s.queueResponse(waiting.request, waiting.callback, with(notApplied))
+}
+
+// forgetProposals empties the queue once its callbacks have failed, so that none is called again when its entry is applied.
+func (p *peer) forgetProposals() { p.proposals = p.bugCallbackTwice(proposalQueue{}) }
+
+// pendingCommands returns how many commands wait for an entry or as reads.
+func (p *peer) pendingCommands() int {
+	return len(p.proposals.waiting) + len(p.reads.queued) + len(p.reads.pending)
+}
+
+// dueResponse is a command whose response is known.
+type dueResponse struct {
+	command
+	response *response
+}
+
+// queueResponse keeps a response for runCallbacks, so that no callback runs while a peer is partly updated.
+func (s *Store) queueResponse(cmd command, resp *response) {
+	s.responses = append(s.responses, dueResponse{cmd, resp})
+}
+
+func (s *Store) runCallbacks() {
+	due := s.responses
+	s.responses = nil
+	for _, d := range due {
+		d.callback(d.response)
 	}
-	for _, waiting := range p.queuedReads {
-		p.s.queueResponse(waiting.request, waiting.callback, with(notApplied))
-	}
-	p.pendingReads, p.queuedReads = nil, nil
 }

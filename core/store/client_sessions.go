@@ -32,6 +32,11 @@ type clientSession struct {
 	stored           []byte
 }
 
+// hasSession reports whether a command's response is recorded. Repeating a read is harmless, and returns newer data.
+func hasSession(req *raftcmdpb.RaftCommandRequest) bool {
+	return req.GetHeader().GetClient() != 0 && raftcmdpb.IsWrite(req)
+}
+
 func (c *clientSessions) find(client uint64) (at int, found bool) {
 	return slices.BinarySearchFunc(c.records, client, func(s clientSession, id uint64) int { return cmp.Compare(s.client, id) })
 }
@@ -62,10 +67,7 @@ func openClientSessions(reader engine.Reader, regionID, floor uint64, limit int)
 		broken = c.setStored(lastNumber(key), value)
 		return broken == nil
 	})
-	if err == nil {
-		err = broken
-	}
-	if err != nil {
+	if err = cmp.Or(err, broken); err != nil {
 		return nil, fmt.Errorf("read the clients of region %d: %w", regionID, err)
 	}
 	return c, nil
@@ -90,7 +92,8 @@ func (c *clientSessions) restore(client uint64, stored []byte, batch *engine.Bat
 
 // checkDuplicate returns the response to a command that must not be applied: the first response for a retry, an error for
 // an older sequence number or an evicted client. It returns nil if the command is new.
-func (c *clientSessions) checkDuplicate(client, sequence uint64) *response {
+func (c *clientSessions) checkDuplicate(h *raftcmdpb.RequestHeader) *response {
+	client, sequence := h.GetClient(), h.GetSequence()
 	at, known := c.find(client)
 	if !known {
 		floor := c.floor

@@ -8,9 +8,9 @@ import (
 func TestARetryGetsTheFirstResponseAndIsNotAppliedAgain(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	first := c.call(1, withSequence(command(del("a"), put("a", "1")), 10, 1))
-	c.call(1, command(put("a", "other")))
-	again := c.call(1, withSequence(command(del("a"), put("a", "1")), 10, 1))
+	first := c.call(1, withSequence(commandOf(del("a"), put("a", "1")), 10, 1))
+	c.call(1, commandOf(put("a", "other")))
+	again := c.call(1, withSequence(commandOf(del("a"), put("a", "1")), 10, 1))
 	wantEqual(t, "repeated", again.GetHeader().GetRepeatedResponse(), true)
 	wantEqual(t, "index", again.GetHeader().GetIndex(), first.GetHeader().GetIndex())
 	wantEqual(t, "delete found", again.GetResponses()[0].GetDelete().GetFound(), false)
@@ -20,7 +20,7 @@ func TestARetryGetsTheFirstResponseAndIsNotAppliedAgain(t *testing.T) {
 func TestACommandThatIsInTheLogTwiceIsAppliedOnce(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	one, two := c.start(1, withSequence(command(put("a", "1")), 10, 1)), c.start(1, withSequence(command(put("a", "1")), 10, 1))
+	one, two := c.start(1, withSequence(commandOf(put("a", "1")), 10, 1)), c.start(1, withSequence(commandOf(put("a", "1")), 10, 1))
 	c.settle()
 	wantEqual(t, "first answer", (*one)[0].GetHeader().GetRepeatedResponse(), false)
 	wantEqual(t, "second answer", (*two)[0].GetHeader().GetRepeatedResponse(), true)
@@ -31,21 +31,21 @@ func TestACommandThatIsInTheLogTwiceIsAppliedOnce(t *testing.T) {
 func TestARetryAtTheNextLeaderGetsTheFirstResponse(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, withSequence(command(put("a", "1")), 10, 1))
+	c.call(1, withSequence(commandOf(put("a", "1")), 10, 1))
 	c.tick(3)
 	for id := uint64(1); id <= 3; id++ {
 		c.restart(id)
 	}
 	c.elect(2)
-	wantEqual(t, "repeated", c.call(2, withSequence(command(put("a", "1")), 10, 1)).GetHeader().GetRepeatedResponse(), true)
+	wantEqual(t, "repeated", c.call(2, withSequence(commandOf(put("a", "1")), 10, 1)).GetHeader().GetRepeatedResponse(), true)
 	wantEqual(t, "data", c.data(2), "a=1@2 ")
 }
 
 func TestAnOlderSequenceNumberIsRefused(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, withSequence(command(put("a", "5")), 10, 5))
-	r := c.call(1, withSequence(command(put("a", "4")), 10, 4))
+	c.call(1, withSequence(commandOf(put("a", "5")), 10, 5))
+	r := c.call(1, withSequence(commandOf(put("a", "4")), 10, 4))
 	wantFailure(t, r, "stale_sequence", mayApply)
 	wantEqual(t, "sequence applied", r.GetHeader().GetError().GetStaleSequence().GetSequenceApplied(), uint64(5))
 	wantEqual(t, "data", c.data(1), "a=5@2 ")
@@ -59,15 +59,15 @@ func TestAnEvictedClientIsNotMistakenForANewOne(t *testing.T) {
 	}
 	c.elect(1)
 	for client := uint64(11); client <= 15; client++ {
-		c.call(1, withSequence(command(put("a", fmt.Sprint(client))), client, 1))
+		c.call(1, withSequence(commandOf(put("a", fmt.Sprint(client))), client, 1))
 	}
 	check := func(leader uint64) {
 		t.Helper()
 		for client, reason := range map[uint64]string{11: "client_forgotten", 12: "client_forgotten", 3: "client_forgotten"} {
-			wantFailure(t, c.call(leader, withSequence(command(put("a", "again")), client, 1)), reason, mayApply)
+			wantFailure(t, c.call(leader, withSequence(commandOf(put("a", "again")), client, 1)), reason, mayApply)
 		}
 		for client := uint64(13); client <= 15; client++ {
-			wantEqual(t, "repeated", c.call(leader, withSequence(command(put("a", "again")), client, 1)).GetHeader().GetRepeatedResponse(), true)
+			wantEqual(t, "repeated", c.call(leader, withSequence(commandOf(put("a", "again")), client, 1)).GetHeader().GetRepeatedResponse(), true)
 		}
 		wantEqual(t, "data", c.data(leader), "a=15@6 ")
 	}

@@ -177,7 +177,7 @@ func (c *cluster) start(id uint64, req *raftcmdpb.RaftCommandRequest) *[]*raftcm
 	return got
 }
 
-func command(requests ...*raftcmdpb.Request) *raftcmdpb.RaftCommandRequest {
+func commandOf(requests ...*raftcmdpb.Request) *raftcmdpb.RaftCommandRequest {
 	return &raftcmdpb.RaftCommandRequest{
 		Header:   &raftcmdpb.RequestHeader{RegionId: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}},
 		Requests: requests,

@@ -3,9 +3,11 @@ package store
 import (
 	"fmt"
 
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/core/engine"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
@@ -16,57 +18,57 @@ import (
 
 // proposeConfChange checks and proposes a membership change. There is only one at a time, and none that puts the quorum at
 // risk, unless forced.
-func (p *peer) proposeConfChange(req *raftcmdpb.RaftCommandRequest, callback Callback) *response {
-	change := req.GetAdmin().GetChangePeers()
-	joint := p.region.GetJoint()
-	switch {
-	case p.s.cfg.Bugs.Has(BugTwoConfChanges) && !joint && !change.GetLeaveJoint():
-	case p.pendingConfChange || joint && (!change.GetLeaveJoint() || p.log.confState.GetAutoLeave()):
-		return confChangePending(p.region, joint)
-	case !joint && change.GetLeaveJoint():
-		return confChangeRefused(nil, p.region, "the configuration is not joint")
-	case p.appliedTerm != p.term:
-		// An earlier leader's conf change may be among the entries that are not applied yet.
-		return confChangePending(p.region, false)
+func (p *peer) proposeConfChange(cmd command) *response {
+	if resp := p.checkNoOtherConfChange(cmd.request.GetAdmin().GetChangePeers()); resp != nil {
+		return resp
 	}
-	if p.readyOutstanding && !p.s.cfg.Bugs.Has(BugTwoConfChanges) {
+	if p.ready.outstanding && p.changesMembersOneAtATime() {
 		// Until Advance, raft does not know what has been applied, and would replace the conf change by an empty entry.
-		p.pendingConfChange, p.deferredConfChange = true, &proposal{request: req, callback: callback}
+		p.proposals.deferConfChange(cmd)
 		return nil
 	}
-	req, missing := p.allocatePeerIDs(req)
-	if missing {
+	var missing bool
+	if cmd.request, missing = p.allocatePeerIDs(cmd.request); missing {
 		return confChangeRefused(nil, p.region, "a new peer needs an id, and this store cannot allocate one")
 	}
-	raftChange, refusal := raftConfChange(p.region, req.GetAdmin().GetChangePeers())
+	change := cmd.request.GetAdmin().GetChangePeers()
+	raftChange, refusal := raftConfChange(p.region, change)
+	if refusal == nil && !change.GetForce() && !change.GetLeaveJoint() {
+		refusal = p.checkQuorumAtRisk(change)
+	}
 	if refusal != nil {
 		return refusal
 	}
-	if !change.GetForce() && !change.GetLeaveJoint() {
-		if refusal := p.checkQuorumAtRisk(req.GetAdmin().GetChangePeers()); refusal != nil {
-			return refusal
-		}
+	raftChange.Context = encode(cmd.request)
+	return p.afterProposal(cmd, len(raftChange.Context), p.rn.ProposeConfChange(raftChange))
+}
+
+// changesMembersOneAtATime reports whether a membership change must wait until the one before it is applied. It must: the quorums
+// before and after one change intersect, but those before and after two need not. This is checked when a change is proposed, by
+// raft, and through the epoch when the change is applied.
+func (p *peer) changesMembersOneAtATime() bool { return !p.has(BugTwoConfChanges) }
+
+// checkNoOtherConfChange returns an error response if another membership change may be in progress.
+func (p *peer) checkNoOtherConfChange(change *raftcmdpb.ChangePeersRequest) *response {
+	switch joint := p.region.GetJoint(); {
+	case !joint && !change.GetLeaveJoint() && !p.changesMembersOneAtATime():
+	case p.proposals.confChangePending || joint && (!change.GetLeaveJoint() || p.log.confState.GetAutoLeave()):
+		return confChangePending(p.region, joint)
+	case !joint && change.GetLeaveJoint():
+		return confChangeRefused(nil, p.region, "the configuration is not joint")
+	case !p.appliedOwnTerm():
+		// An earlier leader's conf change may be among the entries that are not applied yet.
+		return confChangePending(p.region, false)
 	}
-	raftChange.Context = encode(req)
-	err := p.rn.ProposeConfChange(raftChange)
-	p.afterStep()
-	if err != nil {
-		return p.proposalDropped()
-	}
-	p.pendingConfChange = true
-	p.trackProposal(req, len(raftChange.Context), callback)
 	return nil
 }
 
 // proposeDeferredConfChange proposes the conf change that arrived while a Ready was outstanding.
 func (p *peer) proposeDeferredConfChange() {
-	if p.deferredConfChange == nil {
-		return
-	}
-	d := p.deferredConfChange
-	p.pendingConfChange, p.deferredConfChange = false, nil
-	if resp := p.proposeAdmin(d.request, d.callback); resp != nil {
-		p.s.queueResponse(d.request, d.callback, resp)
+	if cmd := p.proposals.takeDeferred(); cmd != nil {
+		if resp := p.proposeAdmin(*cmd); resp != nil {
+			p.s.queueResponse(*cmd, resp)
+		}
 	}
 }
 
@@ -133,8 +135,7 @@ func (p *peer) checkQuorumAtRisk(change *raftcmdpb.ChangePeersRequest) *response
 	return quorumAtRisk(p.region, total, active, inactive)
 }
 
-// applyConfChange applies a membership change. The leader may lose its leadership by it; the caller handles that after the
-// response is queued.
+// applyConfChange applies a membership change. What it means for this peer itself is left to afterConfChange.
 func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	req, change, refusal := p.decodeConfChange(e)
 	if refusal != nil {
@@ -142,31 +143,54 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	}
 	before := p.region
 	p.truncateFirstEntry(ready)
-	var conf *raftpb.ConfState
-	if p.s.cfg.Bugs.Has(BugWrongQuorum) {
-		conf = p.applyConfChangeHalfQuorum(change)
-	} else {
-		conf = p.rn.ApplyConfChange(change)
-	}
-	p.log.confState = conf
+	p.log.confState = p.changeAllVoters(change)
 	var added []*metapb.Peer
 	for _, c := range req.GetAdmin().GetChangePeers().GetChanges() {
 		added = append(added, c.GetPeer())
 	}
-	p.region = regionAfterConfChange(before, conf, added)
+	p.region = regionAfterConfChange(before, p.log.confState, added)
 	resp = p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_ChangePeers{
 		ChangePeers: &raftcmdpb.ChangePeersResponse{Region: p.region}}})
 	if o := p.s.cfg.Observer; o != nil {
 		o.RegionChanged(RegionChange{Region: p.region, Before: before, Index: e.GetIndex()})
 	}
-	if !p.s.cfg.Bugs.Has(BugStaleConfState) {
-		p.applyStatePrefix = p.encodeApplyStatePrefix()
-	}
-	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
+	p.storeMembers(ready.Batch)
 	p.resetActivity()
 	p.s.cancelSnapshots(p, "the receiver was removed from the region", isToNonMember)
 	p.notifyRemovedPeers(before, removalEntry{index: e.GetIndex(), term: e.GetTerm()})
 	return resp
+}
+
+// storeMembers stores the new members in the region, and for raft in the apply state, so that it counts the same voters after a
+// restart.
+func (p *peer) storeMembers(batch *engine.Batch) {
+	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
+	if !p.has(BugStaleConfState) {
+		p.refreshApplyState()
+	}
+}
+
+// afterConfChange destroys a peer that an entry has removed, or lets a demoted leader step down. Both fail the commands that
+// wait, so this comes after the entry's own response.
+func (p *peer) afterConfChange(e *raftpb.Entry, ready *Ready) {
+	if p.member(p.id) != nil {
+		p.afterStep()
+		return
+	}
+	p.life.recordRemoval(removalEntry{e.GetIndex(), e.GetTerm()}, nil)
+	p.destroy(ready.Batch, "it applied its own removal from the region")
+}
+
+// storageWithAllVoters and changeAllVoters tell raft who votes, at the start and with each change. Raft's quorum is a majority of
+// the voters that it knows, so it must know them all.
+func (p *peer) storageWithAllVoters() raft.Storage { return p.bugWrongQuorum(p.log) }
+
+// changeAllVoters applies a change to raft, and returns the new configuration; see storageWithAllVoters.
+func (p *peer) changeAllVoters(change *raftpb.ConfChangeV2) *raftpb.ConfState {
+	if p.has(BugWrongQuorum) {
+		return p.applyConfChangeHalfQuorum(change)
+	}
+	return p.rn.ApplyConfChange(change)
 }
 
 // decodeConfChange returns an entry's command and the resulting conf change for raft, or an error response.
@@ -186,7 +210,7 @@ func (p *peer) decodeConfChange(e *raftpb.Entry) (*raftcmdpb.RaftCommandRequest,
 	if err != nil || req.GetAdmin().GetChangePeers() == nil {
 		return nil, nil, invalidRequest(fmt.Errorf("entry %d is not a valid membership change", e.GetIndex()))
 	}
-	if resp := p.s.checkEpoch(req, p.region); resp != nil && !p.s.cfg.Bugs.Has(BugTwoConfChanges) {
+	if resp := p.checkEpoch(req); resp != nil && p.changesMembersOneAtATime() {
 		return nil, nil, resp
 	}
 	change := req.GetAdmin().GetChangePeers()

@@ -86,7 +86,7 @@ type Limits struct {
 	ValueBytesMax       int
 	RequestsMax         int    // requests and compares of one command, each
 	PairsReadByWriteMax int    // pairs read by a command that also writes, since its response is stored
-	ScanPairsMax        int    // pairs in one scan's resp
+	ScanPairsMax        int    // pairs in one scan's response
 	MessageBytesMax     uint64 // entries in one MsgApp
 	InflightMessagesMax int    // unacknowledged MsgApps per peer
 	UncommittedBytesMax uint64 // a leader's uncommitted entries, per region

@@ -8,6 +8,109 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
+// election is raft's term and role as the peer has last seen them. It equals raft's own state except between a call into raft and
+// afterStep, which finds what has changed by comparing the two.
+type election struct {
+	term       uint64 // never decreases
+	role       raft.StateType
+	vote, lead uint64 // peer ids; 0 for none
+	// votes are the peers that have granted a (pre-)candidate their vote, itself first. Other roles have none.
+	votes []uint64
+	// observedCommit is the commit index that the Observer knows. It is kept up only while there is one.
+	observedCommit uint64
+}
+
+func (p *peer) openElection() {
+	p.drawElectionTimeout()
+	p.term, p.vote, p.lead, p.role = *p.internals.term, *p.internals.vote, *p.internals.lead, *p.internals.state
+	p.observeCommitsFromHere()
+}
+
+func (p *peer) observeCommitsFromHere() { p.observedCommit = p.commitIndex() }
+
+// followRaft brings election up to date after a call into raft.
+func (p *peer) followRaft() {
+	term, role := *p.internals.term, *p.internals.state
+	// These are exactly the cases in which raft draws a new timeout; see docs/decisions/election-timer.md.
+	if (term != p.term || role != p.role) && role != raft.StatePreCandidate {
+		p.drawElectionTimeout()
+	}
+	if term != p.term || role != p.role || *p.internals.lead != p.lead || *p.internals.vote != p.vote {
+		p.roleChanged(term, role)
+	}
+	if o := p.s.cfg.Observer; o != nil {
+		if before, commit := p.observedCommit, p.commitIndex(); commit != before {
+			p.observedCommit = commit
+			o.Committed(p.region.GetId(), before, commit)
+		}
+	}
+}
+
+// roleChanged records a new term, vote, leader or role. A peer that stops leading fails all commands that wait.
+func (p *peer) roleChanged(term uint64, role raft.StateType) {
+	change := RoleChange{
+		RegionID: p.region.GetId(), Role: role, RoleBefore: p.role, Term: term, TermBefore: p.term,
+		Vote: *p.internals.vote, Leader: *p.internals.lead, Timer: p.electionTimer(),
+	}
+	deposed := p.role == raft.StateLeader && (role != raft.StateLeader || term != p.term)
+	if role != p.role || term != p.term {
+		switch role {
+		case raft.StatePreCandidate:
+			p.votes = []uint64{p.id}
+		case raft.StateCandidate:
+			change.Votes, p.votes = p.votes, []uint64{p.id}
+		case raft.StateLeader:
+			change.Votes, p.votes = p.votes, nil
+			p.onBecomeLeader()
+		default:
+			p.votes = nil
+		}
+	}
+	p.term, p.vote, p.lead, p.role = term, change.Vote, change.Leader, role
+	if deposed {
+		p.failPending(p.notLeader)
+		p.s.cancelSnapshots(p, "the sender no longer leads the region", anySnapshot)
+	}
+	if p.s.cfg.Observer != nil {
+		p.s.cfg.Observer.RoleChanged(change)
+	}
+}
+
+// onBecomeLeader forgets what belonged to an earlier leadership.
+func (p *peer) onBecomeLeader() {
+	p.reads.forgetRounds()
+	p.lease.expire()
+	p.compaction.forgetProposal()
+	p.activity.forget()
+	p.resetActivity()
+	p.size.invalidate()
+}
+
+// appliedOwnTerm reports whether a leader has applied an entry of its own term. That entry follows all that earlier leaders have
+// committed, so only then does it know the newest keys and members (Raft dissertation, 6.4).
+func (p *peer) appliedOwnTerm() bool { return p.applied.term == p.term }
+
+// countVote records who granted a (pre-)candidate its vote, which raft does not expose.
+func (p *peer) countVote(m *raftpb.Message) {
+	granted := !m.GetReject() &&
+		(p.role == raft.StateCandidate && m.GetType() == raftpb.MsgVoteResp && m.GetTerm() == p.term ||
+			p.role == raft.StatePreCandidate && m.GetType() == raftpb.MsgPreVoteResp && m.GetTerm() == p.term+1)
+	if granted && !slices.Contains(p.votes, m.GetFrom()) {
+		p.votes = append(p.votes, m.GetFrom())
+	}
+}
+
+// drawElectionTimeout replaces the timeout that raft has drawn by the driver's, so that a simulated run repeats.
+func (p *peer) drawElectionTimeout() {
+	if p.s.cfg.DrawElectionTicks != nil {
+		*p.internals.timeout = p.s.cfg.DrawElectionTicks(p.region.GetId())
+	}
+}
+
+func (p *peer) electionTimer() ElectionTimer {
+	return ElectionTimer{Elapsed: *p.internals.elapsed, Timeout: *p.internals.timeout}
+}
+
 // peerWithElectionTimer returns the peer of a region if its election timer is running, and otherwise an error with the
 // reason.
 func (s *Store) peerWithElectionTimer(regionID uint64) (*peer, error) {
@@ -15,9 +118,9 @@ func (s *Store) peerWithElectionTimer(regionID uint64) (*peer, error) {
 	switch {
 	case p == nil:
 		return nil, fmt.Errorf("S%d has no peer of region %d", s.cfg.StoreID, regionID)
-	case !p.initialized:
+	case !p.initialized():
 		return nil, fmt.Errorf("S%d cannot campaign before it has received a snapshot of region %d", s.cfg.StoreID, regionID)
-	case p.state == raft.StateLeader:
+	case p.role == raft.StateLeader:
 		return nil, fmt.Errorf("S%d is the leader of region %d, and a leader has no election timer", s.cfg.StoreID, regionID)
 	}
 	return p, nil
@@ -52,65 +155,4 @@ func (s *Store) SetElectionTimeout(regionID uint64, ticks int) error {
 	}
 	*p.internals.timeout = ticks
 	return nil
-}
-
-// roleChanged records a new term, vote, leader or role.
-func (p *peer) roleChanged(term uint64, state raft.StateType) {
-	change := RoleChange{
-		RegionID: p.region.GetId(), Role: state, RoleBefore: p.state, Term: term, TermBefore: p.term,
-		Vote: *p.internals.vote, Leader: *p.internals.lead, Timer: p.electionTimer(),
-	}
-	left := p.state == raft.StateLeader && (state != raft.StateLeader || term != p.term)
-	if state != p.state || term != p.term {
-		switch state {
-		case raft.StatePreCandidate:
-			p.votes = []uint64{p.id}
-		case raft.StateCandidate:
-			change.Votes, p.votes = p.votes, []uint64{p.id}
-		case raft.StateLeader:
-			change.Votes, p.votes = p.votes, nil
-			p.onBecomeLeader()
-		default:
-			p.votes = nil
-		}
-	}
-	p.term, p.vote, p.lead, p.state = term, change.Vote, change.Leader, state
-	if left {
-		p.failPending(p.notLeader)
-		p.s.cancelSnapshots(p, "the sender no longer leads the region", anySnapshot)
-	}
-	if p.s.cfg.Observer != nil {
-		p.s.cfg.Observer.RoleChanged(change)
-	}
-}
-
-// onBecomeLeader resets what belongs to a leadership: it starts without ReadIndex rounds or a lease, and with every member
-// considered active.
-func (p *peer) onBecomeLeader() {
-	p.readRounds = readIndexRounds{}
-	p.lease.expire()
-	p.compactionProposed = false
-	p.activity = p.activity[:0]
-	p.resetActivity()
-	p.size.stale = true
-}
-
-// countVote records who granted a (pre-)candidate its vote, which raft does not expose.
-func (p *peer) countVote(m *raftpb.Message) {
-	granted := !m.GetReject() &&
-		(p.state == raft.StateCandidate && m.GetType() == raftpb.MsgVoteResp && m.GetTerm() == p.term ||
-			p.state == raft.StatePreCandidate && m.GetType() == raftpb.MsgPreVoteResp && m.GetTerm() == p.term+1)
-	if granted && !slices.Contains(p.votes, m.GetFrom()) {
-		p.votes = append(p.votes, m.GetFrom())
-	}
-}
-
-func (p *peer) electionTimer() ElectionTimer {
-	return ElectionTimer{Elapsed: *p.internals.elapsed, Timeout: *p.internals.timeout}
-}
-
-func (p *peer) drawElectionTimeout() {
-	if p.s.cfg.DrawElectionTicks != nil {
-		*p.internals.timeout = p.s.cfg.DrawElectionTicks(p.region.GetId())
-	}
 }

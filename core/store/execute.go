@@ -2,24 +2,19 @@ package store
 
 import (
 	"bytes"
+	"slices"
 
 	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-// execute checks the compares, then executes the requests in order, each one seeing the writes of those before it.
-func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *engine.Batch, a *applyResult) []KeyChange {
-	resp := &a.response
+// This file is the state machine: gets, seeks, scans, puts, deletes and compares on the keys of one region. It reads through the
+// overlay, and so sees all that is applied, including what the outstanding batch has not written yet.
+
+// execute executes a command's requests in order, each one seeing the writes of those before it, and appends their responses.
+func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *engine.Batch, responses []*raftcmdpb.Response) ([]*raftcmdpb.Response, []KeyChange) {
 	overlay := p.s.overlay
-	if !p.s.cfg.Bugs.Has(BugCompareAtPropose) {
-		resp.CompareFailed = p.failedCompare(overlay, req.GetCompares())
-	}
-	if resp.CompareFailed != nil {
-		return nil
-	}
-	if resp.Responses = a.responses[:0]; len(req.GetRequests()) > len(a.responses) {
-		resp.Responses = make([]*raftcmdpb.Response, 0, len(req.GetRequests()))
-	}
+	responses = slices.Grow(responses, len(req.GetRequests()))
 	var changes []KeyChange
 	watched := p.s.cfg.Observer != nil
 	// The response to a write is stored, and must be the same on stores of all versions. Its scans are short.
@@ -32,12 +27,12 @@ func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *e
 		case *raftcmdpb.Request_Put:
 			key, stored := encodePair(index, r.Put.GetKey(), r.Put.GetValue())
 			overlay.Put(key, stored)
-			p.size.bytesAdded += uint64(len(key) + len(stored))
+			p.size.add(len(key) + len(stored))
 			batch.Put(key, stored)
 			if watched {
 				changes = append(changes, KeyChange{Key: r.Put.GetKey(), Value: r.Put.GetValue()})
 			}
-			resp.Responses = append(resp.Responses, putResponse)
+			responses = append(responses, putResponse)
 		case *raftcmdpb.Request_Delete:
 			key := dataKey(r.Delete.GetKey())
 			_, found := p.mustRead(overlay.Get(key))
@@ -48,19 +43,19 @@ func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *e
 					changes = append(changes, KeyChange{Key: r.Delete.GetKey(), Deleted: true})
 				}
 			}
-			resp.Responses = append(resp.Responses, &raftcmdpb.Response{Response: &raftcmdpb.Response_Delete{
+			responses = append(responses, &raftcmdpb.Response{Response: &raftcmdpb.Response_Delete{
 				Delete: &raftcmdpb.DeleteResponse{Found: found}}})
 		default:
-			resp.Responses = append(resp.Responses, p.executeRead(overlay, r, scanBytes))
+			responses = append(responses, p.executeRead(r, scanBytes))
 		}
 	}
-	return changes
+	return responses, changes
 }
 
 // failedCompare returns the first compare that does not hold, or nil.
-func (p *peer) failedCompare(reader engine.Reader, compares []*raftcmdpb.Compare) *raftcmdpb.CompareFailed {
+func (p *peer) failedCompare(compares []*raftcmdpb.Compare) *raftcmdpb.CompareFailed {
 	for i, c := range compares {
-		stored, found := p.mustRead(reader.Get(dataKey(c.GetKey())))
+		stored, found := p.mustRead(p.s.overlay.Get(dataKey(c.GetKey())))
 		var value []byte
 		if found {
 			_, value = decodeValue(stored)
@@ -82,27 +77,27 @@ const scanBytesMax = 4 << 20
 
 // executeRead executes one get, seek or scan; r is the oneof of a raftcmdpb.Request. A scan ends once scanBytes is used up,
 // but returns at least one pair. If scanBytes is nil, only the scan's own limit counts.
-func (p *peer) executeRead(reader engine.Reader, r any, scanBytes *int) *raftcmdpb.Response {
+func (p *peer) executeRead(r any, scanBytes *int) *raftcmdpb.Response {
 	switch r := r.(type) {
 	case *raftcmdpb.Request_Get:
 		resp := &raftcmdpb.GetResponse{}
-		if stored, found := p.mustRead(reader.Get(dataKey(r.Get.GetKey()))); found {
+		if stored, found := p.mustRead(p.s.overlay.Get(dataKey(r.Get.GetKey()))); found {
 			resp.Found = true
 			_, resp.Value = decodeValue(stored)
 		}
 		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
 	case *raftcmdpb.Request_Seek:
 		resp := &raftcmdpb.SeekResponse{}
-		p.scan(reader.Ascend, r.Seek.GetKey(), nil, func(key, value []byte) bool {
+		p.scan(p.s.overlay.Ascend, r.Seek.GetKey(), nil, func(key, value []byte) bool {
 			resp.Found, resp.Key, resp.Value = true, key, value
 			return false
 		})
 		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Seek{Seek: resp}}
 	case *raftcmdpb.Request_Scan:
 		resp := &raftcmdpb.ScanResponse{}
-		walk := reader.Ascend
+		walk := p.s.overlay.Ascend
 		if r.Scan.GetReverse() {
-			walk = reader.Descend
+			walk = p.s.overlay.Descend
 		}
 		p.scan(walk, r.Scan.GetStartKey(), r.Scan.GetEndKey(), func(key, value []byte) bool {
 			if len(resp.Pairs) == int(r.Scan.GetLimit()) || scanBytes != nil && *scanBytes <= 0 && len(resp.Pairs) > 0 {

@@ -20,20 +20,20 @@ type RegionExport struct {
 // Export returns the region that holds a key with everything applied, or nil if this store has no such region. It must not be called
 // between Ready and Advance, when the engine may lack what has been applied. The caller closes the export.
 func (s *Store) Export(key []byte) *RegionExport {
-	if s.readyOutstanding {
+	if s.round.stage == awaitingAdvance {
 		panic("store: Export between Ready and Advance")
 	}
 	p := s.peerForKey(key)
 	if p == nil {
 		return nil
 	}
-	return &RegionExport{Region: p.region, Index: p.applied, Term: p.appliedTerm, engineSnapshot: s.cfg.Engine.(engine.Snapshotter).Snapshot()}
+	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: s.cfg.Engine.(engine.Snapshotter).Snapshot()}
 }
 
 // Chunks returns the region's pairs in ascending order, in chunks of about bytesMax.
 func (e *RegionExport) Chunks(bytesMax int) iter.Seq2[[]*raftcmdpb.Pair, error] {
 	return func(yield func([]*raftcmdpb.Pair, error) bool) {
-		from, to := dataBounds(e.Region.GetStartKey(), e.Region.GetEndKey())
+		from, to := regionBounds(e.Region)
 		for from != nil {
 			var pairs []*raftcmdpb.Pair
 			bytes, start := 0, from

@@ -17,17 +17,25 @@ import (
 // The timers of an idle region stop on all its stores. Instead of the region's heartbeats, stores send one heartbeat for
 // all hibernating regions (TiKV's hibernate regions, CockroachDB's quiescence and store liveness). A message or a command
 // wakes a region up, and so does the silence or restart of a store with one of its members, which may have been the leader.
-// See docs/decisions/hibernation.md.
+// Hibernation only stops timers, and no vote, commit or read depends on them. A region with a member on a store that is down stays
+// awake. Making ticks cheaper would not help: nearly all of their cost is the heartbeats.
 
 // hibernation tracks which peers hibernate, and the liveness of the stores that they depend on.
 type hibernation struct {
 	// awake has the peers to tick, in a deterministic order. It may contain hibernating and destroyed peers until
-	// pruneAwake.
+	// awakePeers prunes it.
 	awake      []*peer
 	awakeDirty bool // awake needs pruning
 	ticks      int
 	// stores are sorted by id.
 	stores []storeLiveness
+}
+
+// idleness is a peer's part in hibernation. A peer that neither hibernates nor is destroyed is in the list of those awake.
+type idleness struct {
+	ticks       int  // since the last command, or message other than a plain heartbeat and its response
+	hibernating bool // gets no ticks, and is counted in the storeLiveness of each other member
+	inAwakeList bool
 }
 
 type storeLiveness struct {
@@ -39,34 +47,30 @@ type storeLiveness struct {
 
 // markAwake adds a peer to those that are ticked.
 func (z *hibernation) markAwake(p *peer) {
-	p.hibernating, p.idleTicks = false, 0
-	if !p.inAwakeList {
-		p.inAwakeList = true
+	p.idle.hibernating, p.idle.ticks = false, 0
+	if !p.idle.inAwakeList {
+		p.idle.inAwakeList = true
 		z.awake = append(z.awake, p)
 	}
 }
 
-// pruneAwake removes hibernating and destroyed peers from awake.
-func (z *hibernation) pruneAwake() {
-	if !z.awakeDirty {
-		return
+// awakePeers returns the peers to tick.
+func (z *hibernation) awakePeers() []*peer {
+	if z.awakeDirty {
+		z.awakeDirty = false
+		z.awake = slices.DeleteFunc(z.awake, func(p *peer) bool {
+			p.idle.inAwakeList = !p.idle.hibernating && !p.destroyed()
+			return !p.idle.inAwakeList
+		})
 	}
-	z.awakeDirty = false
-	kept := z.awake[:0]
-	for _, p := range z.awake {
-		if p.inAwakeList = !p.hibernating && !p.destroyed; p.inAwakeList {
-			kept = append(kept, p)
-		}
-	}
-	clear(z.awake[len(kept):])
-	z.awake = kept
+	return z.awake
 }
 
 // remove forgets a destroyed peer.
 func (z *hibernation) remove(p *peer) {
-	if p.hibernating {
+	if p.idle.hibernating {
 		z.addHibernating(p, -1)
-		p.hibernating = false
+		p.idle.hibernating = false
 	}
 	z.awakeDirty = true
 }
@@ -103,31 +107,36 @@ func (z *hibernation) isStoreLive(storeID uint64, ticks int) bool {
 }
 
 func (p *peer) hibernate() {
-	p.hibernating = true
+	p.idle.hibernating = true
 	p.s.hibernation.awakeDirty = true
 	p.s.hibernation.addHibernating(p, 1)
 }
 
-// wake restarts the peer's timers where they stopped. Members on live stores count as active: the stores' heartbeats stood
-// in for theirs.
+// wake restarts the peer's timers where they stopped.
 func (p *peer) wake() {
-	p.idleTicks = 0
-	if !p.hibernating {
+	p.idle.ticks = 0
+	if !p.idle.hibernating {
 		return
 	}
-	for i := range p.activity {
-		if h := &p.activity[i]; p.s.hibernation.isStoreLive(h.storeID, p.s.cfg.ElectionTicksMin) {
-			h.at = p.s.cfg.Now()
-		}
-	}
+	p.creditLiveStores()
 	p.s.hibernation.addHibernating(p, -1)
 	p.s.hibernation.markAwake(p)
+}
+
+// wakeFor wakes the peer for a raft message. A plain heartbeat or its response leaves an idle peer idle, and a late response
+// leaves it hibernating.
+func (p *peer) wakeFor(m *raftpb.Message) {
+	t := m.GetType()
+	plain := (t == raftpb.MsgHeartbeat || t == raftpb.MsgHeartbeatResp) && len(m.GetContext()) == 0
+	if !plain || p.idle.hibernating && (t == raftpb.MsgHeartbeat || m.GetTerm() != p.term) {
+		p.wake()
+	}
 }
 
 // wakeRegionsOn wakes the regions that have a member on a store.
 func (s *Store) wakeRegionsOn(storeID uint64) {
 	for _, id := range s.regionIDs {
-		if p := s.peers[id]; p.hibernating && region.PeerOn(p.region, storeID) != nil {
+		if p := s.peers[id]; p.idle.hibernating && region.PeerOn(p.region, storeID) != nil {
 			p.wake()
 		}
 	}
@@ -180,15 +189,17 @@ func (s *Store) stepStoreHeartbeat(m Message, heartbeat *raftserverpb.StoreHeart
 // livenessStoresMax bounds the stores whose liveness is tracked.
 const livenessStoresMax = 4096
 
-// maybeHibernate lets the leader of an idle region hibernate, together with its followers.
-func (p *peer) maybeHibernate() {
-	if limit := p.s.cfg.HibernateAfterTicks; limit == 0 || p.state != raft.StateLeader || p.idleTicks < limit || !p.canHibernate() {
+// tickIdleness lets the leader of an idle region hibernate, together with its followers. One that misses the message campaigns,
+// which wakes the leader.
+func (p *peer) tickIdleness() {
+	p.idle.ticks++
+	if limit := p.s.cfg.HibernateAfterTicks; limit == 0 || p.role != raft.StateLeader || p.idle.ticks < limit || !p.canHibernate() {
 		return
 	}
 	for _, member := range p.region.GetPeers() {
 		if member.GetId() != p.id {
 			p.s.queueStoreMessage(p.newMessage(member.GetId()),
-				&raftserverpb.Hibernate{Term: p.term, LastIndex: p.log.raftState.LastIndex, Commit: p.applied})
+				&raftserverpb.Hibernate{Term: p.term, LastIndex: p.log.raftState.LastIndex, Commit: p.applied.index})
 		}
 	}
 	p.hibernate()
@@ -197,8 +208,8 @@ func (p *peer) maybeHibernate() {
 // canHibernate reports whether the region has no pending work, and every member is active and has the whole log.
 func (p *peer) canHibernate() bool {
 	last := p.log.raftState.LastIndex
-	if p.readyOutstanding || p.size.measuring != nil || p.size.halving != nil || p.applied != last || len(p.proposals)+len(p.pendingReads)+len(p.queuedReads) > 0 || p.pendingConfChange ||
-		p.region.GetJoint() || p.rn.BasicStatus().LeadTransferee != 0 || p.rn.HasReady() {
+	if p.ready.outstanding || p.size.scanning() || p.applied.index != last || p.pendingCommands() > 0 || p.proposals.confChangePending ||
+		p.region.GetJoint() || p.transferee() != 0 || p.rn.HasReady() {
 		return false
 	}
 	quiet := true
@@ -212,16 +223,11 @@ func (p *peer) canHibernate() bool {
 
 // stepHibernate lets a follower hibernate if its state equals the leader's.
 func (p *peer) stepHibernate(m Message, leader *raftserverpb.Hibernate) error {
-	if p.s.cfg.HibernateAfterTicks == 0 || p.hibernating || p.readyOutstanding || p.incomingSnapshot != nil || p.state != raft.StateFollower || p.lead != m.FromPeer ||
-		p.term != leader.GetTerm() || p.log.raftState.LastIndex != leader.GetLastIndex() || p.applied != leader.GetCommit() ||
-		p.rn.HasReady() {
+	if p.s.cfg.HibernateAfterTicks == 0 || p.idle.hibernating || p.ready.outstanding || p.incoming.receiver != nil ||
+		p.role != raft.StateFollower || p.lead != m.FromPeer || p.term != leader.GetTerm() ||
+		p.log.raftState.LastIndex != leader.GetLastIndex() || p.applied.index != leader.GetCommit() || p.rn.HasReady() {
 		return nil
 	}
 	p.hibernate()
 	return nil
-}
-
-// keepsHibernating reports whether a message does not wake the region: a late response to a heartbeat.
-func (p *peer) keepsHibernating(m *raftpb.Message) bool {
-	return m.GetType() == raftpb.MsgHeartbeatResp && len(m.GetContext()) == 0 && m.GetTerm() == p.term
 }

@@ -23,7 +23,7 @@ func newHibernatingCluster(t *testing.T) *cluster {
 		c.open(id)
 	}
 	c.elect(1)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.tick(3 * hibernateAfterTicks)
 	c.wantHibernating(1, 2, 3)
 	return c
@@ -32,7 +32,7 @@ func newHibernatingCluster(t *testing.T) *cluster {
 func (c *cluster) wantHibernating(stores ...uint64) {
 	c.t.Helper()
 	for _, id := range stores {
-		if !c.stores[id].peers[1].hibernating {
+		if !c.stores[id].peers[1].idle.hibernating {
 			c.t.Fatalf("S%d's peer does not hibernate", id)
 		}
 	}
@@ -57,8 +57,8 @@ func TestAnIdleRegionHibernatesAndSendsNothing(t *testing.T) {
 
 func TestACommandWakesAHibernatingRegion(t *testing.T) {
 	c := newHibernatingCluster(t)
-	wantDone(t, c.call(1, command(put("b", "2"))))
-	wantDone(t, c.call(1, command(get("b"))))
+	wantDone(t, c.call(1, commandOf(put("b", "2"))))
+	wantDone(t, c.call(1, commandOf(get("b"))))
 	c.tick(5)
 	wantEqual(t, "S3's data", c.data(3), c.data(1))
 	c.tick(3 * hibernateAfterTicks)

@@ -37,7 +37,7 @@ func (s *Store) VisitCallbacks(visit func(WaitingCallback)) {
 	visitReads := func(reads []read) {
 		for i := range reads {
 			c := WaitingCallback{Request: reads[i].request, Awaits: AwaitsQuorum}
-			if reads[i].indexKnown {
+			if reads[i].confirmed {
 				c.Awaits, c.Index = AwaitsReadIndex, reads[i].index
 			}
 			visit(c)
@@ -45,27 +45,27 @@ func (s *Store) VisitCallbacks(visit func(WaitingCallback)) {
 	}
 	for _, id := range s.regionIDs {
 		p := s.peers[id]
-		for _, w := range p.proposals {
+		for _, w := range p.proposals.waiting {
 			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry, Index: w.index, Term: w.term})
 		}
-		if w := p.deferredConfChange; w != nil {
+		if w := p.proposals.deferred; w != nil {
 			visit(WaitingCallback{Request: w.request, Awaits: AwaitsEntry})
 		}
-		visitReads(p.pendingReads)
-		visitReads(p.queuedReads)
+		visitReads(p.reads.pending)
+		visitReads(p.reads.queued)
 	}
-	for _, c := range s.pendingCallbacks {
+	for _, c := range s.responses {
 		visit(WaitingCallback{Request: c.request, Awaits: AwaitsAdvance, Response: c.response})
 	}
 }
 
 // BuildingReady reports whether Ready is running.
-func (s *Store) BuildingReady() bool { return s.buildingReady }
+func (s *Store) BuildingReady() bool { return s.round.stage == buildingReady }
 
 // AppliedInReady returns up to which index the outstanding Ready has applied a region's log, or 0 if it has applied nothing.
 func (s *Store) AppliedInReady(regionID uint64) uint64 {
-	if p := s.peers[regionID]; p != nil && (len(p.rd.CommittedEntries) > 0 || !raft.IsEmptySnap(p.rd.Snapshot)) {
-		return p.applied
+	if p := s.peers[regionID]; p != nil && (len(p.ready.rd.CommittedEntries) > 0 || !raft.IsEmptySnap(p.ready.rd.Snapshot)) {
+		return p.applied.index
 	}
 	return 0
 }
@@ -73,5 +73,5 @@ func (s *Store) AppliedInReady(regionID uint64) uint64 {
 // Hibernates reports whether a region's peer gets no ticks.
 func (s *Store) Hibernates(regionID uint64) bool {
 	p := s.peers[regionID]
-	return p != nil && p.hibernating
+	return p != nil && p.idle.hibernating
 }

@@ -19,13 +19,13 @@ func newMixedCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 5)
 	c.elect(1)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.drop = func(m Message) bool { return m.FromStore == 5 || m.ToStore == 5 }
-	c.call(1, withSequence(command(put("b", "2")), 10, 1))
+	c.call(1, withSequence(commandOf(put("b", "2")), 10, 1))
 	c.tick(3)
 	c.drop = func(Message) bool { return true }
-	c.start(1, command(put("c", "3")))
-	c.start(1, command(get("a")))
+	c.start(1, commandOf(put("c", "3")))
+	c.start(1, commandOf(get("a")))
 	must(t, c.stores[3].Step(Message{RegionID: 1, FromStore: 1, ToStore: 3, FromPeer: 101, ToPeer: 103, ConfVer: 1, Version: 1, Raft: &raftpb.Message{
 		Type: raftpb.MsgTimeoutNow.Enum(), Term: new(uint64(1)), From: new(uint64(101)), To: new(uint64(103))}}))
 	must(t, c.stores[4].Campaign(1))
@@ -78,7 +78,7 @@ func (c *cluster) state(id uint64) string {
 	for _, region := range s.RegionIDs() {
 		p := s.peers[region]
 		status, _ := s.PeerStatus(region)
-		out += fmt.Sprintf("%+v ready %v reads %d %d %d proposals %d\n", status, p.rn.HasReady(), p.readRounds.last, len(p.pendingReads), len(p.queuedReads), len(p.proposals))
+		out += fmt.Sprintf("%+v ready %v reads %d %d %d proposals %d\n", status, p.rn.HasReady(), p.reads.lastRound, len(p.reads.pending), len(p.reads.queued), len(p.proposals.waiting))
 		s.VisitProgress(region, func(progress PeerProgress) { out += fmt.Sprintf("progress %+v\n", progress) })
 		log, err := s.Entries(region, status.FirstIndex, status.LastIndex+1)
 		must(c.t, err)

@@ -7,15 +7,43 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// lease is the time for which a leader knows that nobody else leads (Raft dissertation, 6.4.1): with CheckQuorum, a
-// follower that has heard from a leader grants no vote for an election timeout. Raft's own lease knows no clock; this one
-// is on the clock of Config.Now and allows for clock drift.
+// lease is the time for which a leader knows that nobody else leads (Raft dissertation, 6.4.1). With CheckQuorum, a follower that
+// has heard from a leader grants no vote for an election timeout. So a confirmed round of read.go holds for almost that long after
+// it began. Raft's own lease counts ticks; this one is on the clock of Config.Now, and allows for clock drift. A clock that jumps
+// or drifts further, and a forced campaign, can still break it.
 type lease struct {
-	transferredTerm uint64 // in this term a leadership transfer was started, and the lease is not renewed
-	expiresAt       int64
+	// expiresAt is 0 when a leadership begins, and only a confirmed round raises it. Rounds begin once appliedOwnTerm holds, so it
+	// holds for every lease read, too.
+	expiresAt int64
+	// transferredTerm is the last term in which a transfer of the leadership began. There is no lease for the rest of it.
+	transferredTerm uint64
 	// voteAllowedAt is when this peer may vote again after a restart: it may have promised a leader not to vote, which is
 	// not stored.
 	voteAllowedAt int64
+}
+
+// checksQuorum reports whether followers hold back their votes, and a leader without a quorum steps down.
+func (p *peer) checksQuorum() bool { return p.s.cfg.CheckQuorum && !p.has(BugLeaseWithoutQuorum) }
+
+// leasesEnabled reports whether leaders have leases. Without CheckQuorum no follower holds back its vote.
+func (p *peer) leasesEnabled() bool {
+	return p.s.cfg.LeaseReads && (p.s.cfg.CheckQuorum || p.has(BugLeaseWithoutQuorum))
+}
+
+// holdsLease reports whether a quorum has confirmed this leader recently enough. Reading does not renew the lease.
+func (p *peer) holdsLease() bool {
+	p.bugLeaseWithoutQuorum()
+	return p.lease.valid(p.s.cfg.Now())
+}
+
+func (l *lease) valid(now int64) bool { return now < l.expiresAt }
+
+// renewLease extends a leader's lease. It counts from the start of the confirmed round: the quorum has heard from the leader
+// some time after that, and nobody knows when.
+func (p *peer) renewLease(roundStartedAt int64) {
+	if p.role == raft.StateLeader && p.lease.transferredTerm != p.term {
+		p.lease.expiresAt = max(p.lease.expiresAt, roundStartedAt+p.s.leaseMicros())
+	}
 }
 
 // leaseMicros returns how long a confirmation holds, from the start of its round. The follower's promise is in ticks, of
@@ -25,23 +53,18 @@ func (s *Store) leaseMicros() int64 {
 	return promised - promised*2*s.cfg.ClockDriftPPMMax/1_000_000
 }
 
-// leasesEnabled reports whether leaders have leases. Without CheckQuorum no follower holds back its vote.
-func (s *Store) leasesEnabled() bool {
-	return s.cfg.LeaseReads && (s.cfg.CheckQuorum || s.cfg.Bugs.Has(BugLeaseWithoutQuorum))
-}
-
-func (l *lease) renew(term uint64, until int64) {
-	if l.transferredTerm == term {
-		return
-	}
-	l.expiresAt = max(l.expiresAt, until)
-}
-
 func (l *lease) expire() { l.expiresAt = 0 }
 
-func (l *lease) valid(now int64) bool { return now < l.expiresAt }
+// endLeaseForTransfer ends the lease for the rest of the term. Followers vote for a transferee whatever they have promised, and
+// the message that makes it campaign may arrive late.
+func (p *peer) endLeaseForTransfer() {
+	if !p.has(BugLeaseKeptAtTransfer) {
+		p.lease.expire()
+		p.lease.transferredTerm = p.term
+	}
+}
 
-// delayVotesAfterRestart sets voteAllowedAt. Forced campaigns and jumping clocks can still break a lease.
+// delayVotesAfterRestart sets voteAllowedAt. If many stores restart at once, an election can take one timeout longer.
 func (p *peer) delayVotesAfterRestart() {
 	cfg := &p.s.cfg
 	if p.term > 0 && cfg.LeaseReads && cfg.CheckQuorum {
@@ -61,7 +84,7 @@ func (p *peer) checkVote(r *raftpb.Message) error {
 
 // leaseExpiry returns when a leader's lease ends; 0 without a lease.
 func (p *peer) leaseExpiry() int64 {
-	if p.state != raft.StateLeader || !p.s.leasesEnabled() {
+	if p.role != raft.StateLeader || !p.leasesEnabled() {
 		return 0
 	}
 	return p.lease.expiresAt

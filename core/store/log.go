@@ -1,7 +1,9 @@
 package store
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -15,6 +17,7 @@ import (
 // Ready is outstanding, it is ahead of the engine by that batch; those entries are always cached.
 type raftLog struct {
 	regionID       uint64
+	stateKey       []byte // of raftState
 	reader         engine.Reader
 	bugs           Bugs
 	createSnapshot func() (*raftpb.Snapshot, error) // peer.createSnapshot
@@ -34,26 +37,27 @@ type raftLog struct {
 	// applying are the entries that the outstanding Ready applies. Until Advance, raft considers them unapplied and reads
 	// them before it campaigns, so they must remain available even if one of them compacts the log.
 	applying []*raftpb.Entry
+	// conflictEnd is noConflict, unless a message since the last Ready may have replaced the end of raft's own log. That log then
+	// still reaches at least this index.
+	conflictEnd uint64
 }
+
+const noConflict = math.MaxUint64
 
 var _ raft.Storage = (*raftLog)(nil)
 
+// newLog returns an empty log, with a configuration that has no members.
+func newLog(reader engine.Reader, regionID uint64, bugs Bugs) *raftLog {
+	return &raftLog{
+		regionID: regionID, stateKey: raftKey(regionID, raftSuffix), reader: reader, bugs: bugs,
+		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1, conflictEnd: noConflict,
+	}
+}
+
 func openLog(reader engine.Reader, regionID uint64, bugs Bugs) (*raftLog, *raftserverpb.RaftApplyState, error) {
-	l := &raftLog{regionID: regionID, reader: reader, bugs: bugs}
-	if err := load(reader, raftKey(regionID, raftSuffix), &l.raftState); err != nil {
+	l, apply := newLog(reader, regionID, bugs), &raftserverpb.RaftApplyState{}
+	if err := l.loadPersistentState(apply); err != nil {
 		return nil, nil, err
-	}
-	apply := &raftserverpb.RaftApplyState{}
-	if err := load(reader, raftKey(regionID, applySuffix), apply); err != nil {
-		return nil, nil, err
-	}
-	l.truncatedIndex, l.truncatedTerm = apply.GetTruncatedIndex(), apply.GetTruncatedTerm()
-	l.confState = &raftpb.ConfState{
-		Voters: apply.GetVoters(), Learners: apply.GetLearners(), VotersOutgoing: apply.GetVotersOutgoing(),
-		LearnersNext: apply.GetLearnersNext(), AutoLeave: new(apply.GetAutoLeave()),
-	}
-	if bugs != 0 {
-		l.plantRestartBugs(apply)
 	}
 	l.syncedIndex, l.cacheFirst = l.raftState.LastIndex, l.raftState.LastIndex+1
 	if apply.GetAppliedIndex() > l.raftState.LastIndex {
@@ -63,6 +67,21 @@ func openLog(reader engine.Reader, regionID uint64, bugs Bugs) (*raftLog, *rafts
 	// If only the commit index changed, it is not written: the applied index implies it (see writeRaftState).
 	l.raftState.Commit = max(l.raftState.Commit, apply.GetAppliedIndex())
 	return l, apply, nil
+}
+
+// loadPersistentState reads what a peer must not forget when it restarts: term, vote, the end of its log, its members, and how
+// far it has applied the log.
+func (l *raftLog) loadPersistentState(apply *raftserverpb.RaftApplyState) error {
+	if err := cmp.Or(load(l.reader, l.stateKey, &l.raftState), load(l.reader, raftKey(l.regionID, applySuffix), apply)); err != nil {
+		return err
+	}
+	l.truncatedIndex, l.truncatedTerm = apply.GetTruncatedIndex(), apply.GetTruncatedTerm()
+	l.confState = &raftpb.ConfState{
+		Voters: apply.GetVoters(), Learners: apply.GetLearners(), VotersOutgoing: apply.GetVotersOutgoing(),
+		LearnersNext: apply.GetLearnersNext(), AutoLeave: new(apply.GetAutoLeave()),
+	}
+	l.bugsAtRestart(apply)
+	return nil
 }
 
 // InitialState implements raft.Storage.
@@ -222,16 +241,24 @@ func (l *raftLog) append(entries []*raftpb.Entry, batch *engine.Batch) {
 	for _, e := range entries {
 		l.cache = append(l.cache, e)
 		l.cacheBytes += entryMemoryBytes(e)
-		if l.bugs.Has(BugKeepConflictingTail) && e.GetIndex() <= l.raftState.LastIndex {
-			continue
-		}
-		batch.Put(encodeLogEntry(l.regionID, e))
 	}
-	for index := last + 1; index <= l.raftState.LastIndex && !l.bugs.Has(BugKeepConflictingTail); index++ {
-		batch.Delete(logKey(l.regionID, index))
-	}
+	l.replaceStoredTail(entries, batch)
 	l.raftState.LastIndex = last
 	l.syncedIndex = min(l.syncedIndex, first-1)
+}
+
+// replaceStoredTail writes entries over those that they conflict with, and deletes all after them, so that no entry which a leader
+// has replaced returns after a restart.
+func (l *raftLog) replaceStoredTail(entries []*raftpb.Entry, batch *engine.Batch) {
+	if l.bugKeepConflictingTail(entries, batch) {
+		return
+	}
+	for _, e := range entries {
+		batch.Put(encodeLogEntry(l.regionID, e))
+	}
+	for index := entries[len(entries)-1].GetIndex() + 1; index <= l.raftState.LastIndex; index++ {
+		batch.Delete(logKey(l.regionID, index))
+	}
 }
 
 // evictCache removes the oldest entries from the cache if it is too large. All entries must be in the engine.
@@ -273,28 +300,23 @@ func entryMemoryBytes(e *raftpb.Entry) int { return len(e.GetData()) + 256 }
 
 // recordConflict inspects an append or a snapshot on its way to raft. If it conflicts with the log, raft truncates its own
 // log immediately, while raftLog keeps the old entries until the next Ready.
-func (p *peer) recordConflict(r *raftpb.Message) {
+func (l *raftLog) recordConflict(r *raftpb.Message) {
 	entries, end := r.GetEntries(), r.GetSnapshot().GetMetadata().GetIndex()
-	conflicts := end > 0
+	conflicts := end > 0 || l.conflictEnd != noConflict
 	if len(entries) > 0 {
 		end = entries[len(entries)-1].GetIndex()
 	}
 	for _, e := range entries {
-		term, err := p.log.Term(e.GetIndex())
+		term, err := l.Term(e.GetIndex())
 		conflicts = conflicts || err == nil && term != e.GetTerm()
 	}
-	if conflicts && !p.conflict {
-		p.conflict, p.conflictLastIndex = true, p.log.raftState.LastIndex
-	}
-	if p.conflict && end > 0 {
-		p.conflictLastIndex = min(p.conflictLastIndex, end)
+	if conflicts && end > 0 {
+		l.conflictEnd = min(l.lastIndexInRaft(), end)
 	}
 }
 
+// forgetConflict is called for each Ready, which returns all of raft's log.
+func (l *raftLog) forgetConflict() { l.conflictEnd = noConflict }
+
 // lastIndexInRaft returns an index that raft's own log certainly reaches.
-func (p *peer) lastIndexInRaft() uint64 {
-	if p.conflict {
-		return p.conflictLastIndex
-	}
-	return p.log.raftState.LastIndex
-}
+func (l *raftLog) lastIndexInRaft() uint64 { return min(l.raftState.LastIndex, l.conflictEnd) }

@@ -25,7 +25,7 @@ func TestManyBusyRegionsShareTheCacheOfEntriesAndKeepTheirLastOne(t *testing.T) 
 	write := func(bytes int) {
 		for i := range regions {
 			leader := c.leader(c.stores[1].RegionForKey([]byte(key(i))).GetId())
-			request := command(put(key(i), strings.Repeat("x", bytes)))
+			request := commandOf(put(key(i), strings.Repeat("x", bytes)))
 			request.Header.RegionId = 0
 			if err := c.call(leader, request).GetHeader().GetError(); err != nil {
 				t.Fatal(err)

@@ -12,18 +12,31 @@ import (
 // Log compaction is a replicated command, so that all peers truncate at the same index (TiKV's CompactLog). It never
 // removes entries that a peer has not applied, and the term of the last removed entry is kept.
 
-func (p *peer) proposeCompactLog(req *raftcmdpb.RaftCommandRequest, compact *raftcmdpb.CompactLogRequest, callback Callback) *response {
+// logCompaction is the compaction that a peer itself has in progress.
+type logCompaction struct {
+	// proposed is set from maybeCompactLog until that proposal is decided, so that there is one at a time.
+	proposed bool
+	// firstEntryObsolete is set from replicateAgain until a Ready has made sure that the log no longer begins at entry 1.
+	firstEntryObsolete bool
+}
+
+func (c *logCompaction) forgetProposal() { c.proposed = false }
+
+func (c *logCompaction) dropFirstEntry() { c.firstEntryObsolete = true }
+
+func (p *peer) proposeCompactLog(cmd command) *response {
+	compact := cmd.request.GetAdmin().GetCompactLog()
 	index := compact.GetCompactIndex()
 	if index == 0 {
-		index = p.applied
+		index = p.applied.index
 	}
-	if index > p.applied || index <= p.log.truncatedIndex {
-		return compactionRefused(index, p.log.truncatedIndex+1, p.applied)
+	if index > p.applied.index || index <= p.log.truncatedIndex {
+		return compactionRefused(index, p.log.truncatedIndex+1, p.applied.index)
 	}
 	if compact.GetCompactIndex() == 0 {
-		req = &raftcmdpb.RaftCommandRequest{Header: req.GetHeader(), Admin: compactRequest(index)}
+		cmd.request = &raftcmdpb.RaftCommandRequest{Header: cmd.request.GetHeader(), Admin: compactRequest(index)}
 	}
-	return p.proposeCommand(req, callback)
+	return p.proposeEntry(cmd)
 }
 
 func compactRequest(index uint64) *raftcmdpb.AdminRequest {
@@ -34,7 +47,7 @@ func compactRequest(index uint64) *raftcmdpb.AdminRequest {
 // applyCompactLog truncates this peer's log. Logs may begin at different indexes, for example after a snapshot: the
 // response reports this peer's first index.
 func (p *peer) applyCompactLog(compact *raftcmdpb.CompactLogRequest, e *raftpb.Entry, ready *Ready) *response {
-	p.compactionProposed = false
+	p.compaction.forgetProposal()
 	// The entry itself stays: it is being applied.
 	p.truncateLogTo(min(compact.GetCompactIndex(), e.GetIndex()-1), ready.Batch)
 	return p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_CompactLog{
@@ -48,7 +61,7 @@ func (p *peer) truncateLogTo(index uint64, batch *engine.Batch) {
 		return
 	}
 	p.must(p.log.compact(index, batch))
-	p.applyStatePrefix = p.encodeApplyStatePrefix()
+	p.refreshApplyState()
 	if p.s.cfg.Observer != nil {
 		p.s.cfg.Observer.LogCompacted(p.region.GetId(), first, p.log.truncatedIndex+1)
 	}
@@ -61,11 +74,11 @@ const slowFollowerLogFactor = 4
 // keeps the newest LogEntriesKept entries and those that an active follower still needs.
 func (p *peer) maybeCompactLog() {
 	limit := uint64(p.s.cfg.LogEntriesMax)
-	held := p.applied - p.log.truncatedIndex
-	if limit == 0 || p.state != raft.StateLeader || p.compactionProposed || held <= limit {
+	held := p.applied.index - p.log.truncatedIndex
+	if limit == 0 || p.role != raft.StateLeader || p.compaction.proposed || held <= limit {
 		return
 	}
-	index := p.applied - min(held, uint64(p.s.cfg.LogEntriesKept))
+	index := p.applied.index - min(held, uint64(p.s.cfg.LogEntriesKept))
 	if held <= slowFollowerLogFactor*limit {
 		p.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 			switch {
@@ -80,8 +93,8 @@ func (p *peer) maybeCompactLog() {
 	if index <= p.log.truncatedIndex {
 		return
 	}
-	req := p.adminRequest(compactRequest(index))
-	p.compactionProposed = p.proposeCompactLog(req, req.GetAdmin().GetCompactLog(), func(*response) { p.compactionProposed = false }) == nil
+	cmd := command{p.adminRequest(compactRequest(index)), func(*response) { p.compaction.forgetProposal() }}
+	p.compaction.proposed = p.proposeCompactLog(cmd) == nil
 }
 
 // truncateFirstEntry removes the first entry when the membership changes for the first time. A new member starts with an
@@ -94,10 +107,10 @@ func (p *peer) truncateFirstEntry(ready *Ready) {
 
 // removeFirstEntry does the same for a peer that has lost its data. It reports whether there was anything to do.
 func (p *peer) removeFirstEntry(ready *Ready) bool {
-	if !p.firstEntryObsolete || p.applied == 0 {
+	if !p.compaction.firstEntryObsolete || p.applied.index == 0 {
 		return false
 	}
-	p.firstEntryObsolete = false
+	p.compaction.firstEntryObsolete = false
 	if p.log.truncatedIndex > 0 {
 		return false
 	}

@@ -13,6 +13,8 @@ import (
 	"raftplay/core/region"
 )
 
+// A region lists its members with their stores and roles; raft knows only sets of ids. This file translates between the two.
+
 // raftConfChange translates a command into raft's ConfChangeV2, or returns an error response if it does not fit the region.
 func raftConfChange(r *metapb.Region, req *raftcmdpb.ChangePeersRequest) (*raftpb.ConfChangeV2, *response) {
 	if req.GetLeaveJoint() {

@@ -181,7 +181,7 @@ func (p *peer) checkSender(m Message) error {
 	switch {
 	case from != nil && from.GetStoreId() == m.FromStore:
 		return nil
-	case from == nil && named && (!p.initialized || m.ConfVer > p.confVer()):
+	case from == nil && named && (!p.initialized() || m.ConfVer > p.confVer()):
 		return nil
 	case from == nil:
 		p.s.replyToStalePeer(p.region, p.id, nil, m)
@@ -213,7 +213,7 @@ func (s *Store) stepStoreMessage(p *peer, m Message) error {
 	case *raftserverpb.PeerRemoved:
 		return p.stepPeerRemoved(m, extra)
 	case *raftserverpb.CheckPeer:
-		if p.initialized {
+		if p.initialized() {
 			s.replyToStalePeer(p.region, p.id, nil, m)
 		}
 		return nil

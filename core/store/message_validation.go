@@ -70,7 +70,7 @@ func (p *peer) checkAppend(r *raftpb.Message) error {
 	if (r.GetIndex() == 0) != (r.GetLogTerm() == 0) {
 		return fmt.Errorf("the append follows entry %d of term %d, which cannot exist", r.GetIndex(), r.GetLogTerm())
 	}
-	if r.GetIndex() == 0 && !p.initialized {
+	if r.GetIndex() == 0 && !p.initialized() {
 		return fmt.Errorf("the append starts at the first entry, but this peer needs a snapshot: %w", errDataMissing)
 	}
 	index, term := r.GetIndex(), r.GetLogTerm()
@@ -102,10 +102,10 @@ func parsesAsConfChange(e *raftpb.Entry) bool {
 
 func (p *peer) checkAppendResponse(r *raftpb.Message) error {
 	switch {
-	case p.state != raft.StateLeader || r.GetTerm() != p.term:
+	case p.role != raft.StateLeader || r.GetTerm() != p.term:
 		return nil // raft ignores it or learns of a newer term
-	case r.GetIndex() > p.lastIndexInRaft():
-		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.lastIndexInRaft())
+	case r.GetIndex() > p.log.lastIndexInRaft():
+		return fmt.Errorf("the response acknowledges entry %d, but the leader's log ends at entry %d", r.GetIndex(), p.log.lastIndexInRaft())
 	case r.GetReject() && r.GetRejectHint() > r.GetIndex():
 		return fmt.Errorf("the response rejects an append with hint %d, which is after the rejected entry %d", r.GetRejectHint(), r.GetIndex())
 	case r.GetReject() && p.probesFrom(r.GetFrom(), r.GetIndex()):
@@ -116,19 +116,15 @@ func (p *peer) checkAppendResponse(r *raftpb.Message) error {
 }
 
 // probesFrom reports whether the leader is probing a peer right after an entry that the peer has acknowledged.
-func (p *peer) probesFrom(id, index uint64) (probes bool) {
-	p.rn.WithProgress(func(peerID uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if peerID == id {
-			probes = pr.State == tracker.StateProbe && pr.Match == index && pr.Next == index+1 && index > 0
-		}
-	})
-	return probes
+func (p *peer) probesFrom(id, index uint64) bool {
+	pr := p.progress(id)
+	return pr != nil && pr.State == tracker.StateProbe && pr.Match == index && pr.Next == index+1 && index > 0
 }
 
 // checkHeartbeat: a leader never sends a follower a commit index beyond what the follower has acknowledged.
 func (p *peer) checkHeartbeat(r *raftpb.Message) error {
-	if r.GetCommit() > p.lastIndexInRaft() {
-		return fmt.Errorf("the heartbeat commits entry %d, but the log ends at entry %d: %w", r.GetCommit(), p.lastIndexInRaft(), errDataMissing)
+	if r.GetCommit() > p.log.lastIndexInRaft() {
+		return fmt.Errorf("the heartbeat commits entry %d, but the log ends at entry %d: %w", r.GetCommit(), p.log.lastIndexInRaft(), errDataMissing)
 	}
 	return nil
 }
@@ -140,8 +136,8 @@ func (p *peer) checkHeartbeatResponse(r *raftpb.Message) error {
 		return nil
 	case len(context) != 8:
 		return fmt.Errorf("the response's read context has %d bytes, not 8", len(context))
-	case p.state == raft.StateLeader && r.GetTerm() == p.term && binary.LittleEndian.Uint64(context) > p.readRounds.last:
-		return fmt.Errorf("the response confirms read %d, but the last read is %d", binary.LittleEndian.Uint64(context), p.readRounds.last)
+	case p.role == raft.StateLeader && r.GetTerm() == p.term && binary.LittleEndian.Uint64(context) > p.reads.lastRound:
+		return fmt.Errorf("the response confirms read %d, but the last read is %d", binary.LittleEndian.Uint64(context), p.reads.lastRound)
 	}
 	return nil
 }

@@ -17,9 +17,9 @@ import (
 func newClusterWithFollowerBehind(t *testing.T) *cluster {
 	t.Helper()
 	c := newRegions(t, 3)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.tick(3)
-	commit := c.stores[3].peers[1].applied
+	commit := c.stores[3].peers[1].applied.index
 	c.drop = func(m Message) bool {
 		if m.ToStore == 3 && m.Raft.GetCommit() > commit {
 			m.Raft.Commit = new(commit)
@@ -27,10 +27,10 @@ func newClusterWithFollowerBehind(t *testing.T) *cluster {
 		return false
 	}
 	for _, key := range []string{"b", "c", "d"} {
-		c.call(1, command(put(key, "1")))
+		c.call(1, commandOf(put(key, "1")))
 	}
 	wantDone(t, c.admin(1, compactAll()))
-	wantEqual(t, "S3 has applied", c.stores[3].peers[1].applied, commit)
+	wantEqual(t, "S3 has applied", c.stores[3].peers[1].applied.index, commit)
 	c.drop = func(Message) bool { return false }
 	return c
 }
@@ -55,9 +55,9 @@ func TestAnElectionTimerMayFireWhileACompactionIsWritten(t *testing.T) {
 			c := newClusterWithFollowerBehind(t)
 			c.restart(3) // so that no log entry is cached
 			p := c.stores[3].peers[1]
-			before, last := p.applied, p.log.raftState.LastIndex
+			before, last := p.applied.index, p.log.raftState.LastIndex
 			// The next heartbeat commits all entries at once.
-			for p.commit < last {
+			for p.commitIndex() < last {
 				c.stores[1].Tick()
 				c.handleReady(1)
 				for _, m := range c.inFlight {
@@ -66,11 +66,10 @@ func TestAnElectionTimerMayFireWhileACompactionIsWritten(t *testing.T) {
 					}
 				}
 				c.inFlight = nil
-				p.commit = p.rn.BasicStatus().GetCommit()
 			}
 			rd, _ := c.stores[3].Ready()
-			if p.applied != last || p.log.truncatedIndex <= before {
-				t.Fatalf("S3 has applied %d, and its log begins behind %d", p.applied, p.log.truncatedIndex)
+			if p.applied.index != last || p.log.truncatedIndex <= before {
+				t.Fatalf("S3 has applied %d, and its log begins behind %d", p.applied.index, p.log.truncatedIndex)
 			}
 			must(t, c.engines[3].Write(rd.Batch))
 			must(t, c.engines[3].Sync())
@@ -89,10 +88,10 @@ func TestAnElectionTimerMayFireWhileACompactionIsWritten(t *testing.T) {
 // idle, and a region whose quorum needed one could not serve (swarm seeds 13645 and 24549).
 func TestABusyStoreStillSendsSnapshots(t *testing.T) {
 	c := newRegions(t, 3)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.tick(3)
 	c.stores[3] = nil
-	c.call(1, command(put("b", "1")))
+	c.call(1, commandOf(put("b", "1")))
 	c.tick(3)
 	wantDone(t, c.admin(1, compactAll()))
 	c.restart(3)
@@ -102,7 +101,7 @@ func TestABusyStoreStillSendsSnapshots(t *testing.T) {
 		_, is := m.Extra.(*raftserverpb.SnapshotChunk)
 		return is
 	}
-	c.start(1, command(put("busy", "1")))
+	c.start(1, commandOf(put("busy", "1")))
 	for turns := 0; ; turns++ {
 		rd, ok := c.stores[1].Ready()
 		if !ok || turns == 20 {
@@ -122,7 +121,7 @@ func TestABusyStoreStillSendsSnapshots(t *testing.T) {
 			}
 		}
 		c.stores[1].Tick()
-		c.start(1, command(put("busy", "1")))
+		c.start(1, commandOf(put("busy", "1")))
 		must(t, c.engines[1].Write(rd.Batch))
 		must(t, c.engines[1].Sync())
 		c.post(rd.MessagesAfterSync)

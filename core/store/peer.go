@@ -5,81 +5,40 @@ import (
 	"fmt"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
 )
 
-// peer is one region's replica on this store: its RawNode, its log, its state machine, and the commands that wait for a
-// response.
+// peer is one region's replica on this store: a raft group, and one field for each mechanism around it.
 type peer struct {
 	s  *Store
 	id uint64
 	// region is replaced, never modified. Until the peer is initialized by a snapshot, it holds only the region's id, the
 	// epoch of the message that created the peer, and the peer itself.
-	region      *metapb.Region
-	initialized bool
-	rn          *raft.RawNode
-	internals   raftInternals
-	log         *raftLog
+	region *metapb.Region
+	life   lifeCycle
 
-	// State of raft after the last step; see afterStep.
-	term, vote, lead uint64
-	state            raft.StateType
-	commit           uint64
-	votes            []uint64
+	rn        *raft.RawNode
+	internals raftInternals
+	log       *raftLog
+	election
 
-	raftStateKey, applyStateKey []byte
-	// applyStatePrefix is the encoding of those parts of the apply state that most entries do not change: configuration and
-	// truncation.
-	applyStatePrefix []byte
+	proposals proposalQueue
+	ready     peerReady
+	applied   applyState
+	sessions  *clientSessions
+	reads     readQueue
+	lease     lease
 
-	applied     uint64
-	appliedTerm uint64
-	sessions    *clientSessions
-	activity    []peerActivity
-
-	proposals          []proposal // in log order
-	indexedProposals   int        // how many of the proposals have an index
-	proposalBytes      int        // of all proposals
-	pendingConfChange  bool       // one of the proposals, or deferredConfChange, is a conf change
-	deferredConfChange *proposal
-	queuedReads        []read // not yet passed to raft
-	pendingReads       []read // passed to raft, in the order of their rounds
-	readRounds         readIndexRounds
-	lease              lease
-
-	size               sizeEstimate
-	compactionProposed bool // the log's automatic compaction is proposed and not yet applied
-	incomingSnapshot   *snapshotReceiver
-	clearStaged        bool // staged pairs are to be deleted with the next Ready
-	firstEntryObsolete bool // if the log still begins at entry 1, the next Ready removes that entry
-
-	// conflict is set if a message since the last Ready may have replaced the end of raft's log, which then still reaches
-	// at least conflictLastIndex.
-	conflict          bool
-	conflictLastIndex uint64
-
-	ticksSinceLeader int // since the last message from the leader
-	idleTicks        int // since the last activity
-	hibernating      bool
-	inAwakeList      bool // in hibernation.awake
-
-	initialStatePending bool         // the state of a new peer is not yet in a batch
-	destroyReason       string       // not empty: the next Ready destroys the peer
-	createdBy           *metapb.Peer // the sender of the message that created the peer, until it is initialized
-	// removedBy is the entry that removed this peer, if known.
-	removedBy removalEntry
-	// removedAtEpoch is the region's epoch according to the message that reported this peer's removal.
-	removedAtEpoch  *metapb.RegionEpoch
-	transientLeader uint64 // a peer that raft took for the leader for one message, and that must not get a response; see stepPeerRemoved
-	destroyed       bool   // no longer in the store
-
-	dirty            bool // in s.dirty
-	rd               raft.Ready
-	readyOutstanding bool // rd waits for Advance
+	activity   activity
+	idle       idleness
+	size       sizeEstimate
+	compaction logCompaction
+	incoming   incomingSnapshot
 }
 
 // openPeer opens a peer from its state in the engine, or in the overlay of the batch that is being built.
@@ -93,47 +52,81 @@ func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 	if err != nil {
 		return nil, err
 	}
-	initialized := state.GetState() == raftserverpb.PeerState_PEER_STATE_NORMAL
-	p, err := newPeer(s, r, member.GetId(), initialized, log, apply)
-	if err == nil {
-		p.createdBy = state.GetCreatedBy()
-	}
-	return p, err
+	return newPeer(s, r, member.GetId(), storedLifeCycle(state), log, apply)
 }
 
-func newPeer(s *Store, region *metapb.Region, id uint64, initialized bool, log *raftLog, apply *raftserverpb.RaftApplyState) (*peer, error) {
-	cfg := &s.cfg
-	p := &peer{s: s, id: id, region: region, initialized: initialized, log: log, applied: apply.GetAppliedIndex()}
-	regionID := region.GetId()
-	p.raftStateKey, p.applyStateKey = raftKey(regionID, raftSuffix), raftKey(regionID, applySuffix)
-	var err error
-	if p.appliedTerm, err = p.log.Term(p.applied); err != nil {
-		return nil, fmt.Errorf("region %d: term of applied entry %d: %w", regionID, p.applied, err)
-	}
-	if p.sessions, err = openClientSessions(s.overlay, regionID, apply.GetClientFloor(), cfg.Limits.ClientSessionsMax); err != nil {
+func newPeer(s *Store, r *metapb.Region, id uint64, life lifeCycle, log *raftLog, apply *raftserverpb.RaftApplyState) (*peer, error) {
+	p := &peer{s: s, id: id, region: r, life: life, log: log}
+	log.createSnapshot = p.createSnapshot
+	err := p.openApplyState(apply)
+	if err != nil {
 		return nil, err
 	}
-	p.applyStatePrefix = p.encodeApplyStatePrefix()
-	p.log.createSnapshot = p.createSnapshot
-	p.rn, err = raft.NewRawNode(&raft.Config{
-		ID: p.id, ElectionTick: cfg.ElectionTicksMin, HeartbeatTick: cfg.HeartbeatTicks, Storage: p.storage(), Applied: p.applied,
-		MaxSizePerMsg: cfg.Limits.MessageBytesMax, MaxCommittedSizePerReady: cfg.Limits.ApplyBytesMax,
-		MaxUncommittedEntriesSize: cfg.Limits.UncommittedBytesMax, MaxInflightMsgs: cfg.Limits.InflightMessagesMax,
-		CheckQuorum: cfg.CheckQuorum && !cfg.Bugs.Has(BugLeaseWithoutQuorum), PreVote: cfg.PreVote, StepDownOnRemoval: true, DisableProposalForwarding: true,
-		DisableConfChangeValidation: cfg.Bugs.Has(BugTwoConfChanges), Logger: discardLogger{},
-		TraceLogger: cfg.traceLogger(regionID),
-	})
-	if err != nil {
-		return nil, fmt.Errorf("region %d: %w", regionID, err)
+	if p.rn, err = raft.NewRawNode(p.raftConfig()); err != nil {
+		return nil, fmt.Errorf("region %d: %w", r.GetId(), err)
 	}
 	if p.internals, err = openRaftInternals(p.rn); err != nil {
 		return nil, err
 	}
-	p.drawElectionTimeout()
-	p.term, p.vote, p.lead, p.state = *p.internals.term, *p.internals.vote, *p.internals.lead, *p.internals.state
-	p.commit = p.log.raftState.Commit
-	p.size.stale = true
+	p.openElection()
+	p.size.invalidate()
 	return p, nil
+}
+
+func (p *peer) raftConfig() *raft.Config {
+	cfg := &p.s.cfg
+	return &raft.Config{
+		ID:                          p.id,
+		ElectionTick:                cfg.ElectionTicksMin,
+		HeartbeatTick:               cfg.HeartbeatTicks,
+		Storage:                     p.storageWithAllVoters(),
+		Applied:                     p.applied.index,
+		MaxSizePerMsg:               cfg.Limits.MessageBytesMax,
+		MaxCommittedSizePerReady:    cfg.Limits.ApplyBytesMax,
+		MaxUncommittedEntriesSize:   cfg.Limits.UncommittedBytesMax,
+		MaxInflightMsgs:             cfg.Limits.InflightMessagesMax,
+		CheckQuorum:                 p.checksQuorum(),
+		PreVote:                     cfg.PreVote,
+		StepDownOnRemoval:           true,
+		DisableProposalForwarding:   true,
+		DisableConfChangeValidation: !p.changesMembersOneAtATime(),
+		Logger:                      discardLogger{},
+		TraceLogger:                 cfg.traceLogger(p.region.GetId()),
+	}
+}
+
+// step passes a validated message to raft.
+func (p *peer) step(m Message) error {
+	// Raft ignores entries from an older term, and entries sent to the leader of the current one.
+	if term := m.Raft.GetTerm(); term > p.term || term == p.term && p.role != raft.StateLeader {
+		p.log.recordConflict(m.Raft)
+	}
+	p.recordActivity(m.FromPeer, m.FromStore)
+	p.countVote(m.Raft)
+	p.wakeFor(m.Raft)
+	err := p.rn.Step(m.Raft)
+	p.afterStep()
+	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
+		return fmt.Errorf("raft rejected the message: %w", err)
+	}
+	return nil
+}
+
+// tick advances the timers of raft and of the mechanisms around it.
+func (p *peer) tick() {
+	p.rn.Tick()
+	p.tickIncomingSnapshot()
+	p.tickSize()
+	p.tickIdleness()
+	p.tickActivity()
+	p.afterStep()
+}
+
+// afterStep must follow every call into raft, and whatever else gives the peer work. It reacts to what has changed, and marks the
+// peer for the next Ready.
+func (p *peer) afterStep() {
+	p.followRaft()
+	p.markDirty()
 }
 
 // member returns the region's peer with that id, or nil.
@@ -147,65 +140,14 @@ func (p *peer) isLearner() bool {
 	return p.member(p.id).GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER
 }
 
-// afterStep must follow every call into raft. It records what changed, overrides the election timeout whenever raft has
-// drawn a new one, and marks the peer for the next Ready.
-func (p *peer) afterStep() {
-	term, state := *p.internals.term, *p.internals.state
-	// These are exactly the cases in which raft draws a new timeout; see docs/decisions/election-timer.md.
-	if (term != p.term || state != p.state) && state != raft.StatePreCandidate {
-		p.drawElectionTimeout()
-	}
-	if term != p.term || state != p.state || *p.internals.lead != p.lead || *p.internals.vote != p.vote {
-		p.roleChanged(term, state)
-	}
-	if p.s.cfg.Observer != nil {
-		if commit := p.rn.BasicStatus().GetCommit(); commit != p.commit {
-			before := p.commit
-			p.commit = commit
-			p.s.cfg.Observer.Committed(p.region.GetId(), before, commit)
-		}
-	}
-	if !p.dirty && !p.destroyed {
-		p.dirty = true
-		p.s.dirty = append(p.s.dirty, p)
-	}
-}
+func (p *peer) commitIndex() uint64 { return p.rn.BasicStatus().GetCommit() }
 
-// step passes a validated message to raft.
-func (p *peer) step(m Message) error {
-	// Raft ignores entries from an older term, and entries sent to the leader of the current one.
-	if term := m.Raft.GetTerm(); term > p.term || term == p.term && p.state != raft.StateLeader {
-		p.recordConflict(m.Raft)
-	}
-	p.recordActivity(m.FromPeer, m.FromStore)
-	if t := m.Raft.GetType(); t != raftpb.MsgHeartbeat && t != raftpb.MsgHeartbeatResp || len(m.Raft.GetContext()) > 0 {
-		p.idleTicks = 0
-	}
-	p.countVote(m.Raft)
-	if p.hibernating && !p.keepsHibernating(m.Raft) {
-		p.wake()
-	}
-	err := p.rn.Step(m.Raft)
-	p.afterStep()
-	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
-		return fmt.Errorf("raft rejected the message: %w", err)
-	}
-	return nil
-}
+// progress returns what a leader knows about a member's log, or nil.
+func (p *peer) progress(id uint64) *tracker.Progress { return p.internals.progress.Progress[id] }
 
-// tick does the peer's periodic work outside raft. A peer without a leader checks from time to time whether it was removed:
-// a learner never campaigns, and would not find out otherwise.
-func (p *peer) tick() {
-	p.ticksSinceLeader++
-	p.idleTicks++
-	p.tickIncomingSnapshot()
-	p.tickSize()
-	p.maybeHibernate()
-	every := 3 * p.s.cfg.ElectionTicksMin
-	if p.state == raft.StateLeader || p.ticksSinceLeader%every != 0 {
-		return
-	}
-	p.checkStalePeer()
+// header returns the header of a response that shows what is applied now.
+func (p *peer) header() *raftcmdpb.ResponseHeader {
+	return &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: p.term, Index: p.applied.index}
 }
 
 // must panics if the engine cannot be read: continuing would let replicas diverge.

@@ -7,6 +7,23 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
+// activity says from whom a peer has heard, and when. No vote, commit or read depends on it.
+type activity struct {
+	peers            []peerActivity // one for each peer, oldest first
+	ticksSinceLeader int            // since the last message from the leader
+}
+
+func (a *activity) forget() { a.peers = a.peers[:0] }
+
+// tickActivity lets a peer without a leader ask from time to time whether it was removed: a learner never campaigns, and would not
+// find out otherwise.
+func (p *peer) tickActivity() {
+	p.activity.ticksSinceLeader++
+	if p.role != raft.StateLeader && p.activity.ticksSinceLeader%(3*p.s.cfg.ElectionTicksMin) == 0 {
+		p.checkStalePeer()
+	}
+}
+
 // peerActivity records when a peer was last heard from, and its store. Messages with a newer epoch may come from peers that
 // are not yet known as members.
 type peerActivity struct {
@@ -19,9 +36,9 @@ const activePeersMax = 64
 
 // activityOf returns a peer's record, or nil.
 func (p *peer) activityOf(peerID uint64) *peerActivity {
-	for i := range p.activity {
-		if p.activity[i].peerID == peerID {
-			return &p.activity[i]
+	for i := range p.activity.peers {
+		if p.activity.peers[i].peerID == peerID {
+			return &p.activity.peers[i]
 		}
 	}
 	return nil
@@ -29,24 +46,34 @@ func (p *peer) activityOf(peerID uint64) *peerActivity {
 
 func (p *peer) recordActivity(peerID, storeID uint64) {
 	if peerID == p.lead {
-		p.ticksSinceLeader = 0
+		p.activity.ticksSinceLeader = 0
 	}
 	now := p.s.cfg.Now()
 	if a := p.activityOf(peerID); a != nil {
 		a.storeID, a.at = storeID, now
 		return
 	}
-	if len(p.activity) == activePeersMax {
-		p.activity = append(p.activity[:0], p.activity[1:]...)
+	if len(p.activity.peers) == activePeersMax {
+		p.activity.peers = append(p.activity.peers[:0], p.activity.peers[1:]...)
 	}
-	p.activity = append(p.activity, peerActivity{peerID: peerID, storeID: storeID, at: now})
+	p.activity.peers = append(p.activity.peers, peerActivity{peerID: peerID, storeID: storeID, at: now})
 }
 
 // resetActivity treats members that were never heard from as active now, so that their inactivity is counted from here.
 func (p *peer) resetActivity() {
 	for _, member := range p.region.GetPeers() {
 		if p.activityOf(member.GetId()) == nil {
-			p.activity = append(p.activity, peerActivity{peerID: member.GetId(), storeID: member.GetStoreId(), at: p.s.cfg.Now()})
+			p.activity.peers = append(p.activity.peers, peerActivity{peerID: member.GetId(), storeID: member.GetStoreId(), at: p.s.cfg.Now()})
+		}
+	}
+}
+
+// creditLiveStores treats members on live stores as active now. While the region hibernated, their stores' heartbeats stood in for
+// theirs.
+func (p *peer) creditLiveStores() {
+	for i := range p.activity.peers {
+		if a := &p.activity.peers[i]; p.s.hibernation.isStoreLive(a.storeID, p.s.cfg.ElectionTicksMin) {
+			a.at = p.s.cfg.Now()
 		}
 	}
 }
@@ -79,13 +106,13 @@ func (p *peer) isInactive(member *metapb.Peer) bool {
 	if p.inactiveFor(member.GetId()) <= p.s.electionMicros() {
 		return false
 	}
-	return !p.hibernating || !p.s.hibernation.isStoreLive(member.GetStoreId(), p.s.cfg.ElectionTicksMin)
+	return !p.idle.hibernating || !p.s.hibernation.isStoreLive(member.GetStoreId(), p.s.cfg.ElectionTicksMin)
 }
 
 // InactiveStores returns the stores whose peers a region's leader has not heard from for an election timeout. Other peers do not know them.
 func (s *Store) InactiveStores(regionID uint64) (ids []uint64) {
 	p := s.peers[regionID]
-	if p == nil || p.state != raft.StateLeader {
+	if p == nil || p.role != raft.StateLeader {
 		return nil
 	}
 	for _, down := range p.downPeers() {

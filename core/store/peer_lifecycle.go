@@ -17,6 +17,66 @@ import (
 // removal is applied, or when another member reports it. A tombstone remains, so that a late message does not create the
 // peer again. See TiKV's raftstore: store/fsm/store.rs (maybe_create_peer) and peer.rs (handle_gc_peer_msg).
 
+// peerState is where a peer is in its life cycle. A peer only moves down this list, and may skip states.
+type peerState uint8
+
+const (
+	// peerCreated: a message has created the peer, and nothing of it is in a batch yet. The next Ready writes its state.
+	peerCreated peerState = iota
+	// peerUninitialized: the peer votes, but has no keys, no log and no range, and waits for its first snapshot.
+	peerUninitialized
+	// peerNormal: the peer has its region. Bootstrapped peers and those of a split begin here.
+	peerNormal
+	// peerRemovedUninitialized and peerRemoved: a message has shown that the peer is no longer a member. It goes on as before, without
+	// or with its region, until the next Ready destroys it.
+	peerRemovedUninitialized
+	peerRemoved
+	// peerDestroyed: the peer is not in the store, and no input reaches it. Its state in the engine is deleted.
+	peerDestroyed
+)
+
+// lifeCycle is a peer's state, with what is known about how it came and why it goes.
+type lifeCycle struct {
+	state peerState
+	// createdBy sent the message that created the peer. It is nil once the peer is initialized.
+	createdBy *metapb.Peer
+	// The other fields are zero until the peer is removed. The tombstone keeps the entry that removed it and an epoch at which it
+	// is no member, as far as they are known.
+	removalReason string
+	removedBy     removalEntry
+	removedAt     *metapb.RegionEpoch
+}
+
+// removalEntry identifies the conf change entry that removed a peer; zero if unknown.
+type removalEntry struct{ index, term uint64 }
+
+func storedLifeCycle(stored *raftserverpb.RegionLocalState) lifeCycle {
+	if stored.GetState() == raftserverpb.PeerState_PEER_STATE_NORMAL {
+		return lifeCycle{state: peerNormal}
+	}
+	return lifeCycle{state: peerUninitialized, createdBy: stored.GetCreatedBy()}
+}
+
+func (l *lifeCycle) moveTo(next peerState) {
+	if next < l.state {
+		panic(fmt.Sprintf("store: a peer goes back from state %d to %d", l.state, next))
+	}
+	l.state = next
+}
+
+// initialized reports whether the peer has a region with a range, and that range's keys.
+func (p *peer) initialized() bool { return p.life.state == peerNormal || p.life.state == peerRemoved }
+
+func (p *peer) destroyed() bool { return p.life.state == peerDestroyed }
+
+// initialize gives the peer the region of a snapshot.
+func (p *peer) initialize(r *metapb.Region) {
+	p.s.removeFromIndex(p)
+	p.life.moveTo(peerNormal)
+	p.region, p.life.createdBy = r, nil
+	p.s.peersByStartKey.Set(string(p.region.GetStartKey()), p)
+}
+
 // maybeCreatePeer creates the peer that a message is for, or returns an error. registerPeer adds it to the store.
 func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 	regionID := m.RegionID
@@ -36,16 +96,8 @@ func (s *Store) maybeCreatePeer(m Message) (*peer, error) {
 		Id: regionID, RegionEpoch: &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version},
 		Peers: []*metapb.Peer{{Id: m.ToPeer, StoreId: s.cfg.StoreID, Role: metapb.PeerRole_PEER_ROLE_LEARNER}},
 	}
-	log := &raftLog{
-		regionID: regionID, reader: s.overlay, bugs: s.cfg.Bugs,
-		confState: &raftpb.ConfState{AutoLeave: new(false)}, cacheFirst: 1,
-	}
-	p, err := newPeer(s, region, m.ToPeer, false, log, &raftserverpb.RaftApplyState{})
-	if err != nil {
-		return nil, err
-	}
-	p.initialStatePending, p.createdBy = true, &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore}
-	return p, nil
+	life := lifeCycle{state: peerCreated, createdBy: &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore}}
+	return newPeer(s, region, m.ToPeer, life, newLog(s.overlay, regionID, s.cfg.Bugs), &raftserverpb.RaftApplyState{})
 }
 
 // isNewerPeer reports whether a message is for a later peer than the one that this store has or had: its sender knows the
@@ -80,71 +132,104 @@ func (s *Store) registerPeer(p *peer) {
 	}
 }
 
-// writeInitialState writes the state of a new peer before it sends any response.
+// writeInitialState writes the state of a new peer before it sends any response. Its votes are stored like any other.
 func (p *peer) writeInitialState(ready *Ready) bool {
-	if !p.initialStatePending {
+	if p.life.state != peerCreated {
 		return false
 	}
-	p.initialStatePending = false
+	p.life.moveTo(peerUninitialized)
 	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_UNINITIALIZED)
 	p.putApplyState(ready.Batch)
 	p.putRaftState(ready, nil)
 	return true
 }
 
-// putRegionState writes the peer's RegionLocalState to the batch and to the overlay, so that a tombstone takes effect
-// immediately.
+// putRegionState writes the peer's RegionLocalState.
 func (p *peer) putRegionState(batch *engine.Batch, state raftserverpb.PeerState) {
-	key, value := regionKey(p.region.GetId()), encode(&raftserverpb.RegionLocalState{
-		State: state, Region: p.region, PeerId: p.id, CreatedBy: p.createdBy, RemovedIndex: p.removedBy.index, RemovedTerm: p.removedBy.term,
-	})
-	p.s.overlay.Put(key, value)
-	batch.Put(key, value)
+	p.s.put(batch, regionKey(p.region.GetId()), encode(&raftserverpb.RegionLocalState{
+		State: state, Region: p.region, PeerId: p.id,
+		CreatedBy: p.life.createdBy, RemovedIndex: p.life.removedBy.index, RemovedTerm: p.life.removedBy.term,
+	}))
 }
 
-// destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch. If an
-// entry removed the peer, its region no longer includes it.
+// scheduleDestroy destroys the peer with the next Ready. The first reason counts.
+func (p *peer) scheduleDestroy(reason string) {
+	switch p.life.state {
+	case peerCreated, peerUninitialized:
+		p.life.moveTo(peerRemovedUninitialized)
+	case peerNormal:
+		p.life.moveTo(peerRemoved)
+	default:
+		return
+	}
+	p.life.removalReason = reason
+	p.afterStep()
+}
+
+func (l *lifeCycle) recordRemoval(by removalEntry, at *metapb.RegionEpoch) {
+	l.removedBy, l.removedAt = by, at
+}
+
+// destroyIfRemoved does what scheduleDestroy has put off, and reports whether there was anything to do.
+func (p *peer) destroyIfRemoved(batch *engine.Batch) bool {
+	removed := p.life.state == peerRemoved || p.life.state == peerRemovedUninitialized
+	if removed {
+		p.destroy(batch, p.life.removalReason)
+	}
+	return removed
+}
+
+// destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch.
 func (p *peer) destroy(batch *engine.Batch, reason string) {
 	s, regionID := p.s, p.region.GetId()
+	p.deleteState(batch)
 	s.remove(p)
 	p.failPending(func(outcome errorpb.Outcome) *response { return regionNotFound(outcome, s.cfg.StoreID, regionID) })
-	p.deleteState(batch, p.region)
-	if p.removedAtEpoch != nil {
-		region := proto.Clone(p.region).(*metapb.Region)
-		region.RegionEpoch = p.removedAtEpoch
-		region.Peers = slices.DeleteFunc(region.Peers, func(member *metapb.Peer) bool { return member.GetId() == p.id })
-		p.region = region
+	// The tombstone's region does not include the peer. If the peer has applied its removal, that is so already.
+	if p.life.removedAt != nil {
+		p.region = proto.CloneOf(p.region)
+		p.region.RegionEpoch = p.life.removedAt
+		p.region.Peers = slices.DeleteFunc(p.region.Peers, func(member *metapb.Peer) bool { return member.GetId() == p.id })
 	}
-	if s.cfg.Bugs.Has(BugTombstoneForgotten) {
-		p.deleteRange(batch, regionKey(regionID), regionKey(regionID+1))
-	} else {
-		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE)
-	}
+	p.leaveTombstone(batch)
 	if s.cfg.Observer != nil {
 		s.cfg.Observer.PeerDestroyed(regionID, p.id, reason)
 	}
 }
 
+// leaveTombstone records that the peer has existed. Otherwise a late message would create it again, with an empty log and no
+// record of its votes.
+func (p *peer) leaveTombstone(batch *engine.Batch) {
+	if !p.bugTombstoneForgotten(batch) {
+		p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_TOMBSTONE)
+	}
+}
+
 // deleteState deletes the peer's log, states, client sessions, staged pairs and, if it is initialized, the users' pairs.
-func (p *peer) deleteState(batch *engine.Batch, region *metapb.Region) {
-	regionID := region.GetId()
+func (p *peer) deleteState(batch *engine.Batch) {
+	regionID := p.region.GetId()
 	p.deleteRange(batch, raftKey(regionID, 0), raftKey(regionID, 0xff))
 	p.log.deleteTo(p.log.raftState.LastIndex, batch) // entries of this batch are not in the engine yet
-	batch.Delete(p.raftStateKey)
-	batch.Delete(p.applyStateKey)
+	batch.Delete(p.log.stateKey)
+	batch.Delete(p.applied.key)
 	p.sessions.deleteAll(batch)
-	from, to := stagedBounds(regionID)
-	p.deleteRange(batch, from, to)
-	if p.initialized {
-		from, to := dataBounds(region.GetStartKey(), region.GetEndKey())
-		p.deleteRange(batch, from, to)
+	p.deleteStagedPairs(batch)
+	if p.initialized() {
+		p.deletePairs(batch, p.region)
 	}
+}
+
+// deletePairs deletes the users' pairs in a region's range.
+func (p *peer) deletePairs(batch *engine.Batch, r *metapb.Region) {
+	from, to := regionBounds(r)
+	p.deleteRange(batch, from, to)
 }
 
 // Ranges with more keys or bytes than these are deleted as ranges, without reading them.
 const deletedKeysMax, deletedBytesMax = 1 << 10, 1 << 20
 
-// deleteRange deletes a range from the engine and the overlay. Deleting a small one key by key keeps later reads fast.
+// deleteRange deletes a range from the engine and the overlay. A small one is deleted key by key, because many range deletions
+// make Pebble's reads slower.
 func (p *peer) deleteRange(batch *engine.Batch, from, to []byte) {
 	var keys [][]byte
 	sizeBytes := 0
@@ -165,14 +250,6 @@ func (p *peer) deleteRange(batch *engine.Batch, from, to []byte) {
 	}
 }
 
-// scheduleDestroy destroys the peer with the next Ready.
-func (p *peer) scheduleDestroy(reason string) {
-	if p.destroyReason == "" {
-		p.destroyReason = reason
-		p.afterStep()
-	}
-}
-
 // tombstone returns the tombstone of a region's peer, or nil.
 func (s *Store) tombstone(regionID uint64) (*raftserverpb.RegionLocalState, error) {
 	stored, found, err := s.overlay.Get(regionKey(regionID))
@@ -188,6 +265,3 @@ func (s *Store) tombstone(regionID uint64) (*raftserverpb.RegionLocalState, erro
 	}
 	return state, nil
 }
-
-// removalEntry identifies the conf change entry that removed a peer; zero if unknown.
-type removalEntry struct{ index, term uint64 }

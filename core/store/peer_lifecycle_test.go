@@ -15,17 +15,17 @@ func TestALeaderThatBecameALearnerSendsItsCommitIndexToTheRemainingVoter(t *test
 	for name, restarted := range map[string]bool{"at once": false, "after a restart": true} {
 		t.Run(name, func(t *testing.T) {
 			c := newRegions(t, 2)
-			c.call(1, command(put("a", "1")))
+			c.call(1, commandOf(put("a", "1")))
 			c.tick(3)
 			demotion := c.stores[1].peers[1].log.raftState.LastIndex + 1
 			c.drop = func(m Message) bool {
 				return m.FromStore == 1 && (m.Raft.GetCommit() >= demotion ||
 					m.Raft.GetType() == raftpb.MsgApp && m.Raft.GetIndex() >= demotion)
 			}
-			demote := &raftcmdpb.RaftCommandRequest{Header: command().Header, Admin: changes(change(addLearner, 1))}
+			demote := &raftcmdpb.RaftCommandRequest{Header: commandOf().Header, Admin: changes(change(addLearner, 1))}
 			c.start(1, demote)
 			c.handleReady(1)
-			c.start(1, command(put("a", "lost")))
+			c.start(1, commandOf(put("a", "lost")))
 			c.handleReady(1)
 			c.settle()
 			wantEqual(t, "S1 is a learner", c.stores[1].peers[1].isLearner(), true)
@@ -57,7 +57,7 @@ func TestALeaderThatBecameALearnerSendsItsCommitIndexToTheRemainingVoter(t *test
 // in between would create the peer again, without a record of its votes.
 func TestAMessageThatArrivesWhileATombstoneIsWrittenCreatesNoPeer(t *testing.T) {
 	c := newRegions(t, 3)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.stores[3].peers[1].scheduleDestroy("a test")
 	rd, ok := c.stores[3].Ready()
 	if !ok {

@@ -9,13 +9,13 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// Bugs are faults planted in a store on purpose, a bit set. Each is a mistake that a real store could make or has made, and
-// replaces the correct code in one or two lines. They demonstrate the effects of a bug, and test that the invariant checks
-// detect it. See docs/bugs.md.
+// Bugs are faults planted in a store on purpose, a bit set. Each is a mistake that a real store could make or has made. They
+// demonstrate the effects of a bug, and test that the invariant checks detect it. See docs/bugs.md.
 type Bugs uint32
 
 // Has reports whether b includes a bug.
@@ -93,12 +93,16 @@ const (
 	BugCompareAtPropose
 )
 
-// storage returns raft's view of the log and the configuration.
-func (p *peer) storage() raft.Storage {
-	if p.s.cfg.Bugs.Has(BugWrongQuorum) {
-		return halfQuorumStorage{p.log, p.id}
+// Each bug takes one line in the function whose rule it breaks: a condition with has, or a call of one of the functions below.
+// Without its bug, such a function does nothing, and returns its argument, false or nil.
+
+func (p *peer) has(bug Bugs) bool { return p.s.cfg.Bugs.Has(bug) }
+
+func (p *peer) bugWrongQuorum(log *raftLog) raft.Storage {
+	if p.has(BugWrongQuorum) {
+		return halfQuorumStorage{log, p.id}
 	}
-	return p.log
+	return log
 }
 
 // halfQuorumStorage implements BugWrongQuorum. It shows raft so few voters, this peer and the ones after it, that their
@@ -183,22 +187,25 @@ func confAfterChange(conf *raftpb.ConfState, change *raftpb.ConfChangeV2) *raftp
 	return t.ConfState()
 }
 
-// applyBeforeCommit returns the entries to apply with BugApplyBeforeCommit: on a leader, all in its log up to the next conf
+// bugApplyBeforeCommit returns the entries to apply: on a leader, all in its log up to the next conf
 // change or admin command, which raft must have committed. Other peers apply committed entries, except those they applied
 // as leader.
-func (p *peer) applyBeforeCommit(committed []*raftpb.Entry) []*raftpb.Entry {
-	committed = slices.DeleteFunc(slices.Clone(committed), func(e *raftpb.Entry) bool { return e.GetIndex() <= p.applied })
+func (p *peer) bugApplyBeforeCommit(committed []*raftpb.Entry) []*raftpb.Entry {
+	if !p.has(BugApplyBeforeCommit) {
+		return committed
+	}
+	committed = slices.DeleteFunc(slices.Clone(committed), func(e *raftpb.Entry) bool { return e.GetIndex() <= p.applied.index })
 	if *p.internals.state != raft.StateLeader {
 		return committed
 	}
-	from := p.applied + uint64(len(committed)) + 1
+	from := p.applied.index + uint64(len(committed)) + 1
 	if from > p.log.raftState.LastIndex {
 		return committed
 	}
 	ahead, err := p.log.Entries(from, p.log.raftState.LastIndex+1, p.s.cfg.Limits.ApplyBytesMax)
 	p.must(err)
 	waits := func(e *raftpb.Entry) bool {
-		return e.GetType() != raftpb.EntryNormal || p.proposedCommand(e).GetAdmin() != nil
+		return e.GetType() != raftpb.EntryNormal || p.proposals.requestOf(e).GetAdmin() != nil
 	}
 	if at := slices.IndexFunc(ahead, waits); at >= 0 {
 		ahead = ahead[:at]
@@ -206,12 +213,15 @@ func (p *peer) applyBeforeCommit(committed []*raftpb.Entry) []*raftpb.Entry {
 	return append(committed, ahead...)
 }
 
-// answerBeforeCommit responds to a command that consists of puts, whose response is known before it is applied.
-func (p *peer) answerBeforeCommit(w *proposal) {
+// bugAnswerBeforeCommit responds to a command that consists of puts, whose response is known before it is applied.
+func (p *peer) bugAnswerBeforeCommit(w *proposal) {
+	if !p.has(BugAnswerBeforeCommit) || w.request.GetAdmin() != nil || len(w.request.GetCompares()) > 0 {
+		return
+	}
 	header := w.request.GetHeader()
 	resp := &response{Header: &raftcmdpb.ResponseHeader{
 		Client: header.GetClient(), Sequence: header.GetSequence(), RegionId: p.region.GetId(),
-		Term: w.term, Index: w.index, ReadMode: raftcmdpb.ReadMode_READ_MODE_LOG,
+		Term: w.term, Index: w.index, ReadMode: logRead,
 	}}
 	for _, r := range w.request.GetRequests() {
 		if r.GetPut() == nil {
@@ -219,15 +229,85 @@ func (p *peer) answerBeforeCommit(w *proposal) {
 		}
 		resp.Responses = append(resp.Responses, putResponse)
 	}
-	if w.request.GetAdmin() != nil || len(w.request.GetCompares()) > 0 {
-		return
-	}
-	p.s.queueResponse(w.request, w.callback, resp)
+	p.s.queueResponse(w.command, resp)
 	w.callback = func(*response) {}
 }
 
-// plantRestartBugs changes the log and its states as they are opened, according to the planted bugs.
-func (l *raftLog) plantRestartBugs(apply *raftserverpb.RaftApplyState) {
+// bugCallbackTwice keeps the proposals that have an index.
+func (p *peer) bugCallbackTwice(emptied proposalQueue) proposalQueue {
+	if q := &p.proposals; p.has(BugCallbackTwice) {
+		emptied.waiting, emptied.indexed = q.waiting[:q.indexed], q.indexed
+	}
+	return emptied
+}
+
+// bugCompareAtPropose returns the response to a command whose compare fails now.
+func (p *peer) bugCompareAtPropose(req *raftcmdpb.RaftCommandRequest) *response {
+	if p.has(BugCompareAtPropose) {
+		if failed := p.failedCompare(req.GetCompares()); failed != nil {
+			return &response{Header: &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: p.term}, CompareFailed: failed}
+		}
+	}
+	return nil
+}
+
+// bugLeaseWithoutQuorum renews the lease without a round.
+func (p *peer) bugLeaseWithoutQuorum() {
+	if p.has(BugLeaseWithoutQuorum) && p.appliedOwnTerm() && p.lease.transferredTerm != p.term {
+		p.lease.expiresAt = max(p.lease.expiresAt, p.s.cfg.Now()+p.s.leaseMicros())
+	}
+}
+
+// bugLeaseKeptAtTransfer reports whether a former leader takes a read because its lease has not expired.
+func (p *peer) bugLeaseKeptAtTransfer(mode raftcmdpb.ReadMode) bool {
+	return p.has(BugLeaseKeptAtTransfer) && mode == leaseRead && p.lease.valid(p.s.cfg.Now())
+}
+
+// bugUnfoundedRead labels a read as stale if a bug has let it rely on a confirmation or a lease that no quorum has given. Viewers
+// explain a response by its mode.
+func (p *peer) bugUnfoundedRead(mode raftcmdpb.ReadMode) raftcmdpb.ReadMode {
+	tooFewAsked := p.has(BugWrongQuorum) && len(p.region.GetPeers()) > 1
+	noLease := p.has(BugLeaseWithoutQuorum) || p.has(BugLeaseKeptAtTransfer) && (p.role != raft.StateLeader || p.transferee() != 0)
+	if tooFewAsked || mode == leaseRead && noLease {
+		return staleRead
+	}
+	return mode
+}
+
+// bugTombstoneForgotten deletes the region's state, and reports whether it did.
+func (p *peer) bugTombstoneForgotten(batch *engine.Batch) bool {
+	if p.has(BugTombstoneForgotten) {
+		p.deleteRange(batch, regionKey(p.region.GetId()), regionKey(p.region.GetId()+1))
+	}
+	return p.has(BugTombstoneForgotten)
+}
+
+// bugCompactWithoutSnapshot empties the ranges of a snapshot.
+func (p *peer) bugCompactWithoutSnapshot(ranges [2][2][]byte) [2][2][]byte {
+	if p.has(BugCompactWithoutSnapshot) {
+		return [2][2][]byte{}
+	}
+	return ranges
+}
+
+// bugKeepConflictingTail writes only the entries after the log's end, and reports whether it did.
+func (l *raftLog) bugKeepConflictingTail(entries []*raftpb.Entry, batch *engine.Batch) bool {
+	if !l.bugs.Has(BugKeepConflictingTail) {
+		return false
+	}
+	for _, e := range entries {
+		if e.GetIndex() > l.raftState.LastIndex {
+			batch.Put(encodeLogEntry(l.regionID, e))
+		}
+	}
+	return true
+}
+
+// bugsAtRestart changes the log and its states as they are opened.
+func (l *raftLog) bugsAtRestart(apply *raftserverpb.RaftApplyState) {
+	if l.bugs == 0 {
+		return
+	}
 	if l.bugs.Has(BugKeepConflictingTail) {
 		for l.hasEntry(l.raftState.LastIndex + 1) {
 			l.raftState.LastIndex++

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -13,160 +12,27 @@ import (
 	"raftplay/core/region"
 )
 
-// propose appends a command to the log or starts a read. It returns a response if neither was possible or necessary.
-func (p *peer) propose(req *raftcmdpb.RaftCommandRequest, callback Callback) *response {
-	p.wake()
-	switch {
-	case req.GetStatus() != nil:
-		return p.status(req)
-	case !p.initialized:
-		return p.notLeader(notApplied)
-	case req.GetAdmin() != nil:
-		return p.proposeAdmin(req, callback)
-	}
-	mode := req.GetHeader().GetReadMode()
-	reads := !raftcmdpb.IsWrite(req)
-	if reads && mode == raftcmdpb.ReadMode_READ_MODE_STALE {
-		return p.serveRead(req, mode)
-	}
-	leaseKept := p.s.cfg.Bugs.Has(BugLeaseKeptAtTransfer) && reads && mode == raftcmdpb.ReadMode_READ_MODE_LEASE && p.lease.valid(p.s.cfg.Now())
-	if p.state != raft.StateLeader && !leaseKept {
-		return p.notLeader(notApplied)
-	}
-	if resp := p.s.checkKeysInRegion(req, p.region); resp != nil {
-		return resp
-	}
-	if reads && mode != raftcmdpb.ReadMode_READ_MODE_LOG {
-		return p.startRead(req, mode, callback)
-	}
-	if client := req.GetHeader().GetClient(); client != 0 && !reads {
-		// A response that was recorded is committed: no second entry is needed.
-		if resp := p.sessions.checkDuplicate(client, req.GetHeader().GetSequence()); resp != nil {
-			return resp
-		}
-	}
-	if p.s.cfg.Bugs.Has(BugCompareAtPropose) {
-		if failed := p.failedCompare(p.s.overlay, req.GetCompares()); failed != nil {
-			return &response{Header: &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: p.term}, CompareFailed: failed}
-		}
-	}
-	return p.proposeCommand(req, callback)
-}
+// The functions named propose… pass a command on towards raft. Each returns nil if the command now waits, for its entry (callback.go)
+// or as a read (read.go). Otherwise it returns the response, and the command has not reached the log.
 
-// checkOverload returns an error response if a queue has reached its limit.
-func (p *peer) checkOverload() *response {
-	l := &p.s.cfg.Limits
-	switch {
-	case len(p.proposals)+len(p.pendingReads)+len(p.queuedReads) >= l.ProposalsMax:
-		return serverIsBusy("ProposalsMax", l.ProposalsMax)
-	case p.proposalBytes >= l.ProposalBytesMax:
-		return serverIsBusy("ProposalBytesMax", l.ProposalBytesMax)
-	case p.log.raftState.Commit > p.applied+uint64(l.ApplyBacklogMax):
-		return serverIsBusy("ApplyBacklogMax", l.ApplyBacklogMax)
+// propose finds the peer for a command. If the command names no region, it is replaced by one that does.
+func (s *Store) propose(cmd *command) *response {
+	if err := CheckRequest(cmd.request, s.cfg.Limits); err != nil {
+		return invalidRequest(err)
 	}
-	return nil
-}
-
-func (p *peer) proposeCommand(req *raftcmdpb.RaftCommandRequest, callback Callback) *response {
-	if resp := p.checkOverload(); resp != nil {
-		return resp
+	status := cmd.request.GetStatus().GetType()
+	if status == raftcmdpb.StatusType_STATUS_TYPE_STORE_STATS {
+		return s.storeStats()
 	}
-	data := encode(req)
-	err := p.rn.Propose(data)
-	p.afterStep()
-	if err != nil {
-		return p.proposalDropped()
+	var p *peer
+	cmd.request, p = s.routeCommand(cmd.request)
+	switch regionID := cmd.request.GetHeader().GetRegionId(); {
+	case status == raftcmdpb.StatusType_STATUS_TYPE_PEER:
+		return s.peerStatus(regionID, p)
+	case p == nil:
+		return regionNotFound(notApplied, s.cfg.StoreID, regionID)
 	}
-	p.trackProposal(req, len(data), callback)
-	return nil
-}
-
-// checkKeysInRegion returns an error response if a command was made for another version of the region or has keys outside
-// it.
-func (s *Store) checkKeysInRegion(req *raftcmdpb.RaftCommandRequest, holder *metapb.Region) *response {
-	epoch, now := req.GetHeader().GetRegionEpoch(), holder.GetRegionEpoch()
-	if s.cfg.Bugs.Has(BugSkipEpochCheck) {
-		return nil
-	}
-	// Data commands do not depend on the members, so conf_ver may differ (TiKV, check_epoch).
-	if epoch.GetVersion() != now.GetVersion() {
-		return staleEpoch(holder, s.otherRegionsForKeys(req, holder)...)
-	}
-	for key := range raftcmdpb.Keys(req) {
-		if !region.Contains(holder, key) {
-			return keyNotInRegion(key, holder, s.RegionForKey(key))
-		}
-	}
-	return nil
-}
-
-// otherRegionsForKeys returns the regions except one that hold a command's keys, as far as this store knows.
-func (s *Store) otherRegionsForKeys(req *raftcmdpb.RaftCommandRequest, except *metapb.Region) []*metapb.Region {
-	var others []*metapb.Region
-	for key := range raftcmdpb.Keys(req) {
-		if region := s.RegionForKey(key); region != nil && region != except && !slices.Contains(others, region) {
-			others = append(others, region)
-		}
-	}
-	return others
-}
-
-// proposeAdmin checks an admin command at the leader, then proposes or executes it. It returns a response if there is
-// nothing to wait for.
-func (p *peer) proposeAdmin(req *raftcmdpb.RaftCommandRequest, callback Callback) *response {
-	if p.state != raft.StateLeader {
-		return p.notLeader(notApplied)
-	}
-	if resp := p.s.checkEpoch(req, p.region); resp != nil {
-		return resp
-	}
-	switch admin := req.GetAdmin().GetRequest().(type) {
-	case *raftcmdpb.AdminRequest_ChangePeers:
-		return p.proposeConfChange(req, callback)
-	case *raftcmdpb.AdminRequest_Split:
-		return p.proposeSplit(req, callback)
-	case *raftcmdpb.AdminRequest_CompactLog:
-		return p.proposeCompactLog(req, admin.CompactLog, callback)
-	case *raftcmdpb.AdminRequest_TransferLeader:
-		return p.transferLeader(admin.TransferLeader)
-	}
-	return invalidRequest(errors.New("the admin command is empty"))
-}
-
-// adminRequest returns a command that the store itself proposes.
-func (p *peer) adminRequest(admin *raftcmdpb.AdminRequest) *raftcmdpb.RaftCommandRequest {
-	return &raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{RegionId: p.region.GetId(), RegionEpoch: p.region.GetRegionEpoch()}, Admin: admin,
-	}
-}
-
-// cloneCommand returns a copy of a command that may be completed. It shares the header; see WaitingCallback.
-func cloneCommand(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
-	clone := proto.Clone(req).(*raftcmdpb.RaftCommandRequest)
-	clone.Header = req.GetHeader()
-	return clone
-}
-
-// adminResponse returns the response to an applied admin command.
-func (p *peer) adminResponse(e *raftpb.Entry, done *raftcmdpb.AdminResponse) *response {
-	return &response{
-		Header: &raftcmdpb.ResponseHeader{
-			RegionId: p.region.GetId(), Term: e.GetTerm(), Index: e.GetIndex(), ReadMode: raftcmdpb.ReadMode_READ_MODE_LOG},
-		Admin: done,
-	}
-}
-
-// checkEpoch returns an error response if an admin command was made for another epoch of the region. A log compaction is
-// valid in every epoch.
-func (s *Store) checkEpoch(req *raftcmdpb.RaftCommandRequest, region *metapb.Region) *response {
-	if req.GetAdmin().GetCompactLog() != nil {
-		return nil
-	}
-	epoch, now := req.GetHeader().GetRegionEpoch(), region.GetRegionEpoch()
-	if epoch.GetVersion() != now.GetVersion() || epoch.GetConfVer() != now.GetConfVer() {
-		return staleEpoch(region)
-	}
-	return nil
+	return p.propose(*cmd)
 }
 
 // routeCommand finds the peer that a command is for. If the command names no region, its header is filled in with the
@@ -189,10 +55,151 @@ func (s *Store) routeCommand(req *raftcmdpb.RaftCommandRequest) (*raftcmdpb.Raft
 	}, p
 }
 
-// proposalDropped returns the error response for a proposal that raft did not accept.
-func (p *peer) proposalDropped() *response {
-	if to := p.rn.BasicStatus().LeadTransferee; to != 0 {
-		return leaderTransferring(p.member(to))
+// propose appends a command to the log, or starts a read that needs no entry.
+func (p *peer) propose(cmd command) *response {
+	req := cmd.request
+	p.wake()
+	switch {
+	case req.GetStatus() != nil:
+		return p.status(req)
+	case !p.initialized():
+		return p.notLeader(notApplied)
+	case req.GetAdmin() != nil:
+		return p.proposeAdmin(cmd)
+	case !raftcmdpb.IsWrite(req) && req.GetHeader().GetReadMode() != logRead:
+		return p.startRead(cmd)
+	case p.role != raft.StateLeader:
+		return p.notLeader(notApplied)
+	}
+	if resp := p.checkKeysInRegion(req); resp != nil {
+		return resp
+	}
+	if resp := p.responseWithoutEntry(req); resp != nil {
+		return resp
+	}
+	return p.proposeEntry(cmd)
+}
+
+// responseWithoutEntry returns a command's response if that is already certain, which is so only for a retry: what a client's
+// session records is committed. Any other result depends on the entries that will be applied before the command's own.
+func (p *peer) responseWithoutEntry(req *raftcmdpb.RaftCommandRequest) *response {
+	if hasSession(req) {
+		if resp := p.sessions.checkDuplicate(req.GetHeader()); resp != nil {
+			return resp
+		}
+	}
+	return p.bugCompareAtPropose(req)
+}
+
+// proposeEntry appends a command to the leader's log.
+func (p *peer) proposeEntry(cmd command) *response {
+	if resp := p.checkOverload(); resp != nil {
+		return resp
+	}
+	data := encode(cmd.request)
+	return p.afterProposal(cmd, len(data), p.rn.Propose(data))
+}
+
+// afterProposal lets a command wait for its entry, unless raft has dropped it with an error.
+func (p *peer) afterProposal(cmd command, sizeBytes int, dropped error) *response {
+	p.afterStep()
+	switch {
+	case dropped == nil:
+		p.proposals.add(proposal{command: cmd, term: p.term, sizeBytes: sizeBytes})
+		return nil
+	case p.transferee() != 0:
+		return leaderTransferring(p.member(p.transferee()))
 	}
 	return serverIsBusy("UncommittedBytesMax", int(p.s.cfg.Limits.UncommittedBytesMax))
+}
+
+// checkOverload returns an error response if a queue has reached its limit.
+func (p *peer) checkOverload() *response {
+	l := &p.s.cfg.Limits
+	switch {
+	case p.pendingCommands() >= l.ProposalsMax:
+		return serverIsBusy("ProposalsMax", l.ProposalsMax)
+	case p.proposals.bytes >= l.ProposalBytesMax:
+		return serverIsBusy("ProposalBytesMax", l.ProposalBytesMax)
+	case p.log.raftState.Commit > p.applied.index+uint64(l.ApplyBacklogMax):
+		return serverIsBusy("ApplyBacklogMax", l.ApplyBacklogMax)
+	}
+	return nil
+}
+
+// checkKeysInRegion returns an error response if a command was made for another version of the region or has keys outside it. It
+// runs again when the command is applied or read: a split in between may have given its keys to another raft group.
+func (p *peer) checkKeysInRegion(req *raftcmdpb.RaftCommandRequest) *response {
+	if p.has(BugSkipEpochCheck) {
+		return nil
+	}
+	// Data commands do not depend on the members, so conf_ver may differ (TiKV, check_epoch).
+	if req.GetHeader().GetRegionEpoch().GetVersion() != p.region.GetRegionEpoch().GetVersion() {
+		return staleEpoch(p.region, p.s.otherRegionsForKeys(req, p.region)...)
+	}
+	for key := range raftcmdpb.Keys(req) {
+		if !region.Contains(p.region, key) {
+			return keyNotInRegion(key, p.region, p.s.RegionForKey(key))
+		}
+	}
+	return nil
+}
+
+// otherRegionsForKeys returns the regions except one that hold a command's keys, as far as this store knows.
+func (s *Store) otherRegionsForKeys(req *raftcmdpb.RaftCommandRequest, except *metapb.Region) []*metapb.Region {
+	var others []*metapb.Region
+	for key := range raftcmdpb.Keys(req) {
+		if region := s.RegionForKey(key); region != nil && region != except && !slices.Contains(others, region) {
+			others = append(others, region)
+		}
+	}
+	return others
+}
+
+// proposeAdmin checks an admin command at the leader, then proposes or executes it.
+func (p *peer) proposeAdmin(cmd command) *response {
+	if p.role != raft.StateLeader {
+		return p.notLeader(notApplied)
+	}
+	if resp := p.checkEpoch(cmd.request); resp != nil {
+		return resp
+	}
+	switch admin := cmd.request.GetAdmin().GetRequest().(type) {
+	case *raftcmdpb.AdminRequest_ChangePeers:
+		return p.proposeConfChange(cmd)
+	case *raftcmdpb.AdminRequest_Split:
+		return p.proposeSplit(cmd)
+	case *raftcmdpb.AdminRequest_CompactLog:
+		return p.proposeCompactLog(cmd)
+	case *raftcmdpb.AdminRequest_TransferLeader:
+		return p.transferLeader(admin.TransferLeader)
+	}
+	return invalidRequest(errors.New("the admin command is empty"))
+}
+
+// checkEpoch returns an error response if an admin command was made for another epoch of the region. A log compaction is
+// valid in every epoch.
+func (p *peer) checkEpoch(req *raftcmdpb.RaftCommandRequest) *response {
+	if req.GetAdmin().GetCompactLog() == nil && !sameEpoch(req.GetHeader().GetRegionEpoch(), p.region.GetRegionEpoch()) {
+		return staleEpoch(p.region)
+	}
+	return nil
+}
+
+func sameEpoch(epoch, now *metapb.RegionEpoch) bool {
+	return epoch.GetVersion() == now.GetVersion() && epoch.GetConfVer() == now.GetConfVer()
+}
+
+// adminRequest returns a command that the store itself proposes.
+func (p *peer) adminRequest(admin *raftcmdpb.AdminRequest) *raftcmdpb.RaftCommandRequest {
+	return &raftcmdpb.RaftCommandRequest{
+		Header: &raftcmdpb.RequestHeader{RegionId: p.region.GetId(), RegionEpoch: p.region.GetRegionEpoch()}, Admin: admin,
+	}
+}
+
+// cloneCommand returns a copy of a command that may be completed. It shares the header; see WaitingCallback.
+func cloneCommand(req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
+	clone := proto.Clone(req).(*raftcmdpb.RaftCommandRequest)
+	clone.Header = req.GetHeader()
+	return clone
 }

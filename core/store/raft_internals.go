@@ -23,7 +23,7 @@ type raftInternals struct {
 	state   *raft.StateType
 	elapsed *int
 	timeout *int
-	// progress is the leader's view of its peers. See peer.replicateAgain, the only function that modifies it.
+	// progress is the leader's view of its peers. Only peer.replicateAgain modifies it.
 	progress *tracker.ProgressTracker
 }
 

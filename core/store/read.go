@@ -10,146 +10,195 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-// read is a read-only command served without a log entry (Raft dissertation, 6.4). It waits until a quorum confirms the
-// leader, which determines the index to read at, and then until that index is applied.
+// A linearizable read must see every write that was acknowledged before the read began. ReadIndex achieves that without a log entry
+// (Raft dissertation, 6.4):
+//
+//  1. The leader waits until it has applied an entry of its own term (appliedOwnTerm). From then on, its commit index covers all
+//     that earlier leaders have committed.
+//  2. After the read has arrived, the leader notes its commit index, the read index, and sends a round of heartbeats
+//     (requestReadIndex). A read never joins a round that has already begun.
+//  3. A quorum responds in the leader's term (confirmReads). A newer leader needs the vote of one of them, so there was none when
+//     the read arrived, and every write that was acknowledged by then is at or below the read index.
+//  4. The leader waits until it has applied the read index, and reads its keys (serveReads).
+//
+// The result is at least as new as the read's beginning. It contains only committed writes, so no later read, on this leader or
+// another, returns something older. A leader that is deposed before step 4 fails the read (failPending). A lease stands in for the
+// heartbeats of steps 2 and 3, and for nothing else; see lease.go.
+
+const (
+	indexRead = raftcmdpb.ReadMode_READ_MODE_READ_INDEX
+	leaseRead = raftcmdpb.ReadMode_READ_MODE_LEASE
+	logRead   = raftcmdpb.ReadMode_READ_MODE_LOG   // is proposed and applied like a write
+	staleRead = raftcmdpb.ReadMode_READ_MODE_STALE // any peer returns what it has applied; not linearizable
+)
+
+// read is a command that only reads, and needs no entry.
 type read struct {
-	request    *raftcmdpb.RaftCommandRequest
-	callback   Callback
-	mode       raftcmdpb.ReadMode // how it is served, which may differ from the requested mode
-	round      uint64             // of readIndexRounds
-	index      uint64
-	indexKnown bool
-	soleVoter  bool // the leader had no other voter to ask
+	command
+	mode      raftcmdpb.ReadMode // indexRead or leaseRead: how it is served, which may differ from what was requested
+	round     uint64             // that confirms it; 0 while it is queued, and with a lease
+	confirmed bool               // by its round or by the lease
+	index     uint64             // the read index, once it is confirmed
+	soleVoter bool               // the leader had no other voter to ask; the response says so, since the members may change
 }
 
-// readIndexRounds are the leader's requests for a quorum's confirmation in the current term.
-type readIndexRounds struct {
-	last uint64
-	// startedAt has the start times of the unconfirmed rounds, on the clock of Config.Now; the last one belongs to round
-	// last.
-	startedAt []int64
+// readQueue has the reads that wait. Each is either queued or pending, and there are none unless the peer leads.
+type readQueue struct {
+	// queued have arrived since the last round began, and wait for the next.
+	queued []read
+	// pending wait for the confirmation of their round, and then until their index is applied.
+	pending []read
+	// lastRound counts the rounds of the current leadership.
+	lastRound uint64
+	// roundStarts has the start times of the rounds that are not confirmed yet, on the clock of Config.Now. Rounds are confirmed
+	// in order, so these are the newest ones, and the last belongs to lastRound.
+	roundStarts []int64
 }
 
-// startRead accepts a read that needs no log entry. A valid lease replaces the quorum's confirmation. Even then the read
-// waits until everything committed is applied, because a committed split may have taken its keys away.
-func (p *peer) startRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadMode, callback Callback) *response {
-	if resp := p.checkOverload(); resp != nil {
+func (q *readQueue) forgetRounds() { q.lastRound, q.roundStarts = 0, nil }
+
+// takeAll removes all reads, and returns them.
+func (q *readQueue) takeAll() []read {
+	all := append(q.pending, q.queued...)
+	q.pending, q.queued = nil, nil
+	return all
+}
+
+// startRead accepts a read that needs no log entry. It returns the response, or nil if the read waits.
+func (p *peer) startRead(cmd command) *response {
+	mode := cmd.request.GetHeader().GetReadMode()
+	if resp := p.checkRead(cmd.request, mode); resp != nil {
 		return resp
 	}
-	r := read{request: req, callback: callback, mode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX}
-	if p.s.cfg.Bugs.Has(BugStaleRead) || p.s.cfg.Bugs.Has(BugReadBeforeApply) && p.appliedTerm != p.term {
-		return p.serveRead(req, raftcmdpb.ReadMode_READ_MODE_STALE) // nobody was asked
+	switch {
+	case p.mayReadUnconfirmed(mode):
+		return p.serveRead(cmd.request, staleRead)
+	case mode == leaseRead && !p.leasesEnabled():
+		return leaseNotOffered()
+	case mode == leaseRead && p.holdsLease():
+		return p.startLeaseRead(cmd)
 	}
-	if mode == raftcmdpb.ReadMode_READ_MODE_LEASE {
-		if !p.s.leasesEnabled() {
-			return leaseNotOffered()
-		}
-		if p.s.cfg.Bugs.Has(BugLeaseWithoutQuorum) && p.appliedTerm == p.term {
-			p.lease.renew(p.term, p.s.cfg.Now()+p.s.leaseMicros())
-		}
-		if p.lease.valid(p.s.cfg.Now()) {
-			r.mode, r.index, r.indexKnown = mode, p.rn.BasicStatus().GetCommit(), true
-			if r.index <= p.applied {
-				return p.serveRead(req, p.modeServed(mode))
-			}
-			p.pendingReads = append(p.pendingReads, r)
-			return nil
-		}
-	}
-	p.queuedReads = append(p.queuedReads, r)
+	p.reads.queued = append(p.reads.queued, read{command: cmd, mode: indexRead})
 	p.afterStep()
 	return nil
 }
 
-// requestReadIndex requests one confirmation for all reads that arrived since the last round. Raft responds only after an
-// entry of the leader's own term is committed.
-func (p *peer) requestReadIndex() {
-	if len(p.queuedReads) == 0 || p.appliedTerm != *p.internals.term || *p.internals.state != raft.StateLeader {
-		return
+// checkRead returns an error response if this peer cannot take a read.
+func (p *peer) checkRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadMode) *response {
+	if mode == staleRead {
+		return nil
 	}
-	p.readRounds.last++
-	p.readRounds.startedAt = append(p.readRounds.startedAt, p.s.cfg.Now())
-	soleVoter := !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
-	for _, r := range p.queuedReads {
-		r.round, r.soleVoter = p.readRounds.last, soleVoter
-		p.pendingReads = append(p.pendingReads, r)
+	if !p.mayConfirmRead(mode) {
+		return p.notLeader(notApplied)
 	}
-	p.queuedReads = nil
-	p.rn.ReadIndex(binary.LittleEndian.AppendUint64(nil, p.readRounds.last))
+	if resp := p.checkKeysInRegion(req); resp != nil {
+		return resp
+	}
+	return p.checkOverload()
 }
 
-// onReadStates sets the index of the reads that a quorum has confirmed.
-func (p *peer) onReadStates(states []raft.ReadState) {
+// mayConfirmRead reports whether this peer leads. No other can know that it has the newest state.
+func (p *peer) mayConfirmRead(mode raftcmdpb.ReadMode) bool {
+	return p.role == raft.StateLeader || p.bugLeaseKeptAtTransfer(mode)
+}
+
+// mayReadUnconfirmed reports whether a read skips the four steps, which only its client may ask for. To lead is not enough: a
+// leader may have been replaced without knowing it, and a new one may not have applied what its predecessor has acknowledged.
+func (p *peer) mayReadUnconfirmed(mode raftcmdpb.ReadMode) bool {
+	return mode == staleRead || p.has(BugStaleRead) || p.has(BugReadBeforeApply) && !p.appliedOwnTerm()
+}
+
+// startLeaseRead takes the commit index as the read index, without asking anybody. Step 4 remains: among other things, a
+// committed split may have taken the read's keys away.
+func (p *peer) startLeaseRead(cmd command) *response {
+	r := read{command: cmd, mode: leaseRead, confirmed: true, index: p.commitIndex()}
+	if p.isDue(&r) {
+		return p.serveConfirmedRead(&r)
+	}
+	p.reads.pending = append(p.reads.pending, r)
+	return nil
+}
+
+// requestReadIndex begins one round for all reads that have arrived since the last (steps 1 and 2).
+func (p *peer) requestReadIndex() {
+	q := &p.reads
+	if len(q.queued) == 0 || p.role != raft.StateLeader || !p.appliedOwnTerm() {
+		return
+	}
+	q.lastRound++
+	q.roundStarts = append(q.roundStarts, p.s.cfg.Now())
+	soleVoter := !slices.ContainsFunc(p.region.GetPeers(), func(m *metapb.Peer) bool { return m.GetId() != p.id && isVoter(m) })
+	for _, r := range q.queued {
+		r.round, r.soleVoter = q.lastRound, soleVoter
+		q.pending = append(q.pending, r)
+	}
+	q.queued = nil
+	p.rn.ReadIndex(binary.LittleEndian.AppendUint64(nil, q.lastRound))
+}
+
+// confirmReads gives the read index to the reads of each round to which a quorum has responded (step 3).
+func (p *peer) confirmReads(states []raft.ReadState) {
 	for _, state := range states {
 		round := binary.LittleEndian.Uint64(state.RequestCtx)
-		p.renewLease(round)
-		for i := range p.pendingReads {
-			if p.pendingReads[i].round == round && round > 0 {
-				p.pendingReads[i].index, p.pendingReads[i].indexKnown = state.Index, true
+		if startedAt, found := p.reads.endRound(round); found {
+			p.renewLease(startedAt)
+		}
+		for i := range p.reads.pending {
+			if r := &p.reads.pending[i]; r.round == round && round > 0 {
+				r.confirmed, r.index = true, state.Index
 			}
 		}
 	}
 }
 
-// renewLease extends the lease after a round is confirmed: the quorum will not vote for another leader for a time that
-// began with the round.
-func (p *peer) renewLease(round uint64) {
-	left := p.readRounds.last - round
-	if round > p.readRounds.last || left >= uint64(len(p.readRounds.startedAt)) {
-		return
+// endRound forgets a round and those before it, and returns when it began.
+func (q *readQueue) endRound(round uint64) (startedAt int64, found bool) {
+	later := q.lastRound - round
+	if round > q.lastRound || later >= uint64(len(q.roundStarts)) {
+		return 0, false
 	}
-	at := len(p.readRounds.startedAt) - 1 - int(left)
-	if p.state == raft.StateLeader {
-		p.lease.renew(p.term, p.readRounds.startedAt[at]+p.s.leaseMicros())
-	}
-	p.readRounds.startedAt = p.readRounds.startedAt[at+1:]
+	at := len(q.roundStarts) - 1 - int(later)
+	startedAt, q.roundStarts = q.roundStarts[at], q.roundStarts[at+1:]
+	return startedAt, true
 }
 
-// serveReads responds to the reads whose index is applied.
+// isDue reports whether a read may be served (step 4).
+func (p *peer) isDue(r *read) bool { return r.confirmed && r.index <= p.applied.index }
+
+// serveReads responds to the reads that are due.
 func (p *peer) serveReads() {
-	kept := p.pendingReads[:0]
-	for _, r := range p.pendingReads {
-		if !r.indexKnown || r.index > p.applied {
-			kept = append(kept, r)
-			continue
+	q := &p.reads
+	kept := q.pending[:0]
+	for i := range q.pending {
+		if r := &q.pending[i]; p.isDue(r) {
+			p.s.queueResponse(r.command, p.serveConfirmedRead(r))
+		} else {
+			kept = append(kept, *r)
 		}
-		resp := p.serveRead(r.request, p.modeServed(r.mode))
-		resp.Header.SoleVoter = r.soleVoter && resp.Header.ReadMode == raftcmdpb.ReadMode_READ_MODE_READ_INDEX
-		p.s.queueResponse(r.request, r.callback, resp)
 	}
-	p.pendingReads = kept
+	q.pending = kept
 }
 
-// modeServed returns the mode that a response may claim. With some planted bugs, a leader relies on a confirmation or a lease
-// that no quorum has given it.
-func (p *peer) modeServed(mode raftcmdpb.ReadMode) raftcmdpb.ReadMode {
-	bugs := p.s.cfg.Bugs
-	tooFewAsked := bugs.Has(BugWrongQuorum) && len(p.region.GetPeers()) > 1
-	noLease := mode == raftcmdpb.ReadMode_READ_MODE_LEASE && (bugs.Has(BugLeaseWithoutQuorum) ||
-		bugs.Has(BugLeaseKeptAtTransfer) && (p.state != raft.StateLeader || p.rn.BasicStatus().LeadTransferee != 0))
-	if tooFewAsked || noLease {
-		return raftcmdpb.ReadMode_READ_MODE_STALE
-	}
-	return mode
+// serveConfirmedRead returns a response that names what stands behind it, a quorum or the lease.
+func (p *peer) serveConfirmedRead(r *read) *response {
+	resp := p.serveRead(r.request, p.bugUnfoundedRead(r.mode))
+	resp.Header.SoleVoter = r.soleVoter && resp.Header.ReadMode == indexRead
+	return resp
 }
 
 // serveRead reads this peer's applied state.
 func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadMode) *response {
-	if resp := p.s.checkKeysInRegion(req, p.region); resp != nil {
+	if resp := p.checkKeysInRegion(req); resp != nil {
 		return resp
 	}
-	reader := p.s.overlay
-	header := &raftcmdpb.ResponseHeader{
-		Client: req.GetHeader().GetClient(), Sequence: req.GetHeader().GetSequence(), RegionId: p.region.GetId(),
-		Term: *p.internals.term, Index: p.applied, ReadMode: mode,
+	resp := &response{Header: p.header(), CompareFailed: p.failedCompare(req.GetCompares())}
+	resp.Header.Client, resp.Header.Sequence, resp.Header.ReadMode = req.GetHeader().GetClient(), req.GetHeader().GetSequence(), mode
+	if resp.CompareFailed != nil {
+		return resp
 	}
-	if failed := p.failedCompare(reader, req.GetCompares()); failed != nil {
-		return &response{Header: header, CompareFailed: failed}
-	}
-	resp := &response{Header: header}
 	scanBytes := scanBytesMax
 	for _, r := range req.GetRequests() {
-		resp.Responses = append(resp.Responses, p.executeRead(reader, r.GetRequest(), &scanBytes))
+		resp.Responses = append(resp.Responses, p.executeRead(r.GetRequest(), &scanBytes))
 	}
 	return resp
 }

@@ -34,105 +34,130 @@ type PeerWrite struct {
 	Entries []*raftpb.Entry
 }
 
-// Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
-func (s *Store) Ready() (Ready, bool) {
-	if s.readyOutstanding || s.stopped ||
-		len(s.dirty) == 0 && len(s.pendingCallbacks) == 0 && len(s.storeMessages) == 0 && len(s.storeMessagesAfterSync) == 0 {
-		return Ready{}, false
-	}
-	s.batch.Reset()
-	ready := Ready{Batch: &s.batch, Messages: s.messages[:0], MessagesAfterSync: s.afterSync[:0], Writes: s.writes[:0]}
-	s.readyPeers = s.readyPeers[:0]
-	s.buildingReady = true
-	// A split appends its new peers to the list; they wait for the next Ready.
-	due := len(s.dirty)
-	for _, p := range s.dirty[:due] {
-		p.dirty = false
-		if p.appendToReady(&ready) {
-			s.readyPeers = append(s.readyPeers, p)
-		}
-	}
-	s.dirty = append(s.dirty[:0], s.dirty[due:]...)
-	s.sendSnapshotChunks()
-	hasWork := len(s.readyPeers) > 0 || len(s.pendingCallbacks) > 0 || len(s.storeMessages) > 0 || len(s.storeMessagesAfterSync) > 0
-	ready.Messages = append(ready.Messages, s.storeMessages...)
-	ready.MessagesAfterSync = append(ready.MessagesAfterSync, s.storeMessagesAfterSync...)
-	clear(s.storeMessages)
-	clear(s.storeMessagesAfterSync)
-	s.storeMessages, s.storeMessagesAfterSync = s.storeMessages[:0], s.storeMessagesAfterSync[:0]
-	s.messages, s.afterSync, s.writes = ready.Messages, ready.MessagesAfterSync, ready.Writes
-	s.readyOutstanding, s.buildingReady, s.readsServed, s.mustSync = hasWork, false, false, ready.MustSync
-	if !hasWork {
-		return Ready{}, false
-	}
-	return ready, true
+// roundStage says where the loop is. It goes round in this order; a Ready without work skips awaitingAdvance.
+type roundStage uint8
+
+const (
+	// takingInputs: the engine has everything that the peers have appended and applied, and the overlay is empty.
+	takingInputs roundStage = iota
+	// buildingReady: Ready is running, and peers may be partly updated. Only an Observer can see this stage.
+	buildingReady
+	// awaitingAdvance: the peers are ahead of the engine by one batch. Inputs are taken, but their work waits for the next Ready.
+	awaitingAdvance
+)
+
+// readyRound is the state of the loop: the work that inputs have caused, and the one Ready that the driver may be working on.
+type readyRound struct {
+	stage roundStage
+
+	// dirty has the peers that may have something for the next Ready, each once, in the order of their first input.
+	dirty []*peer
+	// The messages of the store itself, not raft's, for the next Ready: to be sent at once, and once its batch is durable.
+	messages, messagesAfterSync []Message
+
+	// ready is the last Ready, batch is its batch, and peers have contributed to it. The next one reuses their memory.
+	ready Ready
+	batch engine.Batch
+	peers []*peer
+	// readsServed is set once Respond has served the reads of these peers. More can become due only with the next Ready.
+	readsServed bool
 }
 
-// Advance confirms that the last Ready's batch is written, and durable if MustSync was set. It calls the callbacks of
-// completed commands.
-func (s *Store) Advance() {
-	if !s.readyOutstanding {
-		panic("store: Advance without a Ready")
-	}
-	s.readyOutstanding = false
-	if s.mustSync {
-		for i := range s.writes {
-			if p := s.peers[s.writes[i].RegionID]; p != nil {
-				p.log.syncedIndex = s.writes[i].LastIndex
-			}
-		}
-	}
-	s.overlay.Reset()
-	s.scanBudget = scanBudgetFull
-	s.pinSnapshots()
-	for _, p := range s.readyPeers {
-		p.advance()
-	}
-	s.runCallbacks()
+// peerReady is a peer's part in the loop.
+type peerReady struct {
+	// dirty is set while the peer is in readyRound.dirty.
+	dirty bool
+	// outstanding is set from raft's Ready to raft's Advance. Then rd is that Ready; otherwise it is empty.
+	outstanding bool
+	rd          raft.Ready
+	// transientLeader is a peer that raft took for the leader for one message since the last Ready, and that must not get a
+	// response; see stepPeerRemoved.
+	transientLeader uint64
 }
 
-// Respond calls the callbacks of completed commands without waiting for the disk. An applied command is committed, so a
-// quorum has it whether or not this store's own batch is durable. Reads whose index is applied are served as well. Calling
-// it is optional.
-func (s *Store) Respond() {
-	if s.readyOutstanding && !s.readsServed {
-		s.readsServed = true // more reads can become ready only with the next Ready
-		for _, p := range s.readyPeers {
-			if !p.destroyed {
-				p.serveReads()
-			}
-		}
+func (r *peerReady) ignoreLeader(id uint64) { r.transientLeader = id }
+
+func (p *peer) markDirty() {
+	if !p.ready.dirty && !p.destroyed() {
+		p.ready.dirty = true
+		p.s.round.dirty = append(p.s.round.dirty, p)
 	}
-	s.runCallbacks()
+}
+
+// put writes a pair to the batch and to the overlay, so that it can be read before the batch is written.
+func (s *Store) put(batch *engine.Batch, key, value []byte) {
+	s.overlay.Put(key, value)
+	batch.Put(key, value)
 }
 
 // queueStoreMessage adds a message of the store itself to the next Ready, to be sent at once.
 func (s *Store) queueStoreMessage(m Message, extra proto.Message) {
 	m.Extra = extra
-	s.storeMessages = append(s.storeMessages, m)
+	s.round.messages = append(s.round.messages, m)
 }
 
-// appendToReady adds the peer's part to the store's Ready and reports whether there is any.
+// queueStoreMessageAfterSync does the same for a message that promises what the batch contains.
+func (s *Store) queueStoreMessageAfterSync(m Message, extra proto.Message) {
+	m.Extra = extra
+	s.round.messagesAfterSync = append(s.round.messagesAfterSync, m)
+}
+
+// hasOwnWork reports whether the store itself has something to send, or a callback to call.
+func (s *Store) hasOwnWork() bool {
+	return len(s.responses) > 0 || len(s.round.messages) > 0 || len(s.round.messagesAfterSync) > 0
+}
+
+// Ready returns the driver's next work. It returns false if there is none, or if a Ready is already outstanding.
+func (s *Store) Ready() (Ready, bool) {
+	r, ready := &s.round, &s.round.ready
+	if r.stage == awaitingAdvance || s.stopped || len(r.dirty) == 0 && !s.hasOwnWork() {
+		return Ready{}, false
+	}
+	r.stage, r.peers, r.readsServed = buildingReady, r.peers[:0], false
+	r.batch.Reset()
+	*ready = Ready{Batch: &r.batch, Messages: ready.Messages[:0], MessagesAfterSync: ready.MessagesAfterSync[:0], Writes: ready.Writes[:0]}
+	// A split appends its new peers to the list; they wait for the next Ready.
+	due := len(r.dirty)
+	for _, p := range r.dirty[:due] {
+		p.ready.dirty = false
+		if p.appendToReady(ready) {
+			r.peers = append(r.peers, p)
+		}
+	}
+	r.dirty = append(r.dirty[:0], r.dirty[due:]...)
+	s.sendSnapshotChunks()
+	if len(r.peers) == 0 && !s.hasOwnWork() {
+		r.stage = takingInputs
+		return Ready{}, false
+	}
+	ready.Messages = append(ready.Messages, r.messages...)
+	ready.MessagesAfterSync = append(ready.MessagesAfterSync, r.messagesAfterSync...)
+	clear(r.messages)
+	clear(r.messagesAfterSync)
+	r.stage, r.messages, r.messagesAfterSync = awaitingAdvance, r.messages[:0], r.messagesAfterSync[:0]
+	return *ready, true
+}
+
+// appendToReady adds the peer's part to the store's Ready and reports whether there is any. Snapshot, entries, applied keys and
+// hard state all go into one atomic batch, so no crash can keep one of them without the others.
 func (p *peer) appendToReady(ready *Ready) bool {
-	if p.destroyed {
+	if p.destroyed() {
 		return false
 	}
-	if p.destroyReason != "" {
-		p.destroy(ready.Batch, p.destroyReason)
+	if p.destroyIfRemoved(ready.Batch) {
 		return true
 	}
 	hasWork := p.writeInitialState(ready)
 	hasWork = p.writeStagedPairs(ready) || hasWork
 	hasWork = p.removeFirstEntry(ready) || hasWork
 	p.requestReadIndex()
-	p.conflict = false // this Ready returns all of raft's log
+	p.log.forgetConflict()
 	if !p.rn.HasReady() {
 		p.settleIncomingSnapshot()
 		return hasWork
 	}
-	p.rd = p.rn.Ready()
-	p.readyOutstanding = true
-	rd := &p.rd
+	p.ready.rd, p.ready.outstanding = p.rn.Ready(), true
+	rd := &p.ready.rd
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		p.restoreSnapshot(rd.Snapshot, ready)
 	}
@@ -142,48 +167,13 @@ func (p *peer) appendToReady(ready *Ready) bool {
 	}
 	p.queueMessages(rd.Messages, ready)
 	p.settleIncomingSnapshot()
-	committed := rd.CommittedEntries
-	if p.s.cfg.Bugs.Has(BugApplyBeforeCommit) {
-		committed = p.applyBeforeCommit(committed)
-	}
-	if len(committed) > 0 {
-		p.log.applying = rd.CommittedEntries
-		for _, e := range committed {
-			if p.apply(e, ready); p.destroyed {
-				p.readyOutstanding = false // the entry removed this peer: there is nothing left to write
-				return true
-			}
-		}
-		p.putApplyState(ready.Batch)
+	if p.applyCommitted(rd, ready); p.destroyed() {
+		return true // an entry removed this peer: there is nothing left to write
 	}
 	p.writeRaftState(ready)
-	p.onReadStates(rd.ReadStates)
+	p.confirmReads(rd.ReadStates)
 	ready.MustSync = ready.MustSync || rd.MustSync || !raft.IsEmptySnap(rd.Snapshot)
 	return true
-}
-
-// writeRaftState writes the raft state, unless only the commit index moved and the apply state implies it (see openLog).
-func (p *peer) writeRaftState(ready *Ready) {
-	rd, hard := &p.rd, &p.log.raftState
-	moved := len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot)
-	if rd.HardState != nil {
-		moved = moved || hard.Term != rd.HardState.GetTerm() || hard.Vote != rd.HardState.GetVote() ||
-			rd.HardState.GetCommit() > p.applied
-		hard.Term, hard.Vote, hard.Commit = rd.HardState.GetTerm(), rd.HardState.GetVote(), rd.HardState.GetCommit()
-	}
-	if !moved {
-		return
-	}
-	p.putRaftState(ready, rd.Entries)
-}
-
-func (p *peer) putRaftState(ready *Ready, entries []*raftpb.Entry) {
-	hard := &p.log.raftState
-	ready.Batch.Put(p.raftStateKey, encodeRaftState(hard))
-	ready.Writes = append(ready.Writes, PeerWrite{
-		RegionID: p.region.GetId(), Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, LastIndex: hard.LastIndex,
-		Entries: entries,
-	})
 }
 
 // queueMessages sorts raft's messages. A leader's appends and heartbeats may be sent while its disk writes. Responses and
@@ -192,7 +182,7 @@ func (p *peer) putRaftState(ready *Ready, entries []*raftpb.Entry) {
 func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
 	for _, m := range messages {
 		out := p.newMessage(m.GetTo())
-		if out.ToStore == 0 || m.GetTo() == p.transientLeader && m.GetType() == raftpb.MsgHeartbeatResp {
+		if out.ToStore == 0 || m.GetTo() == p.ready.transientLeader && m.GetType() == raftpb.MsgHeartbeatResp {
 			continue
 		}
 		out.Raft = m
@@ -205,19 +195,66 @@ func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
 			ready.MessagesAfterSync = append(ready.MessagesAfterSync, out)
 		}
 	}
-	p.transientLeader = 0
+	p.ready.transientLeader = 0
 }
 
-// advance runs once the batch is written.
+// writeRaftState writes the raft state, unless only the commit index moved and the apply state implies it (see openLog).
+func (p *peer) writeRaftState(ready *Ready) {
+	rd, hard := &p.ready.rd, &p.log.raftState
+	moved := len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot)
+	if rd.HardState != nil {
+		moved = moved || hard.Term != rd.HardState.GetTerm() || hard.Vote != rd.HardState.GetVote() ||
+			rd.HardState.GetCommit() > p.applied.index
+		hard.Term, hard.Vote, hard.Commit = rd.HardState.GetTerm(), rd.HardState.GetVote(), rd.HardState.GetCommit()
+	}
+	if moved {
+		p.putRaftState(ready, rd.Entries)
+	}
+}
+
+func (p *peer) putRaftState(ready *Ready, entries []*raftpb.Entry) {
+	hard := &p.log.raftState
+	ready.Batch.Put(p.log.stateKey, encodeRaftState(hard))
+	ready.Writes = append(ready.Writes, PeerWrite{
+		RegionID: p.region.GetId(), Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, LastIndex: hard.LastIndex,
+		Entries: entries,
+	})
+}
+
+// Advance confirms that the last Ready's batch is written, and durable if MustSync was set. It calls the callbacks of
+// completed commands.
+func (s *Store) Advance() {
+	r := &s.round
+	if r.stage != awaitingAdvance {
+		panic("store: Advance without a Ready")
+	}
+	r.stage = takingInputs
+	if r.ready.MustSync {
+		for i := range r.ready.Writes {
+			if p := s.peers[r.ready.Writes[i].RegionID]; p != nil {
+				p.log.syncedIndex = r.ready.Writes[i].LastIndex
+			}
+		}
+	}
+	s.overlay.Reset()
+	s.scanBudget = scanBudgetFull
+	s.pinSnapshots()
+	for _, p := range r.peers {
+		p.advance()
+	}
+	s.runCallbacks()
+}
+
+// advance tells raft that its Ready is saved; only now does a leader count its own copy of an entry. Then it starts what had to
+// wait for that.
 func (p *peer) advance() {
-	if p.destroyed {
-		p.rd = raft.Ready{}
+	rd, outstanding := p.ready.rd, p.ready.outstanding
+	p.ready.rd, p.ready.outstanding = raft.Ready{}, false
+	if p.destroyed() {
 		return
 	}
-	p.log.evictCache(p.applied, p.entryCacheBytesMax())
-	if p.readyOutstanding {
-		rd := p.rd
-		p.rd, p.readyOutstanding = raft.Ready{}, false
+	p.log.evictCache(p.applied.index, p.entryCacheBytesMax())
+	if outstanding {
 		p.rn.Advance(rd)
 		p.log.applying = nil
 		p.afterStep()
@@ -227,4 +264,17 @@ func (p *peer) advance() {
 	p.serveReads()
 	p.maybeSplitBySize()
 	p.maybeCompactLog()
+}
+
+// Respond calls the callbacks of completed commands without waiting for the disk. An applied command is committed, so a
+// quorum has it whether or not this store's own batch is durable. Reads whose index is applied are served as well. Calling
+// it is optional.
+func (s *Store) Respond() {
+	if r := &s.round; r.stage == awaitingAdvance && !r.readsServed {
+		r.readsServed = true
+		for _, p := range r.peers {
+			p.serveReads()
+		}
+	}
+	s.runCallbacks()
 }

@@ -12,7 +12,7 @@ func (s *Store) add(p *peer) {
 	s.peers[id] = p
 	at, _ := slices.BinarySearch(s.regionIDs, id)
 	s.regionIDs = slices.Insert(s.regionIDs, at, id)
-	if p.initialized {
+	if p.initialized() {
 		s.peersByStartKey.Set(string(p.region.GetStartKey()), p)
 	}
 	s.hibernation.markAwake(p)
@@ -21,7 +21,7 @@ func (s *Store) add(p *peer) {
 // remove takes a peer out of the store. The caller is responsible for the peer's state in the engine.
 func (s *Store) remove(p *peer) {
 	id := p.region.GetId()
-	p.destroyed = true
+	p.life.moveTo(peerDestroyed)
 	delete(s.peers, id)
 	at, _ := slices.BinarySearch(s.regionIDs, id)
 	s.regionIDs = slices.Concat(s.regionIDs[:at], s.regionIDs[at+1:]) // a copy: callers may be iterating

@@ -105,13 +105,13 @@ func wantDone(t *testing.T, r *raftcmdpb.RaftCommandResponse) *raftcmdpb.AdminRe
 func TestBothRegionsServeAfterASplit(t *testing.T) {
 	c := newRegions(t, 3)
 	for _, key := range []string{"a", "m", "z"} {
-		c.call(1, withSequence(command(put(key, "1")), 10, uint64(len(key))+uint64(key[0])))
+		c.call(1, withSequence(commandOf(put(key, "1")), 10, uint64(len(key))+uint64(key[0])))
 	}
 	halves := wantDone(t, c.admin(1, splitAt("m"))).GetSplit()
 	wantEqual(t, "left", regionText(halves.GetLeft()), `1 ["" "m") 1.2`)
 	wantEqual(t, "right", regionText(halves.GetRight()), `201 ["m" "") 1.2`)
 	wantEqual(t, "the right half's leader", c.leader(201), uint64(1))
-	wantEqual(t, "old epoch", c.call(1, command(put("a", "2"))).GetHeader().GetError().GetStaleEpoch() != nil, true)
+	wantEqual(t, "old epoch", c.call(1, commandOf(put("a", "2"))).GetHeader().GetError().GetStaleEpoch() != nil, true)
 	wantDone(t, c.call(1, routedByKey(put("n", "2"))))
 	wrong := c.call(1, &raftcmdpb.RaftCommandRequest{Requests: []*raftcmdpb.Request{put("n", "3")}, Header: &raftcmdpb.RequestHeader{
 		RegionId: 1, RegionEpoch: halves.GetLeft().GetRegionEpoch()}})
@@ -139,7 +139,7 @@ func regionText(r *metapb.Region) string {
 
 func TestALearnerIsAddedPromotedMadeLeaderAndTheOldLeaderRemoved(t *testing.T) {
 	c := newRegions(t, 3)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.addStore(4)
 	wantDone(t, c.admin(1, changes(change(addLearner, 4))))
 	c.tick(10)
@@ -161,7 +161,7 @@ func TestALearnerIsAddedPromotedMadeLeaderAndTheOldLeaderRemoved(t *testing.T) {
 
 func TestALaggingStoreCatchesUpOnBothRegionsOfASplitBySnapshot(t *testing.T) {
 	c := newRegions(t, 3)
-	c.call(1, command(put("a", "1"), put("z", "1")))
+	c.call(1, commandOf(put("a", "1"), put("z", "1")))
 	c.tick(3)
 	c.stores[3] = nil
 	wantDone(t, c.admin(1, splitAt("m")))

@@ -6,16 +6,25 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-// sizeEstimate is a region's approximate size.
+// sizeEstimate is a region's approximate size, by which a leader splits it. Reading 64 MiB takes a tenth of a second, in which the
+// store would send no heartbeats. So a region is read in parts, over many ticks.
 type sizeEstimate struct {
 	bytes         uint64 // when last measured
 	bytesAdded    uint64 // written since then
 	stale         bool   // measure again, from the beginning
 	splitProposed bool   // by size, and not yet completed
 	// measuring and halving read the region: first to measure it, then to find the key in the middle. They are nil if they
-	// are not in progress. A large region takes many ticks, so that the store does not stop for it.
+	// are not in progress.
 	measuring, halving *regionScan
 }
+
+func (s *sizeEstimate) add(bytes int) { s.bytesAdded += uint64(bytes) }
+
+func (s *sizeEstimate) invalidate() { s.stale = true }
+
+func (s *sizeEstimate) approximate() uint64 { return s.bytes + s.bytesAdded }
+
+func (s *sizeEstimate) scanning() bool { return s.measuring != nil || s.halving != nil }
 
 // costlyRegionBytes is the size from which a region takes long to measure.
 const costlyRegionBytes = 16 << 20
@@ -26,7 +35,7 @@ func (s *sizeEstimate) mayExceed(limit uint64) bool {
 	if s.bytes >= costlyRegionBytes && s.bytes <= limit && s.bytesAdded < s.bytes/16 {
 		return false
 	}
-	return s.bytes+s.bytesAdded > limit
+	return s.approximate() > limit
 }
 
 // regionScan reads a region's pairs in parts.
@@ -45,7 +54,7 @@ var scanBudgetFull = scanBudget{pairs: 1 << 10, bytes: 1 << 20}
 // scanRegion continues to read the region's pairs, as they are stored, until visit returns false. It returns false if it has to
 // continue later.
 func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done bool) {
-	from, to := dataBounds(p.region.GetStartKey(), p.region.GetEndKey())
+	from, to := regionBounds(p.region)
 	if scan.next != nil {
 		from = scan.next
 	}
@@ -69,7 +78,7 @@ func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done b
 // measures the region only after enough writes.
 func (p *peer) maybeSplitBySize() {
 	limit, size := p.s.cfg.RegionBytesMax, &p.size
-	if limit == 0 || p.s.cfg.AllocateID == nil || p.state != raft.StateLeader || size.splitProposed || p.region.GetJoint() {
+	if limit == 0 || p.s.cfg.AllocateID == nil || p.role != raft.StateLeader || size.splitProposed || p.region.GetJoint() {
 		return
 	}
 	if size.halving == nil || size.stale {
@@ -92,14 +101,14 @@ func (p *peer) maybeSplitBySize() {
 	size.splitProposed = true
 	req := p.adminRequest(&raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{Split: &raftcmdpb.SplitRequest{SplitKey: key}}})
 	finished := func(*response) { p.size.splitProposed = false }
-	if p.proposeAdmin(req, finished) != nil {
+	if p.proposeAdmin(command{req, finished}) != nil {
 		size.splitProposed = false
 	}
 }
 
 // tickSize continues to read a large region.
 func (p *peer) tickSize() {
-	if p.size.measuring != nil || p.size.halving != nil {
+	if p.size.scanning() {
 		p.maybeSplitBySize()
 	}
 	if p.size.measuring != nil {
@@ -123,7 +132,7 @@ func (p *peer) measureSize() bool {
 
 // sizeBytes returns the region's size as far as it is known.
 func (p *peer) sizeBytes() uint64 {
-	known := p.size.bytes + p.size.bytesAdded
+	known := p.size.approximate()
 	if p.size.measuring != nil {
 		known = max(known, p.size.measuring.bytes)
 	}

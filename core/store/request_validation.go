@@ -121,7 +121,7 @@ func checkKeyLength(key []byte, l Limits) error {
 }
 
 func checkReadMode(req *raftcmdpb.RaftCommandRequest) error {
-	if mode := req.GetHeader().GetReadMode(); mode < 0 || mode > raftcmdpb.ReadMode_READ_MODE_STALE {
+	if mode := req.GetHeader().GetReadMode(); mode < 0 || mode > staleRead {
 		return fmt.Errorf("unknown read mode %d", mode)
 	}
 	return nil

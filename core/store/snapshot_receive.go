@@ -10,10 +10,43 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
 )
+
+// incomingSnapshot is a peer's side of a transfer; see snapshot_send.go. Staged pairs in the engine belong to receiver, unless
+// clearStaged is set: then the next Ready deletes them before it stages any other.
+type incomingSnapshot struct {
+	receiver    *snapshotReceiver // nil without a transfer
+	clearStaged bool
+}
+
+// receiverStage says how far a snapshot has come. It can be given up in each stage but the last.
+type receiverStage uint8
+
+const (
+	snapshotArriving receiverStage = iota // chunks are missing
+	snapshotComplete                      // raft gets it once its pairs are written
+	snapshotStepped                       // raft has it, and may ignore it; no chunk is taken meanwhile
+	snapshotRestored                      // the Ready that is being built has made it the peer's state
+)
+
+// snapshotReceiver is a snapshot that is being received. Its pairs are staged in the engine as they arrive.
+type snapshotReceiver struct {
+	id       uint64
+	stage    receiverStage
+	envelope Message // of the first chunk
+	message  *raftpb.Message
+	state    *raftserverpb.RegionSnapshot
+	// The chunks before nextChunk were valid. They had this many bytes and client records, and their keys ascended up to lastKey.
+	nextChunk                uint32
+	sizeBytes, clientRecords int
+	lastKey                  []byte
+	unwritten                []*raftcmdpb.Pair // not yet in a batch
+	idleTicks                int               // since the last chunk
+}
 
 // snapshotIndexMax leaves enough indexes for the entries after a snapshot.
 const snapshotIndexMax = 1 << 62
@@ -64,58 +97,61 @@ func (p *peer) checkSnapshot(r *raftpb.Message) (*raftserverpb.RegionSnapshot, e
 // the engine. All changes are in one batch.
 func (p *peer) restoreSnapshot(s *raftpb.Snapshot, ready *Ready) {
 	state := &raftserverpb.RegionSnapshot{}
-	if err := proto.Unmarshal(s.GetData(), state); err != nil || p.incomingSnapshot == nil {
+	if err := proto.Unmarshal(s.GetData(), state); err != nil || p.incoming.receiver == nil {
 		panic(fmt.Sprintf("region %d: raft restores a snapshot that was not received: %v", p.region.GetId(), err))
 	}
-	batch := ready.Batch
-	keepsData := p.s.cfg.Bugs.Has(BugSnapshotKeepsOldKeys) || p.s.cfg.Bugs.Has(BugCompactWithoutSnapshot)
-	if p.initialized && !keepsData {
-		from, to := dataBounds(p.region.GetStartKey(), p.region.GetEndKey())
-		p.deleteRange(batch, from, to)
-	}
-	p.s.removeFromIndex(p)
-	p.region, p.initialized, p.createdBy = state.GetRegion(), true, nil
-	p.s.peersByStartKey.Set(string(p.region.GetStartKey()), p)
-	if !keepsData {
-		from, to := dataBounds(p.region.GetStartKey(), p.region.GetEndKey())
-		p.deleteRange(batch, from, to)
-	}
+	batch, meta := ready.Batch, s.GetMetadata()
+	p.deleteOldPairs(batch, state.GetRegion())
+	p.initialize(state.GetRegion())
 	p.sessions.deleteAll(batch)
 	p.sessions.floor = state.GetClientFloor()
 	p.moveStagedPairs(batch)
-	p.log.restore(s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm(), batch)
-	p.log.confState = s.GetMetadata().GetConfState()
-	p.applied, p.appliedTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
-	p.applyStatePrefix = p.encodeApplyStatePrefix()
+	p.log.restore(meta.GetIndex(), meta.GetTerm(), batch)
+	p.log.confState = meta.GetConfState()
+	p.applied.moveTo(meta.GetIndex(), meta.GetTerm())
+	p.refreshApplyState()
 	p.putApplyState(batch)
 	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
-	p.size.stale = true
-	p.incomingSnapshot.restored = true
+	p.size.invalidate()
+	p.incoming.receiver.stage = snapshotRestored
 	if p.s.cfg.Observer != nil {
 		p.s.cfg.Observer.SnapshotRestored(p.region.GetId())
 	}
 }
 
+// deleteOldPairs empties the region's old and new range. A snapshot lists the keys that exist, not those that were deleted.
+func (p *peer) deleteOldPairs(batch *engine.Batch, next *metapb.Region) {
+	if p.has(BugSnapshotKeepsOldKeys | BugCompactWithoutSnapshot) {
+		return
+	}
+	if p.initialized() {
+		p.deletePairs(batch, p.region)
+	}
+	p.deletePairs(batch, next)
+}
+
+// restoreSession keeps a client's session from a snapshot. Without it, this replica alone would apply a retry again.
+func (p *peer) restoreSession(batch *engine.Batch, key, stored []byte) {
+	if p.has(BugSnapshotForgetsClients) {
+		return
+	}
+	if err := p.sessions.restore(lastNumber(key), stored, batch); err != nil {
+		panic(fmt.Sprintf("region %d: a client record that was checked does not parse: %v", p.region.GetId(), err))
+	}
+}
+
 // moveStagedPairs moves the staged pairs to their final keys.
 func (p *peer) moveStagedPairs(batch *engine.Batch) {
-	data := []byte{dataPrefix}
 	from, to := stagedBounds(p.region.GetId())
 	moved := 0
 	err := p.s.cfg.Engine.Ascend(from, to, func(staged, value []byte) bool {
 		if moved++; moved <= deletedKeysMax {
 			batch.Delete(staged)
 		}
-		key := staged[stagedPrefixBytes:]
-		if bytes.HasPrefix(key, data) {
-			p.s.overlay.Put(key, value)
-			batch.Put(key, value)
-			return true
-		}
-		if p.s.cfg.Bugs.Has(BugSnapshotForgetsClients) {
-			return true
-		}
-		if err := p.sessions.restore(lastNumber(key), value, batch); err != nil {
-			panic(fmt.Sprintf("region %d: a client record that was checked does not parse: %v", p.region.GetId(), err))
+		if key := staged[stagedPrefixBytes:]; key[0] == dataPrefix {
+			p.s.put(batch, key, value)
+		} else {
+			p.restoreSession(batch, key, value)
 		}
 		return true
 	})
@@ -132,45 +168,25 @@ func (p *peer) requestData(m Message) {
 	p.s.queueStoreMessage(newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore), &raftserverpb.SnapshotAck{})
 }
 
-// snapshotReceiver is a snapshot that is being received. Its pairs are staged in the engine as they arrive. Once all are
-// written, the snapshot is passed to raft, which may ignore it.
-type snapshotReceiver struct {
-	id            uint64
-	envelope      Message
-	message       *raftpb.Message
-	state         *raftserverpb.RegionSnapshot
-	nextChunk     uint32
-	sizeBytes     int
-	clientRecords int
-	lastKey       []byte
-	// idleTicks counts from the last chunk.
-	idleTicks int
-
-	unwritten []*raftcmdpb.Pair // not yet in a batch
-	complete  bool
-	stepped   bool // passed to raft
-	restored  bool // by raft's Ready
-}
-
 // stepSnapshotChunk handles a chunk. If it is not the next one, the acknowledgement names the one that is. A snapshot that
 // does not fit is refused with the reason, and the sender stops.
 func (s *Store) stepSnapshotChunk(p *peer, m Message, chunk *raftserverpb.SnapshotChunk) error {
-	in := p.incomingSnapshot
+	in := p.incoming.receiver
 	same := in != nil && in.id == chunk.GetSnapshotId() && in.envelope.FromStore == m.FromStore && in.envelope.FromPeer == m.FromPeer &&
 		in.message.GetSnapshot().GetMetadata().GetIndex() == chunk.GetIndex() &&
 		in.message.GetSnapshot().GetMetadata().GetTerm() == chunk.GetTerm()
 	switch {
-	case in != nil && in.stepped:
+	case in != nil && in.stage >= snapshotStepped:
 		return nil // raft is processing the last snapshot; the sender will retry
 	case same && chunk.GetNumber() < in.nextChunk:
-		if !in.complete {
+		if in.stage == snapshotArriving {
 			p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk})
 		}
 		return nil
 	case chunk.GetNumber() == 0:
 		return s.beginIncomingSnapshot(p, m, chunk)
 	case !same:
-		done := p.initialized && p.applied >= chunk.GetIndex() && chunk.GetLast()
+		done := p.initialized() && p.applied.index >= chunk.GetIndex() && chunk.GetLast()
 		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Done: done})
 		return nil
 	case chunk.GetNumber() > in.nextChunk:
@@ -216,7 +232,7 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	}
 	s.registerPeer(p)
 	p.recordActivity(m.FromPeer, m.FromStore)
-	p.incomingSnapshot, p.clearStaged = in, true
+	p.incoming.receiver, p.incoming.clearStaged = in, true
 	p.afterStep()
 	return nil
 }
@@ -224,7 +240,7 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 // acceptChunk validates a chunk's pairs and keeps them for the next batch. They must be in order, and either user pairs
 // within the region or client records.
 func (p *peer) acceptChunk(in *snapshotReceiver, chunk *raftserverpb.SnapshotChunk) error {
-	from, to := dataBounds(in.state.GetRegion().GetStartKey(), in.state.GetRegion().GetEndKey())
+	from, to := regionBounds(in.state.GetRegion())
 	clients := raftKey(p.region.GetId(), clientSuffix)
 	last, size, records := in.lastKey, in.sizeBytes, in.clientRecords
 	for _, pair := range chunk.GetPairs() {
@@ -259,37 +275,42 @@ func (p *peer) acceptChunk(in *snapshotReceiver, chunk *raftserverpb.SnapshotChu
 	in.unwritten = append(in.unwritten, chunk.GetPairs()...)
 	in.nextChunk++
 	in.idleTicks = 0
-	in.complete = chunk.GetLast() || p.s.cfg.Bugs.Has(BugSnapshotAppliedHalf)
+	if in.stage = snapshotArriving; p.completesSnapshot(chunk) {
+		in.stage = snapshotComplete
+	}
 	return nil
+}
+
+// completesSnapshot reports whether a chunk is the last. Until then the peer keeps its old state: a part of a snapshot is no state
+// that the region ever had.
+func (p *peer) completesSnapshot(chunk *raftserverpb.SnapshotChunk) bool {
+	return chunk.GetLast() || p.has(BugSnapshotAppliedHalf)
 }
 
 // ackSnapshot acknowledges a chunk once it is durable.
 func (p *peer) ackSnapshot(to Message, ack *raftserverpb.SnapshotAck) {
 	out := p.newMessage(to.FromPeer)
-	out.ToStore, out.Extra = to.FromStore, ack
-	p.s.storeMessagesAfterSync = append(p.s.storeMessagesAfterSync, out)
+	out.ToStore = to.FromStore
+	p.s.queueStoreMessageAfterSync(out, ack)
 }
 
 // writeStagedPairs stages the pairs that have arrived, and requests the next chunk.
 func (p *peer) writeStagedPairs(ready *Ready) bool {
-	hasWork := p.clearStaged
-	if p.clearStaged {
-		p.clearStaged = false
-		from, to := stagedBounds(p.region.GetId())
-		p.deleteRange(ready.Batch, from, to)
+	hasWork := p.incoming.clearStaged
+	if p.incoming.clearStaged {
+		p.incoming.clearStaged = false
+		p.deleteStagedPairs(ready.Batch)
 	}
-	in := p.incomingSnapshot
-	if in == nil || len(in.unwritten) == 0 && (in.complete || in.nextChunk == 0) {
+	in := p.incoming.receiver
+	if in == nil || len(in.unwritten) == 0 && (in.stage >= snapshotComplete || in.nextChunk == 0) {
 		return hasWork || in != nil
 	}
 	for _, pair := range in.unwritten {
 		// The overlay needs them too: if the peer is destroyed in this Ready, deleteState finds them there.
-		key := stagedKey(p.region.GetId(), pair.GetKey())
-		p.s.overlay.Put(key, pair.GetValue())
-		ready.Batch.Put(key, pair.GetValue())
+		p.s.put(ready.Batch, stagedKey(p.region.GetId(), pair.GetKey()), pair.GetValue())
 	}
 	in.unwritten = nil
-	if !in.complete {
+	if in.stage == snapshotArriving {
 		p.ackSnapshot(in.envelope, &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk})
 	}
 	return true
@@ -298,11 +319,11 @@ func (p *peer) writeStagedPairs(ready *Ready) bool {
 // stepIncomingSnapshot passes a completely staged snapshot to raft, after validating it again, because the region may have
 // changed since the first chunk.
 func (p *peer) stepIncomingSnapshot() {
-	in := p.incomingSnapshot
-	if in == nil || !in.complete || in.stepped || len(in.unwritten) > 0 {
+	in := p.incoming.receiver
+	if in == nil || in.stage != snapshotComplete || len(in.unwritten) > 0 {
 		return
 	}
-	in.stepped = true
+	in.stage = snapshotStepped
 	m := in.envelope
 	m.Raft, m.Extra = in.message, nil
 	_, err := p.checkSnapshot(in.message)
@@ -318,10 +339,10 @@ func (p *peer) stepIncomingSnapshot() {
 
 // settleIncomingSnapshot acknowledges a snapshot after the Ready in which raft restored or ignored it.
 func (p *peer) settleIncomingSnapshot() {
-	in := p.incomingSnapshot
+	in := p.incoming.receiver
 	switch {
-	case in == nil || !in.stepped:
-	case in.restored, p.rn.BasicStatus().GetCommit() >= in.message.GetSnapshot().GetMetadata().GetIndex():
+	case in == nil || in.stage < snapshotStepped:
+	case in.stage == snapshotRestored, p.commitIndex() >= in.message.GetSnapshot().GetMetadata().GetIndex():
 		p.endIncomingSnapshot("")
 	default:
 		p.endIncomingSnapshot("raft has rejected it")
@@ -334,7 +355,7 @@ const incomingIdleTimeoutsMax = 4
 
 // tickIncomingSnapshot gives up a snapshot whose sender has gone silent.
 func (p *peer) tickIncomingSnapshot() {
-	if in := p.incomingSnapshot; in != nil && !in.stepped {
+	if in := p.incoming.receiver; in != nil && in.stage < snapshotStepped {
 		if in.idleTicks++; in.idleTicks > incomingIdleTimeoutsMax*p.s.cfg.ElectionTicksMin {
 			p.endIncomingSnapshot("timed out waiting for the data")
 		}
@@ -342,23 +363,26 @@ func (p *peer) tickIncomingSnapshot() {
 }
 
 func (p *peer) endIncomingSnapshot(reason string) {
-	in := p.incomingSnapshot
-	p.incomingSnapshot = nil
-	if !in.restored {
-		p.clearStaged = true
+	in := p.incoming.receiver
+	p.incoming.receiver = nil
+	if in.stage != snapshotRestored {
+		p.incoming.clearStaged = true
 		p.afterStep()
 	}
 	p.ackSnapshot(in.envelope, &raftserverpb.SnapshotAck{SnapshotId: in.id, Done: reason == "", Refused: reason})
 }
 
-// hasStagedPairs reports whether the engine holds staged pairs of the region.
-func (p *peer) hasStagedPairs() bool {
-	found := false
+func (p *peer) deleteStagedPairs(batch *engine.Batch) {
 	from, to := stagedBounds(p.region.GetId())
-	err := p.s.cfg.Engine.Ascend(from, to, func(_, _ []byte) bool {
-		found = true
+	p.deleteRange(batch, from, to)
+}
+
+// discardInterruptedSnapshot lets the next Ready delete the pairs that were staged before a restart.
+func (p *peer) discardInterruptedSnapshot() {
+	from, to := stagedBounds(p.region.GetId())
+	p.must(p.s.cfg.Engine.Ascend(from, to, func(_, _ []byte) bool {
+		p.incoming.clearStaged = true
+		p.afterStep()
 		return false
-	})
-	p.must(err)
-	return found
+	}))
 }

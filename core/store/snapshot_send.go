@@ -19,6 +19,27 @@ import (
 // region continues to serve. The receiver stages them in its engine until all have arrived, and then applies them in one
 // batch (see snapshot_receive.go). See TiKV's raftstore, store/snap.rs and worker/region.rs.
 
+// snapshotSenders are the snapshots that a store is sending.
+type snapshotSenders struct {
+	// active has at most SnapshotsSendingMax, in the order in which they began, which is that of their ids.
+	active []*snapshotSender
+	lastID uint64
+}
+
+// snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
+const snapshotIDsPerIncarnation = 1_000_000
+
+func newSnapshotSenders(incarnation uint64) snapshotSenders {
+	return snapshotSenders{lastID: incarnation * snapshotIDsPerIncarnation}
+}
+
+func (all *snapshotSenders) close() {
+	for _, o := range all.active {
+		o.close()
+	}
+	all.active = nil
+}
+
 // snapshotSender sends a snapshot to a peer. It reads chunks from a snapshot of the engine. Only one chunk is in flight at
 // a time; its acknowledgement requests the next.
 type snapshotSender struct {
@@ -47,26 +68,26 @@ type snapshotSender struct {
 // Advance.
 func (p *peer) createSnapshot() (*raftpb.Snapshot, error) {
 	_, freezes := p.s.cfg.Engine.(engine.Snapshotter)
-	if !freezes || p.s.buildingReady || len(p.s.outgoingSnapshots) >= p.s.cfg.Limits.SnapshotsSendingMax {
+	if !freezes || p.s.round.stage == buildingReady || len(p.s.snapshots.active) >= p.s.cfg.Limits.SnapshotsSendingMax {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
-	p.s.lastSnapshotID++
-	o := &snapshotSender{id: p.s.lastSnapshotID, peer: p, region: p.region, index: p.applied, term: p.appliedTerm}
-	p.s.outgoingSnapshots = append(p.s.outgoingSnapshots, o)
-	if !p.s.readyOutstanding {
+	p.s.snapshots.lastID++
+	o := &snapshotSender{id: p.s.snapshots.lastID, peer: p, region: p.region, index: p.applied.index, term: p.applied.term}
+	p.s.snapshots.active = append(p.s.snapshots.active, o)
+	if p.s.round.stage == takingInputs {
 		p.s.pinSnapshots()
 	}
 	return &raftpb.Snapshot{
 		Data: encode(&raftserverpb.RegionSnapshot{Region: p.region, ClientFloor: p.sessions.floor, SnapshotId: o.id}),
 		Metadata: &raftpb.SnapshotMetadata{
-			Index: new(p.applied), Term: new(p.appliedTerm), ConfState: proto.Clone(p.log.confState).(*raftpb.ConfState),
+			Index: new(p.applied.index), Term: new(p.applied.term), ConfState: proto.Clone(p.log.confState).(*raftpb.ConfState),
 		},
 	}, nil
 }
 
 // pinSnapshots takes the engine snapshots that had to wait for the outstanding batch.
 func (s *Store) pinSnapshots() {
-	for _, o := range s.outgoingSnapshots {
+	for _, o := range s.snapshots.active {
 		if o.engineSnapshot == nil {
 			o.engineSnapshot = s.cfg.Engine.(engine.Snapshotter).Snapshot()
 		}
@@ -80,7 +101,7 @@ const chunkAttemptsMax = 10
 func (p *peer) startSnapshot(m *raftpb.Message, toStore uint64) {
 	state := &raftserverpb.RegionSnapshot{}
 	_ = proto.Unmarshal(m.GetSnapshot().GetData(), state)
-	for _, o := range p.s.outgoingSnapshots {
+	for _, o := range p.s.snapshots.active {
 		if o.peer == p && o.id == state.GetSnapshotId() {
 			o.to, o.message, o.sendDue = &metapb.Peer{Id: m.GetTo(), StoreId: toStore}, m, true
 			o.bytesTotal = o.measureBytes()
@@ -93,8 +114,13 @@ func (p *peer) startSnapshot(m *raftpb.Message, toStore uint64) {
 // ranges returns the engine's ranges in a snapshot, in order: client records and user pairs.
 func (o *snapshotSender) ranges() [2][2][]byte {
 	id := o.region.GetId()
-	from, to := dataBounds(o.region.GetStartKey(), o.region.GetEndKey())
+	from, to := regionBounds(o.region)
 	return [2][2][]byte{{raftKey(id, clientSuffix), raftKey(id, clientSuffix+1)}, {from, to}}
+}
+
+// rangesToSend returns all ranges: the receiver will never see the entries that have made them.
+func (o *snapshotSender) rangesToSend() [2][2][]byte {
+	return o.peer.bugCompactWithoutSnapshot(o.ranges())
 }
 
 // These bound what is read to determine a snapshot's size.
@@ -112,7 +138,7 @@ func (o *snapshotSender) measureBytes() uint64 {
 		})
 	}
 	if pairs >= measuredPairsMax || bytes >= measuredBytesMax {
-		return max(bytes, o.peer.size.bytes+o.peer.size.bytesAdded)
+		return max(bytes, o.peer.size.approximate())
 	}
 	return bytes
 }
@@ -120,10 +146,7 @@ func (o *snapshotSender) measureBytes() uint64 {
 // readChunk reads the pairs from cursor on.
 func (o *snapshotSender) readChunk(limit int) (pairs []*raftcmdpb.Pair, err error) {
 	o.nextCursor, o.lastChunk, o.chunkBytes = nil, true, 0
-	if o.peer.s.cfg.Bugs.Has(BugCompactWithoutSnapshot) {
-		return nil, nil
-	}
-	for _, r := range o.ranges() {
+	for _, r := range o.rangesToSend() {
 		from := r[0]
 		if string(o.cursor) > string(from) {
 			from = o.cursor
@@ -149,7 +172,7 @@ func (o *snapshotSender) readChunk(limit int) (pairs []*raftcmdpb.Pair, err erro
 
 // sendSnapshotChunks queues the chunks that are due.
 func (s *Store) sendSnapshotChunks() {
-	for _, o := range slices.Clone(s.outgoingSnapshots) {
+	for _, o := range slices.Clone(s.snapshots.active) {
 		if o.to == nil || !o.sendDue {
 			continue
 		}
@@ -179,13 +202,13 @@ func (p *peer) stepSnapshotAck(m Message, ack *raftserverpb.SnapshotAck) error {
 		p.replicateAgain(m.FromPeer)
 		return nil
 	}
-	at := slices.IndexFunc(s.outgoingSnapshots, func(o *snapshotSender) bool {
+	at := slices.IndexFunc(s.snapshots.active, func(o *snapshotSender) bool {
 		return o.peer == p && o.id == ack.GetSnapshotId() && o.to.GetId() == m.FromPeer
 	})
 	if at < 0 {
 		return nil // of a transfer that has ended
 	}
-	o := s.outgoingSnapshots[at]
+	o := s.snapshots.active[at]
 	switch {
 	case ack.GetRefused() != "":
 		s.endSnapshot(o, ack.GetRefused())
@@ -210,8 +233,8 @@ func (p *peer) stepSnapshotAck(m Message, ack *raftserverpb.SnapshotAck) error {
 // before no longer counts, and raft looks for the end of its log as at the beginning of a term. If the log still begins at
 // entry 1, raft would not send a snapshot, so that entry is removed.
 func (p *peer) replicateAgain(to uint64) {
-	progress := p.internals.progress.Progress[to]
-	if p.state != raft.StateLeader || progress == nil || progress.State == tracker.StateSnapshot && progress.Match == 0 {
+	progress := p.progress(to)
+	if p.role != raft.StateLeader || progress == nil || progress.State == tracker.StateSnapshot && progress.Match == 0 {
 		return
 	}
 	p.wake()
@@ -219,13 +242,13 @@ func (p *peer) replicateAgain(to uint64) {
 	progress.Match, progress.RecentActive = 0, true
 	progress.BecomeProbe()
 	progress.Next = p.log.raftState.LastIndex + 1
-	p.firstEntryObsolete = true
+	p.compaction.dropFirstEntry()
 	p.afterStep()
 }
 
 // tickSnapshots sends unacknowledged chunks again, and finally gives up.
 func (s *Store) tickSnapshots() {
-	for _, o := range slices.Clone(s.outgoingSnapshots) {
+	for _, o := range slices.Clone(s.snapshots.active) {
 		if o.idleTicks++; o.idleTicks < s.cfg.ElectionTicksMin {
 			continue
 		}
@@ -241,7 +264,7 @@ func (s *Store) tickSnapshots() {
 
 // endSnapshot ends a transfer and reports the result to raft. The reason is empty for a success.
 func (s *Store) endSnapshot(o *snapshotSender, reason string) {
-	s.outgoingSnapshots = slices.DeleteFunc(s.outgoingSnapshots, func(other *snapshotSender) bool { return other == o })
+	s.snapshots.active = slices.DeleteFunc(s.snapshots.active, func(other *snapshotSender) bool { return other == o })
 	o.close()
 	if o.to == nil {
 		return
@@ -251,7 +274,7 @@ func (s *Store) endSnapshot(o *snapshotSender, reason string) {
 		stage, status = SnapshotFailed, raft.SnapshotFailure
 	}
 	o.report(stage, reason)
-	if o.peer.state == raft.StateLeader && !o.peer.destroyed {
+	if o.peer.role == raft.StateLeader && !o.peer.destroyed() {
 		o.peer.rn.ReportSnapshot(o.to.GetId(), status)
 		o.peer.afterStep()
 	}
@@ -259,7 +282,7 @@ func (s *Store) endSnapshot(o *snapshotSender, reason string) {
 
 // cancelSnapshots ends those transfers from a peer that the filter selects.
 func (s *Store) cancelSnapshots(p *peer, reason string, which func(*snapshotSender) bool) {
-	for _, o := range slices.Clone(s.outgoingSnapshots) {
+	for _, o := range slices.Clone(s.snapshots.active) {
 		if o.peer == p && which(o) {
 			s.endSnapshot(o, reason)
 		}
@@ -294,7 +317,7 @@ func (o *snapshotSender) report(stage SnapshotStage, reason string) {
 // OutgoingSnapshots returns the snapshots that the store is sending, in the order in which they began.
 func (s *Store) OutgoingSnapshots() []SnapshotProgress {
 	var all []SnapshotProgress
-	for _, o := range s.outgoingSnapshots {
+	for _, o := range s.snapshots.active {
 		if o.to != nil {
 			stage := SnapshotSending
 			if o.chunk == 0 {
@@ -305,6 +328,3 @@ func (s *Store) OutgoingSnapshots() []SnapshotProgress {
 	}
 	return all
 }
-
-// snapshotIDsPerIncarnation keeps snapshot ids distinct from those used before a restart, which a receiver may remember.
-const snapshotIDsPerIncarnation = 1_000_000

@@ -36,11 +36,11 @@ func (c *cluster) truncate(id uint64) {
 func TestFollowerThatIsTooFarBehindGetsASnapshot(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, command(put("old", "1")))
+	c.call(1, commandOf(put("old", "1")))
 	c.tick(3)
 	c.stores[3] = nil
-	c.call(1, withSequence(command(put("a", "1"), put("b", "2"), del("old")), 10, 1))
-	c.call(1, withSequence(command(put("a", "3")), 11, 4))
+	c.call(1, withSequence(commandOf(put("a", "1"), put("b", "2"), del("old")), 10, 1))
+	c.call(1, withSequence(commandOf(put("a", "3")), 11, 4))
 	c.tick(3)
 	c.truncate(1)
 	c.truncate(2)
@@ -61,7 +61,7 @@ func TestFollowerThatIsTooFarBehindGetsASnapshot(t *testing.T) {
 	wantEqual(t, "S3's data", c.data(3), "a=3@4 b=2@3 ")
 	status, _ := c.stores[3].PeerStatus(1)
 	wantEqual(t, "S3's first index", status.FirstIndex > 1, true)
-	c.call(1, command(put("c", "4")))
+	c.call(1, commandOf(put("c", "4")))
 	c.tick(3)
 	wantEqual(t, "S3 goes on", c.data(3), c.data(1))
 
@@ -70,8 +70,8 @@ func TestFollowerThatIsTooFarBehindGetsASnapshot(t *testing.T) {
 		c.restart(id)
 	}
 	c.elect(3)
-	wantEqual(t, "repeated", c.call(3, withSequence(command(put("a", "3")), 11, 4)).GetHeader().GetRepeatedResponse(), true)
-	wantFailure(t, c.call(3, withSequence(command(put("a", "9")), 11, 3)), "stale_sequence", mayApply)
+	wantEqual(t, "repeated", c.call(3, withSequence(commandOf(put("a", "3")), 11, 4)).GetHeader().GetRepeatedResponse(), true)
+	wantFailure(t, c.call(3, withSequence(commandOf(put("a", "9")), 11, 3)), "stale_sequence", mayApply)
 	wantEqual(t, "data after the retries", c.data(3), "a=3@4 b=2@3 c=4@6 ")
 }
 
@@ -80,7 +80,7 @@ func firstChunk(t *testing.T, c *cluster) (Message, *raftserverpb.SnapshotChunk)
 	t.Helper()
 	c.elect(1)
 	c.stores[3] = nil
-	c.call(1, withSequence(command(put("a", "1")), 10, 1))
+	c.call(1, withSequence(commandOf(put("a", "1")), 10, 1))
 	c.truncate(1)
 	c.truncate(2)
 	c.elect(1)

@@ -50,15 +50,15 @@ func checkSplit(region *metapb.Region, split *raftcmdpb.SplitRequest) *response 
 	return nil
 }
 
-func (p *peer) proposeSplit(req *raftcmdpb.RaftCommandRequest, callback Callback) *response {
-	split := req.GetAdmin().GetSplit()
+func (p *peer) proposeSplit(cmd command) *response {
+	split := cmd.request.GetAdmin().GetSplit()
 	if split.GetNewRegionId() == 0 && len(split.GetNewPeerIds()) == 0 && p.s.cfg.AllocateID != nil {
 		// Check first, so that a refused split uses up no ids.
 		if refusal := checkSplitKey(p.region, split.GetSplitKey()); refusal != nil {
 			return refusal
 		}
-		req = cloneCommand(req)
-		split = req.GetAdmin().GetSplit()
+		cmd.request = cloneCommand(cmd.request)
+		split = cmd.request.GetAdmin().GetSplit()
 		split.NewRegionId = p.s.cfg.AllocateID(RegionID)
 		for range p.region.GetPeers() {
 			split.NewPeerIds = append(split.NewPeerIds, p.s.cfg.AllocateID(PeerID))
@@ -72,14 +72,14 @@ func (p *peer) proposeSplit(req *raftcmdpb.RaftCommandRequest, callback Callback
 	if there := p.s.peers[split.GetNewRegionId()]; tombstone != nil || there != nil {
 		return invalidRequest(fmt.Errorf("region id %d is or was already in use", split.GetNewRegionId()))
 	}
-	return p.proposeCommand(req, callback)
+	return p.proposeEntry(cmd)
 }
 
 // applySplit splits the region. The left region keeps the id and the log. The right one begins with its part of the data,
 // the client sessions and an empty log, in the same batch (TiKV, apply.rs exec_split and store/fsm/peer.rs
 // on_ready_split_region).
 func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, ready *Ready) *response {
-	if resp := p.s.checkEpoch(req, p.region); resp != nil {
+	if resp := p.checkEpoch(req); resp != nil {
 		return resp
 	}
 	split := req.GetAdmin().GetSplit()
@@ -87,12 +87,9 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 		return refusal
 	}
 	before := p.region
-	left, right := splitRegion(before, split)
-	if p.s.cfg.Bugs.Has(BugSplitKeepsVersion) {
-		left.RegionEpoch.Version, right.RegionEpoch.Version = before.RegionEpoch.Version, before.RegionEpoch.Version
-	}
+	left, right := p.splitRegion(split)
 	p.region = left
-	p.size.stale = true
+	p.size.invalidate()
 	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
 	if o := p.s.cfg.Observer; o != nil {
 		o.RegionChanged(RegionChange{Region: left, Before: before, Split: true, Index: e.GetIndex()})
@@ -102,16 +99,23 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 		Split: &raftcmdpb.SplitResponse{Left: left, Right: right}}})
 }
 
-func splitRegion(region *metapb.Region, split *raftcmdpb.SplitRequest) (left, right *metapb.Region) {
-	left = proto.Clone(region).(*metapb.Region)
-	left.RegionEpoch.Version++
-	right = proto.Clone(left).(*metapb.Region)
+func (p *peer) splitRegion(split *raftcmdpb.SplitRequest) (left, right *metapb.Region) {
+	left = proto.CloneOf(p.region)
+	p.raiseVersion(left)
+	right = proto.CloneOf(left)
 	left.EndKey = split.GetSplitKey()
 	right.Id, right.StartKey = split.GetNewRegionId(), split.GetSplitKey()
 	for i, id := range split.GetNewPeerIds() {
 		right.Peers[i].Id = id
 	}
 	return left, right
+}
+
+// raiseVersion makes a region with a new range newer than all descriptions of the old one, and so outdates their commands.
+func (p *peer) raiseVersion(r *metapb.Region) {
+	if !p.has(BugSplitKeepsVersion) {
+		r.RegionEpoch.Version++
+	}
 }
 
 // createRightPeer creates this store's peer of a split's right region, unless that peer was removed or replaced before this
@@ -123,41 +127,28 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	p.must(err)
 	existing := s.peers[right.GetId()]
 	// The split's peer is the first one of this region on this store: any other peer is a later one.
-	if tombstone != nil || existing != nil && (existing.initialized || existing.id != id) {
-		from, to := dataBounds(right.GetStartKey(), right.GetEndKey())
-		p.deleteRange(batch, from, to)
+	if tombstone != nil || existing != nil && (existing.initialized() || existing.id != id) {
+		p.deletePairs(batch, right)
 		return
 	}
 	hard := &raftserverpb.RaftLocalState{Term: splitTerm, Commit: splitIndex, LastIndex: splitIndex}
 	if existing != nil {
-		// It may have voted, and must not vote again in the same term.
-		if existing.id == id && !s.cfg.Bugs.Has(BugSplitForgetsHardState) {
-			hard.Term, hard.Vote = max(hard.Term, *existing.internals.term), *existing.internals.vote
-			// Its pending responses can still be sent: the batch contains the state that they promise.
-			if !existing.readyOutstanding && existing.rn.HasReady() {
-				existing.queueMessages(existing.rn.Ready().Messages, ready)
-				ready.MustSync = true
-			}
-		}
+		existing.handOverVote(hard, ready)
+		existing.deleteState(batch)
 		s.remove(existing)
-		existing.deleteState(batch, existing.region)
 		if s.cfg.Observer != nil {
 			s.cfg.Observer.PeerDestroyed(right.GetId(), existing.id, "it was replaced by the peer that a split created")
 		}
 	}
-	put := func(key, value []byte) {
-		s.overlay.Put(key, value)
-		batch.Put(key, value)
-	}
 	regionID := right.GetId()
 	state := normalState(right, id)
-	put(regionKey(regionID), encode(state))
-	put(raftKey(regionID, raftSuffix), encodeRaftState(hard))
+	s.put(batch, regionKey(regionID), encode(state))
+	s.put(batch, raftKey(regionID, raftSuffix), encodeRaftState(hard))
 	apply := newApplyState(newConfState(right), splitIndex, splitTerm)
 	apply.ClientFloor = p.sessions.floor
-	put(raftKey(regionID, applySuffix), encode(apply))
-	for _, s := range p.sessions.records {
-		put(clientKey(regionID, s.client), s.stored)
+	s.put(batch, raftKey(regionID, applySuffix), encode(apply))
+	for _, session := range p.sessions.records {
+		s.put(batch, clientKey(regionID, session.client), session.stored)
 	}
 	created, err := openPeer(s, state)
 	if err != nil {
@@ -171,9 +162,23 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	if s.cfg.Observer != nil {
 		s.cfg.Observer.PeerCreated(PeerCreated{RegionID: regionID, PeerID: id, Parent: p.region.GetId()})
 	}
-	if p.state == raft.StateLeader && !created.isLearner() {
+	if p.role == raft.StateLeader && !created.isLearner() {
 		// The leader of the whole region campaigns at once, so that the right region is not without a leader for long.
 		_ = created.rn.Campaign()
 		created.afterStep()
+	}
+}
+
+// handOverVote passes term and vote of a peer that a message has created to the one that the split puts in its place. It may have
+// voted, and must not vote again in the same term.
+func (p *peer) handOverVote(hard *raftserverpb.RaftLocalState, ready *Ready) {
+	if p.has(BugSplitForgetsHardState) {
+		return
+	}
+	hard.Term, hard.Vote = max(hard.Term, p.term), p.vote
+	// Its pending responses can still be sent: the batch contains the state that they promise.
+	if !p.ready.outstanding && p.rn.HasReady() {
+		p.queueMessages(p.rn.Ready().Messages, ready)
+		ready.MustSync = true
 	}
 }

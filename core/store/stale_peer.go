@@ -12,8 +12,9 @@ import (
 	"raftplay/core/region"
 )
 
-// The following messages resolve cases in which a removed peer, or the only remaining member, has not received the entry of
-// the removal. See docs/decisions/membership-changes.md.
+// A removed peer may never receive the entry that removed it, and the last remaining member may never learn that the entry is
+// committed. TiKV has a placement driver that knows which peers exist. Here the stores tell each other: CheckPeer asks, PeerGone
+// says "you were removed", and PeerRemoved "this entry is committed". See docs/decisions/membership-changes.md.
 
 // needsMembershipReply reports whether a message may come from a peer that missed a membership change: it requests a vote,
 // or checks whether it is still a member.
@@ -52,8 +53,7 @@ func (p *peer) stepPeerGone(m Message, gone *raftserverpb.PeerGone) error {
 		return fmt.Errorf("the removal notice has configuration version %d, but this peer already has version %d", m.ConfVer, p.confVer())
 	}
 	p.scheduleDestroy(fmt.Sprintf("S%d reported that it was removed from the region", m.FromStore))
-	p.removedBy = removalEntry{index: gone.GetIndex(), term: gone.GetTerm()}
-	p.removedAtEpoch = &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version}
+	p.life.recordRemoval(removalEntry{gone.GetIndex(), gone.GetTerm()}, &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version})
 	return nil
 }
 
@@ -61,10 +61,10 @@ func (p *peer) stepPeerGone(m Message, gone *raftserverpb.PeerGone) error {
 // voter does not know that yet. A learner is not elected; but if it was the leader, its log may be the longest, so it does
 // not grant its vote either, and the voter could never commit the change.
 func (p *peer) sendCommitHint(m Message) {
-	if !needsMembershipReply(m) || !p.initialized || !p.isLearner() || m.ConfVer >= p.confVer() {
+	if !needsMembershipReply(m) || !p.initialized() || !p.isLearner() || m.ConfVer >= p.confVer() {
 		return
 	}
-	index := min(m.Raft.GetIndex(), p.applied)
+	index := min(m.Raft.GetIndex(), p.applied.index)
 	term, err := p.log.Term(index)
 	if err != nil {
 		return // compacted: the voter needs a snapshot
@@ -78,12 +78,12 @@ func (p *peer) sendCommitHint(m Message) {
 func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) error {
 	index := removed.GetIndex()
 	term, err := p.log.Term(index)
-	if !p.initialized || p.state == raft.StateLeader || err != nil || term != removed.GetTerm() || index > p.lastIndexInRaft() ||
-		index <= p.rn.BasicStatus().GetCommit() || m.ConfVer <= p.confVer() || p.term == 0 {
+	if !p.initialized() || p.role == raft.StateLeader || err != nil || term != removed.GetTerm() || index > p.log.lastIndexInRaft() ||
+		index <= p.commitIndex() || m.ConfVer <= p.confVer() || p.term == 0 {
 		return nil
 	}
 	p.wake()
-	p.transientLeader = m.FromPeer
+	p.ready.ignoreLeader(m.FromPeer)
 	err = p.rn.Step(&raftpb.Message{
 		Type: raftpb.MsgHeartbeat.Enum(), From: new(m.FromPeer), To: new(p.id), Term: new(p.term), Commit: new(index)})
 	if err == nil {
@@ -103,8 +103,8 @@ func (p *peer) checkStalePeer() {
 // knownStores returns, in ascending order, the stores that have sent messages to the peer or hold members of any of this
 // store's regions.
 func (s *Store) knownStores(p *peer) []uint64 {
-	known := []uint64{p.createdBy.GetStoreId()}
-	for _, h := range p.activity {
+	known := []uint64{p.life.createdBy.GetStoreId()}
+	for _, h := range p.activity.peers {
 		known = append(known, h.storeID)
 	}
 	if s.memberStores == nil {
@@ -124,7 +124,7 @@ func (s *Store) knownStores(p *peer) []uint64 {
 
 // notifyRemovedPeers sends a message to the peers that a conf change removed, because they may never receive its entry.
 func (p *peer) notifyRemovedPeers(before *metapb.Region, by removalEntry) {
-	if p.state != raft.StateLeader {
+	if p.role != raft.StateLeader {
 		return
 	}
 	for _, old := range before.GetPeers() {

@@ -37,7 +37,7 @@ func (s *Store) ElectionTimer(regionID uint64) ElectionTimer {
 // Role returns the role and term of a region's peer; ok is false if there is no peer.
 func (s *Store) Role(regionID uint64) (role raft.StateType, term uint64, ok bool) {
 	if p := s.peers[regionID]; p != nil {
-		return p.state, p.term, true
+		return p.role, p.term, true
 	}
 	return 0, 0, false
 }
@@ -73,9 +73,9 @@ func (s *Store) PeerStatus(regionID uint64) (PeerStatus, bool) {
 		return PeerStatus{}, false
 	}
 	return PeerStatus{
-		PeerID: p.id, Role: p.state, Term: p.term, Vote: p.vote, Leader: p.lead, Commit: p.rn.BasicStatus().GetCommit(),
-		Applied: p.applied, FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex, SyncedIndex: p.log.syncedIndex, Timer: p.electionTimer(),
-		Votes: slices.Clone(p.votes), Uninitialized: !p.initialized, SizeBytes: p.size.bytes + p.size.bytesAdded,
+		PeerID: p.id, Role: p.role, Term: p.term, Vote: p.vote, Leader: p.lead, Commit: p.commitIndex(),
+		Applied: p.applied.index, FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex, SyncedIndex: p.log.syncedIndex,
+		Timer: p.electionTimer(), Votes: slices.Clone(p.votes), Uninitialized: !p.initialized(), SizeBytes: p.size.approximate(),
 		LeaseExpiresAt: p.leaseExpiry(),
 	}, true
 }
@@ -94,7 +94,7 @@ type PeerProgress struct {
 // VisitProgress visits a leader's progress of each peer, ordered by peer id. Other peers have none.
 func (s *Store) VisitProgress(regionID uint64, visit func(PeerProgress)) {
 	p := s.peers[regionID]
-	if p == nil || p.state != raft.StateLeader {
+	if p == nil || p.role != raft.StateLeader {
 		return
 	}
 	// Raft visits in the order of the ids.
@@ -133,10 +133,10 @@ func (s *Store) Entries(regionID, lo, hi uint64) ([]*raftpb.Entry, error) {
 // everything applied, which may be ahead of the engine by one batch.
 func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revision uint64) bool) error {
 	p := s.peers[regionID]
-	if p == nil || !p.initialized {
+	if p == nil || !p.initialized() {
 		return nil
 	}
-	from, to := dataBounds(p.region.GetStartKey(), p.region.GetEndKey())
+	from, to := regionBounds(p.region)
 	return p.s.overlay.Ascend(from, to, func(key, stored []byte) bool {
 		revision, value := decodeValue(stored)
 		return visit(key[1:], value, revision)
@@ -146,13 +146,13 @@ func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revisi
 // status responds to a status command. Every store names the leader it knows; only the leader returns details.
 func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 	resp := &response{
-		Header: &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: p.term, Index: p.applied},
+		Header: p.header(),
 		Status: &raftcmdpb.StatusResponse{Leader: p.member(p.lead)},
 	}
 	if req.GetStatus().GetType() == raftcmdpb.StatusType_STATUS_TYPE_REGION_LEADER {
 		return resp
 	}
-	if p.state != raft.StateLeader {
+	if p.role != raft.StateLeader {
 		return p.notLeader(notApplied)
 	}
 	resp.Status.Detail = p.detail()
@@ -164,7 +164,7 @@ func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 // LeaderStatus returns what the leader of a region responds to a status command, or nil if this store does not lead the region.
 func (s *Store) LeaderStatus(regionID uint64) *raftcmdpb.StatusResponse {
 	p := s.peers[regionID]
-	if p == nil || p.state != raft.StateLeader {
+	if p == nil || p.role != raft.StateLeader {
 		return nil
 	}
 	return &raftcmdpb.StatusResponse{Leader: p.member(p.id), Detail: p.detail()}
@@ -179,10 +179,10 @@ func (s *Store) peerStatus(regionID uint64, p *peer) *response {
 		}
 	}
 	resp := &response{
-		Header: &raftcmdpb.ResponseHeader{RegionId: regionID, Term: p.term, Index: p.applied},
+		Header: &raftcmdpb.ResponseHeader{RegionId: regionID, Term: p.term, Index: p.applied.index},
 		Status: &raftcmdpb.StatusResponse{Leader: p.member(p.lead), Peer: p.member(p.id)},
 	}
-	if !p.initialized {
+	if !p.initialized() {
 		resp.Status.Peer = &metapb.Peer{Id: p.id, StoreId: s.cfg.StoreID}
 		return resp
 	}
@@ -193,11 +193,11 @@ func (s *Store) peerStatus(regionID uint64, p *peer) *response {
 // detail returns the state of this peer and, if it leads, of the members as it knows them.
 func (p *peer) detail() *raftcmdpb.RegionDetail {
 	detail := &raftcmdpb.RegionDetail{
-		Region: p.region, Term: p.term, Vote: p.vote, Commit: p.rn.BasicStatus().GetCommit(), Applied: p.applied,
+		Region: p.region, Term: p.term, Vote: p.vote, Commit: p.commitIndex(), Applied: p.applied.index,
 		FirstIndex: p.log.truncatedIndex + 1, LastIndex: p.log.raftState.LastIndex,
-		ConfChangePending: p.pendingConfChange || p.region.GetJoint(),
+		ConfChangePending: p.proposals.confChangePending || p.region.GetJoint(),
 	}
-	if p.state == raft.StateLeader {
+	if p.role == raft.StateLeader {
 		detail.DownPeers = p.downPeers()
 	}
 	p.s.VisitProgress(p.region.GetId(), func(progress PeerProgress) {
@@ -216,15 +216,15 @@ func boolToUint32(is bool) uint32 {
 // storeStats responds with the number of peers in each state.
 func (s *Store) storeStats() *response {
 	st := &raftcmdpb.StoreStats{
-		StoreId: s.cfg.StoreID, Regions: uint32(len(s.regionIDs)), SnapshotsSending: uint32(len(s.outgoingSnapshots)),
+		StoreId: s.cfg.StoreID, Regions: uint32(len(s.regionIDs)), SnapshotsSending: uint32(len(s.snapshots.active)),
 	}
 	for _, id := range s.regionIDs {
 		p := s.peers[id]
-		st.PendingCommands += uint32(len(p.proposals) + len(p.pendingReads) + len(p.queuedReads))
-		st.Leaders += boolToUint32(p.state == raft.StateLeader)
-		st.Hibernating += boolToUint32(p.hibernating)
-		st.Uninitialized += boolToUint32(!p.initialized)
-		st.SnapshotsReceiving += boolToUint32(p.incomingSnapshot != nil)
+		st.PendingCommands += uint32(p.pendingCommands())
+		st.Leaders += boolToUint32(p.role == raft.StateLeader)
+		st.Hibernating += boolToUint32(p.idle.hibernating)
+		st.Uninitialized += boolToUint32(!p.initialized())
+		st.SnapshotsReceiving += boolToUint32(p.incoming.receiver != nil)
 	}
 	return &response{Header: &raftcmdpb.ResponseHeader{}, Status: &raftcmdpb.StatusResponse{Stats: st}}
 }

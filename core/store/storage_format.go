@@ -2,7 +2,6 @@ package store
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -10,9 +9,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
+
+// formatVersion is the version of the format in which a store keeps its state in the engine.
+const formatVersion = 2
 
 // The engine's key space, modelled on TiKV's keys module. The store's own state sorts before the users' data:
 //
@@ -99,6 +102,11 @@ func dataBounds(start, end []byte) (from, to []byte) {
 		return dataKey(start), []byte{dataPrefix + 1}
 	}
 	return dataKey(start), dataKey(end)
+}
+
+// regionBounds returns the engine's range for a region's keys.
+func regionBounds(r *metapb.Region) (from, to []byte) {
+	return dataBounds(r.GetStartKey(), r.GetEndKey())
 }
 
 // encodePair encodes a user's pair with a single allocation.
@@ -235,18 +243,17 @@ func decodeLogEntry(index uint64, stored []byte) *raftpb.Entry {
 	return e
 }
 
-// formatVersion is the version of the format in which a store keeps its state in the engine.
-const formatVersion = 2
-
 // regionStates returns the states of all peers, also of removed ones, by region id.
 func regionStates(reader engine.Reader) (states []*raftserverpb.RegionLocalState, err error) {
 	var broken error
 	err = reader.Ascend(regionKey(0), []byte{localPrefix, regionSpace + 1}, func(_, value []byte) bool {
 		state := &raftserverpb.RegionLocalState{}
-		if broken = proto.Unmarshal(value, state); broken == nil {
-			states = append(states, state)
-		}
+		broken = proto.Unmarshal(value, state)
+		states = append(states, state)
 		return broken == nil
 	})
-	return states, errors.Join(err, broken)
+	if broken != nil {
+		return nil, fmt.Errorf("read a region's state: %w", broken)
+	}
+	return states, err
 }

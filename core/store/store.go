@@ -2,8 +2,7 @@
 // all regions of which it has a peer.
 //
 // Its inputs are Step (a message from another store), Tick, Propose (a command and its callback) and Stop. Ready returns the
-// driver's work: a batch to write, whether it must be synced, the messages that may be sent at once, and those that must wait
-// until the batch is durable. Advance confirms that the work is done:
+// driver's work, and Advance confirms that the work is done:
 //
 //	for {
 //		// inputs: s.Step(m), s.Tick(), s.Propose(request, callback)
@@ -19,14 +18,34 @@
 // Between Ready and Advance, the Store accepts further inputs, and a driver with a slow disk may call Respond; Ready returns
 // nothing until Advance. If writing or syncing fails, the driver must drop the Store and open a new one from the engine.
 //
-// A command passes through propose.go, peer.go (the peer's part in a Ready) and apply.go; reads through read.go. Regions are
-// changed in conf_change.go and split.go, and peers are created and destroyed in peer_lifecycle.go. The reasons for the
-// design are in docs/decisions.
-//
-// No call does much work, whatever the size of a region, because all regions wait for it; see docs/decisions/bounded-work.md.
-//
 // The Store reads its engine and never writes it. It has no clock except Config.Now, starts no goroutines, and is not safe
-// for concurrent use.
+// for concurrent use. No call does much work, whatever the size of a region, because all regions wait for it. Work is bounded in
+// pairs and bytes, never in time, so that a simulated run repeats.
+//
+// # The order in which to read
+//
+// Each file has one mechanism. A type holds its state, says what is always true of it, and is changed only in that file.
+//
+//  1. store.go: the inputs of the loop.
+//  2. peer.go: one region's replica, which has one field for each mechanism.
+//  3. propose.go: how a command gets into the log, or is refused.
+//  4. callback.go: where its callback waits, and every way in which it succeeds or fails.
+//  5. ready.go: what is written and sent, and in which order.
+//  6. apply.go: what a committed entry does; execute.go has the keys, and client_sessions.go the retries.
+//  7. read.go: why a read without a log entry is linearizable; lease.go saves its round trip.
+//
+// The other files can be read in any order:
+//
+//   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
+//   - Peers that come and go: peer_lifecycle.go, conf_change.go, members.go, stale_peer.go.
+//   - Many regions: region_index.go, split.go, region_size.go.
+//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_receive.go.
+//   - What comes from outside: message.go, message_validation.go, request_validation.go, errors.go, config.go.
+//   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
+//   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go.
+//
+// A safety rule is a short function. If a lesson can break the rule, one line of that function mentions a planted bug. Read the
+// correct store by taking has(Bug…) as false, and a function bug… as doing nothing.
 package store
 
 import (
@@ -35,7 +54,6 @@ import (
 
 	"github.com/tidwall/btree"
 	"go.etcd.io/raft/v3"
-	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -46,39 +64,24 @@ import (
 
 // Store holds one peer of each of its regions and drives them together. See the package documentation.
 type Store struct {
-	cfg       Config
+	cfg Config
+	// peers has every peer that is not destroyed, by the id of its region, and regionIDs has these ids in ascending order.
 	peers     map[uint64]*peer
-	regionIDs []uint64 // ascending
+	regionIDs []uint64
 	// peersByStartKey indexes the initialized peers by the start keys of their regions, which never overlap.
 	peersByStartKey btree.Map[string, *peer]
 	// overlay is the engine as it will be once the outstanding batch is written.
 	overlay *engine.Overlay
 
-	dirty            []*peer // may have something for the next Ready
-	readyPeers       []*peer // contributed to the outstanding Ready
-	readyOutstanding bool
-	mustSync         bool // of the last Ready
-	readsServed      bool // by Respond, since the last Ready
-	// buildingReady is set inside Ready, while peers may be partly updated.
-	buildingReady bool
-	// The parts of the last Ready, whose memory the next one reuses.
-	batch               engine.Batch
-	messages, afterSync []Message
-	writes              []PeerWrite
-
-	// Messages of the stores themselves, not raft's, for the next Ready: to be sent at once, and once its batch is durable.
-	storeMessages, storeMessagesAfterSync []Message
-
-	outgoingSnapshots []*snapshotSender // in the order in which they began
-	lastSnapshotID    uint64
-	hibernation       hibernation
-	scanBudget        scanBudget
+	round       readyRound
+	responses   []dueResponse // for the next Advance, Respond or Stop, in the order in which they became known
+	snapshots   snapshotSenders
+	hibernation hibernation
+	scanBudget  scanBudget
 	// memberStores are the stores with members of any region, in ascending order, if this tick has needed them.
 	memberStores []uint64
 
-	pendingCallbacks []pendingCallback // called by the next Advance, Respond or Stop
-	stopped          bool
-
+	stopped         bool
 	commandsApplied uint64
 }
 
@@ -103,50 +106,35 @@ func Open(cfg Config) (*Store, error) {
 			cfg.StoreID, ident.GetFormatVersion(), formatVersion)
 	}
 	s := &Store{cfg: cfg, peers: map[uint64]*peer{}, overlay: engine.NewOverlay(cfg.Engine), scanBudget: scanBudgetFull}
-	s.lastSnapshotID = cfg.Incarnation * snapshotIDsPerIncarnation
-	var broken error
-	err := cfg.Engine.Ascend(regionKey(0), []byte{localPrefix, regionSpace + 1}, func(_, value []byte) bool {
-		broken = s.openRegion(value)
-		return broken == nil
-	})
-	if err := errors.Join(err, broken); err != nil {
+	s.snapshots = newSnapshotSenders(cfg.Incarnation)
+	if err := s.openPeers(); err != nil {
 		return nil, fmt.Errorf("open store %d: %w", cfg.StoreID, err)
 	}
 	return s, nil
 }
 
-// openRegion opens the peer of a stored RegionLocalState, unless it is a tombstone.
-func (s *Store) openRegion(stored []byte) error {
-	state := &raftserverpb.RegionLocalState{}
-	if err := proto.Unmarshal(stored, state); err != nil {
-		return fmt.Errorf("read a region's state: %w", err)
-	}
-	if state.GetState() == raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
-		return nil
-	}
-	p, err := openPeer(s, state)
+// openPeers opens all stored peers, except for tombstones.
+func (s *Store) openPeers() error {
+	states, err := regionStates(s.cfg.Engine)
 	if err != nil {
 		return err
 	}
-	p.delayVotesAfterRestart()
-	if other := s.overlapping(p.region); p.initialized && other != nil {
-		return fmt.Errorf("regions %d and %d overlap", other.region.GetId(), p.region.GetId())
-	}
-	s.add(p)
-	if p.hasStagedPairs() {
-		p.clearStaged = true // left by a snapshot that a restart interrupted
-		p.afterStep()
+	for _, state := range states {
+		if state.GetState() == raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
+			continue
+		}
+		p, err := openPeer(s, state)
+		if err != nil {
+			return err
+		}
+		p.delayVotesAfterRestart()
+		if other := s.overlapping(p.region); p.initialized() && other != nil {
+			return fmt.Errorf("regions %d and %d overlap", other.region.GetId(), p.region.GetId())
+		}
+		s.add(p)
+		p.discardInterruptedSnapshot()
 	}
 	return nil
-}
-
-// SetObserver replaces Config.Observer. Nil removes it.
-func (s *Store) SetObserver(o Observer) {
-	s.cfg.Observer = o
-	for _, id := range s.regionIDs {
-		p := s.peers[id]
-		p.commit = p.rn.BasicStatus().GetCommit()
-	}
 }
 
 // Step takes a message from another store and owns it from then on; within one process, pass a Clone. An error says in one
@@ -181,12 +169,9 @@ func (s *Store) Step(m Message) error {
 // Tick advances the timers of all regions that do not hibernate by one tick.
 func (s *Store) Tick() {
 	s.tickHibernated()
-	s.hibernation.pruneAwake()
 	s.scanBudget, s.memberStores = scanBudgetFull, nil
-	for _, p := range s.hibernation.awake {
-		p.rn.Tick()
+	for _, p := range s.hibernation.awakePeers() {
 		p.tick()
-		p.afterStep()
 	}
 	s.tickSnapshots()
 }
@@ -199,25 +184,9 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 		callback(storeStopped(notApplied, s.cfg.StoreID))
 		return
 	}
-	if err := CheckRequest(req, s.cfg.Limits); err != nil {
-		s.queueResponse(req, callback, invalidRequest(err))
-		return
-	}
-	if req.GetStatus().GetType() == raftcmdpb.StatusType_STATUS_TYPE_STORE_STATS {
-		s.queueResponse(req, callback, s.storeStats())
-		return
-	}
-	req, p := s.routeCommand(req)
-	if req.GetStatus().GetType() == raftcmdpb.StatusType_STATUS_TYPE_PEER {
-		s.queueResponse(req, callback, s.peerStatus(req.GetHeader().GetRegionId(), p))
-		return
-	}
-	if p == nil {
-		s.queueResponse(req, callback, regionNotFound(notApplied, s.cfg.StoreID, req.GetHeader().GetRegionId()))
-		return
-	}
-	if resp := p.propose(req, callback); resp != nil {
-		s.queueResponse(req, callback, resp)
+	cmd := command{req, callback}
+	if resp := s.propose(&cmd); resp != nil {
+		s.queueResponse(cmd, resp)
 	}
 }
 
@@ -227,15 +196,10 @@ func (s *Store) Stop() {
 		return
 	}
 	for _, id := range s.regionIDs {
-		s.peers[id].failPending(func(outcome errorpb.Outcome) *response {
-			return storeStopped(outcome, s.cfg.StoreID)
-		})
+		s.peers[id].failPending(func(outcome errorpb.Outcome) *response { return storeStopped(outcome, s.cfg.StoreID) })
 	}
 	s.stopped = true
-	for _, o := range s.outgoingSnapshots {
-		o.close()
-	}
-	s.outgoingSnapshots = nil
+	s.snapshots.close()
 	s.runCallbacks()
 }
 
@@ -247,12 +211,20 @@ func (s *Store) ReportUnreachable(storeID uint64) {
 	}
 	for _, id := range s.regionIDs {
 		p := s.peers[id]
-		if p.state != raft.StateLeader {
+		if p.role != raft.StateLeader {
 			continue
 		}
 		if member := region.PeerOn(p.region, storeID); member != nil && member.GetId() != p.id {
 			p.rn.ReportUnreachable(member.GetId())
 			p.afterStep()
 		}
+	}
+}
+
+// SetObserver replaces Config.Observer. Nil removes it.
+func (s *Store) SetObserver(o Observer) {
+	s.cfg.Observer = o
+	for _, id := range s.regionIDs {
+		s.peers[id].observeCommitsFromHere()
 	}
 }

@@ -19,7 +19,7 @@ type errorOutcome = errorpb.Outcome
 func TestACommandIsAppliedOnEveryStoreAndGetsOneResponse(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	r := c.call(1, command(put("city", "Kyoto"), put("lang", "Go"), get("city")))
+	r := c.call(1, commandOf(put("city", "Kyoto"), put("lang", "Go"), get("city")))
 	wantEqual(t, "value seen within the command", string(r.GetResponses()[2].GetGet().GetValue()), "Kyoto")
 	c.tick(3)
 	for id := uint64(1); id <= 3; id++ {
@@ -29,20 +29,20 @@ func TestACommandIsAppliedOnEveryStoreAndGetsOneResponse(t *testing.T) {
 
 func TestFollowersRefuseCommandsAndNameTheLeader(t *testing.T) {
 	c := newCluster(t, 3)
-	r := c.call(2, command(put("a", "1")))
+	r := c.call(2, commandOf(put("a", "1")))
 	wantFailure(t, r, "not_leader", notApplied)
 	wantEqual(t, "leader", r.GetHeader().GetError().GetNotLeader().GetLeader() == nil, true)
 	c.elect(1)
-	r = c.call(2, command(put("a", "1")))
+	r = c.call(2, commandOf(put("a", "1")))
 	wantFailure(t, r, "not_leader", notApplied)
 	wantEqual(t, "leader", r.GetHeader().GetError().GetNotLeader().GetLeader().GetStoreId(), uint64(1))
-	wantFailure(t, c.call(2, command(get("a"))), "not_leader", notApplied)
+	wantFailure(t, c.call(2, commandOf(get("a"))), "not_leader", notApplied)
 	wantEqual(t, "data", c.data(2), "")
 }
 
 func TestResponsesWaitForAdvance(t *testing.T) {
 	c := newCluster(t, 3)
-	got := c.start(2, command(put("a", "1")))
+	got := c.start(2, commandOf(put("a", "1")))
 	wantEqual(t, "answers after Propose", len(*got), 0)
 	rd, ok := c.stores[2].Ready()
 	wantEqual(t, "a Ready is owed for the answer alone", ok && rd.Batch.Len() == 0, true)
@@ -55,9 +55,9 @@ func TestRespondDoesNotWaitForTheDisk(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
 	leader := c.stores[1]
-	put := c.start(1, command(put("a", "1")))
-	read := c.start(1, command(get("a")))
-	refused := c.start(1, command(get("")))
+	put := c.start(1, commandOf(put("a", "1")))
+	read := c.start(1, commandOf(get("a")))
+	refused := c.start(1, commandOf(get("")))
 	leader.Respond()
 	wantEqual(t, "the refusal, before any Ready", len(*refused), 1)
 	for range 20 {
@@ -83,15 +83,15 @@ func TestRespondDoesNotWaitForTheDisk(t *testing.T) {
 func TestReadIndexSeesEveryAcknowledgedWrite(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, command(put("b", "2"), put("a", "1"), put("c", "3")))
-	r := c.call(1, command(get("a"), get("x"), seek("aa"), scan("a", "c", 1)))
+	c.call(1, commandOf(put("b", "2"), put("a", "1"), put("c", "3")))
+	r := c.call(1, commandOf(get("a"), get("x"), seek("aa"), scan("a", "c", 1)))
 	wantEqual(t, "mode", r.GetHeader().GetReadMode(), raftcmdpb.ReadMode_READ_MODE_READ_INDEX)
 	wantEqual(t, "get", string(r.GetResponses()[0].GetGet().GetValue()), "1")
 	wantEqual(t, "get of nothing", r.GetResponses()[1].GetGet().GetFound(), false)
 	wantEqual(t, "seek", string(r.GetResponses()[2].GetSeek().GetKey()), "b")
 	wantEqual(t, "scan", r.GetResponses()[3].GetScan().GetMore() && len(r.GetResponses()[3].GetScan().GetPairs()) == 1, true)
 	last := c.stores[1].peers[1].log.raftState.LastIndex
-	viaLog := command(get("a"))
+	viaLog := commandOf(get("a"))
 	viaLog.Header.ReadMode = raftcmdpb.ReadMode_READ_MODE_LOG
 	r = c.call(1, viaLog)
 	wantEqual(t, "the log's mode", r.GetHeader().GetReadMode(), raftcmdpb.ReadMode_READ_MODE_LOG)
@@ -101,9 +101,9 @@ func TestReadIndexSeesEveryAcknowledgedWrite(t *testing.T) {
 func TestReadWaitsForAQuorum(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	c.drop = func(Message) bool { return true }
-	got := c.start(1, command(get("a")))
+	got := c.start(1, commandOf(get("a")))
 	c.settle()
 	wantEqual(t, "answers without a quorum", len(*got), 0)
 	c.drop = func(Message) bool { return false }
@@ -115,8 +115,8 @@ func TestReadWaitsForAQuorum(t *testing.T) {
 func TestCommandsAreAtomic(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, command(put("a", "1")))
-	req := command(put("a", "2"), del("a"), put("b", "2"))
+	c.call(1, commandOf(put("a", "1")))
+	req := commandOf(put("a", "2"), del("a"), put("b", "2"))
 	req.Compares = []*raftcmdpb.Compare{
 		{Key: []byte("a"), Expect: &raftcmdpb.Compare_Value{Value: []byte("1")}},
 		{Key: []byte("b"), Expect: &raftcmdpb.Compare_Value{Value: []byte("9")}},
@@ -135,8 +135,8 @@ func TestALeaderThatStepsDownReportsThatTheCommandMayStillApply(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
 	c.drop = func(m Message) bool { return m.FromStore == 1 || m.ToStore == 1 }
-	got := c.start(1, command(put("a", "old")))
-	reading := c.start(1, command(get("a")))
+	got := c.start(1, commandOf(put("a", "old")))
+	reading := c.start(1, commandOf(get("a")))
 	c.settle()
 	wantEqual(t, "answers while cut off", len(*got), 0)
 	c.tick(40) // CheckQuorum makes the old leader step down, and the others elect a new one
@@ -154,7 +154,7 @@ func TestAnOldLeadersEntryIsCommittedByTheNewLeader(t *testing.T) {
 	c.elect(1)
 	// The append reaches S2, but its acknowledgement is lost.
 	c.drop = func(m Message) bool { return m.ToStore == 1 || m.ToStore == 3 }
-	got := c.start(1, command(put("a", "1")))
+	got := c.start(1, commandOf(put("a", "1")))
 	c.settle()
 	wantEqual(t, "answers", len(*got), 0)
 	c.stores[1] = nil
@@ -167,7 +167,7 @@ func TestAnOldLeadersEntryIsCommittedByTheNewLeader(t *testing.T) {
 func TestRestartKeepsWhatWasSynced(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.call(1, command(put("a", "1")))
+	c.call(1, commandOf(put("a", "1")))
 	before := *c.stores[2].peers[1].internals.term
 	for id := uint64(1); id <= 3; id++ {
 		c.restart(id)
@@ -185,13 +185,13 @@ func TestStopRespondsToEveryPendingCommandOnce(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
 	c.drop = func(Message) bool { return true }
-	writing, reading := c.start(1, command(put("a", "1"))), c.start(1, command(get("a")))
+	writing, reading := c.start(1, commandOf(put("a", "1"))), c.start(1, commandOf(get("a")))
 	c.settle()
 	c.stores[1].Stop()
 	c.stores[1].Stop()
 	wantFailure(t, (*writing)[0], "store_stopped", mayApply)
 	wantFailure(t, (*reading)[0], "store_stopped", notApplied)
-	late := c.start(1, command(put("a", "1")))
+	late := c.start(1, commandOf(put("a", "1")))
 	wantFailure(t, (*late)[0], "store_stopped", notApplied)
 	wantEqual(t, "answers", len(*writing)+len(*reading)+len(*late), 3)
 }
@@ -199,15 +199,15 @@ func TestStopRespondsToEveryPendingCommandOnce(t *testing.T) {
 func TestStaleEpochsAndUnknownRegionsAreRefusedAndStatusNamesTheLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	req := command(put("a", "1"))
+	req := commandOf(put("a", "1"))
 	req.Header.RegionEpoch = &metapb.RegionEpoch{ConfVer: 1, Version: 9}
 	r := c.call(1, req)
 	wantFailure(t, r, "stale_epoch", notApplied)
 	wantEqual(t, "regions told", r.GetHeader().GetError().GetStaleEpoch().GetCurrentRegions()[0].GetId(), uint64(1))
-	req = command(put("a", "1"))
+	req = commandOf(put("a", "1"))
 	req.Header.RegionId = 5
 	wantFailure(t, c.call(1, req), "region_not_found", notApplied)
-	status := &raftcmdpb.RaftCommandRequest{Header: command().Header,
+	status := &raftcmdpb.RaftCommandRequest{Header: commandOf().Header,
 		Status: &raftcmdpb.StatusRequest{Type: raftcmdpb.StatusType_STATUS_TYPE_REGION_LEADER}}
 	wantEqual(t, "leader as S3 knows it", c.call(3, status).GetStatus().GetLeader().GetStoreId(), uint64(1))
 	status.Status.Type = raftcmdpb.StatusType_STATUS_TYPE_REGION_DETAIL
@@ -225,17 +225,17 @@ func TestMalformedCommandsAreRefusedAndChangeNothing(t *testing.T) {
 	last := c.stores[1].peers[1].log.raftState.LastIndex
 	for name, req := range map[string]*raftcmdpb.RaftCommandRequest{
 		"no header":       {Requests: []*raftcmdpb.Request{put("a", "1")}},
-		"nothing":         command(),
-		"empty key":       command(put("", "1")),
-		"long key":        command(put(strings.Repeat("k", 5000), "1")),
-		"long value":      command(put("a", strings.Repeat("v", 2<<20))),
-		"too many":        command(put("a", "1"), put("b", "1"), put("c", "1"), put("d", "1")),
-		"empty request":   command(&raftcmdpb.Request{}),
-		"scan backwards":  command(scan("b", "a", 1)),
-		"scan of nothing": command(scan("a", "b", 0)),
-		"reads too much":  command(put("a", "1"), scan("a", "b", 17)),
-		"no sequence":     withSequence(command(put("a", "1")), 5, 0),
-		"no client":       withSequence(command(put("a", "1")), 0, 5),
+		"nothing":         commandOf(),
+		"empty key":       commandOf(put("", "1")),
+		"long key":        commandOf(put(strings.Repeat("k", 5000), "1")),
+		"long value":      commandOf(put("a", strings.Repeat("v", 2<<20))),
+		"too many":        commandOf(put("a", "1"), put("b", "1"), put("c", "1"), put("d", "1")),
+		"empty request":   commandOf(&raftcmdpb.Request{}),
+		"scan backwards":  commandOf(scan("b", "a", 1)),
+		"scan of nothing": commandOf(scan("a", "b", 0)),
+		"reads too much":  commandOf(put("a", "1"), scan("a", "b", 17)),
+		"no sequence":     withSequence(commandOf(put("a", "1")), 5, 0),
+		"no client":       withSequence(commandOf(put("a", "1")), 0, 5),
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := c.call(1, req)
@@ -248,7 +248,7 @@ func TestMalformedCommandsAreRefusedAndChangeNothing(t *testing.T) {
 func TestALeadersAppendsDoNotWaitForItsDisk(t *testing.T) {
 	c := newCluster(t, 3)
 	c.elect(1)
-	c.start(1, command(put("a", "1")))
+	c.start(1, commandOf(put("a", "1")))
 	rd, _ := c.stores[1].Ready()
 	wantEqual(t, "appends at once", len(rd.Messages), 2)
 	wantEqual(t, "must sync", rd.MustSync, true)

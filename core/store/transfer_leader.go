@@ -3,7 +3,6 @@ package store
 import (
 	"fmt"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -25,35 +24,27 @@ func (p *peer) transferLeader(req *raftcmdpb.TransferLeaderRequest) *response {
 	case to.GetId() == p.id:
 		return refused("S%d is already the leader", to.GetStoreId())
 	}
-	var reason string
-	p.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if id == to.GetId() && pr.State == tracker.StateSnapshot {
-			reason = fmt.Sprintf("S%d is still receiving a snapshot", to.GetStoreId())
-		}
-	})
-	switch {
-	case reason != "":
-		return refused("%s", reason)
+	switch pr := p.progress(to.GetId()); {
+	case pr != nil && pr.State == tracker.StateSnapshot:
+		return refused("S%d is still receiving a snapshot", to.GetStoreId())
 	case p.isInactive(to):
 		return refused("the leader has not heard from S%d for an election timeout", to.GetStoreId())
-	case p.pendingConfChange:
+	case p.proposals.confChangePending:
 		return confChangePending(p.region, p.region.GetJoint())
 	}
 	p.wake()
-	// The transferee's campaign may start late, and followers ignore the leader's lease for it. So this leader has no lease
-	// for the rest of the term.
-	if !p.s.cfg.Bugs.Has(BugLeaseKeptAtTransfer) {
-		p.lease.expire()
-		p.lease.transferredTerm = p.term
-	}
+	p.endLeaseForTransfer()
 	if p.s.cfg.Observer != nil {
 		p.s.cfg.Observer.TransferStarted(p.region.GetId(), to)
 	}
 	p.rn.TransferLeader(to.GetId())
 	p.afterStep()
 	return &response{
-		Header: &raftcmdpb.ResponseHeader{RegionId: p.region.GetId(), Term: p.term, Index: p.applied},
+		Header: p.header(),
 		Admin: &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_TransferLeader{
 			TransferLeader: &raftcmdpb.TransferLeaderResponse{Peer: to}}},
 	}
 }
+
+// transferee returns the peer to which a transfer is in progress, or 0.
+func (p *peer) transferee() uint64 { return p.rn.BasicStatus().LeadTransferee }

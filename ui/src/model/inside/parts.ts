@@ -36,7 +36,7 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
       return t("Each region has a peer with a Raft of its own. A message or a command goes to one peer, and a tick to all that are awake.");
     },
     here: ["peer.step", "peer.propose"],
-    files: ["core/store/store.go", "core/store/propose.go"],
+    files: ["core/store/peer.go", "core/store/propose.go"],
     first: ["Store::handle_raft_message", "Store::propose_raft_command"],
     today: ["PeerFsmDelegate::on_raft_message", "PeerFsmDelegate::propose_raft_command"],
   },
@@ -50,7 +50,7 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
       );
     },
     here: ["Store.Ready", "Store.Advance"],
-    files: ["core/store/store.go"],
+    files: ["core/store/ready.go"],
     first: ["Store::handle_raft_ready"],
     today: ["Peer::handle_raft_ready_append"],
   },
@@ -64,7 +64,7 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
       );
     },
     here: ["peer.queueMessages"],
-    files: ["core/store/peer.go"],
+    files: ["core/store/ready.go"],
     first: ["Peer::send_raft_message"],
     today: ["Peer::send_raft_messages"],
   },
@@ -104,7 +104,7 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
       );
     },
     here: ["peer.completeProposals", "peer.failPending", "peer.serveReads"],
-    files: ["core/store/apply.go", "core/store/read.go"],
+    files: ["core/store/callback.go", "core/store/read.go"],
     first: ["Peer::pending_cmds"],
     today: ["ApplyDelegate::find_pending"],
   },
