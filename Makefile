@@ -20,7 +20,10 @@ lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
 go_files   := $(lists) $(filter-out wasm,$(shell find core server wasm static \( -path static/dist -o -path static/packed \) -prune -o \( -type d -o -name '*.go' \) ! -name '*_test.go' -print))
 core_files := $(filter core core/%,$(go_files))
 store_files := $(filter $(foreach folder,classroom/device node rpc health latency internal/oserr,server/$(folder)/%) wasm/store/%,$(go_files))
-ui_files   := $(shell find ui/src ui/public ui/locales -name testing -prune -o ! -name '*.test.ts' -print) $(wildcard ui/*.html ui/*.ts ui/*.js) $(lists)
+ui_sources  = $(shell find $(addprefix ui/,$(1)) ! -name '*.test.ts')
+# The page, and of its tools only those that its build runs.
+ui_files   := $(call ui_sources,src public locales index.html svelte.config.js vite.config.ts tools/vite) $(lists) \
+	$(patsubst %,ui/tools/gettext/%.ts,catalogs lessons poFile pseudoLanguage)
 
 wasm     := ui/build/raftplay.wasm
 wasm_js  := ui/build/wasm_exec.js
@@ -209,9 +212,10 @@ $(modules): ui/package.json ui/package-lock.json
 	@touch $@
 
 # The recorder runs as soon as it is built, so it stands for ui/build/openings.
-$(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% src/pb/% src/recordOpenings.ts %/opening.ts %/playbackSpeeds.ts),$(ui_files)) $(wasm) $(wasm_js) $(modules)
+$(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% src/pb/% %/opening.ts %/playbackSpeeds.ts),$(ui_files)) \
+	$(patsubst %,ui/tools/lessons/%.ts,recordOpenings openingRecorder wasmCluster) $(wasm) $(wasm_js) $(modules)
 	@.ci/need node
-	cd ui && node_modules/.bin/vite build --ssr src/recordOpenings.ts --outDir build/recorder --logLevel warn
+	cd ui && node_modules/.bin/vite build --ssr tools/lessons/recordOpenings.ts --outDir build/recorder --logLevel warn
 	@node $@ $(filter-out %/README.md,$(wildcard ui/public/lessons/en/*.md))
 	@touch $@
 
@@ -235,16 +239,16 @@ bin/seeds.wasm: $(core_files) $(wildcard server/bench/runhash/*.go) go.mod go.su
 bin/claims: $(core_files) $(wildcard server/claims/*.go) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/claims
 
-$(checker): $(ui_files) $(modules)
-	cd ui && node_modules/.bin/vite build --ssr src/claims/main.ts --outDir build/claims --logLevel warn
+$(checker): $(ui_files) $(call ui_sources,tools/claims) $(modules)
+	cd ui && node_modules/.bin/vite build --ssr tools/claims/main.ts --outDir build/claims --logLevel warn
 	@touch $@
 
-$(lessons): $(ui_files) $(modules)
-	cd ui && node_modules/.bin/vite build --ssr src/lesson/main.ts --outDir build/lessons --logLevel warn
+$(lessons): $(ui_files) $(call ui_sources,tools/lessons) $(modules)
+	cd ui && node_modules/.bin/vite build --ssr tools/lessons/main.ts --outDir build/lessons --logLevel warn
 	@touch $@
 
-$(pictures): $(ui_files) $(modules)
-	cd ui && node_modules/.bin/vite build --ssr src/claims/lessonsMain.ts --outDir build/pictures --logLevel warn
+$(pictures): $(ui_files) $(call ui_sources,tools/claims tools/lessons) $(modules)
+	cd ui && node_modules/.bin/vite build --ssr tools/claims/lessonsMain.ts --outDir build/pictures --logLevel warn
 	@touch $@
 
 bin/bench: $(core_files) $(wildcard server/bench/core/*.go) go.mod go.sum | need-go

@@ -3,7 +3,7 @@ import svelte from "eslint-plugin-svelte";
 import { defineConfig, globalIgnores } from "eslint/config";
 import globals from "globals";
 import ts from "typescript-eslint";
-import { filesToLint } from "./src/lint/oldFiles";
+import { filesToLint } from "./tools/lint/oldFiles";
 
 export default defineConfig(
   // Ignores every file but the new ones.

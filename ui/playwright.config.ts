@@ -16,7 +16,7 @@ export default defineConfig({
   // The limits are only there for tests that never end.
   timeout: 600_000,
   expect: { timeout: 120_000 },
-  reporter: [["list"], ["./tools/playwrightReporter.ts"]],
+  reporter: [["list"], ["./tools/reporters/playwrightReporter.ts"]],
   use: {
     baseURL: runningUrl ?? `http://127.0.0.1:${port}/`,
     actionTimeout: 120_000,

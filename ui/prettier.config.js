@@ -1,8 +1,8 @@
 // This is not TypeScript, because Prettier cannot load that on Node.js 20.
 import { createJiti } from "jiti";
 
-/** @type {typeof import("./src/lint/oldFiles")} */
-const { filesToLint } = await createJiti(import.meta.url).import("./src/lint/oldFiles.ts");
+/** @type {typeof import("./tools/lint/oldFiles")} */
+const { filesToLint } = await createJiti(import.meta.url).import("./tools/lint/oldFiles.ts");
 
 /** @type {import("prettier").Config} */
 export default {

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import type { Plugin } from "vite";
 import { defineConfig } from "vitest/config";
-import { builtInlineHashes, inlineCode } from "./inlineCode.ts";
-import { languages } from "./languages.ts";
-import { licenses } from "./licenses.ts";
-import { RepeatReporter } from "./tools/vitestReporter.ts";
+import { builtInlineHashes, inlineCode } from "./tools/vite/inlineCode.ts";
+import { languages } from "./tools/vite/languages.ts";
+import { licenses } from "./tools/vite/licenses.ts";
+import { RepeatReporter } from "./tools/reporters/vitestReporter.ts";
 
 /** Names the simulation in the page, for programs that measure or check it. A preload would hold up the small files on a slow network. */
 function nameWasm(): Plugin {

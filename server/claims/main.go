@@ -1,5 +1,5 @@
 // Command claims plays random runs and prints, for random instants of each, what a viewer of the page knows and what is true.
-// `make claims` passes its output to the checker in ui/src/claims, which compares each sentence of the page with the truth.
+// `make claims` passes its output to the checker in ui/tools/claims, which compares each sentence of the page with the truth.
 //
 // The output has one JSON object per line. Protobuf messages in it are encoded in base64.
 package main

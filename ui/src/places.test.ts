@@ -8,9 +8,9 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { crashStore, restartStore } from "./model/actions/builders";
 import { parseRoute } from "./model/route";
 import { RunSchema } from "./pb/sessionpb/v1/run_pb";
-import { FakeSocket } from "./source/live/fakeSocket";
+import { FakeSocket } from "../tools/testing/fakeSocket";
 import { encodeShareLink } from "./source/runs/shareLink";
-import { compileWasm, ProcessWorker } from "./source/simulation/processWorker";
+import { compileWasm, ProcessWorker } from "../tools/testing/processWorker";
 
 const core = compileWasm();
 vi.doMock("./source/simulation/loadWasm", () => ({ loadWasm: () => core }));

@@ -1,6 +1,6 @@
 /** The page in another language. Tests name its elements by their English texts, which are looked up in the catalogue. */
 import type { Locator, Page } from "@playwright/test";
-import { readCatalog } from "../src/gettext/catalogs";
+import { readCatalog } from "../tools/gettext/catalogs";
 import type { Translations } from "../src/i18n/text";
 import { whileTimePasses } from "./clock";
 import { expect } from "./playground";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { readCatalog } from "../gettext/catalogs";
+import { readCatalog } from "../../tools/gettext/catalogs";
 import { activate, english, fill, fromCore, type Catalog } from ".";
 
 let pseudo: Catalog;

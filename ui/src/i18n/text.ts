@@ -1,5 +1,5 @@
 /**
- * The page's texts in the user's language. The English text is the key to its translation, and the fallback. src/gettext collects the
+ * The page's texts in the user's language. The English text is the key to its translation, and the fallback. tools/gettext collects the
  * calls of t, tc, tn, msg and msgn, so their texts are literals. See docs/translating.md.
  */
 

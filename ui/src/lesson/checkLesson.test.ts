@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { checkLesson } from "./checkLesson";
 import { parseLesson } from "./parseLesson";
-import { WasmCluster } from "./wasmCluster";
+import { WasmCluster } from "../../tools/lessons/wasmCluster";
 
 let cluster: WasmCluster;
 beforeAll(async () => {

@@ -1,13 +1,13 @@
 /** What the real core says in lessons and to bad input has a format in core.pot. */
 import { readFileSync } from "node:fs";
 import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { readCatalog } from "../gettext/catalogs";
+import { readCatalog } from "../../tools/gettext/catalogs";
 import { activate, english, fromCore } from "../i18n";
 import type { Event } from "../pb/sessionpb/v1/event_pb";
 import type { CommandInit } from "../source/source";
 import { checkLesson } from "./checkLesson";
 import { parseLesson } from "./parseLesson";
-import { WasmCluster } from "./wasmCluster";
+import { WasmCluster } from "../../tools/lessons/wasmCluster";
 
 const pseudo = readCatalog("en-XA");
 let cluster: WasmCluster;

@@ -8,14 +8,14 @@ import { Pace, StepUnit } from "../pb/sessionpb/v1/session_pb";
 import { splitFrame } from "../source/events/encodedEvents";
 import { coreDownload } from "../source/simulation/coreDownload";
 import { decodeOpening, Opening, type Exchange } from "../source/simulation/opening";
-import { compileWasm, imitateBrowser, ProcessWorker, until } from "../source/simulation/processWorker";
+import { compileWasm, imitateBrowser, ProcessWorker, until } from "../../tools/testing/processWorker";
 import { Simulation } from "../source/simulation/simulation";
 import { StandIn } from "../source/simulation/standIn";
 import type { CommandInit } from "../source/source";
 import { StateViewer } from "../source/stateViewer";
 import { LessonPlayer } from "./lessonPlayer";
 import { parseLesson } from "./parseLesson";
-import { WasmCluster } from "./wasmCluster";
+import { WasmCluster } from "../../tools/lessons/wasmCluster";
 
 const download = vi.hoisted(() => ({ module: undefined as Promise<WebAssembly.Module> | undefined }));
 vi.mock("../source/simulation/loadWasm", () => ({ loadWasm: () => download.module }));

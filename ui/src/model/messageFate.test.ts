@@ -4,7 +4,7 @@ import { MessageType } from "../pb/sessionpb/v1/fault_pb";
 import { messageStatus } from "./describe";
 import { applyEvent } from "./reducer/clusterReducer";
 import { noCluster } from "./state";
-import { EventScript } from "./testing/eventScript";
+import { EventScript } from "../../tools/testing/eventScript";
 
 /** What the page says of a message from S1 to S2, after some more events. */
 function status(more: (script: EventScript) => void, willBeLost = false): string {

@@ -3,7 +3,7 @@ import { encodeText } from "./format";
 import { clusterFromKeyframe } from "./reducer/clusterReducer";
 import { chooseKeys, valueAt } from "./shownKeys";
 import type { Operation, Peer } from "./state";
-import { keyframe, put } from "./testing/eventScript";
+import { keyframe, put } from "../../tools/testing/eventScript";
 
 const [empty] = clusterFromKeyframe(keyframe(1)).stores[0].peers;
 

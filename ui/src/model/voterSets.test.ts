@@ -3,7 +3,7 @@ import { PeerRole } from "../pb/metapb/v1/metapb_pb";
 import { EntryType } from "../pb/sessionpb/v1/event_pb";
 import { clusterFromKeyframe } from "./reducer/clusterReducer";
 import type { Cluster, Progress, Region } from "./state";
-import { keyframe } from "./testing/eventScript";
+import { keyframe } from "../../tools/testing/eventScript";
 import { findVoterSets } from "./voterSets";
 
 const base = clusterFromKeyframe(keyframe(1, 5));

@@ -12,7 +12,7 @@ import { changedLinks, findPartition, type LinkState } from "../linkState";
 import { positionOnLink } from "../messagePosition";
 import { applyEvent, clusterFromKeyframe } from "../reducer/clusterReducer";
 import { noCluster, type Cluster } from "../state";
-import { keyframe, message, EventScript } from "../testing/eventScript";
+import { keyframe, message, EventScript } from "../../../tools/testing/eventScript";
 import { listActiveFaults } from "./activeFaults";
 import { heal, releaseMessage, resumeStore, setClock, setLinks } from "./builders";
 

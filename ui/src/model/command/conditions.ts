@@ -5,7 +5,7 @@ import { parsePhrases, type ConditionGroup } from "./conditionPhrases";
 
 const groups = parsePhrases(text);
 
-/** In the page's language: src/gettext collects the titles and meanings from the same file. */
+/** In the page's language: tools/gettext collects the titles and meanings from the same file. */
 export const conditionGroups: readonly ConditionGroup[] = groups.map(({ title, conditions }) => ({
   get title() {
     return say({ text: title });

@@ -4,7 +4,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster } from "../state";
-import { EventScript } from "../testing/eventScript";
+import { EventScript } from "../../../tools/testing/eventScript";
 import { completeCommand, parseCommand, type CommandLimits } from "./parseCommand";
 
 const script = new EventScript(5);

@@ -7,7 +7,7 @@ import { describeClient } from "./client";
 import { encodeText } from "../format";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Operation } from "../state";
-import { EventScript, put } from "../testing/eventScript";
+import { EventScript, put } from "../../../tools/testing/eventScript";
 
 type Response = MessageInitShape<typeof RaftCommandResponseSchema>;
 

@@ -4,7 +4,7 @@ import { HoldReason, RegionChangeReason, Role } from "../../pb/sessionpb/v1/even
 import { FilterAction, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Cluster } from "../state";
-import { electLeader, entry, peerId, put, region, storeStates, EventScript } from "../testing/eventScript";
+import { electLeader, entry, peerId, put, region, storeStates, EventScript } from "../../../tools/testing/eventScript";
 import { firstUncommitted, findCommitBlockers } from "./commitBlockers";
 
 const clusterAfter = (script: EventScript): Cluster => script.events.reduce(applyEvent, noCluster);

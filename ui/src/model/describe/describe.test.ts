@@ -11,7 +11,7 @@ import { formatBytes, formatCount, formatDuration, formatList } from "../format"
 import { extendHistory, startHistory } from "../history/history";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster } from "../state";
-import { electLeader, entry, peerId, put, region, EventScript } from "../testing/eventScript";
+import { electLeader, entry, peerId, put, region, EventScript } from "../../../tools/testing/eventScript";
 
 /** The sentences in the list of events. */
 function transcript(script: EventScript): string[] {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { readCatalog } from "../../gettext/catalogs";
+import { readCatalog } from "../../../tools/gettext/catalogs";
 import { activate, english } from "../../i18n";
 import type { Store } from "../state";
 import { nameStores, shortStoreName, storeName } from "./names";

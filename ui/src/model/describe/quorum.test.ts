@@ -3,7 +3,7 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { DiskFault, FilterAction, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Cluster } from "../state";
-import { entry, EventScript } from "../testing/eventScript";
+import { entry, EventScript } from "../../../tools/testing/eventScript";
 import { describeLoss, describeVoter } from "./quorum";
 
 /** S1 leads term 1 with three entries. S2 has all of them, S3 the first two, and S4 and S5 one. */

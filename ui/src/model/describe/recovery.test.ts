@@ -4,7 +4,7 @@ import { DiskFault, FilterAction } from "../../pb/sessionpb/v1/fault_pb";
 import { RecoveryResultSchema } from "../../pb/sessionpb/v1/session_pb";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Cluster } from "../state";
-import { EventScript } from "../testing/eventScript";
+import { EventScript } from "../../../tools/testing/eventScript";
 import { describeRegionRecovery, recoveryTitle } from "./recovery";
 
 type Body = Parameters<EventScript["add"]>[1];

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { PeerRole, RegionSchema } from "../../pb/metapb/v1/metapb_pb";
 import { regionFromProto, type RegionView } from "../regions";
 import { noCluster, type Cluster, type Store } from "../state";
-import { region } from "../testing/eventScript";
+import { region } from "../../../tools/testing/eventScript";
 import cases from "../../../../server/health/testdata/redundancy.json";
 import { lackingReplicas, redundancy } from "./redundancy";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Cluster } from "../state";
-import { EventScript } from "../testing/eventScript";
+import { EventScript } from "../../../tools/testing/eventScript";
 import { describeCluster, describeLeadership } from "./summary";
 
 function cluster(change: (script: EventScript) => void): Cluster {

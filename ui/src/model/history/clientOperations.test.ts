@@ -9,7 +9,7 @@ import { bugGroups, bugDescriptions } from "../describe/plantedBugs";
 import { encodeText } from "../format";
 import { applyEvent, operationsMax } from "../reducer/clusterReducer";
 import { noCluster, type Operation } from "../state";
-import { put, EventScript } from "../testing/eventScript";
+import { put, EventScript } from "../../../tools/testing/eventScript";
 import { truncateHistory, extendHistory, startHistory } from "./history";
 import { mergeOperations } from "./knownOperations";
 

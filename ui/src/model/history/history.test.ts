@@ -5,7 +5,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { FrameSchema } from "../../pb/sessionpb/v1/session_pb";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster } from "../state";
-import { electLeader, keyframe, EventScript } from "../testing/eventScript";
+import { electLeader, keyframe, EventScript } from "../../../tools/testing/eventScript";
 import { truncateHistory, eventAt, extendHistory, firstSeq, historyEventsMax, roleSpanKey, startHistory, stateAt } from "./history";
 import { lastSharedSeq, applyFrame, noSessionState } from "./sessionState";
 

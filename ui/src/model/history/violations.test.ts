@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { FrameSchema } from "../../pb/sessionpb/v1/session_pb";
-import { keyframe, EventScript } from "../testing/eventScript";
+import { keyframe, EventScript } from "../../../tools/testing/eventScript";
 import { findViolatedAssumption, updateCheckResults, noCheckResults } from "./violations";
 
 function frame(script: EventScript) {

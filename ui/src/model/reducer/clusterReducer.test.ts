@@ -3,7 +3,7 @@ import { LossReason, Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { voters } from "../members";
 import { noCluster, type Cluster } from "../state";
-import { electLeader, entry, keyframe, put, EventScript, storeStates } from "../testing/eventScript";
+import { electLeader, entry, keyframe, put, EventScript, storeStates } from "../../../tools/testing/eventScript";
 import { applyEvent, clusterFromKeyframe } from "./clusterReducer";
 
 function clusterAfter(script: EventScript): Cluster {

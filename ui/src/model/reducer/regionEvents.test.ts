@@ -10,7 +10,7 @@ import { extendHistory, roleSpanKey, startHistory } from "../history/history";
 import { hasQuorum, isJoint, learners, majorities, displayRole, voters, votersOld } from "../members";
 import { findLeader, messagesOfRegion, findPeer, describeKeyRange, findRegionByKey, listRegions, findSnapshotTo } from "../regions";
 import { noCluster, type Cluster } from "../state";
-import { electLeader, entry, put, region, EventScript } from "../testing/eventScript";
+import { electLeader, entry, put, region, EventScript } from "../../../tools/testing/eventScript";
 import { applyEvent } from "./clusterReducer";
 
 const clusterAfter = (script: EventScript): Cluster => script.events.reduce(applyEvent, noCluster);

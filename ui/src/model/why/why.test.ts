@@ -8,7 +8,7 @@ import { extendHistory, startHistory } from "../history/history";
 import { clusterFromKeyframe } from "../reducer/clusterReducer";
 import type { Selection } from "../selection";
 import { noCluster } from "../state";
-import { electLeader, entry, EventScript, keyframe, peerId, put } from "../testing/eventScript";
+import { electLeader, entry, EventScript, keyframe, peerId, put } from "../../../tools/testing/eventScript";
 import type { Question } from "./answer";
 import { eventsOf, Past } from "./past";
 import { questionsAbout } from "./questions";

@@ -4,7 +4,7 @@ import { EventSchema, LossReason } from "../../pb/sessionpb/v1/event_pb";
 import { LinkSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { GapSchema } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer, undeliveredMicrosMax } from "./eventBuffer";
-import { LiveScript } from "./liveScript";
+import { LiveScript } from "../../../tools/testing/liveScript";
 
 function buffer(max?: number): { buffer: EventBuffer; story: LiveScript } {
   const story = new LiveScript();

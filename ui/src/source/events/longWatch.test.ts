@@ -5,7 +5,7 @@ import { operationsMax } from "../../model/reducer/clusterReducer";
 import { EventSchema } from "../../pb/sessionpb/v1/event_pb";
 import { GapSchema } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer, keyframesMax } from "./eventBuffer";
-import { LiveScript } from "./liveScript";
+import { LiveScript } from "../../../tools/testing/liveScript";
 
 test("the page keeps a bounded part of a busy live cluster, however long it watches", () => {
   const script = new LiveScript();

@@ -3,7 +3,7 @@ import { createServer, type OutgoingHttpHeaders, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { connectionProblem } from "./connectionProblem";
-import { FakeSocket } from "./fakeSocket";
+import { FakeSocket } from "../../../tools/testing/fakeSocket";
 
 const own = { Raftplay: "1" };
 let server: Server;

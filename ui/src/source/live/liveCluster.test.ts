@@ -4,9 +4,9 @@ import { LossReason, MessageSchema } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { HelloSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { noSessionState } from "../../model/history/sessionState";
-import { FakeSocket } from "./fakeSocket";
+import { FakeSocket } from "../../../tools/testing/fakeSocket";
 import { LiveCluster } from "./liveCluster";
-import { LiveScript } from "../events/liveScript";
+import { LiveScript } from "../../../tools/testing/liveScript";
 import { decodeRecording } from "../recording/recording";
 import type { EventFilterInit } from "./serverConnection";
 

@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { CommandSchema, type Frame } from "../../pb/sessionpb/v1/session_pb";
-import { FakeSocket } from "./fakeSocket";
+import { FakeSocket } from "../../../tools/testing/fakeSocket";
 import { ServerConnection, type ConnectionState } from "./serverConnection";
 
 const hello = { protocolVersion: 1, version: "0.1.0" };

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { FakeSocket } from "./fakeSocket";
+import { FakeSocket } from "../../../tools/testing/fakeSocket";
 import { WatchedSocket } from "./watchedSocket";
 
 const heartbeat = new ArrayBuffer(0);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeAll, expect, test } from "vitest";
-import { readCatalog } from "../../gettext/catalogs";
+import { readCatalog } from "../../../tools/gettext/catalogs";
 import { activate, english } from "../../i18n";
 import { describeChange, headlineOfChange, wordAnswer } from "../../model/phrase";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";

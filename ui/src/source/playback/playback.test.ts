@@ -4,7 +4,7 @@ import { applyFrame, noSessionState, type SessionState } from "../../model/histo
 import { EventSchema, OperationEndedSchema, OperationStartedSchema, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { FrameSchema, Pace, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../events/eventBuffer";
-import { LiveScript } from "../events/liveScript";
+import { LiveScript } from "../../../tools/testing/liveScript";
 import { delayMicros, Playback, type Clock, type PlaybackPosition } from "./playback";
 
 class HandClock implements Clock {

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { AnswerSchema } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { HelloSchema, RecordingSchema } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../events/eventBuffer";
-import { LiveScript } from "../events/liveScript";
+import { LiveScript } from "../../../tools/testing/liveScript";
 import { StateViewer } from "../stateViewer";
 import { answerOf, encodeRecording, RecordingError, RecordingSource, decodeRecording } from "./recording";
 

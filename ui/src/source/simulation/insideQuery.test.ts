@@ -10,10 +10,10 @@ import { ActionSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import { StateViewer } from "../stateViewer";
 import { InsideQuery, type InsideQuestion } from "./insideQuery";
-import { imitateBrowser, until } from "./processWorker";
+import { imitateBrowser, until } from "../../../tools/testing/processWorker";
 import { Simulation } from "./simulation";
 
-vi.mock("./loadWasm", async () => ({ loadWasm: (await import("./processWorker")).compileWasm }));
+vi.mock("./loadWasm", async () => ({ loadWasm: (await import("../../../tools/testing/processWorker")).compileWasm }));
 
 const viewer = new StateViewer();
 const simulation = new Simulation(viewer);

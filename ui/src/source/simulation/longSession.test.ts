@@ -9,13 +9,13 @@ import type { CommandInit } from "../source";
 import { StateViewer } from "../stateViewer";
 import { followRun } from "./followRun";
 import { InsideQuery } from "./insideQuery";
-import { imitateBrowser, ProcessWorker, until } from "./processWorker";
+import { imitateBrowser, ProcessWorker, until } from "../../../tools/testing/processWorker";
 import { RunStore } from "./runStore";
 import { Simulation } from "./simulation";
 import { Snapshots, type Program } from "./snapshots";
 
 vi.hoisted(() => vi.stubGlobal("navigator", { deviceMemory: 8, locks: {} }));
-vi.mock("./loadWasm", async () => ({ loadWasm: (await import("./processWorker")).compileWasm }));
+vi.mock("./loadWasm", async () => ({ loadWasm: (await import("../../../tools/testing/processWorker")).compileWasm }));
 vi.mock("@bufbuild/protobuf", async (original) => {
   const real = await original<typeof import("@bufbuild/protobuf")>();
   return { ...real, equals: vi.fn(real.equals), fromBinary: vi.fn(real.fromBinary), toBinary: vi.fn(real.toBinary) };

@@ -10,7 +10,7 @@ import { WorkloadKind, WorkloadSchema } from "../../pb/sessionpb/v1/fault_pb";
 import { ActionSchema, ConfigSchema, type Action, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { Future, Pace, StepUnit, type Status } from "../../pb/sessionpb/v1/session_pb";
 import { followRun } from "./followRun";
-import { ProcessWorker, compileWasm, imitateBrowser, until } from "./processWorker";
+import { ProcessWorker, compileWasm, imitateBrowser, until } from "../../../tools/testing/processWorker";
 import { Simulation } from "./simulation";
 import { Snapshots } from "./snapshots";
 import type { CommandInit, Condition, Viewer } from "../source";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { click, closeDialog, elect, find, findAll, position, send, stores, textOf, usePage } from "../../testing/page";
+import { click, closeDialog, elect, find, findAll, position, send, stores, textOf, usePage } from "../../../tools/testing/page";
 
 usePage();
 

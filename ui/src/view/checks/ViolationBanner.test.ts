@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alert, ask, click, elect, find, findAll, items, playOn, send, textOf, usePage } from "../../testing/page";
+import { alert, ask, click, elect, find, findAll, items, playOn, send, textOf, usePage } from "../../../tools/testing/page";
 
 usePage();
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { readCatalog } from "../../gettext/catalogs";
+import { readCatalog } from "../../../tools/gettext/catalogs";
 import { activate, english } from "../../i18n";
 import type { VoteRequest } from "./news";
 import { questionText, voteQuestion } from "./voteQuestion";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { click, find, findAll, items, playOn, send, textOf, until, usePage } from "../../testing/page";
+import { click, find, findAll, items, playOn, send, textOf, until, usePage } from "../../../tools/testing/page";
 
 usePage();
 

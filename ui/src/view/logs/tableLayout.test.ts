@@ -4,7 +4,7 @@ import { reuseCells } from "../../model/logs/logTable";
 import { indexesOfValue, readLogs, type StoreLog } from "../../model/logs/storeLogs";
 import { applyEvent } from "../../model/reducer/clusterReducer";
 import { noCluster, type Entry, type Progress } from "../../model/state";
-import { EventScript } from "../../model/testing/eventScript";
+import { EventScript } from "../../../tools/testing/eventScript";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType } from "../../pb/sessionpb/v1/event_pb";
 import { labelCell, layoutTable, type TableLayout } from "./tableLayout";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alert, ask, click, elect, fill, find, findAll, items, leaders, select, send, stores, until, usePage } from "../../testing/page";
+import { alert, ask, click, elect, fill, find, findAll, items, leaders, select, send, stores, until, usePage } from "../../../tools/testing/page";
 
 usePage();
 

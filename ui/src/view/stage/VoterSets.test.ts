@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ask, click, elect, findAll, stores, until, usePage } from "../../testing/page";
+import { ask, click, elect, findAll, stores, until, usePage } from "../../../tools/testing/page";
 
 usePage();
 

@@ -5,7 +5,7 @@ import type { MenuAction } from "../../model/actions/membershipActions";
 import { trueTime } from "../../model/clock";
 import { applyEvent } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster, type Message, type Peer, type Store, type Write } from "../../model/state";
-import { EventScript } from "../../model/testing/eventScript";
+import { EventScript } from "../../../tools/testing/eventScript";
 import { HoldReason, Role } from "../../pb/sessionpb/v1/event_pb";
 import { CrashDurability, CrashMoment, DiskFault, MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";

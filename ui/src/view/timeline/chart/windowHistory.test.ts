@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { eventAt, extendHistory, firstSeq, lastSeq, startHistory } from "../../../model/history/history";
-import { EventScript, keyframe } from "../../../model/testing/eventScript";
+import { EventScript, keyframe } from "../../../../tools/testing/eventScript";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { EventBuffer } from "../../../source/events/eventBuffer";
 import { WindowHistory } from "./windowHistory.svelte";

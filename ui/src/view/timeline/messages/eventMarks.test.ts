@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { extendHistory, startHistory } from "../../../model/history/history";
 import { noCluster } from "../../../model/state";
-import { EventScript } from "../../../model/testing/eventScript";
+import { EventScript } from "../../../../tools/testing/eventScript";
 import { DiskFault, FilterAction } from "../../../pb/sessionpb/v1/fault_pb";
 import { isBadEvent } from "./eventMarks";
 import { layoutMarks } from "./markLayout";

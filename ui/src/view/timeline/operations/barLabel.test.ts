@@ -1,6 +1,6 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { afterEach, expect, test } from "vitest";
-import { readCatalog } from "../../../gettext/catalogs";
+import { readCatalog } from "../../../../tools/gettext/catalogs";
 import { activate, english } from "../../../i18n";
 import { encodeText } from "../../../model/format";
 import type { Operation } from "../../../model/state";

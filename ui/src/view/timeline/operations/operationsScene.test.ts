@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { create } from "@bufbuild/protobuf";
 import type { OperationSpan } from "../../../model/history/history";
-import { put } from "../../../model/testing/eventScript";
+import { put } from "../../../../tools/testing/eventScript";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { RaftCommandResponseSchema } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import type { ChartFrame } from "../chart/timeAxis";

@@ -3,7 +3,7 @@ import { extendHistory, startHistory } from "../../../model/history/history";
 import { summarize } from "../../../model/history/runSummary";
 import { applyEvent } from "../../../model/reducer/clusterReducer";
 import { noCluster } from "../../../model/state";
-import { electLeader, EventScript, put } from "../../../model/testing/eventScript";
+import { electLeader, EventScript, put } from "../../../../tools/testing/eventScript";
 import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { buildOverview, describeOverview, leaderAt, overviewWindow } from "./overviewScene";

@@ -1,0 +1,286 @@
+/** Compares everything that the page says in a situation with the truth. */
+import {
+  describeCompacted,
+  describeEmptyLog,
+  describeMemberProblem,
+  describeMissingEntry,
+  describeRegion,
+  describeResponse,
+  describeRole,
+  describeStore,
+  describeSynced,
+  messageDetail,
+  messageStatus,
+  storeName,
+} from "../../src/model/describe";
+import { findCommitBlockers } from "../../src/model/describe/commitBlockers";
+import { describeLoss, describeVoter } from "../../src/model/describe/quorum";
+import { redundancy } from "../../src/model/describe/redundancy";
+import { extendHistory, startHistory, type History } from "../../src/model/history/history";
+import { eventContext, HistoryEvent } from "../../src/model/history/historyEvent";
+import { applyEvent, clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
+import { isInteresting } from "../../src/model/history/interestingEvents";
+import { votersAll } from "../../src/model/members";
+import { findEntry, findPeer, listRegions } from "../../src/model/regions";
+import type { Selection } from "../../src/model/selection";
+import { noCluster, type Cluster, type Peer } from "../../src/model/state";
+import type { Question, Step } from "../../src/model/why/answer";
+import { eventsOf, Past } from "../../src/model/why/past";
+import { questionsAbout } from "../../src/model/why/questions";
+import type { Event } from "../../src/pb/sessionpb/v1/event_pb";
+import { describeCrashLoss } from "../../src/view/stage/menuActions";
+import { storeLines } from "../../src/view/stage/tooltipText";
+import { begins, Causality, isReason } from "./causality";
+import { commitForms } from "./commitClaims";
+import { eventForms } from "./eventClaims";
+import { matchForms, type Form } from "./forms";
+import { compareInside } from "./insideClaims";
+import { contentForms, fateForms } from "./messageClaims";
+import { lossForms, voterForms } from "./quorumClaims";
+import { confirmationOf, readForms, type Confirmation } from "./readClaims";
+import type { Situation } from "./situation";
+import { checkStaleness, compareValues } from "./stageClaims";
+import { compareState } from "./stateClaims";
+import { compareTables, tableForms } from "./tableClaims";
+import { whyForms, type Moment } from "./whyClaims";
+import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
+
+const allForms = { events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
+
+/** Entries around these are explained on every store. */
+const entriesExplained = 2;
+const eventsPerQuestion = 60;
+
+export class Checker {
+  /** How often each form occurred, by subject. */
+  readonly #counts = new Map<string, number>();
+  readonly #failures = new Map<string, string[]>();
+  #cluster: Cluster = noCluster;
+  #situation!: Situation;
+  /** Confirmations and the start of the part of the run that the viewer has seen. */
+  #confirmations: Confirmation[] = [];
+  #joinedMicros = 0;
+  /** Everything that the viewer remembers, and the same with the state before each event. */
+  #history: History = startHistory(noCluster);
+  #log: Moment[] = [];
+  #causality = new Causality();
+  readonly #examples = new Map<string, string>();
+
+  check(situation: Situation): void {
+    this.#situation = situation;
+    const { frame, truth } = situation;
+    if (frame.keyframe) {
+      this.#cluster = clusterFromKeyframe(frame.keyframe);
+      this.#confirmations = [];
+      this.#joinedMicros = this.#cluster.timeMicros;
+      this.#history = startHistory(this.#cluster);
+      this.#log = [];
+      this.#causality = new Causality();
+    } else if (frame.events[0]?.body.case === "runStarted") {
+      this.#cluster = noCluster;
+      this.#confirmations = [];
+      this.#joinedMicros = 0;
+      this.#history = startHistory(noCluster);
+      this.#log = [];
+      this.#causality = new Causality();
+    }
+    this.#checkEvents(frame.events);
+    compareState(this.#cluster, truth, (form, holds, detail) => this.#note(`state: ${form}`, holds, detail));
+    compareTables(
+      this.#cluster,
+      truth,
+      (form, holds, detail) => this.#note(`table: ${form}`, holds, detail),
+      (what, sentences, forms, context) => this.#checkSentences("table", what, sentences, forms, context),
+    );
+    compareValues(this.#cluster, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
+    if (situation.inside) compareInside(situation.inside, (form, holds, detail) => this.#note(`inside: ${form}`, holds, detail));
+    this.#checkStores();
+    this.#checkMessages();
+    this.#checkEntries();
+    this.#checkAnswers(frame.events);
+    this.#checkQuorums();
+    const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
+    if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
+    for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view)], regionForms, truth);
+  }
+
+  #checkEvents(events: readonly Event[]): void {
+    const { truth, applied } = this.#situation;
+    let sameStep: Event[] = [];
+    for (const event of events) {
+      const before = this.#cluster;
+      const after = applyEvent(before, event);
+      const context = eventContext(before, event, after);
+      if (sameStep[0]?.step !== event.step) sameStep = [];
+      const forms = eventForms.filter((f) => f.kind === event.body.case);
+      const shown = new HistoryEvent(event, context);
+      this.#log.push({ event: shown, before });
+      this.#causality.add({ event: shown, before });
+      this.#checkSentences("events", `event ${event.seq}`, [shown.description], forms, { truth, event, before, message: context.message, applied: applied.get(Number(event.seq)), sameStep });
+      const confirmation = confirmationOf(before, event);
+      if (confirmation) this.#confirmations.push(confirmation);
+      if (event.body.case === "operationEnded" && event.body.value.response && context.operation && context.operation.startedMicros >= this.#joinedMicros) {
+        const { response } = event.body.value;
+        const { readDetail } = describeResponse(response, before.peerStores);
+        const { id } = context.operation;
+        const began = this.#log.findLast(({ event: e }) => e.kind === "operationStarted" && e.context.operation?.id === id)?.before ?? before;
+        const read = { cluster: before, began, operation: context.operation, response, confirmations: this.#confirmations };
+        if (readDetail) this.#checkSentences("reads", `operation ${id}`, [readDetail], readForms, read);
+        checkStaleness(id, after, this.#log, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
+      }
+      sameStep.push(event);
+      this.#cluster = after;
+    }
+  }
+
+  #checkStores(): void {
+    const { truth } = this.#situation;
+    for (const store of truth.now.stores) {
+      const shown = this.#cluster.stores.find((s) => s.id === store.id);
+      if (shown?.up) this.#checkSentences("stores", `a crash of S${store.id}`, [describeCrashLoss(shown, truth.now.timeMicros)], crashForms, { truth, regionId: 0, store, peer: undefined });
+      for (const { id: regionId } of listRegions(truth.now)) {
+        const peer = findPeer(store, regionId);
+        const context = { truth, regionId, store, peer };
+        const what = `region ${regionId} on S${store.id}`;
+        if (!shown) continue;
+        const shownPeer = findPeer(shown, regionId);
+        this.#checkSentences("stores", what, [describeStore(shown, regionId), describeRole(shown, regionId)], titleForms, context);
+        this.#checkSentences("stores", what, storeLines(shown, shownPeer, regionId, truth.now.timeMicros), storeForms, context);
+        if (!peer || !shownPeer) continue;
+        this.#checkSentences("stores", what, this.#logSentences(shownPeer), logForms, context);
+      }
+    }
+  }
+
+  /** What the inspector says about a log and about the members that a peer knows. */
+  #logSentences(peer: Peer): readonly string[] {
+    const { storeId, regionId, firstIndex, lastIndex } = peer;
+    if (peer.uninitialized) return [];
+    return [
+      describeSynced(peer),
+      describeMissingEntry(storeId, peer, lastIndex + 1),
+      ...(firstIndex > 1 ? [describeCompacted(storeId, firstIndex - 1), describeMissingEntry(storeId, peer, firstIndex - 1)] : []),
+      ...(lastIndex < firstIndex ? [describeEmptyLog(peer)] : []),
+      ...peer.region.members.map((m) => `${storeName(m.storeId)}: ${describeMemberProblem(this.#cluster, regionId, m.storeId)}`),
+    ];
+  }
+
+  #checkMessages(): void {
+    const { truth } = this.#situation;
+    const messages = new Map(this.#cluster.messages.map((m) => [m.id, m]));
+    for (const message of truth.now.messages) {
+      const shown = messages.get(message.id);
+      if (!shown) continue;
+      const what = `message ${message.id}`;
+      this.#checkSentences("messages", what, [messageDetail(shown)], contentForms, { truth, message });
+      this.#checkSentences("messages", what, [messageStatus(this.#cluster, shown, truth.now.timeMicros)], fateForms, { truth, message });
+    }
+  }
+
+  #checkQuorums(): void {
+    const { truth, loss } = this.#situation;
+    for (const { id: regionId, region } of listRegions(this.#cluster)) {
+      for (const storeId of votersAll(region)) {
+        this.#checkSentences("quorums", `region ${regionId}`, [`${storeName(storeId)}: ${describeVoter(this.#cluster, regionId, storeId)}`], voterForms, { truth, regionId });
+      }
+      if (!loss) continue;
+      for (const lost of [[], loss.lost]) {
+        this.#checkSentences("quorums", `region ${regionId} without ${loss.lost.map(storeName).join()}`, describeLoss(this.#cluster, regionId, lost), lossForms, { truth, regionId, ...loss });
+      }
+    }
+  }
+
+  /** Explains the entries around the commit index, and the newest one, on every store. */
+  #checkEntries(): void {
+    const { truth } = this.#situation;
+    for (const store of truth.now.stores) {
+      for (const peer of store.peers) {
+        for (const index of new Set([peer.commit, ...Array.from({ length: entriesExplained }, (_, i) => peer.commit + 1 + i), peer.lastIndex])) {
+          const entry = findEntry(peer, index);
+          const blockers = findCommitBlockers(this.#cluster, truth.now.timeMicros, peer.regionId, store.id, index);
+          const what = `entry ${index} of region ${peer.regionId} on S${store.id}`;
+          this.#note("entries: it is explained", (blockers !== null && blockers.sentences.length > 0) === (entry !== undefined), () => what);
+          if (blockers && entry) this.#checkSentences("entries", what, blockers.sentences, commitForms, { truth, regionId: peer.regionId, store, peer, entry });
+        }
+      }
+    }
+  }
+
+  /** Asks why about the new events, all that matter and some others, and about what is on the stage now. */
+  #checkAnswers(events: readonly Event[]): void {
+    this.#history = extendHistory(this.#history, events);
+    const past = new Past(eventsOf(this.#history));
+    const asked = events.filter((e, at) => at % eventsPerQuestion === 0 || isInteresting(e) || (e.body.case === "operationEnded" && at % 4 === 0));
+    const { stores, messages, operations } = this.#cluster;
+    for (const { id: regionId } of listRegions(this.#cluster)) {
+      const entries = stores.flatMap((s) => s.peers.filter((p) => p.regionId === regionId && p.lastIndex >= p.firstIndex).map((p) => ({ kind: "entry", storeId: s.id, regionId, index: p.lastIndex }) as const));
+      const subjects: Selection[] = [
+        ...stores.map((s) => ({ kind: "store", id: s.id }) as const),
+        ...messages.filter((m) => m.regionId === regionId && m.id % 4 === 0).map((m) => ({ kind: "message", id: m.id }) as const),
+        ...operations.filter((o) => !o.response && Number(o.request.header?.regionId) === regionId).map((o) => ({ kind: "operation", id: o.id }) as const),
+        ...entries,
+        ...asked.map((e) => ({ kind: "event", seq: Number(e.seq) }) as const).filter((e) => [0, regionId].includes(past.eventAt(e.seq)?.regionId ?? -1)),
+      ];
+      for (const subject of subjects) for (const question of questionsAbout(past, subject, regionId)) this.#checkAnswer(question);
+    }
+  }
+
+  #checkAnswer(question: Question): void {
+    const { steps, regionId, isCut } = question.answer();
+    this.#note("answers: there is one", steps.length > 0 || isCut, () => question.text);
+    const story = steps.map((s) => `${s.seq} ${s.sentence}`).join(" ");
+    const what = `"${question.text}" ${story}`;
+    const eventOf = (step: Step) => this.#log[step.seq - this.#log[0].event.seq].event;
+    const isDescription = (step: Step) => step.sentence === `${eventOf(step).description}.`;
+    // Without a sentence of its own, each event must really have led to the last one.
+    const last = steps.length > 0 ? eventOf(steps[steps.length - 1]) : undefined;
+    const isAboutEvent = !/^Why (did nothing happen|is there no)/.test(question.text);
+    if (last && isAboutEvent && steps.every((s) => isDescription(s) && !isReason(eventOf(s)))) {
+      this.#note("answers: each event has led to the last one", steps.every((s) => begins(eventOf(s), last) || this.#causality.leads(eventOf(s).step, last.step)), () => what);
+    }
+    for (const step of steps) {
+      if (isDescription(step)) this.#note("answers: an event as the list describes it", true, () => what);
+      else this.#checkSentences("answers", what, [step.sentence], whyForms, { step, regionId, steps, startsAtRunStart: this.#log[0].event.kind === "runStarted", log: this.#log });
+    }
+    this.#examples.set(question.text.replace(/\d+/g, "n"), `${story}`);
+  }
+
+  /** Finds the one form of each sentence, and compares its claim with the truth. */
+  #checkSentences<Context>(subject: string, what: string, sentences: readonly string[], forms: readonly Form<Context>[], context: Context): void {
+    for (const sentence of sentences) {
+      const found = matchForms(forms, sentence);
+      if (found.length !== 1) {
+        const problem = found.length === 0 ? "has no known form: add one to ui/tools/claims" : `has several forms: ${found.map((f) => f.form.form).join(" | ")}`;
+        this.#note(`${subject}: sentences have one known form`, false, () => `"${sentence}" ${problem}`);
+        continue;
+      }
+      const [{ form, args }] = found;
+      const problem = form.check(args, context);
+      this.#note(`${subject}: ${form.form}`, problem === null, () => `${what}: "${sentences.join(" ")}", but ${problem}`);
+    }
+  }
+
+  #note(form: string, holds: boolean, detail: () => string): void {
+    this.#counts.set(form, (this.#counts.get(form) ?? 0) + 1);
+    if (holds) return;
+    const { seed, instant } = this.#situation;
+    const failures = this.#failures.get(form) ?? [];
+    this.#failures.set(form, failures);
+    failures.push(`seed ${seed}, instant ${instant}: ${detail()}\n    make claims SEED=${seed} RUNS=1`);
+  }
+
+  /** Prints what was checked. Returns whether every claim was true. */
+  report(verbose: boolean): boolean {
+    const never = Object.entries(allForms).flatMap(([subject, forms]) => forms.map((f) => `${subject}: ${f.form}`).filter((form) => !this.#counts.has(form)));
+    if (verbose) {
+      for (const [question, story] of this.#examples) console.log(`example ${question}\n    ${story.replace(/\. (\d+ )/g, ".\n    $1")}`);
+      for (const [form, count] of [...this.#counts].sort()) console.log(String(count).padStart(9), form);
+      for (const form of new Set(never)) console.log("    never", form);
+    }
+    for (const [form, failures] of this.#failures) console.log(`\nnot true, ${failures.length} times: ${form}\n  ${failures.slice(0, 5).join("\n  ")}`);
+    const total = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
+    const failed = [...this.#failures.values()].reduce((sum, f) => sum + f.length, 0);
+    console.log(`\n${total} claims of ${this.#counts.size} forms checked, ${failed} are not true`);
+    return failed === 0 && total > 0;
+  }
+}

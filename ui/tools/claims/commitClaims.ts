@@ -1,0 +1,369 @@
+/** Why an entry is committed or not (model/describe/commitBlockers.ts). */
+import { hasQuorum, learners, majorities, quorum, voters, votersAll, votersOld } from "../../src/model/members";
+import { findEntry, findLeader, findPeer, findSnapshotTo } from "../../src/model/regions";
+import type { Entry, Message, Peer, Store } from "../../src/model/state";
+import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { firstWrong, parseDuration, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
+import { hasEntry, type Truth } from "./situation";
+
+export interface EntryContext {
+  readonly truth: Truth;
+  readonly regionId: number;
+  /** The store and its entry that the page explains. */
+  readonly store: Store;
+  readonly peer: Peer;
+  readonly entry: Entry;
+}
+
+const leaderOf = ({ truth, regionId }: EntryContext): Peer | undefined => findLeader(truth.now, regionId);
+
+/** The entry whose copies count: the first one of the leader's own term. */
+function goalOf(c: EntryContext): Entry {
+  const leader = leaderOf(c)!;
+  return c.entry.term === leader.term ? c.entry : leader.entries.find((e) => e.term === leader.term)!;
+}
+
+function isLeader(c: EntryContext, store: string): string | null {
+  const leader = leaderOf(c);
+  return wrong(leader?.storeId === Number(store.slice(1)), `the leader is ${leader ? `S${leader.storeId}` : "nobody"}`);
+}
+
+/** Whether the entry is committed: some store, up or down, knows so. */
+function isCommitted({ truth, regionId, entry }: EntryContext): boolean {
+  return truth.now.stores.some((s) => {
+    const peer = findPeer(s, regionId);
+    return peer !== undefined && peer.commit >= entry.index && findEntry(peer, entry.index)?.term === entry.term;
+  });
+}
+
+/** An obstacle must really keep the entry from being committed: it is not committed later, unless there is another leader. */
+function staysUncommitted(c: EntryContext): string | null {
+  const leader = leaderOf(c);
+  const later = findLeader(c.truth.later, c.regionId);
+  if (isCommitted(c)) {
+    // The obstacle keeps the store from learning it.
+    const peer = findPeer(c.truth.later.stores.find((s) => s.id === c.store.id), c.regionId);
+    return wrong(!peer || peer.commit < c.entry.index || later?.storeId !== leader?.storeId, `S${c.store.id} learns it soon, although nobody intervenes`);
+  }
+  if (!leader || later?.storeId !== leader.storeId || later.term !== leader.term) return null;
+  return wrong(later.commit < c.entry.index, `S${later.storeId} commits it soon, although nobody intervenes`);
+}
+
+function noDurableQuorum(c: EntryContext, stores: readonly number[]): string | null {
+  return wrong(!hasQuorum(majorities(leaderOf(c)!.region, stores)), "a majority has it on disk");
+}
+
+function durableVoters(c: EntryContext, goal = goalOf(c)): readonly number[] {
+  const voting = votersAll(leaderOf(c)!.region);
+  return c.truth.holders(c.regionId, goal).filter((id) => voting.includes(id));
+}
+
+/** Messages that are really delivered, with the time. */
+function deliveries(c: EntryContext, matches: (m: Message) => boolean): number[] {
+  const wanted = new Set(c.truth.now.messages.filter((m) => m.regionId === c.regionId && matches(m)).map((m) => m.id));
+  return c.truth.future.flatMap((e) => (e.body.case === "messageDelivered" && wanted.has(Number(e.body.value.id)) ? [Number(e.timeMicros)] : []));
+}
+
+/** The claim is about a time after the simulated future. */
+const isTooLate = ({ truth }: EntryContext, shown: string) => parseDuration(shown) >= truth.later.timeMicros - truth.now.timeMicros - 100_000;
+
+function firstDelivery(c: EntryContext, shown: string, matches: (m: Message) => boolean): string | null {
+  if (isTooLate(c, shown)) return null;
+  const times = deliveries(c, matches);
+  if (stopsSoon(c, leaderOf(c)!.storeId)) return null;
+  if (times.length === 0) return "no such message arrives";
+  return sameDelay(shown, Math.min(...times), c.truth.now.timeMicros, "it arrives");
+}
+
+const responseFrom = (c: EntryContext, stores: string) => (m: Message) =>
+  m.type === MessageType.APPEND_RESPONSE && !m.reject && parseStores(stores).includes(m.from) && m.to === leaderOf(c)!.storeId && m.index >= goalOf(c).index;
+const appendTo = (c: EntryContext, stores: string) => (m: Message) =>
+  m.type === MessageType.APPEND && parseStores(stores).includes(m.to) && m.index >= (c.truth.peer(m.to, c.regionId)?.commit ?? 0) && m.from === leaderOf(c)!.storeId && m.index < goalOf(c).index && goalOf(c).index <= m.index + m.entryTerms.length;
+
+function firstSync(c: EntryContext, shown: string, stores: string): string | null {
+  if (isTooLate(c, shown)) return null;
+  const ids = parseStores(stores);
+  const times = ids.flatMap((id) => {
+    const writes = new Set(c.truth.store(id).writes.filter((w) => w.logs.some((l) => l.regionId === c.regionId && l.lastIndex >= goalOf(c).index)).map((w) => w.id));
+    return c.truth.future.flatMap((e) => (e.body.case === "synced" && writes.has(Number(e.body.value.writeId)) ? [Number(e.timeMicros)] : []));
+  });
+  if (times.length === 0) return "no such write is synced";
+  return sameDelay(shown, Math.min(...times), c.truth.now.timeMicros, "it is synced");
+}
+
+/** The leader sends the goal to these stores, if it goes on to lead the same members. */
+function isSent(c: EntryContext, stores: string): string | null {
+  const leader = leaderOf(c)!;
+  const later = findPeer(c.truth.later.stores.find((s) => s.id === leader.storeId), c.regionId);
+  const goal = goalOf(c);
+  const unsent = parseStores(stores).filter((id) => {
+    const sends = c.truth.future.some((e) => {
+      const m = e.body.case === "messageSent" ? e.body.value.message : undefined;
+      return m && Number(m.regionId) === c.regionId && Number(m.fromStore) === leader.storeId && Number(m.toStore) === id && Number(m.index) < goal.index && goal.index <= Number(m.index) + m.entryTerms.length;
+    });
+    return !sends && later?.role === Role.LEADER && later.term === leader.term && later.region === leader.region;
+  });
+  return wrong(unsent.length === 0, `it is not sent to S${unsent.join(", S")}`);
+}
+
+/** The goal has the name "it" or "entry 8". */
+const isGoal = (c: EntryContext, it: string) => wrong(it === "it" ? goalOf(c) === c.entry : it === `entry ${goalOf(c).index}`, `the entry to wait for is ${goalOf(c).index}`);
+
+/** Sentences about copies, of "it" or "entry 8". */
+function copyForms(it: "it" | "entry {n}"): Form<EntryContext>[] {
+  const split = (args: readonly string[], at: number) => (it === "it" ? { name: "it", rest: args } : { name: `entry ${args[at]}`, rest: args.filter((_, i) => i !== at) });
+  return [
+    {
+      form: `{stores} have ${it} on disk. That is a majority, but {store} does not know it yet.`,
+      check(args, c) {
+        const { name, rest } = split(args, 1);
+        const durable = durableVoters(c);
+        return firstWrong(isGoal(c, name), sameStores(rest[0], durable, "on disk"), isLeader(c, rest[1]), wrong(hasQuorum(majorities(leaderOf(c)!.region, durable)), "no majority"));
+      },
+    },
+    {
+      form: `No voter has ${it} on disk yet; {n} of {n} voters must.`,
+      check(args, c) {
+        const { name, rest } = split(args, 0);
+        const all = voters(leaderOf(c)!.region).length;
+        return firstWrong(isGoal(c, name), sameStores("", durableVoters(c), "on disk"), wrong(Number(rest[0]) === quorum(all) && Number(rest[1]) === all, `${quorum(all)} of ${all}`));
+      },
+    },
+    ...["has", "have"].map((verb): Form<EntryContext> => ({
+      form: `Only {stores} ${verb} ${it} on disk; {n} of {n} voters must.`,
+      check(args, c) {
+        const { name, rest } = split(args, 1);
+        const all = voters(leaderOf(c)!.region).length;
+        const durable = durableVoters(c);
+        return firstWrong(isGoal(c, name), sameStores(rest[0], durable, "on disk"), noDurableQuorum(c, durable), wrong(Number(rest[1]) === quorum(all) && Number(rest[2]) === all, `${quorum(all)} of ${all}`));
+      },
+    })),
+    ...(["old", "new"] as const).flatMap((half) =>
+      ["Only {stores} of the {n} %s voters have", "Only {stores} of the {n} %s voters has", "None of the {n} %s voters has"].map((words): Form<EntryContext> => ({
+        form: `${words.replace("%s", half)} ${it} on disk; {n} must.`,
+        check(args, c) {
+          const { name, rest } = split(args, words.startsWith("None") ? 1 : 2);
+          const [all, needed] = rest.slice(-2);
+          const m = majorities(leaderOf(c)!.region, durableVoters(c)).find((one) => one.half === half);
+          return firstWrong(isGoal(c, name), wrong(m?.stores.length === Number(all) && m.needed === Number(needed) && m.got.length < m.needed, `${m?.needed} of ${m?.stores.length}`), sameStores(rest.length > 2 ? rest[0] : "", m!.got, "on disk"));
+        },
+      })),
+    ),
+    {
+      form: `A majority of both the old and the new voters has ${it} on disk, but {store} does not know it yet.`,
+      check(args, c) {
+        const { name, rest } = split(args, 0);
+        return firstWrong(isGoal(c, name), isLeader(c, rest[0]), wrong(hasQuorum(majorities(leaderOf(c)!.region, durableVoters(c))), "no majority"));
+      },
+    },
+    {
+      form: `{store} will send ${it} to {stores} after the next heartbeat.`,
+      check(args, c) {
+        const { name, rest } = split(args, 1);
+        return firstWrong(isGoal(c, name), isLeader(c, rest[0]), isSent(c, rest[1]));
+      },
+    },
+  ];
+}
+
+/** A scheduled fault stops the store in the simulated future, which changes what happens next. */
+const stopsSoon = ({ truth }: EntryContext, id: number) => truth.future.some((e) => (e.body.case === "storeCrashed" || e.body.case === "storeStopped") && Number(e.storeId) === id);
+
+const isDown = (c: EntryContext, id: number) => !c.truth.store(id).up;
+
+export const commitForms: readonly Form<EntryContext>[] = [
+  // Committed.
+  ...(["has", "have"] as const).flatMap((verb) => [
+    {
+      form: `{stores} ${verb} it on disk, which is a majority of the {n} voters.`,
+      check(args: readonly string[], c: EntryContext) {
+        const region = (leaderOf(c) ?? c.peer).region;
+        // After a disk was lost, another entry with this index may have been committed and compacted.
+        if (c.truth.isUnsafe && c.truth.now.stores.some((s) => (findPeer(s, c.regionId)?.firstIndex ?? 0) > c.entry.index)) return null;
+        // A store that has just deleted its peer may still have it on disk.
+        const durable = c.truth.holders(c.regionId, c.entry).filter((id) => voters(region).includes(id) && parseStores(args[0]).includes(id));
+        return firstWrong(sameStores(args[0], durable, "on disk"), wrong(Number(args[1]) === voters(region).length, `${voters(region).length} voters`), wrong(durable.length >= quorum(voters(region).length), "no majority"));
+      },
+    },
+    {
+      form: `{stores} ${verb} it on disk, which is a majority of both the old and the new voters.`,
+      check(args: readonly string[], c: EntryContext) {
+        const region = (leaderOf(c) ?? c.peer).region;
+        const durable = c.truth.holders(c.regionId, c.entry).filter((id) => votersAll(region).includes(id) && parseStores(args[0]).includes(id));
+        return firstWrong(sameStores(args[0], durable, "on disk"), wrong(votersOld(region).length > 0 && hasQuorum(majorities(region, durable)), "no majority of both"));
+      },
+    },
+  ]),
+  {
+    form: "{store} has it on disk, the only voter.",
+    check: ([store], c) => firstWrong(sameStores(store, voters((leaderOf(c) ?? c.peer).region), "voters"), wrong(c.truth.holders(c.regionId, c.entry).includes(Number(store.slice(1))), "not on disk")),
+  },
+  {
+    form: "A majority of the voters had it on disk when it was committed.",
+    // Invariants are checked by core/check; here, the entry must really be committed.
+    check: (_, c) => wrong(c.truth.isUnsafe || c.entry.index <= c.peer.commit, "it is not committed"),
+  },
+  // Committed, but unknown to the store.
+  {
+    form: "An entry {n} is committed, but {store} does not know yet whether its own is the same.",
+    check: ([n], c) => wrong(c.truth.now.stores.some((s) => (findPeer(s, c.regionId)?.commit ?? 0) >= Number(n)) && c.peer.commit < c.entry.index, "it is not committed"),
+  },
+  {
+    form: "Another entry {n} is committed, of term {n}. {store} will drop this one.",
+    check([n, term, store], c) {
+      const others = c.truth.now.stores.map((s) => findPeer(s, c.regionId)).filter((p) => p !== undefined && p.commit >= Number(n));
+      const later = findPeer(c.truth.later.stores.find((s) => `S${s.id}` === store), c.regionId);
+      return firstWrong(
+        wrong(others.some((p) => findEntry(p, Number(n))?.term === Number(term)) && Number(term) !== c.entry.term, "no such entry is committed"),
+        wrong(c.truth.isUnsafe || !later || later.commit < Number(n) || findEntry(later, Number(n))?.term !== c.entry.term, `${store} commits its own entry`),
+      );
+    },
+  },
+  {
+    form: "{store} is down, and stores do not have to save what is committed. A leader will tell it again.",
+    check: ([store], c) => firstWrong(wrong(isDown(c, Number(store.slice(1))), "it is up"), wrong(isCommitted(c), "it is not committed")),
+  },
+  { form: "There is no leader that could tell it.", check: (_, c) => firstWrong(wrong(!leaderOf(c), "there is a leader"), wrong(isCommitted(c), "it is not committed")) },
+  {
+    form: "A message that says so reaches {store} in {time}.",
+    check([store, time], c) {
+      const id = Number(store.slice(1));
+      if (isTooLate(c, time) || stopsSoon(c, id)) return null;
+      const due = c.truth.future.find((e) => e.body.case === "committed" && Number(e.storeId) === id && Number(e.body.value.regionId) === c.regionId && Number(e.body.value.index) >= c.entry.index);
+      const sent = deliveries(c, (m) => m.to === id && m.commit >= c.entry.index);
+      return firstWrong(
+        wrong(isCommitted(c), "it is not committed"),
+        wrong(sent.some((t) => sameDelay(time, t, c.truth.now.timeMicros, "") === null), "no such message arrives then"),
+        // In a newer term, the message would be ignored.
+        wrong(due !== undefined || findPeer(c.truth.later.stores.find((s) => s.id === id), c.regionId)?.term !== c.peer.term, `${store} does not learn it`),
+      );
+    },
+  },
+  {
+    form: "A message that says so reaches {store} in {time}, and counts if {store} has entry {n} of term {n} by then.",
+    check([store, time, , index, term], c) {
+      const id = Number(store.slice(1));
+      if (isTooLate(c, time) || stopsSoon(c, id)) return null;
+      const sent = deliveries(c, (m) => m.to === id && m.commit >= c.entry.index && m.index === Number(index) && m.logTerm === Number(term));
+      return firstWrong(
+        wrong(isCommitted(c), "it is not committed"),
+        wrong(sent.some((t) => sameDelay(time, t, c.truth.now.timeMicros, "") === null), "no such message arrives then"),
+        wrong(findEntry(c.peer, Number(index))?.term !== Number(term), `${store} has that entry already`),
+      );
+    },
+  },
+  {
+    form: "{store} will tell it with one of its next messages.",
+    check: ([store], c) => firstWrong(isLeader(c, store), wrong(isCommitted(c), "it is not committed")),
+  },
+  // Not committed.
+  { form: "There is no leader, and only a leader can commit an entry.", check: (_, c) => wrong(!leaderOf(c), `S${leaderOf(c)?.storeId} leads`) },
+  ...["is", "are"].map((verb): Form<EntryContext> => ({
+    form: `{stores} ${verb} not running, and without a majority of the voters there can be none.`,
+    check: ([stores], c) =>
+      firstWrong(
+        wrong(parseStores(stores).every((id) => isDown(c, id) || c.truth.store(id).paused), "one of them runs"),
+        wrong(!findLeader(c.truth.later, c.regionId), "there is a leader soon, although nobody intervenes"),
+      ),
+  })),
+  {
+    form: "{store} leads term {n} and does not have it. {store} will drop it when it receives {store}'s log.",
+    check([leads, term, , ], c) {
+      const leader = leaderOf(c);
+      return firstWrong(isLeader(c, leads), wrong(leader?.term === Number(term), `the term is ${leader?.term}`), wrong(!hasEntry(leader, c.entry), `${leads} has it`));
+    },
+  },
+  {
+    form: "It is from term {n}, and a leader counts copies only for entries of its own term. {store} will commit it together with entry {n}, its first of term {n}.",
+    check([term, store, index, leads], c) {
+      const leader = leaderOf(c)!;
+      const goal = goalOf(c);
+      // The commit index must jump over the entry to this one, or further.
+      const commit = c.truth.future.find((e) => e.body.case === "committed" && Number(e.storeId) === leader.storeId && Number(e.body.value.regionId) === c.regionId && Number(e.body.value.index) >= c.entry.index);
+      const reached = commit?.body.case === "committed" ? Number(commit.body.value.index) : Infinity;
+      const later = findPeer(c.truth.later.stores.find((s) => s.id === leader.storeId), c.regionId);
+      return firstWrong(
+        isLeader(c, store),
+        wrong(c.entry.term === Number(term) && leader.term === Number(leads) && leader.term > c.entry.term, "the terms differ"),
+        wrong(goal.index === Number(index), `the first entry of the leader's term is ${goal.index}`),
+        wrong(reached >= goal.index || later?.term !== leader.term, `${store} commits only up to ${reached}`),
+      );
+    },
+  },
+  {
+    form: "It is from term {n}, and a leader counts copies only for entries of its own term. {store} has yet to write its first entry of term {n}.",
+    check: ([term, store, leads], c) =>
+      firstWrong(isLeader(c, store), wrong(c.entry.term === Number(term) && leaderOf(c)!.term === Number(leads), "the terms differ"), wrong(!goalOf(c), `it has written entry ${goalOf(c)?.index}`)),
+  },
+  { form: "The leader, {store}, is paused.", check: ([store], c) => firstWrong(isLeader(c, store), wrong(c.truth.store(Number(store.slice(1))).paused, "it is not"), staysUncommitted(c)) },
+  ...copyForms("it"),
+  ...copyForms("entry {n}"),
+  ...["has it too, but is a learner, which does", "have it too, but are learners, which do"].map((words): Form<EntryContext> => ({
+    form: `{stores} ${words} not count.`,
+    check([stores], c) {
+      const region = leaderOf(c)!.region;
+      return firstWrong(wrong(parseStores(stores).every((id) => learners(region).includes(id)), "one of them votes"), wrong(parseStores(stores).every((id) => c.truth.holders(c.regionId, goalOf(c)).includes(id)), "one of them does not have it"));
+    },
+  })),
+  {
+    form: "The members are changing, so a majority of both the old and the new voters is needed.",
+    check: (_, c) => wrong(votersOld(leaderOf(c)!.region).length > 0, "they are not"),
+  },
+  // The way to a majority.
+  { form: "{store}'s response reaches {store} in {time}.", check: ([from, to, time], c) => firstWrong(isLeader(c, to), firstDelivery(c, time, responseFrom(c, from))) },
+  { form: "The responses from {stores} are on their way; the first arrives in {time}.", check: ([from, time], c) => firstDelivery(c, time, responseFrom(c, from)) },
+  { form: "{store} is writing it to disk, which takes another {time}.", check: ([store, time], c) => firstSync(c, time, store) },
+  { form: "{stores} are writing it to disk; the first is done in {time}.", check: ([stores, time], c) => firstSync(c, time, stores) },
+  { form: "It reaches {store} in {time}.", check: ([store, time], c) => firstDelivery(c, time, appendTo(c, store)) },
+  { form: "It is on its way to {stores}; the first copy arrives in {time}.", check: ([stores, time], c) => firstDelivery(c, time, appendTo(c, stores)) },
+  ...["has", "have"].map((verb): Form<EntryContext> => ({
+    form: `{stores} ${verb} yet to finish an earlier write to disk.`,
+    check: ([stores], c) => wrong(parseStores(stores).every((id) => c.truth.store(id).writes.length > 0), "a disk is idle"),
+  })),
+  ...["has", "have"].map((verb): Form<EntryContext> => ({
+    form: `{stores} ${verb} no data of the region yet, and cannot take entries before that arrives.`,
+    check: ([stores], c) => wrong(parseStores(stores).every((id) => c.truth.peer(id, c.regionId)?.uninitialized ?? true), "a store has data"),
+  })),
+  ...["needs", "need"].map((verb): Form<EntryContext> => ({
+    form: `{stores} first ${verb} a snapshot, which is being sent.`,
+    check: ([stores], c) => wrong(parseStores(stores).every((id) => findSnapshotTo(c.truth.now, c.regionId, id)), "none is being sent"),
+  })),
+  ...["{store}'s log differs", "the logs of {stores} differ"].map((logs): Form<EntryContext> => ({
+    form: `{store} learns in {time} where ${logs}, and then sends the right entries.`,
+    check([leader, time, stores], c) {
+      const rejection = (m: Message) => m.type === MessageType.APPEND_RESPONSE && m.reject && parseStores(stores).includes(m.from);
+      return firstWrong(isLeader(c, leader), firstDelivery(c, time, rejection), isSent(c, stores));
+    },
+  })),
+  // Obstacles.
+  {
+    form: "{store} acknowledged entry {n} but does not have it, so it rejects later ones.",
+    check([store, n], c) {
+      const [id] = parseStores(store);
+      const wanted = findEntry(leaderOf(c), Number(n));
+      return firstWrong(wrong(leaderOf(c)!.progress.some((p) => p.storeId === id && p.match === Number(n)), "it has not"), wrong(!wanted || !hasEntry(c.truth.peer(id, c.regionId), wanted), "it has it"), staysUncommitted(c));
+    },
+  },
+  ...["is", "are"].flatMap((verb): Form<EntryContext>[] => [
+    {
+      form: `{stores} ${verb} about to stop, because of a scheduled fault.`,
+      check: ([stores], c) =>
+        firstWrong(wrong(!c.truth.future.some((e) => e.body.case === "synced" && parseStores(stores).includes(Number(e.storeId)) && !stopsSoon(c, Number(e.storeId))), "it goes on to write"), staysUncommitted(c)),
+    },
+    { form: `{stores} ${verb} down.`, check: ([stores], c) => firstWrong(wrong(parseStores(stores).every((id) => isDown(c, id)), "one of them is up"), staysUncommitted(c)) },
+    { form: `{stores} ${verb} paused.`, check: ([stores], c) => firstWrong(wrong(parseStores(stores).every((id) => c.truth.store(id).paused), "one of them runs"), staysUncommitted(c)) },
+  ]),
+  ...["cut", "clogged"].map((state): Form<EntryContext> => ({
+    form: `The link {store} → {store} is ${state}.`,
+    check([from, to], c) {
+      const link = c.truth.now.config?.links.find((l) => `S${l.fromStore}` === from && `S${l.toStore}` === to);
+      return firstWrong(wrong(state === "cut" ? link?.cut === true : link?.clogged === true, "it is not"), staysUncommitted(c));
+    },
+  })),
+  {
+    form: "A filter is in the way: {…} are {…}.",
+    check: ([, action], c) =>
+      firstWrong(wrong(c.truth.now.config!.filters.some((f) => f.action === (action === "held" ? FilterAction.HOLD : FilterAction.DROP)), "there is no such filter"), staysUncommitted(c)),
+  },
+];

@@ -1,0 +1,142 @@
+/** What the voters of a region can do, and what would survive the loss of some (model/describe/quorum.ts). */
+import { hasQuorum, isJoint, majorities, votersAll } from "../../src/model/members";
+import { findEntry, findLeader, findPeer, listRegions } from "../../src/model/regions";
+import type { Cluster, Peer } from "../../src/model/state";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { firstWrong, parseStores, wrong, type Form } from "./forms";
+import { hasEntry, type Truth } from "./situation";
+
+export interface VoterContext {
+  readonly truth: Truth;
+  readonly regionId: number;
+}
+
+const storeOf = (c: VoterContext, store: string) => c.truth.store(parseStores(store)[0]);
+const peerOf = (c: VoterContext, store: string) => findPeer(storeOf(c, store), c.regionId);
+
+/** The leader after a while, if it was elected since then. */
+function elected({ truth, regionId }: VoterContext): Peer | undefined {
+  const [now, later] = [findLeader(truth.now, regionId), findLeader(truth.later, regionId)];
+  return later && later.term > (now?.term ?? 0) ? later : undefined;
+}
+
+const isNotElected = (c: VoterContext, store: string) => wrong(elected(c)?.storeId !== storeOf(c, store).id, "it is elected soon, although nobody intervenes");
+
+/** A message that the network delays for long holds up those behind it. The leader may hear from a majority only after the simulated future. */
+function isSlow({ truth, regionId }: VoterContext, { storeId, region }: Peer): boolean {
+  if ((truth.now.config?.network?.slowPpm ?? 0) > 0) return true;
+  const late = truth.now.messages.filter((m) => m.regionId === regionId && m.dueMicros > truth.later.timeMicros - 100_000).map((m) => (m.from === storeId ? m.to : m.to === storeId ? m.from : 0));
+  return !hasQuorum(majorities(region, votersAll(region).filter((id) => !late.includes(id))));
+}
+
+export const voterForms: readonly Form<VoterContext>[] = [
+  { form: "{store}: down", check: ([store], c) => wrong(!storeOf(c, store).up, "it is up") },
+  { form: "{store}: paused", check: ([store], c) => wrong(storeOf(c, store).paused, "it is not") },
+  { form: "{store}: has no data yet", check: ([store], c) => wrong(peerOf(c, store)?.uninitialized !== false, "it has") },
+  {
+    form: "{store}: leads and can commit",
+    check([store], c) {
+      const [now, later] = [peerOf(c, store), findLeader(c.truth.later, c.regionId)];
+      const stays = later?.storeId === now?.storeId && later?.term === now?.term;
+      return firstWrong(wrong(findLeader(c.truth.now, c.regionId) === now, "it does not lead"), wrong(!stays || isSlow(c, now!) || now!.commit === now!.lastIndex || later!.commit > now!.commit, "it commits nothing"));
+    },
+  },
+  ...["reaches no majority", "no majority can save its entries"].map((reason): Form<VoterContext> => ({
+    form: `{store}: leads, but ${reason}`,
+    check([store], c) {
+      const [now, later] = [peerOf(c, store)!, findLeader(c.truth.later, c.regionId)];
+      // Stores that it no longer reaches have acknowledged entries, which may need only one more.
+      const acknowledged = Math.max(now.commit, ...now.progress.filter((p) => p.storeId !== now.storeId).map((p) => p.match));
+      const isAnswered = c.truth.now.messages.some((m) => m.to === now.storeId && m.type === MessageType.APPEND_RESPONSE);
+      // A fault strikes the next write, and an earlier one may be about to be synced.
+      const isSynced = reason.includes("save") && c.truth.now.stores.some((s) => s.writes.some((w) => w.written));
+      return firstWrong(wrong(findLeader(c.truth.now, c.regionId) === now, "it does not lead"), wrong(isAnswered || isSynced || later?.storeId !== now.storeId || later.term !== now.term || later.commit <= acknowledged, "it commits an entry"));
+    },
+  })),
+  {
+    form: "{store}: will stop at its next sync",
+    check([store], c) {
+      const { id, writes } = storeOf(c, store);
+      const begun = writes.filter((w) => w.written).map((w) => w.id);
+      return wrong(!c.truth.future.some(({ body, storeId }) => body.case === "synced" && Number(storeId) === id && !begun.includes(Number(body.value.writeId))), "it goes on");
+    },
+  },
+  { form: "{store}: could not lead: no majority can save its vote", check: ([store], c) => isNotElected(c, store) },
+  { form: "{store}: reaches no majority", check: ([store], c) => isNotElected(c, store) },
+  { form: "{store}: could lead", check: ([store], c) => wrong(storeOf(c, store).up && votersAll(peerOf(c, store)!.region).includes(storeOf(c, store).id), "it is no voter") },
+  {
+    form: "{store}: could not lead: its log is behind",
+    check([store], c) {
+      const peer = peerOf(c, store)!;
+      const ahead = c.truth.now.stores.flatMap((s) => findPeer(s, c.regionId) ?? []).filter((p) => [p.entries.at(-1)?.term ?? 0, p.lastIndex].join() !== [peer.entries.at(-1)?.term ?? 0, peer.lastIndex].join());
+      return firstWrong(wrong(ahead.length > 0, "all logs are the same"), wrong(elected(c)?.storeId !== peer.storeId || elected(c)!.lastIndex > peer.lastIndex, "it is elected soon"));
+    },
+  },
+];
+
+export interface LossContext extends VoterContext {
+  readonly lost: readonly number[];
+  readonly after: Cluster;
+}
+
+const leaderAfter = (c: LossContext) => findLeader(c.after, c.regionId);
+const regionOf = (c: LossContext) => listRegions(c.truth.now).find((r) => r.id === c.regionId)!.region;
+
+/** Whether the leader after the loss has the entry that the newest log has now. */
+function survives(c: LossContext, index: number): boolean {
+  const peers = c.truth.now.stores.flatMap((s) => findPeer(s, c.regionId) ?? []);
+  const newest = findLeader(c.truth.now, c.regionId) ?? peers.reduce((a, b) => ((b.entries.at(-1)?.term ?? 0) - (a.entries.at(-1)?.term ?? 0) || b.lastIndex - a.lastIndex) > 0 ? b : a);
+  const entry = findEntry(newest, index);
+  return !entry || hasEntry(leaderAfter(c), entry);
+}
+
+const lastNow = (c: LossContext) => Math.max(...c.truth.now.stores.map((s) => (findLeader(c.truth.now, c.regionId) ?? findPeer(s, c.regionId))?.lastIndex ?? 0));
+
+function areLost(c: LossContext, first: number, last: number, holders: string): string | null {
+  // What the new leader has compacted since then is not known.
+  const indexes = Array.from({ length: last - first + 1 }, (_, i) => first + i).filter((i) => i >= leaderAfter(c)!.firstIndex);
+  return firstWrong(wrong(parseStores(holders).every((id) => c.lost.includes(id)), "another store has it"), wrong(indexes.every((i) => !survives(c, i)), "it survives"));
+}
+
+export const lossForms: readonly Form<LossContext>[] = [
+  {
+    form: "Any {n} of the {n} voters can be lost: the others still elect a leader, and committed entries survive.",
+    check([spare, count], c) {
+      const voters = votersAll(regionOf(c));
+      const lost = voters.filter((id) => c.lost.includes(id)).length;
+      const commit = Math.max(...c.truth.now.stores.map((s) => findPeer(s, c.regionId)?.commit ?? 0));
+      return firstWrong(wrong(voters.length === Number(count), `there are ${voters.length}`), wrong(lost > Number(spare) || leaderAfter(c) !== undefined, "there is no leader"), wrong(lost > Number(spare) || c.truth.isUnsafe || (leaderAfter(c)?.commit ?? 0) >= commit, "a committed entry is lost"));
+    },
+  },
+  { form: "The region has only one voter, which must not be lost.", check: (_, c) => wrong(votersAll(regionOf(c)).length === 1, "there are others") },
+  { form: "The region has only two voters, and neither must be lost.", check: (_, c) => wrong(votersAll(regionOf(c)).length === 2, "there are others") },
+  {
+    form: "No leader can be elected: only {n} of {n} voters are left, and {n} are needed.",
+    check([left, count, needed], c) {
+      const voters = votersAll(regionOf(c));
+      const others = voters.filter((id) => !c.lost.includes(id));
+      return firstWrong(wrong(others.length === Number(left) && voters.length === Number(count) && Number(needed) > Number(left), "there are others"), wrong(!leaderAfter(c) || c.truth.isUnsafe || leaderAfter(c)!.term <= (findLeader(c.truth.now, c.regionId)?.term ?? 0), "there is a new leader"));
+    },
+  },
+  ...["has", "have"].map((have): Form<LossContext> => ({
+    form: `It depends on {stores}, which ${have} no data of the region yet.`,
+    check: ([stores], c) => wrong(parseStores(stores).every((id) => c.truth.peer(id, c.regionId)?.uninitialized !== false), "it has"),
+  })),
+  { form: "The members are changing. What the other stores can do depends on how far the change gets.", check: (_, c) => wrong(isUnsettled(c), "they are not") },
+  { form: "The other stores still elect a leader.", check: (_, c) => wrong(leaderAfter(c) !== undefined && !c.lost.includes(leaderAfter(c)!.storeId), "there is no leader") },
+  { form: "All entries survive.", check: (_, c) => wrong(c.truth.isUnsafe || survives(c, lastNow(c)), "the last one is lost") },
+  { form: "No entry is sure to survive.", check: () => null },
+  { form: "Entries up to {n} survive.", check: ([index], c) => wrong(c.truth.isUnsafe || survives(c, Number(index)), "it is lost") },
+  { form: "Entry {n} may be lost: not every store that could be elected has it.", check: () => null },
+  { form: "Entries {n} to {n} may be lost: not every store that could be elected has them.", check: () => null },
+  ...["has", "have"].flatMap((have): Form<LossContext>[] => [
+    { form: `Entry {n} is lost: only {stores} ${have} it.`, check: ([index, holders], c) => areLost(c, Number(index), Number(index), holders) },
+    { form: `Entries {n} to {n} are lost: only {stores} ${have} them.`, check: ([first, last, holders], c) => areLost(c, Number(first), Number(last), holders) },
+  ]),
+];
+
+function isUnsettled(c: LossContext): boolean {
+  const peers = c.truth.now.stores.flatMap((s) => findPeer(s, c.regionId) ?? []);
+  const versions = new Set(peers.map((p) => (p.uninitialized ? -1 : p.region.confVer)));
+  return isJoint(regionOf(c)) || versions.size > 1 || peers.some((p) => p.entries.some((e) => e.index > p.applied));
+}

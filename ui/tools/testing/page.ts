@@ -1,0 +1,189 @@
+/**
+ * For component tests: the page in an imitated document, with the real session and core. Nothing is laid out or painted, and no key does
+ * what a browser does by default; ui/tests has the tests that need that. Each action ends when the page has shown all that comes of it.
+ */
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fireEvent, screen, within, type ByRoleMatcher } from "@testing-library/dom";
+import { flushSync, mount, unmount } from "svelte";
+import { afterEach, beforeEach, vi } from "vitest";
+import { ownRun } from "../../src/model/route";
+import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
+import { RequestSchema } from "../../src/pb/sessionpb/v1/session_pb";
+import { compileWasm, ProcessWorker } from "./processWorker";
+import type { ToWorker } from "../../src/source/simulation/workerMessages";
+
+/** The time that each request tells the core has passed. A run that plays stays where it is while this is 0. */
+let requestMicros = 0n;
+
+class WorkerWithTestClock extends ProcessWorker {
+  override postMessage(data: ToWorker): void {
+    if (data.kind !== "request") return super.postMessage(data);
+    const request = { ...fromBinary(RequestSchema, data.bytes), elapsedMicros: requestMicros };
+    super.postMessage({ ...data, bytes: toBinary(RequestSchema, request) });
+  }
+}
+
+const core = compileWasm();
+vi.doMock("../../src/source/simulation/loadWasm", () => ({ loadWasm: () => core }));
+vi.stubGlobal("Worker", WorkerWithTestClock);
+vi.stubGlobal("fetch", () => Promise.resolve(new Response("", { status: 404 })));
+vi.stubGlobal("requestIdleCallback", () => 0);
+// The imitation has neither popovers nor canvases.
+const blankCanvas = new Proxy({}, { get: () => (text: unknown) => ({ width: 8 * String(text).length }) });
+HTMLCanvasElement.prototype.getContext = (() => blankCanvas) as never;
+HTMLElement.prototype.showPopover = HTMLElement.prototype.hidePopover = () => {};
+document.head.innerHTML = `<meta name="raftplay-catalogs" content="zh-CN=none">`;
+localStorage.setItem("raftplay", "{}");
+
+const { default: App } = await import("../../src/App.svelte");
+const { openAddress } = await import("../../src/places");
+const { Simulation } = await import("../../src/source/simulation/simulation");
+const { router } = await import("../../src/view/navigation/router.svelte");
+const { closeDialogs } = await import("../../src/view/session/dialogs.svelte");
+const { preferences } = await import("../../src/view/session/preferences.svelte");
+const { session } = await import("../../src/view/session/session.svelte");
+
+/** The commands that wait for their replies. */
+const pending = new Set<Promise<unknown>>();
+const { send: sendToCore } = Simulation.prototype;
+Simulation.prototype.send = function (command) {
+  const reply = sendToCore.call(this, command);
+  pending.add(reply);
+  void reply.then(() => pending.delete(reply));
+  return reply;
+};
+
+const nextTask = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** Waits until the page has loaded what it needs, and the core has replied to all commands. */
+export async function settle(): Promise<void> {
+  do {
+    await Promise.all(pending);
+    flushSync();
+    await vi.dynamicImportSettled();
+    await nextTask();
+  } while (pending.size > 0);
+  flushSync();
+}
+
+await openAddress();
+await session.activity.begun;
+
+/** Gives each test of a file a new page with the default run, paused at its first instant. */
+export function usePage(): void {
+  let app: object;
+  beforeEach(async () => {
+    await router.navigate(ownRun);
+    await session.reset(create(RunSchema, { config: session.hello!.configDefault }));
+    session.activity.pauseConditions!.list = [];
+    session.notice = null;
+    preferences.reducedMotion = true;
+    preferences.setEventGroups(null);
+    preferences.panels = {};
+    app = mount(App, { target: document.body });
+    await settle();
+  });
+  afterEach(async () => {
+    closeDialogs();
+    await settle();
+    await unmount(app);
+  });
+}
+
+/** The elements with this role and accessible name. */
+export function findAll(role: ByRoleMatcher, name?: string | RegExp, inside: HTMLElement = document.body): HTMLElement[] {
+  return within(inside).queryAllByRole(role, { name, hidden: true });
+}
+
+/** The only one. */
+export function find(role: ByRoleMatcher, name?: string | RegExp, inside: HTMLElement = document.body): HTMLElement {
+  const found = findAll(role, name, inside);
+  if (found.length !== 1) throw new Error(`There are ${found.length} of ${role} ${name ?? ""} in: ${textOf(inside).slice(0, 2000)}`);
+  return found[0];
+}
+
+export const textOf = (element: Element = document.body): string => element.textContent!.replace(/\s+/g, " ").trim();
+
+/** The texts of a list's items; none if there is no such list. */
+export const items = (list: string): string[] => findAll("list", list).flatMap((found) => [...found.children].map(textOf));
+
+/** What a screen reader says about each store. */
+export const stores = (): string[] => [...find("list", "Stores").children].map((item) => item.getAttribute("aria-label")!);
+
+export const leaders = (): string[] => stores().flatMap((store) => /^(\w+), leader/.exec(store)?.[1] ?? []);
+
+export const alert = (): string => findAll("alert").map(textOf).join("\n");
+
+/** Where playback is: "event 12 of 40". */
+export const position = (): string => textOf(screen.getByText(/^event [\d,]+ of /));
+
+export const commandLine = (): HTMLInputElement => find("textbox", "Command") as HTMLInputElement;
+
+/** Clicks an element, or the button with a name. */
+export async function click(target: HTMLElement | string | RegExp): Promise<void> {
+  (target instanceof HTMLElement ? target : find("button", target)).click();
+  await settle();
+}
+
+export async function closeDialog(title: string): Promise<void> {
+  await click(findAll("button", "Close", find("dialog", title))[0]);
+}
+
+/** Chooses from a store's menu. Several items lead through submenus. */
+export async function choose(store: string, ...path: (string | RegExp)[]): Promise<void> {
+  await click(`Actions for ${store}`);
+  for (const item of path) await click(find("menuitem", item));
+}
+
+export async function fill(field: HTMLElement, value: string): Promise<void> {
+  fireEvent.input(field, { target: { value } });
+  await settle();
+}
+
+export async function select(name: string, label: string): Promise<void> {
+  const field = find("combobox", name) as HTMLSelectElement;
+  const option = [...field.options].find((option) => textOf(option) === label)!;
+  option.selected = true;
+  // Svelte looks for the option that is :checked, which the imitation does not know.
+  field.querySelector = () => option;
+  fireEvent.change(field);
+  await settle();
+}
+
+/** Types a command, and sends it. */
+export async function send(line: string): Promise<void> {
+  const field = commandLine();
+  await fill(field, line);
+  fireEvent.submit(field.form!);
+  await settle();
+}
+
+/** Lets time pass at full speed, until playback pauses by itself. */
+export async function playOn(): Promise<void> {
+  session.setSpeed(Infinity);
+  requestMicros = 400_000n;
+  const microsMax = session.nowMicros + 120e6;
+  while (session.playing && session.nowMicros < microsMax) await nextTask();
+  requestMicros = 0n;
+  await settle();
+  if (session.playing) throw new Error("Playback has not paused within two simulated minutes.");
+}
+
+export async function until(condition: string): Promise<void> {
+  await send(`until ${condition}`);
+  if (alert()) throw new Error(alert());
+  await playOn();
+}
+
+/** Plays until S1 leads, and all stores know that. */
+export async function elect(): Promise<void> {
+  await until("all stores have applied entry 1");
+}
+
+/** Sends a command, plays until it has ended, and returns it with its response. */
+export async function ask(line: string): Promise<string> {
+  await send(line);
+  if (alert()) throw new Error(alert());
+  await until("the client is answered");
+  return items("Responses")[0];
+}

@@ -1,0 +1,54 @@
+/**
+ * Puts src/startFailure.ts and src/preloadLesson.ts into index.html, and lists the hashes of the inline script and style there.
+ * `raftplay serve` and `raftplay site` copy the list into their content security policies, which allow no other inline code.
+ */
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { minify, transformWithOxc, type Plugin, type Rolldown } from "vite";
+
+/** They become one script, so they can import only each other. */
+const sources = ["src/i18n/choice.ts", "src/startFailure.ts", "src/preloadLesson.ts"];
+
+export function inlineCode(): Plugin {
+  return {
+    name: "inline-code",
+    apply: "build",
+    transformIndexHtml: {
+      order: "post",
+      async handler(html, { bundle = {} }) {
+        // It must also run in browsers that are too old for the page.
+        const target = "es2017";
+        const source = sources.map((name) => readFileSync(new URL(`../../${name}`, import.meta.url), "utf8")).join("\n");
+        const { code } = await transformWithOxc(source.replace(/^import .*|^export /gm, ""), "inline.ts", { target });
+        const { code: script } = await minify("inline.js", `(() => {${code}})()`, { compress: { target } });
+        const hashes = [script, /<style>(.*)<\/style>/s.exec(html)![1]].map(
+          (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`,
+        );
+        const opening = Object.keys(bundle).filter((name) => /\bfirst-minute-.*\.opening$/.test(name));
+        const lists = {
+          inline: hashes,
+          lesson: lessonFiles(bundle).filter((name) => !html.includes(name)),
+          "first-minute": ["lessons/en/first-minute.md", ...opening],
+        };
+        const metas = Object.entries(lists).map(([name, list]) => `<meta name="raftplay-${name}" content="${list.join(" ")}" />`);
+        // After the stylesheet, the script would block the parser until that has arrived.
+        return html.replace("<style>", () => [...metas, `<script>${script}</script>`, "<style>"].join("\n    "));
+      },
+    },
+  };
+}
+
+/** The scripts and styles that lessons need. */
+function lessonFiles(bundle: Rolldown.OutputBundle): string[] {
+  const files = new Set(Object.keys(bundle).filter((name) => /\blessonActivity-.*\.js$/.test(name)));
+  for (const name of files) {
+    const file = bundle[name];
+    if (file.type === "chunk") for (const other of [...file.imports, ...(file.viteMetadata?.importedCss ?? [])]) files.add(other);
+  }
+  return [...files];
+}
+
+/** The list in a built page; "" if there is none yet. */
+export function builtInlineHashes(page: URL): string {
+  return existsSync(page) ? (/<meta name="raftplay-inline" content="([^"]*)"/.exec(readFileSync(page, "utf8"))?.[1] ?? "") : "";
+}
