@@ -78,7 +78,7 @@ func loadSite(files fs.FS) (site, error) {
 	return s, nil
 }
 
-// inlineMeta is where the build lists the hashes of the page's inline script and style; see ui/inlineCode.ts.
+// inlineMeta is where the build lists the hashes of the page's inline script and style; see ui/tools/vite/inlineCode.ts.
 var inlineMeta = regexp.MustCompile(`<meta name="raftplay-inline" content="([^"]*)"`)
 
 // inlineSources returns these hashes for a content security policy, each after a space.

@@ -29,7 +29,7 @@ const head = `<head>
     <meta name="raftplay-site" content="static" />
     <meta http-equiv="Content-Security-Policy" content="default-src 'self'; script-src 'self' 'wasm-unsafe-eval' INLINE; style-src 'self' INLINE; img-src 'self' data:; base-uri 'none'; form-action 'none'" />`
 
-// inlineMeta is where the build lists the hashes of the page's inline script and style; see ui/inlineCode.ts.
+// inlineMeta is where the build lists the hashes of the page's inline script and style; see ui/tools/vite/inlineCode.ts.
 var inlineMeta = regexp.MustCompile(`<meta name="raftplay-inline" content="([^"]*)"`)
 
 // FromPage returns the site for a built page. If there is no page, the error is fs.ErrNotExist.
