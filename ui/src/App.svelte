@@ -20,15 +20,15 @@
   import { session } from "./view/session/session.svelte";
   import { sharedSelection } from "./view/session/sharedSelection.svelte";
   import { choose, closeDetails, controls, ondrop, onkeydown, onpaste, selectOnStage } from "./view/shell/controls.svelte";
-  import CoreProgress from "./view/shell/CoreProgress.svelte";
+  import CoreProgress from "./view/stageArea/CoreProgress.svelte";
   import NoticeBar from "./view/shell/NoticeBar.svelte";
-  import TopBar from "./view/shell/TopBar.svelte";
-  import RegionBar from "./view/stage/RegionBar.svelte";
+  import TopBar from "./view/topBar/TopBar.svelte";
+  import RegionBar from "./view/stageArea/RegionBar.svelte";
   import Stage from "./view/stage/Stage.svelte";
   import PlaybackControls from "./view/timeline/PlaybackControls.svelte";
   import TimelinePanel from "./view/timeline/TimelinePanel.svelte";
   import LazyComponent from "./view/widgets/LazyComponent.svelte";
-  import Panel from "./view/widgets/Panel.svelte";
+  import Panel from "./view/shell/Panel.svelte";
 
   const pageTitle = document.title;
   const { activity } = $derived(session);
@@ -131,7 +131,7 @@
         <CoreProgress />
       </div>
       {#if lessonFocus.panels?.has("logs")}
-        <div class="logs"><LazyComponent wanted load={() => import("./view/logs/LogsPanel.svelte")} /></div>
+        <div class="logs"><LazyComponent wanted load={() => import("./view/logTable/LogsPanel.svelte")} /></div>
       {/if}
       {#if hidden}
         <p class="hidden-note muted">{toSentence(fromCore(hidden))}</p>
@@ -173,15 +173,15 @@
 <div class="visually-hidden" aria-live="polite" role="status">{announcer.text}</div>
 
 <LazyComponent wanted={dialogs.keys} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")} />
-<LazyComponent wanted={dialogs.share} load={() => import("./view/shell/ShareDialog.svelte")}>
+<LazyComponent wanted={dialogs.share} load={() => import("./view/export/ShareDialog.svelte")}>
   {#snippet children(ShareDialog)}<ShareDialog {Stage} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={dialogs.scenes} load={() => import("./view/shell/ScenesDialog.svelte")} />
-<LazyComponent wanted={dialogs.run} load={() => import("./view/shell/NewRunDialog.svelte")} />
+<LazyComponent wanted={dialogs.scenes} load={() => import("./view/newRun/ScenesDialog.svelte")} />
+<LazyComponent wanted={dialogs.run} load={() => import("./view/newRun/NewRunDialog.svelte")} />
 <LazyComponent wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")} />
 <LazyComponent wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")} />
 <LazyComponent wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")} />
-<LazyComponent wanted={dialogs.files} load={() => import("./view/live/OpenRecordingDialog.svelte")} />
+<LazyComponent wanted={dialogs.files} load={() => import("./view/recording/OpenRecordingDialog.svelte")} />
 
 <style>
   .hidden-note {

@@ -4,7 +4,7 @@ import { lessonRoute, ownRun } from "./model/route";
 import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/navigation/router.svelte";
-import { findPlayground } from "./view/playground/playground";
+import { findPlayground } from "./view/activities/playground";
 import { dialogs } from "./view/session/dialogs.svelte";
 import { isFirstVisit } from "./view/session/preferences.svelte";
 import { address } from "./view/navigation/address";
@@ -14,14 +14,14 @@ const findPlace: FindPlace = async (route, signal) => {
     case "playground":
       return findPlayground(route.link);
     case "learn": {
-      const part = await import("./view/learn/lessonActivity").catch(() => null);
+      const part = await import("./view/activities/lessonActivity").catch(() => null);
       return part?.findLesson(route) ?? t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }
     case "live":
       if (isStaticSite) return t("This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.");
-      return { route, activity: (await import("./view/live/liveActivity")).savedCluster() };
+      return { route, activity: (await import("./view/activities/liveActivity")).savedCluster() };
     case "recording":
-      return (await import("./view/live/recordingActivity")).findRecording(route, signal);
+      return (await import("./view/activities/recordingActivity")).findRecording(route, signal);
     case "logs": {
       const place = await findPlayground(router.playground.link);
       return typeof place === "string" ? place : { ...place, arrived: () => (dialogs.files = true) };

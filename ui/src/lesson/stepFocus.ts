@@ -1,7 +1,7 @@
 /** What the page shows at a step of a lesson: its panels, and the things that its words name. None of this needs a browser. */
 import { displayRole, type DisplayRole } from "../model/members";
 import { formatBytes } from "../model/format";
-import { writesValue } from "../model/logs/storeLogs";
+import { writesValue } from "../model/logTable/storeLogs";
 import { findEntry, findPeer } from "../model/regions";
 import type { Cluster } from "../model/state";
 import type { Lesson, Named, PanelName, Part, Step } from "./lesson";

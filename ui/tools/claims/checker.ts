@@ -29,7 +29,7 @@ import { eventsOf, Past } from "../../src/model/why/past";
 import { questionsAbout } from "../../src/model/why/questions";
 import type { Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { describeCrashLoss } from "../../src/view/stage/menuActions";
-import { storeLines } from "../../src/view/stage/tooltipText";
+import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
 import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
 import { eventForms } from "./eventClaims";

@@ -18,7 +18,7 @@ import { loopFromItems } from "../../src/model/inside/loop";
 import { partNames } from "../../src/model/inside/parts";
 import { itemsAt, positionOf, type PastEvents } from "../../src/model/inside/position";
 import { latestRound } from "../../src/model/inside/round";
-import { readLogs } from "../../src/model/logs/storeLogs";
+import { readLogs } from "../../src/model/logTable/storeLogs";
 import { applyEvent } from "../../src/model/reducer/clusterReducer";
 import { listRegions } from "../../src/model/regions";
 import { noCluster, type Cluster } from "../../src/model/state";
@@ -29,7 +29,7 @@ import { InsideSchema, type Inside } from "../../src/pb/insidepb/v1/insidepb_pb"
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { ConfigSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { HistorySchema, StepUnit, VerdictKind, VerdictSchema, type RecoveryResult, type Verdict } from "../../src/pb/sessionpb/v1/session_pb";
-import { layoutTable } from "../../src/view/logs/tableLayout";
+import { layoutTable } from "../../src/view/logTable/tableLayout";
 
 declare function raftplayCheckHistory(history: Uint8Array): Uint8Array;
 

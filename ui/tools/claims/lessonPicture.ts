@@ -5,12 +5,12 @@ import { lookOf } from "../../src/lesson/stepFocus";
 import { describeClient } from "../../src/model/describe/client";
 import type { InsideModel } from "../../src/model/inside/insideModel";
 import { partNames } from "../../src/model/inside/parts";
-import { readLogs } from "../../src/model/logs/storeLogs";
+import { readLogs } from "../../src/model/logTable/storeLogs";
 import { findPeer, listRegions, messagesOfRegion } from "../../src/model/regions";
 import { chooseKeys, isValue, valueAt } from "../../src/model/shownKeys";
 import type { Cluster } from "../../src/model/state";
-import { indexesOfLesson, labelCell, layoutTable } from "../../src/view/logs/tableLayout";
-import { stageFocus } from "../../src/view/stage/stageFocus";
+import { indexesOfLesson, labelCell, layoutTable } from "../../src/view/logTable/tableLayout";
+import { stageFocus } from "../../src/view/stage/layout/stageFocus";
 
 /** One run at the end of a step. */
 export interface Picture {

@@ -1,12 +1,12 @@
 /** Compares every cell and mark of the table of logs with the logs of the simulated stores. */
-import { turnPage } from "../../src/model/logs/logColumns";
-import type { Cell, LogTable, Row } from "../../src/model/logs/logTable";
-import { readLogs } from "../../src/model/logs/storeLogs";
+import { turnPage } from "../../src/model/logTable/logColumns";
+import type { Cell, LogTable, Row } from "../../src/model/logTable/logTable";
+import { readLogs } from "../../src/model/logTable/storeLogs";
 import { findEntry, findPeer, listRegions } from "../../src/model/regions";
 import type { Cluster, Peer } from "../../src/model/state";
 import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
-import { layoutTable } from "../../src/view/logs/tableLayout";
+import { layoutTable } from "../../src/view/logTable/tableLayout";
 import { firstWrong, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 import type { Note } from "./stateClaims";

@@ -6,7 +6,7 @@
   import { toSentence } from "../../model/format";
   import { findPeer } from "../../model/regions";
   import type { Peer } from "../../model/state";
-  import { liveActivity } from "../live/liveActivity";
+  import { liveActivity } from "../activities/liveActivity";
   import { router } from "../navigation/router.svelte";
   import { lessonFocus } from "../session/lessonFocus.svelte";
   import { session } from "../session/session.svelte";

@@ -4,7 +4,7 @@ import { t } from "../../i18n";
 import { noStore, OwnStore, type StoreStatus } from "../../source/device/ownStore";
 import type { Source } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
-import { realClusterWords } from "../live/liveActivity";
+import { realClusterWords } from "../activities/liveActivity";
 import type { Activity } from "../session/activity";
 import { lessonFocus } from "../session/lessonFocus.svelte";
 import { session } from "../session/session.svelte";

@@ -7,7 +7,7 @@ import { followRun } from "../../source/simulation/followRun";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
-import { hasOwnActions } from "../playground/playground";
+import { hasOwnActions } from "../activities/playground";
 import { session } from "../session/session.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";

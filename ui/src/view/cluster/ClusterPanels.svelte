@@ -10,7 +10,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { session } from "../session/session.svelte";
-  import Panel from "../widgets/Panel.svelte";
+  import Panel from "../shell/Panel.svelte";
 
   const clients = $derived(countAllClients(session.config?.workloads ?? []));
   const latency = $derived(session.config?.network?.latencyMicros);

@@ -12,7 +12,7 @@
   import { storeActions } from "../stage/menuActions";
   import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
-  import RoleMark from "../stage/RoleMark.svelte";
+  import RoleMark from "../stage/stores/RoleMark.svelte";
 
   interface Props {
     onchoose: (item: MenuItem) => void;

@@ -3,7 +3,7 @@
   import { t, tc } from "../../i18n";
   import { describeLeadership } from "../../model/describe/summary";
   import { formatDecimal, joinFacts } from "../../model/format";
-  import { readLogs } from "../../model/logs/storeLogs";
+  import { readLogs } from "../../model/logTable/storeLogs";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences, type Theme } from "../session/preferences.svelte";
   import { session } from "../session/session.svelte";

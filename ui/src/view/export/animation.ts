@@ -1,6 +1,6 @@
 /** An animation of the stage, drawn frame by frame next to the one on the page. */
 import { formatSeconds } from "../../model/format";
-import { readLogs } from "../../model/logs/storeLogs";
+import { readLogs } from "../../model/logTable/storeLogs";
 import type { Theme } from "../session/preferences.svelte";
 import { prepareInsideFigures } from "./insideFigures";
 import { drawLogs, readTheme, stackFigures } from "./logsFigure";

@@ -6,7 +6,7 @@ import { joinSentences, toSentence } from "../../model/format";
 import { describePart } from "../../model/inside/insideModel";
 import { partNames } from "../../model/inside/parts";
 import type { Cluster } from "../../model/state";
-import { insideAt } from "../inside/insideAt";
+import { insideAt } from "../stageArea/insideAt";
 import InsideFigure from "../inside/InsideFigure.svelte";
 import { layoutInside } from "../inside/insideLayout";
 import { newMeasure } from "../inside/measureText";

@@ -2,9 +2,9 @@
 import { t } from "../../i18n";
 import { shortStoreName, storeName } from "../../model/describe/names";
 import { joinSentences, withDetail, withFullStop } from "../../model/format";
-import type { Cell, Row } from "../../model/logs/logTable";
-import type { StoreLog } from "../../model/logs/storeLogs";
-import { cellGap, labelCell, labelColumn, labelProgressColumn, labelStatus, layoutTable, type TableLayout } from "../logs/tableLayout";
+import type { Cell, Row } from "../../model/logTable/logTable";
+import type { StoreLog } from "../../model/logTable/storeLogs";
+import { cellGap, labelCell, labelColumn, labelProgressColumn, labelStatus, layoutTable, type TableLayout } from "../logTable/tableLayout";
 import type { Theme } from "../session/preferences.svelte";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { termColour } from "../widgets/termColour";

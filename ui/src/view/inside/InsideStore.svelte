@@ -13,7 +13,7 @@
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
-  import { insideAt } from "./insideAt";
+  import { insideAt } from "../stageArea/insideAt";
   import InsideFigure from "./InsideFigure.svelte";
   import { layoutInside } from "./insideLayout";
   import { newMeasure } from "./measureText";

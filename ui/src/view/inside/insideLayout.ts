@@ -3,7 +3,7 @@ import type { InsideModel } from "../../model/inside/insideModel";
 import { partNames, type PartName } from "../../model/inside/parts";
 import type { Row, Span } from "../../model/inside/rows";
 import { cutText } from "../../model/format";
-import type { Box } from "../stage/geometry";
+import type { Box } from "../stage/layout/geometry";
 
 /** x and y are within the part; y is the top of the line. */
 export interface PlacedSpan extends Omit<Box, "height"> {

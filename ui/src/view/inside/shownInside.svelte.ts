@@ -3,7 +3,7 @@
  * for a moment, because most answers take a few milliseconds; after that, the page shows what the events say about the new instant.
  */
 import type { InsideModel } from "../../model/inside/insideModel";
-import type { InsideAt } from "./insideAt";
+import type { InsideAt } from "../stageArea/insideAt";
 
 const waitMillisMax = 150;
 

@@ -12,7 +12,7 @@
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
-  import { openedRecording } from "../live/openedRecording.svelte";
+  import { openedRecording } from "../recording/openedRecording.svelte";
   import { session } from "../session/session.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import Legend from "../stage/Legend.svelte";
+  import Legend from "./Legend.svelte";
   import CommandHelp from "./CommandHelp.svelte";
   import { reference } from "../session/reference.svelte";
 

@@ -13,7 +13,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { termColour } from "../widgets/termColour";
-  import { describeVotes } from "../stage/tooltipText";
+  import { describeVotes } from "../stage/tooltip/tooltipText";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import { termName } from "../widgets/termName";
   import CommitBlockerList from "./CommitBlockerList.svelte";

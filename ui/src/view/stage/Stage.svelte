@@ -25,26 +25,26 @@
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import Menu, { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
-  import ClientFigure from "./ClientFigure.svelte";
-  import LinkLayer from "./LinkLayer.svelte";
-  import MessageLayer from "./MessageLayer.svelte";
-  import PartitionBoundary from "./PartitionBoundary.svelte";
-  import StoreCaptions from "./StoreCaptions.svelte";
-  import StoreLayer from "./StoreLayer.svelte";
+  import ClientFigure from "./client/ClientFigure.svelte";
+  import LinkLayer from "./links/LinkLayer.svelte";
+  import MessageLayer from "./messages/MessageLayer.svelte";
+  import PartitionBoundary from "./partition/PartitionBoundary.svelte";
+  import StoreCaptions from "./stores/StoreCaptions.svelte";
+  import StoreLayer from "./stores/StoreLayer.svelte";
   import SvgDefs from "./SvgDefs.svelte";
-  import Tooltip from "./Tooltip.svelte";
-  import VoterSets, { voterRowHeight } from "./VoterSets.svelte";
-  import { slide } from "./animateAlone";
-  import { pointOnCurve, type Point } from "./geometry";
-  import { layoutHeldMessages } from "./heldMessageLayout";
-  import { linkMidpoint } from "./linkCurves";
+  import Tooltip from "./tooltip/Tooltip.svelte";
+  import VoterSets, { voterRowHeight } from "./stores/VoterSets.svelte";
+  import { slide } from "../widgets/animateAlone";
+  import { pointOnCurve, type Point } from "./layout/geometry";
+  import { layoutHeldMessages } from "./messages/heldMessageLayout";
+  import { linkMidpoint } from "./links/linkCurves";
   import { menuActions } from "./menuActions";
-  import { keepTime, type RunningTime } from "./messageMotion";
-  import { LaneAssigner, messageProgress } from "./messageShape";
+  import { keepTime, type RunningTime } from "./messages/messageMotion";
+  import { LaneAssigner, messageProgress } from "./messages/messageShape";
   import { StageMenu } from "./openMenu.svelte";
-  import { stageFocus } from "./stageFocus";
+  import { stageFocus } from "./layout/stageFocus";
   import { stageGeometry, type StageNeeds } from "./stageGeometry";
-  import { tooltipContent } from "./tooltipContent";
+  import { tooltipContent } from "./tooltip/tooltipContent";
 
   interface Props {
     cluster: Cluster;
@@ -389,7 +389,7 @@
       />
     {/key}
   {/if}
-  <LazyComponent wanted={partitioning && canPartition} load={() => import("./PartitionTool.svelte")}>
+  <LazyComponent wanted={partitioning && canPartition} load={() => import("./partition/PartitionTool.svelte")}>
     {#snippet children(PartitionTool)}
       {#if partitioning && canPartition}
         <PartitionTool

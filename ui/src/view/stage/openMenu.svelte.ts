@@ -2,8 +2,8 @@
 import { tick } from "svelte";
 import type { MenuAction } from "../../model/actions/membershipActions";
 import type { Selection } from "../../model/selection";
-import type { Point } from "./geometry";
-import { findElement } from "./stageElements";
+import type { Point } from "./layout/geometry";
+import { findElement } from "./layout/stageElements";
 
 interface OpenMenu {
   readonly of: Selection;

@@ -3,9 +3,9 @@
  * even if no value on the way changes, so values that are derived from each other would make each update slower.
  */
 import type { Sides } from "../../model/linkState";
-import { layoutLinks, type StageLink } from "./linkAppearance";
-import { LinkCurves } from "./linkCurves";
-import { layoutStage, type Layout, type StorePlacement } from "./stageLayout";
+import { layoutLinks, type StageLink } from "./links/linkAppearance";
+import { LinkCurves } from "./links/linkCurves";
+import { layoutStage, type Layout, type StorePlacement } from "./layout/stageLayout";
 
 /** What the stage needs room for. It can be compared as JSON. */
 export interface StageNeeds {

@@ -151,7 +151,7 @@
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
     {:else if shown === "logs"}
-      <LazyComponent wanted load={() => import("../logs/LogsPanel.svelte")} />
+      <LazyComponent wanted load={() => import("../logTable/LogsPanel.svelte")} />
     {:else if shown === "metrics" && session.activity.metrics}
       <LazyComponent wanted load={session.activity.metrics} />
     {:else}

@@ -9,7 +9,7 @@ import type { RunSummary, SentMessages } from "../../../model/history/runSummary
 import { withSegment } from "../../../model/messagePosition";
 import { HoldReason, Role } from "../../../pb/sessionpb/v1/event_pb";
 import type { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
-import { messageShape, messageProgress, pathFraction, type MessageColour } from "../../stage/messageShape";
+import { messageShape, messageProgress, pathFraction, type MessageColour } from "../../stage/messages/messageShape";
 import { axisTicks, timeSlots, timeToX, type ChartFrame, type AxisTick, type TimeWindow } from "../chart/timeAxis";
 import { layoutCommits, layoutMarks, type Commit, type Mark } from "./markLayout";
 import { countMessages, type MessageDensity } from "./messageDensity";

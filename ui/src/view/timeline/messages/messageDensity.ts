@@ -7,7 +7,7 @@ import { firstIndexWhere } from "../../../model/binarySearch";
 import { storeName } from "../../../model/describe";
 import { formatDuration, joinClauses, joinFacts } from "../../../model/format";
 import type { RunSummary, SentMessages } from "../../../model/history/runSummary";
-import { messageShape, type MessageColour } from "../../stage/messageShape";
+import { messageShape, type MessageColour } from "../../stage/messages/messageShape";
 import { firstSlot, type Slots } from "../chart/timeAxis";
 
 export const messageColours: readonly MessageColour[] = ["heartbeat", "other", "append", "response", "vote", "snapshot"];

@@ -1,6 +1,6 @@
 /** Paints the space-time diagram. */
 import { shortStoreName } from "../../../model/describe/names";
-import type { MessageColour } from "../../stage/messageShape";
+import type { MessageColour } from "../../stage/messages/messageShape";
 import type { Palette } from "../../widgets/canvasTheme.svelte";
 import { type Painter, type PaintOptions, paintPlayhead, paintTicks } from "../chart/paintAxis";
 import { timeToX } from "../chart/timeAxis";

@@ -8,8 +8,8 @@
   import { millisPerUpdate } from "../../../source/pageUpdates";
   import { preferences } from "../../session/preferences.svelte";
   import { session } from "../../session/session.svelte";
-  import { animateAlone } from "../../stage/animateAlone";
-  import { keepTime, microsAt, type RunningTime } from "../../stage/messageMotion";
+  import { animateAlone } from "../../widgets/animateAlone";
+  import { keepTime, microsAt, type RunningTime } from "../../stage/messages/messageMotion";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
   import { isChartOpen } from "../chart/isChartOpen";

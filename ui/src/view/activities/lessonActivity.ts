@@ -1,0 +1,84 @@
+/** A lesson, or the list of lessons, as an activity. A lesson has a simulation of its own, so that the run in the playground is kept. */
+import { t } from "../../i18n";
+import { canonicalName, decodeName, meantName, withoutExtension } from "../../lesson/lessonAddress";
+import { parseInline, plainText } from "../../lesson/richText";
+import { lessonRoute, type Route } from "../../model/route";
+import { isLessonFile } from "../../source/files/chosenFiles";
+import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
+import { loadOpening } from "../../source/simulation/loadOpening";
+import { Simulation } from "../../source/simulation/simulation";
+import type { CreateStandIn } from "../../source/simulation/workerMessages";
+import { StateViewer } from "../../source/stateViewer";
+import type { Place } from "../navigation/router.svelte";
+import type { Activity } from "../session/activity";
+import { preferences } from "../session/preferences.svelte";
+import { lessonKey } from "../shell/keyboardShortcuts";
+import FirstMinute from "../learn/FirstMinute.svelte";
+import { fetchLesson, firstMinute, learn, type LoadedLesson } from "../learn/learn.svelte";
+import LessonCard from "../learn/LessonCard.svelte";
+import LessonList from "../learn/LessonList.svelte";
+
+export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | string> {
+  const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
+  // The first minute does not wait for the list.
+  const listed = learn.loadCatalog();
+  const problem = route.name === firstMinute ? "" : await listed;
+  const name = meantName(route.name, [firstMinute, ...learn.items.map((item) => item.name)]);
+  if (route.file !== undefined) {
+    const files = (await findFiles(route.file)) ?? [];
+    const file = files.find(isLessonFile);
+    if (!file) return filesGone();
+    const { readImages, readLessonFile } = await import("../../lesson/lessonFile");
+    const text = await readLessonFile(file, file.name).catch((error: Error) => error);
+    if (text instanceof Error) return text.message;
+    // The devices of a class get the file under its encoded name.
+    const lesson = { name: canonicalName(withoutExtension(file.name)), text, file, images: await readImages(files) };
+    return { route, activity: lessonActivity(route, lesson), arrived: () => void keepFiles(route.file) };
+  }
+  const isKnown = name === firstMinute || !learn.catalog || learn.items.some((item) => item.name === name);
+  const lesson = name
+    ? (isKnown && (await fetchLesson(name))) || t('There is no lesson "{name}". Choose one from the list.', { name: decodeName(name) })
+    : problem;
+  const found = typeof lesson === "string" ? lessonRoute() : { ...route, name };
+  return { route: found, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
+}
+
+/** lesson: for the list, a sentence about what went wrong, or "". */
+function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson | string, standIn?: CreateStandIn): Activity {
+  const viewer = new StateViewer();
+  const source = new Simulation(viewer);
+  const common = { viewer, source, guided: true };
+  if (typeof lesson === "string") {
+    return {
+      ...common,
+      get title() {
+        return t("Learn");
+      },
+      get card() {
+        return { component: LessonList, label: t("Learn"), layout: "alone" } as const;
+      },
+      enter: () => (learn.error = lesson),
+    };
+  }
+  return {
+    ...common,
+    get title() {
+      return plainText(parseInline(learn.lesson?.title ?? "")) || learn.item?.title || t("Learn");
+    },
+    get card() {
+      const label = t("Lesson");
+      return route.name === firstMinute
+        ? ({ component: FirstMinute, label, layout: "opening" } as const)
+        : { component: LessonCard, label };
+    },
+    admit: (action) => learn.player?.admit(action) ?? "",
+    watchMet: (met) => learn.player?.watchMet(met),
+    pick: (storeId) => learn.pick(storeId),
+    key: (event) => lessonKey(event, preferences.keysOff, learn),
+    enter(signal) {
+      source.start(standIn);
+      signal.addEventListener("abort", () => source.stop());
+      learn.enter(route, lesson, signal);
+    },
+  };
+}

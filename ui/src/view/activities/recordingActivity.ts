@@ -1,0 +1,190 @@
+/** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
+import { fromCore, msg, t, tc, type Message } from "../../i18n";
+import { joinSentences, showClockTimes, toSentence } from "../../model/format";
+import type { Route } from "../../model/route";
+import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
+import type { Recording } from "../../pb/sessionpb/v1/session_pb";
+import { pastedName } from "../../source/files/chosenFiles";
+import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
+import { describeProblem, FileProblem } from "../../source/files/packedFile";
+import { readSavedFile, runText, type SavedFile } from "../../source/files/savedFile";
+import { binaryProblem } from "../../source/files/savedText";
+import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
+import { describeUnused, someNames } from "../../source/logs/unusedFiles";
+import { answerOf, parseRecording, RecordingError, RecordingSource } from "../../source/recording/recording";
+import { parseRun } from "../../source/runs/runFile";
+import { StateViewer } from "../../source/stateViewer";
+import { router, type Place } from "../navigation/router.svelte";
+import { findPlayground } from "./playground";
+import type { Activity } from "../session/activity";
+import { dialogs } from "../session/dialogs.svelte";
+import { session } from "../session/session.svelte";
+import LeaderChanges from "../findings/LeaderChanges.svelte";
+import { realCluster, realClusterWords } from "./liveActivity";
+import { liveConnection } from "../live/liveConnection.svelte";
+import LogAnswer from "../findings/LogAnswer.svelte";
+import { hasEvents, openedRecording, type Opened } from "../recording/openedRecording.svelte";
+import RecordingBar from "../recording/RecordingBar.svelte";
+
+type Found = Pick<Opened, "clusters" | "unused" | "readRange">;
+
+export async function findRecording(route: Route & { kind: "recording" }, signal: AbortSignal): Promise<Place | string> {
+  let { opened } = openedRecording;
+  if (opened?.id !== route.file) {
+    const files = await findFiles(route.file);
+    if (!files) return filesGone();
+    const found = await read(files, signal);
+    if (typeof found === "string" || "route" in found) return found;
+    opened = { ...found, id: route.file, files, answers: found.clusters.map(answerOf) };
+  }
+  const cluster = Math.min(route.cluster, opened.clusters.length - 1);
+  return { route: { ...route, cluster }, activity: recordingActivity(opened, opened.clusters[cluster]) };
+}
+
+async function read(files: readonly File[], signal: AbortSignal): Promise<Found | Place | string> {
+  if (files.length !== 1 || files[0].name.includes("/")) return openLogs(files, signal);
+  const { name } = files[0];
+  const mayBeLog = !name.endsWith(".raftplay");
+  const saved = await readSavedFile(files[0], mayBeLog ? ["run", "recording"] : ["run", "recording", "unknown"]);
+  // Logs are read as far as possible, so the problem counts only if they are none.
+  if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
+  if (saved.kind === "backup") return t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
+  if (saved.kind === "run") return openRun(name, saved);
+  try {
+    return { clusters: [parseRecording(name, saved)] };
+  } catch (error) {
+    if (error instanceof RecordingError) return error.message;
+    throw error;
+  }
+}
+
+async function openRun(name: string, { problem, content }: SavedFile): Promise<Place | string> {
+  if (problem) return describeProblem(name, problem);
+  try {
+    const run = parseRun(runText(content));
+    if (!run.config) return t("{file} is not an exported run (it has no configuration).", { file: name });
+    const place = await findPlayground(router.playground.link);
+    return typeof place === "string"
+      ? place
+      : { ...place, arrived: () => void session.reset(run, { restorePosition: true, keepPrevious: true }) };
+  } catch (error) {
+    if (error instanceof FileProblem) return describeProblem(name, error.problem);
+    // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
+    return t("{file} is not an exported run ({reason}).", {
+      file: name,
+      reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
+    });
+  }
+}
+
+async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | string> {
+  if (signal.aborted) return "";
+  // The dialog shows the progress of files that were dropped on the page, unless they are read at once.
+  const wasOpen = dialogs.files;
+  const slow = setTimeout(() => (dialogs.files = true), 400);
+  const end = (): void => {
+    clearTimeout(slow);
+    signal.removeEventListener("abort", end);
+    openedRecording.reading = null;
+    dialogs.files &&= wasOpen;
+  };
+  signal.addEventListener("abort", end);
+  openedRecording.reading = 0;
+  let result: ReadLogs;
+  try {
+    result = await readLogs(files, (share) => (openedRecording.reading = share), signal);
+  } catch (error) {
+    if (error instanceof RangeError) return error.message;
+    if (problem) return describeProblem(files[0].name, problem);
+    return t("The logs could not be read ({reason}). Try again.", { reason: error instanceof Error ? error.message : String(error) });
+  } finally {
+    if (!signal.aborted) end();
+  }
+  const { recordings, plain, ignored, failures, hasLines, unsupported } = result;
+  const unused = describeUnused(result);
+  if (recordings.length > 0)
+    return { clusters: recordings, unused: { ignored, failures }, readRange: (...range) => readRange(files, plain, ...range) };
+  if (hasLines) return t("These logs have no line that shows a member or a leader. Add logs from before the change.");
+  if (unsupported) return toSentence(fromCore(unsupported));
+  const { name } = files[0];
+  if (name === pastedName && files.length === 1) return t("There are no lines of etcd or TiKV in the text that you pasted.");
+  // Of a single file, more is known than that it has no lines.
+  const isSingle = files.length === 1 && failures.length === 0 && ignored.length <= 1;
+  if (isSingle) return describeProblem(name, problem ?? msg("{file} is neither a recording nor a log of etcd or TiKV."));
+  return joinSentences([unused.problems, unused.ignored]) || t("There are no lines of etcd or TiKV in {files}.", { files: titleOf(files) });
+}
+
+/** Names a folder instead of its files. */
+const titleOf = (files: readonly File[]): string => someNames([...new Set(files.map(({ name }) => name.split("/")[0]))]);
+
+/** The finding that the user has asked for, or else the most important one. In the other recordings, it is the first that they show. */
+function firstFinding({ findings, recording }: Answer, opened: Opened): number {
+  const { wantedFinding } = openedRecording;
+  openedRecording.wantedFinding = null;
+  if (opened.answers[0]?.recording === recording) return wantedFinding ?? 0;
+  return (
+    wantedFinding ??
+    Math.max(
+      0,
+      findings.findIndex((finding) => finding.recording === recording && finding.seq > 0n),
+    )
+  );
+}
+
+function recordingActivity(opened: Opened, recording: Recording): Activity {
+  const viewer = new StateViewer();
+  const source = new RecordingSource(recording, viewer, { positionChanged: () => {}, eventsSkipped: () => {} });
+  const { answer } = source;
+  const isFromLogs = answer !== null || recording.notes.length > 0;
+  const isAlone = answer !== null && !hasEvents(recording);
+  return {
+    ...realCluster,
+    get words() {
+      return { ...realClusterWords(), inPast: t("paused in the past"), noCommands: t("You cannot send commands to a recording.") };
+    },
+    get title() {
+      return titleOf(opened.files);
+    },
+    source,
+    viewer,
+    bar: RecordingBar,
+    explanation: answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined,
+    card: isAlone
+      ? {
+          component: LogAnswer,
+          get label() {
+            return tc("about logs", "Answer");
+          },
+          layout: "alone",
+        }
+      : undefined,
+    guided: isAlone,
+    operations: [],
+    enter(signal) {
+      Object.assign(openedRecording, { opened, shown: recording, answer, saved: () => source.saved });
+      if (answer) openedRecording.finding = firstFinding(answer, opened);
+      liveConnection.metrics = recording.metrics;
+      signal.addEventListener("abort", () => {
+        source.stop();
+        openedRecording.opened = openedRecording.shown = openedRecording.answer = null;
+        liveConnection.metrics = [];
+        showClockTimes(0);
+      });
+      void keepFiles(opened.id);
+      source.start();
+      const problems = opened.unused && describeUnused(opened.unused).problems;
+      if (problems) session.notice = { tone: "info", sentence: problems };
+      if (!isFromLogs) return;
+      if (openedRecording.hasTimes) showClockTimes(Number(recording.wallMicros));
+      // It begins with the finding that is open, or else with the newest change of leader.
+      const finding = answer?.findings.at(openedRecording.finding);
+      const found = finding?.recording === answer?.recording ? Number(finding?.seq ?? 0) : 0;
+      const events = source.events!;
+      const last = events
+        .eventsBetween(events.startSeq, events.lastSeq)
+        .findLast((e) => e.body.case === "foundInLog" && e.body.value.leaderChange.length > 0);
+      session.pause();
+      void session.seek(found || (last ? Number(last.seq) : events.lastSeq));
+    },
+  };
+}

@@ -1,0 +1,239 @@
+<script lang="ts">
+  import { untrack } from "svelte";
+  import { toJson } from "@bufbuild/protobuf";
+  import { msg, t, tc } from "../../i18n";
+  import { joinSentences } from "../../model/format";
+  import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+  import { noteCharactersMax, withNote } from "../../source/runs/runNote";
+  import { encodeShareLink } from "../../source/runs/shareLink";
+  import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import ExportAnimation from "./ExportAnimation.svelte";
+  import ExportData from "./ExportData.svelte";
+  import ExportPicture from "./ExportPicture.svelte";
+  import type { StageComponent } from "./stageFigure.svelte";
+  import { address } from "../navigation/address";
+  import { openFiles } from "../navigation/openFiles";
+  import { dialogs } from "../session/dialogs.svelte";
+  import { session } from "../session/session.svelte";
+  import Dialog from "../widgets/Dialog.svelte";
+  import Rich from "../widgets/Rich.svelte";
+  import { download } from "../widgets/download";
+
+  const { Stage }: { Stage: StageComponent } = $props();
+
+  const hasLink = $derived(session.capabilities.has(Capability.EXPORT_RUN));
+  const parts = $derived([...(hasLink ? (["link"] as const) : []), "picture", ...(session.seq > 0 && session.knownEvents ? (["animation", "data"] as const) : [])] as const);
+  let part = $state<(typeof parts)[number]>("link");
+  const partNames = $derived({ link: tc("address", "Link"), picture: t("Picture"), animation: t("Animation"), data: t("Data") });
+  let run = $state.raw<Run | null>(null);
+  let note = $state("");
+  let link = $state("");
+  let hash = $state("");
+  let confirmation = $state("");
+  let error = $state("");
+
+  $effect(() => {
+    if (dialogs.share) untrack(() => void load());
+  });
+
+  async function load(): Promise<void> {
+    run = null;
+    note = link = hash = confirmation = error = "";
+    part = parts[0];
+    if (!hasLink) return;
+    const exported = await session.exportRun();
+    if (!exported) {
+      error = t("The run cannot be shared, because the simulation is not running.");
+      return;
+    }
+    await share(exported);
+    hash = await session.hash();
+  }
+
+  async function share(shared: Run): Promise<void> {
+    run = shared;
+    confirmation = "";
+    const encoded = await encodeShareLink(shared).catch(() => "");
+    if (run !== shared) return;
+    if (encoded) link = address.with(encoded);
+    else error = t("This run is too large for a link. Export it as a file instead.");
+  }
+
+  async function copy(): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(link);
+      confirmation = t("The link was copied.");
+    } catch {
+      confirmation = t("The browser did not allow copying. Select the link and copy it manually.");
+    }
+  }
+
+  function save(): void {
+    if (!run) return;
+    const text = JSON.stringify({ ...(toJson(RunSchema, run) as object), note: note || undefined }, null, 2);
+    download(text, "application/json", `raftplay-run-${run.config?.seed ?? 0n}.json`);
+  }
+
+  async function importRun(input: HTMLInputElement): Promise<void> {
+    const file = input.files?.[0];
+    if (!file) return;
+    // The same file can be chosen again once it is repaired.
+    input.value = error = "";
+    const refusal = await openFiles([file], true);
+    if (refusal) error = joinSentences([refusal, t("Your current run continues.")]);
+  }
+</script>
+
+<Dialog bind:open={dialogs.share} pauses title={hasLink ? t("Share this run") : t("Export")}>
+  <fieldset class="parts">
+    <legend class="visually-hidden">{t("What to share")}</legend>
+    {#each parts as name (name)}
+      <label class="btn"><input class="visually-hidden" type="radio" name="share-part" checked={part === name} onchange={() => (part = name)} />{partNames[name]}</label>
+    {/each}
+  </fieldset>
+  {#if part === "picture"}
+    <div class="part"><ExportPicture {Stage} /></div>
+  {:else if part === "animation"}
+    <div class="part"><ExportAnimation {Stage} /></div>
+  {:else if part === "data"}
+    <div class="part"><ExportData /></div>
+  {:else}
+    <p>
+      {t("The link contains the seed, the configuration and all your actions. Everyone who opens it sees exactly the same run up to this event.")}
+    </p>
+    <label for="share-note">{t("Note (optional)")}</label>
+    <input
+      id="share-note"
+      class="field"
+      maxlength={noteCharactersMax}
+      placeholder={t("Look at S3")}
+      disabled={!run}
+      bind:value={note}
+      oninput={() => run && void share(withNote(run, note))}
+    />
+    <label for="share-link">{partNames.link}</label>
+    <div class="row">
+      <input id="share-link" class="field mono" readonly value={link} onfocus={(e) => e.currentTarget.select()} />
+      <button class="btn primary" type="button" disabled={link === ""} onclick={() => void copy()}>{t("Copy link")}</button>
+    </div>
+    {#if confirmation}<p role="status">{confirmation}</p>{/if}
+    {#if error}<p class="bad" role="alert">{error}</p>{/if}
+    <dl>
+      <dt>{t("Hash of the run")}</dt>
+      <dd class="mono" data-testid="run-hash">{hash || "…"}</dd>
+      <dt>{t("Actions")}</dt>
+      <dd class="mono">{run?.actions.length ?? 0}</dd>
+    </dl>
+    <div class="row">
+      <button class="btn" type="button" disabled={!run} onclick={save}>{t("Export run")}</button>
+      <label class="btn file">
+        {t("Import run…")}
+        <input type="file" onchange={(e) => void importRun(e.currentTarget)} />
+      </label>
+    </div>
+    <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
+  {/if}
+</Dialog>
+
+<style>
+  p,
+  .part :global(p) {
+    margin: 0;
+  }
+
+  .part {
+    display: contents;
+  }
+
+  .part :global(.fields) {
+    display: grid;
+    grid-template-columns: repeat(6, 1fr);
+    gap: 0.8rem;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+
+  .part :global(.fields > *) {
+    display: grid;
+    grid-column: span 2;
+    align-content: start;
+    gap: 0.3rem;
+    min-width: 0;
+  }
+
+  .part :global(.fields > .half) {
+    grid-column: span 3;
+  }
+
+  .part :global(.fields > .wide) {
+    grid-column: 1 / -1;
+  }
+
+  .parts {
+    display: grid;
+    grid-auto-columns: 1fr;
+    grid-auto-flow: column;
+    gap: 0.3rem;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+
+  .parts label {
+    position: relative;
+    cursor: pointer;
+  }
+
+  .parts label:has(:checked) {
+    border-color: var(--focus);
+    background: var(--hover);
+  }
+
+  .parts label:has(:focus-visible) {
+    outline: 2px solid var(--focus);
+    outline-offset: 2px;
+  }
+
+  .row {
+    display: flex;
+    gap: 0.6rem;
+  }
+
+  dl {
+    display: grid;
+    grid-template-columns: 8.5rem 1fr;
+    row-gap: 0.3rem;
+    margin: 0;
+  }
+
+  dt {
+    color: var(--muted);
+  }
+
+  dd {
+    margin: 0;
+    overflow-wrap: anywhere;
+  }
+
+  .file {
+    position: relative;
+    cursor: pointer;
+  }
+
+  .file:focus-within {
+    outline: 2px solid var(--focus);
+    outline-offset: 2px;
+  }
+
+  .file input {
+    position: absolute;
+    inset: 0;
+    opacity: 0;
+    cursor: pointer;
+  }
+
+  p :global(code) {
+    font: 0.925rem/1.4 var(--mono);
+  }
+</style>

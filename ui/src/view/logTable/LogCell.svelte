@@ -1,0 +1,137 @@
+<!-- A cell of the table of logs. An entry is filled when committed, underlined when applied, and hatched while not synced. -->
+<script lang="ts">
+  import { t } from "../../i18n";
+  import type { Cell } from "../../model/logTable/logTable";
+  import { termColour } from "../widgets/termColour";
+  import "./entryLooks.css";
+  import { labelCell } from "./tableLayout";
+  import { joinClauses } from "../../model/format";
+
+  interface Props {
+    cell: Cell;
+    storeId: number;
+    width: number;
+    isTabStop: boolean;
+    isSelected: boolean;
+    isHovered: boolean;
+    isPointedAt: boolean;
+  }
+  const { cell, storeId, width, isTabStop, isSelected, isHovered, isPointedAt }: Props = $props();
+  const { entry, kind } = $derived(cell);
+  const { term, words, value } = $derived(labelCell(cell, width));
+</script>
+
+<!-- A note also takes the room between the last column and the match and next indexes. -->
+<td
+  class:note={kind === "note"}
+  class:pointed-at={isPointedAt}
+  class:hovered={isHovered}
+  class:selected={isSelected}
+  class:log-match={cell.matchAfter}
+  class:log-next={cell.nextAfter}
+  colspan={kind === "note" && width > 0 ? cell.span + 1 : undefined}
+  tabindex={isTabStop ? 0 : -1}
+  data-column={cell.first}
+  data-entry-index={entry?.index}
+  data-entry-store={entry ? storeId : undefined}
+>
+  {#if kind === "note"}
+    {cell.text}
+  {:else}
+    <div
+      class="log-box {kind}"
+      class:committed={cell.committed}
+      class:applied={cell.applied}
+      class:unsynced={entry && !cell.synced}
+      class:continued={kind === "snapshot" && cell.snapshotEnd === 0}
+      style:--tint={entry ? termColour(entry.term) : undefined}
+      aria-hidden="true"
+      translate="no"
+    >
+      {#if term}<span class="term">{term}</span>{/if}
+      {words}
+      {#if value}<b data-value={entry?.puts?.[0].value}>{value}</b>{/if}
+    </div>
+    <span class="visually-hidden">{isSelected ? joinClauses([cell.text, t("selected")]) : cell.text}</span>
+  {/if}
+</td>
+
+<style>
+  td {
+    position: relative;
+    padding: 0 calc(4.5 * var(--px));
+    border: 0;
+    outline: none;
+    vertical-align: middle;
+  }
+
+  .note {
+    overflow: hidden;
+    color: var(--muted);
+    font-family: var(--font);
+    text-overflow: ellipsis;
+  }
+
+  .pointed-at {
+    background: var(--pointed-at);
+    color: var(--text);
+  }
+
+  .log-box {
+    height: calc((var(--row-height) - 3) * var(--px));
+    padding: 0 calc(2.5 * var(--px));
+    overflow: hidden;
+    font-family: var(--mono);
+    line-height: calc((var(--row-height) - 7.5) * var(--px));
+    text-overflow: ellipsis;
+  }
+
+  .entry,
+  .elided {
+    cursor: pointer;
+  }
+
+  /* The cells that one snapshot has replaced form one band. */
+  .snapshot {
+    position: relative;
+    z-index: 1;
+  }
+
+  .continued {
+    margin-right: calc(-14 * var(--px));
+    border-right: 0;
+    border-radius: 4px 0 0 4px;
+  }
+
+  :global(td:has(> .continued)) + td > .snapshot {
+    border-left-color: transparent;
+    border-top-left-radius: 0;
+    border-bottom-left-radius: 0;
+  }
+
+  .entry:not(.committed, .unsynced) .term {
+    color: var(--tint);
+  }
+
+  b {
+    font-weight: 700;
+    unicode-bidi: isolate;
+  }
+
+  .selected .log-box {
+    outline: 2px solid var(--text);
+    outline-offset: 1px;
+  }
+
+  .hovered .log-box,
+  td:focus-visible .log-box,
+  .note:focus-visible {
+    outline: 2px solid var(--focus);
+    outline-offset: 1px;
+  }
+
+  td:focus-visible .log-box {
+    z-index: 2;
+    outline-width: 3px;
+  }
+</style>

@@ -1,0 +1,125 @@
+<!-- The logs of the run on the stage, and those of a run that it is compared with. -->
+<script lang="ts">
+  import { t } from "../../i18n";
+  import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
+  import { noSelection, type Selection } from "../../model/selection";
+  import { noCluster } from "../../model/state";
+  import { lessonFocus } from "../session/lessonFocus.svelte";
+  import { session } from "../session/session.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import LogTable from "./LogTable.svelte";
+
+  const compared = $derived(session.contributed("compared"));
+  const isComparing = $derived(compared !== undefined);
+  const title = $derived(compared?.title);
+  const ownTitle = $derived(compared?.ownTitle);
+
+  let ownBefore: readonly StoreLog[] = [];
+  let otherBefore: readonly StoreLog[] = [];
+  const own = $derived.by(() => (ownBefore = readLogs(session.cluster, session.regionId, ownBefore)));
+  const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, session.regionId, otherBefore)));
+
+  /** More stores get lower rows, to leave room for the stage. */
+  const fullRowsMax = 7;
+  // A store that a lesson adds does not change the size of its stage.
+  let storesAtStart = 0;
+  const rowsReserved = $derived.by(() =>
+    session.activity.guided ? (storesAtStart ||= own.length) || 5 : Math.min(own.length, fullRowsMax),
+  );
+
+  $effect(() => canvasTheme.watch());
+  let panel = $state<HTMLElement>();
+  let panelWidth = $state(0);
+  let widths = $state([0, 0]);
+  /** The panel may begin further left than the stages. */
+  const indent = $derived.by(() => {
+    const stages = isComparing && panelWidth > 0 && document.querySelector("main");
+    return stages && panel ? Math.max(0, stages.getBoundingClientRect().left - panel.getBoundingClientRect().left) : 0;
+  });
+
+  function select(selection: Selection): void {
+    if (selection.kind !== "store" || !session.contributed("pick")?.(selection.id)) sharedSelection.select(selection);
+  }
+</script>
+
+{#snippet table(at: number, logs: readonly StoreLog[], heading: string | undefined)}
+  <!-- The details of an entry are those of the first run. -->
+  {@const isSelectable = (selection: Selection) => at === 0 || selection.kind === "store"}
+  <div class="run">
+    {#if heading}<p class="heading" aria-hidden="true">{heading}</p>{/if}
+    <div bind:clientWidth={widths[at]}>
+      <LogTable
+        {logs}
+        regionId={session.regionId}
+        name={heading && t("Logs: {run}", { run: heading })}
+        width={(widths[at] || 360) / canvasTheme.zoom}
+        {rowsReserved}
+        isReported={session.hello?.live !== undefined}
+        selection={isSelectable(sharedSelection.selected) ? sharedSelection.selected : noSelection}
+        hovered={sharedSelection.hovered}
+        pointsAt={lessonFocus.pointsAt}
+        named={lessonFocus.named}
+        onselect={(selection) => isSelectable(selection) && select(selection)}
+        onhover={(selection) => sharedSelection.hover(selection)}
+      />
+    </div>
+  </div>
+{/snippet}
+
+<div
+  class="logs-panel"
+  class:two={isComparing}
+  class:guided={session.activity.guided}
+  style:padding-left="{indent}px"
+  bind:this={panel}
+  bind:offsetWidth={panelWidth}
+>
+  {@render table(0, own, ownTitle)}
+  {#if isComparing}{@render table(1, other, title)}{/if}
+</div>
+
+<style>
+  .logs-panel {
+    display: grid;
+    grid-auto-columns: minmax(0, 1fr);
+    background: var(--panel);
+  }
+
+  .guided {
+    border-top: 1px solid var(--line);
+  }
+
+  .run {
+    padding: 0.3rem 0.8rem 0;
+  }
+
+  .heading {
+    margin: 0 3px;
+    overflow: hidden;
+    font-weight: 600;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+
+  /* Each table is below its own stage, which has the title. */
+  @media (min-width: 861px) {
+    .two {
+      grid-auto-flow: column;
+    }
+
+    .run + .run {
+      border-left: 1px solid var(--line);
+    }
+
+    .heading {
+      display: none;
+    }
+  }
+
+  @media (max-width: 860px) {
+    .run {
+      padding: 0 0.4rem;
+    }
+  }
+</style>

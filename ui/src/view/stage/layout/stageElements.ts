@@ -1,0 +1,37 @@
+/** Finds the element that draws a selected item, to focus it or to open a menu there. */
+import type { Selection } from "../../../model/selection";
+import type { Message } from "../../../model/state";
+
+export function findElement(element: Element | undefined, of: Selection): HTMLElement | SVGElement | null {
+  switch (of.kind) {
+    case "store":
+      return element?.querySelector(`[data-store-id="${of.id}"]`) ?? null;
+    case "message":
+      return element?.querySelector(`[data-message-id="${of.id}"]`) ?? null;
+    case "link":
+      return element?.querySelector(`[data-link="${of.a}-${of.b}"]`) ?? null;
+    default:
+      return null;
+  }
+}
+
+/** 1 for ↓, -1 for ↑, 0 for other keys. ← and → are for time. */
+export function arrowKeyStep(event: KeyboardEvent): number {
+  return event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
+}
+
+/** Reports whether a message is related to the selection. */
+export function isMessageAbout(m: Message, s: Selection): boolean {
+  switch (s.kind) {
+    case "message":
+      return m.id === s.id;
+    case "store":
+      return m.from === s.id || m.to === s.id;
+    case "link":
+      return (m.from === s.a && m.to === s.b) || (m.from === s.b && m.to === s.a);
+    case "entry":
+      return m.regionId === s.regionId && m.index < s.index && s.index <= m.index + m.entryTerms.length;
+    default:
+      return false;
+  }
+}

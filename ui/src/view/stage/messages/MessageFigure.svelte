@@ -1,0 +1,303 @@
+<!--
+  One message: a shape on its curve. While it moves, only transforms of HTML elements change, which browsers do without the page and
+  without painting anything again. A held message has two bars, a copy has a shadow behind it, and a delayed message has a clock.
+-->
+<script lang="ts">
+  import { t, tc } from "../../../i18n";
+  import { holdReasonLabel, messageTypeName } from "../../../model/describe";
+  import { joinFacts } from "../../../model/format";
+  import type { Message } from "../../../model/state";
+  import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
+  import { animateAlone } from "../../widgets/animateAlone";
+  import { pointOnCurve, type Curve } from "../layout/geometry";
+  import { longPress } from "../../widgets/longPress";
+  import { flightAt, type RunningTime } from "./messageMotion";
+  import { messageShape, messageLabel, shapePath, messageProgress } from "./messageShape";
+
+  interface Props {
+    message: Message;
+    curve: Curve;
+    /** The position of a held message on the curve. */
+    heldPosition: number | null;
+    nowMicros: number;
+    /** While it passes by itself; otherwise null. */
+    time: RunningTime | null;
+    scale: number;
+    selected: boolean;
+    highlighted: boolean;
+    faded: boolean;
+    reducedMotion: boolean;
+    /** Whether Tab reaches this message; arrow keys move from there. */
+    tabbable: boolean;
+    onselect: () => void;
+    onpoint: (inside: boolean) => void;
+    onfocuschange: (inside: boolean) => void;
+    onmenu: (x: number, y: number) => void;
+    onkey: (event: KeyboardEvent) => void;
+  }
+  let {
+    message,
+    curve,
+    heldPosition,
+    nowMicros,
+    time,
+    scale,
+    selected,
+    highlighted,
+    faded,
+    reducedMotion,
+    tabbable,
+    onselect,
+    onpoint,
+    onfocuschange,
+    onmenu,
+    onkey,
+  }: Props = $props();
+
+  /** The curve is drawn with this many straight lines. */
+  const flightSteps = 8;
+
+  const shape = $derived(messageShape(message.type));
+  const count = $derived(shape.showsCount ? message.entryTerms.length : 0);
+  const text = $derived(count > 99 ? "99+" : String(count));
+  const size = $derived((count > 0 ? 6.5 + 3.2 * text.length : shape.size + (message.reject ? 1 : 0)) * scale);
+  /** The radius of the area that reacts to the pointer. */
+  const reach = $derived(Math.max(13, size + 4));
+  const held = $derived(message.holdReason !== HoldReason.UNSPECIFIED);
+  const label = $derived(
+    joinFacts([
+      messageLabel(message, messageTypeName(message.type)),
+      held ? holdReasonLabel(message) : message.delayed && tc("a message", "delayed"),
+      message.copyOf > 0 && t("copy of message {number}", { number: message.copyOf }),
+    ]),
+  );
+  const tail = $derived(shape.colour === "heartbeat" ? 16 * scale : 40 * scale);
+
+  let isFirst = true;
+  const flight = $derived.by(() => {
+    void curve; // On another one, the message continues from where it is now.
+    const next = time && heldPosition === null ? flightAt(message, time, performance.now(), isFirst) : null;
+    isFirst = false;
+    return next;
+  });
+  // With reduced motion, it jumps between four positions instead of moving.
+  const at = $derived.by(() => {
+    if (heldPosition !== null) return heldPosition;
+    const t = messageProgress(message, nowMicros);
+    return reducedMotion ? 0.125 + Math.min(3, Math.floor(t * 4)) / 4 : t;
+  });
+
+  function position(t: number): string {
+    const { x, y } = pointOnCurve(curve, t);
+    return `translate(${x.toFixed(2)}px, ${y.toFixed(2)}px)`;
+  }
+
+  function direction(t: number): string {
+    const grown = Math.min(1, (t * curve.length) / tail);
+    return `rotate(${pointOnCurve(curve, t).degrees.toFixed(0)}deg) scaleX(${grown.toFixed(2)})`;
+  }
+
+  /** Transforms an element as on a point of the curve, and from there on to the end of the flight. */
+  function travel(transformAt: (t: number) => string) {
+    return (element: HTMLElement) => {
+      if (!flight) {
+        element.style.transform = transformAt(at);
+        return;
+      }
+      const { from, to, durationMillis } = flight;
+      const keyframes = Array.from({ length: flightSteps + 1 }, (_, i) => ({ transform: transformAt(from + ((to - from) * i) / flightSteps) }));
+      const animation = animateAlone(element, keyframes, durationMillis);
+      return () => animation?.cancel();
+    };
+  }
+</script>
+
+<div
+  class="message tint-{shape.colour}"
+  class:hollow={shape.hollow}
+  class:refused={message.reject}
+  class:highlighted
+  class:faded
+  class:selected
+  role="button"
+  tabindex={tabbable ? 0 : -1}
+  aria-label={label}
+  aria-pressed={selected}
+  aria-haspopup="menu"
+  data-message-id={message.id}
+  style:width="{2 * reach}px"
+  style:height="{2 * reach}px"
+  style:margin="{-reach}px"
+  onclick={onselect}
+  onkeydown={onkey}
+  oncontextmenu={(event) => {
+    event.preventDefault();
+    onmenu(event.clientX, event.clientY);
+  }}
+  onpointerenter={() => onpoint(true)}
+  onpointerleave={() => onpoint(false)}
+  onfocus={() => onfocuschange(true)}
+  onblur={() => onfocuschange(false)}
+  {@attach longPress((x, y) => onmenu(x, y))}
+  {@attach travel(position)}
+>
+  {#if !reducedMotion && !held}
+    <div
+      class="tail"
+      style:left="{reach - tail}px"
+      style:top="{reach - size * 0.8}px"
+      style:width="{tail}px"
+      style:height="{size * 1.6}px"
+      {@attach travel(direction)}
+    ><div></div></div>
+  {/if}
+  <svg viewBox="{-reach} {-reach} {2 * reach} {2 * reach}">
+    {#if message.copyOf > 0}
+      <path class="shadow" d={shapePath(shape.shape, size)} transform="translate(-4.5 -4.5)" />
+    {/if}
+    <circle class="halo" r={size + 6} />
+    <path class="shape" d={shapePath(shape.shape, size)} />
+    {#if count > 0}
+      <text class="count" y="4.3" font-size="12">{text}</text>
+    {/if}
+    {#if held}
+      <g transform="translate({size * 0.7 + 4} {-size * 0.7 - 4})">
+        <circle class="mark" r="6.5" />
+        <path class="bars" d="M-2 -3V3M2 -3V3" />
+      </g>
+    {:else if message.delayed}
+      <g transform="translate({size * 0.7 + 4} {-size * 0.7 - 4})">
+        <circle class="mark dial" r="6" />
+        <path class="hand" d="M0 -3.5V0H2.8" />
+      </g>
+    {/if}
+    {#if message.reject}
+      <path class="rejected" d="M{-size * 0.62} {size * 0.62}L{size * 0.62} {-size * 0.62}" />
+    {/if}
+  </svg>
+</div>
+
+<style>
+  .message {
+    position: absolute;
+    border-radius: 50%;
+    outline: none;
+    cursor: pointer;
+    pointer-events: auto;
+    touch-action: manipulation;
+    -webkit-touch-callout: none;
+  }
+  /* In a paused run, layers would only have to be made again after each jump. */
+  :global(.playing) :is(.message, .tail) {
+    will-change: transform;
+  }
+  svg {
+    position: absolute;
+    width: 100%;
+    height: 100%;
+    overflow: visible;
+    pointer-events: none;
+    transition: opacity 250ms;
+  }
+  .tail {
+    position: absolute;
+    transform-origin: 100% 50%;
+    pointer-events: none;
+  }
+  .tail div {
+    height: 100%;
+    background: linear-gradient(to right, transparent, var(--tint));
+    clip-path: polygon(0 50%, 100% 0, 100% 100%);
+    opacity: 0.5;
+    transition: opacity 250ms;
+  }
+  .shape {
+    fill: var(--tint);
+    stroke: var(--bg);
+    stroke-width: 1.5;
+    stroke-linejoin: round;
+    paint-order: stroke;
+  }
+  .hollow .shape {
+    fill: var(--bg);
+    stroke: var(--tint);
+    stroke-width: 2.4;
+    paint-order: normal;
+  }
+  /* A rejection is hollow with a bar. */
+  .refused .shape {
+    fill: var(--bg);
+    stroke: var(--bad);
+    stroke-width: 2.2;
+    paint-order: normal;
+  }
+  .count {
+    fill: var(--on-term);
+    font-weight: 650;
+    text-anchor: middle;
+    font-variant-numeric: tabular-nums;
+    pointer-events: none;
+  }
+  .rejected {
+    fill: none;
+    stroke: var(--bad);
+    stroke-width: 2.2;
+    stroke-linecap: round;
+    pointer-events: none;
+  }
+  .shadow {
+    fill: var(--bg);
+    stroke: var(--tint);
+    stroke-width: 1.5;
+    pointer-events: none;
+  }
+  .mark {
+    fill: var(--text);
+    stroke: var(--bg);
+    stroke-width: 1.5;
+    pointer-events: none;
+  }
+  .mark.dial {
+    fill: var(--panel);
+    stroke: var(--text);
+    stroke-width: 1.3;
+  }
+  .bars,
+  .hand {
+    fill: none;
+    stroke: var(--bg);
+    stroke-width: 1.8;
+    stroke-linecap: round;
+    pointer-events: none;
+  }
+  .hand {
+    stroke: var(--text);
+    stroke-width: 1.3;
+  }
+  .halo {
+    fill: none;
+    stroke: var(--tint);
+    stroke-width: 1.5;
+    opacity: 0;
+    transition: opacity 120ms;
+    pointer-events: none;
+  }
+  .highlighted .halo {
+    opacity: 0.75;
+  }
+  .selected .halo {
+    opacity: 1;
+    stroke: var(--text);
+  }
+  .message:focus-visible .halo {
+    opacity: 1;
+    stroke: var(--focus);
+    stroke-width: 3;
+  }
+  .faded svg {
+    opacity: 0.4;
+  }
+  .faded .tail div {
+    opacity: 0.2;
+  }
+</style>

@@ -1,0 +1,214 @@
+<!-- The messages between stores: those in flight, those held, and briefly those just delivered or lost. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+  import { t } from "../../../i18n";
+  import { messageTypeName, storeName } from "../../../model/describe";
+  import type { Selection } from "../../../model/selection";
+  import type { Cluster, LostMessage, Message } from "../../../model/state";
+  import DeliveredMessageFigure from "./DeliveredMessageFigure.svelte";
+  import LostMessageFigure from "./LostMessageFigure.svelte";
+  import MessageFigure from "./MessageFigure.svelte";
+  import { findEndedMessages, fadingMax, ringMillis, type DeliveredMessage } from "./endedMessages";
+  import { pointOnCurve, type Curve } from "../layout/geometry";
+  import type { HeldMessageLayout } from "./heldMessageLayout";
+  import type { RunningTime } from "./messageMotion";
+  import { messageShape } from "./messageShape";
+  import { isMessageAbout, findElement, arrowKeyStep } from "../layout/stageElements";
+  import type { StageFocus } from "../layout/stageFocus";
+
+  interface Props {
+    focus: StageFocus;
+    cluster: Cluster;
+    regionId: number;
+    /** The messages of the region. */
+    messages: readonly Message[];
+    heldLayout: HeldMessageLayout;
+    curveOf: (message: Message) => Curve;
+    nowMicros: number;
+    time: RunningTime | null;
+    scale: number;
+    reducedMotion: boolean;
+    playing: boolean;
+    selection: Selection;
+    hovered: Selection;
+    /** Receives the focus when no message is left. */
+    stage: HTMLElement | undefined;
+    onselect: (of: Selection) => void;
+    onpoint: (of: Selection, inside: boolean) => void;
+    onmenu: (of: Selection, title: string, x: number, y: number) => void;
+  }
+  let {
+    focus,
+    cluster,
+    regionId,
+    messages,
+    heldLayout,
+    curveOf,
+    nowMicros,
+    time,
+    scale,
+    reducedMotion,
+    playing,
+    selection,
+    hovered,
+    stage,
+    onselect,
+    onpoint,
+    onmenu,
+  }: Props = $props();
+
+  const isShown = (m: Message) => m.regionId === regionId || m.regionId === 0;
+  const shown = $derived(heldLayout.hidden.size > 0 ? messages.filter((m) => !heldLayout.hidden.has(m.id)) : messages);
+
+  // Lost and delivered messages stay visible briefly, in wall time. After a jump in time, only those lost at that moment
+  // do.
+  let lostShown = $state.raw<readonly LostMessage[]>([]);
+  let arrivals = $state.raw<readonly DeliveredMessage[]>([]);
+  let before: Cluster | null = null;
+  $effect.pre(() => {
+    const now = cluster;
+    untrack(() => {
+      if (before?.seq !== now.seq) {
+        const { continuous, lost, arrived } = findEndedMessages(before, now, playing);
+        const here = lost.filter((l) => isShown(l.message));
+        const landed = arrived.filter(isShown);
+        lostShown = continuous ? [...lostShown, ...here].slice(-fadingMax) : here;
+        const visible = arrivals.filter((a) => Number(a.animation?.currentTime) < ringMillis);
+        arrivals = continuous && !reducedMotion ? [...visible, ...landed.map(arrivalOf)].slice(-fadingMax) : [];
+      }
+      before = now;
+    });
+  });
+
+  $effect.pre(() => {
+    // Also runs when the region changes.
+    void regionId;
+    untrack(() => {
+      lostShown = lostShown.filter((l) => isShown(l.message));
+      arrivals = [];
+    });
+  });
+
+  function arrivalOf(message: Message): DeliveredMessage {
+    const { to } = curveOf(message);
+    const { size, colour } = messageShape(message.type);
+    return { id: message.id, x: to.x, y: to.y, size: size * scale, tint: colour, animation: null };
+  }
+
+  const fading = $derived(
+    hovered.kind === "message" || hovered.kind === "store" || hovered.kind === "link" ? messages.some((m) => isMessageAbout(m, hovered)) : false,
+  );
+
+  // Keyboard: ← and → are for time, ↑ and ↓ move between messages.
+  let group: HTMLElement | undefined = $state();
+  let current = $state(0);
+  let focused = 0;
+  const tabbable = $derived(shown.some((m) => m.id === current) ? current : (shown[0]?.id ?? 0));
+  const figure = (message: number) => findElement(group, { kind: "message", id: message });
+  const titleOf = (m: Message) => `${messageTypeName(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`;
+
+  // After a jump to other messages, the same elements show them, which is faster than creating new ones.
+  let keysBefore = new Map<number, number>();
+  let keysMade = 0;
+  const keys = $derived.by(() => {
+    const free = playing || focused !== 0 || shown.some((m) => keysBefore.has(m.id)) ? [] : [...keysBefore.values()];
+    return (keysBefore = new Map(shown.map((m, at) => [m.id, keysBefore.get(m.id) ?? free[at] ?? ++keysMade])));
+  });
+
+  function onFocus(message: number, inside: boolean): void {
+    if (inside) {
+      current = focused = message;
+      return;
+    }
+    // A delivered message loses the focus, too; that is handled below.
+    setTimeout(() => {
+      if (focused === message && figure(message)) focused = 0;
+    });
+  }
+
+  function onKey(event: KeyboardEvent, message: Message): void {
+    const step = arrowKeyStep(event);
+    if (step !== 0) {
+      const next = shown[(shown.indexOf(message) + step + shown.length) % shown.length];
+      if (next) figure(next.id)?.focus();
+    } else if (event.key === "Enter") {
+      onmenu({ kind: "message", id: message.id }, titleOf(message), -1, -1);
+    } else {
+      return;
+    }
+    event.preventDefault();
+    event.stopPropagation();
+  }
+
+  // When the focused message is delivered, the next one receives the focus.
+  $effect(() => {
+    const all = shown;
+    untrack(() => {
+      if (focused === 0 || all.some((m) => m.id === focused)) return;
+      const left = focused;
+      focused = 0;
+      if (document.activeElement !== document.body && document.activeElement !== null) return;
+      const next = all.find((m) => m.id > left) ?? all[0];
+      (next ? figure(next.id) : stage)?.focus({ preventScroll: true });
+    });
+  });
+</script>
+
+<div role="group" aria-label={t("Messages in flight")} bind:this={group}>
+  <svg>
+    {#each lostShown as lost (lost.seq)}
+      <LostMessageFigure {lost} {scale} curve={curveOf(lost.message)} {reducedMotion} onfaded={() => (lostShown = lostShown.filter((l) => l !== lost))} />
+    {/each}
+    {#each heldLayout.more as { behind, count } (behind.id)}
+      {@const spot = pointOnCurve(curveOf(behind), Math.max(0.02, (heldLayout.positions.get(behind.id) ?? 0) - 26 / Math.max(40, curveOf(behind).length)))}
+      <text x={spot.x} y={spot.y + 4.3} font-size="12">+{count}</text>
+    {/each}
+  </svg>
+  {#each arrivals as arrival (arrival.id)}
+    <DeliveredMessageFigure delivered={arrival} />
+  {/each}
+  {#each shown as message (keys.get(message.id))}
+    {@const of = { kind: "message", id: message.id } as const}
+    {@const isLit = isMessageAbout(message, hovered)}
+    <MessageFigure
+      {message}
+      curve={curveOf(message)}
+      heldPosition={heldLayout.positions.get(message.id) ?? null}
+      {nowMicros}
+      {time}
+      {scale}
+      {reducedMotion}
+      selected={selection.kind === "message" && selection.id === message.id}
+      highlighted={isLit || (hovered.kind === "none" && selection.kind === "entry" && isMessageAbout(message, selection))}
+      faded={(fading && !isLit) || focus.dimsMessage(message.id)}
+      tabbable={message.id === tabbable}
+      onselect={() => onselect(of)}
+      onpoint={(inside) => onpoint(of, inside)}
+      onfocuschange={(inside) => {
+        onFocus(message.id, inside);
+        onpoint(of, inside);
+      }}
+      onmenu={(x, y) => onmenu(of, titleOf(message), x, y)}
+      onkey={(event) => onKey(event, message)}
+    />
+  {/each}
+</div>
+
+<style>
+  svg {
+    position: absolute;
+    width: 100%;
+    height: 100%;
+    overflow: visible;
+    pointer-events: none;
+  }
+  text {
+    fill: var(--muted);
+    text-anchor: middle;
+    font-variant-numeric: tabular-nums;
+    paint-order: stroke;
+    stroke: var(--bg);
+    stroke-width: 4px;
+    pointer-events: none;
+  }
+</style>

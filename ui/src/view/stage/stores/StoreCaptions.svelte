@@ -1,0 +1,90 @@
+<!--
+  The text around the stores: below a small circle its role and term, then its values, and above a circle anything unusual. It is
+  in front of links and messages, which would make it unreadable. Screen readers get it from StoreFigure.
+-->
+<script lang="ts">
+  import { findPeer, findSnapshotTo } from "../../../model/regions";
+  import type { Selection } from "../../../model/selection";
+  import type { Cluster, KeyRecord } from "../../../model/state";
+  import { lessonFocus } from "../../session/lessonFocus.svelte";
+  import { canvasTheme } from "../../widgets/canvasTheme.svelte";
+  import { squeeze } from "../../widgets/fitText";
+  import StoreValues from "./StoreValues.svelte";
+  import type { Slide } from "../../widgets/animateAlone";
+  import type { Layout } from "../layout/stageLayout";
+  import type { StageFocus } from "../layout/stageFocus";
+  import { linesAbove, smallCaption, storeAppearance } from "./storeAppearance";
+
+  interface Props {
+    focus: StageFocus;
+    cluster: Cluster;
+    regionId: number;
+    layout: Layout;
+    slideTo: Slide;
+    keys: readonly KeyRecord[];
+    hovered: Selection;
+    onpoint: (what: Selection, inside: boolean) => void;
+    nowMicros: number;
+    notes?: ReadonlyMap<number, string>;
+  }
+  let { focus, cluster, regionId, layout, slideTo, keys, hovered, onpoint, nowMicros, notes }: Props = $props();
+
+  const captions = $derived(
+    cluster.stores.flatMap((store, i) => {
+      const placement = layout.placements[i];
+      if (!placement) return [];
+      const peer = findPeer(store, regionId);
+      const appearance = storeAppearance(store, peer, regionId, findSnapshotTo(cluster, regionId, store.id));
+      return [{ store, peer, placement, appearance }];
+    }),
+  );
+</script>
+
+<g aria-hidden="true">
+  {#each captions as { store, peer, placement, appearance } (store.id)}
+    {@const dimmed = focus.dimsStore(store.id)}
+    {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
+    <g {@attach slideTo(placement.x, placement.y)}>
+      {#if placement.caption}
+        <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.block.width + 4)}
+          >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text
+        >
+      {/if}
+      {#if placement.above}
+        <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)).join(" · ")}</text>
+      {/if}
+      {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
+      {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
+    </g>
+  {/each}
+</g>
+
+<style>
+  text {
+    fill: var(--role);
+    font-size: 12px;
+    font-weight: 520;
+    text-anchor: middle;
+    paint-order: stroke;
+    stroke: var(--bg);
+    stroke-width: 4px;
+    stroke-linejoin: round;
+    pointer-events: none;
+  }
+  .above {
+    fill: var(--text);
+    font-size: 13px;
+    font-weight: 400;
+  }
+  .note {
+    fill: var(--focus);
+    font-size: 16px;
+    font-weight: 650;
+    text-anchor: start;
+  }
+  .term {
+    fill: var(--muted);
+    font-family: var(--mono);
+    font-weight: 400;
+  }
+</style>

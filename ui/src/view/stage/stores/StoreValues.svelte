@@ -1,0 +1,111 @@
+<!-- A store's values, as it has applied them. Screen readers get them from StoreFigure. -->
+<script lang="ts">
+  import { t, tn } from "../../../i18n";
+  import { joinFacts } from "../../../model/format";
+  import { isValue, valueAt } from "../../../model/shownKeys";
+  import { noSelection, type Selection } from "../../../model/selection";
+  import type { KeyRecord, Peer } from "../../../model/state";
+  import { columnWidth, countColumns, fitText } from "../../widgets/fitText";
+  import { pointing } from "../../widgets/pointing";
+  import type { Box } from "../layout/geometry";
+  import type { Layout } from "../layout/stageLayout";
+
+  interface Props {
+    peer: Peer;
+    /** A store that is down may have a key in its log, and apply it again when it starts. */
+    isUp: boolean;
+    keys: readonly KeyRecord[];
+    box: Box;
+    layout: Layout;
+    hovered: Selection;
+    onpoint: (what: Selection, inside: boolean) => void;
+  }
+  const { peer, isUp, keys, box, layout, hovered, onpoint }: Props = $props();
+
+  const pad = 3;
+  const { valueSize, valueHeight } = $derived(layout);
+  const column = $derived(valueSize * columnWidth);
+  const columns = $derived(Math.floor((box.width - 2 * pad) / column));
+  const values = $derived(keys.map((key) => valueAt(peer, key)));
+  const hasMore = $derived(peer.keysTotal > values.filter((value) => typeof value === "string").length);
+
+  const isInLog = (key: string): boolean => peer.entries.some((e) => e.index > peer.applied && e.puts?.some((put) => put.key === key));
+
+  /** The value gets the room first, then the key. */
+  function fit(key: string, value: string): { key: string; value: string; x: number; width: number } {
+    const shownValue = fitText(value, columns - 3 - Math.min(countColumns(key), layout.mode === "small" ? 3 : 5));
+    const shownKey = `${fitText(key, columns - 3 - countColumns(shownValue))} = `;
+    const [before, own] = [countColumns(shownKey), countColumns(shownValue)];
+    return {
+      key: shownKey,
+      value: shownValue,
+      x: box.x + box.width / 2 + ((before - own) * column) / 2 - pad,
+      width: own * column + 2 * pad,
+    };
+  }
+
+  /** Cuts the key in a text, so that the words around it fit. */
+  function fitKey(key: string, word: (key: string) => string): string {
+    return word(fitText(key, Math.max(4, columns - countColumns(word("k")) + 1)));
+  }
+</script>
+
+{#each keys as { key }, at (at)}
+  {@const value = values[at]}
+  {@const y = box.y + valueHeight * (at + 0.5)}
+  {@const baseline = y + valueSize * 0.35}
+  {#if value === null && isUp}
+    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>{fitKey(key, (key) => t("no {key}", { key }))}</text>
+  {:else if value === null && isInLog(key)}
+    <text class="none" x={box.x + box.width / 2} y={baseline} font-size={valueSize}>
+      {fitKey(key, (key) => t("{key} on disk", { key }))}
+    </text>
+  {:else if value}
+    {@const line = fit(key, value)}
+    {@const of = { kind: "value", text: value } as const}
+    <g
+      class="value"
+      class:pointed={hovered.kind === "value" && isValue(value, hovered.text)}
+      data-value={value}
+      font-size={valueSize}
+      {@attach pointing((inside) => onpoint(inside ? of : noSelection, inside))}
+    >
+      <title>{joinFacts([`${key} = ${value}`, hasMore && tn(peer.keysTotal, "one of {count} key", "one of {count} keys")])}</title>
+      <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
+      <rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />
+      <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>
+    </g>
+  {/if}
+{/each}
+
+<style>
+  text {
+    fill: var(--muted);
+    font-family: var(--mono);
+    text-anchor: middle;
+  }
+  text:not(.own) {
+    paint-order: stroke;
+    stroke: var(--bg);
+    stroke-width: 4px;
+    stroke-linejoin: round;
+  }
+  .key {
+    text-anchor: end;
+  }
+  .own {
+    fill: var(--text);
+    font-weight: 600;
+  }
+  .value {
+    pointer-events: auto;
+  }
+  rect {
+    fill: var(--raised);
+    stroke: var(--line-strong);
+  }
+  .pointed rect {
+    stroke: var(--focus);
+    stroke-width: 2;
+  }
+</style>

@@ -1,0 +1,107 @@
+/** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
+import { t, tc } from "../../../i18n";
+import { formatClockRate } from "../../../model/clock";
+import { describeClock, roleLabel, displayRoleLabel, storeName } from "../../../model/describe";
+import { joinFacts } from "../../../model/format";
+import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/members";
+import type { Peer, SnapshotTransfer, Store } from "../../../model/state";
+import { termName } from "../../widgets/termName";
+import { describeTransfer, describeVotes, formatClock } from "../tooltip/tooltipText";
+
+export interface StoreAppearance {
+  readonly role: DisplayRole;
+  readonly roleText: string;
+  /** A shorter text for small figures. */
+  readonly roleTextShort: string;
+  /** The text on two lines, if one is too long for the circle. */
+  readonly lines: readonly string[] | null;
+  /** null if the store has no peer of the region, or one without a term. */
+  readonly term: number | null;
+  /** It is a candidate or pre-candidate. */
+  readonly isCandidate: boolean;
+  /** The votes that it needs and has; 0 in a joint configuration. */
+  readonly quorum: number;
+  readonly votes: number;
+  /** The lines above the circle: votes, transfer and snapshot. */
+  readonly above: readonly string[];
+  /** The elapsed part of the election timer, from 0 to 1. */
+  readonly timerFraction: number;
+  /** The received part of a snapshot, from 0 to 1; null if none is being sent. */
+  readonly snapshotFraction: number | null;
+}
+
+export function storeAppearance(
+  store: Store,
+  peer: Peer | undefined,
+  regionId: number,
+  snapshot: SnapshotTransfer | undefined,
+): StoreAppearance {
+  const role = displayRole(store, peer);
+  const isCandidate = role === "candidate" || role === "pre-candidate";
+  const halves = peer ? majorities(peer.region, peer.votes) : [];
+  const [only] = halves.length === 1 ? halves : [];
+  const roleText = describeRole(store, peer, role, regionId);
+  return {
+    role,
+    roleText,
+    roleTextShort: describeRoleShort(store, role, roleText, snapshot),
+    lines: describeMissingRole(role, regionId)?.split("\n") ?? null,
+    term: peer && !peer.uninitialized && !(store.logMissing && peer.term === 0) ? peer.term : null,
+    isCandidate,
+    quorum: only?.needed ?? 0,
+    votes: only?.got.length ?? 0,
+    above: [
+      ...(isCandidate ? [only ? describeVotes(halves, role === "pre-candidate") : joinFacts(halves.map(describeHalf))] : []),
+      ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
+      ...(snapshot ? [describeTransfer(snapshot)] : []),
+    ],
+    timerFraction: electionTimerFraction(store, peer, role),
+    snapshotFraction: snapshot ? (snapshot.bytesTotal > 0 ? Math.min(1, snapshot.bytesDone / snapshot.bytesTotal) : 0) : null,
+  };
+}
+
+/** The text above the circle: a stopped process and a wrong clock come first, after the owner of the device that runs a store of a class. */
+export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros: number, owner?: string): readonly string[] {
+  const clock = describeClock(store.clock, nowMicros) ? [t("clock {deviation}", { deviation: formatClock(store.clock, nowMicros) })] : [];
+  return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...clock, ...appearance.above];
+}
+
+/** A small figure has only one line. A candidate's votes take the place of its role, and a wrong clock that of its term. */
+export function smallCaption(store: Store, appearance: StoreAppearance): readonly [caption: string, detail: string] {
+  const { role, roleTextShort, term, quorum, snapshotFraction } = appearance;
+  const caption = appearance.isCandidate && quorum > 0 && !store.paused ? appearance.above[0] : roleTextShort;
+  if (snapshotFraction !== null || (role === "pre-candidate" && caption !== roleTextShort)) return [caption, ""];
+  if (store.clock.ratePpm !== 1_000_000) return [caption, formatClockRate(store.clock.ratePpm)];
+  return [caption, term === null ? "" : `t${term}`];
+}
+
+function describeMissingRole(role: DisplayRole, region: number): string | undefined {
+  // Translators: Two short lines inside a store's circle.
+  if (role === "none") return t("no peer of\nregion {region}", { region });
+  // Translators: Two short lines inside a store's circle.
+  return role === "waiting" ? t("waits for\na snapshot") : undefined;
+}
+
+function describeHalf({ got, needed, half }: Majority): string {
+  const values = { votes: Math.min(got.length, needed), needed };
+  // Translators: The votes of the old or the new voters of a joint configuration.
+  return half === "old" ? t("{votes}/{needed} old", values) : t("{votes}/{needed} new", values);
+}
+
+function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {
+  if (!store.up && store.stoppedReason) return tc("a store", "stopped");
+  if (!store.up && store.outOfReach) return t("unknown");
+  return peer && role !== "down" && role !== "learner" && role !== "waiting" ? roleLabel(peer.role) : displayRoleLabel(role, regionId);
+}
+
+function describeRoleShort(store: Store, role: DisplayRole, roleText: string, snapshot: SnapshotTransfer | undefined): string {
+  if (snapshot && snapshot.bytesTotal > 0) return t("snapshot {percent}%", { percent: Math.floor((100 * snapshot.bytesDone) / snapshot.bytesTotal) });
+  if (store.paused) return termName("paused");
+  return role === "none" ? t("no peer") : role === "waiting" ? t("needs snapshot") : roleText;
+}
+
+function electionTimerFraction(store: Store, peer: Peer | undefined, role: DisplayRole): number {
+  if (!peer || !store.up || role === "waiting" || role === "learner") return 0;
+  if (role === "leader") return 1;
+  return peer.timer.timeoutTicks > 0 ? Math.min(1, peer.timer.elapsedTicks / peer.timer.timeoutTicks) : 0;
+}

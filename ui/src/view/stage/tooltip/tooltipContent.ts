@@ -1,0 +1,62 @@
+/** The content and the anchor of the stage's tooltip. */
+import { t } from "../../../i18n";
+import { messageTypeName, describeStore, storeName } from "../../../model/describe";
+import { findPeer } from "../../../model/regions";
+import type { Selection } from "../../../model/selection";
+import type { Cluster, Message } from "../../../model/state";
+import type { Point } from "../layout/geometry";
+import type { Layout } from "../layout/stageLayout";
+import { linkAppearance, type StageLink } from "../links/linkAppearance";
+import { linkMidpoint } from "../links/linkCurves";
+import { messageLines, storeLines } from "./tooltipText";
+
+interface TooltipContent {
+  /** A tooltip with another key is placed anew. */
+  readonly key: string;
+  readonly title: string;
+  readonly lines: readonly string[];
+  readonly x: number;
+  readonly y: number;
+  /** The tooltip's distance from that point. */
+  readonly distance: number;
+}
+
+interface TooltipContext {
+  readonly cluster: Cluster;
+  readonly regionId: number;
+  readonly nowMicros: number;
+  readonly messages: readonly Message[];
+  readonly layout: Layout;
+  readonly links: readonly StageLink[];
+  readonly positions: ReadonlyMap<number, Point>;
+  positionOf(message: Message): Point;
+}
+
+export function tooltipContent(what: Selection, on: TooltipContext): TooltipContent | null {
+  switch (what.kind) {
+    case "message": {
+      const m = on.messages.find((one) => one.id === what.id);
+      return m
+        ? { key: `message ${m.id}`, title: `${messageTypeName(m.type)} ${storeName(m.from)} → ${storeName(m.to)}`, lines: messageLines(on.cluster, m, on.nowMicros), ...on.positionOf(m), distance: 20 }
+        : null;
+    }
+    case "link": {
+      const at = linkMidpoint(on.links, on.positions, what.a, what.b, on.layout.edge + 3);
+      const { lines } = linkAppearance(on.cluster.config, what.a, what.b);
+      return at && { key: `link ${what.a} ${what.b}`, title: t("Link {link}", { link: `${storeName(what.a)} – ${storeName(what.b)}` }), lines, ...at, distance: 18 };
+    }
+    case "store":
+      return storeTooltip(what.id, on);
+    default:
+      return null;
+  }
+}
+
+function storeTooltip(storeId: number, { cluster, regionId, nowMicros, layout }: TooltipContext): TooltipContent | null {
+  const at = cluster.stores.findIndex((s) => s.id === storeId);
+  const store = cluster.stores[at];
+  const placement = layout.placements[at];
+  if (!store || !placement) return null;
+  const lines = storeLines(store, findPeer(store, regionId), regionId, nowMicros);
+  return { key: `store ${storeId}`, title: describeStore(store, regionId), lines, x: placement.x, y: placement.y, distance: layout.edge + 10 };
+}

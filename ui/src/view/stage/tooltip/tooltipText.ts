@@ -1,0 +1,87 @@
+/** Text for the stage's tooltips. */
+import { t, tc, tn } from "../../../i18n";
+import { formatClockRate, skewMicros } from "../../../model/clock";
+import { describeDiskFault, describeMissingState, describeScheduledCrash, describeStopped, describeStoreClock, messageDetail, messageStatus, storeName } from "../../../model/describe";
+import { formatDecimal, formatDuration, formatSize, joinFacts } from "../../../model/format";
+import { isLearner, majorities, type Majority } from "../../../model/members";
+import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state";
+import { Role } from "../../../pb/sessionpb/v1/event_pb";
+import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
+
+export function messageLines(cluster: Cluster, message: Message, nowMicros: number): readonly string[] {
+  const detail = messageDetail(message);
+  const status = messageStatus(cluster, message, nowMicros);
+  const term = t("term {term}", { term: message.term });
+  const copy = message.copyOf > 0 ? [t("copy of message {number}", { number: message.copyOf })] : [];
+  return [...copy, detail, detail.includes(term) ? status : `${term} · ${status}`];
+}
+
+/** Describes a disk's active and scheduled faults. */
+export function describeStoreFaults(store: Store): readonly string[] {
+  return [
+    ...(store.diskFault !== DiskFault.UNSPECIFIED ? [describeDiskFault(null, store.diskFault)] : []),
+    ...(store.crashMoment !== CrashMoment.UNSPECIFIED ? [describeScheduledCrash(null, store.crashDurability)] : []),
+  ];
+}
+
+export function storeLines(store: Store, peer: Peer | undefined, regionId: number, nowMicros: number): readonly string[] {
+  if (!store.up || store.outOfReach) return [describeStopped(store), ...describeStoreFaults(store)];
+  const lines = [...(store.paused ? [t("paused: it does not tick, receive or send")] : []), ...describeStoreFaults(store)];
+  if (store.logMissing) lines.push(t("its log has nothing about this time: its role is what the others’ logs suggest"));
+  const clock = describeStoreClock(null, store.clock, nowMicros);
+  if (clock) lines.push(clock);
+  if (!peer || peer.uninitialized) return [describeMissingState(store, peer, regionId)];
+  const { timeoutTicks } = peer.timer;
+  if (peer.role === Role.PRE_CANDIDATE) lines.push(t("asks whether it could win an election, and starts one only then"));
+  if (isLearner(peer)) lines.push(t("a learner, which has no vote"));
+  else if (timeoutTicks > 0) lines.push(describeTimer(peer));
+  if (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE) {
+    lines.push(describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE));
+  }
+  if (peer.vote > 0) lines.push(t("voted for {store} in term {term}", { store: storeName(peer.vote), term: peer.term }));
+  if (peer.firstIndex > 0) lines.push(describeLog(peer));
+  for (const write of store.writes) {
+    const due = Math.max(0, (write.syncedDueMicros || write.writtenDueMicros) - nowMicros);
+    const values = { size: formatSize(write.sizeBytes), duration: formatDuration(due) };
+    lines.push(write.written ? t("{size} written, to be synced in {duration}", values) : t("{size} being written, to be synced in {duration}", values));
+  }
+  return lines;
+}
+
+function describeTimer({ role, timer: { elapsedTicks: elapsed, timeoutTicks } }: Peer): string {
+  return role === Role.LEADER
+    ? tn(timeoutTicks, "quorum check at {elapsed} of {count} tick", "quorum check at {elapsed} of {count} ticks", { elapsed })
+    : tn(timeoutTicks, "election timer at {elapsed} of {count} tick", "election timer at {elapsed} of {count} ticks", { elapsed });
+}
+
+function describeLog({ firstIndex: first, lastIndex: last, commit, applied }: Peer): string {
+  return first > 1
+    ? t("log from {first} to {last}, committed {commit}, applied {applied}", { first, last, commit, applied })
+    : t("log to {last}, committed {commit}, applied {applied}", { last, commit, applied });
+}
+
+/** "2 of 3 votes", or in a joint configuration "2 of 2 old, 1 of 2 new votes". */
+export function describeVotes(halves: readonly Majority[], pre: boolean): string {
+  const [first, second] = halves.map(({ got, needed }) => ({ votes: Math.min(got.length, needed), needed }));
+  if (!second) {
+    const { votes, needed } = first;
+    return pre ? tn(needed, "{votes} of {count} pre-vote", "{votes} of {count} pre-votes", { votes }) : tn(needed, "{votes} of {count} vote", "{votes} of {count} votes", { votes });
+  }
+  const values = { oldVotes: first.votes, oldNeeded: first.needed, newVotes: second.votes, newNeeded: second.needed };
+  return pre ? t("{oldVotes} of {oldNeeded} old, {newVotes} of {newNeeded} new pre-votes", values) : t("{oldVotes} of {oldNeeded} old, {newVotes} of {newNeeded} new votes", values);
+}
+
+/** "2×, +1.2 s" for a clock that is wrong. */
+export function formatClock(clock: StoreClock, nowMicros: number): string {
+  const skew = skewMicros(clock, nowMicros);
+  const parts = [
+    ...(clock.ratePpm !== 1_000_000 ? [formatClockRate(clock.ratePpm)] : []),
+    ...(Math.abs(skew) >= 50_000 ? [`${skew > 0 ? "+" : "−"}${formatDecimal(Math.abs(skew) / 1e6, 1)} s`] : []),
+  ];
+  return joinFacts(parts) || tc("a clock", "late");
+}
+
+/** "4 of 12 KiB": the received part of a snapshot. */
+export function describeTransfer(transfer: SnapshotTransfer): string {
+  return t("snapshot: {size} of {total}", { size: formatSize(transfer.bytesDone), total: formatSize(transfer.bytesTotal) });
+}
