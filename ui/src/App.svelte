@@ -1,5 +1,6 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { setContext } from "svelte";
   import { fromCore, t, tc } from "./i18n";
   import type { Action } from "./model/actions/builders";
   import { storeName } from "./model/describe";
@@ -14,12 +15,13 @@
   import { router } from "./view/navigation/router.svelte";
   import { announcer } from "./view/session/announcer.svelte";
   import { dialogs } from "./view/session/dialogs.svelte";
-  import { lessonFocus } from "./view/session/lessonFocus.svelte";
   import { preferences } from "./view/session/preferences.svelte";
   import { reference } from "./view/session/reference.svelte";
-  import { session } from "./view/session/session.svelte";
+  import { commands } from "./view/session/commands";
+  import { contributions } from "./view/session/contributions.svelte";
+  import { onScreen } from "./view/session/onScreen.svelte";
   import { sharedSelection } from "./view/session/sharedSelection.svelte";
-  import { choose, closeDetails, controls, ondrop, onkeydown, onpaste, selectOnStage } from "./view/shell/controls.svelte";
+  import { choose, closeDetails, controls, ondrop, onkeydown, onpaste, reportMissingPart, selectOnStage } from "./view/shell/controls.svelte";
   import CoreProgress from "./view/stageArea/CoreProgress.svelte";
   import NoticeBar from "./view/shell/NoticeBar.svelte";
   import TopBar from "./view/topBar/TopBar.svelte";
@@ -27,13 +29,15 @@
   import Stage from "./view/stage/Stage.svelte";
   import PlaybackControls from "./view/timeline/PlaybackControls.svelte";
   import TimelinePanel from "./view/timeline/TimelinePanel.svelte";
-  import LazyComponent from "./view/widgets/LazyComponent.svelte";
+  import LazyComponent, { loadingKey, type Loading } from "./view/widgets/LazyComponent.svelte";
   import Panel from "./view/shell/Panel.svelte";
 
+  setContext<Loading>(loadingKey, { mayPreload: () => onScreen.condition.kind === "running", onfailure: reportMissingPart });
+
   const pageTitle = document.title;
-  const { activity } = $derived(session);
+  const { activity, focus } = $derived(contributions);
   const { card, explanation: Explanation } = $derived(activity);
-  const Beside = $derived(session.contributed("beside"));
+  const Beside = $derived(contributions.of("beside"));
   const listing = $derived(card?.layout === "alone");
   /** The page was opened at a lesson, so the playground’s panels would only flash up. */
   const awaitsLesson = $derived(!router.hasPlace && router.target.kind === "learn");
@@ -41,13 +45,13 @@
   /** On a small screen, details open above the playback controls. */
   let playbackHeight = $state(0);
   const detailsOpen = $derived(reference.shown !== "none" || sharedSelection.selected.kind !== "none");
-  const showsInspector = $derived(lessonFocus.shows("details") || lessonFocus.shows("events") || (activity.guided && reference.shown !== "none"));
+  const showsInspector = $derived(contributions.shows("details") || contributions.shows("events") || (activity.guided && reference.shown !== "none"));
   /** What cannot be seen of another program's cluster, which takes no commands. */
-  const hidden = $derived(session.hello?.live?.hidden);
+  const hidden = $derived(onScreen.hello?.live?.hidden);
 
   const loadInspector = () => import("./view/inspector/Inspector.svelte");
   /** Does something in the run on the stage, and not in one that it is compared with. */
-  const act = (action: Action) => void session.act(action, true);
+  const act = (action: Action) => void commands.act(action, true);
 
   // On a small screen, a place begins at its top.
   $effect(() => void (activity && scrollTo(0, 0)));
@@ -67,11 +71,11 @@
     <TopBar>
       <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
     </TopBar>
-    {#each session.parts.filter((part) => part.bar).reverse() as part (part)}<part.bar />{/each}
+    {#each contributions.withBars as part (part)}<part.bar />{/each}
     <NoticeBar />
     {#key activity}
-      <LazyComponent wanted={shownViolation.violations.length > 0 && lessonFocus.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
-        {#snippet children(ViolationBanner)}{#if lessonFocus.shows("checks")}<ViolationBanner />{/if}{/snippet}
+      <LazyComponent wanted={shownViolation.violations.length > 0 && contributions.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
+        {#snippet children(ViolationBanner)}{#if contributions.shows("checks")}<ViolationBanner />{/if}{/snippet}
       </LazyComponent>
     {/key}
   </div>
@@ -86,6 +90,26 @@
   {/if}
 </div>
 
+{#snippet logs()}
+  <LazyComponent wanted load={() => import("./view/logTable/LogsPanel.svelte")}>
+    {#snippet children(LogsPanel)}
+      <LogsPanel
+        cluster={onScreen.cluster}
+        regionId={onScreen.regionId}
+        compared={contributions.of("compared")}
+        guided={activity.guided}
+        isReported={onScreen.hello?.live !== undefined}
+        selection={sharedSelection.selected}
+        onselect={selectOnStage}
+        hovered={sharedSelection.hovered}
+        onhover={(s) => sharedSelection.hover(s)}
+        pointsAt={focus.pointsAt}
+        named={focus.named}
+      />
+    {/snippet}
+  </LazyComponent>
+{/snippet}
+
 {#snippet panels()}
   {#if !card}
     <aside class="cluster" class:explained={Explanation} aria-label={t("Cluster")}>
@@ -95,51 +119,57 @@
     </aside>
   {/if}
   {#if !listing}
-    <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(session.cluster, session.regionId).length}>
-      {#if lessonFocus.shows("details")}<RegionBar onchoose={choose} />{/if}
-      <div class="stage-area" class:two={Beside} class:many={session.cluster.stores.length > 5} class:most={session.cluster.stores.length > 8}>
+    <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
+      {#if contributions.shows("details")}<RegionBar onchoose={choose} />{/if}
+      <div class="stage-area" class:two={Beside} class:many={onScreen.cluster.stores.length > 5} class:most={onScreen.cluster.stores.length > 8}>
         {#if sharedSelection.opened > 0}
-          <LazyComponent wanted load={() => import("./view/inside/InsideStore.svelte")} />
+          <LazyComponent wanted load={() => import("./view/stageArea/OpenedStore.svelte")} />
         {:else}
           <Stage
-            cluster={session.cluster}
-            regionId={session.regionId}
-            region={session.region}
-            history={session.history}
-            nowMicros={session.nowMicros}
+            cluster={onScreen.cluster}
+            regionId={onScreen.regionId}
+            region={onScreen.region}
+            history={onScreen.history}
+            nowMicros={onScreen.nowMicros}
             selection={sharedSelection.selected}
             onselect={selectOnStage}
             hovered={sharedSelection.hovered}
             onhover={(s) => sharedSelection.hover(s)}
-            violatingStores={lessonFocus.shows("checks") ? violatingStores() : []}
+            violatingStores={contributions.shows("checks") ? violatingStores() : []}
             reducedMotion={preferences.reducedMotion}
-            can={(capability) => session.can(capability)}
+            can={(capability) => onScreen.can(capability)}
             bind:partitioning={dialogs.partition}
             onchoose={(item) => (item.action ? act(item.action) : choose(item))}
             onaction={act}
-            playing={session.playing}
-            speedPpm={session.speedPpm}
-            pointsAt={lessonFocus.pointsAt}
-            named={lessonFocus.named}
-            notes={lessonFocus.notes}
+            playing={onScreen.playing}
+            speedPpm={onScreen.speedPpm}
+            pointsAt={focus.pointsAt}
+            named={focus.named}
+            notes={contributions.of("notes")}
+            owners={contributions.of("owners")}
+            awaitDevices={contributions.of("awaitDevices")}
             ownOperations={activity.operations}
             trace={sharedSelection.trace}
-            showsKeys={lessonFocus.panels?.has("keys")}
+            showsKeys={focus.panels?.has("keys")}
+            showsCommands={contributions.shows("commands")}
+            showsDetails={contributions.shows("details")}
+            onopen={(storeId) => (sharedSelection.opened = storeId)}
+            onwhy={(about) => sharedSelection.askWhy(about)}
           />
         {/if}
         <Beside onchoose={choose} />
         <CoreProgress />
       </div>
-      {#if lessonFocus.panels?.has("logs")}
-        <div class="logs"><LazyComponent wanted load={() => import("./view/logTable/LogsPanel.svelte")} /></div>
+      {#if focus.panels?.has("logs")}
+        <div class="logs">{@render logs()}</div>
       {/if}
       {#if hidden}
         <p class="hidden-note muted">{toSentence(fromCore(hidden))}</p>
-      {:else if lessonFocus.shows("commands")}<CommandPanel bind:this={controls.commandPanel} brief={opening} />{/if}
+      {:else if contributions.shows("commands")}<CommandPanel bind:this={controls.commandPanel} brief={opening} />{/if}
     </main>
-    {#if lessonFocus.shows("timeline")}
+    {#if contributions.shows("timeline")}
       <section class="timeline" aria-label={t("Timeline")}>
-        <div class="charts"><TimelinePanel /></div>
+        <div class="charts"><TimelinePanel {logs} /></div>
         <div class="playback-controls" bind:offsetHeight={playbackHeight}><PlaybackControls /></div>
       </section>
     {/if}
@@ -159,12 +189,12 @@
               {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
             </LazyComponent>
           {:else}
-            <Panel name="leader" title={t("Leader")} summary={session.region?.leader ? storeName(session.region.leader.storeId) : tc("no leader", "none")} load={loadInspector}>
+            <Panel name="leader" title={t("Leader")} summary={onScreen.region?.leader ? storeName(onScreen.region.leader.storeId) : tc("no leader", "none")} load={loadInspector}>
               {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
             </Panel>
           {/if}
         </div>
-        {#if lessonFocus.shows("events")}<div class="events"><EventList /></div>{/if}
+        {#if contributions.shows("events")}<div class="events"><EventList /></div>{/if}
       </aside>
     {/if}
   {/if}

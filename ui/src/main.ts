@@ -8,7 +8,7 @@ import { openAddress } from "./places";
 import { loadWasm } from "./source/simulation/loadWasm";
 import { address } from "./view/navigation/address";
 import { language } from "./view/session/language.svelte";
-import { session } from "./view/session/session.svelte";
+import { notices } from "./view/session/notices.svelte";
 import { whenIdle } from "./view/widgets/whenIdle";
 
 const target = document.getElementById("app")!;
@@ -33,7 +33,7 @@ async function startIn(tag: string): Promise<void> {
   target.dataset.started = "";
   const isLoaded = await language.loadFirst(tag);
   await start();
-  if (!isLoaded) session.notice = { tone: "bad", sentence: t("Your language could not be loaded. Reload the page to try again.") };
+  if (!isLoaded) notices.error(t("Your language could not be loaded. Reload the page to try again."));
 }
 
 const chosen = chooseLanguage(address.search());

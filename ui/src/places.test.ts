@@ -121,9 +121,14 @@ class Tab {
       ...(await import("./places")),
       ...(await import("./view/navigation/router.svelte")),
       ...(await import("./view/navigation/openFiles")),
-      ...(await import("./view/session/session.svelte")),
+      ...(await import("./view/session/commands")),
+      ...(await import("./view/session/current.svelte")),
+      ...(await import("./view/session/notices.svelte")),
+      ...(await import("./view/session/onScreen.svelte")),
+      ...(await import("./view/session/playback")),
+      ...(await import("./view/session/runs")),
       ...(await import("./view/session/dialogs.svelte")),
-      ...(await import("./view/session/lessonFocus.svelte")),
+      ...(await import("./view/session/contributions.svelte")),
       ...(await import("./view/session/sharedSelection.svelte")),
     };
     page.openAddress();
@@ -196,7 +201,7 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     else if (way === "drop") {
       const [file, place] = oneOf(files);
       wanted = place;
-      moving = openFiles([file]).then(() => place && tab.page.session.activity.title === place.title && known.set(tab.hash, place));
+      moving = openFiles([file]).then(() => place && tab.page.current.activity.title === place.title && known.set(tab.hash, place));
     } else if (way === "reload") {
       // This browser has no database, so it forgets files.
       for (const hash of known.keys()) if (!places.has(hash)) known.delete(hash);
@@ -214,18 +219,20 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     for (const respond of tab.held?.reverse() ?? []) respond();
     tab.held = null;
     await moving;
-    const { session, dialogs, lessonFocus, sharedSelection, router: current } = tab.page;
-    await until(() => current.target === current.route && session.activity.enter.length + session.activity.title.length > 0);
+    const { commands, contributions, current, dialogs, notices, onScreen, playback, runs, sharedSelection } = tab.page;
+    await until(
+      () => tab.page.router.target === tab.page.router.route && current.activity.enter.length + current.activity.title.length > 0,
+    );
     const place = typeof wanted === "string" ? known.get(wanted) : wanted;
-    if (!place) await until(() => session.notice?.tone === "bad");
+    if (!place) await until(() => notices.current?.tone === "bad");
     const shown = place ?? known.get(tab.hash)!;
-    await until(() => session.config?.seed === shown.seed || !shown.seed);
-    await session.activity.begun;
-    expect(session.activity.title).toBe(shown.title);
+    await until(() => onScreen.config?.seed === shown.seed || !shown.seed);
+    await current.activity.begun;
+    expect(current.activity.title).toBe(shown.title);
     if (place && typeof wanted === "string") expect(tab.hash).toBe(wanted);
-    expect(parseRoute(tab.hash)).toEqual(current.route);
+    expect(parseRoute(tab.hash)).toEqual(tab.page.router.route);
 
-    const { kind } = current.route;
+    const { kind } = tab.page.router.route;
     const isLesson = kind === "learn" && shown.seed !== undefined;
     expect(FakeSocket.all.filter((socket) => !socket.closed)).toHaveLength(kind === "live" ? 1 : 0);
     // The user's own run and that of the last link wait in their workers. Each has a watchdog, and a socket has a worker for its timer.
@@ -233,23 +240,23 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     expect(simulations).toBeLessThanOrEqual(isLesson ? 3 : 2);
     expect(tab.workers.size - simulations).toBe(kind === "live" ? 1 : 0);
     expect(tab.intervals.size).toBeLessThanOrEqual(simulations);
-    expect(lessonFocus.panels !== null).toBe(isLesson);
-    expect(session.parts).toEqual([session.activity]);
-    if (session.activity !== used) {
-      expect(session.notice).not.toBe(leftOver);
+    expect(contributions.focus.panels !== null).toBe(isLesson);
+    expect(current.parts).toEqual([current.activity]);
+    if (current.activity !== used) {
+      expect(notices.current).not.toBe(leftOver);
       expect([sharedSelection.selected.kind, dialogs.share]).toEqual(["none", false]);
     }
 
     if (kind === "playground") {
-      await session.paused();
-      await session.newest();
+      await playback.paused();
+      await playback.newest();
       const before = actions.get(tab.hash) ?? 0;
-      expect((await session.exportRun())!.actions).toHaveLength(before);
-      expect(await session.act((before % 2 === 0 ? crashStore : restartStore)(2))).not.toBeNull();
+      expect((await runs.exportRun())!.actions).toHaveLength(before);
+      expect(await commands.act((before % 2 === 0 ? crashStore : restartStore)(2))).not.toBeNull();
       actions.set(tab.hash, before + 1);
     }
-    used = session.activity;
-    session.notice = leftOver;
+    used = current.activity;
+    notices.current = leftOver;
     sharedSelection.select({ kind: "store", id: 2 });
     dialogs.share = true;
   }

@@ -28,7 +28,14 @@ import { questionsAbout } from "../../src/model/why/questions";
 import { InsideSchema, type Inside } from "../../src/pb/insidepb/v1/insidepb_pb";
 import { Bug } from "../../src/pb/sessionpb/v1/fault_pb";
 import { ConfigSchema } from "../../src/pb/sessionpb/v1/run_pb";
-import { HistorySchema, StepUnit, VerdictKind, VerdictSchema, type RecoveryResult, type Verdict } from "../../src/pb/sessionpb/v1/session_pb";
+import {
+  HistorySchema,
+  StepUnit,
+  VerdictKind,
+  VerdictSchema,
+  type RecoveryResult,
+  type Verdict,
+} from "../../src/pb/sessionpb/v1/session_pb";
 import { layoutTable } from "../../src/view/logTable/tableLayout";
 
 declare function raftplayCheckHistory(history: Uint8Array): Uint8Array;

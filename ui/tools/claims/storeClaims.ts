@@ -1,4 +1,4 @@
-/** A store's tooltip (view/stage/tooltipText.ts), its description, and whether the regions have all their replicas. */
+/** A store's tooltip (view/stage/tooltip/tooltipText.ts), its description, and whether the regions have all their replicas. */
 import { isLearner, majorities, voters } from "../../src/model/members";
 import { describeMembers } from "../../src/model/describe";
 import { describeKeyRange, findEntry, findPeer, listRegions } from "../../src/model/regions";

@@ -41,7 +41,11 @@ const { Simulation } = await import("../../src/source/simulation/simulation");
 const { router } = await import("../../src/view/navigation/router.svelte");
 const { closeDialogs } = await import("../../src/view/session/dialogs.svelte");
 const { preferences } = await import("../../src/view/session/preferences.svelte");
-const { session } = await import("../../src/view/session/session.svelte");
+const { current } = await import("../../src/view/session/current.svelte");
+const { notices } = await import("../../src/view/session/notices.svelte");
+const { onScreen } = await import("../../src/view/session/onScreen.svelte");
+const { playback } = await import("../../src/view/session/playback");
+const { runs } = await import("../../src/view/session/runs");
 
 /** The commands that wait for their replies. */
 const pending = new Set<Promise<unknown>>();
@@ -67,16 +71,16 @@ export async function settle(): Promise<void> {
 }
 
 await openAddress();
-await session.activity.begun;
+await current.activity.begun;
 
 /** Gives each test of a file a new page with the default run, paused at its first instant. */
 export function usePage(): void {
   let app: object;
   beforeEach(async () => {
     await router.navigate(ownRun);
-    await session.reset(create(RunSchema, { config: session.hello!.configDefault }));
-    session.activity.pauseConditions!.list = [];
-    session.notice = null;
+    await runs.reset(create(RunSchema, { config: onScreen.hello!.configDefault }));
+    current.activity.pauseConditions!.list = [];
+    notices.current = null;
     preferences.reducedMotion = true;
     preferences.setEventGroups(null);
     preferences.panels = {};
@@ -160,13 +164,13 @@ export async function send(line: string): Promise<void> {
 
 /** Lets time pass at full speed, until playback pauses by itself. */
 export async function playOn(): Promise<void> {
-  session.setSpeed(Infinity);
+  playback.setSpeed(Infinity);
   requestMicros = 400_000n;
-  const microsMax = session.nowMicros + 120e6;
-  while (session.playing && session.nowMicros < microsMax) await nextTask();
+  const microsMax = onScreen.nowMicros + 120e6;
+  while (onScreen.playing && onScreen.nowMicros < microsMax) await nextTask();
   requestMicros = 0n;
   await settle();
-  if (session.playing) throw new Error("Playback has not paused within two simulated minutes.");
+  if (onScreen.playing) throw new Error("Playback has not paused within two simulated minutes.");
 }
 
 export async function until(condition: string): Promise<void> {

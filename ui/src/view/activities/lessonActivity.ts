@@ -14,7 +14,7 @@ import type { Activity } from "../session/activity";
 import { preferences } from "../session/preferences.svelte";
 import { lessonKey } from "../shell/keyboardShortcuts";
 import FirstMinute from "../learn/FirstMinute.svelte";
-import { fetchLesson, firstMinute, learn, type LoadedLesson } from "../learn/learn.svelte";
+import { fetchLesson, firstMinute, learn, StepFocus, type LoadedLesson } from "../learn/learn.svelte";
 import LessonCard from "../learn/LessonCard.svelte";
 import LessonList from "../learn/LessonList.svelte";
 
@@ -60,8 +60,10 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
       enter: () => (learn.error = lesson),
     };
   }
+  const focus = new StepFocus();
   return {
     ...common,
+    focus,
     get title() {
       return plainText(parseInline(learn.lesson?.title ?? "")) || learn.item?.title || t("Learn");
     },
@@ -78,7 +80,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
     enter(signal) {
       source.start(standIn);
       signal.addEventListener("abort", () => source.stop());
-      learn.enter(route, lesson, signal);
+      learn.enter(route, lesson, viewer, focus, signal);
     },
   };
 }

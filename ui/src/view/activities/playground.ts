@@ -15,9 +15,12 @@ import type { RunPosition } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
-import type { Notice } from "../session/notice";
 import { PauseConditions } from "../session/pauseConditions.svelte";
-import { session } from "../session/session.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { notices, type Notice } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { runs } from "../session/runs";
 
 const storeAfterMillis = 3_000;
 /** The links whose playgrounds the user has left since the page was loaded. */
@@ -59,12 +62,12 @@ class Playground implements Activity {
     else if (this.#sent && (this.viewer.state.status?.actions ?? 0) > this.#sent.actions.length) this.#greet(create(RunSchema), this.#sent);
     this.begun ??= this.#begin();
     this.#entered();
-    session.notice = this.#waitingNotice ?? session.notice;
-    if (this.#played) session.play();
+    notices.current = this.#waitingNotice ?? notices.current;
+    if (this.#played) playback.play();
     this.#played = false;
     signal.addEventListener("abort", () => {
       left.add(this.link);
-      this.#waitingNotice = session.notice?.waits ? session.notice : null;
+      this.#waitingNotice = notices.current?.waits ? notices.current : null;
       // A request to play may still be on its way.
       this.viewer.changed = () => {
         if (this.#played || !this.viewer.state.status?.playing) return;
@@ -91,8 +94,8 @@ class Playground implements Activity {
 
   /** Resolves when the page shows this playground, and its core is there. */
   async #shown(): Promise<void> {
-    while (session.activity !== this || !session.hello) {
-      await (session.activity === this ? session.loaded() : new Promise<void>((resolve) => (this.#entered = resolve)));
+    while (contributions.activity !== this || !onScreen.hello) {
+      await (contributions.activity === this ? onScreen.loaded() : new Promise<void>((resolve) => (this.#entered = resolve)));
     }
   }
 
@@ -104,7 +107,7 @@ class Playground implements Activity {
 
   async #begin(): Promise<void> {
     await this.#shown();
-    const { configDefault, version } = session.hello!;
+    const { configDefault, version } = onScreen.hello!;
     const first = this.#sent ?? create(RunSchema, { config: configDefault });
     const last = (this.#saved = takeSavedRun(this.link));
     const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.continue(last) : null;
@@ -116,18 +119,15 @@ class Playground implements Activity {
     const play = continued?.playing ?? !this.link;
     // Another version may number the events differently.
     const seq = continued && last?.run.version === version ? last.seq : 0n;
-    const reply = stored ? null : await session.replaceRun(run, run !== first || !play, play, seq);
+    const reply = stored ? null : await runs.replaceRun(run, run !== first || !play, play, seq);
     this.#saved = null;
     await this.#shown();
     if (this.link === teachersRun.link) return;
-    if (stored?.playing) session.play();
+    if (stored?.playing) playback.play();
     if (reply?.failure) {
-      await session.replaceRun(create(RunSchema, { config: configDefault }), false, true);
+      await runs.replaceRun(create(RunSchema, { config: configDefault }), false, true);
       await this.#shown();
-      session.notice = {
-        tone: "bad",
-        sentence: joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]),
-      };
+      notices.error(joinSentences([toSentence(fromCore(reply.failure)), t("The default run was started instead.")]));
     } else this.#greet(run, first);
     // A stored run must stay current, or the next reload would lose its branches. A first visit has other files to load first.
     void this.#keeper?.keep();
@@ -136,13 +136,18 @@ class Playground implements Activity {
 
   #greet(run: Run, first: Run): void {
     const { link } = this;
-    const opened = session.describeOpened(run);
-    const again = (): unknown => session.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
+    const opened = runs.describeOpened(run);
+    const again = (): unknown => runs.reset(first, { restorePosition: link !== "", play: !link, keepPrevious: true });
     const continues = left.has(link) ? msg("This run continues where you left it.") : msg("Your run continues after the reload.");
-    if (run !== first) session.notice = offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened);
+    if (run !== first) notices.current = offer(continues, link ? msg("Open it as it was sent") : msg("Start a new run"), again, opened);
     else if (link && own.begun)
-      session.notice = offer(msg("This is the run from the link."), msg("Restore the previous run"), () => router.navigate(ownRun), opened);
-    else if (link && opened) session.notice = { tone: "info", sentence: opened };
+      notices.current = offer(
+        msg("This is the run from the link."),
+        msg("Restore the previous run"),
+        () => router.navigate(ownRun),
+        opened,
+      );
+    else if (link && opened) notices.inform(opened);
   }
 
   /** Stores the run from now on. If the user's last tab was closed with a run in it, that one can be continued. */
@@ -151,12 +156,12 @@ class Playground implements Activity {
     void keeper?.keep();
     if (this.link) return;
     await keeper?.offerAbandoned((adopt) => {
-      if (session.notice || session.activity !== this) return false;
+      if (notices.current || contributions.activity !== this) return false;
       const run = async (): Promise<void> => {
-        if (await adopt()) session.forgetRun();
-        else session.notice = { tone: "bad", sentence: t("That run cannot be continued here: another tab has it, or it is damaged.") };
+        if (await adopt()) runs.forgetRun();
+        else notices.error(t("That run cannot be continued here: another tab has it, or it is damaged."));
       };
-      session.notice = offer(msg("The run from your last visit is still there."), msg("Continue it"), run);
+      notices.current = offer(msg("The run from your last visit is still there."), msg("Continue it"), run);
       return true;
     });
   }
@@ -179,8 +184,8 @@ export async function findPlayground(link: string): Promise<Place | string> {
     return { route: { kind: "playground", link }, activity };
   } catch (error) {
     if (!(error instanceof ShareLinkError)) throw error;
-    if (session.activity.ownsRun) return joinSentences([toSentence(error.problem), t("Your current run continues."), error.advice]);
-    return session.activity.title || hasStoredRun("") ? joinSentences([toSentence(error.problem), error.advice]) : error.message;
+    if (contributions.activity.ownsRun) return joinSentences([toSentence(error.problem), t("Your current run continues."), error.advice]);
+    return contributions.activity.title || hasStoredRun("") ? joinSentences([toSentence(error.problem), error.advice]) : error.message;
   }
 }
 

@@ -18,7 +18,9 @@ import { router, type Place } from "../navigation/router.svelte";
 import { findPlayground } from "./playground";
 import type { Activity } from "../session/activity";
 import { dialogs } from "../session/dialogs.svelte";
-import { session } from "../session/session.svelte";
+import { notices } from "../session/notices.svelte";
+import { playback } from "../session/playback";
+import { runs } from "../session/runs";
 import LeaderChanges from "../findings/LeaderChanges.svelte";
 import { realCluster, realClusterWords } from "./liveActivity";
 import { liveConnection } from "../live/liveConnection.svelte";
@@ -66,7 +68,7 @@ async function openRun(name: string, { problem, content }: SavedFile): Promise<P
     const place = await findPlayground(router.playground.link);
     return typeof place === "string"
       ? place
-      : { ...place, arrived: () => void session.reset(run, { restorePosition: true, keepPrevious: true }) };
+      : { ...place, arrived: () => void runs.reset(run, { restorePosition: true, keepPrevious: true }) };
   } catch (error) {
     if (error instanceof FileProblem) return describeProblem(name, error.problem);
     // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
@@ -173,7 +175,7 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       void keepFiles(opened.id);
       source.start();
       const problems = opened.unused && describeUnused(opened.unused).problems;
-      if (problems) session.notice = { tone: "info", sentence: problems };
+      if (problems) notices.inform(problems);
       if (!isFromLogs) return;
       if (openedRecording.hasTimes) showClockTimes(Number(recording.wallMicros));
       // It begins with the finding that is open, or else with the newest change of leader.
@@ -183,8 +185,8 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       const last = events
         .eventsBetween(events.startSeq, events.lastSeq)
         .findLast((e) => e.body.case === "foundInLog" && e.body.value.leaderChange.length > 0);
-      session.pause();
-      void session.seek(found || (last ? Number(last.seq) : events.lastSeq));
+      playback.pause();
+      void playback.seek(found || (last ? Number(last.seq) : events.lastSeq));
     },
   };
 }

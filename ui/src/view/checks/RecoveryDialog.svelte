@@ -6,7 +6,9 @@
   import { capitalize, toSentence } from "../../model/format";
   import type { RecoveryResult } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import Dialog from "../widgets/Dialog.svelte";
 
   let asThingsStand = $state.raw<RecoveryResult | null>(null);
@@ -16,9 +18,11 @@
   /** Increases with each check, so that results of earlier ones are ignored. */
   let checks = 0;
   const results = $derived([asThingsStand, repaired].filter((r) => r !== null));
-  const work = $derived(session.status?.work);
+  const work = $derived(onScreen.status?.work);
   const percent = $derived(work && work.total > 0n ? Math.min(100, Math.floor(Number((work.done * 100n) / work.total))) : 0);
 
+  // The run is paused while the dialog is open.
+  $effect(() => (dialogs.recovery ? untrack(() => playback.pauseForNow()) : undefined));
   $effect(() => {
     if (dialogs.recovery) untrack(() => void check());
   });
@@ -42,7 +46,7 @@
     const number = ++checks;
     working = true;
     error = "";
-    const reply = await session.request({ case: "checkRecovery", value: { seed: BigInt(seed), withoutHealing } });
+    const reply = await commands.request({ case: "checkRecovery", value: { seed: BigInt(seed), withoutHealing } });
     if (number !== checks) return null;
     working = false;
     if (reply?.result.case === "recovery") return reply.result.value;
@@ -51,13 +55,13 @@
   }
 </script>
 
-<Dialog bind:open={dialogs.recovery} pauses title={t("Will it recover?")}>
+<Dialog bind:open={dialogs.recovery} title={t("Will it recover?")}>
   <p class="muted">
     {t("The cluster recovers if every region becomes available again. This is checked in a copy of the run. Your run does not change.")}
   </p>
   <div class="result" aria-live="polite">
     {#each results as result (result)}
-      <p class="title {result.recovers ? 'good' : 'bad'}">{recoveryTitle(result, session.cluster)}</p>
+      <p class="title {result.recovers ? 'good' : 'bad'}">{recoveryTitle(result, onScreen.cluster)}</p>
       {#if result.regions.length === 0}
         <p>{toSentence(fromCore(result.message))}</p>
       {:else}

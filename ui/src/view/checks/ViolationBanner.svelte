@@ -10,7 +10,8 @@
   import { eventAt } from "../../model/history/history";
   import { findViolatedAssumption } from "../../model/history/violations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { shownViolation } from "./shownViolation.svelte";
@@ -19,8 +20,8 @@
 
   const total = $derived(shownViolation.violations.length);
   const violation = $derived(shownViolation.current);
-  const assumption = $derived(violation ? findViolatedAssumption(session.checkResults, violation) : null);
-  const canGo = $derived(session.can(Capability.GO_BACK));
+  const assumption = $derived(violation ? findViolatedAssumption(onScreen.checkResults, violation) : null);
+  const canGo = $derived(onScreen.can(Capability.GO_BACK));
   let allShown = $state(false);
   const evidence = $derived(violation ? violation.evidenceSeqs.slice(0, allShown ? undefined : shownMax) : []);
   const more = $derived((violation?.evidenceSeqs.length ?? 0) - evidence.length);
@@ -30,19 +31,19 @@
   });
 
   function describeEventAt(seq: number): string {
-    const event = eventAt(session.history, seq);
+    const event = eventAt(onScreen.history, seq);
     return event ? event.description : t("event {number}", { number: formatCount(seq) });
   }
 
   function formatTimeAt(seq: number): string {
-    const event = eventAt(session.history, seq);
+    const event = eventAt(onScreen.history, seq);
     return event ? formatSeconds(event.timeMicros) : "";
   }
 
   function showEntry(index: number, storeId: number): void {
     if (!violation) return;
-    const regionId = violation.regionId || session.regionId;
-    session.showRegion(regionId);
+    const regionId = violation.regionId || onScreen.regionId;
+    showRegion(regionId);
     sharedSelection.select({ kind: "entry", storeId, regionId, index });
   }
 
@@ -60,7 +61,7 @@
         {#each violation.storeIds as id (id)}
           <button class="chip" type="button" title={t("Select {store}", { store: storeName(id) })} onclick={() => sharedSelection.select({ kind: "store", id })}>{storeName(id)}</button>
         {/each}
-        {#if violation.regionId > 0 && session.regions.length > 1}<span class="muted">{t("region {region}", { region: violation.regionId })}</span>{/if}
+        {#if violation.regionId > 0 && onScreen.regions.length > 1}<span class="muted">{t("region {region}", { region: violation.regionId })}</span>{/if}
         {#if violation.term > 0}<span class="muted">{t("term {term}", { term: violation.term })}</span>{/if}
         {#if violation.index > 0}
           {#if violation.storeIds.length > 0}
@@ -80,7 +81,7 @@
               <button
                 type="button"
                 disabled={!canGo}
-                aria-current={session.seq === seq}
+                aria-current={onScreen.seq === seq}
                 title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
                 onclick={() => shownViolation.goTo(violation, seq)}
               >
@@ -101,7 +102,7 @@
           <button class="btn icon" type="button" aria-label={t("Next violation")} onclick={() => shownViolation.next(1)}><ChevronRight aria-hidden="true" /></button>
         </span>
       {/if}
-      <button class="btn" type="button" disabled={!canGo || session.seq === violation.seq} onclick={() => shownViolation.goTo(violation, violation.seq)}>{t("Go to violation")}</button>
+      <button class="btn" type="button" disabled={!canGo || onScreen.seq === violation.seq} onclick={() => shownViolation.goTo(violation, violation.seq)}>{t("Go to violation")}</button>
       <button class="btn icon" type="button" aria-label={t("Hide the violation")} title={t("Hide the violation; the button above shows it again")} onclick={() => shownViolation.dismiss()}><X aria-hidden="true" /></button>
     </div>
   </section>

@@ -7,7 +7,7 @@ import type { Operation } from "../../model/state";
 import { VerdictKind, type Verdict } from "../../pb/sessionpb/v1/session_pb";
 import { checkHistory, type CheckRun } from "../../source/simulation/linearizabilityCheck";
 import { announcer } from "../session/announcer.svelte";
-import { session } from "../session/session.svelte";
+import { commands } from "../session/commands";
 
 type HistoryCheckState =
   | { readonly kind: "none" }
@@ -37,7 +37,7 @@ class HistoryCheck {
     this.cancel();
     const runNumber = ++this.#runNumber;
     this.state = { kind: "working", title: msg("Collecting operations…"), detail: msg("The run is replayed to collect all client operations.") };
-    const reply = await session.request({ case: "getHistory", value: {} });
+    const reply = await commands.request({ case: "getHistory", value: {} });
     if (runNumber !== this.#runNumber) return;
     if (reply?.result.case !== "history") {
       this.#fail(reply?.failure ? fromCore(reply.failure) : t("The simulation did not respond, so nothing was checked. Try again."));

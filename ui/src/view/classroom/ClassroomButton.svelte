@@ -2,7 +2,8 @@
 <script lang="ts" module>
   import { t } from "../../i18n";
   import { isStaticSite, loadAdvice } from "../../source/staticSite";
-  import { session } from "../session/session.svelte";
+  import { extensions } from "../session/extensions";
+  import { notices } from "../session/notices.svelte";
 
   let classroom = $state.raw<typeof import("./ClassView.svelte").classroom | null>(null);
 
@@ -10,7 +11,7 @@
   export async function enterClass(code: string, asks = true): Promise<string> {
     const part = await import("./ClassView.svelte").catch(() => null);
     if (!part) return joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
-    if (!classroom) session.use({ bar: part.default });
+    if (!classroom) extensions.use({ bar: part.default });
     classroom = part.classroom;
     classroom.enter(code, asks);
     return "";
@@ -37,7 +38,7 @@
 
   async function open(asks: boolean): Promise<void> {
     const sentence = await enterClass("", asks);
-    if (sentence) session.notice = { tone: "bad", sentence };
+    if (sentence) notices.error(sentence);
   }
 </script>
 

@@ -8,8 +8,8 @@
   import type { Peer } from "../../model/state";
   import { liveActivity } from "../activities/liveActivity";
   import { router } from "../navigation/router.svelte";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { extensions } from "../session/extensions";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { classPlace } from "./classPlace";
   import { classroom, clusterUrl } from "./classroom.svelte";
@@ -50,16 +50,16 @@
   const connected = $derived(stores.filter((s) => s.connected));
   // People look for their own store.
   $effect(() => {
-    lessonFocus.owners = new Map(stores.map((s) => [s.id, s.server ? t("the server") : wordName(s.name)]));
-    lessonFocus.awaitDevices = stores.filter((s) => s.awaitsDevice).map((s) => s.id);
-    return () => Object.assign(lessonFocus, { owners: new Map(), awaitDevices: [] });
+    if (stores.length === 0) return;
+    const owners = new Map(stores.map((s) => [s.id, s.server ? t("the server") : wordName(s.name)]));
+    return extensions.use({ owners, awaitDevices: stores.filter((s) => s.awaitsDevice).map((s) => s.id), hasLeft: (id) => !owners.has(id) });
   });
   /** With so many stores, the cluster would survive another crash. */
   const wanted = $derived(stores.length < 3 ? 3 : stores.length + 1);
   const needsStore = $derived(wanted % 2 === 1 && clusters?.ready === 0 && connected.length * 2 > stores.length);
   /** The store with the newest log, from which the cluster can be recovered. */
   const survivor = $derived.by(() => {
-    const peers = connected.flatMap((s) => findPeer(session.cluster.stores.find((known) => known.id === s.id), 1) ?? []);
+    const peers = connected.flatMap((s) => findPeer(onScreen.cluster.stores.find((known) => known.id === s.id), 1) ?? []);
     const newer = (a: Peer, b: Peer) => (b.entries.at(-1)?.term ?? 0) - (a.entries.at(-1)?.term ?? 0) || b.lastIndex - a.lastIndex;
     return connected.length * 2 <= stores.length ? peers.sort(newer)[0]?.storeId : undefined;
   });

@@ -2,8 +2,7 @@
 <script lang="ts">
   import { t, tn } from "../../i18n";
   import AnswerList from "../learn/AnswerList.svelte";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { extensions } from "../session/extensions";
   import { classroom, type Question } from "./classroom.svelte";
   import { questionText } from "./voteQuestion";
 
@@ -25,8 +24,7 @@
       if (votes.some((n) => n > 0)) return tn(votes.at(-1)!, "{count} vote", "{count} votes", { count: votes.join(" → ") });
       return question.open && classroom.vote === answer ? t("your answer") : "";
     };
-    lessonFocus.notes = new Map(answers.map((_, i) => [i + 1, describe(i)]));
-    return () => (lessonFocus.notes = new Map());
+    return extensions.use({ notes: new Map(answers.map((_, i) => [i + 1, describe(i)])) });
   });
   $effect(() => {
     if (!asksForStore || !canVote) return;
@@ -34,7 +32,7 @@
       classroom.choose(storeId - 1);
       return true;
     };
-    return session.use({ pick });
+    return extensions.use({ pick });
   });
 </script>
 

@@ -4,7 +4,7 @@
   import { describeEntryState, displayRoleLabel, isHeartbeat, messageDetail, messageTypeLabel, storeName, storeNames } from "../../model/describe";
   import { displayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { termColour } from "../widgets/termColour";
   import PropertyList, { termRow } from "../widgets/PropertyList.svelte";
   import { messagesLabel } from "../../model/describe/messages";
@@ -14,10 +14,10 @@
   /** Followers hear from a leader three times a second. */
   const heartbeatMicros = 1_500_000;
 
-  const store = $derived(session.cluster.stores[0]);
-  const peer = $derived(store && findPeer(store, session.regionId));
-  const arrived = $derived(session.history.events.slice(-searchedMax).filter((e) => e.kind === "messageDelivered" && e.message).reverse());
-  const heartbeats = $derived(arrived.filter((e) => isHeartbeat(e.message!.type) && e.timeMicros > session.nowMicros - heartbeatMicros).map((e) => e.message!));
+  const store = $derived(onScreen.cluster.stores[0]);
+  const peer = $derived(store && findPeer(store, onScreen.regionId));
+  const arrived = $derived(onScreen.history.events.slice(-searchedMax).filter((e) => e.kind === "messageDelivered" && e.message).reverse());
+  const heartbeats = $derived(arrived.filter((e) => isHeartbeat(e.message!.type) && e.timeMicros > onScreen.nowMicros - heartbeatMicros).map((e) => e.message!));
   const heartbeatsFrom = $derived(storeNames([...new Set(heartbeats.map((m) => m.from))].sort()));
   const others = $derived(arrived.filter((e) => !isHeartbeat(e.message!.type)).slice(0, shownMax));
 </script>
@@ -27,7 +27,7 @@
   <PropertyList
     title={t("What it knows")}
     rows={[
-      [t("role"), displayRoleLabel(role, session.regionId), undefined, role === "none" || role === "waiting" ? undefined : role],
+      [t("role"), displayRoleLabel(role, onScreen.regionId), undefined, role === "none" || role === "waiting" ? undefined : role],
       termRow("term", peer.term),
       termRow("voted for", peer.vote ? storeName(peer.vote) : tc("voted for", "none")),
       termRow("leader", peer.leader ? storeName(peer.leader) : t("unknown")),

@@ -4,7 +4,8 @@
   import LessonText from "../learn/LessonText.svelte";
   import { isForTeachers } from "../../lesson/lesson";
   import { learn } from "../learn/learn.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
   import ConfirmButton from "./ConfirmButton.svelte";
@@ -26,7 +27,7 @@
   function ask(event: SubmitEvent): void {
     event.preventDefault();
     if (mistake || !text.trim()) return;
-    classroom.ask({ text, answers: lines }, session.cluster.stores.length);
+    classroom.ask({ text, answers: lines }, onScreen.cluster.stores.length);
     text = answers = "";
   }
 </script>
@@ -53,7 +54,7 @@
         <div><button class="btn" type="submit" disabled={!text.trim() || mistake !== ""}>{t("Ask the class")}</button></div>
       </form>
     {/if}
-    {#if session.activity.ownsRun}
+    {#if contributions.activity.ownsRun}
       <label><input type="checkbox" bind:checked={byHand.on} /> {t("Ask the class whenever a store asks for a vote")}</label>
     {/if}
     {#if counts.questions}<DownloadVotes />{/if}

@@ -7,7 +7,11 @@ import { findPeer } from "../../model/regions";
 import type { Message } from "../../model/state";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
-import { session } from "../session/session.svelte";
+import { commands } from "../session/commands";
+import { contributions } from "../session/contributions.svelte";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
 import { classroom } from "./classroom.svelte";
 import type { VoteRequest } from "./news";
 import { voteQuestion } from "./voteQuestion";
@@ -27,13 +31,13 @@ class ByHand {
   /** Must be called while a component is created. */
   start(): void {
     $effect(() => {
-      if (!this.on || !session.activity.ownsRun || classroom.question?.own || this.request) return;
-      const request = session.cluster.messages.find((m) => isRequest(m) && !m.willBeLost && !this.#asked.has(election(m)));
+      if (!this.on || !contributions.activity.ownsRun || classroom.question?.own || this.request) return;
+      const request = onScreen.cluster.messages.find((m) => isRequest(m) && !m.willBeLost && !this.#asked.has(election(m)));
       if (request) untrack(() => void this.#ask(request));
     });
     // The message that was asked about belongs to the run.
     $effect(() => {
-      void session.runNumber;
+      void onScreen.runNumber;
       void this.on;
       untrack(() => {
         this.#asked.clear();
@@ -46,8 +50,8 @@ class ByHand {
   async #ask(request: Message): Promise<void> {
     this.#asked.add(election(request));
     this.request = request;
-    await session.paused();
-    const voter = session.cluster.stores.find((s) => s.id === request.to);
+    await playback.paused();
+    const voter = onScreen.cluster.stores.find((s) => s.id === request.to);
     const peer = voter && findPeer(voter, request.regionId);
     if (!voter?.up || !peer || !isInFlight(request)) this.request = null;
     else classroom.ask(voteQuestion(voteRequestOf(request, peer)), 0);
@@ -61,30 +65,30 @@ class ByHand {
     classroom.ask(null, 0);
     if (!request) return;
     const voter = storeName(request.to);
-    if (!isInFlight(request) || (await session.act(deliverMessage(request.id))) === null) return;
+    if (!isInFlight(request) || (await commands.act(deliverMessage(request.id))) === null) return;
     const own = await this.#waitForAnswer(request);
     if (!own) {
-      session.notice = { tone: "info", sentence: t("{voter} does not answer: it has heard from a leader recently, or knows a newer term.", { voter }) };
+      notices.inform(t("{voter} does not answer: it has heard from a leader recently, or knows a newer term.", { voter }));
       return;
     }
     // If the class cannot decide, the store does.
     const says = yes === no ? !own.reject : yes > no;
     const isRight = says !== own.reject;
-    if (!isRight) await session.act(reverseVote(own.id));
+    if (!isRight) await commands.act(reverseVote(own.id));
     const asRules = says ? t("{voter} says yes, as Raft’s rules demand.", { voter }) : t("{voter} says no, as Raft’s rules demand.", { voter });
     const asClass = says
       ? t("{voter} says yes, as your class wanted. Raft’s rules say no. Play on to see what comes of it.", { voter })
       : t("{voter} says no, as your class wanted. Raft’s rules say yes. Play on to see what comes of it.", { voter });
     const sentence = isRight ? asRules : asClass;
-    session.notice = { tone: isRight ? "info" : "bad", sentence };
+    notices.current = { tone: isRight ? "info" : "bad", sentence };
   }
 
   async #waitForAnswer(request: Message): Promise<Message | null> {
     const isAnswer = (m: Message) => m.id > request.id && m.from === request.to && m.to === request.from && isResponse(m);
     for (let i = 0; i < answerEventsMax; i++) {
-      const answer = session.cluster.messages.find(isAnswer);
+      const answer = onScreen.cluster.messages.find(isAnswer);
       if (answer) return answer;
-      await session.request({ case: "step", value: { unit: StepUnit.EVENT } });
+      await commands.request({ case: "step", value: { unit: StepUnit.EVENT } });
     }
     return null;
   }
@@ -103,7 +107,7 @@ function election({ from, term, type, regionId }: Message): string {
 }
 
 function isInFlight({ id }: Message): boolean {
-  return session.cluster.messages.some((m) => m.id === id);
+  return onScreen.cluster.messages.some((m) => m.id === id);
 }
 
 function voteRequestOf(request: Message, peer: NonNullable<ReturnType<typeof findPeer>>): VoteRequest {

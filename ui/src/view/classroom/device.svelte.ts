@@ -5,9 +5,8 @@ import { noStore, OwnStore, type StoreStatus } from "../../source/device/ownStor
 import type { Source } from "../../source/source";
 import { StateViewer } from "../../source/stateViewer";
 import { realClusterWords } from "../activities/liveActivity";
-import type { Activity } from "../session/activity";
-import { lessonFocus } from "../session/lessonFocus.svelte";
-import { session } from "../session/session.svelte";
+import { noFocus, type Activity } from "../session/activity";
+import { onScreen } from "../session/onScreen.svelte";
 import { classPlace } from "./classPlace";
 import { classroom } from "./classroom.svelte";
 import { following } from "./follow.svelte";
@@ -61,13 +60,14 @@ class Device {
       },
       source: store ?? nothing,
       viewer,
+      focus: { ...noFocus, panels: new Set(["keys"]) },
       card: {
         component: card,
         get label() {
           return t("This device");
         },
         get layout() {
-          return session.cluster.stores.length === 0 ? "alone" : undefined;
+          return onScreen.cluster.stores.length === 0 ? "alone" : undefined;
         },
       },
       get holds() {
@@ -76,11 +76,7 @@ class Device {
       enter: (signal) => {
         this.#store = store;
         this.status = noStore;
-        lessonFocus.panels = new Set(["keys"]);
-        signal.addEventListener("abort", () => {
-          store?.stop();
-          lessonFocus.panels = null;
-        });
+        signal.addEventListener("abort", () => store?.stop());
         store?.start();
       },
     };

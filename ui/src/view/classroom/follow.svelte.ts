@@ -8,7 +8,14 @@ import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
 import { hasOwnActions } from "../activities/playground";
-import { session } from "../session/session.svelte";
+import { commands } from "../session/commands";
+import { contributions } from "../session/contributions.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { runs } from "../session/runs";
+import { showRegion } from "../session/showRegion";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
 import { classPlace } from "./classPlace";
@@ -31,9 +38,9 @@ class Following {
   /** Increases whenever the page has to open it again. */
   #returns = $state(0);
   readonly #mayWatch = $derived(classroom.role === "student" && classroom.live !== null);
-  readonly #begun = $derived((session.seq > 0 || !session.simulation) && session.condition.kind === "running");
-  readonly #position = $derived(classroom.follows && classroom.shown?.lesson === undefined && this.#begun && !session.activity.guided ? classroom.position : null);
-  readonly #region = $derived(session.regions.find((r) => r.id === this.#position?.region)?.id);
+  readonly #begun = $derived((onScreen.seq > 0 || !onScreen.isSimulated) && onScreen.condition.kind === "running");
+  readonly #position = $derived(classroom.follows && classroom.shown?.lesson === undefined && this.#begun && !contributions.activity.guided ? classroom.position : null);
+  readonly #region = $derived(onScreen.regions.find((r) => r.id === this.#position?.region)?.id);
   readonly #store = $derived(this.#position?.opened);
   readonly #logs = $derived(this.#position?.logs);
 
@@ -44,13 +51,13 @@ class Following {
       const holds = classroom.rules.locked && classroom.shown ? t("Your teacher keeps everybody together at the moment.") : "";
       const userMoved = () => void (classroom.away = classroom.shown !== null);
       const admit = () => {
-        if (!holds && session.activity.ownsRun) userMoved();
+        if (!holds && contributions.activity.ownsRun) userMoved();
         return holds;
       };
-      const remove = session.use({ follows: true, holds, userMoved, admit });
+      const remove = extensions.use({ follows: true, holds, userMoved, admit });
       return () => {
         remove();
-        if (session.notice?.sentence === holds) session.notice = null;
+        if (notices.current?.sentence === holds) notices.current = null;
       };
     });
     $effect(() => {
@@ -63,10 +70,10 @@ class Following {
     });
     // The page changes its view when the teacher does. In between, the student can look elsewhere.
     $effect(() => {
-      void session.runNumber;
+      void onScreen.runNumber;
       const [region, store] = [this.#region, this.#store];
       untrack(() => {
-        if (region) session.showRegion(region);
+        if (region) showRegion(region);
         if (typeof store === "number" && Number.isInteger(store) && store >= 0) sharedSelection.opened = store;
       });
     });
@@ -93,7 +100,7 @@ class Following {
     // Going to another instant is no way out of a locked class.
     $effect(() => {
       const { position, rules } = classroom;
-      const isMoved = router.route.kind === "class" ? isAtOtherInstant() : session.seq !== position?.seq || session.nowMicros !== position.micros;
+      const isMoved = router.route.kind === "class" ? isAtOtherInstant() : onScreen.seq !== position?.seq || onScreen.nowMicros !== position.micros;
       const isElsewhere = position && !position.playing && isMoved;
       if (!rules.locked || !isElsewhere || !this.#begun) return;
       untrack(() => {
@@ -192,25 +199,25 @@ class Following {
   }
 
   async #open(shown: ShownRun): Promise<void> {
-    const { signal } = session;
-    await session.paused();
+    const { signal } = onScreen;
+    await playback.paused();
     const run = await this.#reader.read([shown.run, ...(shown.more ?? [])]);
     if (!run || signal.aborted || !this.#followed || !("run" in this.#followed)) return;
     const isFirst = this.#arrived !== "";
     this.#arrived = "";
     this.#opened = shown;
-    if (!isFirst && session.simulation && (await followRun(session.simulation, run))) {
-      if (classroom.position?.playing && !signal.aborted) session.play();
+    if (!isFirst && runs.simulation && (await followRun(runs.simulation, run))) {
+      if (classroom.position?.playing && !signal.aborted) playback.play();
       return;
     }
     this.#reached = null;
     const { position } = classroom;
     if (position && classroom.shown === shown) Object.assign(run, { byTime: true, nowMicros: BigInt(position.micros) });
     if (signal.aborted) return;
-    await session.reset(run, { restorePosition: true });
+    await runs.reset(run, { restorePosition: true });
     if (!isFirst || signal.aborted || !hasOwnActions()) return;
     const action = { label: t("Restore your own"), run: () => void router.navigate(ownRun) };
-    session.notice = { tone: "info", sentence: t("This is your teacher’s run."), action };
+    notices.inform(t("This is your teacher’s run."), action);
   }
 
   /** While the teacher plays, this page plays too, and is only corrected. */
@@ -222,17 +229,16 @@ class Following {
       return;
     }
     this.#paces = [...this.#paces.slice(-7), pace];
-    const far = Math.abs(position.micros - session.nowMicros) > reportsLateMax * Math.max(...this.#paces);
-    const { signal } = session;
+    const far = Math.abs(position.micros - onScreen.nowMicros) > reportsLateMax * Math.max(...this.#paces);
+    const { signal } = onScreen;
     if (!position.playing || far) await this.#goTo(position, signal);
-    if (position.playing && !signal.aborted && (!session.playing || session.speedIndex !== position.speed)) {
-      session.speedIndex = position.speed;
-      session.play();
+    if (position.playing && !signal.aborted && (!onScreen.playing || onScreen.speedIndex !== position.speed)) {
+      playback.play(position.speed);
     }
   }
 
   async #goTo(position: Position, signal: AbortSignal): Promise<void> {
-    await session.paused();
+    await playback.paused();
     if (signal.aborted) return;
     if (router.route.kind === "class") {
       await goToInstant(position);
@@ -240,8 +246,8 @@ class Following {
     }
     const { micros, seq } = position;
     const nowMicros = BigInt(micros);
-    if (seq > session.headSeq) await session.request({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
-    if (!signal.aborted && (session.seq !== seq || session.nowMicros !== micros)) await session.request({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
+    if (seq > onScreen.headSeq) await commands.request({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
+    if (!signal.aborted && (onScreen.seq !== seq || onScreen.nowMicros !== micros)) await commands.request({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
   }
 }
 

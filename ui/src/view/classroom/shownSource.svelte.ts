@@ -16,7 +16,11 @@ import { liveConnection } from "../live/liveConnection.svelte";
 import { openedRecording } from "../recording/openedRecording.svelte";
 import { ownAddress, savedToken, websocketURL } from "../live/serverAddress";
 import { router } from "../navigation/router.svelte";
-import { session } from "../session/session.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
 import { classPlace } from "./classPlace";
 import { classroom, clusterUrl, type Position, type Shown } from "./classroom.svelte";
 
@@ -64,7 +68,7 @@ class SharedFile {
 
   /** Sends each file that the teacher opens to the room. Must be called while a component is created. */
   start(): void {
-    $effect(() => (classroom.teaches ? session.use({ isWatched: true, filesOpened: (id) => this.consent(id) }) : undefined));
+    $effect(() => (classroom.teaches ? extensions.use({ isWatched: true, filesOpened: (id) => this.consent(id) }) : undefined));
     $effect(() => {
       const file = openFile();
       if (classroom.teaches && classroom.connected && file && !this.id && !this.needsConsent) untrack(() => void this.#send(file));
@@ -76,7 +80,7 @@ class SharedFile {
 
   /** Keeps the events around an earlier instant of the live cluster for devices that join now; null: the class sees the present. */
   async keepPast(position: PlaybackPosition | null): Promise<void> {
-    const { seq } = session;
+    const { seq } = onScreen;
     const isKept = this.past !== null && seq >= this.past.fromSeq && seq <= this.past.throughSeq;
     if (!position) this.past = null;
     else if (!isKept && !this.#recording && (position.paused || position.behindMicros > missingMicrosMax)) {
@@ -118,8 +122,8 @@ export const showsOwnCluster = (): boolean => router.route.kind === "live" && li
 
 /** What the teacher's page shows, if it is a recording or the server's live cluster. */
 export function shownSource(): Shown | null {
-  if (router.route.kind === "recording") return sharedFile.id ? { file: sharedFile.id, name: session.activity.title } : null;
-  return showsOwnCluster() && session.condition.kind === "running" ? { live: true } : null;
+  if (router.route.kind === "recording") return sharedFile.id ? { file: sharedFile.id, name: contributions.activity.title } : null;
+  return showsOwnCluster() && onScreen.condition.kind === "running" ? { live: true } : null;
 }
 
 /** With this token, the server lets the teacher's class watch its live cluster. */
@@ -160,7 +164,7 @@ async function openSharedFile(id: string, name: string, isLesson: boolean): Prom
   if (!classroom.follows || classroom.shown?.file !== id) return;
   if (!body) {
     const again = () => void openSharedFile(id, name, isLesson);
-    session.notice = { tone: "bad", sentence: t("What your teacher shows has not arrived."), action: { label: t("Try again"), run: again } };
+    notices.error(t("What your teacher shows has not arrived."), { label: t("Try again"), run: again });
     return;
   }
   const file = addFiles([new File([body], name)], id);
@@ -184,21 +188,21 @@ async function watchLive(): Promise<void> {
 let instantSeq = 0;
 
 /** Whether this page shows another instant of the live cluster than its teacher has. */
-export const isAtOtherInstant = (): boolean => session.seq !== instantSeq && instantSeq > 0;
+export const isAtOtherInstant = (): boolean => onScreen.seq !== instantSeq && instantSeq > 0;
 
 /** Goes to an instant of a live cluster, whose events have other numbers on each page. */
 export async function goToInstant({ micros, past }: Position): Promise<void> {
   instantSeq = 0;
   if (past && past !== openedPast && liveConnection.missingMicros(micros) > missingMicrosMax) await watchLive();
-  const { signal } = session;
+  const { signal } = onScreen;
   const end = performance.now() + eventsMillisMax;
   const reaches = () => {
-    const { knownEvents } = session;
+    const { knownEvents } = onScreen;
     return knownEvents !== null && knownEvents.seqAt(micros) < knownEvents.lastSeq;
   };
   while (!reaches() && performance.now() < end) await new Promise((resolve) => setTimeout(resolve, 100));
   if (signal.aborted || router.route.kind !== "class") return;
-  instantSeq = session.knownEvents?.seqAt(micros) ?? 0;
-  if (instantSeq > 0) session.seekTime(micros);
-  else session.notice = { tone: "info", sentence: t("Your teacher shows an earlier moment, before this device joined.") };
+  instantSeq = onScreen.knownEvents?.seqAt(micros) ?? 0;
+  if (instantSeq > 0) playback.seekTime(micros);
+  else notices.inform(t("Your teacher shows an earlier moment, before this device joined."));
 }

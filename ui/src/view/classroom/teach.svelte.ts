@@ -9,8 +9,9 @@ import { encodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
-import { lessonFocus } from "../session/lessonFocus.svelte";
-import { session } from "../session/session.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { runs } from "../session/runs";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { areLogsOpen } from "../timeline/activeTab.svelte";
 import { classroom, type Position, type Question, type Shown } from "./classroom.svelte";
@@ -61,8 +62,8 @@ class Teaching {
   /** Changes with everything that makes it another run. */
   readonly #run = $derived.by(() => {
     if (this.#source) return JSON.stringify(this.#source);
-    const isRun = session.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
-    return isRun && session.status && session.seq > 0 ? `${session.runNumber} ${session.runs} ${session.status.branchId} ${session.status.actions}` : "";
+    const isRun = contributions.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
+    return isRun && onScreen.status && onScreen.seq > 0 ? `${onScreen.runNumber} ${onScreen.runs} ${onScreen.status.branchId} ${onScreen.status.actions}` : "";
   });
   /** The run whose positions the class can follow. */
   #sent = "";
@@ -108,8 +109,8 @@ class Teaching {
       return;
     }
     // The page has all actions, so the core is only asked for a run that the class needs as a whole.
-    const shown = untrack(() => session.branches.find((b) => b.id === session.status?.branchId)?.run);
-    const run = shown && this.#actionsAddedTo(shown) ? shown : await session.exportRun();
+    const shown = untrack(() => onScreen.branches.find((b) => b.id === onScreen.status?.branchId)?.run);
+    const run = shown && this.#actionsAddedTo(shown) ? shown : await runs.exportRun();
     const added = run && this.#actionsAddedTo(run);
     const link = run && (await encodeShareLink(added ? create(RunSchema, { config: run.config, actions: added }) : run));
     if (!link || name !== this.#run) return;
@@ -141,13 +142,13 @@ class Teaching {
 
   #sendPosition(): void {
     if (!this.#sent || this.#sent !== this.#run) return;
-    const { nowMicros: micros, seq, playing, speedIndex: speed } = session;
+    const { nowMicros: micros, seq, playing, speedIndex: speed } = onScreen;
     const live = showsOwnCluster() ? liveConnection.position : null;
     // The present needs no positions.
     const present = live && !live.paused && !live.byHand;
     void sharedFile.keepPast(live && !present ? live : null);
     const instant = present ? { micros: 0, seq: 0, playing, speed, present } : { micros, seq, playing, speed, ...(live && { past: sharedFile.id }) };
-    const position: Position = { ...instant, region: session.regionId, opened: sharedSelection.opened, logs: lessonFocus.panels?.has("logs") ?? areLogsOpen() };
+    const position: Position = { ...instant, region: onScreen.regionId, opened: sharedSelection.opened, logs: contributions.focus.panels?.has("logs") ?? areLogsOpen() };
     const text = JSON.stringify(position);
     const now = performance.now();
     if (text === this.#last || (playing && this.#last.includes(`"playing":true`) && now - this.#lastMillis < playingMillis)) return;

@@ -16,9 +16,13 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
   import { reference, toggleReference } from "../session/reference.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { notices } from "../session/notices.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
+  import { showRegion } from "../session/showRegion";
   import Rich from "../widgets/Rich.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ResponseList from "./ResponseList.svelte";
@@ -49,23 +53,24 @@
   /** The command parser is loaded when the user is about to type. */
   let parser = $state.raw<typeof import("../../model/command/commandLine") | null>(null);
 
-  const enabled = $derived(session.can(Capability.READ));
-  const { signal, activity } = session;
-  const Chooser = $derived(session.contributed("chooser"));
-  const cluster = $derived(session.contributed("cluster") ?? session.cluster);
+  const enabled = $derived(onScreen.can(Capability.READ));
+  const { signal } = onScreen;
+  const { activity } = contributions;
+  const Chooser = $derived(contributions.of("chooser"));
+  const cluster = $derived(contributions.of("cluster") ?? onScreen.cluster);
   const stores = $derived(cluster.stores);
   const limits = $derived<CommandLimits>({
     storeIds: stores.map((s) => s.id),
-    regionIds: session.regions.map((r) => r.id),
-    regionSelected: session.regionId,
-    storesMax: session.capabilities.has(Capability.ADD_STORES) ? (session.hello?.limits?.storesMax ?? 0) : 0,
-    keyBytesMax: session.hello?.limits?.keyBytesMax ?? 1024,
-    valueBytesMax: session.hello?.limits?.valueBytesMax ?? 65536,
-    requestsMax: session.hello?.limits?.requestsMax ?? 16,
-    clientsMax: session.hello?.limits?.clientsMax ?? 0,
+    regionIds: onScreen.regions.map((r) => r.id),
+    regionSelected: onScreen.regionId,
+    storesMax: onScreen.capabilities.has(Capability.ADD_STORES) ? (onScreen.hello?.limits?.storesMax ?? 0) : 0,
+    keyBytesMax: onScreen.hello?.limits?.keyBytesMax ?? 1024,
+    valueBytesMax: onScreen.hello?.limits?.valueBytesMax ?? 65536,
+    requestsMax: onScreen.hello?.limits?.requestsMax ?? 16,
+    clientsMax: onScreen.hello?.limits?.clientsMax ?? 0,
     cluster,
   });
-  const severalRegions = $derived(session.regions.length > 1);
+  const severalRegions = $derived(onScreen.regions.length > 1);
   /** Where the current line would be sent. An incomplete line counts as a command without a key. */
   const target = $derived.by((): CommandTarget => {
     const parsed = severalRegions && line.trim() !== "" ? parser?.parseCommand(line, limits) : null;
@@ -84,19 +89,19 @@
   }
 
   $effect(() => {
-    void session.runNumber;
+    void onScreen.runNumber;
     void catalog();
     error = confirmation = offer = "";
   });
 
   $effect(() => {
-    if (session.condition.kind !== "running") return;
+    if (onScreen.condition.kind !== "running") return;
     return whenIdle(() => void import("../../model/command/commandLine").catch(() => {}));
   });
 
   // Some steps of lessons have the command ready.
   $effect(() => {
-    if (lessonFocus.typed) beginCommand(lessonFocus.typed);
+    if (contributions.focus.typed) beginCommand(contributions.focus.typed);
   });
 
   export function focus(): void {
@@ -113,7 +118,7 @@
 
   /** The region and the store to which a command without its own address is sent. */
   function routeToRegion(regionId: number, request: RaftCommandRequest | null = null): CommandTarget {
-    return routeCommand(cluster, cluster === session.cluster ? session.regions : listRegions(cluster), request, regionId, session.regionId);
+    return routeCommand(cluster, cluster === onScreen.cluster ? onScreen.regions : listRegions(cluster), request, regionId, onScreen.regionId);
   }
 
   function routeParsed(parsed: Extract<ParsedCommand, { kind: "propose" }>): CommandTarget {
@@ -121,24 +126,24 @@
   }
 
   async function sendProposal(parsed: Extract<ParsedCommand, { kind: "propose" }>): Promise<boolean> {
-    if (parsed.request.admin && !session.can(Capability.CHANGE_REGIONS)) {
+    if (parsed.request.admin && !onScreen.can(Capability.CHANGE_REGIONS)) {
       error = toSentence(unsupportedReason(Capability.CHANGE_REGIONS));
       return false;
     }
-    for (let i = 0; i < parsed.addStores; i++) if (!(await showOutcome(session.act(addStore())))) return false;
+    for (let i = 0; i < parsed.addStores; i++) if (!(await showOutcome(commands.act(addStore())))) return false;
     const { regionId } = routeParsed(parsed);
     // Show the region that the command is for.
-    if (regionId !== session.regionId) {
-      session.showRegion(regionId);
+    if (regionId !== onScreen.regionId) {
+      showRegion(regionId);
       confirmation = t("Now showing region {region}.", { region: regionId });
     }
     // The client finds the region of a key itself, and continues a seek or scan in the next region unless one is named.
     const named = parsed.regionId > 0 || parsed.request.requests.length === 0;
-    return showOutcome(session.act(propose(parsed.storeId, named ? forRegion(parsed.request, regionId) : parsed.request)));
+    return showOutcome(commands.act(propose(parsed.storeId, named ? forRegion(parsed.request, regionId) : parsed.request)));
   }
 
   const suggestion = $derived(
-    session.activity.ownsRun && session.playing && !error ? suggestCommand(session.cluster, session.history, session.regionId, session.nowMicros) : null,
+    contributions.activity.ownsRun && onScreen.playing && !error ? suggestCommand(onScreen.cluster, onScreen.history, onScreen.regionId, onScreen.nowMicros) : null,
   );
 
   /** The line stays until it is accepted, but is selected, so that whatever is typed next takes its place. */
@@ -149,7 +154,7 @@
     const sent = (submitted = edits);
     addToHistory(text);
     // What is typed before the cluster is there waits for it.
-    await session.loaded();
+    await onScreen.loaded();
     await activity.begun;
     await run((await loadParser())?.withValue(text, limits, begun) || text);
     if (sent !== edits) return;
@@ -180,31 +185,31 @@
         if (!(await setClients(parsed))) return;
         break;
       case "recover":
-        if (!session.can(Capability.CHECK_RECOVERY)) {
+        if (!onScreen.can(Capability.CHECK_RECOVERY)) {
           error = toSentence(unsupportedReason(Capability.CHECK_RECOVERY));
           return;
         }
         dialogs.recovery = true;
         break;
       case "until":
-        if (!session.can(Capability.WATCH)) {
+        if (!onScreen.can(Capability.WATCH)) {
           error = toSentence(unsupportedReason(Capability.WATCH));
           return;
         }
-        if (cluster !== session.cluster) {
+        if (cluster !== onScreen.cluster) {
           error = t("Conditions are only checked in this run, not in the other one.");
           return;
         }
-        if (!(await showOutcome(session.pauseWhen(parsed.condition, parsed.once)))) return;
+        if (!(await showOutcome(playback.pauseWhen(parsed.condition, parsed.once)))) return;
         break;
       case "act":
         for (const action of [parsed.action, ...parsed.followUps]) {
-          const refusal = refusalReason(action, (capability) => session.can(capability));
+          const refusal = refusalReason(action, (capability) => onScreen.can(capability));
           if (refusal) {
             error = t("Nothing was done: {refusal}.", { refusal });
             return;
           }
-          if (!(await showOutcome(session.act(action)))) return;
+          if (!(await showOutcome(commands.act(action)))) return;
         }
         confirmation = toSentence(parsed.description);
         break;
@@ -216,14 +221,14 @@
 
   /** Changes the number of workload clients. */
   async function setClients(parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<boolean> {
-    if (!session.can(Capability.WORKLOADS)) {
+    if (!onScreen.can(Capability.WORKLOADS)) {
       error = toSentence(unsupportedReason(Capability.WORKLOADS));
       return false;
     }
-    const now = session.config?.workloads ?? [];
+    const now = onScreen.config?.workloads ?? [];
     const all = parsed.workload === WorkloadKind.UNSPECIFIED;
     const next = all ? [] : withClients(now, parsed.workload, parsed.clients);
-    if (!(await showOutcome(session.act(setWorkloads(next))))) return false;
+    if (!(await showOutcome(commands.act(setWorkloads(next))))) return false;
     confirmation = t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) });
     return true;
   }
@@ -232,12 +237,12 @@
   async function showOutcome(acting: Promise<number | null>): Promise<boolean> {
     if ((await acting) !== null) return true;
     if (signal.aborted) return false;
-    if (session.notice?.tone === "bad") {
-      error = session.notice.sentence;
-      failure = session.notice.failure ?? "";
-      session.notice = null;
+    if (notices.current?.tone === "bad") {
+      error = notices.current.sentence;
+      failure = notices.current.failure ?? "";
+      notices.current = null;
     } else {
-      error = session.words.noResponse;
+      error = contributions.words.noResponse;
     }
     return false;
   }
@@ -279,7 +284,7 @@
   }
 </script>
 
-<section aria-label={t("Client")} class:guided={session.activity.guided}>
+<section aria-label={t("Client")} class:guided={contributions.activity.guided}>
   <div class="row" class:several={severalRegions}>
     <Chooser />
     <form
@@ -309,7 +314,7 @@
           autocapitalize="off"
           autocorrect="off"
           spellcheck="false"
-          disabled={!enabled && !(activity.ownsRun && session.condition.kind === "loading")}
+          disabled={!enabled && !(activity.ownsRun && onScreen.condition.kind === "loading")}
           onfocus={() => void loadParser()}
           {onkeydown}
         />
@@ -317,7 +322,7 @@
           >{#if target.storeId > 0}→ {severalRegions ? `#${target.regionId} ` : ""}{storeName(target.storeId)}{/if}</span
         >
       </div>
-      {#if !session.lacks(Capability.READ) && !brief}<button class="btn" type="button" aria-expanded={reference.shown === "commands"} onclick={() => toggleReference("commands")}>{t("Commands")}</button>{/if}
+      {#if !onScreen.lacks(Capability.READ) && !brief}<button class="btn" type="button" aria-expanded={reference.shown === "commands"} onclick={() => toggleReference("commands")}>{t("Commands")}</button>{/if}
     </form>
     <div class="answers">
       {#if error}
@@ -328,7 +333,7 @@
       {:else if confirmation}
         <p class="muted">{confirmation}</p>
       {/if}
-      <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(session.act(propose(storeId, request)))} />
+      <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
       {#if suggestion}
         {@const { sentence, command } = suggestion}
         <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button>{/snippet}</Rich></p>

@@ -1,5 +1,19 @@
 import { expect, test } from "vitest";
-import { alert, ask, click, commandLine, elect, items, leaders, position, send, stores, textOf, until, usePage } from "../../../tools/testing/page";
+import {
+  alert,
+  ask,
+  click,
+  commandLine,
+  elect,
+  items,
+  leaders,
+  position,
+  send,
+  stores,
+  textOf,
+  until,
+  usePage,
+} from "../../../tools/testing/page";
 
 usePage();
 

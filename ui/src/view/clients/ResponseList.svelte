@@ -10,7 +10,9 @@
   import type { Operation } from "../../model/state";
   import { RequestHeaderSchema, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { countColumns } from "../widgets/fitText";
 
@@ -29,9 +31,9 @@
   /** A longer response may not fit on the stage. */
   const lengthOnStageMax = 46;
   let allShown = $state(false);
-  const severalRegions = $derived(session.regions.length > 1);
-  const listed = $derived(session.contributed("operations"));
-  const ownOperations = $derived(listed ?? session.cluster.operations.filter((o) => o.workloadClient === 0));
+  const severalRegions = $derived(onScreen.regions.length > 1);
+  const listed = $derived(contributions.of("operations"));
+  const ownOperations = $derived(listed ?? onScreen.cluster.operations.filter((o) => o.workloadClient === 0));
   const operations = $derived(ownOperations.slice(-shownMax).reverse());
 
   /** The newest response, if it was there before the message; otherwise 0. */
@@ -41,7 +43,7 @@
     untrack(() => (readId = given && operations[0]?.response ? operations[0].id : 0));
   });
 
-  const peerStores = $derived(session.cluster.peerStores);
+  const peerStores = $derived(onScreen.cluster.peerStores);
 
   function describeOutcome(operation: Operation): ResponseDescription | null {
     return operation.response ? describeResponse(operation.response, peerStores) : null;
@@ -58,16 +60,16 @@
   /** Reports whether the list has more to say or to offer about a command than the client on the stage. */
   function addsToStage(operation: Operation, response: ResponseDescription | null): boolean {
     // The stage is covered, or a live cluster has gone on without it.
-    if (sharedSelection.opened > 0 || (listed && !session.playing)) return true;
+    if (sharedSelection.opened > 0 || (listed && !onScreen.playing)) return true;
     return response !== null && (countColumns(response.text) > lengthOnStageMax || response.leader > 0 || response.region > 0 || findNewLeader(operation) > 0);
   }
 
   const isNewestShown = $derived(operations.length > 0 && operations[0].id !== readId && addsToStage(operations[0], describeOutcome(operations[0])));
-  const waitsForPlay = $derived(operations.length > 0 && !operations[0].response && !session.playing && session.activity.ownsRun && !session.contributed("follows"));
+  const waitsForPlay = $derived(operations.length > 0 && !operations[0].response && !onScreen.playing && contributions.activity.ownsRun && !contributions.of("follows"));
 
   function describeTarget(operation: Operation): string {
     // A live cluster does not say where its client is.
-    const storeId = operation.toStore || (session.simulation ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
+    const storeId = operation.toStore || (onScreen.isSimulated ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
     return storeId > 0 ? `→ ${storeName(storeId)}` : t("waiting for a leader");
   }
 
@@ -81,17 +83,17 @@
   }
 
   function sendToRegion(operation: Operation, regionId: number): void {
-    session.showRegion(regionId);
+    showRegion(regionId);
     sendAgain(operation, route(regionId).storeId, regionId);
   }
 </script>
 
 {#if operations.length === 0}
-  {#if !message && !session.activity.guided}<p class="muted">
-    {#if !session.lacks(Capability.READ) || session.condition.kind === "loading"}
+  {#if !message && !contributions.activity.guided}<p class="muted">
+    {#if !onScreen.lacks(Capability.READ) || onScreen.condition.kind === "loading"}
       {t("Type a command and press Enter.")}
     {:else}
-      {session.words.noCommands}
+      {contributions.words.noCommands}
     {/if}
   </p>{/if}
 {:else}
@@ -121,12 +123,12 @@
           {@const next = response.leader > 0 ? response.leader : findNewLeader(operation)}
           {#if next > 0 && enabled && shown}
             <button class="as-link" type="button" onclick={() => sendAgain(operation, next)}>{t("Send to {store}", { store: storeName(next) })}</button>
-          {:else if enabled && shown && session.regions.some((r) => r.id === response.region)}
+          {:else if enabled && shown && onScreen.regions.some((r) => r.id === response.region)}
             <button class="as-link" type="button" onclick={() => sendToRegion(operation, response.region)}>{t("Send to region {region}", { region: response.region })}</button>
           {/if}
         {:else}
-          <span class="wait">{t("pending for {duration}", { duration: formatDuration(session.nowMicros - operation.startedMicros) })}</span>
-          <span class="muted">{session.playing || !session.activity.ownsRun ? describeTarget(operation) : t("{destination}. Press Play to continue.", { destination: describeTarget(operation) })}</span>
+          <span class="wait">{t("pending for {duration}", { duration: formatDuration(onScreen.nowMicros - operation.startedMicros) })}</span>
+          <span class="muted">{onScreen.playing || !contributions.activity.ownsRun ? describeTarget(operation) : t("{destination}. Press Play to continue.", { destination: describeTarget(operation) })}</span>
         {/if}
       </li>
     {/each}

@@ -7,7 +7,7 @@
   import { workloadDescriptions } from "../../model/describe";
   import { formatDuration } from "../../model/format";
   import type { Workload, WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
 
   interface Props {
@@ -22,7 +22,7 @@
   const id = $props.id();
   const timing = $derived(workloadTiming(workloads));
   /** How many more clients can be added. */
-  const clientsLeft = $derived((session.hello?.limits?.clientsMax ?? 0) - countAllClients(workloads));
+  const clientsLeft = $derived((onScreen.hello?.limits?.clientsMax ?? 0) - countAllClients(workloads));
   const none = $derived(workloads.length === 0);
 
   function choices(usual: readonly number[], now: number): readonly number[] {

@@ -10,14 +10,15 @@
   import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { onScreen } from "../session/onScreen.svelte";
   import { activeTab, showChart } from "../timeline/activeTab.svelte";
   import WorkloadFields from "./WorkloadFields.svelte";
 
-  const workloads = $derived(session.config?.workloads ?? []);
+  const workloads = $derived(onScreen.config?.workloads ?? []);
   const total = $derived(countAllClients(workloads));
-  const canChange = $derived(session.can(Capability.WORKLOADS));
-  const refusal = $derived(session.capabilities.has(Capability.WORKLOADS) || session.capabilities.size === 0 ? "" : toSentence(unsupportedReason(Capability.WORKLOADS)));
+  const canChange = $derived(onScreen.can(Capability.WORKLOADS));
+  const refusal = $derived(onScreen.capabilities.has(Capability.WORKLOADS) || onScreen.capabilities.size === 0 ? "" : toSentence(unsupportedReason(Capability.WORKLOADS)));
 
   /** Counts of the operations that the page remembers. */
   let outcomeCounts = $state.raw({ open: 0, ok: 0, refused: 0, unknown: 0 });
@@ -25,8 +26,8 @@
   $effect(() => {
     const read = () => {
       const counts = { open: 0, ok: 0, refused: 0, unknown: 0 };
-      for (const { operation, startedSeq } of session.history.operations) {
-        if (operation.workloadClient > 0 && startedSeq <= session.seq) counts[operationOutcome(operation)]++;
+      for (const { operation, startedSeq } of onScreen.history.operations) {
+        if (operation.workloadClient > 0 && startedSeq <= onScreen.seq) counts[operationOutcome(operation)]++;
       }
       outcomeCounts = counts;
     };
@@ -47,7 +48,7 @@
   });
 
   function change(next: readonly Workload[]): void {
-    void session.act(setWorkloads(next));
+    void commands.act(setWorkloads(next));
   }
 </script>
 

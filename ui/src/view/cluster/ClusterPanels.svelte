@@ -9,22 +9,22 @@
   import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import Panel from "../shell/Panel.svelte";
 
-  const clients = $derived(countAllClients(session.config?.workloads ?? []));
-  const latency = $derived(session.config?.network?.latencyMicros);
-  const faults = $derived(listActiveFaults(session.cluster, session.nowMicros).length);
-  const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), (capability) => session.can(capability)));
+  const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
+  const latency = $derived(onScreen.config?.network?.latencyMicros);
+  const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros).length);
+  const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), (capability) => onScreen.can(capability)));
 </script>
 
-{#if !session.lacks(Capability.WORKLOADS)}
+{#if !onScreen.lacks(Capability.WORKLOADS)}
   <Panel name="workloads" title={t("Workloads")} summary={clients === 0 ? tc("no workloads", "none") : tn(clients, "{count} running", "{count} running")} load={() => import("../clients/WorkloadPanel.svelte")} />
 {/if}
-{#if !session.lacks(Capability.CHANGE_NETWORK)}
+{#if !onScreen.lacks(Capability.CHANGE_NETWORK)}
   <Panel name="network" title={t("Network and disks")} summary={latency === undefined ? "" : formatDuration(Number(latency))} load={() => import("./NetworkPanel.svelte")} />
 {/if}
-{#if !session.lacks(Capability.CHANGE_LINKS) || !session.lacks(Capability.CRASH_STORES)}
+{#if !onScreen.lacks(Capability.CHANGE_LINKS) || !onScreen.lacks(Capability.CRASH_STORES)}
   <Panel name="faults" title={faults > 0 ? `${t("Faults")} · ${faults}` : t("Faults")} summary="" inUse={faults > 0} load={() => import("./FaultsPanel.svelte")}>
     {#snippet action()}
       <button

@@ -6,22 +6,24 @@
   import { formatDuration, joinSentences } from "../../model/format";
   import { findPeer } from "../../model/regions";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { notices } from "../session/notices.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
 
-  const ticksMax = $derived(session.hello?.limits?.electionTimeoutTicksMax ?? 0);
+  const ticksMax = $derived(onScreen.hello?.limits?.electionTimeoutTicksMax ?? 0);
   let ticks = $state("10");
   let error = $state("");
   const storeId = $derived(dialogs.timeoutStoreId);
 
   const peer = $derived(
     findPeer(
-      session.cluster.stores.find((s) => s.id === storeId),
-      session.regionId,
+      onScreen.cluster.stores.find((s) => s.id === storeId),
+      onScreen.regionId,
     ),
   );
   const elapsedTicks = $derived(peer?.timer.elapsedTicks ?? 0);
-  const tickMicros = $derived(Number(session.config?.raft?.baseTickMicros ?? 0n));
+  const tickMicros = $derived(Number(onScreen.config?.raft?.baseTickMicros ?? 0n));
 
   $effect(() => {
     if (storeId === 0) return;
@@ -38,9 +40,9 @@
       return;
     }
     const id = storeId;
-    if ((await session.act(setElectionTimeout(id, ticksWanted, session.regionId))) === null) {
-      error = session.notice?.sentence ?? t("The simulation refused the change. Nothing has changed.");
-      session.notice = null;
+    if ((await commands.act(setElectionTimeout(id, ticksWanted, onScreen.regionId))) === null) {
+      error = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
+      notices.current = null;
       return;
     }
     dialogs.timeoutStoreId = 0;

@@ -5,8 +5,9 @@
   import { heal } from "../../model/actions/builders";
   import { refusalReason } from "../../model/actions/capabilities";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
   const shownMax = 20;
@@ -20,26 +21,26 @@
   });
   /** Instructions for the faults that this source supports. */
   const instructions = $derived.by(() => {
-    const links = !session.lacks(Capability.CHANGE_LINKS);
-    const stores = !session.lacks(Capability.CRASH_STORES);
-    const messages = !session.lacks(Capability.CONTROL_MESSAGES);
+    const links = !onScreen.lacks(Capability.CHANGE_LINKS);
+    const stores = !onScreen.lacks(Capability.CRASH_STORES);
+    const messages = !onScreen.lacks(Capability.CONTROL_MESSAGES);
     if (!stores) return touch ? t("Tap a link to cause a fault.") : t("Click a link to cause a fault.");
     if (!links) return touch ? t("Press and hold a store to cause a fault.") : t("Right-click a store to cause a fault.");
     if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
     return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
-  const can = (capability: Capability) => session.can(capability);
-  const faults = $derived(listActiveFaults(session.cluster, session.nowMicros));
+  const can = (capability: Capability) => onScreen.can(capability);
+  const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros));
   const healRefusal = $derived(refusalReason(heal(), can));
 
-  const canRepair = (fault: Fault) => !lessonFocus.awaitDevices.includes(fault.storeId);
+  const canRepair = (fault: Fault) => !contributions.of("awaitDevices")?.includes(fault.storeId);
 
   function repairRefusal(fault: Fault): string {
     return fault.actions.map((action) => refusalReason(action, can)).find((refusal) => refusal !== "") ?? "";
   }
 
   async function repair(fault: Fault): Promise<void> {
-    for (const action of fault.actions) if ((await session.act(action)) === null) return;
+    for (const action of fault.actions) if ((await commands.act(action)) === null) return;
   }
 
   /**
@@ -47,8 +48,8 @@
    * by one.
    */
   async function healAll(): Promise<void> {
-    if ((await session.act(heal())) === null) return;
-    for (const fault of listActiveFaults(session.cluster, session.nowMicros).filter(canRepair)) await repair(fault);
+    if ((await commands.act(heal())) === null) return;
+    for (const fault of listActiveFaults(onScreen.cluster, onScreen.nowMicros).filter(canRepair)) await repair(fault);
   }
 </script>
 

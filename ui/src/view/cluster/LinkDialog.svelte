@@ -12,7 +12,9 @@
   import { linkState } from "../../model/linkState";
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { notices } from "../session/notices.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
 
   type FieldName = "latency" | "jitter" | "loss" | "duplicates" | "reorder" | "bandwidth";
@@ -32,14 +34,14 @@
   let bothDirections = $state(false);
   // Kept while the dialog closes.
   let direction = $state.raw({ from: 1, to: 2 });
-  const hasOwnSettings = $derived(linkState(session.config ?? null, direction.from, direction.to).network !== null);
+  const hasOwnSettings = $derived(linkState(onScreen.config ?? null, direction.from, direction.to).network !== null);
 
   $effect(() => {
     if (!dialogs.link) return;
     direction = dialogs.link;
     error = "";
     bothDirections = false;
-    typed = untrack(() => fieldsFromNetwork(linkState(session.config ?? null, direction.from, direction.to).network ?? session.config?.network));
+    typed = untrack(() => fieldsFromNetwork(linkState(onScreen.config ?? null, direction.from, direction.to).network ?? onScreen.config?.network));
   });
 
   function fieldsFromNetwork(n: Network | undefined): Record<FieldName, string> {
@@ -57,7 +59,7 @@
   }
 
   function networkFromFields(): Network {
-    const n = clone(NetworkSchema, session.config?.network ?? create(NetworkSchema));
+    const n = clone(NetworkSchema, onScreen.config?.network ?? create(NetworkSchema));
     n.latencyMicros = BigInt(parseDuration(typed.latency.trim(), t("The latency")));
     n.jitterMicros = BigInt(parseDuration(typed.jitter.trim(), t("The jitter")));
     n.lossPpm = parsePercent(typed.loss.trim(), t("The loss"));
@@ -68,12 +70,12 @@
   }
 
   async function set(network: Network | null): Promise<void> {
-    const config = session.config ?? null;
+    const config = onScreen.config ?? null;
     const directions = bothDirections ? [direction, { from: direction.to, to: direction.from }] : [direction];
     const links = directions.map((w) => linkToProto({ ...linkState(config, w.from, w.to), network }));
-    if ((await session.act(setLinks(links))) === null) {
-      error = session.notice?.sentence ?? t("The simulation refused the change. Nothing has changed.");
-      session.notice = null;
+    if ((await commands.act(setLinks(links))) === null) {
+      error = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
+      notices.current = null;
       return;
     }
     dialogs.link = null;

@@ -6,7 +6,8 @@
   import { formatDuration } from "../../model/format";
   import { DiskSchema, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import type { GlossaryKey } from "../widgets/glossary";
   import { termName } from "../widgets/termName";
@@ -23,11 +24,11 @@
     readonly format: (value: number) => string;
   }
 
-  const network = $derived(session.config?.network);
-  const disk = $derived(session.config?.disk);
-  const limits = $derived(session.hello?.limits);
-  const canNetwork = $derived(session.can(Capability.CHANGE_NETWORK));
-  const canDisk = $derived(session.can(Capability.CHANGE_DISK));
+  const network = $derived(onScreen.config?.network);
+  const disk = $derived(onScreen.config?.disk);
+  const limits = $derived(onScreen.hello?.limits);
+  const canNetwork = $derived(onScreen.can(Capability.CHANGE_NETWORK));
+  const canDisk = $derived(onScreen.can(Capability.CHANGE_DISK));
 
   const sliders = $derived.by((): SliderSetting[] => {
     if (!network || !disk || !limits) return [];
@@ -90,7 +91,7 @@
       const next = clone(DiskSchema, disk!);
       if (slider.name === "write") next.writeMicros = value;
       else next.fsyncMicros = value;
-      await session.act(setDisk(next));
+      await commands.act(setDisk(next));
     } else {
       // Keep the settings that have no slider.
       const next = clone(NetworkSchema, network!);
@@ -100,7 +101,7 @@
         if (next.jitterMicros > jitterMax) next.jitterMicros = jitterMax;
       } else if (slider.name === "jitter") next.jitterMicros = value;
       else next.lossPpm = Number(value);
-      await session.act(setNetwork(next));
+      await commands.act(setNetwork(next));
     }
     dragged = null;
   }

@@ -6,8 +6,10 @@
   import { findPeer } from "../../model/regions";
   import type { Store } from "../../model/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { storeActions } from "../stage/menuActions";
   import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
@@ -20,25 +22,25 @@
 
   const { onchoose }: Props = $props();
 
-  const stores = $derived(session.cluster.stores);
+  const stores = $derived(onScreen.cluster.stores);
   const chosen = $derived.by(() => {
     const selected = sharedSelection.selected;
     return selected.kind === "store" ? stores.find((s) => s.id === selected.id) : undefined;
   });
-  const canCrash = $derived(session.can(Capability.CRASH_STORES));
+  const canCrash = $derived(onScreen.can(Capability.CRASH_STORES));
 
-  const canAdd = $derived(session.can(Capability.ADD_STORES) && stores.length < (session.hello?.limits?.storesMax ?? 0));
+  const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && stores.length < (onScreen.hello?.limits?.storesMax ?? 0));
 
   function roleInRegion(store: Store): DisplayRole {
-    return displayRole(store, findPeer(store, session.regionId));
+    return displayRole(store, findPeer(store, onScreen.regionId));
   }
 
   function menuItems(store: Store): readonly MenuItem[] {
-    const actions = storeActions(session.cluster, store, session.regionId, (capability) => session.can(capability), session.nowMicros);
-    const why = whyItem({ kind: "store", id: store.id });
-    if (!session.can(Capability.STEP)) return [...actions, why];
+    const actions = storeActions(onScreen.cluster, store, onScreen.regionId, (capability) => onScreen.can(capability), onScreen.nowMicros, contributions.of("awaitDevices"));
+    const why = whyItem(() => sharedSelection.askWhy({ kind: "store", id: store.id }));
+    if (!onScreen.can(Capability.STEP)) return [...actions, why];
     const refusal = store.up ? "" : t("it is down");
-    return [...actions, why, { name: t("Run to its next tick"), detail: t("and pause there"), refusal, action: null, run: () => void session.tick(store.id) }];
+    return [...actions, why, { name: t("Run to its next tick"), detail: t("and pause there"), refusal, action: null, run: () => void playback.tick(store.id) }];
   }
 
   function crashLabel(store: Store): string {
@@ -47,7 +49,7 @@
   }
 
   function toggle(store: Store): void {
-    void session.act(store.up ? crashStore(store.id) : restartStore(store.id));
+    void commands.act(store.up ? crashStore(store.id) : restartStore(store.id));
   }
 </script>
 
@@ -60,7 +62,7 @@
   <ul role="list" aria-label={t("Stores")}>
     {#each stores as store (store.id)}
       {@const selected = chosen?.id === store.id}
-      {@const description = describeStore(store, session.regionId)}
+      {@const description = describeStore(store, onScreen.regionId)}
       {@const hovered = sharedSelection.hovered.kind === "store" && sharedSelection.hovered.id === store.id}
       <li
         class:selected
@@ -78,16 +80,16 @@
         >
           <RoleMark role={roleInRegion(store)} />
           <b>{storeName(store.id)}</b>
-          <span class="role muted">{describeRole(store, session.regionId)}</span>
+          <span class="role muted">{describeRole(store, onScreen.regionId)}</span>
         </button>
         <MenuButton label={t("Actions for {store}", { store: storeName(store.id) })} items={menuItems(store)} {onchoose} />
       </li>
     {/each}
   </ul>
-  {#if session.capabilities.has(Capability.CRASH_STORES) && !lessonFocus.awaitDevices.includes(chosen?.id ?? 0)}
+  {#if onScreen.capabilities.has(Capability.CRASH_STORES) && !contributions.of("awaitDevices")?.includes(chosen?.id ?? 0)}
     <div class="button-row">
-      {#if session.capabilities.has(Capability.ADD_STORES)}
-        <button class="btn" type="button" disabled={!canAdd} onclick={() => void session.act(addStore())}>{t("Add store")}</button>
+      {#if onScreen.capabilities.has(Capability.ADD_STORES)}
+        <button class="btn" type="button" disabled={!canAdd} onclick={() => void commands.act(addStore())}>{t("Add store")}</button>
       {/if}
       <button class="btn" type="button" disabled={!canCrash || !chosen} title={chosen ? undefined : t("Select a store first")} onclick={() => chosen && toggle(chosen)}>
         {chosen ? crashLabel(chosen) : tc("verb", "Crash")}

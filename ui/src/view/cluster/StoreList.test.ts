@@ -1,6 +1,21 @@
 import { fireEvent } from "@testing-library/dom";
 import { expect, test } from "vitest";
-import { alert, choose, click, elect, fill, find, findAll, items, leaders, send, settle, stores, until, usePage } from "../../../tools/testing/page";
+import {
+  alert,
+  choose,
+  click,
+  elect,
+  fill,
+  find,
+  findAll,
+  items,
+  leaders,
+  send,
+  settle,
+  stores,
+  until,
+  usePage,
+} from "../../../tools/testing/page";
 
 usePage();
 

@@ -6,9 +6,11 @@
   import { onMount, tick } from "svelte";
   import { t } from "../../i18n";
   import { formatSeconds } from "../../model/format";
-  import { session } from "../session/session.svelte";
+  import { notices } from "../session/notices.svelte";
+  import { playback } from "../session/playback";
+  import { runs } from "../session/runs";
   import { openComparison } from "./openComparison";
-  import { listBranches, setLabel, type ListedBranch } from "./branches.svelte";
+  import { listBranches, type ListedBranch } from "./branches.svelte";
 
   interface Props {
     /** The button that opens it, above which it is shown. */
@@ -39,7 +41,7 @@
   }
 
   async function show(branch: ListedBranch): Promise<void> {
-    if (!branch.isCurrent) await session.switchBranch(branch.id);
+    if (!branch.isCurrent) await playback.switchBranch(branch.id);
   }
 
   async function compare(branch: ListedBranch | null): Promise<void> {
@@ -57,7 +59,7 @@
 
   function endRename(event: Event & { currentTarget: HTMLInputElement }): void {
     if (renamed === 0) return;
-    setLabel(renamed, { name: event.currentTarget.value.trim() });
+    runs.labelBranch(renamed, { name: event.currentTarget.value.trim() });
     void leaveRename();
   }
 
@@ -74,8 +76,8 @@
   }
 
   function remove({ id, name }: ListedBranch): void {
-    setLabel(id, { deleted: true });
-    session.notice = { tone: "info", sentence: t('The branch "{name}" was deleted.', { name }), action: { label: t("Restore it"), run: () => setLabel(id, { deleted: false }) } };
+    runs.labelBranch(id, { deleted: true });
+    notices.inform(t('The branch "{name}" was deleted.', { name }), { label: t("Restore it"), run: () => runs.labelBranch(id, { deleted: false }) });
     void focusBranch(0);
   }
 </script>

@@ -12,9 +12,10 @@
   import { describeFirstDifference } from "../../model/comparison/comparison";
   import { formatSeconds } from "../../model/format";
   import { listRegions } from "../../model/regions";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
   import { preferences } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Stage from "../stage/Stage.svelte";
   import type { MenuItem } from "../widgets/Menu.svelte";
@@ -24,15 +25,15 @@
   const { onchoose }: { onchoose: (item: MenuItem) => void } = $props();
 
   $effect(() => {
-    void session.status;
-    const { nowMicros } = session;
+    void onScreen.status;
+    const { nowMicros } = onScreen;
     untrack(() => comparison.follow(nowMicros));
   });
 
   const { cluster, history } = $derived(comparison.state);
-  const region = $derived(listRegions(cluster).find((r) => r.id === session.regionId));
+  const region = $derived(listRegions(cluster).find((r) => r.id === onScreen.regionId));
   const act = (action: Action) => void comparison.act(action);
-  const inLesson = session.activity.guided;
+  const inLesson = contributions.activity.guided;
   const { difference } = $derived(comparison);
   const sentence = $derived(describeFirstDifference(difference?.here, difference?.there));
 </script>
@@ -46,13 +47,13 @@
       {:else if comparison.nowMicros < difference.micros}
         <p>
           <Rich message={msg("Both runs are the same until <link>{time}</link>.", { time: formatSeconds(difference.micros) })}>
-            {#snippet link(words)}<button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{words}</button>{/snippet}
+            {#snippet link(words)}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>{words}</button>{/snippet}
           </Rich>
         </p>
       {:else}
         <p>
           {sentence}
-          {#if comparison.nowMicros > difference.micros && !session.playing}<button class="as-link" type="button" onclick={() => session.seekTime(difference.micros)}>{t("Go there")}</button>{/if}
+          {#if comparison.nowMicros > difference.micros && !onScreen.playing}<button class="as-link" type="button" onclick={() => playback.seekTime(difference.micros)}>{t("Go there")}</button>{/if}
         </p>
         <p class="outcome">{comparison.outcome}</p>
       {/if}
@@ -72,22 +73,22 @@
         {cluster}
         {history}
         {region}
-        regionId={session.regionId}
+        regionId={onScreen.regionId}
         nowMicros={comparison.nowMicros}
         selection={sharedSelection.selected.kind === "store" ? sharedSelection.selected : { kind: "none" }}
         onselect={(selection) => selection.kind === "store" && sharedSelection.select(selection)}
         hovered={["store", "link", "entry", "value"].includes(sharedSelection.hovered.kind) ? sharedSelection.hovered : { kind: "none" }}
         onhover={(selection) => selection.kind !== "message" && sharedSelection.hover(selection)}
         reducedMotion={preferences.reducedMotion}
-        can={(capability) => !inLesson && session.can(capability)}
+        can={(capability) => !inLesson && onScreen.can(capability)}
         onaction={act}
         onchoose={(item) => (item.action ? act(item.action) : onchoose(item))}
-        playing={session.playing}
-        speedPpm={session.speedPpm}
-        pointsAt={lessonFocus.pointsAt}
-        named={lessonFocus.named}
-        showsKeys={lessonFocus.panels?.has("keys")}
-        canExplain={false}
+        playing={onScreen.playing}
+        speedPpm={onScreen.speedPpm}
+        pointsAt={contributions.focus.pointsAt}
+        named={contributions.focus.named}
+        showsKeys={contributions.focus.panels?.has("keys")}
+        showsDetails={false}
       />
     </div>
   </section>

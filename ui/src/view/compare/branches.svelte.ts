@@ -4,8 +4,9 @@ import { clientName, storeName } from "../../model/describe";
 import type { HistoryEvent } from "../../model/history/historyEvent";
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Branch } from "../../pb/sessionpb/v1/session_pb";
-import type { BranchLabel, KnownRun } from "../../source/simulation/knownRun";
-import { session } from "../session/session.svelte";
+import type { KnownRun } from "../../source/simulation/knownRun";
+import { onScreen } from "../session/onScreen.svelte";
+import { runs } from "../session/runs";
 import { Reading } from "./reading";
 
 const searchedEvents = 1000;
@@ -21,11 +22,11 @@ export interface ListedBranch {
 
 /** In the order of a tree: each branch is followed by those that began in it. */
 export function listBranches(): readonly ListedBranch[] {
-  const run = session.simulation?.known?.run;
-  const current = session.status?.branchId ?? 0;
+  const run = runs.simulation?.known?.run;
+  const current = onScreen.status?.branchId ?? 0;
   const listed: ListedBranch[] = [];
   const add = (parentId: number, depth: number) => {
-    for (const branch of session.branches.filter((b) => b.parentId === parentId && b.id !== parentId)) {
+    for (const branch of onScreen.branches.filter((b) => b.parentId === parentId && b.id !== parentId)) {
       const { id, forkMicros } = branch;
       const label = run?.labels.get(id);
       const isShown = id === current || !label?.deleted;
@@ -83,12 +84,4 @@ function describeBriefly(event: HistoryEvent): string {
     default:
       return event.description;
   }
-}
-
-export function setLabel(id: number, label: BranchLabel): void {
-  const run = session.simulation?.known?.run;
-  if (!run) return;
-  run.labels = new Map(run.labels).set(id, { ...run.labels.get(id), ...label });
-  // What depends on the labels is shown anew.
-  session.branches = [...session.branches];
 }

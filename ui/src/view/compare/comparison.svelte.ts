@@ -12,7 +12,11 @@ import type { EventLog } from "../../source/events/eventLog";
 import { Simulation } from "../../source/simulation/simulation";
 import { StateViewer } from "../../source/stateViewer";
 import type { Extension } from "../session/activity";
-import { session } from "../session/session.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { runs } from "../session/runs";
 import { keepAsBranch, logOf } from "./keepAsBranch";
 import { Reading } from "./reading";
 
@@ -71,13 +75,13 @@ export class Comparison {
       if (turn !== this.#turn) return;
       this.state = viewer.state;
       if (viewer.lastCondition.kind !== "failed") return;
-      session.notice = { tone: "bad", sentence: joinSentences([t("The other run has ended."), say(viewer.lastCondition.sentence)]) };
+      notices.error(joinSentences([t("The other run has ended."), say(viewer.lastCondition.sentence)]));
       this.#stop();
     };
     // The user has gone elsewhere. The other run is still there afterwards, as a branch.
-    session.signal.addEventListener("abort", () => {
+    onScreen.signal.addEventListener("abort", () => {
       if (turn !== this.#turn) return;
-      const [main, other, keptId] = [session.simulation!, this.#other, this.#keptId];
+      const [main, other, keptId] = [runs.simulation!, this.#other, this.#keptId];
       this.#other = null;
       this.#stop();
       if (other) void (this.#isFork ? keepAsBranch(main, other, keptId) : Promise.resolve()).finally(() => other.stop());
@@ -98,7 +102,7 @@ export class Comparison {
 
   /** The same actions at the same times, with other settings. change: changes the configuration of this run. */
   async withSettings(change: (config: Config) => void): Promise<void> {
-    const run = await session.exportRun();
+    const run = await runs.exportRun();
     if (!run?.config) return;
     const config = clone(ConfigSchema, run.config);
     change(config);
@@ -115,13 +119,13 @@ export class Comparison {
       other: () => capitalize(describeOwnSettings(run.config!, own)) || (without.length > 0 ? t("With {commands}", { commands: commands() }) : t("The other run")),
     };
     this.#isFork = false;
-    this.#run = session.runs;
+    this.#run = onScreen.runs;
     const other = (this.#other = new Simulation(this.#newViewer()));
     other.start();
     const reply = await other.send({ case: "reset", value: { run } });
     if (other !== this.#other) return;
     if (!reply || reply.failure) {
-      session.notice = { tone: "bad", sentence: reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started.") };
+      notices.error(reply ? toSentence(fromCore(reply.failure)) : t("The other run could not be started."));
       this.#stop();
       return;
     }
@@ -138,31 +142,31 @@ export class Comparison {
   /** Continues with the other run instead of the session's own one. */
   async continueWithOther(): Promise<void> {
     const { nowMicros } = this;
-    const { signal } = session;
+    const { signal } = onScreen;
     const id = await this.#keep();
     const reply = id === 0 ? await this.#other?.send({ case: "exportRun", value: {} }) : null;
     if (signal.aborted) return;
     this.#stop();
     if (id > 0) {
-      await session.switchBranch(id);
-      if (!signal.aborted) session.seekTime(nowMicros);
-    } else if (reply?.result.case === "run") await session.reset(reply.result.value, { restorePosition: true, keepPrevious: true });
+      await playback.switchBranch(id);
+      if (!signal.aborted) playback.seekTime(nowMicros);
+    } else if (reply?.result.case === "run") await runs.reset(reply.result.value, { restorePosition: true, keepPrevious: true });
   }
 
   /** Carries out an action in the other run, at the instant that the page shows. here: also carries it out in the session's run. */
   async act(action: Action, here?: () => Promise<Reply | null>): Promise<Reply | null> {
     const other = this.#other!;
-    const resume = session.pauseForNow();
+    const resume = playback.pauseForNow();
     this.#acting++;
-    await session.paused();
-    this.follow(session.nowMicros);
+    await playback.paused();
+    this.follow(onScreen.nowMicros);
     await this.#moving;
     // Several events can have the same time. While the runs are the same, they must get the action after the same one.
-    const nowMicros = BigInt(session.nowMicros);
+    const nowMicros = BigInt(onScreen.nowMicros);
     const isSame = this.#isFork && nowMicros < (this.difference?.micros ?? Infinity);
-    if (isSame && other === this.#other && session.seq !== this.state.cluster.seq) {
-      if (session.seq > (other.events?.lastSeq ?? 0)) await other.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
-      await other.send({ case: "seek", value: { seq: BigInt(session.seq), nowMicros } });
+    if (isSame && other === this.#other && onScreen.seq !== this.state.cluster.seq) {
+      if (onScreen.seq > (other.events?.lastSeq ?? 0)) await other.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros } });
+      await other.send({ case: "seek", value: { seq: BigInt(onScreen.seq), nowMicros } });
     }
     const [there, own] = other === this.#other ? await Promise.all([other.send({ case: "act", value: { action } }), here?.()]) : [null];
     this.#acting--;
@@ -172,9 +176,9 @@ export class Comparison {
       const reason = toSentence(fromCore(failure));
       const refusal = own?.failure ? t("In this run: {reason}", { reason }) : t("In the other run: {reason}", { reason });
       const done = own && there && (own.failure ? t("In the other run, it was done.") : t("In this run, it was done."));
-      session.notice = { tone: "bad", sentence: joinSentences([refusal, done]) };
+      notices.error(joinSentences([refusal, done]));
     }
-    this.follow(session.nowMicros);
+    this.follow(onScreen.nowMicros);
     return own ?? there;
   }
 
@@ -183,8 +187,8 @@ export class Comparison {
     this.#wantedMicros = micros;
     clearTimeout(this.#resting);
     // The user goes on with the branch, so it no longer belongs to the other run.
-    if (session.status?.branchId === this.#keptId) this.#keptId = 0;
-    if (this.#run !== session.runs) this.#stop();
+    if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
+    if (this.#run !== onScreen.runs) this.#stop();
     else if (this.open) this.#moving ??= this.#move();
   }
 
@@ -204,7 +208,7 @@ export class Comparison {
     if (!this.open) return;
     this.#updateDifference();
     // It is there again after a reload.
-    if (this.difference && !session.playing) this.#resting = window.setTimeout(() => !session.playing && void this.#keep(), restMillis);
+    if (this.difference && !onScreen.playing) this.#resting = window.setTimeout(() => !onScreen.playing && void this.#keep(), restMillis);
   }
 
   /** What has come of the difference by now, in a sentence. */
@@ -212,19 +216,19 @@ export class Comparison {
     if (!this.open || !this.difference || this.nowMicros < this.difference.micros) return "";
     const of = ({ cluster, history }: Pick<SessionState, "cluster" | "history">) => {
       const operations = history.operations.filter((o) => o.operation.startedMicros >= this.#sinceMicros && o.endedSeq > 0 && o.endedSeq <= cluster.seq);
-      return outcomeOf(cluster, session.regionId, operations.map((o) => o.operation));
+      return outcomeOf(cluster, onScreen.regionId, operations.map((o) => o.operation));
     };
-    return describeOutcomes(of(session), of(this.state));
+    return describeOutcomes(of(onScreen), of(this.state));
   });
 
   async #fork(title: () => string): Promise<Simulation | null> {
     this.#stop();
-    const { runs, signal } = session;
+    const { runs: runsBefore, signal } = onScreen;
     const turn = this.#turn;
-    await session.paused();
+    await playback.paused();
     if (signal.aborted) return null;
-    const other = (await session.simulation?.fork(this.#newViewer())) ?? null;
-    if (turn !== this.#turn || runs !== session.runs) {
+    const other = (await runs.simulation?.fork(this.#newViewer())) ?? null;
+    if (turn !== this.#turn || runsBefore !== onScreen.runs) {
       other?.stop();
       return null;
     }
@@ -236,13 +240,13 @@ export class Comparison {
   }
 
   #begin(): void {
-    this.#run = session.runs;
+    this.#run = onScreen.runs;
     this.#branches = "";
     this.#remove();
     this.target = "both";
     const other = () => (this.target === "other" ? this.state.cluster : undefined);
     const compared = (): Extension["compared"] => ({ cluster: this.state.cluster, title: this.title, ownTitle: this.ownTitle });
-    this.#remove = session.use({
+    this.#remove = extensions.use({
       ...this.views,
       get compared() {
         return compared();
@@ -255,7 +259,7 @@ export class Comparison {
         return other()?.operations.filter((o) => o.workloadClient === 0);
       },
     });
-    this.follow(session.nowMicros);
+    this.follow(onScreen.nowMicros);
   }
 
   #stop(): void {
@@ -273,8 +277,8 @@ export class Comparison {
   async #keep(): Promise<number> {
     const other = this.#other;
     if (!this.#isFork || !other) return 0;
-    const main = session.simulation!;
-    await session.paused();
+    const main = runs.simulation!;
+    await playback.paused();
     const before = main.known?.run.known.map((b) => b.id) ?? [];
     const id = other === this.#other ? await keepAsBranch(main, other, this.#keptId) : 0;
     // A branch that was there before stays the user's.
@@ -283,7 +287,7 @@ export class Comparison {
   }
 
   get #logs(): { readonly here: EventLog; readonly there: EventLog } | null {
-    const [here, there] = [logOf(session.simulation), logOf(this.#other)];
+    const [here, there] = [logOf(runs.simulation), logOf(this.#other)];
     return here && there ? { here, there } : null;
   }
 
@@ -291,7 +295,7 @@ export class Comparison {
     const logs = this.#logs;
     if (this.#acting > 0) return;
     // The same action in the second run can make them the same again.
-    const branches = [session.status, this.state.status].map((status) => `${status?.branchId}/${status?.actions}`).join();
+    const branches = [onScreen.status, this.state.status].map((status) => `${status?.branchId}/${status?.actions}`).join();
     if (branches !== this.#branches) {
       this.#branches = branches;
       // The first event has the configuration.
@@ -304,7 +308,7 @@ export class Comparison {
       const isKnown = (event: HistoryEvent | undefined) => event !== undefined && event.timeMicros <= this.nowMicros;
       if (!isKnown(a) && !isKnown(b)) return;
       // The session's run can stop between events that happen at the same time.
-      const hasSameActions = session.status?.actions === this.state.status?.actions;
+      const hasSameActions = onScreen.status?.actions === this.state.status?.actions;
       if ((!a || !b) && hasSameActions && (a ?? b)!.timeMicros === this.nowMicros) return;
       if (a && b && a.timeMicros === b.timeMicros && a.description === b.description) {
         for (const reading of this.#reading) reading.skip();

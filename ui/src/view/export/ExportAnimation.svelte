@@ -5,7 +5,7 @@
   import { formatDuration } from "../../model/format";
   import { speedLabel, speeds } from "../session/playbackSpeeds";
   import { preferences, type Theme } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { download } from "../widgets/download";
   import { drawAnimation, frameMillis, type AnimationFormat } from "./animation";
@@ -19,9 +19,9 @@
 
   const { Stage }: { Stage: StageComponent } = $props();
   const id = $props.id();
-  const { cluster, regionId, nowMicros } = session;
+  const { cluster, regionId, nowMicros } = onScreen;
   const { opened } = sharedSelection;
-  const events = session.knownEvents!;
+  const events = onScreen.knownEvents!;
   const startMicros = events.clusterAt(events.startSeq).timeMicros;
   const toSeconds = (micros: number) => Math.round(micros / 1000) / 1000;
 
@@ -52,7 +52,7 @@
     const controller = new AbortController();
     working = controller;
     try {
-      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, opened, withLogs, isReported: session.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
+      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, opened, withLogs, isReported: onScreen.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
       if (animation) download(animation, animation.type, `raftplay-${cluster.seq}.${format}`);
       else error = format === "mp4" ? t("This browser cannot encode MP4 (H.264) videos. Choose another format.") : t("This browser cannot encode WebM (VP8 or VP9) videos. Choose another format.");
     } catch (thrown) {

@@ -3,7 +3,7 @@
   import { fromCore, msg, say, t, type Message } from "../../i18n";
   import { formatSeconds, joinSentences, toSentence } from "../../model/format";
   import { exportData, type DataFormat } from "../../source/export/exportData";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { download } from "../widgets/download";
 
   const formats: readonly { readonly name: DataFormat; readonly label: Message; readonly file: string; readonly hint: Message }[] = [
@@ -17,9 +17,9 @@
     { name: "knossos", label: msg("Client history for Knossos"), file: "knossos.edn", hint: msg("For its multi-register model.") },
   ];
 
-  const events = session.knownEvents;
+  const events = onScreen.knownEvents;
   const startMicros = events?.clusterAt(events.startSeq).timeMicros ?? 0;
-  const nowMicros = session.nowMicros;
+  const nowMicros = onScreen.nowMicros;
 
   let chosen = $state(formats[0]);
   let fromSeconds = $state(Math.floor(startMicros / 1000) / 1000);
@@ -29,7 +29,7 @@
 
   async function save(): Promise<void> {
     error = "";
-    const frames = events?.encodeThrough(session.seq);
+    const frames = events?.encodeThrough(onScreen.seq);
     if (!frames) {
       error = t("The page no longer has the beginning of this run. Use “Export run” and {command} instead.", { command: "raftplay trace" });
       return;

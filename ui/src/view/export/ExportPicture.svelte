@@ -6,7 +6,7 @@
   import { readLogs } from "../../model/logTable/storeLogs";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences, type Theme } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { download } from "../widgets/download";
   import { prepareInsideFigures } from "./insideFigures";
@@ -16,8 +16,8 @@
   import { drawTimeline } from "./timelineFigure";
 
   const { Stage }: { Stage: StageComponent } = $props();
-  const { cluster, regionId, nowMicros } = session;
-  const when = () => session.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
+  const { cluster, regionId, nowMicros } = onScreen;
+  const when = () => onScreen.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
 
   const { opened } = sharedSelection;
   let subject = $state<"stage" | "inside" | "timeline">(opened ? "inside" : "stage");
@@ -31,9 +31,9 @@
 
   $effect(() => {
     const shown = { cluster, regionId, nowMicros, selection: sharedSelection.selected, trace: sharedSelection.trace };
-    const summary = session.knownEvents?.summary;
+    const summary = onScreen.knownEvents?.summary;
     if (subject === "timeline" && summary) {
-      figure = drawTimeline({ ...shown, summary, history: session.history }, theme);
+      figure = drawTimeline({ ...shown, summary, history: onScreen.history }, theme);
       return;
     }
     const chosen = theme;
@@ -46,7 +46,7 @@
       if (stopped.signal.aborted) return;
       const stage = drawInside ? null : new StageFigure(Stage, chosen);
       const upper = drawInside ? drawInside(0) : stage!.draw(shown);
-      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: session.hello?.live !== undefined })) : upper;
+      figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined })) : upper;
       stage?.remove();
     });
     return () => stopped.abort();

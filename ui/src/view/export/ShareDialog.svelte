@@ -14,15 +14,17 @@
   import { address } from "../navigation/address";
   import { openFiles } from "../navigation/openFiles";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
+  import { runs } from "../session/runs";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { download } from "../widgets/download";
 
   const { Stage }: { Stage: StageComponent } = $props();
 
-  const hasLink = $derived(session.capabilities.has(Capability.EXPORT_RUN));
-  const parts = $derived([...(hasLink ? (["link"] as const) : []), "picture", ...(session.seq > 0 && session.knownEvents ? (["animation", "data"] as const) : [])] as const);
+  const hasLink = $derived(onScreen.capabilities.has(Capability.EXPORT_RUN));
+  const parts = $derived([...(hasLink ? (["link"] as const) : []), "picture", ...(onScreen.seq > 0 && onScreen.knownEvents ? (["animation", "data"] as const) : [])] as const);
   let part = $state<(typeof parts)[number]>("link");
   const partNames = $derived({ link: tc("address", "Link"), picture: t("Picture"), animation: t("Animation"), data: t("Data") });
   let run = $state.raw<Run | null>(null);
@@ -32,6 +34,8 @@
   let confirmation = $state("");
   let error = $state("");
 
+  // The run is paused while the dialog is open.
+  $effect(() => (dialogs.share ? untrack(() => playback.pauseForNow()) : undefined));
   $effect(() => {
     if (dialogs.share) untrack(() => void load());
   });
@@ -41,13 +45,13 @@
     note = link = hash = confirmation = error = "";
     part = parts[0];
     if (!hasLink) return;
-    const exported = await session.exportRun();
+    const exported = await runs.exportRun();
     if (!exported) {
       error = t("The run cannot be shared, because the simulation is not running.");
       return;
     }
     await share(exported);
-    hash = await session.hash();
+    hash = await runs.hash();
   }
 
   async function share(shared: Run): Promise<void> {
@@ -84,7 +88,7 @@
   }
 </script>
 
-<Dialog bind:open={dialogs.share} pauses title={hasLink ? t("Share this run") : t("Export")}>
+<Dialog bind:open={dialogs.share} title={hasLink ? t("Share this run") : t("Export")}>
   <fieldset class="parts">
     <legend class="visually-hidden">{t("What to share")}</legend>
     {#each parts as name (name)}

@@ -6,6 +6,7 @@ import { listRegions } from "../../model/regions";
 import { noCluster, type Cluster } from "../../model/state";
 import type Stage from "../stage/Stage.svelte";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
+import { contributions } from "../session/contributions.svelte";
 import type { Theme } from "../session/preferences.svelte";
 import type { Figure } from "./picture";
 import { copyElements } from "./standaloneSvg";
@@ -63,6 +64,7 @@ export class StageFigure {
         get trace() {
           return shown().trace ?? null;
         },
+        owners: contributions.of("owners"),
         hovered: noSelection,
         playing: animated,
         can: () => false,

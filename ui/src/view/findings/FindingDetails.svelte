@@ -5,10 +5,11 @@
   import { placeOf } from "../../model/answerMarkdown";
   import type { Evidence } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { readExcerpt, shortLine, type LogExcerpt } from "../../source/logs/logExcerpt";
-  import { session } from "../session/session.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { isSmallScreen } from "../widgets/smallScreen";
   import AdviceText from "./AdviceText.svelte";
-  import { frameElection, isSmallScreen, playElection, simulateChange, type Change } from "./elections";
+  import { frameElection, playElection, simulateChange, type Change } from "./elections";
   import { openedRecording } from "../recording/openedRecording.svelte";
 
   interface Props {
@@ -32,7 +33,7 @@
 
   async function open(line: Evidence): Promise<void> {
     const seq = seqOf(line);
-    if (seq > 0) void session.seek(seq);
+    if (seq > 0) void playback.seek(seq);
     // On a small screen, the event's details would cover the lines of the log.
     if (seq > 0 && !isSmallScreen()) sharedSelection.select({ kind: "event", seq });
     reading.abort();

@@ -4,7 +4,8 @@
   import { storeName } from "../../model/describe";
   import { formatDate, formatSeconds } from "../../model/format";
   import type { Evidence } from "../../pb/etcdpb/v1/etcdpb_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { leaderChanges } from "./elections";
   import FindingDetails from "./FindingDetails.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
@@ -24,7 +25,7 @@
 
   function timeOf(line: Evidence): string {
     if (line.eventsAfter === 0n || !openedRecording.hasTimes) return ""; // The logs of a running cluster do not say which event shows the line.
-    const [event] = session.run.events?.eventsBetween(seqOf(line) - 1, seqOf(line)) ?? [];
+    const [event] = onScreen.run.events?.eventsBetween(seqOf(line) - 1, seqOf(line)) ?? [];
     return event ? formatSeconds(Number(event.timeMicros)) : "";
   }
 
@@ -46,7 +47,7 @@
 
   function choose(seq: number): void {
     chosenSeq = seq;
-    void session.seek(seq);
+    void playback.seek(seq);
   }
 </script>
 

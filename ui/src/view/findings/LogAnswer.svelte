@@ -6,7 +6,8 @@
   import { formatCount } from "../../model/format";
   import type { Answer, Finding } from "../../pb/etcdpb/v1/etcdpb_pb";
   import { router } from "../navigation/router.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { playback } from "../session/playback";
   import AdviceText from "./AdviceText.svelte";
   import CopyAnswer from "./CopyAnswer.svelte";
   import { leaderChanges } from "./elections";
@@ -39,7 +40,7 @@
     if (event.target instanceof Node && getSelection()?.type === "Range" && getSelection()?.containsNode(event.target, true)) return;
     open = open === at ? -1 : at;
     const seq = at === allChanges ? changes.at(-1)?.seq : seqHere(findings[at], findings[at].seq);
-    if (open === at && seq) void session.seek(seq);
+    if (open === at && seq) void playback.seek(seq);
     // The finding that closes may have been above it.
     const summary = event.currentTarget as HTMLElement;
     void tick().then(() => summary.scrollIntoView({ block: "nearest" }));
@@ -58,7 +59,7 @@
 
 {#snippet details(finding: Finding, at: number)}
   {@const other = elsewhere(finding)}
-  {#if other >= 0 && !session.contributed("follows")}
+  {#if other >= 0 && !contributions.of("follows")}
     <div class="button-row">
       <button class="btn primary" type="button" onclick={() => show(at)}>{t("Show {cluster}", { cluster: titleOf(other) })}</button>
     </div>

@@ -5,23 +5,25 @@ import { storeName } from "../../model/describe";
 import type { LeaderChange } from "../../pb/etcdpb/v1/etcdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { router } from "../navigation/router.svelte";
-import { session } from "../session/session.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { runs } from "../session/runs";
 import { spanMicrosDefault, spanMicrosMin } from "../timeline/chart/followPlayhead";
 import { timelineWindow } from "../timeline/chart/timeWindow.svelte";
+import { isSmallScreen } from "../widgets/smallScreen";
 import { describeChange, leaderChangeOf } from "../../model/phrase";
 import { joinFacts } from "../../model/format";
 
 export type Change = LeaderChange & { readonly sentence: string; readonly seq: number; readonly timeMicros: number };
-
-/** The page is one column, as App.svelte lays it out. */
-export const isSmallScreen = (): boolean => matchMedia("(max-width: 860px)").matches;
 
 const explainedAfterMicros = 4e6;
 const electionEventsMax = 200;
 
 /** Those of the cluster that is shown. */
 export function leaderChanges(): Change[] {
-  return (session.run.events?.summary.marks ?? []).flatMap(({ event, seq, timeMicros }) => {
+  return (onScreen.run.events?.summary.marks ?? []).flatMap(({ event, seq, timeMicros }) => {
     if (event.body.case !== "foundInLog" || event.body.value.leaderChange.length === 0) return [];
     const change = leaderChangeOf(event.body.value);
     return [{ ...change, sentence: describeChange(event.body.value), advice: change.advice.map(fromCore), seq, timeMicros }];
@@ -30,7 +32,7 @@ export function leaderChanges(): Change[] {
 
 /** An election takes a few milliseconds. The diagram shows all of it, vote by vote, until the returned function is called. */
 export function frameElection({ seq, timeMicros, toStore }: Change): () => void {
-  const before = session.run.events?.eventsBetween(Math.max(0, seq - electionEventsMax), seq) ?? [];
+  const before = onScreen.run.events?.eventsBetween(Math.max(0, seq - electionEventsMax), seq) ?? [];
   const began = before.findLast(
     ({ storeId, body }) =>
       storeId === toStore && body.case === "roleChanged" && body.value.roleBefore === Role.FOLLOWER && body.value.role !== Role.FOLLOWER,
@@ -48,34 +50,32 @@ export async function playElection({ evidence, seq, timeMicros, withoutLeaderMic
   const began = timeMicros - Number(withoutLeaderMicros) - explainedAfterMicros;
   const election = evidence.some((line) => line.eventsAfter !== 0n)
     ? undefined
-    : session.run.events?.summary.marks.find((mark) => mark.timeMicros >= began);
+    : onScreen.run.events?.summary.marks.find((mark) => mark.timeMicros >= began);
   const first = election?.seq ?? Math.min(...evidence.map((line) => seq + Number(line.eventsAfter)), seq);
-  await session.seek(Math.max(1, first - 1));
+  await playback.seek(Math.max(1, first - 1));
   // On a small screen, the stage is below the explanation.
   if (isSmallScreen()) document.querySelector("main")?.scrollIntoView({ block: "center" });
-  session.play();
+  playback.play();
 }
 
 /** Opens a simulated cluster shortly before the same fault. */
 export async function simulateChange(change: Change): Promise<void> {
-  const logged = { raft: session.config?.raft, stores: session.cluster.stores.length };
-  const names = session.cluster.stores.map((s) => t("S{id} is {member}", { id: s.id, member: storeName(s.id) }));
+  const logged = { raft: onScreen.config?.raft, stores: onScreen.cluster.stores.length };
+  const names = onScreen.cluster.stores.map((s) => t("S{id} is {member}", { id: s.id, member: storeName(s.id) }));
   await router.navigate(router.playground);
-  const { signal, activity } = session;
-  await session.loaded();
-  if (signal.aborted || !activity.ownsRun || !session.hello) return;
-  const { configDefault, limits } = session.hello;
+  const { signal } = onScreen;
+  const { activity } = contributions;
+  await onScreen.loaded();
+  if (signal.aborted || !activity.ownsRun || !onScreen.hello) return;
+  const { configDefault, limits } = onScreen.hello;
   const run = configDefault && limits && incidentRun(change, configDefault, logged, limits.storesMax);
   if (!run) {
-    session.notice = {
-      tone: "bad",
-      sentence: t("The simulation cannot show this: the logs do not tell the cause, or the cluster is too large."),
-    };
+    notices.error(t("The simulation cannot show this: the logs do not tell the cause, or the cluster is too large."));
     return;
   }
   const sentence = t(
     "This simulated cluster is about to lose its leader for the same reason: {names}. Press Play to see it. Then open “seed”, and try the same run with pre-vote, longer timeouts or more stores.",
     { names: joinFacts(names) },
   );
-  await session.reset(run, { restorePosition: true, keepPrevious: true, sentence });
+  await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence });
 }

@@ -1,52 +1,55 @@
-<!-- The opened store, in the place of the stage. -->
+<!-- The inside of one store, and buttons for the others. -->
 <script lang="ts">
   import ArrowLeft from "@lucide/svelte/icons/arrow-left";
   import { tick, untrack } from "svelte";
   import { catalog, t, tc } from "../../i18n";
+  import type { Part, Step } from "../../lesson/lesson";
   import { describeStore, displayRoleLabel, storeName } from "../../model/describe";
   import { partNames, type PartName } from "../../model/inside/parts";
   import { displayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
-  import { noSelection } from "../../model/selection";
-  import { dialogs } from "../session/dialogs.svelte";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { noSelection, type Selection } from "../../model/selection";
+  import type { Cluster } from "../../model/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
-  import { insideAt } from "../stageArea/insideAt";
   import InsideFigure from "./InsideFigure.svelte";
   import { layoutInside } from "./insideLayout";
   import { newMeasure } from "./measureText";
   import PartExplanation from "./PartExplanation.svelte";
-  import { ShownInside } from "./shownInside.svelte";
+  import { ShownInside, type InsideAt } from "./shownInside.svelte";
+
+  interface Props {
+    cluster: Cluster;
+    storeId: number;
+    regionId: number;
+    /** Finds out what is inside; null if the cluster has no such store. */
+    insideAt: (cluster: Cluster, storeId: number, regionId: number) => InsideAt | null;
+    playing?: boolean;
+    /** The step of a lesson, and the parts that it is about. */
+    step?: Step | null;
+    pointsAt?: readonly Part[];
+    takesFocus?: boolean;
+    hovered: Selection;
+    onhover: (selection: Selection) => void;
+    /** Opens another store; 0: goes back to the stage. */
+    onopen: (storeId: number) => void;
+  }
+
+  const { cluster, storeId, regionId, insideAt, playing, step, pointsAt = [], takesFocus, hovered, onhover, onopen }: Props = $props();
 
   const id = $props.id();
   const idOf = (part: PartName): string => `${id}-${part}`;
   const measure = newMeasure();
   const shown = new ShownInside();
   const { model } = $derived(shown);
-  const storeId = $derived(sharedSelection.opened);
-  const { hovered } = $derived(sharedSelection);
 
   $effect(() => canvasTheme.watch());
   $effect(() => {
     // The model has words, also if it is made later.
     catalog();
-    const wanted = insideAt(session.cluster, storeId, session.regionId);
+    const wanted = insideAt(cluster, storeId, regionId);
     untrack(() => shown.show(wanted));
   });
   $effect(() => () => shown.show(null));
-  // If a store is selected, it is the open one.
-  $effect(() => {
-    const id = storeId;
-    untrack(() => id > 0 && sharedSelection.selected.kind === "store" && sharedSelection.select({ kind: "store", id }));
-  });
-  $effect(() => {
-    const { selected } = sharedSelection;
-    if (selected.kind === "store") sharedSelection.opened = selected.id;
-  });
-  // A partition is drawn on the stage.
-  $effect(() => void (dialogs.partition && (sharedSelection.opened = 0)));
 
   // Layout. While the run plays, parts only grow, so that they do not jump.
   let width = $state(0);
@@ -61,7 +64,7 @@
       Math.floor(width / zoom),
       Math.floor(height / zoom) - 1,
       measure,
-      session.playing && before.width === width ? before.needed : [],
+      playing && before.width === width ? before.needed : [],
     );
     before = { width, needed: made.needed };
     return made;
@@ -69,14 +72,12 @@
 
   // Which part is explained.
   const inLesson = $derived(
-    partNames.filter((name) => lessonFocus.pointsAt.some((p) => p.kind === "store" && p.storeId === storeId && p.part === name)),
+    partNames.filter((name) => pointsAt.some((p) => p.kind === "store" && p.storeId === storeId && p.part === name)),
   );
-  const firstInLesson = $derived(
-    lessonFocus.pointsAt.flatMap((p) => inLesson.filter((name) => p.kind === "store" && p.part === name)).at(0),
-  );
+  const firstInLesson = $derived(pointsAt.flatMap((p) => inLesson.filter((name) => p.kind === "store" && p.part === name)).at(0));
   let pointed = $state<PartName | null>(null);
   // The explanation could give away the answer to a question.
-  let chosen = $derived<PartName | undefined>(lessonFocus.step?.question ? undefined : firstInLesson);
+  let chosen = $derived<PartName | undefined>(step?.question ? undefined : firstInLesson);
   const explained = $derived(pointed ?? chosen ?? null);
   const hint = $derived.by(() => {
     if (model?.missing === "foreign")
@@ -99,20 +100,18 @@
     scroller.scrollTop = Math.min(markedTop * zoom - 4, (markedTop + markedHeight) * zoom + 4 - height);
   });
 
-  /** The focus moves here, except in a lesson, and goes back when the store is closed. */
+  /** The focus goes back when the store is closed. */
   function takeFocus(element: HTMLElement): () => void {
     const [area, opener] = [element.parentElement, document.activeElement];
     untrack(() => {
-      sharedSelection.hover(noSelection);
-      // On a small screen, the details would cover the loop.
-      if (matchMedia("(max-width: 860px)").matches) sharedSelection.select(noSelection);
-      if (!session.activity.guided) element.focus();
+      onhover(noSelection);
+      if (takesFocus) element.focus();
     });
     let lastId = 0;
     $effect(() => void (lastId = storeId || lastId));
     return () => {
       void tick().then(() => {
-        sharedSelection.hover(noSelection);
+        onhover(noSelection);
         if (document.activeElement !== document.body) return;
         const onStage = area?.querySelector<SVGElement>(`[data-store-id="${lastId}"][tabindex], [data-store-id="${lastId}"] [tabindex]`);
         (opener instanceof HTMLElement && opener !== document.body && opener.isConnected ? opener : onStage)?.focus({
@@ -132,31 +131,25 @@
   {@attach takeFocus}
 >
   <header>
-    <button
-      class="btn"
-      type="button"
-      title={t("Back to the stage (Esc)")}
-      aria-label={t("Back to the stage")}
-      onclick={() => (sharedSelection.opened = 0)}
-    >
+    <button class="btn" type="button" title={t("Back to the stage (Esc)")} aria-label={t("Back to the stage")} onclick={() => onopen(0)}>
       <ArrowLeft /><span class="back">{t("Stage")}</span>
     </button>
     <div class="stores" role="group" aria-label={t("The store to look inside")}>
-      {#each session.cluster.stores as store (store.id)}
-        {@const role = displayRole(store, findPeer(store, session.regionId))}
+      {#each cluster.stores as store (store.id)}
+        {@const role = displayRole(store, findPeer(store, regionId))}
         <button
           type="button"
           class="store role-{role}"
           class:hovered={hovered.kind === "store" && hovered.id === store.id}
           data-store-id={store.id}
           aria-pressed={store.id === storeId}
-          aria-label={describeStore(store, session.regionId)}
-          title={describeStore(store, session.regionId)}
-          onclick={() => (sharedSelection.opened = store.id)}
-          onpointerenter={() => sharedSelection.hover({ kind: "store", id: store.id })}
-          onpointerleave={() => sharedSelection.hover(noSelection)}
-          onfocus={() => sharedSelection.hover({ kind: "store", id: store.id })}
-          onblur={() => sharedSelection.hover(noSelection)}
+          aria-label={describeStore(store, regionId)}
+          title={describeStore(store, regionId)}
+          onclick={() => onopen(store.id)}
+          onpointerenter={() => onhover({ kind: "store", id: store.id })}
+          onpointerleave={() => onhover(noSelection)}
+          onfocus={() => onhover({ kind: "store", id: store.id })}
+          onblur={() => onhover(noSelection)}
         >
           <span class="name">{storeName(store.id)}</span>
           <span class="role">
@@ -166,7 +159,7 @@
                 ? t("no peer")
                 : role === "waiting"
                   ? tc("for a snapshot", "waiting")
-                  : displayRoleLabel(role, session.regionId)}
+                  : displayRoleLabel(role, regionId)}
           </span>
         </button>
       {/each}
@@ -180,12 +173,12 @@
         {zoom}
         marked={chosen && !inLesson.includes(chosen) ? [...inLesson, chosen] : inLesson}
         {hovered}
-        onhover={(selection) => sharedSelection.hover(selection)}
+        {onhover}
         onpoint={(part) => (pointed = part)}
         onchoose={(part) => (chosen = part)}
         explainedBy={idOf}
       />
-    {:else if !model && session.cluster.seq > 0}
+    {:else if !model && cluster.seq > 0}
       <p class="muted">{t("{store} does not exist at this instant. Choose another store.", { store: storeName(storeId) })}</p>
     {/if}
   </div>

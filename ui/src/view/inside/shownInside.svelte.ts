@@ -2,8 +2,17 @@
  * Decides which model is on the screen while the core is being asked. A model is always of one instant as a whole. The previous one stays
  * for a moment, because most answers take a few milliseconds; after that, the page shows what the events say about the new instant.
  */
-import type { InsideModel } from "../../model/inside/insideModel";
-import type { InsideAt } from "../stageArea/insideAt";
+import type { InsideModel, Missing } from "../../model/inside/insideModel";
+
+/** The inside of one store at one instant. */
+export interface InsideAt {
+  /** The complete model, if the core need not be asked for it. */
+  readonly known: InsideModel | undefined;
+  /** What the events show. */
+  partial(missing: Missing): InsideModel;
+  /** Never rejects: a failure is in the model. */
+  complete(): Promise<InsideModel>;
+}
 
 const waitMillisMax = 150;
 

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { InsideModel, Missing } from "../../model/inside/insideModel";
-import type { InsideAt } from "../stageArea/insideAt";
-import { ShownInside } from "./shownInside.svelte";
+import { ShownInside, type InsideAt } from "./shownInside.svelte";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -4,9 +4,9 @@
   import { conditionGroups } from "../../model/command/conditions";
   import { commandManual } from "../../model/command/help";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
 
-  const manual = $derived(commandManual((capability) => !session.lacks(capability)));
+  const manual = $derived(commandManual((capability) => !onScreen.lacks(capability)));
 </script>
 
 <div>
@@ -19,7 +19,7 @@
       {/each}
     </dl>
   {/each}
-  {#if !session.lacks(Capability.WATCH)}
+  {#if !onScreen.lacks(Capability.WATCH)}
     {#each conditionGroups as group, at (at)}
       <h3>{t("Conditions: {topic}", { topic: group.title.toLowerCase() })}</h3>
       <dl>

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { findCommitBlockers } from "../../model/describe/commitBlockers";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
   interface Props {
@@ -11,7 +11,7 @@
   }
 
   const { regionId, storeId, index }: Props = $props();
-  const blockers = $derived(findCommitBlockers(session.cluster, session.nowMicros, regionId, storeId, index));
+  const blockers = $derived(findCommitBlockers(onScreen.cluster, onScreen.nowMicros, regionId, storeId, index));
 </script>
 
 {#if blockers}

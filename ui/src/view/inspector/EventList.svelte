@@ -5,7 +5,11 @@
   import { eventGroups, type EventGroup } from "../../model/history/history";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { eventList } from "../session/eventList.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
+  import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { isBadEvent } from "../timeline/messages/eventMarks";
   import Rich from "../widgets/Rich.svelte";
@@ -39,12 +43,12 @@
   // While the user steps, the oldest event shown is kept, so that each step adds or removes exactly one.
   let oldestSeq = 0;
   const listed = $derived.by(() => {
-    const seq = session.listSeq;
-    if (!session.playing && oldestSeq > 0) {
-      const kept = session.filteredEventsBefore(seq, steppedMax, oldestSeq);
+    const seq = eventList.seq;
+    if (!onScreen.playing && oldestSeq > 0) {
+      const kept = eventList.before(seq, steppedMax, oldestSeq);
       if (kept.length >= 20 && kept.length < steppedMax) return kept;
     }
-    const newest = session.filteredEventsBefore(seq, session.playing ? shownPlayingMax : shownMax);
+    const newest = eventList.before(seq, onScreen.playing ? shownPlayingMax : shownMax);
     oldestSeq = newest[newest.length - 1]?.seq ?? 0;
     return newest;
   });
@@ -53,10 +57,10 @@
   const found = $derived.by(() => {
     const wanted = text.trim().toLowerCase();
     if (!choosing || !wanted) return null;
-    return session.filteredEventsBefore(Number.MAX_SAFE_INTEGER, session.playing ? steppedMax : searchedMax).filter((e) => e.description.toLowerCase().includes(wanted));
+    return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter((e) => e.description.toLowerCase().includes(wanted));
   });
   const items = $derived(found?.slice(0, shownMax) ?? listed);
-  const total = $derived(found?.length ?? session.filteredEventsTotal(session.listSeq));
+  const total = $derived(found?.length ?? eventList.total(eventList.seq));
   let list = $state<HTMLOListElement>();
   const groups = $derived(preferences.eventGroups);
   const isDetailed = $derived(groups !== null && eventGroups.every((g) => groupsInDetail.has(g) === groups.has(g)));
@@ -88,12 +92,12 @@
       <button class="toggle" type="button" aria-expanded={choosing} onclick={() => (choosing = !choosing)}>{tc("the list of events", "Filter")}</button>
     </div>
   </div>
-  {#if session.activity.pauseConditions?.list.length}
+  {#if contributions.activity.pauseConditions?.list.length}
     <ul aria-label={t("Pauses")}>
-      {#each session.activity.pauseConditions.list as { id, text, once } (id)}
+      {#each contributions.activity.pauseConditions.list as { id, text, once } (id)}
         <li>
           <Rich message={once ? msg("Plays until {condition}") : msg("Pauses when {condition}")}>{#snippet condition()}<span translate="no">{text}</span>{/snippet}</Rich>
-          <button class="as-link" type="button" aria-label={t("Remove: {condition}", { condition: text })} onclick={() => session.removePauseCondition(id)}>{t("Remove")}</button>
+          <button class="as-link" type="button" aria-label={t("Remove: {condition}", { condition: text })} onclick={() => playback.removePauseCondition(id)}>{t("Remove")}</button>
         </li>
       {/each}
     </ul>
@@ -104,15 +108,15 @@
       {#each eventGroups as group (group)}
         {@render toggle("checkbox", groupLabels[group], groups?.has(group) ?? false, () => toggleGroup(group))}
       {/each}
-      {#if session.regions.length > 1}
-        {@render toggle("checkbox", t("All regions"), session.allRegionsListed, () => (session.allRegionsListed = !session.allRegionsListed))}
+      {#if onScreen.regions.length > 1}
+        {@render toggle("checkbox", t("All regions"), eventList.allRegions, () => (eventList.allRegions = !eventList.allRegions))}
       {/if}
     </div>
   {/if}
   {#if found?.length === 0}
     <p class="muted">{t("No event of these types says this.")}</p>
   {:else if items.length === 0}
-    <p class="muted">{session.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Play or Next event, or select more types.")}</p>
+    <p class="muted">{onScreen.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Play or Next event, or select more types.")}</p>
   {/if}
   <!-- svelte-ignore a11y_no_redundant_roles, a11y_no_noninteractive_tabindex -->
   <ol role="list" aria-label={t("Events")} tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
@@ -123,7 +127,7 @@
         class:now={found ? event.seq === newestSeq : at === 0}
         data-group={event.group}
         class:bad={event.group === "faults" && isBadEvent(event)}
-        aria-setsize={at === 0 || !session.playing ? total : -1}
+        aria-setsize={at === 0 || !onScreen.playing ? total : -1}
         aria-posinset={total - at}
         onmouseenter={() => sharedSelection.hover({ kind: "event", seq: event.seq })}
         onmouseleave={() => sharedSelection.hover({ kind: "none" })}
@@ -134,24 +138,24 @@
           aria-pressed={selected}
           title={t("Event {number} at {time}", { number: event.seq, time: formatSeconds(event.timeMicros) })}
           onclick={() => {
-            if (event.regionId > 0) session.showRegion(event.regionId);
+            if (event.regionId > 0) showRegion(event.regionId);
             sharedSelection.select(selected ? { kind: "none" } : { kind: "event", seq: event.seq });
           }}
-          ondblclick={() => void session.seek(event.seq)}
+          ondblclick={() => void playback.seek(event.seq)}
         >
           <span class="time mono">{formatSeconds(event.timeMicros).replace(" s", "")}</span>
           <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
-            {#if session.allRegionsListed && session.regions.length > 1 && event.regionId > 0}
+            {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
               <span class="region">{t("region {region}", { region: event.regionId })}</span>
             {/if}
             {event.description}
           </span>
         </button>
-        {#if selected && session.can(Capability.WATCH)}
+        {#if selected && onScreen.can(Capability.WATCH)}
           {#await import("../../model/command/eventCondition") then { eventCondition }}
             {@const condition = eventCondition(event)}
             {#if condition}
-              <button class="as-link again" type="button" onclick={() => void session.pauseWhen(condition, false)}>{t("Pause when this happens again")}</button>
+              <button class="as-link again" type="button" onclick={() => void playback.pauseWhen(condition, false)}>{t("Pause when this happens again")}</button>
             {/if}
           {:catch}{""}{/await}
         {/if}

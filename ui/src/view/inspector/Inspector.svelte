@@ -13,7 +13,8 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { openedRecording } from "../recording/openedRecording.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
@@ -33,9 +34,9 @@
     if (sharedSelection.selected.kind !== "none") reference.shown = "none";
   });
 
-  const cluster = $derived(session.cluster);
+  const cluster = $derived(onScreen.cluster);
   const selected = $derived(sharedSelection.selected);
-  const regionId = $derived(session.regionId);
+  const regionId = $derived(onScreen.regionId);
   /** Without a selection, the inspector shows the leader. */
   const store = $derived.by(() => {
     const id = selected.kind === "store" ? selected.id : (findLeader(cluster, regionId)?.storeId ?? cluster.stores[0]?.id);
@@ -47,15 +48,15 @@
   });
   const message = $derived.by(() => {
     if (selected.kind !== "message") return undefined;
-    return messageInFlight ?? session.history.flights.find((f) => f.id === selected.id)?.message;
+    return messageInFlight ?? onScreen.history.flights.find((f) => f.id === selected.id)?.message;
   });
   const flight = $derived.by(() => {
     if (selected.kind !== "message") return undefined;
-    return session.history.flights.find((f) => f.id === selected.id);
+    return onScreen.history.flights.find((f) => f.id === selected.id);
   });
-  const operations = $derived(selected.kind === "operation" ? mergeOperations(session.history.operations, historyCheck.operations) : []);
+  const operations = $derived(selected.kind === "operation" ? mergeOperations(onScreen.history.operations, historyCheck.operations) : []);
   const operation = $derived(selected.kind === "operation" ? operations.find((o) => o.id === selected.id) : undefined);
-  const event = $derived(selected.kind === "event" ? eventAt(session.history, selected.seq) : undefined);
+  const event = $derived(selected.kind === "event" ? eventAt(onScreen.history, selected.seq) : undefined);
 
   function messageRows(m: Message): Row[] {
     const rows: Row[] = [
@@ -63,7 +64,7 @@
       // TiKV's raft library has other names.
       ...(openedRecording.isOfTiKV ? [] : [[t("etcd/raft type"), messageTypeName(m.type)] as const]),
       ...(m.term > 0 ? [termRow("term", m.term)] : []),
-      ...(session.regions.length > 1 && m.regionId > 0 ? [termRow("region", m.regionId)] : []),
+      ...(onScreen.regions.length > 1 && m.regionId > 0 ? [termRow("region", m.regionId)] : []),
     ];
     if (m.type === MessageType.APPEND) {
       rows.push([t("after entry"), t("{index} of term {term}", { index: m.index, term: m.logTerm })]);
@@ -84,12 +85,12 @@
     if (m.readContext) rows.push([t("purpose"), t("confirms a read")]);
     if (m.copyOf > 0) rows.push([t("copy of"), t("message {number}", { number: m.copyOf })]);
     rows.push([t("size"), formatSize(m.sizeBytes)], [tc("its number", "message"), m.id], [t("sent at"), formatSeconds(m.sentMicros)]);
-    if (flight && flight.outcome !== "flying" && flight.endSeq <= session.seq) {
+    if (flight && flight.outcome !== "flying" && flight.endSeq <= onScreen.seq) {
       const ended = t("{time}, after {duration}", { time: formatSeconds(flight.endMicros), duration: formatDuration(flight.endMicros - m.sentMicros) });
       rows.push(flight.outcome === "lost" ? termRow("lost", ended) : [tc("at a time", "delivered"), ended]);
     } else {
       const now = messageInFlight ?? m;
-      const status = messageStatus(cluster, now, session.nowMicros);
+      const status = messageStatus(cluster, now, onScreen.nowMicros);
       rows.push(now.holdReason === HoldReason.UNSPECIFIED ? [t("status"), status] : [t("status"), status, "held"]);
     }
     return rows;
@@ -136,7 +137,7 @@
     <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)} />
     {#if messageInFlight}
       <div class="button-row">
-        {#each messageActions(messageInFlight, (capability) => session.can(capability), session.nowMicros) as action, at (at)}
+        {#each messageActions(messageInFlight, (capability) => onScreen.can(capability), onScreen.nowMicros) as action, at (at)}
           <button
             class="btn"
             type="button"
@@ -167,8 +168,8 @@
       ]}
     />
     <div class="button-row">
-      {#if session.can(Capability.GO_BACK)}
-        <button class="btn" type="button" disabled={event.seq === session.seq} onclick={() => void session.seek(event.seq)}>{t("Go to event")}</button>
+      {#if onScreen.can(Capability.GO_BACK)}
+        <button class="btn" type="button" disabled={event.seq === onScreen.seq} onclick={() => void playback.seek(event.seq)}>{t("Go to event")}</button>
       {/if}
       {#if event.message}
         {@const id = event.message.id}

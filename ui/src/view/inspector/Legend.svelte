@@ -3,7 +3,7 @@
   import { say, t } from "../../i18n";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import type { DisplayRole } from "../../model/members";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { termName } from "../widgets/termName";
   import RoleMark from "../stage/stores/RoleMark.svelte";
   import { glossary, type GlossaryKey } from "../widgets/glossary";
@@ -74,7 +74,7 @@
   ]);
 
   let all = $state(false);
-  const seen = $derived(seenSymbols(session.cluster, session.history));
+  const seen = $derived(seenSymbols(onScreen.cluster, onScreen.history));
   const shown = $derived(
     all ? groups : groups.map((g) => ({ ...g, items: g.items.filter((i) => seen.has(i.term)) })).filter((g) => g.items.length > 0),
   );

@@ -8,7 +8,7 @@
   import { linkState, type LinkState } from "../../model/linkState";
   import { type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import { termName } from "../widgets/termName";
   import WhyLink from "./WhyLink.svelte";
@@ -20,9 +20,9 @@
   }
 
   const { a, b, onchoose }: Props = $props();
-  const config = $derived(session.config ?? null);
+  const config = $derived(onScreen.config ?? null);
   const directions = $derived([linkState(config, a, b), linkState(config, b, a)]);
-  const actions = $derived(linkActions(session.cluster, a, b, (capability: Capability) => session.can(capability)));
+  const actions = $derived(linkActions(onScreen.cluster, a, b, (capability: Capability) => onScreen.can(capability)));
 
   function stateRow({ from, to, cut, clogged }: LinkState): Row {
     const state = joinFacts([cut && termName("cut"), clogged && termName("clogged")]) || tc("a link", "open");
@@ -39,7 +39,7 @@
 
   function rows(link: LinkState): Row[] {
     const network = link.network ?? config?.network;
-    const messagesInFlight = session.cluster.messages.filter((m) => m.from === link.from && m.to === link.to).length;
+    const messagesInFlight = onScreen.cluster.messages.filter((m) => m.from === link.from && m.to === link.to).length;
     return [
       stateRow(link),
       [t("settings"), link.network ? t("only for this link") : tc("settings", "common")],

@@ -8,7 +8,7 @@
   import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
   import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import Rich from "../widgets/Rich.svelte";
@@ -29,7 +29,7 @@
   }
 
   function inFlight(to: number): number {
-    return session.cluster.messages.filter((m) => m.from === peer.storeId && m.to === to && m.regionId === peer.regionId).length;
+    return onScreen.cluster.messages.filter((m) => m.from === peer.storeId && m.to === to && m.regionId === peer.regionId).length;
   }
 </script>
 
@@ -57,7 +57,7 @@
       {#each peer.region.members as member (member.peerId)}
         {@const progress = peer.progress.find((p) => p.peerId === member.peerId)}
         {@const what = memberRoleLabel(member.role)}
-        {@const missing = describeMemberProblem(session.cluster, peer.regionId, member.storeId)}
+        {@const missing = describeMemberProblem(onScreen.cluster, peer.regionId, member.storeId)}
         <tr>
           <td>
             <button type="button" class="as-link" onclick={() => sharedSelection.select({ kind: "store", id: member.storeId })}>{storeName(member.storeId)}</button>

@@ -7,7 +7,9 @@
   import { operationOutcome, outcomeLabels } from "../../model/operationOutcome";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
-  import { session } from "../session/session.svelte";
+  import { eventList } from "../session/eventList.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import Why from "./Why.svelte";
@@ -24,9 +26,9 @@
   const outcome = $derived(operationOutcome(operation));
   const first = $derived(operation.retryOf || operation.id);
   const attempts = $derived(operations.filter((o) => o.id === first || o.operation.retryOf === first));
-  const response = $derived(operation.response ? describeResponse(operation.response, session.cluster.peerStores) : null);
+  const response = $derived(operation.response ? describeResponse(operation.response, onScreen.cluster.peerStores) : null);
   const about = $derived({ kind: "operation", id: operation.id } as const);
-  const canGo = $derived(session.can(Capability.GO_BACK));
+  const canGo = $derived(onScreen.can(Capability.GO_BACK));
 
   const rows = $derived.by(() => {
     const list: Row[] = [
@@ -38,9 +40,9 @@
     if (response?.readDetail) list.push([tc("how it was served", "read"), response.readDetail]);
     if (operation.toStore > 0 || !operation.anyStore) list.push([t("sent to"), operation.toStore > 0 ? storeName(operation.toStore) : t("the leader")]);
     else if (outcome === "open") list.push([t("sent to"), t("no store yet: waiting for a leader")]);
-    if (session.regions.length > 1 && operation.request.header?.regionId) list.push(termRow("region", Number(operation.request.header.regionId)));
+    if (onScreen.regions.length > 1 && operation.request.header?.regionId) list.push(termRow("region", Number(operation.request.header.regionId)));
     list.push([tc("at a time", "started"), formatSeconds(operation.startedMicros)]);
-    if (outcome === "open") list.push([t("pending for"), formatDuration(Math.max(0, session.nowMicros - operation.startedMicros))]);
+    if (outcome === "open") list.push([t("pending for"), formatDuration(Math.max(0, onScreen.nowMicros - operation.startedMicros))]);
     else list.push([tc("at a time", "ended"), t("{time}, after {duration}", { time: formatSeconds(operation.endedMicros), duration: formatDuration(operation.endedMicros - operation.startedMicros) })]);
     if (attempts.length > 1) list.push([t("attempt"), tc("attempts", "{number} of {total}", { number: attempts.findIndex((o) => o.id === operation.id) + 1, total: attempts.length })]);
     if (historyCheck.violatingOperations.has(operation.id)) list.push([tc("noun", "check"), t("not linearizable")]);
@@ -48,18 +50,18 @@
   });
 
   function go(seq: number): void {
-    void session.seek(seq);
+    void playback.seek(seq);
   }
 </script>
 
-<Why {about} until={span.endedSeq > 0 ? Infinity : session.listSeq} />
+<Why {about} until={span.endedSeq > 0 ? Infinity : eventList.seq} />
 <PropertyList title={t("Operation {number}", { number: formatCount(operation.id) })} {rows} />
 <div class="button-row">
   {#if span.startedSeq > 0 && canGo}
-    <button class="btn" type="button" disabled={session.seq === span.startedSeq} onclick={() => go(span.startedSeq)}>{tc("of an operation", "Go to start")}</button>
+    <button class="btn" type="button" disabled={onScreen.seq === span.startedSeq} onclick={() => go(span.startedSeq)}>{tc("of an operation", "Go to start")}</button>
   {/if}
   {#if span.endedSeq > 0 && canGo}
-    <button class="btn" type="button" disabled={session.seq === span.endedSeq} onclick={() => go(span.endedSeq)}>{t("Go to response")}</button>
+    <button class="btn" type="button" disabled={onScreen.seq === span.endedSeq} onclick={() => go(span.endedSeq)}>{t("Go to response")}</button>
   {/if}
   {#each attempts as other, at (other.id)}
     {#if other.id !== operation.id}

@@ -4,12 +4,12 @@
   import { storeName } from "../../model/describe";
   import { describeLoss, describeVoter } from "../../model/describe/quorum";
   import { votersAll } from "../../model/members";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
   let lost = $state.raw<readonly number[]>([]);
   let heading: HTMLElement;
-  const voters = $derived(session.region ? votersAll(session.region.region) : []);
+  const voters = $derived(onScreen.region ? votersAll(onScreen.region.region) : []);
   const gone = $derived(lost.filter((id) => voters.includes(id)));
 
   function toggle(id: number): void {
@@ -21,7 +21,7 @@
   // The stage dims the lost stores.
   $effect(() => {
     if (gone.length === 0) return;
-    const { stores, messages } = session.cluster;
+    const { stores, messages } = onScreen.cluster;
     const isLeft = (id: number) => !gone.includes(id);
     sharedSelection.trace = {
       seqs: [],
@@ -33,7 +33,7 @@
 </script>
 
 <section aria-labelledby="quorum-title">
-  <h2 id="quorum-title" tabindex="-1" bind:this={heading}>{t("Quorum of region {region}", { region: session.regionId })}</h2>
+  <h2 id="quorum-title" tabindex="-1" bind:this={heading}>{t("Quorum of region {region}", { region: onScreen.regionId })}</h2>
   <table>
     <thead>
       <tr><th>{t("Voter")}</th><th>{tc("state of a voter", "Now")}</th><th>{t("If lost")}</th></tr>
@@ -42,14 +42,14 @@
       {#each voters as id (id)}
         <tr>
           <td>{storeName(id)}</td>
-          <td>{describeVoter(session.cluster, session.regionId, id)}</td>
+          <td>{describeVoter(onScreen.cluster, onScreen.regionId, id)}</td>
           <td><input type="checkbox" aria-label={t("If {store} were lost", { store: storeName(id) })} checked={gone.includes(id)} onchange={() => toggle(id)} /></td>
         </tr>
       {/each}
     </tbody>
   </table>
   <div aria-live="polite">
-    {#each describeLoss(session.cluster, session.regionId, gone) as sentence, at (at)}<p>{sentence}</p>{/each}
+    {#each describeLoss(onScreen.cluster, onScreen.regionId, gone) as sentence, at (at)}<p>{sentence}</p>{/each}
   </div>
   <p class="muted">{t("This is about stores that never come back, while the others have no faults.")}</p>
   <p><button class="as-link" type="button" onclick={() => (sharedSelection.details = "properties")}>{t("Back to the details")}</button></p>

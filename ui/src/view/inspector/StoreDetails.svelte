@@ -8,8 +8,9 @@
   import type { Store } from "../../model/state";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { termColour } from "../widgets/termColour";
@@ -30,15 +31,15 @@
   const keysShownMax = 60;
   const regionsShownMax = 30;
 
-  const regionId = $derived(session.regionId);
+  const regionId = $derived(onScreen.regionId);
   const peer = $derived(findPeer(store, regionId));
   const role = $derived(displayRole(store, peer));
   const transfers = $derived(
-    session.cluster.stores.flatMap((s) => s.snapshots.filter((t) => t.regionId === regionId && (t.from === store.id || t.to === store.id))),
+    onScreen.cluster.stores.flatMap((s) => s.snapshots.filter((t) => t.regionId === regionId && (t.from === store.id || t.to === store.id))),
   );
   const log = $derived(peer ? peer.entries.slice(-logShownMax).reverse() : []);
-  const uncommitted = $derived(peer ? firstUncommitted(session.cluster, peer.regionId, store.id) : null);
-  const title = $derived(store.name ? storeName(store.id) : joinFacts([t("Store {id}", { id: store.id }), lessonFocus.owners.get(store.id)]));
+  const uncommitted = $derived(peer ? firstUncommitted(onScreen.cluster, peer.regionId, store.id) : null);
+  const title = $derived(store.name ? storeName(store.id) : joinFacts([t("Store {id}", { id: store.id }), contributions.of("owners")?.get(store.id)]));
   /** Members of an etcd cluster have one region, and their logs and keys are not known. */
   const namesRegion = $derived(store.up && !store.name);
   const isLogKnown = $derived(peer !== undefined && !peer.uninitialized && peer.firstIndex > 0);
@@ -73,7 +74,7 @@
   {#if !peer || peer.uninitialized}
     <p class="muted">
       {describeMissingState(store, peer, regionId)}
-      {#if session.capabilities.has(Capability.CHANGE_REGIONS) && session.region && !memberOn(session.region.region, store.id)}
+      {#if onScreen.capabilities.has(Capability.CHANGE_REGIONS) && onScreen.region && !memberOn(onScreen.region.region, store.id)}
         <Rich message={msg("To make it a member, type <code>add learner {store}</code> or <code>add {store}</code>.", { store: storeName(store.id) })} />
       {/if}
     </p>
@@ -83,7 +84,7 @@
       <dt><GlossaryTerm of="term" /></dt>
       <dd>{peer.term}</dd>
       <dt><GlossaryTerm of="voted for" /></dt>
-      <dd>{peer.vote > 0 ? storeName(peer.vote) : session.hello?.live?.hidden ? t("unknown") : tc("no vote", "none")}</dd>
+      <dd>{peer.vote > 0 ? storeName(peer.vote) : onScreen.hello?.live?.hidden ? t("unknown") : tc("no vote", "none")}</dd>
       {#if peer.role !== Role.LEADER}
         <dt><GlossaryTerm of="leader" /></dt>
         <dd>{peer.leader > 0 ? storeName(peer.leader) : t("unknown")}</dd>
@@ -118,7 +119,7 @@
         <dt><GlossaryTerm of="transfer" label={t("transferring")} /></dt>
         <dd>{tc("transferring leadership", "to {store}", { store: storeName(peer.transferTo) })}</dd>
       {/if}
-      {#if session.regions.length > 1 || peer.region.confVer > 1}
+      {#if onScreen.regions.length > 1 || peer.region.confVer > 1}
         <dt><GlossaryTerm of="region" label={t("keys")} /></dt>
         <dd>{describeKeyRange(peer.region)}</dd>
         <dt><GlossaryTerm of="epoch" /></dt>
@@ -134,7 +135,7 @@
   {/if}
 </section>
 
-{#if session.activity.storeDetails}<session.activity.storeDetails storeId={store.id} />{/if}
+{#if contributions.activity.storeDetails}<contributions.activity.storeDetails storeId={store.id} />{/if}
 
 {#if peer && uncommitted}
   <CommitBlockerList regionId={peer.regionId} storeId={uncommitted.storeId} index={uncommitted.index} />
@@ -165,7 +166,7 @@
               {#if other.regionId === regionId}
                 {other.regionId}
               {:else}
-                <button class="as-link" type="button" aria-label={t("Region {region}", { region: other.regionId })} onclick={() => session.showRegion(other.regionId)}>{other.regionId}</button>
+                <button class="as-link" type="button" aria-label={t("Region {region}", { region: other.regionId })} onclick={() => showRegion(other.regionId)}>{other.regionId}</button>
               {/if}
             </td>
             <td>{other.uninitialized ? "–" : describeKeyRange(other.region)}</td>
@@ -216,11 +217,11 @@
       {/if}
     {/if}
   </section>
-  {#if peer.keys.length > 0 || !session.hello?.live?.hidden}
+  {#if peer.keys.length > 0 || !onScreen.hello?.live?.hidden}
     <section aria-label={t("Keys on {store}", { store: storeName(store.id) })}>
       <h2>{t("Keys on {store}", { store: storeName(store.id) })}</h2>
       {#if peer.keys.length === 0}
-        <p class="muted">{#if session.lacks(Capability.PROPOSE)}{t("No keys.")}{:else}<Rich message={msg("No keys. To write one, type <code>put city Kyoto</code>.")} />{/if}</p>
+        <p class="muted">{#if onScreen.lacks(Capability.PROPOSE)}{t("No keys.")}{:else}<Rich message={msg("No keys. To write one, type <code>put city Kyoto</code>.")} />{/if}</p>
       {:else}
         <table>
           <thead>

@@ -8,7 +8,8 @@
   import { eventsOf, Past } from "../../model/why/past";
   import { questionsAbout } from "../../model/why/questions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
 
   interface Props {
@@ -31,12 +32,12 @@
     return untrack(() => question?.answer() ?? null);
   });
   let heading = $state<HTMLElement>();
-  const canGo = $derived(session.can(Capability.GO_BACK));
+  const canGo = $derived(onScreen.can(Capability.GO_BACK));
 
   // The answer stays the same while the user goes back to what it names.
   $effect.pre(() => {
-    const seq = until ?? untrack(() => session.seq);
-    const [past, subject, regionId] = untrack(() => [new Past(eventsOf(session.history), seq), about, session.regionId] as const);
+    const seq = until ?? untrack(() => onScreen.seq);
+    const [past, subject, regionId] = untrack(() => [new Past(eventsOf(onScreen.history), seq), about, onScreen.regionId] as const);
     ask = () => questionsAbout(past, subject, regionId);
     chosen = 0;
     if (until === undefined) focusHeading();
@@ -55,7 +56,7 @@
   $effect(() => {
     if (!answer) return;
     const { steps } = answer;
-    const shown = steps.find((s) => s.seq === session.seq && !session.playing && until === undefined);
+    const shown = steps.find((s) => s.seq === onScreen.seq && !onScreen.playing && until === undefined);
     sharedSelection.trace = {
       seqs: steps.map((s) => s.seq),
       storeIds: new Set((shown ? [shown] : steps).flatMap((s) => s.storeIds)),
@@ -82,9 +83,9 @@
           <button
             type="button"
             disabled={!canGo}
-            aria-current={session.seq === seq ? "step" : undefined}
+            aria-current={onScreen.seq === seq ? "step" : undefined}
             title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
-            onclick={() => void session.seek(seq)}
+            onclick={() => void playback.seek(seq)}
             onpointerenter={() => sharedSelection.hover({ kind: "event", seq })}
             onpointerleave={() => sharedSelection.hover({ kind: "none" })}
           >

@@ -5,7 +5,7 @@
   import { router } from "../navigation/router.svelte";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import LessonText from "./LessonText.svelte";
   import Verdict from "./Verdict.svelte";
   import { learn } from "./learn.svelte";
@@ -17,7 +17,7 @@
   let prediction = $state.raw<{ answer: number; stepIndex: number }>();
 
   const guessing = $derived(!!step?.question && learn.player!.answer < 0);
-  const waiting = $derived(session.condition.kind === "failed" || coreStatus.problem ? "" : t("A cluster of five computers is starting…"));
+  const waiting = $derived(onScreen.condition.kind === "failed" || coreStatus.problem ? "" : t("A cluster of five computers is starting…"));
   const headline = $derived(step?.question && guessing && !learn.player!.running ? step.question.text : (step?.text ?? waiting));
 
   // A prediction, and a command that was answered, lead on by themselves.

@@ -7,7 +7,7 @@
   import { isForTeachers, type Question } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
@@ -34,7 +34,7 @@
   const waitsForAnswer = $derived(!!step?.question && !!learn.player && learn.player.answer < 0);
   /** Otherwise, the look of the answers would show which of them name something that exists. */
   const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
-  const answersExist = $derived(namedInAnswers.every((thing) => lookOf(thing, session.cluster, session.regionId)));
+  const answersExist = $derived(namedInAnswers.every((thing) => lookOf(thing, onScreen.cluster, onScreen.regionId)));
 
   function shuffle({ text, answers }: Question): readonly number[] {
     let state = [...text].reduce((hash, c) => (Math.imul(hash, 31) + c.charCodeAt(0)) | 0, 7) >>> 0;
@@ -125,8 +125,8 @@
               <p class="muted">{t("Type a command below the store.")}</p>
             {:else if learn.player.actions === 0}<p class="muted">{touch ? t("Type a command below the stage, or press and hold a store.") : t("Type a command below the stage, or right-click a store.")}</p>{/if}
             <div class="help">
-              <button class="btn icon" type="button" aria-label={session.playing ? t("Pause") : t("Play")} onclick={() => learn.togglePlay()}>
-                {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
+              <button class="btn icon" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} onclick={() => learn.togglePlay()}>
+                {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
               </button>
               {#if learn.player.hints < step.task.hints.length}
                 <button class="btn" type="button" onclick={() => learn.player?.showHint()}>{learn.player.hints === 0 ? t("Hint") : t("Another hint")}</button>

@@ -5,7 +5,7 @@
   import { lookOf } from "../../lesson/stepFocus";
   import { isSameSelection, noSelection, type Selection } from "../../model/selection";
   import { isValue } from "../../model/shownKeys";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { termColour } from "../widgets/termColour";
 
@@ -19,10 +19,10 @@
   }
   const { text, thing, tabindex, neutral }: Props = $props();
 
-  const look = $derived(lookOf(thing, session.cluster, session.regionId));
+  const look = $derived(lookOf(thing, onScreen.cluster, onScreen.regionId));
   const { role, term, committed } = $derived((!neutral && look) || {});
   const counterpart = $derived.by((): Selection => {
-    if (thing.kind === "entry") return { ...thing, regionId: session.regionId };
+    if (thing.kind === "entry") return { ...thing, regionId: onScreen.regionId };
     return thing.kind === "store" ? { kind: "store", id: thing.storeId } : thing;
   });
   const highlighted = $derived.by(() => {

@@ -8,13 +8,16 @@ import { parseBlocks, plainText } from "../../lesson/richText";
 import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
 import { toSentence } from "../../model/format";
 import { lessonRoute, type Route } from "../../model/route";
+import type { StateViewer } from "../../source/stateViewer";
 import { isStaticSite, loadAdvice } from "../../source/staticSite";
 import { openComparison } from "../compare/openComparison";
 import { router } from "../navigation/router.svelte";
+import { noFocus, type Focus } from "../session/activity";
 import { announcer } from "../session/announcer.svelte";
 import { coreStatus } from "../session/coreStatus.svelte";
-import { lessonFocus } from "../session/lessonFocus.svelte";
-import { session } from "../session/session.svelte";
+import { commands } from "../session/commands";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { loadProgress, saveProgress, type Progress } from "./progress";
 
@@ -58,7 +61,18 @@ interface ClassVote {
   choose(answer: number): void;
 }
 
+/** What one lesson shows of the page. A view follows only the fields that it reads. */
+export class StepFocus implements Focus {
+  step = $state.raw(noFocus.step);
+  panels = $state.raw(noFocus.panels);
+  pointsAt = $state.raw(noFocus.pointsAt);
+  named = $state.raw(noFocus.named);
+  typed = $state(noFocus.typed);
+}
+
 class Learn {
+  /** That of the open lesson's activity. */
+  #focus = new StepFocus();
   #list = $state.raw<Catalog | null>(null);
   readonly catalog = $derived(this.#list && translateCatalog(this.#list));
   /** The name of the open lesson; empty: the list is shown. */
@@ -93,7 +107,7 @@ class Learn {
   readonly step = $derived(this.current ? this.#translated.steps[this.current.player.stepIndex] : undefined);
   readonly #writtenInLesson = $derived(this.#lesson ? writtenInLesson(this.#lesson) : []);
   /** As text, which stays equal while the run goes on. */
-  readonly #writtenInRun = $derived(JSON.stringify(writtenInRun(session.cluster)));
+  readonly #writtenInRun = $derived(JSON.stringify(writtenInRun(onScreen.cluster)));
   /** The values that the lesson's words can name. */
   readonly written = $derived([...this.#writtenInLesson, ...(JSON.parse(this.#writtenInRun) as Written[])]);
 
@@ -108,16 +122,16 @@ class Learn {
   }
 
   /** Shows a lesson until the signal ends it. It can be continued later. */
-  enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, signal: AbortSignal): void {
+  enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, viewer: StateViewer, focus: StepFocus, signal: AbortSignal): void {
+    this.#focus = focus;
     Object.assign(this, { name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "" });
     signal.addEventListener("abort", () => {
       this.player?.stop();
       Object.assign(this, { current: null, name: "", file: null, images: undefined });
-      Object.assign(lessonFocus, { step: null, panels: null, pointsAt: [], named: [] });
       this.#remember({});
     });
     this.#updateFocus();
-    void this.#play(lesson, route.step, signal);
+    void this.#play(lesson, route.step, viewer, signal);
   }
 
   choose(answer: number): void {
@@ -140,8 +154,8 @@ class Learn {
   }
 
   togglePlay(): void {
-    if (session.playing) session.pause();
-    else session.play();
+    if (onScreen.playing) playback.pause();
+    else playback.play();
   }
 
   /** Resolves with a sentence if there is no list of lessons. */
@@ -153,7 +167,7 @@ class Learn {
     return "";
   }
 
-  async #play(loaded: LoadedLesson, step: number, signal: AbortSignal): Promise<void> {
+  async #play(loaded: LoadedLesson, step: number, viewer: StateViewer, signal: AbortSignal): Promise<void> {
     const lesson = parseLesson(loaded.text);
     if (loaded.changedAt && !isStaticSite) this.#reloadWhenChanged(loaded, signal);
     if (lesson.steps.length === 0) {
@@ -162,24 +176,23 @@ class Learn {
     }
     this.current?.player.stop();
     this.#source = loaded.text;
-    const { viewer } = session.activity;
     const player: LessonPlayer = new LessonPlayer(
       lesson,
       {
         get state() {
           return viewer.state;
         },
-        send: (command) => (signal.aborted ? Promise.resolve(null) : session.request(command)),
-        play: async () => void (signal.aborted || session.play()),
+        send: (command) => (signal.aborted ? Promise.resolve(null) : commands.request(command)),
+        play: async () => void (signal.aborted || playback.play()),
         compare: async (...runs) => signal.aborted || (await openComparison())?.withRun(...runs),
       },
       () => this.#onChange(player),
     );
     const first = (player.stepIndex = Math.min(step, lesson.steps.length - 1));
     // The text can be read, and a class can vote, before the cluster is there.
-    this.#lacksCluster = !session.hello;
+    this.#lacksCluster = !onScreen.hello;
     if (!this.opening) this.current = { player };
-    await session.loaded();
+    await onScreen.loaded();
     if (signal.aborted || (this.current && this.current.player !== player)) return;
     this.#lacksCluster = false;
     this.current = { player };
@@ -241,12 +254,12 @@ class Learn {
   /** Shows the panels that the lesson has introduced so far, and what its words name. */
   #updateFocus(): void {
     const player = this.current?.player;
-    const isNewStep = lessonFocus.step !== (player?.step ?? null);
-    lessonFocus.step = player?.step ?? null;
-    lessonFocus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
-    lessonFocus.named = player ? namedAt(player.lesson, player, this.written) : [];
-    lessonFocus.typed = player?.step.typed ?? "";
-    lessonFocus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
+    const isNewStep = this.#focus.step !== (player?.step ?? null);
+    this.#focus.step = player?.step ?? null;
+    this.#focus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
+    this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
+    this.#focus.typed = player?.step.typed ?? "";
+    this.#focus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);
     if (details && !player?.wandered) sharedSelection.select({ kind: "store", id: details.storeId });

@@ -6,7 +6,7 @@
   import { messageTypeName, messageTypeLabel } from "../../model/describe/messages";
   import { describeKeyRange } from "../../model/regions";
   import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import FilterFields from "./FilterFields.svelte";
@@ -31,14 +31,14 @@
   });
 
   const regions = $derived([
-    ...session.regions.map(({ id, region }) => ({ id, name: t("region {region}", { region: id }), detail: describeKeyRange(region) })).sort((a, b) => a.id - b.id),
-    ...missingIds(draft.regions, session.regions.map((r) => r.id)).map((id) => ({ id, name: t("region {region}", { region: id }), detail: t("not in the cluster now") })),
+    ...onScreen.regions.map(({ id, region }) => ({ id, name: t("region {region}", { region: id }), detail: describeKeyRange(region) })).sort((a, b) => a.id - b.id),
+    ...missingIds(draft.regions, onScreen.regions.map((r) => r.id)).map((id) => ({ id, name: t("region {region}", { region: id }), detail: t("not in the cluster now") })),
   ]);
   const stores = $derived([
-    ...session.cluster.stores.map(({ id }) => ({ id, name: storeName(id) })),
-    ...missingIds(draft.stores, session.cluster.stores.map((s) => s.id)).map((id) => ({ id, name: storeName(id), detail: t("not in the cluster now") })),
+    ...onScreen.cluster.stores.map(({ id }) => ({ id, name: storeName(id) })),
+    ...missingIds(draft.stores, onScreen.cluster.stores.map((s) => s.id)).map((id) => ({ id, name: storeName(id), detail: t("not in the cluster now") })),
   ]);
-  const storeFirst = $derived(sharedSelection.selected.kind === "store" ? sharedSelection.selected.id : (session.region?.leader?.storeId ?? 1));
+  const storeFirst = $derived(sharedSelection.selected.kind === "store" ? sharedSelection.selected.id : (onScreen.region?.leader?.storeId ?? 1));
   const heartbeatsHidden = $derived(heartbeats.every((type) => draft.hiddenTypes.includes(type)));
 
   function missingIds(chosen: readonly number[] | null, there: readonly number[]): readonly number[] {
@@ -76,7 +76,7 @@
     <p class="muted">
       {t("The role, term, log and keys of every store are always shown. Choose for which regions, stores and message types you also want to see each event. Your choice applies from now on, also after a reconnect.")}
     </p>
-    <FilterFields legend={t("Regions")} all={t("All, including new ones")} some={t("Only some")} items={regions} first={session.regionId} bind:chosen={() => draft.regions, (regions) => (draft = { ...draft, regions })} />
+    <FilterFields legend={t("Regions")} all={t("All, including new ones")} some={t("Only some")} items={regions} first={onScreen.regionId} bind:chosen={() => draft.regions, (regions) => (draft = { ...draft, regions })} />
     <FilterFields legend={t("Stores")} all={t("All, including new ones")} some={t("Only some")} items={stores} first={storeFirst} bind:chosen={() => draft.stores, (stores) => (draft = { ...draft, stores })} />
     <fieldset>
       <legend>{t("Messages")}</legend>

@@ -8,8 +8,9 @@
   import { memberOn } from "../../model/members";
   import { Capability, ViewerRole } from "../../pb/sessionpb/v1/session_pb";
   import { announcer } from "../session/announcer.svelte";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import ConnectDialog from "./ConnectDialog.svelte";
   import EventFilterDialog from "./EventFilterDialog.svelte";
   import { liveConnection } from "./liveConnection.svelte";
@@ -20,8 +21,8 @@
 
   const connection = $derived(liveConnection.connection);
   const position = $derived(liveConnection.position);
-  const live = $derived(session.status?.live);
-  const role = $derived(session.hello?.live?.hidden ? t("read-only") : session.hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"));
+  const live = $derived(onScreen.status?.live);
+  const role = $derived(onScreen.hello?.live?.hidden ? t("read-only") : onScreen.hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"));
   const behindOnPurpose = $derived(position.paused || position.byHand);
   const positionLabel = $derived.by(() => {
     if (connection.kind === "connecting") return t("Connecting…");
@@ -32,13 +33,13 @@
   });
   const shownShare = $derived(live ? describeShownShare(Number(live.events), Number(live.eventsShown)) : "");
   const filtered = $derived(!isUnfiltered(liveConnection.eventFilter));
-  const unreachable = $derived((live?.unreachable ?? []).filter((u) => !lessonFocus.hasLeft(Number(u.storeId))));
+  const unreachable = $derived((live?.unreachable ?? []).filter((u) => !contributions.of("hasLeft")?.(Number(u.storeId))));
 
-  const leaderChanged = $derived(session.run.events?.summary.marks.some(({ event }) => event.body.case === "foundInLog" && event.body.value.leaderChange.length > 0));
+  const leaderChanged = $derived(onScreen.run.events?.summary.marks.some(({ event }) => event.body.case === "foundInLog" && event.body.value.leaderChange.length > 0));
 
-  const isOfClass = $derived(lessonFocus.owners.size > 0);
+  const isOfClass = $derived(contributions.of("owners") !== undefined);
   const replacement = $derived(live?.replacement);
-  const replicas = $derived(redundancy(session.cluster, session.regions));
+  const replicas = $derived(redundancy(onScreen.cluster, onScreen.regions));
 
   /** Alarms of etcd, and members that are out of reach. With these, nothing is said about replicas. */
   const problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));
@@ -62,7 +63,7 @@
 
 <section class="page-bar live" aria-label={t("Live cluster")}>
   <span class="chip state {connection.kind}" class:behind={behindOnPurpose}>{positionLabel}</span>
-  {#if behindOnPurpose && connection.kind === "attached" && !session.contributed("follows")}
+  {#if behindOnPurpose && connection.kind === "attached" && !contributions.of("follows")}
     <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to live")}</button>
   {/if}
   {#if connection.kind === "waiting" || connection.kind === "closed"}
@@ -76,7 +77,7 @@
     {/if}
     {#if shownShare}<span class="notice" title={t("There are more events than a page can receive. The list of events shows where some are missing")}>{shownShare}</span>{/if}
     {#each unreachable as { storeId, reason } (storeId)}
-      {@const needed = storeId === 0n || session.regions.some((r) => memberOn(r.region, Number(storeId)))}
+      {@const needed = storeId === 0n || onScreen.regions.some((r) => memberOn(r.region, Number(storeId)))}
       {@const statement = storeId > 0n ? t("{store} is not reachable", { store: storeName(Number(storeId)) }) : t("The cluster is not reachable")}
       <span class="notice" class:bad={needed} class:muted={!needed} title={needed ? undefined : t("No region has a replica on it")}>
         {reason && needed ? withDetail(statement, fromCore(reason)) : statement}
@@ -84,8 +85,8 @@
     {/each}
     {#if replacement}
       <span class="notice" class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
-      {#if session.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
-        <button class="btn" type="button" onclick={() => void session.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
+      {#if onScreen.can(Capability.REPLACE_STORES) && (!replacement.ended || replacement.problem)}
+        <button class="btn" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
       {/if}
     {/if}
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
@@ -100,10 +101,10 @@
   {#if filtered}
     <button class="btn event-filter filtered" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing {events}", { events: describeLiveFilter(liveConnection.eventFilter) })}</button>
     <button class="btn" type="button" onclick={() => void liveConnection.showEverything()}>{t("Show everything")}</button>
-  {:else if session.can(Capability.FILTER_EVENTS) && !session.contributed("follows")}
+  {:else if onScreen.can(Capability.FILTER_EVENTS) && !contributions.of("follows")}
     <button class="btn event-filter" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing: everything")}</button>
   {/if}
-  {#if !session.contributed("follows")}
+  {#if !contributions.of("follows")}
     <div class="button-row">
       {#if liveConnection.recordingStart}
         {@const { moment, when } = liveConnection.recordingStart}
@@ -111,7 +112,7 @@
         <button class="btn" type="button" title={t("Saves all events that this page still has to a file")} onclick={() => void liveConnection.save()}>{t("Save all")}</button>
       {:else}
         <button class="btn" type="button" disabled={connection.kind !== "attached"} title={t("Starts a recording of all events from now on")} onclick={() => void liveConnection.startRecording()}>{t("Record from now")}</button>
-        <button class="btn" type="button" disabled={session.headSeq === 0} title={t("Saves all events that this page still has to a file")} onclick={() => void liveConnection.save()}>{t("Save recording")}</button>
+        <button class="btn" type="button" disabled={onScreen.headSeq === 0} title={t("Saves all events that this page still has to a file")} onclick={() => void liveConnection.save()}>{t("Save recording")}</button>
       {/if}
       {#if !isOfClass}<button class="btn" type="button" onclick={() => (liveConnection.connectDialogOpen = true)}>{t("Connect…")}</button>{/if}
     </div>

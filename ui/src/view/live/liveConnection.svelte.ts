@@ -8,7 +8,9 @@ import type { ConnectionState } from "../../source/live/serverConnection";
 import type { Viewer } from "../../source/source";
 import { router } from "../navigation/router.svelte";
 import { announcer } from "../session/announcer.svelte";
-import { session } from "../session/session.svelte";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { showRegion } from "../session/showRegion";
 import { download } from "../widgets/download";
 import { showEverything, filterToProto, describeRefusal, describeLiveFilter, type LiveEventFilter } from "./liveEventFilter";
 import { saveAddress } from "./serverAddress";
@@ -83,7 +85,7 @@ class LiveConnection {
     if (live !== this.#live) return "";
     this.eventFilter = eventFilter;
     // Show a region that the filter includes; others would not change any more.
-    if (eventFilter.regions && !eventFilter.regions.includes(session.regionId)) session.showRegion(eventFilter.regions[0]);
+    if (eventFilter.regions && !eventFilter.regions.includes(onScreen.regionId)) showRegion(eventFilter.regions[0]);
     announcer.announce(t("Showing {events}.", { events: describeLiveFilter(eventFilter) }));
     return "";
   }
@@ -91,12 +93,12 @@ class LiveConnection {
   /** Removes the filter, and reports an error as a notice. */
   async showEverything(): Promise<void> {
     const error = await this.setEventFilter(showEverything);
-    if (error) session.notice = { tone: "bad", sentence: error };
+    if (error) notices.error(error);
   }
 
   /** The events around the instant that the page shows; null if that is no live cluster. */
   async excerpt(): Promise<Excerpt | null> {
-    return this.#live?.excerptAround(session.seq) ?? null;
+    return this.#live?.excerptAround(onScreen.seq) ?? null;
   }
 
   /** How long after an instant of the live cluster this page has no events. */
@@ -114,7 +116,7 @@ class LiveConnection {
     const moment = await live?.startRecording();
     if (live !== this.#live) return;
     if (!moment) {
-      session.notice = { tone: "bad", sentence: t("The cluster did not send its current state, so the recording was not started. Try again.") };
+      notices.error(t("The cluster did not send its current state, so the recording was not started. Try again."));
       return;
     }
     this.recordingStart = { moment, when: new Date().toLocaleTimeString(locale()) };
@@ -133,10 +135,10 @@ class LiveConnection {
     const awayMillis = performance.now() - this.#lostMillis;
     const sentence = t("Connected again. Events from the {duration} in between are missing.", { duration: formatDelay(awayMillis * 1000) });
     const notice = { tone: "info", sentence } as const;
-    session.notice = notice;
+    notices.current = notice;
     announcer.announce(sentence);
     setTimeout(() => {
-      if (session.notice === notice) session.notice = null;
+      if (notices.current === notice) notices.current = null;
     }, noticeMillis);
   }
 
@@ -151,10 +153,10 @@ class LiveConnection {
 
 /** A connection that the page's policy forbids neither opens nor closes; only this event gives the reason. */
 function reportViolation(event: SecurityPolicyViolationEvent): void {
-  if (event.effectiveDirective !== "connect-src" || session.notice?.tone === "bad") return;
+  if (event.effectiveDirective !== "connect-src" || notices.current?.tone === "bad") return;
   const { origin, host } = new URL(event.blockedURI);
   const sentence = t("This page is not allowed to connect to {host}. To allow it, start this page's server with --allow-connect {origin}.", { host, origin });
-  session.notice = { tone: "bad", sentence };
+  notices.error(sentence);
   announcer.announce(sentence, 3);
 }
 

@@ -1,32 +1,45 @@
 <!-- The logs of the run on the stage, and those of a run that it is compared with. -->
 <script lang="ts">
   import { t } from "../../i18n";
+  import type { Named, Part } from "../../lesson/lesson";
   import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
   import { noSelection, type Selection } from "../../model/selection";
-  import { noCluster } from "../../model/state";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { noCluster, type Cluster } from "../../model/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import LogTable from "./LogTable.svelte";
 
-  const compared = $derived(session.contributed("compared"));
+  interface Props {
+    cluster: Cluster;
+    regionId: number;
+    /** The other run, and the titles of both. */
+    compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
+    /** It is directly below the stage of a lesson. */
+    guided?: boolean;
+    /** The logs are known only as far as real stores have reported them. */
+    isReported?: boolean;
+    selection: Selection;
+    hovered: Selection;
+    pointsAt?: readonly Part[];
+    named?: readonly Named[];
+    onselect: (selection: Selection) => void;
+    onhover: (selection: Selection) => void;
+  }
+
+  const { cluster, regionId, compared, guided = false, isReported = false, selection, onselect, ...forTables }: Props = $props();
   const isComparing = $derived(compared !== undefined);
   const title = $derived(compared?.title);
   const ownTitle = $derived(compared?.ownTitle);
 
   let ownBefore: readonly StoreLog[] = [];
   let otherBefore: readonly StoreLog[] = [];
-  const own = $derived.by(() => (ownBefore = readLogs(session.cluster, session.regionId, ownBefore)));
-  const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, session.regionId, otherBefore)));
+  const own = $derived.by(() => (ownBefore = readLogs(cluster, regionId, ownBefore)));
+  const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, regionId, otherBefore)));
 
   /** More stores get lower rows, to leave room for the stage. */
   const fullRowsMax = 7;
   // A store that a lesson adds does not change the size of its stage.
   let storesAtStart = 0;
-  const rowsReserved = $derived.by(() =>
-    session.activity.guided ? (storesAtStart ||= own.length) || 5 : Math.min(own.length, fullRowsMax),
-  );
+  const rowsReserved = $derived.by(() => (guided ? (storesAtStart ||= own.length) || 5 : Math.min(own.length, fullRowsMax)));
 
   $effect(() => canvasTheme.watch());
   let panel = $state<HTMLElement>();
@@ -37,10 +50,6 @@
     const stages = isComparing && panelWidth > 0 && document.querySelector("main");
     return stages && panel ? Math.max(0, stages.getBoundingClientRect().left - panel.getBoundingClientRect().left) : 0;
   });
-
-  function select(selection: Selection): void {
-    if (selection.kind !== "store" || !session.contributed("pick")?.(selection.id)) sharedSelection.select(selection);
-  }
 </script>
 
 {#snippet table(at: number, logs: readonly StoreLog[], heading: string | undefined)}
@@ -51,17 +60,14 @@
     <div bind:clientWidth={widths[at]}>
       <LogTable
         {logs}
-        regionId={session.regionId}
+        {regionId}
         name={heading && t("Logs: {run}", { run: heading })}
         width={(widths[at] || 360) / canvasTheme.zoom}
         {rowsReserved}
-        isReported={session.hello?.live !== undefined}
-        selection={isSelectable(sharedSelection.selected) ? sharedSelection.selected : noSelection}
-        hovered={sharedSelection.hovered}
-        pointsAt={lessonFocus.pointsAt}
-        named={lessonFocus.named}
-        onselect={(selection) => isSelectable(selection) && select(selection)}
-        onhover={(selection) => sharedSelection.hover(selection)}
+        {isReported}
+        selection={isSelectable(selection) ? selection : noSelection}
+        onselect={(chosen) => isSelectable(chosen) && onselect(chosen)}
+        {...forTables}
       />
     </div>
   </div>
@@ -70,7 +76,7 @@
 <div
   class="logs-panel"
   class:two={isComparing}
-  class:guided={session.activity.guided}
+  class:guided
   style:padding-left="{indent}px"
   bind:this={panel}
   bind:offsetWidth={panelWidth}

@@ -3,7 +3,7 @@
   import { t } from "../../i18n";
   import { storeName } from "../../model/describe";
   import { formatDuration, formatSize } from "../../model/format";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import { liveConnection } from "../live/liveConnection.svelte";
 
   interface Props {
@@ -11,7 +11,7 @@
   }
 
   const { storeId }: Props = $props();
-  const point = $derived(liveConnection.metrics.findLast((p) => Number(p.timeMicros) <= session.nowMicros) ?? liveConnection.metrics[0]);
+  const point = $derived(liveConnection.metrics.findLast((p) => Number(p.timeMicros) <= onScreen.nowMicros) ?? liveConnection.metrics[0]);
   const member = $derived(point?.members.find((m) => Number(m.storeId) === storeId));
   const size = (bytes: bigint) => formatSize(Number(bytes));
 </script>

@@ -3,14 +3,15 @@ import { t } from "../../i18n";
 import type { Route } from "../../model/route";
 import { asLesson, droppedFiles, pastedFile, type Dropped } from "../../source/files/chosenFiles";
 import { addFiles } from "../../source/files/keptFiles";
-import { session } from "../session/session.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
 import { router } from "./router.svelte";
 
 /** Resolves with a sentence if they cannot be opened. quiet: the caller shows it. */
 export function openFiles(files: readonly File[], quiet = false): Promise<string> {
   const lesson = asLesson(files);
   const file = addFiles(lesson ?? files);
-  session.contributed("filesOpened")?.(file);
+  extensions.handler("filesOpened")?.(file);
   const route: Route = lesson ? { kind: "learn", name: "", step: 0, file } : { kind: "recording", file, cluster: 0 };
   return router.navigate(route, { quiet });
 }
@@ -20,5 +21,5 @@ export async function openGiven(given: string | readonly Dropped[], signal: Abor
   const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
   if (signal.aborted) return;
   if (files.length > 0) await openFiles(files);
-  else session.notice = { tone: "bad", sentence: t("That folder has no files.") };
+  else notices.error(t("That folder has no files."));
 }

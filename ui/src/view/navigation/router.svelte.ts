@@ -4,7 +4,10 @@ import { fileOf, formatRoute, ownRun, parseRoute, type Route } from "../../model
 import { coreDownload } from "../../source/simulation/coreDownload";
 import { loadAdvice } from "../../source/staticSite";
 import type { Activity } from "../session/activity";
-import { session } from "../session/session.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
+import { showActivity } from "../session/showActivity";
 import { address } from "./address";
 
 export interface Place {
@@ -43,7 +46,7 @@ class Router {
     address.onChange(() => {
       const route = parseRoute(address.hash());
       if (this.hasPlace && formatRoute(route) === formatRoute(this.route)) this.stay();
-      else if (session.isHeld()) address.set(formatRoute(this.route), "replace");
+      else if (extensions.isHeld()) address.set(formatRoute(this.route), "replace");
       else void this.#go(route, {}, "replace");
     });
     await this.#go(this.wasLinked ? parseRoute(address.hash()) : home, { led: true }, this.wasLinked && "replace");
@@ -52,7 +55,7 @@ class Router {
   /** Resolves with the sentence that says why the page has stayed, if there is one. */
   async navigate(route: Route, options: Options = {}): Promise<string> {
     if (options.led) return this.#go(route, options, "replace");
-    if (session.isHeld()) return session.holds;
+    if (extensions.isHeld()) return contributions.of("holds")!;
     // The first minute of a first visit had no address so far.
     if (this.hasPlace && this.target === this.route) this.stay();
     // A reload leads to the new place from now on. Files get their entry once they have turned out to be a place.
@@ -85,16 +88,16 @@ class Router {
     if (typeof place === "string") {
       if (this.hasPlace) this.stay();
       else await this.#go(ownRun, { led: true }, "replace");
-      if (place && !quiet) session.notice = { tone: "bad", sentence: place };
+      if (place && !quiet) notices.error(place);
       return place;
     }
-    if (!led) session.contributed("userMoved")?.();
+    if (!led) extensions.handler("userMoved")?.();
     if (how) address.set(formatRoute(place.route), how);
     this.route = this.target = place.route;
     if (place.route.kind === "playground") this.playground = place.route;
     this.hasPlace = true;
     coreDownload.forgetNeeds();
-    session.show(place.activity);
+    showActivity(place.activity);
     place.arrived?.();
     return "";
   }

@@ -10,7 +10,8 @@
   import WorkloadFields from "../clients/WorkloadFields.svelte";
   import { openComparison } from "../compare/openComparison";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { runs } from "../session/runs";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
   import PlantedBugFields from "./PlantedBugFields.svelte";
@@ -36,18 +37,18 @@
   /** What the fields said when the dialog was opened. */
   let initial: Config | null = null;
 
-  const changesRegions = $derived(session.capabilities.has(Capability.CHANGE_REGIONS));
+  const changesRegions = $derived(onScreen.capabilities.has(Capability.CHANGE_REGIONS));
   const clients = $derived(countAllClients(workloads));
-  const storesMax = $derived(session.hello?.limits?.storesMax ?? 9);
+  const storesMax = $derived(onScreen.hello?.limits?.storesMax ?? 9);
   const counts = $derived([1, 2, 3, 4, 5, 6, 7, 8, 9].filter((n) => n <= storesMax));
 
   const memberCounts = $derived(counts.filter((n) => n < stores));
   /** The usual choices from a minimum on, 0 for none, and the run's current value. */
   const choices = (usual: readonly number[], now: number, min = 0) =>
     [...new Set([...usual.filter((n) => n === 0 || n >= min), now])].sort((a, b) => a - b);
-  const regionSizes = $derived(choices([0, 64, 256, 1024, 16_384, 67_108_864], regionBytesMax, Number(session.hello?.limits?.regionBytesMin ?? 0n)));
+  const regionSizes = $derived(choices([0, 64, 256, 1024, 16_384, 67_108_864], regionBytesMax, Number(onScreen.hello?.limits?.regionBytesMin ?? 0n)));
   const logSizes = $derived(choices([0, 10, 20, 50, 200, 10_000], logEntriesMax));
-  const chunkSizes = $derived(choices([64, 128, 256, 1024, 1_048_576], chunkBytes, session.hello?.limits?.snapshotChunkBytesMin));
+  const chunkSizes = $derived(choices([64, 128, 256, 1024, 1_048_576], chunkBytes, onScreen.hello?.limits?.snapshotChunkBytesMin));
 
   // Input is kept while the run continues in the background.
   $effect(() => {
@@ -55,7 +56,7 @@
   });
 
   function fillFields(): void {
-    const config = session.config;
+    const config = onScreen.config;
     seed = String(config?.seed ?? "");
     stores = config?.stores ?? 5;
     preVote = config?.raft?.preVote ?? true;
@@ -84,7 +85,7 @@
       return null;
     }
     // Everything that the dialog does not show has its default, so that the same choices always give the same run.
-    const config = clone(ConfigSchema, session.hello?.configDefault ?? create(ConfigSchema));
+    const config = clone(ConfigSchema, onScreen.hello?.configDefault ?? create(ConfigSchema));
     config.seed = BigInt(seed.trim());
     config.stores = stores;
     config.members = members < stores ? members : 0;
@@ -110,7 +111,7 @@
     const config = chosenConfig();
     if (!config) return;
     dialogs.run = false;
-    await session.reset(create(RunSchema, { config }), { play: true, keepPrevious: true });
+    await runs.reset(create(RunSchema, { config }), { play: true, keepPrevious: true });
   }
 
   /** Repeats the run with the settings that were changed in the dialog, side by side with the original. */
@@ -187,7 +188,7 @@
         <p class="muted"><Rich message={msg("Stores that are not initial members have no data. To add one, type <code>add S4</code>. With small sizes, you soon see splits, compaction and snapshots.")} /></p>
       </details>
     {/if}
-    {#if session.capabilities.has(Capability.WORKLOADS)}
+    {#if onScreen.capabilities.has(Capability.WORKLOADS)}
       <details>
         <summary>{clients > 0 ? t("Workload clients: {clients}", { clients }) : t("Workload clients")}</summary>
         <div class="inside"><WorkloadFields {workloads} onchange={(w) => (workloads = w)} /></div>
@@ -198,7 +199,7 @@
     <p class="muted">{t("The new run starts without faults, and with the default network and disks. You can restore the previous run afterwards.")}</p>
     <div class="button-row end">
       <button class="btn" type="button" onclick={() => (dialogs.run = false)}>{t("Cancel")}</button>
-      {#if session.simulation}<button class="btn" type="button" onclick={() => void compare()}>{t("Compare with this run")}</button>{/if}
+      {#if onScreen.isSimulated}<button class="btn" type="button" onclick={() => void compare()}>{t("Compare with this run")}</button>{/if}
       <button class="btn primary" type="submit">{t("Start run")}</button>
     </div>
   </form>

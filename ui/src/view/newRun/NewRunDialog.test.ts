@@ -1,5 +1,20 @@
 import { expect, test } from "vitest";
-import { alert, ask, click, elect, fill, find, findAll, items, leaders, select, send, stores, until, usePage } from "../../../tools/testing/page";
+import {
+  alert,
+  ask,
+  click,
+  elect,
+  fill,
+  find,
+  findAll,
+  items,
+  leaders,
+  select,
+  send,
+  stores,
+  until,
+  usePage,
+} from "../../../tools/testing/page";
 
 usePage();
 

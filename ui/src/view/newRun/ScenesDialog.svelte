@@ -5,9 +5,10 @@
   import { joinSentences } from "../../model/format";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { runs } from "../session/runs";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { controls } from "../shell/controls.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { playScene } from "./sceneRun";
 
@@ -43,14 +44,14 @@
 
   async function start(scene: CatalogItem): Promise<void> {
     chosen = scene;
-    const { signal } = session;
+    const { signal } = onScreen;
     await attempt(async () => {
       const { run, typed, opened } = await playScene(scene, await load(scene.name), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
-      await session.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([scene.note, typed ? t("Send the command below, then press Play.") : t("Press Play.")]) });
+      await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([scene.note, typed ? t("Send the command below, then press Play.") : t("Press Play.")]) });
       if (signal.aborted) return;
-      lessonFocus.typed = typed;
+      if (typed) controls.commandPanel?.beginCommand(typed);
       sharedSelection.opened = opened;
     });
     chosen = null;

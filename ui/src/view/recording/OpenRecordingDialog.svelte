@@ -5,7 +5,7 @@
   import { openFiles } from "../navigation/openFiles";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { openedRecording } from "./openedRecording.svelte";
   import Rich from "../widgets/Rich.svelte";
@@ -59,7 +59,7 @@
 <Dialog bind:open={() => dialogs.files, close} title={t("Explain logs")}>
   <p>
     <Rich message={msg("The page reads logs of <b>etcd</b> or <b>TiKV</b>, and says what went wrong and what to do next. A few lines can be enough, and the logs of all members are best.")} />
-    {session.contributed("isWatched") ? t("Your class will see what you open, with names and addresses.") : t("They do not leave this browser.")}
+    {contributions.of("isWatched") ? t("Your class will see what you open, with names and addresses.") : t("They do not leave this browser.")}
   </p>
   <!-- svelte-ignore a11y_autofocus -->
   <textarea

@@ -7,7 +7,8 @@
   import { encodeRecording } from "../../source/recording/recording";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import { downloadRecording } from "../live/liveConnection.svelte";
   import { openedRecording } from "./openedRecording.svelte";
@@ -22,7 +23,7 @@
   const began = new Date(Number((wallMicros + first) / 1000n));
   // Other times are as in the logs.
   const when = $derived(isFromLogs ? began.toISOString().slice(0, 10) : wallMicros > 0n ? began.toLocaleString(locale()) : t("unknown date"));
-  const facts = $derived(joinFacts([hasDate && when, hasTimes && formatDuration(Number(end - first)), tn(session.headSeq, "{count} event", "{count} events")]));
+  const facts = $derived(joinFacts([hasDate && when, hasTimes && formatDuration(Number(end - first)), tn(onScreen.headSeq, "{count} event", "{count} events")]));
   const titles = $derived(
     opened!.clusters.map((cluster, at) => {
       const { titlePhrase, title = "" } = opened!.answers[at] ?? {};
@@ -40,7 +41,7 @@
 
 <section class="page-bar" aria-label={t("Recording")}>
   <span class="chip">{isFromLogs ? t("From logs") : t("Recording")}</span>
-  <span class="name">{session.activity.title}</span>
+  <span class="name">{contributions.activity.title}</span>
   {#if opened!.clusters.length > 1}
     <select class="field" aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
       {#each opened!.clusters as cluster, at (at)}
@@ -54,7 +55,7 @@
     </span>
   {/if}
   <span class="gap"></span>
-  {#if !session.contributed("follows")}
+  {#if !contributions.of("follows")}
     {#if isFromLogs}<button class="btn" type="button" onclick={() => (saving = true)}>{t("Save recording…")}</button>{/if}
     <button class="btn open" type="button" onclick={() => (dialogs.files = true)}>{t("Open…")}</button>
   {/if}

@@ -1,6 +1,7 @@
 /** The page shows one activity at a time: the playground, a lesson, a live cluster, a recording or a student's store. */
 import type { Component } from "svelte";
 import { t } from "../../i18n";
+import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
 import type { Cluster, Operation } from "../../model/state";
@@ -9,8 +10,26 @@ import type { Source } from "../../source/source";
 import type { StateViewer } from "../../source/stateViewer";
 import type { PauseConditions } from "./pauseConditions.svelte";
 
+/** What an activity shows of the page, and what it draws attention to. */
+export interface Focus {
+  /** null: no lesson is open. */
+  readonly step: Step | null;
+  /** null: all panels. */
+  readonly panels: ReadonlySet<PanelName | "commands"> | null;
+  /** The parts of the stage that are not dimmed; empty: all of them. */
+  readonly pointsAt: readonly Part[];
+  /** The stores, entries and values that the step's text names. They are in the picture, and never dimmed. */
+  readonly named: readonly Named[];
+  /** A command that is typed in for the reader. */
+  readonly typed: string;
+}
+
+/** Everything is shown, and nothing is dimmed. */
+export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [], typed: "" };
+
 /** What an activity, or something that adds to it, brings to the page. Of two that bring the same, the later one counts. */
-export interface Extension {
+export interface Contribution {
+  readonly focus?: Focus;
   /** Below the top bar. All are shown. */
   readonly bar?: Component;
   /** A second stage. */
@@ -28,6 +47,18 @@ export interface Extension {
   readonly isWatched?: boolean;
   /** The user's commands, if the cluster's own list does not have them. */
   readonly operations?: readonly Operation[];
+  /** What is written next to stores. */
+  readonly notes?: ReadonlyMap<number, string>;
+  /** Whose device runs each store of a class's cluster. */
+  readonly owners?: ReadonlyMap<number, string>;
+  /** The stores that only their devices can start again. */
+  readonly awaitDevices?: readonly number[];
+  /** Reports whether a store has left the cluster. It is only shown while it still runs. */
+  hasLeft?(storeId: number): boolean;
+}
+
+/** How an activity, or something that adds to it, takes part in what the user does. Here, too, the later one counts. */
+export interface Handlers {
   /** Why an action is not allowed at present, in a sentence; "" if it is. All are asked. */
   admit?(action: Action): string;
   /** Carries out an action. send: gives it to the activity's source. */
@@ -40,19 +71,18 @@ export interface Extension {
   filesOpened?(id: string): void;
 }
 
-export interface Activity extends Extension {
+export type Extension = Contribution & Handlers;
+
+/** What panels may know of an activity. */
+export interface ActivityTraits extends Contribution {
   readonly title: string;
-  readonly source: Source;
-  readonly viewer: StateViewer;
-  /** Starts it. All that it starts must end with the signal. */
-  enter(signal: AbortSignal): void;
   /** Resolves when its first run has begun. */
   readonly begun?: Promise<void>;
   /** The user can replace the run, share it and branch it. */
   readonly ownsRun?: boolean;
   /** It decides by itself which panels and charts are shown, and when the run plays. */
   readonly guided?: boolean;
-  readonly pauseConditions?: PauseConditions;
+  readonly pauseConditions?: Readonly<Pick<PauseConditions, "list" | "lastMet">>;
   /** Takes the place of the panels on the left. layout: it is alone on the page, or alone with the stage. */
   readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "opening" };
   /** Above the list of stores. */
@@ -60,6 +90,14 @@ export interface Activity extends Extension {
   readonly storeDetails?: Component<{ storeId: number }>;
   readonly metrics?: () => Promise<{ default: Component }>;
   readonly words?: typeof simulatedWords;
+}
+
+export interface Activity extends ActivityTraits, Handlers {
+  readonly source: Source;
+  readonly viewer: StateViewer;
+  readonly pauseConditions?: PauseConditions;
+  /** Starts it. All that it starts must end with the signal. */
+  enter(signal: AbortSignal): void;
 }
 
 export const simulatedWords = {

@@ -1,8 +1,9 @@
 /** Announces events to screen readers through a polite live region, at a pace that can be followed. */
 import { t } from "../../i18n";
-import type { HistoryEvent } from "../../model/history/history";
+import { eventAt, type HistoryEvent } from "../../model/history/history";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { isInteresting } from "../../model/history/interestingEvents";
+import { onScreen } from "./onScreen.svelte";
 
 const announceMillisMin = 1200;
 
@@ -37,7 +38,7 @@ class Announcer {
 }
 
 /** How important it is to announce an event during playback: from 0, not at all, to 3. */
-export function eventImportance({ event, group }: HistoryEvent): number {
+function eventImportance({ event, group }: HistoryEvent): number {
   // Responses to workloads would drown out everything else.
   if (group === "workloads" || !isInteresting(event)) return 0;
   switch (event.body.case) {
@@ -61,15 +62,22 @@ export function eventImportance({ event, group }: HistoryEvent): number {
 export const announcer = new Announcer();
 
 /** With several regions, the announcement names the region. */
-export function announcementText(event: HistoryEvent, severalRegions: boolean): string {
-  return severalRegions && event.regionId > 0 ? t("Region {region}: {description}", { region: event.regionId, description: event.description }) : event.description;
+function announcementText({ regionId, description }: HistoryEvent): string {
+  return onScreen.regions.length > 1 && regionId > 0 ? t("Region {region}: {description}", { region: regionId, description }) : description;
 }
 
-/** The most important event after seq; of equal ones the newest. */
-export function findMostImportant(events: readonly HistoryEvent[], after: number): HistoryEvent | null {
+export function announceShownEvent(): void {
+  const event = eventAt(onScreen.history, onScreen.seq);
+  if (event) announcer.announce(announcementText(event));
+}
+
+/** Announces the most important event after a seq, the newest of several; reports whether there was one. */
+export function announceImportant(after: number): boolean {
+  const { events } = onScreen.history;
   let best: HistoryEvent | null = null;
   for (let at = events.length - 1; at >= 0 && events[at].seq > after; at--) {
     if (eventImportance(events[at]) > (best ? eventImportance(best) : 0)) best = events[at];
   }
-  return best;
+  if (best) announcer.announce(announcementText(best), eventImportance(best));
+  return best !== null;
 }

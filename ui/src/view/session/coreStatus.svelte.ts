@@ -1,7 +1,7 @@
 /** The download of the core, as far as it concerns the place that the page shows. */
 import { t } from "../../i18n";
 import { coreDownload } from "../../source/simulation/coreDownload";
-import { session } from "./session.svelte";
+import { onScreen } from "./onScreen.svelte";
 
 class CoreStatus {
   #download = $state.raw(coreDownload.state);
@@ -9,12 +9,12 @@ class CoreStatus {
   /** Something that the user has asked for has not happened yet. */
   readonly isNeeded = $derived(this.#download.isNeeded);
   /** The stage is empty without it. */
-  readonly isMissing = $derived(session.simulation !== null && session.condition.kind === "loading");
+  readonly isMissing = $derived(onScreen.isSimulated && onScreen.condition.kind === "loading");
   readonly showsProgress = $derived(this.#download.phase === "loading" && (this.isNeeded || this.isMissing));
   /** In sentences; "" if there is none. */
   readonly problem = $derived.by(() => {
     const { phase, reason, percent } = this.#download;
-    if (!session.simulation && !this.isNeeded) return "";
+    if (!onScreen.isSimulated && !this.isNeeded) return "";
     if (phase === "failed")
       return t(
         "The simulation could not be loaded ({reason}). Nothing is lost: check your connection, then try again. If that does not help, reload the page.",

@@ -4,7 +4,8 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
   import { shortcutHelp } from "./keyboardShortcuts";
@@ -19,7 +20,7 @@
   </p>
   <p>
     {joinSentences([
-      session.lacks(Capability.CHANGE_NETWORK)
+      onScreen.lacks(Capability.CHANGE_NETWORK)
         ? t("If you are allowed to control the cluster, you can cut links and crash stores.")
         : t("You can cut, clog or slow down each direction of a link, crash or pause stores, and hold or drop messages."),
       t("On the stage, a gap in a link means that it is cut, two bars mean held or paused, a dial means a wrong clock, and a bolt means a scheduled crash. You can repair all faults in the list of faults."),
@@ -40,7 +41,7 @@
     {t("Enable single-key shortcuts")}
   </label>
   <p class="muted">
-    {joinSentences([session.words.about, session.hello && t("Version {version}.", { version: session.hello.version })])}
+    {joinSentences([contributions.words.about, onScreen.hello && t("Version {version}.", { version: onScreen.hello.version })])}
   </p>
 </Dialog>
 

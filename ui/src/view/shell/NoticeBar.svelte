@@ -4,14 +4,16 @@
   import { t } from "../../i18n";
   import { coreDownload } from "../../source/simulation/coreDownload";
   import { coreStatus } from "../session/coreStatus.svelte";
-  import { session } from "../session/session.svelte";
+  import { notices } from "../session/notices.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { runs } from "../session/runs";
 
-  const condition = $derived(session.condition);
-  const notice = $derived(session.notice);
+  const condition = $derived(onScreen.condition);
+  const notice = $derived(notices.current);
 
   function takeAction(): void {
     const run = notice?.action?.run;
-    session.notice = null;
+    notices.current = null;
     run?.();
   }
 </script>
@@ -20,7 +22,7 @@
   <div class="page-bar raised bad" role="alert">
     <span>{condition.sentence}</span>
     {#if condition.canReset}
-      <button class="btn" type="button" onclick={() => void session.restartRun()}>{t("Restart the run")}</button>
+      <button class="btn" type="button" onclick={() => void runs.restartRun()}>{t("Restart the run")}</button>
     {/if}
   </div>
 {:else if coreStatus.problem}
@@ -37,7 +39,7 @@
     {#if notice.action}
       <button class="btn" type="button" onclick={takeAction}>{notice.action.label}</button>
     {/if}
-    <button class="btn icon" type="button" aria-label={t("Dismiss")} onclick={() => (session.notice = null)}><X aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("Dismiss")} onclick={() => (notices.current = null)}><X aria-hidden="true" /></button>
   </div>
 {/if}
 

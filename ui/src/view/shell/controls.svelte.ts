@@ -8,7 +8,13 @@ import type { Dropped } from "../../source/files/chosenFiles";
 import { loadAdvice } from "../../source/staticSite";
 import { preferences } from "../session/preferences.svelte";
 import { reference } from "../session/reference.svelte";
-import { session } from "../session/session.svelte";
+import { commands } from "../session/commands";
+import { contributions } from "../session/contributions.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { showNextRegion } from "../session/showRegion";
 import { sharedSelection } from "../session/sharedSelection.svelte";
 import { dialogs } from "../session/dialogs.svelte";
 import { toggleLogs } from "../timeline/activeTab.svelte";
@@ -20,15 +26,15 @@ export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(te
 /** Does what the user has chosen in a menu. */
 export function choose({ run, action, opensDialog, commandPrefix }: MenuItem): void {
   if (run) run();
-  else if (action) void session.act(action);
+  else if (action) void commands.act(action);
   else if (opensDialog?.kind === "link") dialogs.link = opensDialog;
   else if (opensDialog) dialogs.timeoutStoreId = opensDialog.storeId;
   else if (commandPrefix)
-    controls.commandPanel?.beginCommand(session.regions.length > 1 ? `#${session.regionId} ${commandPrefix}` : commandPrefix);
+    controls.commandPanel?.beginCommand(onScreen.regions.length > 1 ? `#${onScreen.regionId} ${commandPrefix}` : commandPrefix);
 }
 
 export function selectOnStage(selection: Selection): void {
-  if (selection.kind !== "store" || !session.contributed("pick")?.(selection.id)) sharedSelection.select(selection);
+  if (selection.kind !== "store" || !extensions.handler("pick")?.(selection.id)) sharedSelection.select(selection);
 }
 
 /** Opens a lesson, a recording or logs that are dropped anywhere on the page. */
@@ -43,15 +49,16 @@ export function ondrop(event: DragEvent): void {
 export function onpaste({ target, clipboardData }: ClipboardEvent): void {
   const text = clipboardData?.getData("text") ?? "";
   const isTaken = document.querySelector("dialog[open]") ?? (target instanceof Element && target.closest("input, textarea"));
-  if (!isTaken && !session.contributed("isWatched") && /\d\d:\d\d:\d\d|"ts":|at term \d/.test(text)) open(text);
+  if (!isTaken && !contributions.of("isWatched") && /\d\d:\d\d:\d\d|"ts":|at term \d/.test(text)) open(text);
 }
 
 function open(given: string | readonly Dropped[]): void {
-  const { signal } = session;
-  import("../navigation/openFiles").then(
-    ({ openGiven }) => openGiven(given, signal),
-    () => (session.notice = { tone: "bad", sentence: joinSentences([t("A part of the page could not be loaded."), loadAdvice()]) }),
-  );
+  const { signal } = onScreen;
+  import("../navigation/openFiles").then(({ openGiven }) => openGiven(given, signal), reportMissingPart);
+}
+
+export function reportMissingPart(): void {
+  notices.error(joinSentences([t("A part of the page could not be loaded."), loadAdvice()]));
 }
 
 /** Closes the legend or the list of commands if one is open, or else the details of the selection. */
@@ -61,7 +68,7 @@ export function closeDetails(): void {
 }
 
 export function onkeydown(event: KeyboardEvent): void {
-  if (session.contributed("key")?.(event)) return event.preventDefault();
+  if (extensions.handler("key")?.(event)) return event.preventDefault();
   if (event.key === "Escape" && !event.defaultPrevented) {
     const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]");
     if (typing) return;
@@ -74,25 +81,25 @@ export function onkeydown(event: KeyboardEvent): void {
   event.preventDefault();
   const { selected } = sharedSelection;
   const storeId = action.kind === "store" ? action.id : sharedSelection.opened || (selected.kind === "store" ? selected.id : 0);
-  const store = session.cluster.stores.find((s) => s.id === storeId);
-  const steps = session.can(Capability.STEP);
+  const store = onScreen.cluster.stores.find((s) => s.id === storeId);
+  const steps = onScreen.can(Capability.STEP);
   const actions: Record<typeof action.kind, () => unknown> = {
-    play: () => session.can(Capability.PLAY) && (session.playing ? session.pause() : session.play()),
-    next: () => steps && session.nextEvent(),
-    previous: () => session.can(Capability.GO_BACK) && session.previousEvent(),
-    interesting: () => steps && session.nextInteresting(),
-    tick: () => steps && session.tick(storeId),
-    message: () => steps && session.nextMessage(),
+    play: () => onScreen.can(Capability.PLAY) && (onScreen.playing ? playback.pause() : playback.play()),
+    next: () => steps && playback.nextEvent(),
+    previous: () => onScreen.can(Capability.GO_BACK) && playback.previousEvent(),
+    interesting: () => steps && playback.nextInteresting(),
+    tick: () => steps && playback.tick(storeId),
+    message: () => steps && playback.nextMessage(),
     store: () => store && (sharedSelection.opened ? (sharedSelection.opened = storeId) : selectOnStage({ kind: "store", id: storeId })),
-    region: () => session.showNextRegion(),
-    logs: () => !session.activity.guided && toggleLogs(),
+    region: () => showNextRegion(),
+    logs: () => !contributions.activity.guided && toggleLogs(),
     inside: () =>
       (sharedSelection.opened = sharedSelection.opened
         ? 0
-        : storeId || (session.region?.leader?.storeId ?? session.cluster.stores[0]?.id ?? 0)),
+        : storeId || (onScreen.region?.leader?.storeId ?? onScreen.cluster.stores[0]?.id ?? 0)),
     command: () => controls.commandPanel?.focus(),
-    crash: () => store && session.can(Capability.CRASH_STORES) && session.act((store.up ? crashStore : restartStore)(storeId)),
-    partition: () => session.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),
+    crash: () => store && onScreen.can(Capability.CRASH_STORES) && commands.act((store.up ? crashStore : restartStore)(storeId)),
+    partition: () => onScreen.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),
     help: () => (dialogs.keys = true),
   };
   actions[action.kind]();

@@ -20,8 +20,6 @@
   import type { Cluster, Message, Operation, Store } from "../../model/state";
   import { findVoterSets } from "../../model/voterSets";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
-  import { lessonFocus } from "../session/lessonFocus.svelte";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import Menu, { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
@@ -83,8 +81,16 @@
     showsKeys?: boolean;
     /** The user's commands, if the cluster's list does not say which those are. */
     ownOperations?: readonly Operation[];
-    /** The inspector can explain what is on this stage, and its stores can be opened. */
-    canExplain?: boolean;
+    /** Whose device runs each store, and the stores that only their devices can start again. */
+    owners?: ReadonlyMap<number, string>;
+    awaitDevices?: readonly number[];
+    /** There is a command line, so the client has its place before the first command. */
+    showsCommands?: boolean;
+    /** There is a place for details, so the client leads to its command. */
+    showsDetails?: boolean;
+    /** Without these, the menus offer neither "Look inside" nor "Why?". */
+    onopen?: (storeId: number) => void;
+    onwhy?: (about: Selection) => void;
   }
   let {
     cluster,
@@ -110,7 +116,12 @@
     trace = null,
     showsKeys = false,
     ownOperations,
-    canExplain = true,
+    owners,
+    awaitDevices,
+    showsCommands = true,
+    showsDetails = true,
+    onopen,
+    onwhy,
   }: Props = $props();
 
   const id = $props.id();
@@ -154,7 +165,7 @@
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
     const keys = chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
-    const hasClient = stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && lessonFocus.shows("commands")));
+    const hasClient = stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
     const partition = findSides(changedLinks(config?.links ?? []), storeIds);
     const voterSets = findVoterSets(cluster, regionId, partition?.sides ?? []);
     const needs: StageNeeds = { storeIds, partition, topHeight: voterSets.length * (voterRowHeight + 1), valueLines: Math.max(1, keys.length), hasClient };
@@ -233,7 +244,7 @@
 
   const menu = new StageMenu({
     element: () => element,
-    actions: (of) => menuActions(of, cluster, regionId, can, nowMicros),
+    actions: (of) => menuActions(of, cluster, regionId, can, nowMicros, awaitDevices),
     linkMidpoint: (a, b) => {
       const at = linkMidpoint(links, placements, a, b, layout.edge + 3);
       const box = element?.getBoundingClientRect();
@@ -249,13 +260,12 @@
     if (of?.kind === "message" && !messages.some((m) => m.id === of.id)) void menu.close(null);
   });
 
-  const open = (storeId: number) => (sharedSelection.opened = storeId);
   const followCommand = () => client.operation && onselect({ kind: "operation", id: client.operation.id });
 
   function questionsAbout(of: Selection): MenuItem[] {
-    if (of.kind === "link" || !canExplain) return [];
-    const inside = of.kind === "store" ? [{ name: t("Look inside"), detail: t("its event loop at this instant"), refusal: "", action: null, run: () => open(of.id) }] : [];
-    return [...inside, whyItem(of)];
+    if (of.kind === "link" || !onwhy) return [];
+    const inside = of.kind === "store" && onopen ? [{ name: t("Look inside"), detail: t("its event loop at this instant"), refusal: "", action: null, run: () => onopen(of.id) }] : [];
+    return [...inside, whyItem(() => onwhy(of))];
   }
 
   // The partition tool opens with its button, its key, or by drawing a line with Shift.
@@ -327,12 +337,13 @@
       {hovered}
       {hoveredMessage}
       {violatingStores}
+      {owners}
       {id}
       stage={element}
       {onselect}
       onpoint={pointAt}
       {onhover}
-      onopen={canExplain ? open : undefined}
+      {onopen}
       onmenu={menu.show}
     />
 
@@ -344,7 +355,7 @@
         hasValues={keys.length > 0}
         pointedAt={pointsAt.some((p) => p.kind === "answer")}
         {hovered}
-        onselect={client.operation && !own && canExplain && lessonFocus.shows("details") ? followCommand : undefined}
+        onselect={client.operation && !own && showsDetails ? followCommand : undefined}
         onpoint={pointAt}
       />
     {/if}
@@ -371,7 +382,7 @@
     />
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} />
     <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} />
   </svg>
 

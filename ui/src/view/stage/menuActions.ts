@@ -11,7 +11,6 @@ import type { Selection } from "../../model/selection";
 import type { Cluster, Store, Write } from "../../model/state";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
-import { lessonFocus } from "../session/lessonFocus.svelte";
 
 const storeFaults = [Capability.CRASH_STORES, Capability.PAUSE_STORES, Capability.CHANGE_DISK, Capability.FAIL_DISKS, Capability.CHANGE_CLOCKS];
 
@@ -19,11 +18,11 @@ function newMenuAction(name: string, detail: string, action: Action, danger = fa
   return { name, detail, action, danger, refusal: "" };
 }
 
-export function menuActions(of: Selection, cluster: Cluster, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
+export function menuActions(of: Selection, cluster: Cluster, regionId: number, can: HasCapability, nowMicros: number, awaitDevices?: readonly number[]): readonly MenuAction[] {
   switch (of.kind) {
     case "store": {
       const store = cluster.stores.find((s) => s.id === of.id);
-      return store ? storeActions(cluster, store, regionId, can, nowMicros) : [];
+      return store ? storeActions(cluster, store, regionId, can, nowMicros, awaitDevices) : [];
     }
     case "message": {
       const message = cluster.messages.find((m) => m.id === of.id);
@@ -36,9 +35,10 @@ export function menuActions(of: Selection, cluster: Cluster, regionId: number, c
   }
 }
 
-export function storeActions(cluster: Cluster, store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
+/** awaitDevices: the stores that only their devices can start again. */
+export function storeActions(cluster: Cluster, store: Store, regionId: number, can: HasCapability, nowMicros: number, awaitDevices: readonly number[] = []): readonly MenuAction[] {
   const members = can(Capability.CHANGE_REGIONS) ? memberActions(cluster, regionId, store.id) : [];
-  if (lessonFocus.awaitDevices.includes(store.id)) return members;
+  if (awaitDevices.includes(store.id)) return members;
   const replace = can(Capability.REPLACE_STORES) ? [replaceAction(cluster, store.id, can(Capability.ADD_STORES) ? t("add a store first") : t("start a new store first, with {command}", { command: "raftplay store --join" }))] : [];
   // Where no store can be harmed, as in an etcd cluster, nothing of that is offered.
   const faults = storeFaults.some(can) ? storeFaultActions(cluster, store, can, nowMicros) : [];

@@ -2,9 +2,10 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { coreStatus } from "../session/coreStatus.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
 
-  const isEmpty = $derived(session.cluster.stores.length === 0);
+  const isEmpty = $derived(onScreen.cluster.stores.length === 0);
 </script>
 
 <!-- Screen readers announce the sentence once. They read the percentage only on request. -->
@@ -13,8 +14,8 @@
     <p id="core-progress" aria-live="polite">
       {#if coreStatus.showsProgress}
         {t("Waiting for the simulation to download…")}
-      {:else if session.condition.kind === "loading" && !coreStatus.problem}
-        {session.words.starting}
+      {:else if onScreen.condition.kind === "loading" && !coreStatus.problem}
+        {contributions.words.starting}
       {/if}
     </p>
     {#if coreStatus.showsProgress}

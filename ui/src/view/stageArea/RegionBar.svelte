@@ -11,7 +11,8 @@
   import { describeKeyRange, peerSizeBytes } from "../../model/regions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { reference, toggleReference } from "../session/reference.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { showRegion } from "../session/showRegion";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
   import Rich from "../widgets/Rich.svelte";
@@ -23,13 +24,13 @@
 
   const { onchoose }: Props = $props();
 
-  const all = $derived(session.regions);
+  const all = $derived(onScreen.regions);
   const severalRegions = $derived(all.length > 1);
-  const shown = $derived(session.region);
+  const shown = $derived(onScreen.region);
   const size = $derived(shown?.leader ? peerSizeBytes(shown.leader) : null);
   const joint = $derived(shown !== undefined && isJoint(shown.region));
 
-  const actions = $derived(session.can(Capability.CHANGE_REGIONS) ? regionActions(session.cluster, session.regionId) : []);
+  const actions = $derived(onScreen.can(Capability.CHANGE_REGIONS) ? regionActions(onScreen.cluster, onScreen.regionId) : []);
   const leave = $derived(actions.find((a) => a.leavesJoint && !a.refusal));
 </script>
 
@@ -42,10 +43,10 @@
           <li>
             <button
               type="button"
-              aria-pressed={view.id === session.regionId}
+              aria-pressed={view.id === onScreen.regionId}
               aria-label={describeRegion(view)}
               title={describeRegion(view)}
-              onclick={() => session.showRegion(view.id)}
+              onclick={() => showRegion(view.id)}
             >
               <span class="band" class:leaderless={!view.leader} style:background-color={view.leader ? `var(--store-${((view.leader.storeId - 1) % 9) + 1})` : null}></span>
               <span class="from mono">{view.region.start.length > 0 ? formatBytes(view.region.start, 12) : t("first key")}</span>
@@ -57,7 +58,7 @@
     {/if}
     <div class="property-list">
       <p>
-        {#if severalRegions || !session.cluster.stores[0]?.name}
+        {#if severalRegions || !onScreen.cluster.stores[0]?.name}
           <span>{#if severalRegions}<GlossaryTerm of="region" label={t("Region {region}", { region: shown.id })} /> {describeKeyRange(shown.region)}{:else}<Rich message={msg("<term>Region {region}</term> holds all keys", { region: shown.id })}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich>{/if}</span>
         {/if}
         {#if severalRegions}<span class="on-stage"><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
@@ -66,7 +67,7 @@
           {#if leave}
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>
           {/if}
-        {:else if severalRegions || voters(shown.region).length < session.cluster.stores.length}
+        {:else if severalRegions || voters(shown.region).length < onScreen.cluster.stores.length}
           <span class="on-stage"><GlossaryTerm of="members" label={t("voters")} /> {storeNames(voters(shown.region))}</span>
           {#if learners(shown.region).length > 0}
             <span class="learner"><GlossaryTerm of="learner" label={t("learners")} /> {storeNames(learners(shown.region))}</span>

@@ -7,22 +7,14 @@ import type { Cluster } from "../../model/state";
 import type { InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { InsideQuery } from "../../source/simulation/insideQuery";
-import { session } from "../session/session.svelte";
-
-export interface InsideAt {
-  /** The complete model, if the core need not be asked for it. */
-  readonly known: InsideModel | undefined;
-  /** What the events show. */
-  partial(missing: Missing): InsideModel;
-  /** Never rejects: a failure is in the model. */
-  complete(): Promise<InsideModel>;
-}
+import type { InsideAt } from "../inside/shownInside.svelte";
+import { onScreen } from "../session/onScreen.svelte";
 
 /** One for each activity, and the run that it was last asked about. */
 const queries = new WeakMap<AbortSignal, { readonly query: InsideQuery; readonly runNumber: number }>();
 
 function currentQuery(): InsideQuery {
-  const { signal, runNumber } = session;
+  const { signal, runNumber } = onScreen;
   const before = queries.get(signal);
   // A new run does not wait until the previous one has been repeated.
   const isBusy = before && before.runNumber !== runNumber && before.query.pending > 0;
@@ -37,18 +29,18 @@ function currentQuery(): InsideQuery {
 export function insideAt(cluster: Cluster, storeId: number, regionId: number): InsideAt | null {
   const store = cluster.stores.find((s) => s.id === storeId);
   if (!store) return null;
-  const { events } = session.run;
+  const { events } = onScreen.run;
   const past = events ?? { startSeq: cluster.seq, eventsBetween: () => [] };
-  const canAsk = session.capabilities.has(Capability.GET_INSIDE);
+  const canAsk = onScreen.capabilities.has(Capability.GET_INSIDE);
   const instant = { cluster, store, regionId, round: latestRound(past, cluster.seq, storeId, canAsk) };
   const fromItems = (items: readonly InsideItem[]): InsideModel => insideModel({ ...instant, loop: loopFromItems(items), missing: null });
   const fromEvents = (missing: Missing): InsideModel =>
     insideModel({ ...instant, loop: loopFromEvents(store, instant.round.recent, (e) => events!.clusterAt(Number(e.seq) - 1)), missing });
 
-  const run = session.branches.find((b) => b.id === session.status?.branchId)?.run;
+  const run = onScreen.branches.find((b) => b.id === onScreen.status?.branchId)?.run;
   const position = canAsk && positionOf(past, cluster.seq);
   if (!run || !position) {
-    const known = fromEvents(canAsk && !events ? "asking" : store.name || session.hello?.live?.hidden ? "foreign" : "unavailable");
+    const known = fromEvents(canAsk && !events ? "asking" : store.name || onScreen.hello?.live?.hidden ? "foreign" : "unavailable");
     return { known, partial: () => known, complete: () => Promise.resolve(known) };
   }
   const query = currentQuery();

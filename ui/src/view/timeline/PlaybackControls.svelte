@@ -11,17 +11,20 @@
   import { storeName } from "../../model/describe";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
+  import { runs } from "../session/runs";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import PlaybackPosition from "./PlaybackPosition.svelte";
 
-  const canStep = $derived(session.can(Capability.STEP));
-  const canPlay = $derived(session.can(Capability.PLAY));
-  const canGoBack = $derived(session.can(Capability.GO_BACK));
-  const atStart = $derived(session.seq <= 1);
-  const atHead = $derived(session.seq >= session.headSeq);
-  const speed = $derived(speeds[session.speedIndex]);
+  const canStep = $derived(onScreen.can(Capability.STEP));
+  const canPlay = $derived(onScreen.can(Capability.PLAY));
+  const canGoBack = $derived(onScreen.can(Capability.GO_BACK));
+  const atStart = $derived(onScreen.seq <= 1);
+  const atHead = $derived(onScreen.seq >= onScreen.headSeq);
+  const speed = $derived(speeds[onScreen.speedIndex]);
   const tickStore = $derived(sharedSelection.selected.kind === "store" ? sharedSelection.selected.id : 0);
 
   let branchesOpen = $state(false);
@@ -30,8 +33,8 @@
   let branchesButton: HTMLButtonElement | undefined = $state();
 
   function toggle(): void {
-    if (session.playing) session.pause();
-    else session.play();
+    if (onScreen.playing) playback.pause();
+    else playback.play();
   }
 </script>
 
@@ -40,17 +43,17 @@
 </div>
 <div class="playback" role="group" aria-label={t("Time")}>
   <div class="keys">
-    <button class="btn icon" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void session.first()}><ChevronFirst aria-hidden="true" /></button>
-    <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void session.previousEvent()}><StepBack aria-hidden="true" /></button>
-    <button class="btn icon play" type="button" aria-label={session.playing ? t("Pause") : t("Play")} title={session.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={toggle}>
-      {#if session.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
+    <button class="btn icon" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
+    <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={toggle}>
+      {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
     </button>
-    <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void session.nextEvent()}><StepForward aria-hidden="true" /></button>
-    <button class="btn icon" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void session.newest()}><ChevronLast aria-hidden="true" /></button>
-    <button class="btn" type="button" title={tickStore ? t("Run to the next tick of {store} (T)", { store: storeName(tickStore) }) : t("Run to the next tick (T)")} disabled={!canStep} onclick={() => void session.tick(tickStore)}>{tc("button that runs to the next tick", "Tick")}</button>
-    <button class="btn" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void session.nextMessage()}>{t("Next message")}</button>
-    {#if !session.lacks(Capability.RESET)}<button class="btn icon" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={session.condition.kind === "loading" || session.condition.kind === "replaying"} onclick={() => void session.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
-    {#if session.activity.ownsRun}
+    <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>
+    <button class="btn" type="button" title={tickStore ? t("Run to the next tick of {store} (T)", { store: storeName(tickStore) }) : t("Run to the next tick (T)")} disabled={!canStep} onclick={() => void playback.tick(tickStore)}>{tc("button that runs to the next tick", "Tick")}</button>
+    <button class="btn" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
+    {#if !onScreen.lacks(Capability.RESET)}<button class="btn icon" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
+    {#if contributions.activity.ownsRun}
       <button
         class="btn icon"
         type="button"
@@ -62,7 +65,7 @@
         bind:this={branchesButton}
         onpointerdown={() => (wasOpen = branchesOpen)}
         onkeydown={() => (wasOpen = branchesOpen)}
-        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if session.branchesTotal > 1}{session.branchesTotal}{/if}</button
+        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if runs.branchesTotal > 1}{runs.branchesTotal}{/if}</button
       >
     {/if}
   </div>
@@ -75,11 +78,11 @@
       min="0"
       max={speeds.length - 1}
       step="1"
-      value={session.speedIndex}
+      value={onScreen.speedIndex}
       aria-label={t("Speed")}
       aria-valuetext={speedLabel(speed)}
       disabled={!canPlay}
-      oninput={(e) => session.setSpeed(e.currentTarget.valueAsNumber)}
+      oninput={(e) => playback.setSpeed(e.currentTarget.valueAsNumber)}
     />
   </div>
 </div>

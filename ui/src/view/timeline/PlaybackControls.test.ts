@@ -1,5 +1,18 @@
 import { expect, test } from "vitest";
-import { click, closeDialog, elect, find, findAll, items, position, send, stores, textOf, until, usePage } from "../../../tools/testing/page";
+import {
+  click,
+  closeDialog,
+  elect,
+  find,
+  findAll,
+  items,
+  position,
+  send,
+  stores,
+  textOf,
+  until,
+  usePage,
+} from "../../../tools/testing/page";
 
 usePage();
 

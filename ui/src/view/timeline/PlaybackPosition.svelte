@@ -4,29 +4,30 @@
   import { formatCount, formatSeconds } from "../../model/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
 
-  const atHead = $derived(session.seq >= session.headSeq);
-  const speed = $derived(speeds[session.speedIndex]);
+  const atHead = $derived(onScreen.seq >= onScreen.headSeq);
+  const speed = $derived(speeds[onScreen.speedIndex]);
   const note = $derived.by(() => {
-    const work = session.status?.work;
+    const work = onScreen.status?.work;
     if (work) return work.total > 0n ? t("{work}: {percent}%", { work: fromCore(work.description), percent: Math.floor(Number((work.done * 100n) / work.total)) }) : fromCore(work.description);
-    const { text, seq } = session.activity.pauseConditions?.lastMet ?? {};
-    if (!session.playing && text && seq === session.seq) return t("paused: {condition}", { condition: text });
-    if (session.inPast && !session.playing) return session.words.inPast;
-    if (!session.playing) return atHead ? t("paused at the newest event") : tc("playback", "paused");
+    const { text, seq } = contributions.activity.pauseConditions?.lastMet ?? {};
+    if (!onScreen.playing && text && seq === onScreen.seq) return t("paused: {condition}", { condition: text });
+    if (onScreen.inPast && !onScreen.playing) return contributions.words.inPast;
+    if (!onScreen.playing) return atHead ? t("paused at the newest event") : tc("playback", "paused");
     // A real cluster has no virtual time, and its playback may be fast while messages are in flight.
-    if (!session.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? t("playing at {speed}", { speed: speedLabel(speed) }) : tc("playback", "playing");
+    if (!onScreen.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? t("playing at {speed}", { speed: speedLabel(speed) }) : tc("playback", "playing");
     if (speed.kind === "fixed") return t("virtual time at {speed}", { speed: speedLabel(speed) });
-    return session.fastForward ? t("fast: nothing is in flight") : t("slow: messages are in flight");
+    return onScreen.fastForward ? t("fast: nothing is in flight") : t("slow: messages are in flight");
   });
 </script>
 
 <div class="position mono">
   <div>
-    <span class="now">t = {formatSeconds(session.nowMicros)}</span>
-    <span class="muted">{t("event {number} of {total}", { number: formatCount(session.seq), total: formatCount(session.headSeq) })}</span>
-    <span class="note" translate="yes" class:past={session.inPast && !session.playing} class:working={session.status?.work !== undefined}>{note}</span>
+    <span class="now">t = {formatSeconds(onScreen.nowMicros)}</span>
+    <span class="muted">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
+    <span class="note" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>
 </div>
 

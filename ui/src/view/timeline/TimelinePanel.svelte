@@ -1,7 +1,7 @@
 <!-- The tabs below the stage: the logs, messages between stores, client operations, and metrics of a live cluster. -->
 <script lang="ts">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
-  import { untrack } from "svelte";
+  import { untrack, type Snippet } from "svelte";
   import { t, tc, tn } from "../../i18n";
   import { countAllClients } from "../../model/actions/workloadSettings";
   import { mergeOperations } from "../../model/history/knownOperations";
@@ -10,12 +10,17 @@
   import { violatingStores } from "../checks/shownViolation.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { activeTab, showChart, type TimelineTab } from "./activeTab.svelte";
   import { isChartOpen } from "./chart/isChartOpen";
   import { timelineWindow } from "./chart/timeWindow.svelte";
+
+  /** logs: the table of logs, for its tab. */
+  const { logs }: { logs: Snippet } = $props();
 
   const drawMillis = 250;
   /** About two pixels. */
@@ -23,29 +28,29 @@
 
   const tabs = $derived.by((): readonly { readonly tab: TimelineTab; readonly name: string }[] => [
     // A lesson has the logs directly below the stage.
-    ...(session.activity.guided ? [] : [{ tab: "logs", name: tc("of Raft", "Logs") } as const]),
+    ...(contributions.activity.guided ? [] : [{ tab: "logs", name: tc("of Raft", "Logs") } as const]),
     { tab: "messages", name: t("Messages") },
     { tab: "clients", name: t("Clients") },
-    ...(session.activity.metrics ? [{ tab: "metrics", name: t("Metrics") } as const] : []),
+    ...(contributions.activity.metrics ? [{ tab: "metrics", name: t("Metrics") } as const] : []),
   ]);
   const shown = $derived(tabs.some((t) => t.tab === activeTab.shown) ? activeTab.shown : "messages");
 
   const open = $derived(isChartOpen());
 
   // During playback, the charts are drawn again when the playhead has moved visibly, and otherwise a few times a second.
-  let drawn = { nowMicros: -Infinity, cluster: session.cluster, history: session.history, run: session.run };
+  let drawn = { nowMicros: -Infinity, cluster: onScreen.cluster, history: onScreen.history, run: onScreen.run };
   let drawnMillis = 0;
   const content = $derived.by(() => {
-    const { nowMicros, cluster, history, run } = session;
+    const { nowMicros, cluster, history, run } = onScreen;
     const millis = performance.now();
     const moved = Math.abs(nowMicros - drawn.nowMicros) > timelineWindow.span * visiblePart;
-    if (session.playing && !moved && millis - drawnMillis < drawMillis) return drawn;
+    if (onScreen.playing && !moved && millis - drawnMillis < drawMillis) return drawn;
     drawnMillis = millis;
     return (drawn = { nowMicros, cluster, history, run });
   });
 
   $effect.pre(() => {
-    void session.runNumber;
+    void onScreen.runNumber;
     untrack(() => timelineWindow.reset());
   });
   $effect.pre(() => {
@@ -56,7 +61,7 @@
   $effect(() => () => timelineWindow.stopAnimation());
 
   // A check's result applies to one branch of one run.
-  const run = $derived(`${session.runs}/${session.status?.branchId ?? 0}`);
+  const run = $derived(`${onScreen.runs}/${onScreen.status?.branchId ?? 0}`);
   $effect(() => {
     void run;
     return () => historyCheck.clear();
@@ -64,8 +69,8 @@
 
   const id = $props.id();
   const operations = $derived(mergeOperations(content.run.events?.summary.operations ?? content.history.operations, historyCheck.operations));
-  const clients = $derived(countAllClients(session.config?.workloads ?? []));
-  const running = $derived(session.condition.kind === "running");
+  const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
+  const running = $derived(onScreen.condition.kind === "running");
   const notRunning = $derived(t("Not now: the simulation is not running"));
 
   function checkHistory(): void {
@@ -86,7 +91,7 @@
 
 <div class="panel" class:with-verdict={shown === "clients" && historyCheck.state.kind !== "none"} class:tall={shown === "metrics"}>
   <div class="head" class:open>
-    {#if !session.activity.guided}
+    {#if !contributions.activity.guided}
       <button class="fold" type="button" aria-label={t("Charts")} aria-expanded={open} onclick={() => preferences.setPanel("charts", !open)}><ChevronRight aria-hidden="true" /></button>
     {/if}
     <div class="tabs" role="tablist" aria-label={t("Charts")}>
@@ -110,14 +115,14 @@
         <LazyComponent wanted load={() => import("./operations/OperationsLegend.svelte")} />
       </div>
     {/if}
-    {#if !session.lacks(Capability.GET_HISTORY)}<button
+    {#if !onScreen.lacks(Capability.GET_HISTORY)}<button
       class="check-button"
       type="button"
       aria-disabled={!running || historyCheck.state.kind === "working"}
       title={running ? t("Checks whether the client operations are linearizable") : notRunning}
       onclick={() => running && historyCheck.state.kind !== "working" && checkHistory()}>{t("Check linearizability")}</button
     >{/if}
-    {#if !session.lacks(Capability.CHECK_RECOVERY)}<button
+    {#if !onScreen.lacks(Capability.CHECK_RECOVERY)}<button
       class="check-button"
       type="button"
       aria-disabled={!running}
@@ -134,14 +139,14 @@
               history={content.history}
               run={content.run}
               cluster={content.cluster}
-              regionId={session.regionId}
+              regionId={onScreen.regionId}
               nowMicros={content.nowMicros}
               selection={sharedSelection.selected}
               onselect={(s) => sharedSelection.select(s)}
               hovered={sharedSelection.hovered}
               onhover={(s) => sharedSelection.hover(s)}
-              onseek={(seq) => void session.seek(seq)}
-              onseektime={(micros) => session.seekTime(micros)}
+              onseek={(seq) => void playback.seek(seq)}
+              onseektime={(micros) => playback.seekTime(micros)}
               violatingStores={violatingStores()}
               trace={sharedSelection.trace}
             />
@@ -151,9 +156,9 @@
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
     {:else if shown === "logs"}
-      <LazyComponent wanted load={() => import("../logTable/LogsPanel.svelte")} />
-    {:else if shown === "metrics" && session.activity.metrics}
-      <LazyComponent wanted load={session.activity.metrics} />
+      {@render logs()}
+    {:else if shown === "metrics" && contributions.activity.metrics}
+      <LazyComponent wanted load={contributions.activity.metrics} />
     {:else}
       <div class="operations">
         <LazyComponent wanted load={() => import("./operations/OperationsChart.svelte")}>
@@ -168,7 +173,7 @@
               onselect={(s) => sharedSelection.select(s)}
               hovered={sharedSelection.hovered}
               onhover={(s) => sharedSelection.hover(s)}
-              onseektime={(micros) => session.seekTime(micros)}
+              onseektime={(micros) => playback.seekTime(micros)}
             />
           {/snippet}
         </LazyComponent>

@@ -6,7 +6,7 @@
   import { loadAdvice } from "../../source/staticSite";
   import { address } from "../navigation/address";
   import { language } from "../session/language.svelte";
-  import { session } from "../session/session.svelte";
+  import { notices } from "../session/notices.svelte";
 
   const tags = $derived(["en", ...catalogAddresses().keys()].filter((tag) => tag !== pseudoTag || tag === language.tag));
 
@@ -19,7 +19,7 @@
   async function choose(menu: HTMLSelectElement): Promise<void> {
     if (await language.choose(menu.value)) return address.forgetLanguage();
     menu.value = language.tag;
-    session.notice = { tone: "bad", sentence: t("That language could not be loaded. {advice}", { advice: loadAdvice() }) };
+    notices.error(t("That language could not be loaded. {advice}", { advice: loadAdvice() }));
   }
 </script>
 

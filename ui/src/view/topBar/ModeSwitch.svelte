@@ -5,13 +5,13 @@
   import { isStaticSite } from "../../source/staticSite";
   import { router } from "../navigation/router.svelte";
   import { dialogs } from "../session/dialogs.svelte";
-  import { session } from "../session/session.svelte";
+  import { extensions } from "../session/extensions";
 
   const places = $derived([
     { kind: "learn", name: t("Learn"), short: t("Learn"), open: () => go(lessonRoute()) },
     { kind: "playground", name: t("Simulation"), short: t("Simulation"), open: () => go(shown === "playground" ? ownRun : router.playground) },
     { kind: "live", name: t("Live cluster"), short: tc("short for Live cluster", "Live"), open: () => shown !== "live" && go({ kind: "live" }) },
-    { kind: "recording", name: t("Explain logs"), short: t("Explain logs"), open: () => (dialogs.files = !session.isHeld()) },
+    { kind: "recording", name: t("Explain logs"), short: t("Explain logs"), open: () => (dialogs.files = !extensions.isHeld()) },
   ].filter(({ kind }) => kind !== "live" || !isStaticSite));
   const shown = $derived(router.route.kind === "class" ? "live" : router.route.kind);
 

@@ -4,13 +4,13 @@
   import { plantedBugsLabel, bugDescriptions } from "../../model/describe/plantedBugs";
   import { formatCount, formatSeconds } from "../../model/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
-  import { session } from "../session/session.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
   import Rich from "../widgets/Rich.svelte";
 
   const id = $props.id();
-  const bugs = $derived(session.config?.bugs ?? []);
+  const bugs = $derived(onScreen.config?.bugs ?? []);
   /** Planted bugs have a badge of their own. */
-  const assumptionsViolated = $derived(session.checkResults.assumptionsViolated.filter((m) => bugs.length === 0 || m.timeMicros > 0));
+  const assumptionsViolated = $derived(onScreen.checkResults.assumptionsViolated.filter((m) => bugs.length === 0 || m.timeMicros > 0));
   const total = $derived(shownViolation.violations.length);
 </script>
 

@@ -7,7 +7,9 @@
   import { shownViolation } from "../checks/shownViolation.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences, type TextSize } from "../session/preferences.svelte";
-  import { session } from "../session/session.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { extensions } from "../session/extensions";
+  import { onScreen } from "../session/onScreen.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import LanguageMenu from "./LanguageMenu.svelte";
   import ModeSwitch from "./ModeSwitch.svelte";
@@ -17,10 +19,10 @@
   const sizes: readonly TextSize[] = ["normal", "larger", "largest"];
   const sizeLabels: Record<TextSize, string> = { normal: "A", larger: "A+", largest: "A++" };
   const sizeNames: Record<TextSize, string> = $derived({ normal: t("Text size: normal"), larger: t("Text size: larger"), largest: t("Text size: largest") });
-  const seed = $derived(session.config?.seed);
+  const seed = $derived(onScreen.config?.seed);
 
   /** Whether there are any badges to show. */
-  const hasBadges = $derived((session.config?.bugs.length ?? 0) > 0 || session.checkResults.assumptionsViolated.length > 0 || shownViolation.violations.length > 0);
+  const hasBadges = $derived((onScreen.config?.bugs.length ?? 0) > 0 || onScreen.checkResults.assumptionsViolated.length > 0 || shownViolation.violations.length > 0);
 
   function nextSize(): void {
     preferences.setTextSize(sizes[(sizes.indexOf(preferences.textSize) + 1) % sizes.length]);
@@ -29,16 +31,16 @@
 
 <header>
   <h1 translate="no">raftplay</h1>
-  {#if !session.activity.holds}<ModeSwitch />{/if}
+  {#if !contributions.activity.holds}<ModeSwitch />{/if}
   <div class="special">
     <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")} />
   </div>
-  {#if seed !== undefined && session.activity.ownsRun}
-    <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.scenes = !session.isHeld())}>{t("Scenes")}</button>
-    <button class="chip seed" type="button" title={t("Start a new run with another seed or other options")} disabled={!session.can(Capability.RESET)} onclick={() => (dialogs.run = !session.isHeld())}>{t("seed {seed}", { seed })}</button>
+  {#if seed !== undefined && contributions.activity.ownsRun}
+    <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
+    <button class="chip seed" type="button" title={t("Start a new run with another seed or other options")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("seed {seed}", { seed })}</button>
   {/if}
-  {#if session.capabilities.size > 0 && !session.activity.guided}
-    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{session.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
+  {#if onScreen.capabilities.size > 0 && !contributions.activity.guided}
+    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
   {/if}
   {@render children()}
   <LanguageMenu />

@@ -1,28 +1,21 @@
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
-  import { untrack, type Snippet } from "svelte";
+  import type { Snippet } from "svelte";
   import { t } from "../../i18n";
-  import { session } from "../session/session.svelte";
 
   interface Props {
     open: boolean;
     title: string;
-    /** The run is paused while the dialog is open. */
-    pauses?: boolean;
     children: Snippet;
   }
 
-  let { open = $bindable(), title, pauses = false, children }: Props = $props();
+  let { open = $bindable(), title, children }: Props = $props();
   const id = $props.id();
   let dialog: HTMLDialogElement;
 
   $effect(() => {
     if (open && !dialog.open) dialog.showModal();
     if (!open && dialog.open) dialog.close();
-  });
-
-  $effect(() => {
-    return open && pauses ? untrack(() => session.pauseForNow()) : undefined;
   });
 
   /**

@@ -1,10 +1,16 @@
 <!-- Loads a component after the first paint, when the browser is idle or when it is first needed. Once shown, it stays. -->
+<script lang="ts" module>
+  /** What the page tells all lazy components in it, as the context with this key. */
+  export const loadingKey = Symbol();
+  export interface Loading {
+    /** Loading in advance would hold up nothing that the user waits for. */
+    mayPreload(): boolean;
+    onfailure(): void;
+  }
+</script>
+
 <script lang="ts" generics="Part">
-  import type { Component, Snippet } from "svelte";
-  import { t } from "../../i18n";
-  import { joinSentences } from "../../model/format";
-  import { loadAdvice } from "../../source/staticSite";
-  import { session } from "../session/session.svelte";
+  import { getContext, type Component, type Snippet } from "svelte";
   import { whenIdle } from "./whenIdle";
 
   interface Props {
@@ -15,6 +21,7 @@
   }
 
   const { wanted, load, children }: Props = $props();
+  const page = getContext<Loading | undefined>(loadingKey);
   let component = $state.raw<Part | null>(null);
   const Plain = $derived(component as Component | null);
   let loading = false;
@@ -23,19 +30,13 @@
     if (!wanted || component || loading) return;
     loading = true;
     load()
-      .then(
-        (module) => (component = module.default),
-        () => {
-          const sentence = joinSentences([t("A part of the page could not be loaded."), loadAdvice()]);
-          session.notice = { tone: "bad", sentence };
-        },
-      )
+      .then((module) => (component = module.default), page?.onfailure)
       .finally(() => (loading = false));
   });
 
   // Load it before it is needed, so that the page stays complete if its server goes away.
   $effect(() => {
-    if (wanted || session.condition.kind !== "running") return;
+    if (wanted || !page?.mayPreload()) return;
     return whenIdle(() => void load().catch(() => {}));
   });
 </script>

@@ -4,8 +4,6 @@
 -->
 <script module lang="ts">
   import { t } from "../../i18n";
-  import type { Selection } from "../../model/selection";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
   import type { MenuAction } from "../../model/actions/membershipActions";
 
   export interface MenuItem extends MenuAction {
@@ -13,8 +11,8 @@
     readonly run?: () => void;
   }
 
-  export function whyItem(about: Selection): MenuItem {
-    return { name: t("Why?"), detail: t("what has led to this"), refusal: "", action: null, run: () => sharedSelection.askWhy(about) };
+  export function whyItem(run: () => void): MenuItem {
+    return { name: t("Why?"), detail: t("what has led to this"), refusal: "", action: null, run };
   }
 </script>
 

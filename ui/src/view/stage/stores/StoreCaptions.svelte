@@ -6,7 +6,6 @@
   import { findPeer, findSnapshotTo } from "../../../model/regions";
   import type { Selection } from "../../../model/selection";
   import type { Cluster, KeyRecord } from "../../../model/state";
-  import { lessonFocus } from "../../session/lessonFocus.svelte";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { squeeze } from "../../widgets/fitText";
   import StoreValues from "./StoreValues.svelte";
@@ -26,8 +25,9 @@
     onpoint: (what: Selection, inside: boolean) => void;
     nowMicros: number;
     notes?: ReadonlyMap<number, string>;
+    owners?: ReadonlyMap<number, string>;
   }
-  let { focus, cluster, regionId, layout, slideTo, keys, hovered, onpoint, nowMicros, notes }: Props = $props();
+  let { focus, cluster, regionId, layout, slideTo, keys, hovered, onpoint, nowMicros, notes, owners }: Props = $props();
 
   const captions = $derived(
     cluster.stores.flatMap((store, i) => {
@@ -51,7 +51,7 @@
         >
       {/if}
       {#if placement.above}
-        <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)).join(" · ")}</text>
+        <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, owners?.get(store.id)).join(" · ")}</text>
       {/if}
       {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
       {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}

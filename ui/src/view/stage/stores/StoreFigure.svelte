@@ -6,7 +6,6 @@
   import { joinFacts } from "../../../model/format";
   import { valueAt } from "../../../model/shownKeys";
   import type { KeyRecord, Peer, SnapshotTransfer, Store } from "../../../model/state";
-  import { lessonFocus } from "../../session/lessonFocus.svelte";
   import StoreBadges from "./StoreBadges.svelte";
   import StoreLabel from "./StoreLabel.svelte";
   import StoreRing from "./StoreRing.svelte";
@@ -23,6 +22,7 @@
     /** A snapshot being sent to the store. */
     snapshot: SnapshotTransfer | undefined;
     keys: readonly KeyRecord[];
+    owner: string | undefined;
     placement: StorePlacement;
     layout: Layout;
     selected: boolean;
@@ -43,6 +43,7 @@
     regionId,
     snapshot,
     keys,
+    owner,
     placement,
     layout,
     selected,
@@ -66,7 +67,7 @@
       t("{store} on the stage", { store: storeName(store.id) }),
       appearance.roleText,
       ...(appearance.term !== null ? [t("term {term}", { term: appearance.term })] : []),
-      ...linesAbove(store, appearance, nowMicros, lessonFocus.owners.get(store.id)),
+      ...linesAbove(store, appearance, nowMicros, owner),
       ...describeStoreFaults(store),
       ...keys.flatMap((key) => {
         const value = peer && valueAt(peer, key);

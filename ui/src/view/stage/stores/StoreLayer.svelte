@@ -26,6 +26,7 @@
     hovered: Selection;
     hoveredMessage: Message | null;
     violatingStores: readonly number[];
+    owners?: ReadonlyMap<number, string>;
     /** A prefix for the ids of shared gradients and patterns. */
     id: string;
     stage: Element | undefined;
@@ -48,6 +49,7 @@
     hovered,
     hoveredMessage,
     violatingStores,
+    owners,
     id,
     stage,
     onselect,
@@ -101,6 +103,7 @@
         {regionId}
         snapshot={findSnapshotTo(cluster, regionId, store.id)}
         {keys}
+        owner={owners?.get(store.id)}
         {placement}
         {layout}
         selected={selection.kind === "store" && selection.id === store.id}

@@ -1,7 +1,7 @@
 import { preferences } from "../../session/preferences.svelte";
-import { session } from "../../session/session.svelte";
+import { contributions } from "../../session/contributions.svelte";
 
 /** A lesson shows the charts that it is about. */
 export function isChartOpen(): boolean {
-  return session.activity.guided || preferences.panels.charts === true;
+  return contributions.activity.guided || preferences.panels.charts === true;
 }

@@ -1,25 +1,26 @@
 /** The keys that move the playhead while it has the focus, in the overview and in the charts. */
-import { session } from "../../session/session.svelte";
+import { onScreen } from "../../session/onScreen.svelte";
+import { playback } from "../../session/playback";
 
 /** How far Page Up and Page Down go, as a part of the run. */
 const pagePart = 0.1;
 
 export function movePlayhead(event: KeyboardEvent): void {
   if (event.ctrlKey || event.altKey || event.metaKey || event.shiftKey) return;
-  const { summary } = session.run.events ?? {};
+  const { summary } = onScreen.run.events ?? {};
   const page = (direction: number) => {
     if (!summary) return;
-    const to = session.nowMicros + direction * pagePart * (summary.endMicros - summary.startMicros);
-    session.seekTime(Math.max(summary.startMicros, Math.min(to, summary.endMicros)));
+    const to = onScreen.nowMicros + direction * pagePart * (summary.endMicros - summary.startMicros);
+    playback.seekTime(Math.max(summary.startMicros, Math.min(to, summary.endMicros)));
   };
   switch (event.key) {
     case "ArrowRight":
     case "ArrowUp":
-      void session.nextEvent();
+      void playback.nextEvent();
       break;
     case "ArrowLeft":
     case "ArrowDown":
-      void session.previousEvent();
+      void playback.previousEvent();
       break;
     case "PageUp":
       page(1);
@@ -28,10 +29,10 @@ export function movePlayhead(event: KeyboardEvent): void {
       page(-1);
       break;
     case "Home":
-      void session.first();
+      void playback.seek(1);
       break;
     case "End":
-      void session.newest();
+      void playback.newest();
       break;
     default:
       return;

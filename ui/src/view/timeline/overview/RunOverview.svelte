@@ -7,7 +7,8 @@
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
   import { preferences } from "../../session/preferences.svelte";
-  import { session } from "../../session/session.svelte";
+  import { onScreen } from "../../session/onScreen.svelte";
+  import { playback } from "../../session/playback";
   import { animateAlone } from "../../widgets/animateAlone";
   import { keepTime, microsAt, type RunningTime } from "../../stage/messages/messageMotion";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
@@ -33,23 +34,23 @@
   const width = $derived(clientWidth || 1100);
   const frame = $derived<ChartFrame>({ width, height: overviewHeight * zoom, left: 0, right: 0, top: 0, bottom: 0 });
 
-  let run = $state.raw(session.run);
+  let run = $state.raw(onScreen.run);
   let paintedSeq = 0;
   let paintedMillis = 0;
   // The strip changes together with the rest of the page, which saves a frame. The timer is for the last change.
   $effect.pre(() => {
-    const newest = session.run;
+    const newest = onScreen.run;
     if (newest.events === untrack(() => run.events) && newest.events?.summary.lastSeq === paintedSeq) return;
     const show = () => ([run, paintedMillis] = [newest, performance.now()]);
     const waitMillis = paintedMillis + paintMillis - performance.now();
     if (waitMillis <= 0) return void show();
-    const timer = setTimeout(show, waitMillis + (session.playing ? 2 * millisPerUpdate() : 0));
+    const timer = setTimeout(show, waitMillis + (onScreen.playing ? 2 * millisPerUpdate() : 0));
     return () => clearTimeout(timer);
   });
   const scene = $derived.by(() => {
     const summary = run.events?.summary ?? new RunSummary({ seq: 0, timeMicros: 0 });
     paintedSeq = summary.lastSeq;
-    return buildOverview(summary, session.regionId, frame);
+    return buildOverview(summary, onScreen.regionId, frame);
   });
   const picture = $derived(drawOverview(scene, frame, zoom, (text) => canvasTheme.widthOf(text)));
 
@@ -59,13 +60,13 @@
   // While a run plays, the browser moves the playhead.
   let timeBefore: RunningTime | null = null;
   const time = $derived.by(() => {
-    const passes = session.playing && session.speedPpm > 0 && !preferences.reducedMotion;
-    return (timeBefore = passes ? keepTime(timeBefore, { nowMicros: session.nowMicros, millis: performance.now(), speed: session.speedPpm / 1000 }) : null);
+    const passes = onScreen.playing && onScreen.speedPpm > 0 && !preferences.reducedMotion;
+    return (timeBefore = passes ? keepTime(timeBefore, { nowMicros: onScreen.nowMicros, millis: performance.now(), speed: onScreen.speedPpm / 1000 }) : null);
   });
   function travel(element: HTMLElement): (() => void) | void {
     const at = (micros: number) => `translateX(${x(micros).toFixed(1)}px)`;
     if (!time) {
-      element.style.transform = at(session.nowMicros);
+      element.style.transform = at(onScreen.nowMicros);
       return;
     }
     const now = microsAt(time, performance.now());
@@ -80,7 +81,7 @@
     return isChartOpen() && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
   });
 
-  const leader = $derived(leaderAt(scene, session.nowMicros));
+  const leader = $derived(leaderAt(scene, onScreen.nowMicros));
   const leadership = $derived(leader ? t("{store} leads term {term}", { store: storeName(leader.storeId), term: leader.term }) : t("no leader"));
 
   const tooltip = $derived.by(() => {
@@ -100,10 +101,10 @@
   });
 
   function seek(event: PointerEvent & { readonly currentTarget: Element }): void {
-    const { summary } = session.run.events ?? {};
+    const { summary } = onScreen.run.events ?? {};
     if (!summary) return;
     const micros = xToTime(frame, scene.window, event.clientX - event.currentTarget.getBoundingClientRect().left);
-    session.seekTime(Math.max(summary.startMicros, Math.min(micros, summary.endMicros)));
+    playback.seekTime(Math.max(summary.startMicros, Math.min(micros, summary.endMicros)));
     timelineWindow.follow();
   }
 </script>
@@ -116,14 +117,14 @@
     aria-label={t("Position in the run")}
     aria-orientation="horizontal"
     aria-valuemin={0}
-    aria-valuemax={session.headSeq}
-    aria-valuenow={session.seq}
-    aria-valuetext={joinFacts([t("{time}, event {number}", { time: formatSeconds(session.nowMicros), number: session.seq }), leadership])}
+    aria-valuemax={onScreen.headSeq}
+    aria-valuenow={onScreen.seq}
+    aria-valuetext={joinFacts([t("{time}, event {number}", { time: formatSeconds(onScreen.nowMicros), number: onScreen.seq }), leadership])}
     aria-describedby="{id}-description"
-    aria-disabled={!session.can(Capability.GO_BACK)}
+    aria-disabled={!onScreen.can(Capability.GO_BACK)}
     onkeydown={movePlayhead}
     onpointerdown={(event) => {
-      if (event.button !== 0 || !session.can(Capability.GO_BACK)) return;
+      if (event.button !== 0 || !onScreen.can(Capability.GO_BACK)) return;
       event.currentTarget.setPointerCapture(event.pointerId);
       dragging = true;
       seek(event);

@@ -1,3 +1,5 @@
+/** The one notice below the top bar. Any part of the page may tell the user something here; the newest notice replaces the last one. */
+
 /** A notice about the page itself, with an optional action. If its texts are getters, it follows the language while it is shown. */
 export interface Notice {
   readonly tone: "bad" | "info";
@@ -9,3 +11,17 @@ export interface Notice {
   /** The core's refusal, as it has worded it. */
   readonly failure?: string;
 }
+
+class Notices {
+  current = $state.raw<Notice | null>(null);
+
+  error(sentence: string, action?: Notice["action"]): void {
+    this.current = { tone: "bad", sentence, action };
+  }
+
+  inform(sentence: string, action?: Notice["action"]): void {
+    this.current = { tone: "info", sentence, action };
+  }
+}
+
+export const notices = new Notices();

@@ -1,0 +1,23 @@
+/** What the activity and its extensions bring to the page. Any panel may read it, and nothing in it changes anything. */
+import type { PanelName } from "../../lesson/lesson";
+import { noFocus, simulatedWords, type ActivityTraits, type Contribution } from "./activity";
+import { current } from "./current.svelte";
+
+class Contributions {
+  readonly activity = $derived<ActivityTraits>(current.activity);
+  readonly words = $derived(this.activity.words ?? simulatedWords);
+  readonly focus = $derived(this.of("focus") ?? noFocus);
+  /** All that have a bar, the newest first. */
+  readonly withBars = $derived<readonly Contribution[]>(current.parts.filter((part) => part.bar).reverse());
+
+  of<Key extends keyof Contribution>(key: Key): Contribution[Key] {
+    return current.last(key);
+  }
+
+  /** Reports whether the focus leaves room for a panel. */
+  shows(panel: PanelName | "commands"): boolean {
+    return this.focus.panels?.has(panel) ?? true;
+  }
+}
+
+export const contributions = new Contributions();

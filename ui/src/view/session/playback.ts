@@ -1,0 +1,173 @@
+/** Moves through the run: plays, pauses, steps and seeks. It is for the controls that do so; onScreen says where playback is. */
+import { fromCore, t } from "../../i18n";
+import { toSentence } from "../../model/format";
+import { hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
+import { eventAt } from "../../model/history/history";
+import { Capability, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
+import type { CommandInit } from "../../source/source";
+import { announceShownEvent } from "./announcer.svelte";
+import { current } from "./current.svelte";
+import { eventList } from "./eventList.svelte";
+import { notices } from "./notices.svelte";
+import { onScreen, writableScreen } from "./onScreen.svelte";
+import { speeds, speedToProto } from "./playbackSpeeds";
+import { preferences } from "./preferences.svelte";
+
+const stepsToListedMax = 2000;
+const pause: CommandInit = { case: "pause", value: {} };
+
+class Playback {
+  play(speedIndex = onScreen.speedIndex): void {
+    writableScreen.speedIndex = speedIndex;
+    current.steppedFrom = Infinity;
+    void current.send(...(onScreen.playing ? [] : watches()), playCommand());
+  }
+
+  pause(): void {
+    void current.send(pause);
+  }
+
+  /** Plays until a condition is true, or pauses whenever it becomes true. Resolves with null if it was refused. */
+  async pauseWhen(text: string, once: boolean): Promise<number | null> {
+    const { pauseConditions } = current.activity;
+    if (!pauseConditions) {
+      notices.error(t("In a lesson, only the lesson pauses at conditions."));
+      return null;
+    }
+    const { playing, signal } = onScreen;
+    const { list: before } = pauseConditions;
+    const added = pauseConditions.add(text, once);
+    const reply = await current.send(pauseConditions.command);
+    if (!reply || reply.failure) {
+      pauseConditions.list = before;
+      return null;
+    }
+    // It may have been true already.
+    if (once && !playing && !signal.aborted && pauseConditions.list.includes(added)) void current.send(playCommand());
+    return 0;
+  }
+
+  removePauseCondition(id: number): void {
+    const pauseConditions = current.activity.pauseConditions!;
+    pauseConditions.list = pauseConditions.list.filter((c) => c.id !== id);
+    void current.send(pauseConditions.command);
+  }
+
+  /** Pauses, and waits until nothing moves any more. */
+  async paused(): Promise<void> {
+    if (onScreen.playing) await current.send(pause);
+  }
+
+  /** Pauses if the run is playing. The returned function continues it, unless another run has begun since. */
+  pauseForNow(): () => void {
+    if (!onScreen.playing) return () => {};
+    this.pause();
+    const run = onScreen.runNumber;
+    return () => {
+      if (onScreen.runNumber === run && onScreen.can(Capability.PLAY)) this.play();
+    };
+  }
+
+  setSpeed(index: number): void {
+    writableScreen.speedIndex = Math.max(0, Math.min(speeds.length - 1, index));
+    if (onScreen.playing) this.play();
+  }
+
+  /** Continues until the list of events has one more. */
+  async nextEvent(): Promise<void> {
+    const { seq: from, signal } = onScreen;
+    for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
+      const before = onScreen.seq;
+      const unit = preferences.eventGroups?.has("ticks") ? StepUnit.EVENT : StepUnit.EVENT_EXCEPT_TICK;
+      await step(unit);
+      const event = eventAt(onScreen.history, onScreen.seq);
+      if (event && matchesFilter(event, eventList.filter)) break;
+      if (onScreen.seq === before) break;
+    }
+    if (onScreen.seq !== from) announceShownEvent();
+  }
+
+  /** Goes back until the list of events has one less. */
+  async previousEvent(): Promise<void> {
+    const listed = eventList.before(onScreen.seq);
+    const current = listed[0];
+    if (!current) return;
+    // Without an earlier event in the list, go back by a single event.
+    await goTo(listed[1]?.seq ?? Math.max(1, current.seq - 1));
+    announceShownEvent();
+  }
+
+  async tick(storeId = 0): Promise<void> {
+    await step(StepUnit.TICK, storeId);
+    announceShownEvent();
+  }
+
+  /** Continues until a message of the current region is delivered or lost. */
+  async nextMessage(): Promise<void> {
+    const { signal } = onScreen;
+    for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
+      const before = onScreen.seq;
+      await step(StepUnit.MESSAGE);
+      if (onScreen.seq === before || onScreen.regions.length < 2 || hasMessageEnded(onScreen.history.events, before, onScreen.regionId))
+        break;
+    }
+    announceShownEvent();
+  }
+
+  async nextInteresting(): Promise<void> {
+    const from = onScreen.seq;
+    current.steppedFrom = Infinity;
+    const reply = await pauseAndSend({ case: "step", value: { unit: StepUnit.INTERESTING } });
+    if (reply?.failure) {
+      const back = { label: t("Go back"), run: () => void this.seek(from) };
+      notices.inform(toSentence(fromCore(reply.failure)), onScreen.seq > from ? back : undefined);
+      return;
+    }
+    announceShownEvent();
+  }
+
+  async seek(seq: number): Promise<void> {
+    current.steppedFrom = Infinity;
+    await goTo(seq);
+    announceShownEvent();
+  }
+
+  /** Goes to a time, for example while the user drags the playhead. */
+  seekTime(micros: number): void {
+    const seq = onScreen.knownEvents?.seqAt(micros);
+    if (!seq) return;
+    current.steppedFrom = Infinity;
+    // Nobody knows how much time can pass after the newest event.
+    const nowMicros = seq < onScreen.headSeq ? BigInt(Math.round(micros)) : 0n;
+    void pauseAndSend({ case: "seek", value: { seq: BigInt(seq), nowMicros } });
+  }
+
+  async newest(): Promise<void> {
+    current.steppedFrom = Infinity;
+    await current.send(pause, { case: "seek", value: { seq: 0n } });
+    announceShownEvent();
+  }
+
+  async switchBranch(branchId: number): Promise<void> {
+    await pauseAndSend({ case: "switchBranch", value: { branchId } });
+  }
+}
+
+export const playback = new Playback();
+
+export const playCommand = (): CommandInit => ({ case: "play", value: speedToProto(speeds[onScreen.speedIndex]) });
+
+/** What the source must be told before it begins to play. */
+export function watches(): CommandInit[] {
+  const { pauseConditions } = current.activity;
+  return pauseConditions?.list.length ? [pauseConditions.command] : [];
+}
+
+function step(unit: StepUnit, storeId = 0): Promise<Reply | null> {
+  current.steppedFrom = eventList.filter.detailedFrom;
+  return pauseAndSend({ case: "step", value: { unit, storeId: BigInt(storeId) } });
+}
+
+const goTo = (seq: number): Promise<Reply | null> => pauseAndSend({ case: "seek", value: { seq: BigInt(seq) } });
+
+const pauseAndSend = (command: CommandInit): Promise<Reply | null> => current.send(...(onScreen.playing ? [pause] : []), command);

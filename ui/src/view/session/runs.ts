@@ -1,0 +1,149 @@
+/** Replaces or exports the run, and labels its branches. It is for activities, and for the dialogs that start or share a run. */
+import { create } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
+import { joinSentences } from "../../model/format";
+import { noSessionState } from "../../model/history/sessionState";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import type { Reply } from "../../pb/sessionpb/v1/session_pb";
+import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
+import type { BranchLabel } from "../../source/simulation/knownRun";
+import type { Simulation } from "../../source/simulation/simulation";
+import type { CommandInit } from "../../source/source";
+import { current } from "./current.svelte";
+import { extensions } from "./extensions";
+import { notices, type Notice } from "./notices.svelte";
+import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
+import { playback, playCommand, watches } from "./playback";
+import { sharedSelection } from "./sharedSelection.svelte";
+
+/** A run that takes longer than this to open can be stopped. */
+const offerStopAfterMillis = 1_000;
+
+class Runs {
+  /** The simulation that is shown; null for a live cluster or a recording. */
+  get simulation(): Simulation | null {
+    return current.simulation;
+  }
+
+  /** Starts a run. The previous one can be restored from the notice, which otherwise says what the new run shows. */
+  async reset(
+    run: Run,
+    options: { restorePosition?: boolean; play?: boolean; keepPrevious?: boolean; sentence?: string } = {},
+  ): Promise<void> {
+    const { signal } = onScreen;
+    const { activity } = current;
+    if (options.keepPrevious && extensions.isHeld()) return;
+    if (options.keepPrevious) current.last("userMoved")?.();
+    current.stopOpening?.();
+    if (onScreen.condition.kind === "failed") {
+      writeState((activity.viewer.state = noSessionState));
+      activity.source.restart();
+    }
+    await onScreen.loaded();
+    await activity.begun;
+    const before = options.keepPrevious && onScreen.headSeq > 0 ? await this.exportRun() : null;
+    if (signal.aborted) return;
+    const { runs: runsBefore, status } = current.state;
+    const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true);
+    if (signal.aborted) return;
+    if (reply?.failure && status && onScreen.runs !== runsBefore) {
+      // The new run had begun. The core is back at the previous one, but the page needs its events again.
+      await activity.source.send({ case: "seek", value: { seq: 1n } });
+      await activity.source.send({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });
+    }
+    if (reply?.failure || (!before && !options.sentence)) return;
+    const opened = this.describeOpened(run);
+    notices.current = {
+      tone: "info",
+      get sentence() {
+        return joinSentences([options.sentence ?? t("A new run with seed {seed} has started.", { seed: run.config?.seed ?? 0n }), opened]);
+      },
+      get action() {
+        return before ? { label: t("Restore the previous run"), run: () => void runs.reset(before, { restorePosition: true }) } : undefined;
+      },
+      waits: before !== null && before.actions.length > 0,
+    };
+  }
+
+  /** Restarts the run with the same seed and configuration, without its actions. */
+  async restartRun(): Promise<void> {
+    const { playing: play, signal } = onScreen;
+    // The configuration from the run's start, without faults that were added later.
+    const run = (await this.exportRun()) ?? current.activity.source.knownPosition?.run;
+    if (!signal.aborted)
+      await this.reset(create(RunSchema, { config: run?.config ?? onScreen.hello?.configDefault }), { keepPrevious: true, play });
+  }
+
+  async exportRun(): Promise<Run | null> {
+    if (onScreen.condition.kind !== "running") return null;
+    const reply = await current.send({ case: "exportRun", value: {} });
+    return reply?.result.case === "run" ? reply.result.value : null;
+  }
+
+  async hash(): Promise<string> {
+    const reply = await current.send({ case: "getHash", value: {} });
+    return reply?.result.case === "hash" ? reply.result.value.hash : "";
+  }
+
+  /** What the user should know about a run that has been opened; usually nothing. */
+  describeOpened(run: Run): string {
+    return joinSentences([describeOtherVersion(run, onScreen.hello?.version ?? ""), current.skipped, describeNote(run)]);
+  }
+
+  /** seq: the last event to show, if the run's position is in the middle of a step. */
+  async replaceRun(run: Run, restorePosition: boolean, play: boolean, seq = 0n): Promise<Reply | null> {
+    current.skipped = "";
+    current.runRequestedByUser = true;
+    const commands: CommandInit[] = [{ case: "reset", value: { run, restorePosition } }];
+    if (seq > 0n) commands.push({ case: "seek", value: { seq } });
+    if (play) commands.push(...watches(), playCommand());
+    const { signal } = onScreen;
+    let stopped = false;
+    const stop = () => {
+      stopped = true;
+      playback.pause();
+    };
+    const offer: Notice = {
+      tone: "info",
+      sentence: t("This run is long, and is still being replayed."),
+      action: { label: t("Stop here"), run: stop },
+    };
+    const timer = setTimeout(() => {
+      if (!restorePosition || signal.aborted) return;
+      notices.current = offer;
+      current.stopOpening = stop;
+    }, offerStopAfterMillis);
+    const reply = await current.send(...commands);
+    clearTimeout(timer);
+    if (current.stopOpening === stop) current.stopOpening = null;
+    if (stopped || notices.current === offer) notices.current = null;
+    return stopped ? null : reply;
+  }
+
+  /** Nothing that was selected or shown in the previous run exists in this one. */
+  forgetRun(): void {
+    current.runRequestedByUser = current.saidForgetting = false;
+    writableScreen.runNumber++;
+    current.steppedFrom = Infinity;
+    current.regionChosen = 0;
+    if (!current.activity.guided) sharedSelection.opened = 0;
+    sharedSelection.select({ kind: "none" });
+    sharedSelection.hover({ kind: "none" });
+  }
+
+  /** How many branches the user has not deleted. */
+  get branchesTotal(): number {
+    const labels = current.simulation?.known?.run.labels;
+    return onScreen.branches.filter((b) => b.id === onScreen.status?.branchId || !labels?.get(b.id)?.deleted).length;
+  }
+
+  labelBranch(id: number, label: BranchLabel): void {
+    const run = current.simulation?.known?.run;
+    if (!run) return;
+    run.labels = new Map(run.labels).set(id, { ...run.labels.get(id), ...label });
+    // What depends on the labels is shown anew.
+    writableScreen.branches = [...onScreen.branches];
+  }
+}
+
+export const runs = new Runs();
