@@ -1,6 +1,6 @@
 /** Reads the files of a teacher. server/internal/lessons reads them in the same way, and its testdata/files.json tests both. */
 import { msg } from "../i18n";
-import { describeProblem, FileProblem, tooLarge } from "../source/files/packedFile";
+import { describeProblem, FileProblem, tooLarge } from "../source/files/fileProblem";
 import { readSavedFile } from "../source/files/savedFile";
 import { decodeText } from "../source/files/savedText";
 

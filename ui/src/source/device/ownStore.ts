@@ -6,7 +6,7 @@ import wasmUrl from "../../../build/store.wasm?url";
 import { watchForProblem } from "../live/connectionProblem";
 import { compileModule } from "../simulation/loadWasm";
 import type { Source, Viewer } from "../source";
-import { storeDeviceKey } from "./tabClaims";
+import { storeDeviceKey } from "../tabs";
 
 export interface StoreStatus {
   readonly connected: boolean;

@@ -5,7 +5,7 @@ import { msg } from "../../i18n";
 import { WatchedSocket } from "../live/watchedSocket";
 import type { FromStoreWorker, StoreStatus, ToStoreWorker } from "./ownStore";
 import { StoreDisk, type StoredPairs } from "./storeDisk";
-import { TabClaims } from "./tabClaims";
+import { TabClaims } from "../tabs";
 
 interface StoreOptions {
   readonly room: string;

@@ -1,7 +1,7 @@
 /** Reads gzip, zip and tar from front to back, so that they can be of any size, inside each other, and without their end. */
 import { Z_BUF_ERROR, Z_NO_FLUSH, Z_OK, Z_STREAM_END, zlibInflate, zlibInflateInit2, ZStream } from "pako";
 import { msg } from "../../i18n";
-import { damaged, FileProblem, latin1, truncated } from "./packedFile";
+import { damaged, FileProblem, latin1, truncated } from "./fileProblem";
 
 export type Pieces = Iterable<Uint8Array>;
 

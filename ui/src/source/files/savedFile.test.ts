@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { describeProblem } from "./packedFile";
+import { describeProblem } from "./fileProblem";
 import { readSavedFile, runText } from "./savedFile";
 
 interface Case {

@@ -2,7 +2,7 @@
  * Reads runs and recordings as people save them: packed or not, and in any encoding of Unicode. It goes by content, as the command line
  * does in server/internal/input, whose testdata/cases.json tests both.
  */
-import { FileProblem, headBytes, isPacked, tooLarge, unpackOnce } from "./packedFile";
+import { FileProblem, headBytes, isPacked, tooLarge, unpackOnce } from "./fileProblem";
 import { decodeText, startOfText, textProblem } from "./savedText";
 import { msg, type Message } from "../../i18n";
 

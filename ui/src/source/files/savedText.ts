@@ -1,5 +1,5 @@
 /** Recognises the encoding of a text, or says what a file is instead. */
-import { FileProblem, headBytes, latin1 } from "./packedFile";
+import { FileProblem, headBytes, latin1 } from "./fileProblem";
 import { msg, type Message } from "../../i18n";
 
 /** UTF-32 comes before UTF-16, because their little-endian marks begin alike. */

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { LimitError, Walk } from "./walkFiles";
-import { describeProblem } from "./packedFile";
+import { describeProblem } from "./fileProblem";
 
 const path = new URL("../../../../server/internal/input/testdata/walks.json", import.meta.url);
 const cases = JSON.parse(readFileSync(path, "utf8")) as { name: string; file: string; want: string[] }[];

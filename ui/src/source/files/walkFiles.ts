@@ -3,7 +3,7 @@
  * server/internal/input/walk.go, whose testdata/walks.json tests both. It blocks, so it belongs in a worker.
  */
 import { gunzip, Input, pieceBytes, tarEntries, zipEntries, type Entry, type Pieces } from "./archiveEntries";
-import { FileProblem, headBytes, isClutter, latin1, packingOf } from "./packedFile";
+import { FileProblem, headBytes, isClutter, latin1, packingOf } from "./fileProblem";
 import { decode, encodingOf, isBinary, unreadableProblem } from "./savedText";
 import { msg, say, type Message } from "../../i18n";
 

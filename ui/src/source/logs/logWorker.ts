@@ -1,7 +1,7 @@
 /** The worker's side of readLogs.ts: walks over the files, and runs core/etcdlog or looks for a line. */
 import "../../../build/wasm_exec.js";
 import { pieceBytes, type Pieces } from "../files/archiveEntries";
-import { FileProblem } from "../files/packedFile";
+import { FileProblem } from "../files/fileProblem";
 import { LimitError, printable, Walk } from "../files/walkFiles";
 import type { LogsRequest, LogsResponse } from "./readLogs";
 import { msg, type Message } from "../../i18n";

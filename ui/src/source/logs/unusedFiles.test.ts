@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { describeUnused } from "./unusedFiles";
-import { truncated } from "../files/packedFile";
+import { truncated } from "../files/fileProblem";
 
 it("says in one sentence each what is wrong with thousands of files", () => {
   const ignored = ["cut.gz", ...Array.from({ length: 2003 }, (_, at) => `${at}.yaml`)];

@@ -1,7 +1,7 @@
 /** Says in a few sentences which files were of no use, however many there are. */
 import { fromCore, t, tn, type Message } from "../../i18n";
 import { formatList, joinSentences } from "../../model/format";
-import { describeProblem } from "../files/packedFile";
+import { describeProblem } from "../files/fileProblem";
 
 export interface UnusedFiles {
   /** Files without lines of etcd or TiKV. */

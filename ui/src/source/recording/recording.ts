@@ -16,7 +16,7 @@ import { EventBuffer } from "../events/eventBuffer";
 import { Playback, type PlaybackListener } from "../playback/playback";
 import { readSavedFile, recordingLargeTimes, type SavedFile } from "../files/savedFile";
 import { protocolVersion, type CommandInit, type KnownEvents, type Source, type Viewer } from "../source";
-import { describeProblem } from "../files/packedFile";
+import { describeProblem } from "../files/fileProblem";
 
 /** Messages and repeated values. This limit and the following ones are those of the server (server/gateway). */
 const valuesMax = 2_000_000;

@@ -6,7 +6,7 @@ import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
 import { pastedName } from "../../source/files/chosenFiles";
 import { filesGone, findFiles, keepFiles } from "../../source/files/keptFiles";
-import { describeProblem, FileProblem } from "../../source/files/packedFile";
+import { describeProblem, FileProblem } from "../../source/files/fileProblem";
 import { readSavedFile, runText, type SavedFile } from "../../source/files/savedFile";
 import { binaryProblem } from "../../source/files/savedText";
 import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";

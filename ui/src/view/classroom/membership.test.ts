@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { storeDeviceKey } from "../../source/device/tabClaims";
+import { storeDeviceKey } from "../../source/tabs";
 import { Memberships, type Membership } from "./membership";
 
 function newStorage(): Storage {

@@ -2,7 +2,7 @@
  * Remembers who a tab is in a class. sessionStorage has that for a reload. localStorage has a copy for each tab, so that a new tab can take the
  * place of one that was closed.
  */
-import { storeDeviceKey, TabClaims } from "../../source/device/tabClaims";
+import { storeDeviceKey, TabClaims } from "../../source/tabs";
 import type { Clusters, Shown } from "./news";
 
 export interface Membership {

@@ -20,7 +20,7 @@ test("without the browser's locks, as on plain http, a tab cannot take what anot
     if (channels.length === 1) call();
     else asking.addEventListener("message", () => call(), { once: true });
   }) as never);
-  const openTab = (name: string) => import(/* @vite-ignore */ `./tabLocks.ts?${name}`) as Promise<typeof import("./tabLocks")>;
+  const openTab = (name: string) => import(/* @vite-ignore */ `./simulation/tabLocks.ts?${name}`) as Promise<typeof import("./simulation/tabLocks")>;
 
   expect(await (await openTab("first")).claim("run 1")).toBe(true);
   const duplicate = await openTab("duplicate");
