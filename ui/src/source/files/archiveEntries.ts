@@ -2,10 +2,21 @@
 import { Z_BUF_ERROR, Z_NO_FLUSH, Z_OK, Z_STREAM_END, zlibInflate, zlibInflateInit2, ZStream } from "pako";
 import { msg } from "../../i18n";
 import { damaged, FileProblem, latin1, truncated } from "./fileProblem";
+import { joinPieces } from "./readStream";
 
 export type Pieces = Iterable<Uint8Array>;
 
 export const pieceBytes = 256 << 10;
+
+export function packingOf(bytes: Uint8Array): "gzip" | "zip" | "tar" | "" {
+  const head = latin1(bytes.subarray(0, 265));
+  if (head.startsWith("\x1f\x8b")) return "gzip";
+  if (["PK\x03\x04", "PK\x05\x06", "PK00PK\x03\x04"].some((magic) => head.startsWith(magic))) return "zip";
+  return ["ustar\x0000", "ustar  \x00"].includes(head.slice(257)) ? "tar" : "";
+}
+
+/** Folders, and what file managers add. */
+export const isClutter = /(^|[/\\])(__MACOSX[/\\].*|\._[^/\\]*|\.DS_Store|Thumbs\.db|desktop\.ini|)$/;
 
 /** Bytes that come in pieces. An error of the source is thrown, again and again, once all bytes before it have been taken. */
 export class Input {
@@ -24,7 +35,7 @@ export class Input {
       try {
         const next = this.#source.next();
         if (next.done) this.#ended = true;
-        else this.#bytes = joined(this.#bytes, next.value);
+        else this.#bytes = this.#bytes.length === 0 ? next.value : joinPieces([this.#bytes, next.value]);
       } catch (error) {
         [this.#ended, this.#error] = [true, error as Error];
       }
@@ -67,14 +78,6 @@ export class Input {
   drain(): void {
     while (this.available().length > 0) this.take(Infinity);
   }
-}
-
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  if (first.length === 0) return second;
-  const both = new Uint8Array(first.length + second.length);
-  both.set(first);
-  both.set(second, first.length);
-  return both;
 }
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -143,7 +146,7 @@ export function* tarEntries(input: Input): Iterable<Entry> {
       else if (type === "x") extended = { name: record("path"), size: Number(record("size")) || undefined };
     } else {
       const folder = field(257, 263) === "ustar" ? field(345, 500) : "";
-      yield { name: extended.name ?? `${folder}/${field(0, 100)}`, isFile: type === "0", content: input.pieces(size, "tar") };
+      yield { name: extended.name ?? (folder && `${folder}/`) + field(0, 100), isFile: type === "0", content: input.pieces(size, "tar") };
       extended = {};
     }
     input.read((blockBytes - (size % blockBytes)) % blockBytes, "tar");
@@ -154,6 +157,7 @@ const zipFile = "PK\x03\x04";
 const zipDescriptor = "PK\x07\x08";
 const zipDirectory = "PK\x01\x02";
 const zipEnd = "PK\x05\x06";
+const zip64End = "PK\x06\x06";
 const zipEndBytes = 22;
 
 export function* zipEntries(input: Input): Iterable<Entry> {
@@ -200,6 +204,24 @@ export function* zipEntries(input: Input): Iterable<Entry> {
     }
     yield { name, isFile: true, content: content() };
     if (!entry.isWhole) return;
+  }
+}
+
+/** The names in the directory at the end of a whole zip file. Nothing is unpacked for them. */
+export function* zipNames(zip: Uint8Array): Iterable<string> {
+  const isAt = (at: number, magic: string): boolean => at >= 0 && zip[at] === 0x50 && latin1(zip.subarray(at, at + 4)) === magic;
+  // Only a comment of up to 64 KiB follows the last record.
+  let end = zip.length - zipEndBytes;
+  while (!isAt(end, zipEnd)) if (--end < Math.max(0, zip.length - zipEndBytes - 0xffff)) throw truncated("zip");
+  // With zip64, two more records come before it, of 76 bytes together.
+  const isZip64 = isAt(end - 76, zip64End);
+  const size = isZip64 ? Number(viewOf(zip).getBigUint64(end - 36, true)) : viewOf(zip).getUint32(end + 12, true);
+  if (isZip64) end -= 76;
+  for (let at = end - size; at < end;) {
+    if (!isAt(at, zipDirectory) || at + 46 > end) throw damaged("zip");
+    const [nameBytes, extraBytes, commentBytes] = [28, 30, 32].map((field) => viewOf(zip).getUint16(at + field, true));
+    yield utf8(zip.subarray(at + 46, at + 46 + nameBytes));
+    at += 46 + nameBytes + extraBytes + commentBytes;
   }
 }
 

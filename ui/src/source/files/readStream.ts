@@ -15,11 +15,11 @@ export async function readStream(stream: ReadableStream<Uint8Array>, bytesMax: n
     }
     chunks.push(value);
   }
-  const all = new Uint8Array(size);
-  let at = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, at);
-    at += chunk.length;
-  }
+  return joinPieces(chunks);
+}
+
+export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array {
+  const all = new Uint8Array(pieces.reduce((size, piece) => size + piece.length, 0));
+  pieces.reduce((at, piece) => (all.set(piece, at), at + piece.length), 0);
   return all;
 }

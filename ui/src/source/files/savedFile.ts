@@ -2,7 +2,9 @@
  * Reads runs and recordings as people save them: packed or not, and in any encoding of Unicode. It goes by content, as the command line
  * does in server/internal/input, whose testdata/cases.json tests both.
  */
-import { FileProblem, headBytes, isPacked, tooLarge, unpackOnce } from "./fileProblem";
+import { gunzip, Input, isClutter, packingOf, tarEntries, zipEntries, zipNames, type Pieces } from "./archiveEntries";
+import { damaged, FileProblem, headBytes, tooLarge } from "./fileProblem";
+import { joinPieces } from "./readStream";
 import { decodeText, startOfText, textProblem } from "./savedText";
 import { msg, type Message } from "../../i18n";
 
@@ -14,6 +16,7 @@ const contentBytesMax = 128 << 20;
 export const recordingLargeTimes = 4;
 const recordingPackingMax = 300;
 const layersMax = 8;
+const entriesMax = 1000;
 
 export interface SavedFile {
   readonly kind: FileKind;
@@ -38,7 +41,7 @@ export async function readSavedFile(file: Blob, wanted: readonly FileKind[]): Pr
     for (let layers = 0; isPacked(content); layers++) {
       if (layers === layersMax)
         throw new FileProblem(msg("{file} is packed more than {limit} times: unpack it first.", { limit: layersMax }));
-      content = await unpackOnce(content, bytesMax, isWanted);
+      content = unpackOnce(content, bytesMax, isWanted);
     }
     const head = content.subarray(0, headBytes);
     const whole = isWanted(head);
@@ -59,6 +62,64 @@ async function read(file: Blob, bytes: number): Promise<Uint8Array> {
   } catch {
     throw new FileProblem(msg("{file} is a folder, or cannot be read: choose a file."));
   }
+}
+
+const isPacked = (head: Uint8Array): boolean => packingOf(head) !== "";
+
+/** Removes one layer of packing. Returns only the head of the content if isWanted refuses that. */
+function unpackOnce(packed: Uint8Array, bytesMax: () => number, isWanted: (head: Uint8Array) => boolean): Uint8Array {
+  const pieces: Uint8Array[] = [];
+  let size = 0;
+  try {
+    for (const piece of packingOf(packed) === "gzip" ? gunzip(new Input([packed])) : onlyFile(packed, bytesMax())) {
+      pieces.push(piece);
+      size += piece.length;
+      if (size >= headBytes && size - piece.length < headBytes && !isWanted(joinPieces(pieces).subarray(0, headBytes))) break;
+      if (size > bytesMax()) throw tooLarge(bytesMax());
+    }
+  } catch (error) {
+    // Of a file that is too large, the end was not read.
+    throw packed.length > bytesMax() ? tooLarge(bytesMax()) : error;
+  }
+  return joinPieces(pieces);
+}
+
+/** The content of the one file in a zip or tar file. */
+function* onlyFile(archive: Uint8Array, clutterBytesMax: number): Pieces {
+  const format = packingOf(archive);
+  checkNames(format === "zip" ? zipNames(archive) : tarNames(archive));
+  let clutterBytes = 0;
+  for (const { name, isFile, content } of (format === "zip" ? zipEntries : tarEntries)(new Input([archive]))) {
+    if (isFile && !isClutter.test(name)) return yield* content;
+    for (const piece of content) if ((clutterBytes += piece.length) > clutterBytesMax) throw tooLarge(clutterBytesMax);
+  }
+  throw damaged(format);
+}
+
+/** "" for an entry that is no file. */
+function* tarNames(tar: Uint8Array): Iterable<string> {
+  for (const { name, isFile, content } of tarEntries(new Input([tar]))) {
+    new Input(content).drain();
+    yield isFile ? name : "";
+  }
+}
+
+/** Throws a FileProblem unless exactly one of an archive's entries is a file of the user. */
+function checkNames(entries: Iterable<string>): void {
+  const namesMax = 5;
+  const all: string[] = [];
+  for (const name of entries) {
+    if (all.push(name) > entriesMax)
+      throw new FileProblem(msg("{file} is an archive with more than {limit} entries: unpack it first.", { limit: entriesMax }));
+  }
+  const files = all.filter((name) => !isClutter.test(name));
+  if (files.length === 0) throw new FileProblem(msg("{file} is an archive without a file in it."));
+  if (files.length === 1) return;
+  const names = files.slice(0, namesMax).map((name) => JSON.stringify(name.slice(0, 100)));
+  if (files.length > namesMax) names.push("…");
+  throw new FileProblem(
+    msg("{file} is an archive with several files ({names}): unpack it, and use one of them.", { names: names.join(", ") }),
+  );
 }
 
 function kindOf(head: Uint8Array): FileKind {

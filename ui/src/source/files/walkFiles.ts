@@ -2,8 +2,8 @@
  * Reads all logs in files and archives, and gets what it can out of those that are damaged. It yields the same names and text as
  * server/internal/input/walk.go, whose testdata/walks.json tests both. It blocks, so it belongs in a worker.
  */
-import { gunzip, Input, pieceBytes, tarEntries, zipEntries, type Entry, type Pieces } from "./archiveEntries";
-import { FileProblem, headBytes, isClutter, latin1, packingOf } from "./fileProblem";
+import { gunzip, Input, isClutter, packingOf, pieceBytes, tarEntries, zipEntries, type Entry, type Pieces } from "./archiveEntries";
+import { FileProblem, headBytes, latin1 } from "./fileProblem";
 import { decode, encodingOf, isBinary, unreadableProblem } from "./savedText";
 import { msg, say, type Message } from "../../i18n";
 
