@@ -20,15 +20,15 @@ test("without the browser's locks, as on plain http, a tab cannot take what anot
     if (channels.length === 1) call();
     else asking.addEventListener("message", () => call(), { once: true });
   }) as never);
-  const openTab = (name: string) => import(/* @vite-ignore */ `./simulation/tabLocks.ts?${name}`) as Promise<typeof import("./simulation/tabLocks")>;
+  const openTab = (name: string) => import(/* @vite-ignore */ `./tabs.ts?${name}`) as Promise<typeof import("./tabs")>;
 
-  expect(await (await openTab("first")).claim("run 1")).toBe(true);
+  expect(await (await openTab("first")).lock("run 1")).toBe(true);
   const duplicate = await openTab("duplicate");
-  expect(await duplicate.claim("run 1")).toBe(false);
-  expect(await duplicate.claim("run 2")).toBe(true);
-  expect([...(await duplicate.heldNames())].sort()).toEqual(["run 1", "run 2"]);
+  expect(await duplicate.lock("run 1")).toBe(false);
+  expect(await duplicate.lock("run 2")).toBe(true);
+  expect([...(await duplicate.lockedNames())].sort()).toEqual(["run 1", "run 2"]);
   channels.shift()!.close();
-  expect(await duplicate.claim("run 1"), "the run of a closed tab").toBe(true);
+  expect(await duplicate.lock("run 1"), "the run of a closed tab").toBe(true);
   channels[0].close();
   wait.mockRestore();
 });

@@ -1,4 +1,39 @@
-/** Lets the tabs of a browser agree on which of them is which device. On plain http, they have no locks. */
+/**
+ * Lets the tabs of a browser agree on which of them has what. A lock, for a stored run, lasts until its tab is closed. A claim, for a place
+ * in a class, passes to another tab if its own is frozen. Tabs of released versions use the same channels and messages.
+ */
+
+/** A tab that is frozen, or busy for longer, does not answer. */
+const answerMillisMax = 700;
+
+const ownLocks = new Set<string>();
+/** Browsers have locks only over https and on localhost. Elsewhere, the tabs ask each other with null, and answer with their locks. */
+let lockChannel: BroadcastChannel | undefined;
+
+/** What all tabs have locked, this one included. */
+export async function lockedNames(): Promise<ReadonlySet<string | undefined>> {
+  if (navigator.locks) return new Set((await navigator.locks.query()).held?.map((lock) => lock.name));
+  const tabs = (lockChannel ??= new BroadcastChannel("raftplay.locks"));
+  tabs.onmessage = ({ data }) => data === null && tabs.postMessage([...ownLocks]);
+  const held = new Set(ownLocks);
+  const add = ({ data }: MessageEvent<string[] | null>): void => data?.forEach((name) => held.add(name));
+  tabs.addEventListener("message", add);
+  tabs.postMessage(null);
+  await new Promise((resolve) => setTimeout(resolve, answerMillisMax));
+  tabs.removeEventListener("message", add);
+  return held;
+}
+
+/** Resolves with false if a tab has locked the name already. */
+export async function lock(name: string): Promise<boolean> {
+  if (!navigator.locks) return !(await lockedNames()).has(name) && ownLocks.add(name).has(name);
+  return new Promise((resolve) => {
+    void navigator.locks.request(name, { ifAvailable: true }, (granted) => {
+      resolve(granted !== null);
+      return granted && new Promise(() => {});
+    });
+  });
+}
 
 /** A tab is a device, or wants to be one. Of several tabs that want the same, that with the lowest rank gets it. */
 interface Claim {

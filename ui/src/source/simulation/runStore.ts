@@ -17,7 +17,7 @@ import { tabKey } from "./savedRun";
 import type { Simulation } from "./simulation";
 import type { RunPosition } from "../source";
 import { tabStorage } from "../storage";
-import { claim, heldNames } from "./tabLocks";
+import { lock, lockedNames } from "../tabs";
 
 const prefix = "raftplay run ";
 const storeName = "run";
@@ -146,9 +146,9 @@ const names = new Map<string, Promise<string>>();
 /** A duplicated tab gets a new name. */
 async function claimOwn(key: string): Promise<string> {
   const name = tabStorage.get(key);
-  if (name && (await claim(name))) return name;
+  if (name && (await lock(name))) return name;
   const fresh = prefix + crypto.getRandomValues(new Uint32Array(3)).join("-");
-  await claim(fresh);
+  await lock(fresh);
   tabStorage.set(key, fresh);
   return fresh;
 }
@@ -203,7 +203,7 @@ export class RunKeeper {
     const found = await findAbandonedRun(this.#hello);
     if (!found) return;
     const adopt = async () => {
-      if (!(await claim(found.name))) return false;
+      if (!(await lock(found.name))) return false;
       tabStorage.set(tabKey(""), found.name);
       this.#store = Promise.resolve(new RunStore(found.name));
       return (await this.continue(null)) !== null;
@@ -246,7 +246,7 @@ function isSameRun(a: Run, b: Run): boolean {
 async function findAbandonedRun(hello: Hello): Promise<{ name: string; markOffered: () => Promise<void> } | null> {
   try {
     const names = (await indexedDB.databases()).flatMap(({ name }) => (name?.startsWith(prefix) ? [name] : []));
-    const held = await heldNames();
+    const held = await lockedNames();
     const wanted: { name: string; record: RunRecord }[] = [];
     for (const name of names.filter((name) => !held.has(name))) {
       const record = await get<RunRecord>("run", createStore(name, storeName));
