@@ -2,6 +2,7 @@
  * The page's texts in the user's language. The English text is the key to its translation, and the fallback. tools/gettext collects the
  * calls of t, tc, tn, msg and msgn, so their texts are literals. See docs/translating.md.
  */
+import { anyOf, fullWidth, han } from "./scripts";
 
 /** Translations by English text, or by context, U+0004 and text, as in gettext. A text with a count has one for each plural form. */
 export type Translations = Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -173,12 +174,12 @@ export function joinParts(parts: readonly string[]): string {
   return text + gap;
 }
 
-const han = /\p{Script=Han}/u;
-const fullWidthPunctuation = /[\u3001-\u303f\uff01-\uff5e“”]/;
+const chinese = anyOf(han);
+const fullWidthPunctuation = anyOf(fullWidth, "“”");
 const latin = /[\p{Script=Latin}\p{Nd}"'$%@#]/u;
 
 function gapBetween(before: string, after: string, written: string, separatesValues: boolean): string {
   if (fullWidthPunctuation.test(before) || fullWidthPunctuation.test(after)) return "";
-  if (han.test(before) && han.test(after)) return separatesValues ? written : "";
-  return (han.test(before) && latin.test(after)) || (latin.test(before) && han.test(after)) ? " " : written;
+  if (chinese.test(before) && chinese.test(after)) return separatesValues ? written : "";
+  return (chinese.test(before) && latin.test(after)) || (latin.test(before) && chinese.test(after)) ? " " : written;
 }

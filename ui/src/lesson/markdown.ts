@@ -3,6 +3,7 @@
  * differ from GitHub's Markdown; docs/decisions/lesson-markdown.md has the reasons.
  */
 import MarkdownIt, { type Env, type StateBlock, type Token } from "markdown-it";
+import { fullWidth, unspaced } from "../i18n/scripts";
 
 export interface MarkdownLine {
   /** From 1. */
@@ -96,10 +97,8 @@ function outerBlocks(tokens: readonly Token[], lines: readonly string[]): { toke
   );
 }
 
-const unspaced = String.raw`[\p{sc=Han}\p{scx=Hiragana}\p{scx=Katakana}]`;
-const fullWidth = String.raw`[\u3001-\u303f\uff01-\uff60]`;
 const quote = "[“”‘’…—]*";
-const needsNoSpace = new RegExp(`${fullWidth}${quote}\n|\n${quote}${fullWidth}|${unspaced}${quote}\n${quote}${unspaced}`, "u");
+const needsNoSpace = new RegExp(`[${fullWidth}]${quote}\n|\n${quote}[${fullWidth}]|[${unspaced}]${quote}\n${quote}[${unspaced}]`, "u");
 
 /** What stands between two lines of a paragraph: a space, but nothing within Chinese or Japanese. */
 export function lineGap(before: string, after: string): string {

@@ -1,4 +1,5 @@
 /** Finds the stores, entries and values that a lesson's text names. Authors need no syntax for them. */
+import { hangul, unspaced } from "../i18n/scripts";
 import { tokenize } from "../model/command/tokenizer";
 import { encodeText, formatBytes } from "../model/format";
 import type { Named } from "./lesson";
@@ -31,8 +32,8 @@ export interface LinkedElement {
 }
 
 /** These scripts put no space between a word and what follows it. */
-const unspaced = String.raw`[\p{sc=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}]`;
-const letter = String.raw`(?!${unspaced})[\p{L}\p{N}\p{M}_]`;
+const joined = String.raw`[${unspaced}${hangul}\p{sc=Thai}]`;
+const letter = String.raw`(?!${joined})[\p{L}\p{N}\p{M}_]`;
 const wordStart = `(?<!${letter})`;
 const wordEnd = `(?!${letter})`;
 const number = String.raw`(?:\d{1,3}(?:,\d{3})+|\d+)${wordEnd}(?!\.\d)`;
@@ -77,7 +78,7 @@ const escape = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\
 
 function findValues(text: string, { key, value }: Written): Mention[] {
   const before = ordinary.test(value) ? String.raw`(?<=${wordStart}${escape(key)}(?:\s*[=是为]\s*| is ))` : "";
-  const [start, end] = [new RegExp(`^${unspaced}`, "u").test(value) ? "" : wordStart, new RegExp(`${unspaced}$`, "u").test(value)];
+  const [start, end] = [new RegExp(`^${joined}`, "u").test(value) ? "" : wordStart, new RegExp(`${joined}$`, "u").test(value)];
   const pattern = new RegExp(before + start + escape(value) + (end ? "" : String.raw`${wordEnd}(?![.,]\d)`), "gu");
   return [...text.matchAll(pattern)].map(({ index }) => ({ start: index, end: index + value.length, things: [namedValue(value)] }));
 }

@@ -1,5 +1,6 @@
 /** Turns the Markdown of a lesson's text into a tree that the page can show. HTML stays text. */
 import MarkdownIt, { type Token } from "markdown-it";
+import { anyOf, cjkLetters } from "../i18n/scripts";
 import { lineGap, type References } from "./markdown";
 
 export type RichNode = string | RichElement;
@@ -20,7 +21,7 @@ parser.linkify.add("www.", {
 });
 
 /** Chinese, Japanese and Korean put no space around emphasis, which Markdown needs if the emphasis begins or ends with punctuation. */
-const unspaced = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}]/u;
+const unspaced = anyOf(cjkLetters);
 parser.inline.State = class extends parser.inline.State {
   override scanDelims(start: number, canSplitWord: boolean): { can_open: boolean; can_close: boolean; length: number } {
     const found = super.scanDelims(start, canSplitWord);

@@ -1,5 +1,6 @@
 /** Writes the answer about logs as Markdown for a bug report. Nothing from the logs becomes markup, a link or a mention on GitHub. */
 import { t, tc } from "../i18n";
+import { closing, han, opening } from "../i18n/scripts";
 import type { Answer, Evidence, Finding } from "../pb/etcdpb/v1/etcdpb_pb";
 import { textParts } from "./adviceText";
 
@@ -39,7 +40,7 @@ function list(items: readonly string[], hasLinks: boolean): string {
 function words(text: string): string {
   const isMarkup = /[\\`*[\]<>@#&|~$]|(?<![a-z\d])_|_(?![a-z\d])|:\/\/|www\.|:[a-z+-][\w-]*:|(?<!\d):\d+:|gh-\d/i;
   const beginsList = /^([-+]+|\d+[.)])$/;
-  return text.replace(/[^\s\p{Script=Han}，。：；、（）“”]+/gu, (word, at: number) =>
+  return text.replace(new RegExp(`[^\\s${han}${opening}${closing}”]+`, "gu"), (word, at: number) =>
     isMarkup.test(word) || (at === 0 && beginsList.test(word)) ? code(word) : word,
   );
 }

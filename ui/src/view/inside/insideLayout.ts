@@ -1,4 +1,5 @@
 /** Where the parts of a store, their text and the arrows between them are, for a given size. */
+import { closing, han, opening } from "../../i18n/scripts";
 import type { InsideModel } from "../../model/inside/insideModel";
 import { partNames, type PartName } from "../../model/inside/parts";
 import type { Row, Span } from "../../model/inside/rows";
@@ -181,7 +182,7 @@ function placeRows(rows: readonly Row[], partWidth: number, top: number, measure
 }
 
 /** Spaces, but not before a number. Chinese has none: its lines break between characters, and after closing punctuation. */
-const breaks = /( (?!\d)|\n|(?<=\p{sc=Han})(?=[\p{sc=Han}（“])|(?<=[，。：；、）])(?![，。：；、） ]))/u;
+const breaks = new RegExp(String.raw`( (?!\d)|\n|(?<=${han})(?=[${han}${opening}])|(?<=[${closing}])(?![${closing} ]))`, "u");
 
 /** Breaks spans into lines. What is wider than a line is cut. */
 function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSpan[] {

@@ -1,11 +1,12 @@
 /** Fits text into figures, because SVG cannot wrap or cut it. Widths are in columns of monospace text, or in the unit of widthOf. */
+import { anyOf, cjkLetters, fullWidth } from "../../i18n/scripts";
 
 /** The width of a column of monospace text, as a part of the font's size. */
 export const columnWidth = 0.61;
 
 type WidthOf = (text: string) => number;
 
-const wide = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{Emoji_Presentation}\u3000-\u303f\uff00-\uff60]/u;
+const wide = anyOf(cjkLetters, fullWidth, String.raw`\u3000\p{Emoji_Presentation}`);
 const neverFirst = /[\p{Pe}\p{Pf}\p{M}、。，：；！？,.:;!?%…]/u;
 const neverLast = /[\p{Ps}\p{Pi}]/u;
 const columnsOf = (character: string): number => (wide.test(character) ? 2 : /\p{M}/u.test(character) ? 0 : 1);

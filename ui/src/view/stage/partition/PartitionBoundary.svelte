@@ -1,6 +1,7 @@
 <!-- A partition: a ground under the stores of each side, and the boundary between the sides. -->
 <script lang="ts">
   import { t } from "../../../i18n";
+  import { anyOf, han } from "../../../i18n/scripts";
   import { storeNames } from "../../../model/describe";
   import type { Sides } from "../../../model/linkState";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
@@ -40,7 +41,7 @@
   const words = $derived(oneWay ? t("{arrow} one way only", { arrow }) : t("network partition"));
   /** Chinese is not turned. Its characters stand below each other. */
   const upright = $derived(
-    first.width === 0 && /\p{sc=Han}/u.test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null,
+    first.width === 0 && anyOf(han).test(words) ? [...words.replace("↑", "←").replace("↓", "→").replaceAll(" ", "")] : null,
   );
   const label = $derived(
     oneWay
