@@ -84,6 +84,8 @@ type State struct {
 	candidacies []candidacy
 	replaced    []replacedLogEntry
 	operations  []*operation
+	// hasWorkloads is set once a client other than the user has begun an operation.
+	hasWorkloads bool
 	// answered is the operation that has ended last.
 	answered *operation
 	// disagreements are pairs of reads.
@@ -115,7 +117,8 @@ type operation struct {
 	isRead     bool
 	key, value string
 	err        *errorpb.Error
-	index      uint64
+	// regionID and index are where the response says that it was applied or read.
+	regionID, index uint64
 	// entries are where the command is in logs.
 	entries []logEntry
 }
@@ -369,6 +372,8 @@ func (s *State) send(m *sessionpb.Message) {
 func (s *State) startOperation(op *sessionpb.Operation) {
 	if op.WorkloadClient == 0 {
 		s.operations = append(s.operations, &operation{Operation: op, started: s.seq})
+	} else {
+		s.hasWorkloads = true
 	}
 }
 
@@ -378,7 +383,7 @@ func (s *State) endOperation(id uint64, response *raftcmdpb.RaftCommandResponse,
 			continue
 		}
 		h := response.GetHeader()
-		op.ended, op.endedMicros, op.err, op.index = s.seq, micros, h.GetError(), h.GetIndex()
+		op.ended, op.endedMicros, op.err, op.regionID, op.index = s.seq, micros, h.GetError(), h.GetRegionId(), h.GetIndex()
 		op.ok = op.err == nil && response.CompareFailed == nil
 		s.answered = op
 		if op.err.GetTimeout() != nil {
@@ -408,19 +413,18 @@ func (s *State) succeed(op *operation, responses []*raftcmdpb.Response) {
 		op.isRead, op.key = true, string(r.Get.Key)
 		if len(responses) > 0 {
 			op.value = string(responses[0].GetGet().GetValue())
+			op.outdated = s.missesWrite(op, content{responses[0].GetGet().GetFound(), op.value})
 		}
 		s.compareReads(op)
 	}
 }
 
-// compareReads finds out whether a write that had been confirmed is missing from a read, and which earlier reads had another result,
-// although no write was confirmed in between.
+// compareReads finds out which earlier reads had another result, although no write was confirmed in between.
 func (s *State) compareReads(last *operation) {
 	written := uint64(0)
 	for _, op := range s.operations {
 		if op.ok && !op.isRead && op.key == last.key {
 			written = max(written, op.ended)
-			last.outdated = last.outdated || op.ended < last.started && op.index > last.index
 		}
 	}
 	for _, op := range s.operations {

@@ -39,6 +39,7 @@ function hasLowerIndex(a: Operation, b: Operation): boolean {
 /**
  * Returns the newer pair that a read has missed; null if its answer is not known to be stale. The indexes in the responses decide.
  * If the operations are all that the cluster has ever had, their order in time is enough, for example across a split.
+ * missesWrite in core/condition has the same rule; its testdata/outdated.json tests both.
  */
 export function findMissedWrite(read: Operation, operations: readonly Operation[], areAll: boolean): Pair | null {
   if (writtenPairs(read).length > 0) return null;

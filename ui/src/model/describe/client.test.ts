@@ -8,10 +8,12 @@ import { encodeText } from "../format";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Operation } from "../state";
 import { EventScript, put } from "../../../tools/testing/eventScript";
+import outdatedCases from "../../../../core/condition/testdata/outdated.json";
 
 type Response = MessageInitShape<typeof RaftCommandResponseSchema>;
 
 const getCity = create(RaftCommandRequestSchema, { requests: [{ request: { case: "get", value: { key: encodeText("city") } } }] });
+const deleteCity = create(RaftCommandRequestSchema, { requests: [{ request: { case: "delete", value: { key: encodeText("city") } } }] });
 
 /** Operation n starts at n seconds, and takes 40 ms. */
 function operation(id: number, request: Operation["request"], response: Response | null, more: Partial<Operation> = {}): Operation {
@@ -78,27 +80,23 @@ describe("a command of the user", () => {
 describe("an answer", () => {
   const [kyoto, lima] = [write(1, "Kyoto", 2n), write(2, "Lima", 4n)];
 
-  it.each([
-    ["an old value", [kyoto, lima, read(3, "Kyoto", 2n)], "Lima"],
-    ["an old value, asked for at the instant of the ok", [kyoto, lima, read(3, "Kyoto", 2n, { startedMicros: lima.endedMicros })], "Lima"],
-    ["no value", [kyoto, read(2, null, 1n)], "Kyoto"],
-    ["an old value from another region", [kyoto, lima, read(3, "Kyoto", 9n, {}, 2n)], "Lima"],
-    ["an old value after a confirmed write was lost", [kyoto, lima, read(3, "Kyoto", 7n)], "Lima"],
-    ["an old value that the page did not see written", [write(7, "Lima", 4n), read(8, "Kyoto", 2n)], "Lima"],
-  ])("is stale with %s", (_, operations, missed) => {
-    expect(clientOf(...operations)).toMatchObject({ tone: "stale", note: `Stale: ${missed} was already confirmed` });
+  // core/condition/outdated_test.go has the same test, and says what the fields mean.
+  it.each(outdatedCases)("is stale exactly if conditions call it outdated: $name", ({ writes, read: last, otherClients, missed }) => {
+    // If ids are missing, the page has not seen all operations.
+    const firstId = otherClients ? 7 : 1;
+    const readId = firstId + writes.length;
+    const operations = writes.map(({ value, index = 0, outcome }: { value: string; index?: number; outcome?: string }, at) => {
+      const written = write(firstId + at, value, BigInt(index), value ? {} : { request: deleteCity });
+      if (outcome === "late") return { ...written, endedMicros: readId * 1e6 + 10_000 };
+      return outcome ? operation(written.id, written.request, outcome === "open" ? null : { compareFailed: {} }) : written;
+    });
+    const client = clientOf(...operations, read(readId, last.value || null, BigInt(last.index), {}, BigInt(last.region ?? 1)));
+    expect(client).toMatchObject(missed ? { tone: "stale", note: `Stale: ${missed} was already confirmed` } : { tone: "good" });
   });
 
-  it.each([
-    ["the newest value", [kyoto, lima, read(3, "Lima", 4n)]],
-    ["a write that was confirmed after the read began", [kyoto, { ...lima, endedMicros: 3_010_000 }, read(3, "Kyoto", 2n)]],
-    ["an old value that was written again", [kyoto, lima, write(3, "Kyoto", 5n), read(4, "Kyoto", 2n)]],
-    ["a write without an answer", [kyoto, operation(2, put("city", "Lima"), null), read(3, "Kyoto", 2n)]],
-    ["a slow write that came last", [operation(1, put("city", "Kyoto"), null), lima, read(3, "Kyoto", 5n)]],
-    ["a write whose condition failed", [kyoto, operation(2, put("city", "Lima"), { compareFailed: {} }), read(3, "Kyoto", 2n)]],
-    ["a write that the page did not see", [write(7, "Kyoto", 2n), write(8, "Lima", 4n), read(10, "Kyoto", 5n)]],
-  ])("is not stale with %s", (_, operations) => {
-    expect(clientOf(...operations).tone).toBe("good");
+  it("is stale if it was asked for at the instant of the ok", () => {
+    const client = clientOf(kyoto, lima, read(3, "Kyoto", 2n, { startedMicros: lima.endedMicros }));
+    expect(client).toMatchObject({ tone: "stale", note: "Stale: Lima was already confirmed" });
   });
 
   it("is not stale in a recording that may lack a delete", () => {
