@@ -10,8 +10,6 @@ import { replaceAt, withPeer, withStore } from "./immutableUpdates";
 import { withSynced, applyKeyChanges, withCorruptedValue, withWriteStarted, withWritten } from "./logEvents";
 import { applyRegionEvent, mapPeerStores } from "./regionEvents";
 
-export { messageFromProto, operationFromProto } from "./fromProto";
-
 export const lostMessagesMax = 32;
 export const operationsMax = 200;
 export const violationsMax = 100;

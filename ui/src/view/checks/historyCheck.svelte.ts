@@ -2,7 +2,7 @@
 import { fromCore, msg, msgn, t, type Message } from "../../i18n";
 import { verdictTitle } from "../../model/describe";
 import { joinSentences, toSentence } from "../../model/format";
-import { operationFromProto } from "../../model/reducer/clusterReducer";
+import { operationFromProto } from "../../model/reducer/fromProto";
 import type { Operation } from "../../model/state";
 import { VerdictKind, type Verdict } from "../../pb/sessionpb/v1/session_pb";
 import { checkHistory, type CheckRun } from "../../source/simulation/linearizabilityCheck";
