@@ -139,14 +139,12 @@
   .sliders {
     display: grid;
     grid-template-columns: minmax(3.9rem, max-content) minmax(0, 1fr) 4.2rem;
+    align-items: center;
     column-gap: 0.6rem;
   }
   
   .slider {
-    display: grid;
-    grid-column: 1 / -1;
-    grid-template-columns: subgrid;
-    align-items: center;
+    display: contents;
   }
   
   input {
