@@ -61,7 +61,7 @@ func TestImportRulesSkipTestsAndOtherModules(t *testing.T) {
 
 func TestForbiddenUICodeIsReported(t *testing.T) {
 	for _, c := range []struct{ file, source, want string }{
-		{"src/model/reducer.ts", `import { a } from "../view/a";`, "ui/src/model may import only pb"},
+		{"src/model/reducer.ts", `import { a } from "../view/a";`, "model may import only pb"},
 		{"src/model/reducer.ts", "import {\n  a,\n} from '../source/a';", "ui/src/model/reducer.ts:3: imports ../source/a"},
 		{"src/model/reducer.ts", `const a = await import("../view/a");`, "imports ../view/a"},
 		{"src/model/reducer.ts", `import { a } from "../pb/x/v1/x_pb"; import { b } from "./state";`, ""},
@@ -70,12 +70,20 @@ func TestForbiddenUICodeIsReported(t *testing.T) {
 		{"src/model/reducer.ts", `let a: HTMLElement; let b = Date.now();`, "uses HTMLElement"},
 		{"src/model/reducer.ts", "// the window of events\nconst a = \"the document\"; /* document */", ""},
 		{"src/source/worker.ts", `import "../../build/wasm_exec.js";`, ""},
-		{"src/source/worker.ts", `import { a } from "../view/a";`, "ui/src/source may import only"},
+		{"src/source/worker.ts", `import { a } from "../view/a";`, "source may import only"},
 		{"src/source/eventBuffer.ts", `import { reduce } from "../model/reducer";`, ""},
 		{"src/view/stage/a.svelte", `import { fold } from "../../model/fold"; document.title = "";`, ""},
+		{"src/view/stage/a.svelte", `import { onScreen } from "../session/onScreen.svelte";`, "view/stage may import only"},
+		{"src/view/stage/links/a.svelte", `import Stage from "../Stage.svelte";`, "view/stage/links may import only"},
+		{"src/view/metrics/a.svelte", `import { onScreen } from "../session/onScreen.svelte";`, ""},
+		{"src/view/metrics/a.svelte", `import { commands } from "../session/commands";`, "view/metrics may import only"},
+		{"src/view/metrics/a.svelte", `import { writableScreen } from "../session/onScreen.svelte";`, "only view/session changes"},
+		{"src/view/panel/a.svelte", ``, "add a row"},
+		{"src/view/metrics/a.ts", `import { a } from "../../../tools/claims/a";`, "only ui/src/source may import files outside"},
+		{"tools/lint/a.ts", `import { a } from "../../src/model/a";`, "tools/lint may import nothing"},
 		{"src/view/stage/a.svelte", `import x from "../../../build/x.js";`, "only ui/src/source may import files outside"},
 		{"src/model/a.ts", `import names from "../../../core/pb/names.txt?raw";`, ""},
-		{"src/view/a.ts", `import names from "../../../core/pb/names.txt?raw";`, "only ui/src/source may import files outside"},
+		{"src/view/stage/a.ts", `import names from "../../../../core/pb/names.txt?raw";`, "only ui/src/source may import files outside"},
 		{"src/helpers/a.ts", ``, "add a row"},
 		{"src/main.ts", `import App from "./App.svelte"; document.body;`, ""},
 	} {

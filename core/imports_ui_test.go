@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// uiMayImport is the import table of the page: for each folder of ui/src, the others that it and its subfolders may import.
-// Files directly in ui/src may import everything.
+// uiMayImport is the import table of the page: for each folder of ui/src and ui/tools, the others that it may import. A subfolder without
+// a row has that of its folder. Files directly in ui/src may import everything in it.
 var uiMayImport = map[string][]string{
 	"pb": {},
 	// Texts in the user's language.
@@ -24,24 +24,112 @@ var uiMayImport = map[string][]string{
 	"source": {"pb", "i18n", "model"},
 	// Lessons: their files, and how they are played.
 	"lesson": {"pb", "i18n", "source", "model"},
-	"view":   {"pb", "i18n", "source", "model", "lesson"},
-	// Not part of the page: it checks what the page says.
-	"claims": {"pb", "i18n", "model", "lesson", "view"},
-	// Not part of the page: it collects its texts, and makes the catalogues.
-	"gettext": {"i18n", "model", "lesson"},
-	// Not part of the page: it runs the linters.
-	"lint": {},
-	// Not part of the page: it mounts the page for component tests.
-	"testing": {"pb", "source", "model", "view", "places", "App.svelte"},
+
+	// These get what they show as props; see TestPicturesCannotReachTheSession.
+	"view/inside":          {"i18n", "lesson", "model", "view/stage/layout", "view/stage/messages", "view/widgets"},
+	"view/logTable":        {"i18n", "lesson", "model", "pb", "view/widgets"},
+	"view/stage":           {"i18n", "lesson", "model", "pb", "view/widgets"},
+	"view/stage/client":    {"i18n", "model", "view/stage/layout", "view/stage/links", "view/widgets"},
+	"view/stage/layout":    {"lesson", "model"},
+	"view/stage/links":     {"i18n", "model", "pb", "view/stage/layout", "view/stage/messages", "view/widgets"},
+	"view/stage/messages":  {"i18n", "model", "pb", "source", "view/stage/layout", "view/widgets"},
+	"view/stage/partition": {"i18n", "model", "pb", "view/stage/layout", "view/widgets"},
+	"view/stage/stores":    {"i18n", "model", "pb", "view/stage/layout", "view/stage/tooltip", "view/widgets"},
+	"view/stage/tooltip":   {"i18n", "model", "pb", "view/stage/layout", "view/stage/links"},
+	"view/widgets":         {"i18n", "model", "source"},
+
+	// The other parts of the screen.
+	"view/activities": {"i18n", "lesson", "model", "pb", "source", "view/findings", "view/learn", "view/live", "view/metrics",
+		"view/navigation", "view/recording", "view/session", "view/session/playback", "view/session/runs", "view/shell"},
+	"view/checks": {"i18n", "model", "pb", "source", "view/session", "view/session/commands", "view/session/playback",
+		"view/widgets"},
+	"view/classroom": {"i18n", "lesson", "model", "pb", "source", "view/activities", "view/learn", "view/live",
+		"view/navigation", "view/recording", "view/session", "view/session/commands", "view/session/extensions",
+		"view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
+	"view/clients": {"i18n", "model", "pb", "source", "view/session", "view/session/commands", "view/session/playback",
+		"view/timeline", "view/widgets"},
+	"view/cluster": {"i18n", "model", "pb", "view/clients", "view/session", "view/session/commands", "view/session/playback",
+		"view/shell", "view/stage", "view/widgets"},
+	"view/compare": {"i18n", "model", "pb", "source", "view/session", "view/session/extensions", "view/session/playback",
+		"view/session/runs", "view/stage", "view/widgets"},
+	"view/export": {"i18n", "model", "pb", "source", "view/inside", "view/logTable", "view/navigation", "view/session",
+		"view/session/playback", "view/session/runs", "view/stage", "view/stageArea", "view/timeline", "view/widgets"},
+	"view/findings": {"i18n", "model", "pb", "source", "view/navigation", "view/recording", "view/session",
+		"view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
+	"view/inspector": {"i18n", "model", "pb", "view/checks", "view/recording", "view/session", "view/session/playback",
+		"view/stage/messages", "view/stage/stores", "view/stage/tooltip", "view/timeline", "view/widgets"},
+	"view/learn": {"i18n", "lesson", "model", "source", "view/compare", "view/navigation", "view/session",
+		"view/session/commands", "view/session/playback", "view/widgets"},
+	"view/live":       {"i18n", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands", "view/widgets"},
+	"view/metrics":    {"i18n", "model", "pb", "view/live", "view/recording", "view/session"},
+	"view/navigation": {"i18n", "model", "source", "view/session", "view/session/extensions", "view/session/showActivity"},
+	"view/newRun": {"i18n", "lesson", "model", "pb", "source", "view/clients", "view/compare", "view/session",
+		"view/session/runs", "view/shell", "view/widgets"},
+	"view/recording": {"i18n", "model", "pb", "source", "view/live", "view/navigation", "view/session", "view/widgets"},
+	"view/session":   {"i18n", "lesson", "model", "pb", "source"},
+	"view/shell": {"i18n", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
+		"view/session/extensions", "view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
+	"view/stageArea": {"i18n", "model", "pb", "source", "view/inside", "view/session", "view/widgets"},
+	"view/timeline": {"i18n", "model", "pb", "source", "view/checks", "view/compare", "view/session", "view/session/playback",
+		"view/session/runs", "view/stage/messages", "view/widgets"},
+	"view/topBar": {"i18n", "model", "pb", "source", "view/checks", "view/navigation", "view/session",
+		"view/session/extensions", "view/widgets"},
+
+	// Not part of the page.
+	"tools/claims":    {"lesson", "model", "pb", "tools/lessons", "view/logTable", "view/stage"},
+	"tools/gettext":   {"i18n", "lesson", "model"},
+	"tools/lessons":   {"lesson", "model", "pb", "source", "view/session"},
+	"tools/lint":      {},
+	"tools/reporters": {},
+	"tools/testing": {"App.svelte", "model", "pb", "places", "source", "view/navigation", "view/session",
+		"view/session/current.svelte", "view/session/playback", "view/session/runs"},
+	"tools/vite": {"i18n", "tools/gettext"},
+}
+
+// uiActing has the parts of the session that change the run or the activity. A row must name each one that it imports.
+var uiActing = []string{
+	"view/session/playback", "view/session/commands", "view/session/runs", "view/session/extensions", "view/session/showActivity",
+	"view/session/current.svelte",
+}
+
+// uiRow returns the row of a path below ui/src, or below ui for a tool; "" if it has none.
+func uiRow(name string) string {
+	for ; name != "."; name = path.Dir(name) {
+		if _, found := uiMayImport[name]; found {
+			return name
+		}
+	}
+	return ""
+}
+
+// Another layout can place these, because nothing that they may import, directly or through others, is the page's state.
+func TestPicturesCannotReachTheSession(t *testing.T) {
+	reached := []string{"view/stage", "view/logTable", "view/inside", "view/widgets"}
+	for i := 0; i < len(reached); i++ {
+		for row, may := range uiMayImport {
+			if !within(row, reached[i]) {
+				continue
+			}
+			for _, other := range may {
+				if within(other, "view/session") {
+					t.Errorf("%s may import %s: let its parent pass that in", row, other)
+				} else if !slices.Contains(reached, other) {
+					reached = append(reached, other)
+				}
+			}
+		}
+	}
 }
 
 func TestUIFilesFollowImportRules(t *testing.T) {
 	root := os.DirFS(filepath.Join("..", "ui"))
-	visit(t, root, "src", []string{".ts", ".svelte", ".js"}, func(name string, source []byte) {
-		for _, problem := range checkUI(name, string(source)) {
-			t.Error(problem)
-		}
-	})
+	for _, folder := range []string{"src", "tools"} {
+		visit(t, root, folder, []string{".ts", ".svelte", ".js"}, func(name string, source []byte) {
+			for _, problem := range checkUI(name, string(source)) {
+				t.Error(problem)
+			}
+		})
+	}
 }
 
 var (
@@ -49,6 +137,7 @@ var (
 	uiPackage = regexp.MustCompile(`(?m)(?:\bfrom|\bimport)\s*\(?\s*["'](svelte[^"']*)["']`)
 	uiDOM     = regexp.MustCompile(`\b(document|window|navigator|localStorage|sessionStorage|requestAnimationFrame|` +
 		`(?:HTML|SVG)[A-Z]\w*|performance\.now|Date\.now|Math\.random)\b`)
+	uiWriter  = regexp.MustCompile(`\b(writableScreen|writeState)\b`)
 	uiComment = regexp.MustCompile(`(?s)/\*.*?\*/|(?:^|[^:])//[^\n]*`)
 	uiString  = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'`)
 )
@@ -56,13 +145,13 @@ var (
 // checkUI returns the problems of a file of the page, named relative to ui. It reads text, not syntax, so it can be evaded
 // on purpose.
 func checkUI(name, source string) []string {
-	folder, _, nested := strings.Cut(strings.TrimPrefix(name, "src/"), "/")
-	if !nested {
+	folder := uiRow(strings.TrimPrefix(name, "src/"))
+	if path.Dir(name) == "src" {
 		return nil
 	}
 	may, known := uiMayImport[folder]
 	if !known {
-		return []string{fmt.Sprintf("ui/%s: its folder is in no row of uiMayImport in core/imports_test.go: add a row", name)}
+		return []string{fmt.Sprintf("ui/%s: its folder is in no row of uiMayImport in core/imports_ui_test.go: add a row", name)}
 	}
 	blank := func(text string) string {
 		return strings.Map(func(r rune) rune {
@@ -81,16 +170,21 @@ func checkUI(name, source string) []string {
 	for _, m := range uiImport.FindAllStringSubmatchIndex(code, -1) {
 		imported := code[m[2]:m[3]]
 		target, inside := strings.CutPrefix(path.Join(path.Dir(name), imported), "src/")
-		if !inside {
+		if !inside && !(within(name, "tools") && within(target, "tools")) {
 			// The model shares lists of names with Go.
 			if folder != "source" && !(folder == "model" && strings.HasSuffix(imported, ".txt?raw")) {
 				report(m[2], "imports "+imported, "only ui/src/source may import files outside ui/src")
 			}
 			continue
 		}
-		if other, _, _ := strings.Cut(target, "/"); other != folder && !slices.Contains(may, other) {
-			report(m[2], "imports "+imported, "ui/src/"+folder+" may import "+listed(may, "nothing")+": let App.svelte pass it in")
+		target = strings.TrimSuffix(target, ".ts")
+		allowed := slices.Contains(may, target) || withinAny(target, may) && !slices.Contains(uiActing, target)
+		if !allowed && !within(target, folder) {
+			report(m[2], "imports "+imported, folder+" may import "+listed(may, "nothing")+": let App.svelte pass it in")
 		}
+	}
+	if m := uiWriter.FindStringIndex(code); m != nil && folder != "view/session" {
+		report(m[0], "uses "+code[m[0]:m[1]], "only view/session changes what is on the screen: use playback, commands or runs")
 	}
 	if folder == "model" {
 		for _, m := range uiPackage.FindAllStringSubmatchIndex(code, -1) {
