@@ -6,7 +6,7 @@
   import type { LinkState } from "../../../model/linkState";
   import { pointOnCurve, curvePath, type Box, type Curve } from "../layout/geometry";
   import { findMarkPosition, subcurve, type LinkAppearance } from "./linkAppearance";
-  import { longPress } from "../layout/figureEvents";
+  import { longPress } from "../layout/longPress";
 
   interface Props {
     appearance: LinkAppearance;

@@ -10,7 +10,7 @@
   import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "../../widgets/animateAlone";
   import { pointOnCurve, type Curve } from "../layout/geometry";
-  import { longPress } from "../layout/figureEvents";
+  import { longPress } from "../layout/longPress";
   import { flightAt, type RunningTime } from "./messageMotion";
   import { messageShape, messageLabel, shapePath, messageProgress } from "./messageShape";
 

@@ -10,7 +10,7 @@
   import StoreLabel from "./StoreLabel.svelte";
   import StoreRing from "./StoreRing.svelte";
   import type { Layout, StorePlacement } from "../layout/stageLayout";
-  import { longPress } from "../layout/figureEvents";
+  import { longPress } from "../layout/longPress";
   import { linesAbove, storeAppearance } from "./storeAppearance";
   import { describeStoreFaults } from "../tooltip/tooltipText";
 
