@@ -215,7 +215,6 @@
 
 <style>
   .hidden-note {
-    margin: 0;
     padding: 0.45rem 0.9rem;
     border-top: 1px solid var(--line);
     background: var(--panel);

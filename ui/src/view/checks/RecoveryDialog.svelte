@@ -97,10 +97,6 @@
 </Dialog>
 
 <style>
-  p {
-    margin: 0;
-  }
-
   .result {
     display: flex;
     flex-direction: column;

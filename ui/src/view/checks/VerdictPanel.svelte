@@ -140,12 +140,6 @@
     overflow-wrap: anywhere;
   }
 
-  ul {
-    margin: 0;
-    padding: 0;
-    list-style: none;
-  }
-
   .findings > li {
     margin-top: 0.5rem;
     padding-top: 0.25rem;
@@ -162,9 +156,7 @@
     gap: 0.4rem;
     width: 100%;
     padding: 0.15rem 0.3rem;
-    border: 0;
     border-radius: 0.35rem;
-    background: none;
     text-align: left;
     overflow-wrap: anywhere;
   }

@@ -134,10 +134,6 @@
     min-width: 0;
   }
 
-  p {
-    margin: 0;
-  }
-
   .about :global(b) {
     color: var(--bad);
     font-weight: 600;
@@ -159,8 +155,6 @@
     flex-wrap: wrap;
     gap: 0.3rem 0.5rem;
     margin: 0.35rem 0 0;
-    padding: 0;
-    list-style: none;
   }
 
   li {

@@ -183,8 +183,4 @@
     letter-spacing: 0.15em;
     text-transform: uppercase;
   }
-
-  p {
-    margin: 0;
-  }
 </style>

@@ -74,9 +74,7 @@
 {/if}
 
 <style>
-  h2,
-  p,
-  ol {
+  h2 {
     margin: 0;
   }
 
@@ -100,11 +98,6 @@
 
   .field {
     width: 9rem;
-  }
-
-  ol {
-    padding: 0;
-    list-style: none;
   }
 
   li {

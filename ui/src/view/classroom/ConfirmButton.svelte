@@ -36,8 +36,4 @@
     display: grid;
     gap: 0.7rem;
   }
-
-  .consequences :global(p) {
-    margin: 0;
-  }
 </style>

@@ -62,7 +62,6 @@
   }
 
   p {
-    margin: 0;
     max-width: 34rem;
   }
 

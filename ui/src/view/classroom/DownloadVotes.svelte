@@ -20,9 +20,3 @@
 
 <div><button class="btn" type="button" onclick={save}>{t("Download the votes")}</button></div>
 {#if failed}<p class="bad" role="alert">{t("The votes have not arrived. They are kept until the class ends: try again.")}</p>{/if}
-
-<style>
-  p {
-    margin: 0;
-  }
-</style>

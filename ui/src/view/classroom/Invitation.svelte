@@ -58,11 +58,6 @@
     fill: #000;
   }
 
-  dl,
-  p {
-    margin: 0;
-  }
-
   dt {
     color: var(--muted);
   }

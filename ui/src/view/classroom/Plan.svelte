@@ -45,8 +45,6 @@
     display: grid;
     gap: 0.4rem;
     margin: 0.5rem 0 0;
-    padding: 0;
-    list-style: none;
   }
 
   li {

@@ -67,12 +67,6 @@
     width: 100%;
   }
 
-  ul {
-    margin: 0;
-    padding: 0;
-    list-style: none;
-  }
-
   li {
     padding: 0.15rem 0;
   }

@@ -441,10 +441,6 @@
     }
   }
 
-  p {
-    margin: 0;
-  }
-
   .candidates {
     position: absolute;
     z-index: 4;

@@ -140,21 +140,12 @@
     font: 1rem/1.4 var(--font);
   }
 
-  p {
-    margin: 0;
-  }
-
   ol {
-    margin: 0;
-    padding: 0;
-    list-style: none;
     overflow-wrap: anywhere;
   }
 
   .command {
     padding: 0;
-    border: 0;
-    background: none;
     text-align: left;
   }
 

@@ -86,19 +86,12 @@
 {/if}
 
 <style>
-  p {
-    margin: 0;
-  }
-
   ul {
     display: flex;
     flex-direction: column;
     gap: 0.35rem;
     max-height: 14rem;
-    margin: 0;
-    padding: 0;
     overflow: auto;
-    list-style: none;
   }
 
   li {

@@ -132,10 +132,6 @@
 </div>
 
 <style>
-  p {
-    margin: 0;
-  }
-
   .sliders {
     display: grid;
     grid-template-columns: minmax(3.9rem, max-content) minmax(0, 1fr) 4.2rem;

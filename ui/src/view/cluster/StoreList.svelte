@@ -99,16 +99,10 @@
 </section>
 
 <style>
-  p {
-    margin: 0;
-  }
-
   ul {
     display: flex;
     flex-direction: column;
     margin: 0 -0.45rem;
-    padding: 0;
-    list-style: none;
   }
 
   li {
@@ -137,9 +131,7 @@
     flex: 1;
     min-width: 0;
     padding: 0.3rem 0.45rem;
-    border: 0;
     border-radius: 0.45rem;
-    background: none;
     text-align: left;
   }
 

@@ -148,12 +148,6 @@
     margin: 1rem 0 0.3rem;
   }
 
-  ul {
-    margin: 0;
-    padding: 0;
-    list-style: none;
-  }
-
   li {
     display: flex;
     align-items: center;
@@ -170,8 +164,6 @@
   .tool {
     min-height: 2.3rem;
     padding: 0.2rem 0.5rem;
-    border: 0;
-    background: none;
   }
 
   .branch {

@@ -103,10 +103,6 @@
     background: var(--panel);
   }
 
-  p {
-    margin: 0;
-  }
-
   .outcome {
     min-height: 1.45em;
     font-weight: 600;

@@ -140,11 +140,6 @@
 </Dialog>
 
 <style>
-  p,
-  .part :global(p) {
-    margin: 0;
-  }
-
   .part {
     display: contents;
   }
@@ -208,7 +203,6 @@
     display: grid;
     grid-template-columns: 8.5rem 1fr;
     row-gap: 0.3rem;
-    margin: 0;
   }
 
   dt {
@@ -216,7 +210,6 @@
   }
 
   dd {
-    margin: 0;
     overflow-wrap: anywhere;
   }
 

@@ -52,10 +52,6 @@
 </Dialog>
 
 <style>
-  p {
-    margin: 0;
-  }
-
   textarea {
     font-size: 0.85rem;
     resize: vertical;

@@ -65,7 +65,7 @@
 {/if}
 {#if evidence.length > 0}
   <h3>{t("Evidence")}</h3>
-  <ol aria-label={t("Evidence")}>
+  <ol class="choice-list" aria-label={t("Evidence")}>
     {#each evidence as line, at (at)}
       {@const excerpt = opened?.line === line ? opened.excerpt : ""}
       {@const title = seqOf(line) > 0 ? t("Go to this moment, and show the line in its log") : t("Show the line in its log")}
@@ -115,30 +115,6 @@
   h3 {
     margin-top: 0.4rem;
     font-size: 1rem;
-  }
-
-  ol {
-    margin: 0 -0.45rem;
-    padding: 0;
-    list-style: none;
-  }
-
-  li button {
-    display: flex;
-    flex-wrap: wrap;
-    gap: 0.1rem 0.7rem;
-    width: 100%;
-    padding: 0.25rem 0.45rem;
-    border: 0;
-    border-radius: 0.4rem;
-    background: none;
-    text-align: left;
-    overflow-wrap: anywhere;
-    cursor: pointer;
-  }
-
-  li button:hover {
-    background: var(--hover);
   }
 
   li button[aria-expanded="true"],

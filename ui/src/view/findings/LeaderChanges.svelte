@@ -54,7 +54,7 @@
 <section aria-labelledby={inAnswer ? undefined : "changes-title"}>
   {#if !inAnswer}<h2 id="changes-title">{t("Why the leader changed")}</h2>{/if}
   {#if changes.length > 1}
-    <ol class="changes" aria-label={t("Changes of leader")}>
+    <ol class="changes choice-list" aria-label={t("Changes of leader")}>
       {#each changes as change (change.seq)}
         <li>
           <button type="button" aria-pressed={change === chosen} onclick={() => choose(change.seq)}>
@@ -86,8 +86,7 @@
     gap: 0.6rem;
   }
 
-  h2,
-  p {
+  h2 {
     margin: 0;
   }
 
@@ -96,33 +95,9 @@
     line-height: 1.5;
   }
 
-  ol {
-    margin: 0 -0.45rem;
-    padding: 0;
-    list-style: none;
-  }
-
   .changes {
     max-height: 11rem;
     overflow: auto;
-  }
-
-  li button {
-    display: flex;
-    flex-wrap: wrap;
-    gap: 0.1rem 0.7rem;
-    width: 100%;
-    padding: 0.25rem 0.45rem;
-    border: 0;
-    border-radius: 0.4rem;
-    background: none;
-    text-align: left;
-    overflow-wrap: anywhere;
-    cursor: pointer;
-  }
-
-  li button:hover {
-    background: var(--hover);
   }
 
   li button[aria-pressed="true"] {

@@ -186,6 +186,10 @@
 </section>
 
 <style>
+  p {
+    margin-block: 1em;
+  }
+
   .inside {
     position: absolute;
     inset: 0;
@@ -222,7 +226,6 @@
     padding: 0.1rem 0.55rem 0.1rem 0.1rem;
     border: 1px solid transparent;
     border-radius: 999px;
-    background: none;
     font-size: 0.925rem;
 
     &[aria-pressed="true"] {

@@ -66,10 +66,6 @@
     }
   }
 
-  p {
-    margin: 0;
-  }
-
   code {
     padding: 0;
     border: 0;

@@ -52,10 +52,6 @@
     margin-top: 0;
   }
 
-  dl {
-    margin: 0;
-  }
-
   dt {
     overflow-wrap: anywhere;
   }

@@ -237,9 +237,7 @@
     flex: 1;
     min-height: 0;
     margin: 0 -0.6rem;
-    padding: 0;
     overflow: auto;
-    list-style: none;
     scrollbar-gutter: stable;
   }
 
@@ -249,8 +247,6 @@
 
   ul {
     margin: 0 0 0.5rem;
-    padding: 0;
-    list-style: none;
     color: var(--muted);
   }
 
@@ -260,9 +256,7 @@
     gap: 0.5rem;
     width: 100%;
     padding: 0.14rem 0.45rem;
-    border: 0;
     border-radius: 0.4rem;
-    background: none;
     text-align: left;
     overflow-wrap: anywhere;
   }

@@ -205,8 +205,4 @@
     flex-direction: column;
     gap: 1.05rem;
   }
-
-  p {
-    margin: 0;
-  }
 </style>

@@ -108,9 +108,6 @@
     font-size: 1rem;
     font-weight: 600;
   }
-  dl {
-    margin: 0;
-  }
   dt {
     display: flex;
     align-items: center;

@@ -117,8 +117,6 @@
 
   ol {
     margin: 0.4rem -0.45rem 0;
-    padding: 0;
-    list-style: none;
   }
 
   li button {
@@ -127,9 +125,7 @@
     gap: 0.5rem;
     width: 100%;
     padding: 0.3rem 0.45rem;
-    border: 0;
     border-radius: 0.4rem;
-    background: none;
     text-align: left;
     overflow-wrap: anywhere;
   }

@@ -83,7 +83,6 @@
   }
 
   p {
-    margin: 0;
     color: var(--muted);
   }
 

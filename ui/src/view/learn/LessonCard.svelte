@@ -292,9 +292,6 @@
     flex: 1;
     gap: 0.35rem;
     min-width: 5rem;
-    margin: 0;
-    padding: 0;
-    list-style: none;
   }
 
   .dots li {

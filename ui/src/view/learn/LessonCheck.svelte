@@ -73,12 +73,6 @@
     font-weight: 600;
   }
 
-  ul {
-    margin: 0;
-    padding: 0;
-    list-style: none;
-  }
-
   li,
   p {
     margin: 0.5rem 0 0;

@@ -66,6 +66,10 @@
 </div>
 
 <style>
+  p {
+    margin-block: 1em;
+  }
+
   .list {
     height: 100%;
     overflow: auto;
@@ -116,12 +120,6 @@
     column-gap: 2rem;
   }
 
-  ol {
-    margin: 0;
-    padding: 0;
-    list-style: none;
-  }
-
   li button {
     display: flex;
     align-items: center;
@@ -129,9 +127,7 @@
     gap: 0.8rem;
     width: 100%;
     padding: 0.45rem 0.6rem;
-    border: 0;
     border-radius: 0.5rem;
-    background: none;
     text-align: left;
   }
 

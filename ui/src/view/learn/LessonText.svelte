@@ -117,6 +117,7 @@
   ul,
   ol {
     padding-left: 1.5em;
+    list-style: revert;
   }
 
   li > * {

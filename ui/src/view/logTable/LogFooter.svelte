@@ -67,7 +67,6 @@
   }
 
   p {
-    margin: 0;
     padding: calc(4 * var(--px)) 3px;
     background: var(--panel);
     color: var(--text);
@@ -121,8 +120,6 @@
     width: calc(26 * var(--px));
     height: 100%;
     padding: 0;
-    border: 0;
-    background: none;
     color: var(--link);
     outline-offset: -2px;
   }

@@ -25,6 +25,10 @@
 </div>
 
 <style>
+  .muted {
+    margin-block: 1em;
+  }
+
   .metrics {
     display: flex;
     flex: 1;

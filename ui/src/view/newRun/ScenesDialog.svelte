@@ -78,23 +78,15 @@
 </Dialog>
 
 <style>
-  p {
-    margin: 0;
-  }
-
   ul {
     margin: 0 -0.6rem;
-    padding: 0;
-    list-style: none;
   }
 
   li button {
     display: grid;
     width: 100%;
     padding: 0.45rem 0.6rem;
-    border: 0;
     border-radius: 0.5rem;
-    background: none;
     text-align: left;
   }
 

@@ -95,7 +95,6 @@
 
 <style>
   p {
-    margin: 0;
     overflow-wrap: anywhere;
   }
 

@@ -82,7 +82,6 @@
   }
 
   p {
-    margin: 0;
     max-width: 30rem;
   }
 

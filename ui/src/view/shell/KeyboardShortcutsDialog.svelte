@@ -46,10 +46,6 @@
 </Dialog>
 
 <style>
-  p {
-    margin: 0;
-  }
-
   td:first-child {
     width: 9rem;
     white-space: nowrap;

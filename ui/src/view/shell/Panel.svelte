@@ -62,8 +62,6 @@
     width: 100%;
     min-height: 1.9rem;
     padding: 0;
-    border: 0;
-    background: none;
     color: inherit;
     font: inherit;
     letter-spacing: inherit;

@@ -68,7 +68,6 @@
 
   p {
     grid-column: 1 / -1;
-    margin: 0;
   }
 
   progress {

@@ -101,10 +101,8 @@
   ol {
     display: flex;
     gap: 3px;
-    margin: 0;
     padding: 0.45rem 0.8rem 0.1rem;
     overflow-x: auto;
-    list-style: none;
     scrollbar-width: thin;
   }
 
@@ -119,7 +117,6 @@
     flex-direction: column;
     width: 100%;
     padding: 0.45rem 0.5rem 0.25rem;
-    border: 0;
     border-radius: 0.3rem;
     background: var(--raised);
     text-align: left;
@@ -180,7 +177,6 @@
     align-items: baseline;
     gap: 0 1.1rem;
     min-width: 0;
-    margin: 0;
     font-size: 0.925rem;
   }
 
@@ -205,9 +201,7 @@
   .legend {
     margin-left: auto;
     padding: 0.15rem 0.5rem;
-    border: 0;
     border-radius: 0.4rem;
-    background: none;
     color: var(--link);
     font-size: 0.925rem;
   }

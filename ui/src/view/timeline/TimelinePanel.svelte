@@ -229,8 +229,6 @@
   button {
     min-height: 2.1rem;
     padding: 0 0.55rem;
-    border: 0;
-    background: none;
     color: var(--muted);
     white-space: nowrap;
   }

@@ -36,12 +36,9 @@
   button {
     min-height: 2.2rem;
     padding: 0.25rem 0.7rem;
-    border: 0;
     border-radius: 0.5rem;
-    background: none;
     color: var(--muted);
     font: inherit;
-    cursor: pointer;
     white-space: nowrap;
   }
 

@@ -100,6 +100,7 @@
 
   ul {
     padding-left: 1.1rem;
+    list-style: disc;
   }
 
   dt {

@@ -69,8 +69,6 @@
 <style>
   .term {
     padding: 0;
-    border: 0;
-    background: none;
     color: inherit;
     font: inherit;
     text-align: left;

@@ -178,9 +178,7 @@
     display: block;
     width: 100%;
     padding: 0.4rem 0.65rem;
-    border: 0;
     border-radius: 0.4rem;
-    background: none;
     text-align: left;
   }
 

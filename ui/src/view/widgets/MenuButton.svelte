@@ -39,9 +39,7 @@
     place-items: center;
     width: 2rem;
     height: 1.85rem;
-    border: 0;
     border-radius: 0.4rem;
-    background: none;
     color: var(--muted);
   }
 

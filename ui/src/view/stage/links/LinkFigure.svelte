@@ -6,9 +6,9 @@
   import type { LinkState } from "../../../model/linkState";
   import { pointOnCurve, curvePath, type Box, type Curve } from "../layout/geometry";
   import { findMarkPosition, subcurve, type LinkAppearance } from "./linkAppearance";
-  import { longPress } from "../layout/longPress";
+  import { figureEvents, type FigureHandlers } from "../layout/figureEvents";
 
-  interface Props {
+  interface Props extends FigureHandlers {
     appearance: LinkAppearance;
     middle: Curve;
     forward: Curve;
@@ -23,11 +23,6 @@
     across: boolean;
     selected: boolean;
     tabbable: boolean;
-    onselect: () => void;
-    onpoint: (inside: boolean) => void;
-    onfocuschange: (inside: boolean) => void;
-    onmenu: (x: number, y: number) => void;
-    onkey: (event: KeyboardEvent) => void;
   }
   let {
     appearance,
@@ -41,11 +36,7 @@
     across,
     selected,
     tabbable,
-    onselect,
-    onpoint,
-    onfocuschange,
-    onmenu,
-    onkey,
+    ...handlers
   }: Props = $props();
 
   const gapAt = (curve: Curve) => findMarkPosition(curve, avoid, 9 * scale);
@@ -102,19 +93,11 @@
   aria-haspopup="menu"
   data-link="{appearance.forward.from}-{appearance.forward.to}"
   onclick={(event) => {
-    onselect();
-    onmenu(event.clientX, event.clientY);
+    handlers.onselect();
+    handlers.onmenu(event.clientX, event.clientY);
   }}
-  onkeydown={onkey}
-  oncontextmenu={(event) => {
-    event.preventDefault();
-    onmenu(event.clientX, event.clientY);
-  }}
-  onpointerenter={() => onpoint(true)}
-  onpointerleave={() => onpoint(false)}
-  onfocus={() => onfocuschange(true)}
-  onblur={() => onfocuschange(false)}
-  {@attach longPress((x, y) => onmenu(x, y))}
+  onkeydown={handlers.onkey}
+  {@attach figureEvents(handlers)}
 >
   <path class="hit" d={curvePath(subcurve(middle, 0.04, 0.96))} />
   <path class="pointed" d={curvePath(middle)} />

@@ -10,11 +10,11 @@
   import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "../../widgets/animateAlone";
   import { pointOnCurve, type Curve } from "../layout/geometry";
-  import { longPress } from "../layout/longPress";
+  import { figureEvents, type FigureHandlers } from "../layout/figureEvents";
   import { flightAt, type RunningTime } from "./messageMotion";
   import { messageShape, messageLabel, shapePath, messageProgress } from "./messageShape";
 
-  interface Props {
+  interface Props extends FigureHandlers {
     message: Message;
     curve: Curve;
     /** The position of a held message on the curve. */
@@ -29,11 +29,6 @@
     reducedMotion: boolean;
     /** Whether Tab reaches this message; arrow keys move from there. */
     tabbable: boolean;
-    onselect: () => void;
-    onpoint: (inside: boolean) => void;
-    onfocuschange: (inside: boolean) => void;
-    onmenu: (x: number, y: number) => void;
-    onkey: (event: KeyboardEvent) => void;
   }
   let {
     message,
@@ -47,11 +42,7 @@
     faded,
     reducedMotion,
     tabbable,
-    onselect,
-    onpoint,
-    onfocuschange,
-    onmenu,
-    onkey,
+    ...handlers
   }: Props = $props();
 
   /** The curve is drawn with this many straight lines. */
@@ -128,17 +119,9 @@
   style:width="{2 * reach}px"
   style:height="{2 * reach}px"
   style:margin="{-reach}px"
-  onclick={onselect}
-  onkeydown={onkey}
-  oncontextmenu={(event) => {
-    event.preventDefault();
-    onmenu(event.clientX, event.clientY);
-  }}
-  onpointerenter={() => onpoint(true)}
-  onpointerleave={() => onpoint(false)}
-  onfocus={() => onfocuschange(true)}
-  onblur={() => onfocuschange(false)}
-  {@attach longPress((x, y) => onmenu(x, y))}
+  onclick={handlers.onselect}
+  onkeydown={handlers.onkey}
+  {@attach figureEvents(handlers)}
   {@attach travel(position)}
 >
   {#if !reducedMotion && !held}

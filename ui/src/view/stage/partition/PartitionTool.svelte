@@ -220,7 +220,6 @@
   }
   p {
     flex: 1;
-    margin: 0;
     line-height: 1.3;
   }
   fieldset {

@@ -10,11 +10,11 @@
   import StoreLabel from "./StoreLabel.svelte";
   import StoreRing from "./StoreRing.svelte";
   import type { Layout, StorePlacement } from "../layout/stageLayout";
-  import { longPress } from "../layout/longPress";
+  import { figureEvents, type FigureHandlers } from "../layout/figureEvents";
   import { linesAbove, storeAppearance } from "./storeAppearance";
   import { describeStoreFaults } from "../tooltip/tooltipText";
 
-  interface Props {
+  interface Props extends FigureHandlers {
     store: Store;
     /** The store's peer of the current region. */
     peer: Peer | undefined;
@@ -30,12 +30,7 @@
     nowMicros: number;
     glow: string;
     hatch: string;
-    onselect: () => void;
     onopen: () => void;
-    onpoint: (inside: boolean) => void;
-    onfocuschange: (inside: boolean) => void;
-    onmenu: (x: number, y: number) => void;
-    onkey: (event: KeyboardEvent) => void;
   }
   let {
     store,
@@ -51,12 +46,8 @@
     nowMicros,
     glow,
     hatch,
-    onselect,
     onopen,
-    onpoint,
-    onfocuschange,
-    onmenu,
-    onkey,
+    ...handlers
   }: Props = $props();
 
   const appearance = $derived(storeAppearance(store, peer, regionId, snapshot));
@@ -92,18 +83,10 @@
   aria-haspopup="menu"
   data-store-id={store.id}
   transform="translate({placement.x} {placement.y})"
-  onclick={onselect}
+  onclick={handlers.onselect}
   ondblclick={onopen}
-  onkeydown={onkey}
-  oncontextmenu={(event) => {
-    event.preventDefault();
-    onmenu(event.clientX, event.clientY);
-  }}
-  onpointerenter={() => onpoint(true)}
-  onpointerleave={() => onpoint(false)}
-  onfocus={() => onfocuschange(true)}
-  onblur={() => onfocuschange(false)}
-  {@attach longPress((x, y) => onmenu(x, y))}
+  onkeydown={handlers.onkey}
+  {@attach figureEvents(handlers)}
 >
   {#if role === "leader"}
     <circle class="glow" r={r * 1.7} fill="url(#{glow})" />

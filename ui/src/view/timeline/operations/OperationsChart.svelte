@@ -205,7 +205,6 @@
     inset: 0;
     display: grid;
     place-items: center;
-    margin: 0;
     padding: 0 1rem;
     pointer-events: none;
   }

@@ -27,9 +27,6 @@
     flex-wrap: wrap;
     align-items: center;
     gap: 0 0.8rem;
-    margin: 0;
-    padding: 0;
-    list-style: none;
     color: var(--muted);
     font-size: 0.925rem;
     white-space: nowrap;
