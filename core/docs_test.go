@@ -26,7 +26,7 @@ func TestDocsWithBrokenLinksOrUnlistedPagesAreReported(t *testing.T) {
 		"README.md": "| [a](docs/a.md#why-s1-leads) [index](docs/decisions/README.md) |\n" +
 			"Not in the table: [b](docs/b.md). <img src=\"gone.gif\"> [web](https://example.com/gone)",
 		"docs/a.md":                "# Why `S1` leads?\n# Twice\n# Twice\n[ok](#twice-1) `[code](gone.md)`\n````\n```\n# Code\n[code](gone.md)\n````\n[no](#code)",
-		"docs/b.md":                "[two\nlines](../gone.md) [no](a.md#gone) [folder](decisions/)",
+		"docs/b.md":                "[two\nlines](../gone.md) [no](a.md#gone) [folder](decisions/) `docs/a.md` `core/gone`",
 		"docs/decisions/README.md": "",
 		"docs/decisions/c.md":      "",
 	} {
@@ -38,6 +38,7 @@ func TestDocsWithBrokenLinksOrUnlistedPagesAreReported(t *testing.T) {
 		"docs/b.md is missing from the table in README.md",
 		"docs/b.md links to ../gone.md, which does not exist",
 		"docs/b.md links to a.md#gone, but there is no such heading",
+		"docs/b.md names core/gone, which does not exist",
 		"docs/decisions/c.md is missing from the table in docs/decisions/README.md",
 	}
 	if got := checkDocs(t, root); !slices.Equal(got, want) {
@@ -70,6 +71,12 @@ func checkDocs(t *testing.T, root fs.FS) []string {
 			}
 		}
 
+		for _, m := range repositoryPath.FindAllStringSubmatch(text, -1) {
+			if _, missing := fs.Stat(root, m[1]); missing != nil && page != "CHANGELOG.md" && !builtPath.MatchString(m[1]) {
+				problems = append(problems, fmt.Sprintf("%s names %s, which does not exist", page, m[1]))
+			}
+		}
+
 		index := readme
 		if path.Dir(page) == path.Dir(decisions) && page != decisions {
 			index = decisions
@@ -89,6 +96,8 @@ func checkDocs(t *testing.T, root fs.FS) []string {
 
 var (
 	markdownLink     = regexp.MustCompile(`\]\(([^)\s]+)[^)]*\)|\b(?:src|href)="([^"]+)"`)
+	repositoryPath   = regexp.MustCompile("`((?:core|server|ui|wasm|static|docs|\\.ci)/[\\w./-]*\\w)/?`")
+	builtPath        = regexp.MustCompile(`^(static/dist|ui/build|ui/test-results)`)
 	markdownCode     = regexp.MustCompile("`[^`\n]*`")
 	markdownFence    = regexp.MustCompile("^\\s*(`{3,})[^`]*$")
 	markdownHeading  = regexp.MustCompile(`(?m)^#+ +(.*?)\s*$`)

@@ -18,7 +18,8 @@ import (
 // all hibernating regions (TiKV's hibernate regions, CockroachDB's quiescence and store liveness). A message or a command
 // wakes a region up, and so does the silence or restart of a store with one of its members, which may have been the leader.
 // Hibernation only stops timers, and no vote, commit or read depends on them. A region with a member on a store that is down stays
-// awake. Making ticks cheaper would not help: nearly all of their cost is the heartbeats.
+// awake. TiKV's followers keep ticking slowly instead, and are woken through its placement driver. Making ticks cheaper
+// would not help: nearly all of their cost is the heartbeats.
 
 // hibernation tracks which peers hibernate, and the liveness of the stores that they depend on.
 type hibernation struct {
