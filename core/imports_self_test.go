@@ -37,6 +37,8 @@ func TestForbiddenGoCodeIsReported(t *testing.T) {
 		{"core/news/a.go", `package news; import "fmt"`, "add a row"},
 		{"wasm/main_js.go", `package main; import ("syscall/js"; "raftplay/core/session")`, ""},
 		{"wasm/main_js.go", `package main; import "raftplay/server/web"`, "wasm may import only core"},
+		{commands + "bench/a.go", `package bench; import "raftplay/server/raftplay/internal/ctl"`, "internal/bench may import only"},
+		{commands + "new/a.go", `package new; import "raftplay/server/raftplay/internal/ctl"`, "add a row"},
 		{"server/web/a.go", `package web; import "raftplay/server/raftplay"`, "server/web may import only core/pb, server/auth, server/connlimit, static"},
 		{"server/web/a.go", `package web; import "time"; var _ = time.Now()`, ""},
 		{"static/a.go", `package static; import "raftplay/core/pb/metapb/v1"`, "nothing of this module"},

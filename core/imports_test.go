@@ -28,12 +28,17 @@ const (
 	btree      = "github.com/tidwall/btree"
 	grpc       = "google.golang.org/grpc"
 	prometheus = "github.com/prometheus/client_golang"
+	cobra      = "github.com/spf13/cobra"
+	pflag      = "github.com/spf13/pflag"
 	timeRate   = "golang.org/x/time"
 	oserr      = "server/internal/oserr"
 	platform   = "server/internal/platform"
 	input      = "server/internal/input"
 	dialer     = "server/internal/dialer"
 	parse      = "server/internal/parse"
+	tempdir    = "server/internal/tempdir"
+	commands   = "server/raftplay/internal/"
+	cli        = commands + "cli"
 )
 
 // importRules is the import table. The first rule for a folder applies, and there must be one. A folder may always import what is
@@ -64,9 +69,37 @@ var importRules = []importRule{
 	{folder: "wasm/store", own: []string{"core", "server/classroom/device", "server/rpc"}, others: []string{protobuf}},
 	{folder: "wasm/tools", own: []string{"core"}, others: []string{protobuf}},
 	{folder: "wasm", own: []string{"core"}},
-	{folder: "server/raftplay", own: []string{"core", "server", "static"}, others: []string{
-		"github.com/spf13/cobra", "github.com/spf13/pflag", "github.com/goccy/go-yaml", "github.com/pkg/browser",
-		"github.com/inconshreveable/mousetrap", "golang.org/x/term", grpc + "/grpclog", protobuf, prometheus,
+	// What the families of commands share.
+	{folder: commands + "settings", own: []string{input, parse}, others: []string{cobra, pflag, "github.com/goccy/go-yaml"}},
+	{folder: cli, own: []string{commands + "settings", input, platform}, others: []string{cobra, "golang.org/x/term"}},
+	{folder: commands + "clitest", own: []string{cli}, others: []string{cobra}},
+	{folder: commands + "notation", own: []string{"core/pb"}},
+	{folder: commands + "connect", own: []string{cli, commands + "settings", "server/auth", "server/client", "server/transport"}, others: []string{cobra, pflag}},
+	{folder: commands + "runs", own: []string{cli, "core", "server/gateway", input}, others: []string{protobuf}},
+	{folder: commands + "daemon", own: []string{
+		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", parse, tempdir,
+	}, others: []string{cobra, pflag, prometheus}},
+	// The families of commands. None imports another.
+	{folder: commands + "bench", own: []string{cli, commands + "connect", "core/pb", "server/client", "server/latency"}, others: []string{cobra}},
+	{folder: commands + "cert", own: []string{cli, "server/transport", input}, others: []string{cobra}},
+	{folder: commands + "ctl", own: []string{
+		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform,
+	}, others: []string{cobra}},
+	{folder: commands + "explain", own: []string{cli, commands + "notation", "core/etcdlog", input}, others: []string{cobra}},
+	{folder: commands + "serve", own: []string{
+		cli, commands + "connect", commands + "daemon", commands + "settings", "core", "server/auth", "server/classroom", "server/client", "server/cluster",
+		"server/connlimit", "server/etcd", "server/gateway", "server/transport", "server/web", input, parse, tempdir,
+	}, others: []string{cobra, pflag, "github.com/pkg/browser"}},
+	{folder: commands + "sim", own: []string{cli, commands + "runs", "core", "server/swarm", platform}, others: []string{cobra, protobuf}},
+	{folder: commands + "site", own: []string{cli, commands + "notation", "server/internal/site", "server/web"}, others: []string{cobra}},
+	{folder: commands + "store", own: []string{
+		cli, commands + "daemon", commands + "notation", commands + "settings", "core", "server/client", "server/cluster", "server/connlimit",
+		"server/transport", "server/web", dialer, parse,
+	}, others: []string{cobra, pflag}},
+	{folder: commands + "trace", own: []string{cli, commands + "runs", "core/check/history", "core/export", "core/pb", "core/sim", platform}, others: []string{cobra}},
+	// The list of commands, and what concerns the whole process. A new package below it needs a row of its own.
+	{folder: "server/raftplay", exact: true, own: []string{"core", "server/internal/output", "static"}, others: []string{
+		cobra, "github.com/inconshreveable/mousetrap", grpc + "/grpclog",
 	}},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
@@ -78,7 +111,7 @@ var importRules = []importRule{
 	// What a server needs in other people's surroundings: proxies and the DNS, its output, and its temporary folder.
 	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy"}},
 	{folder: "server/internal/output"},
-	{folder: "server/internal/tempdir"},
+	{folder: tempdir},
 	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},

@@ -20,6 +20,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
 
 const (
@@ -152,7 +154,7 @@ func TestOnlyTheTemporaryDataOfAKilledServerIsRemoved(t *testing.T) {
 		t.Errorf("the rescued folder has %q", city)
 	}
 	p.kill()
-	if code, said := m.run(serveLine + "--data-dir " + inUse + "/mine"); code != exitUsage || !strings.Contains(said, "removes it at its end") {
+	if code, said := m.run(serveLine + "--data-dir " + inUse + "/mine"); code != cli.ExitUsage || !strings.Contains(said, "removes it at its end") {
 		t.Errorf("a folder in that of a running server: code %d, %s", code, said)
 	}
 	last, _ := start()
@@ -173,7 +175,7 @@ func TestServeNeedsNoHomeFolder(t *testing.T) {
 		p := m.start(home + "; exec " + serveLine)
 		m.mustTakeAPut(p.await(endpointsLine))
 		p.await("needs --endpoints")
-		if code, said := m.run(home + `; "$raftplay" ctl status`); code != exitUsage || !strings.Contains(said, "--endpoints") {
+		if code, said := m.run(home + `; "$raftplay" ctl status`); code != cli.ExitUsage || !strings.Contains(said, "--endpoints") {
 			t.Errorf("%s: code %d, %s", home, code, said)
 		}
 		p.stop(syscall.SIGTERM)
@@ -188,7 +190,7 @@ func TestTooFewOpenFilesAreRefusedBeforeAnythingIsCreated(t *testing.T) {
 	for _, line := range []string{serveLine + "--data-dir data", serveLine, storeLine + "--id 1 --data-dir data --peers 1=" + freeAddress(t)} {
 		for _, limit := range []string{"12", "200"} {
 			code, said := m.run("ulimit -n " + limit + "; " + line)
-			if code != exitUsage || !strings.Contains(said, "may open only "+limit+" files") || namesIn(t, m.dir) != nil || namesIn(t, m.tmp) != nil {
+			if code != cli.ExitUsage || !strings.Contains(said, "may open only "+limit+" files") || namesIn(t, m.dir) != nil || namesIn(t, m.tmp) != nil {
 				t.Errorf("%s: code %d, %s", line, code, said)
 			}
 		}
@@ -280,7 +282,7 @@ func TestAProxyThatSwallowsConnectionsIsNamed(t *testing.T) {
 	stores, addresses := m.startNamedStores(false)
 	stores[0].await(`HTTPS_PROXY names the proxy 127\.0\.0\.1:\d+: if it is not for stores, add s2.test to NO_PROXY`)
 	code, said := m.run(ctlLine + "status --endpoints " + addresses[0])
-	if code != exitFailed || !strings.Contains(said, "HTTPS_PROXY") || !strings.Contains(said, "add s1.test to NO_PROXY") {
+	if code != cli.ExitFailed || !strings.Contains(said, "HTTPS_PROXY") || !strings.Contains(said, "add s1.test to NO_PROXY") {
 		t.Errorf("code %d, %s", code, said)
 	}
 }
@@ -306,7 +308,7 @@ func TestAStoreDoesNotStartEmptyBesideItsMisreadFolder(t *testing.T) {
 			}
 			mustHaveCity(true)
 			m.mustRun("cp -r " + c.misread + " " + c.meant)
-			if code, said := m.run(configured); code != exitUsage || !strings.Contains(said, "write the whole path of the right one") {
+			if code, said := m.run(configured); code != cli.ExitUsage || !strings.Contains(said, "write the whole path of the right one") {
 				t.Errorf("with both folders: code %d, %s", code, said)
 			}
 			m.mustRun("rm -r " + c.misread)
@@ -344,9 +346,9 @@ func TestSettingsPastALimitAreRefusedInLittleMemory(t *testing.T) {
 		{"id: &a [x,x]\npeers: &b [*a,*a]\n", "must be a scalar"},
 	} {
 		p := m.start(`ulimit -d 300000; exec "$raftplay" store --config ` + writeFile(t, "store.yaml", c.text))
-		if p.exitCode() != exitUsage || !strings.Contains(p.printed(), c.want) {
+		if p.exitCode() != cli.ExitUsage || !strings.Contains(p.printed(), c.want) {
 			t.Errorf("%.20q: %v, %s", c.text, p.command.ProcessState, p.printed())
 		}
-		checkOneSentence(t, c.want, strings.ReplaceAll(p.printed(), os.TempDir(), ""))
+		clitest.CheckOneSentence(t, c.want, strings.ReplaceAll(p.printed(), os.TempDir(), ""))
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -13,15 +12,17 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/text/encoding/unicode"
+
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
+	"raftplay/server/raftplay/internal/settings"
 )
 
 // parsedCommand returns the command whose flags the arguments have set. The command itself may refuse them.
 func parsedCommand(t *testing.T, args ...string) *cobra.Command {
-	root := (&Program{}).command()
-	args, err := joinLists(root, args)
-	noError(t, err)
+	root := rootCommand()
+	noError(t, settings.SetArguments(root, args))
 	root.SetOut(io.Discard)
-	root.SetArgs(args)
 	command, _ := root.ExecuteC()
 	return command
 }
@@ -78,18 +79,6 @@ func TestASettingsFileIsReadHoweverItWasSaved(t *testing.T) {
 	}
 }
 
-func TestThePeersOfTheLargestClusterAreWithinTheLimits(t *testing.T) {
-	var peers []string
-	for id := 1; id <= 999; id++ {
-		peers = append(peers, fmt.Sprintf("%d: 'store-%[1]d.example:7000'", id))
-	}
-	for _, text := range []string{"peers:\n  " + strings.Join(peers, " # x\n  "), "peers: {" + strings.Join(peers, ", ") + "}"} {
-		if settings, err := readSettings(writeFile(t, "store.yaml", text)); err != nil || len(settings[0].items) != 999 {
-			t.Errorf("%.20q: %v", text, err)
-		}
-	}
-}
-
 func TestAListThatTheShellHasSplitIsJoined(t *testing.T) {
 	flags := parsedCommand(t, "store", "--peers", "1=a:1,", "2=b:2,", "3=c:3,", "--join=a:1,", "b:2").Flags()
 	if got := flags.Lookup("peers").Value.String() + " " + flags.Lookup("join").Value.String(); got != "1=a:1,2=b:2,3=c:3, a:1,b:2" {
@@ -104,10 +93,10 @@ func TestAListThatTheShellHasSplitIsJoined(t *testing.T) {
 }
 
 func TestEveryEndpointOfAListWithSpacesIsUsed(t *testing.T) {
-	list := freeAddress(t) + ", http://" + startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "1").endpoints + "/, "
+	list := freeAddress(t) + ", http://" + startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "1").Endpoints + "/, "
 	mustCtl(t, list, "put", "city", "Oslo")
-	t.Setenv(endpointsVariable, list)
-	if code, city, said := runProgram(t, "ctl", "get", "city", "--timeout", "3 min"); code != exitFine || !strings.HasPrefix(city, "Oslo") {
+	t.Setenv("RAFTPLAY_ENDPOINTS", list)
+	if code, city, said := runProgram(t, "ctl", "get", "city", "--timeout", "3 min"); code != cli.ExitFine || !strings.HasPrefix(city, "Oslo") {
 		t.Errorf("code %d, %s%s", code, city, said)
 	}
 }
@@ -147,9 +136,14 @@ func TestAWrongSettingIsNamedBeforeAnythingIsCreated(t *testing.T) {
 	} {
 		command, rest, _ := strings.Cut(line, " ")
 		code, _, said := runProgram(t, append(append([]string{command}, valid[command]...), strings.Fields(rest)...)...)
-		if checkOneSentence(t, line, said); code != exitUsage || !strings.Contains(said, want) || strings.Contains(said, "cret") || exists(data) {
+		if clitest.CheckOneSentence(t, line, said); code != cli.ExitUsage || !strings.Contains(said, want) || strings.Contains(said, "cret") || exists(data) {
 			t.Errorf("%s: code %d, created %v, %s", line, code, exists(data), said)
 		}
 		noError(t, os.RemoveAll(data))
 	}
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }

@@ -9,12 +9,16 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
 
 // cappedProcess returns a process of the program that has 1 GiB for its data, and is killed if it never ends.
@@ -30,10 +34,10 @@ func wantRefusalOfProcess(t *testing.T, command *exec.Cmd, want string) {
 	t.Helper()
 	output, _ := command.CombinedOutput()
 	what := strings.Join(command.Args[4:], " ")
-	if code := command.ProcessState.ExitCode(); code != exitUsage || !strings.Contains(string(output), want) {
+	if code := command.ProcessState.ExitCode(); code != cli.ExitUsage || !strings.Contains(string(output), want) {
 		t.Errorf("%s: code %d, want %q in %.500q", what, code, want, output)
 	}
-	checkOneSentence(t, what, string(output))
+	clitest.CheckOneSentence(t, what, string(output))
 }
 
 func TestRunsThatAskForTooMuchAreRefused(t *testing.T) {
@@ -103,4 +107,48 @@ func TestEndlessLogsAreRefused(t *testing.T) {
 		command.Stdin = &endlessLog{bytes: repeated}
 		wantRefusalOfProcess(t, command, want)
 	}
+}
+
+// repeater is endless.
+type repeater []byte
+
+func (r repeater) Read(p []byte) (int, error) { return copy(p, r), nil }
+
+func TestEndlessInputIsRefusedWithinLimitsOfMemoryAndCPUTime(t *testing.T) {
+	// Each read of a pipe's writer takes all of a short block.
+	block := func(text string) repeater { return repeater(strings.Repeat(text, max(1, 16_000/len(text)))) }
+	zipped := func(text string) string {
+		var out bytes.Buffer
+		w := gzip.NewWriter(&out)
+		_, _ = io.WriteString(w, text) // never fails
+		_ = w.Close()
+		return out.String()
+	}
+	const header = `{"raftplayExport":{"format":1}}` + "\n"
+	for _, c := range []struct{ command, start, repeated, want string }{
+		{"trace", zipped("\x12"), zipped(strings.Repeat("\x00", 1<<20)), "more than 128 MiB"},
+		{"trace", "", "\n", "more than 4 MiB"},
+		{"sim run --actions", `{"note":`, "[", "more than 100 levels"},
+		{"sim run --actions", `{"note":"`, "a", "more than 4 MiB"},
+		{"sim run --actions", `{"actions":[`, "{},", "more than 100000 elements"},
+		{importCommand, "", "\x00", "is not a file that `raftplay ctl export` has written"},
+		{importCommand, header, "\r\n", "more than 2 MiB of blank lines"},
+		{importCommand, zipped(header), zipped(strings.Repeat("[", 1<<20)), "more than 2 MiB in line 2"},
+	} {
+		command := exec.CommandContext(t.Context(), "sh", "-c", `$LIMIT_MEMORY && ulimit -t 10 && exec "$0" `+c.command+" -", os.Args[0])
+		command.Env = append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "LIMIT_MEMORY="+limitMemory())
+		command.Stdin = io.MultiReader(strings.NewReader(c.start), block(c.repeated))
+		out, err := command.CombinedOutput()
+		if command.ProcessState.ExitCode() != cli.ExitUsage || !strings.Contains(string(out), c.want) {
+			t.Errorf("%s with %.20q: %v, %.500s", c.command, c.start+c.repeated, err, out)
+		}
+	}
+}
+
+// limitMemory returns a command of the shell. The race detector maps far more memory than it uses, and gets no limit.
+func limitMemory() string {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return "true"
+	}
+	return "ulimit -d 800000" // KiB
 }

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/goccy/go-yaml"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"raftplay/server/cluster"
 	"raftplay/server/loopback"
@@ -196,11 +197,12 @@ func TestTheExampleAlertsUseExistingMetrics(t *testing.T) {
 	if err := yaml.Unmarshal(text, &file); err != nil {
 		t.Fatal(err)
 	}
-	registry := newRegistry()
-	_, certificate, key := selfSigned(t)
+	registry, folder := prometheus.NewRegistry(), t.TempDir()
+	runProgram(t, "cert", "authority", folder)
+	runProgram(t, "cert", "issue", folder, "store", "--host", "127.0.0.1")
 	s, err := cluster.Open(cluster.Config{
 		StoreID: 1, Peers: cluster.StoreAddresses{1: "127.0.0.1:0"}, DataDir: t.TempDir(), Registerer: registry,
-		TLS: transport.TLSFiles{CA: certificate, Cert: certificate, Key: key},
+		TLS: transport.TLSFiles{CA: folder + "/ca.pem", Cert: folder + "/store.pem", Key: folder + "/store.key"},
 	})
 	if err != nil {
 		t.Fatal(err)

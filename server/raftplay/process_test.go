@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"io"
@@ -15,13 +14,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
 	"raftplay/server/loopback"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
 
 // machine is the surroundings of real processes: folders, variables and a DNS of their own.
@@ -89,22 +89,10 @@ type process struct {
 	t       *testing.T
 	command *exec.Cmd
 	ended   chan struct{}
-
-	mu     sync.Mutex
-	output bytes.Buffer
+	output  clitest.Output
 }
 
-func (p *process) Write(text []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.output.Write(text)
-}
-
-func (p *process) printed() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.output.String()
-}
+func (p *process) printed() string { return p.output.String() }
 
 // start starts a line. The files become its descriptors from 3 on.
 func (m *machine) start(line string, files ...*os.File) *process {
@@ -112,7 +100,7 @@ func (m *machine) start(line string, files ...*os.File) *process {
 	noError(m.t, err)
 	p := &process{t: m.t, command: exec.Command("sh", "-c", line), ended: make(chan struct{})}
 	p.command.Dir, p.command.Env, p.command.ExtraFiles = m.dir, append(slices.Clone(m.env), "raftplay="+program), files
-	p.command.Stdout, p.command.Stderr = p, p
+	p.command.Stdout, p.command.Stderr = &p.output, &p.output
 	noError(m.t, p.command.Start())
 	go func() { _ = p.command.Wait(); close(p.ended) }()
 	m.t.Cleanup(func() { _ = p.command.Process.Kill(); <-p.ended })
@@ -129,7 +117,7 @@ func (m *machine) run(line string) (int, string) {
 func (m *machine) mustRun(line string) string {
 	m.t.Helper()
 	code, printed := m.run(line)
-	if code != exitFine {
+	if code != cli.ExitFine {
 		m.t.Fatalf("%s: code %d: %s", line, code, printed)
 	}
 	return printed
@@ -174,7 +162,7 @@ func (p *process) stop(signals ...os.Signal) {
 	for _, signal := range signals {
 		_ = p.command.Process.Signal(signal) // The first one may have ended it.
 	}
-	if p.exitCode() != exitFine {
+	if p.exitCode() != cli.ExitFine {
 		p.t.Errorf("%v after %v: %s", p.command.ProcessState, signals, p.printed())
 	}
 }

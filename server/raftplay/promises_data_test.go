@@ -23,10 +23,10 @@ func recordData(t *testing.T, dir string) {
 		{"put", "city", "Oslo"}, {"put", "empty", ""}, {"put", "gone", "soon"}, {"put", "--hex", "ff00", "00ff0a"},
 		{"split", "m"}, {"put", "town", "京都"}, {"put", "city", "Kyoto"}, {"delete", "gone"}, {"export", filepath.Join(dir, "backup.gz")},
 	} {
-		mustCtl(t, p.endpoints, command...)
+		mustCtl(t, p.Endpoints, command...)
 	}
 	writeLines(t, filepath.Join(dir, "pairs.txt"), allPairs(t, p))
-	noError(t, p.Close())
+	p.Stop()
 	file, err := os.Create(filepath.Join(dir, "data.zip"))
 	noError(t, err)
 	archive := zip.NewWriter(file)
@@ -43,16 +43,16 @@ func recordData(t *testing.T, dir string) {
 func mustCtl(t *testing.T, endpoints string, args ...string) string {
 	t.Helper()
 	code, stdout, stderr := runProgram(t, append([]string{"ctl", "--endpoints", endpoints, "--timeout", hangLimit.String()}, args...)...)
-	if code != exitFine {
+	if code != 0 {
 		t.Fatalf("ctl %q: exit code %d, %s", args, code, stderr)
 	}
 	return stdout
 }
 
 // allPairs returns the keys and values of a cluster, in hexadecimal.
-func allPairs(t *testing.T, p *Program) (pairs []string) {
+func allPairs(t *testing.T, p *server) (pairs []string) {
 	var scan struct{ Pairs []struct{ Key, Value string } }
-	noError(t, json.Unmarshal([]byte(mustCtl(t, p.endpoints, "scan", "--hex", "--json")), &scan))
+	noError(t, json.Unmarshal([]byte(mustCtl(t, p.Endpoints, "scan", "--hex", "--json")), &scan))
 	for _, pair := range scan.Pairs {
 		pairs = append(pairs, pair.Key+"="+pair.Value)
 	}
@@ -60,7 +60,7 @@ func allPairs(t *testing.T, p *Program) (pairs []string) {
 }
 
 // checkPairs compares a cluster with the pairs of the baseline that has the file.
-func checkPairs(t *testing.T, p *Program, file string) {
+func checkPairs(t *testing.T, p *server, file string) {
 	if got, want := allPairs(t, p), readLines(t, filepath.Join(filepath.Dir(file), "pairs.txt")); !slices.Equal(got, want) {
 		t.Errorf("%s gives the pairs %q, want %q", file, got, want)
 	}
@@ -76,21 +76,21 @@ func TestServeContinuesWithTheDataDirectoriesOfReleases(t *testing.T) {
 		noError(t, os.CopyFS(data, archive))
 		p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--tick", "20ms", "--data-dir", data)
 		checkPairs(t, p, file)
-		mustCtl(t, p.endpoints, "put", "version", "this one")
+		mustCtl(t, p.Endpoints, "put", "version", "this one")
 	})
 }
 
 func TestBackupsOfReleasesAreImportedWhole(t *testing.T) {
 	forEachRelease(t, "backup.gz", func(t *testing.T, file string) {
 		p := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "1", "--tick", "20ms")
-		mustCtl(t, p.endpoints, "import", file)
+		mustCtl(t, p.Endpoints, "import", file)
 		checkPairs(t, p, file)
 	})
 }
 
 func replayRun(t *testing.T, file string) string {
 	code, stdout, stderr := runProgram(t, "sim", "run", "--actions", file, "--json")
-	if code != exitFine {
+	if code != 0 {
 		t.Fatalf("%s: exit code %d, %s", file, code, stderr)
 	}
 	return strings.TrimSpace(stdout)
@@ -120,7 +120,7 @@ func TestRunsOfReleasesRepeat(t *testing.T) {
 // recordedEvents returns the number, time, store and type of each event in a recording.
 func recordedEvents(t *testing.T, file string) (events []string) {
 	code, stdout, stderr := runProgram(t, "trace", file)
-	if code != exitFine {
+	if code != 0 {
 		t.Fatalf("%s: exit code %d, %s", file, code, stderr)
 	}
 	for line := range strings.Lines(stdout) {

@@ -58,9 +58,9 @@ func flagDefaults(t *testing.T) (lines []string) {
 			visit(sub)
 		}
 	}
-	visit((&Program{}).command())
+	visit(rootCommand())
 
-	root := (&Program{}).command()
+	root := rootCommand()
 	root.SetArgs([]string{"serve", "--classroom"})
 	serve, err := root.ExecuteC() // It only parses.
 	noError(t, err)

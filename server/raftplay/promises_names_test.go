@@ -53,7 +53,7 @@ func commandsAndFlags(t *testing.T) (lines []string) {
 			}
 		}
 	}
-	root := (&Program{}).command()
+	root := rootCommand()
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	visit(root, "raftplay")
@@ -67,7 +67,7 @@ func settingSources(t *testing.T, command []string, f *pflag.Flag) (sources []st
 		value = "1s"
 	}
 	isSet := func(args ...string) bool {
-		root := (&Program{}).command()
+		root := rootCommand()
 		root.SetOut(io.Discard)
 		root.SetArgs(append(command, args...))
 		parsed, _ := root.ExecuteC() // The command may refuse the value, after the flag has taken it.

@@ -77,7 +77,7 @@ func TestTheNextReleaseRecordsEveryCommandAndItsJSON(t *testing.T) {
 			t.Errorf("commandLines lacks `%s%s`", name, wanted)
 		}
 	}
-	visit((&Program{}).command())
+	visit(rootCommand())
 }
 
 // commandLines are run one after the other. commandProber defines the variables.
@@ -107,7 +107,10 @@ func commandLines(t *testing.T) []string {
 	for _, format := range export.Formats() {
 		lines = append(lines, "trace $RELEASE/run.json --output $TMP/"+format+" --format "+format)
 	}
-	for _, bug := range bugNames() {
+	swarm, _, err := rootCommand().Find([]string{"sim", "swarm"})
+	noError(t, err)
+	_, bugs, _ := strings.Cut(swarm.Flag("bug").Usage, ": ")
+	for bug := range strings.SplitSeq(bugs, ", ") {
 		lines = append(lines, "sim run --for 1ms --bug "+bug)
 	}
 	// Lessons have the same conditions.
@@ -131,7 +134,7 @@ type answer struct {
 
 // commandProber starts a cluster for `ctl` and `bench`. release is the folder of a baseline.
 func commandProber(t *testing.T, release string, known answers) prober {
-	endpoints := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "4").endpoints
+	endpoints := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "4").Endpoints
 	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // so that only the variable names the cluster
 	t.Setenv("RAFTPLAY_ENDPOINTS", endpoints)
 	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t), "LOGS": "../../core/etcdlog/testdata"}
@@ -155,7 +158,7 @@ func commandProber(t *testing.T, release string, known answers) prober {
 		}
 		code, stdout, stderr := runProgram(t, args...)
 		exit := fmt.Sprint("exit code ", code)
-		if strings.Contains(probe, "--for 1ms") && code != exitUsage { // Only the syntax matters.
+		if strings.Contains(probe, "--for 1ms") && code != 2 { // Only the syntax matters.
 			exit = "understood"
 		}
 		a := answer{append([]string{exit}, jsonFacts(stdout)...), exit + "; " + stderr}
@@ -237,14 +240,15 @@ var (
 
 // routeProber starts `raftplay serve` and `raftplay store`.
 func routeProber(t *testing.T) prober {
-	lessons, store := filepath.Dir(writeFile(t, "mine.md", "# Mine")), freeAddress(t)
-	servers := map[string]*Program{
-		"serve": startServer(t, "serve", "--listen", "127.0.0.1:0", "--classroom", "--stores", "3", "--pprof", "--lessons", lessons),
-		"store": startServer(t, "store", "--id", "1", "--peers", "1="+store, "--data-dir", t.TempDir(), "--http", "127.0.0.1:0", "--pprof"),
+	lessons, store, monitoring := filepath.Dir(writeFile(t, "mine.md", "# Mine")), freeAddress(t), freeAddress(t)
+	startServer(t, "store", "--id", "1", "--peers", "1="+store, "--data-dir", t.TempDir(), "--http", monitoring, "--pprof")
+	servers := map[string]string{
+		"serve": startServer(t, "serve", "--listen", "127.0.0.1:0", "--classroom", "--stores", "3", "--pprof", "--lessons", lessons).URL,
+		"store": "http://" + monitoring + "/",
 	}
 	observe := func(probe string) ([]string, string) {
 		words := strings.Fields(probe)
-		method, url := words[1], servers[words[0]].server.URL()+words[2][1:]
+		method, url := words[1], servers[words[0]]+words[2][1:]
 		if method == "WEBSOCKET" {
 			dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
 			conn, _, err := dialer.Dial(strings.Replace(url, "http", "ws", 1), nil)

@@ -1,11 +1,11 @@
 package main
 
 // The files promises*_test.go compare this version with what releases have offered and written; see docs/compatibility.md.
-// `make baseline` copies them into the release, where TestRecordARelease writes the baseline.
+// `make baseline` copies them into the release, where TestRecordARelease writes the baseline. They reach the program only through
+// the release's own program_test.go, and use nothing of the other tests.
 
 import (
 	"flag"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -41,17 +41,6 @@ func forEachRelease(t *testing.T, name string, test func(t *testing.T, file stri
 	for _, file := range files {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { test(t, file) })
 	}
-}
-
-// startServer runs a command that serves HTTP, until the test ends.
-func startServer(t *testing.T, args ...string) *Program {
-	t.Helper()
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	p := &Program{Stdout: io.Discard, Stderr: io.Discard, Site: onePage}
-	noError(t, p.ParseFlags(args))
-	t.Cleanup(func() { noError(t, p.Close()) })
-	noError(t, p.Run(t.Context()))
-	return p
 }
 
 // eventually waits until a condition holds, and reports whether it has before hangLimit.
@@ -94,4 +83,18 @@ func noError(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func writeFile(t *testing.T, name, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// incident is the path of the log of a member in a real incident.
+func incident(name, member string) string {
+	return filepath.Join("..", "..", "core", "etcdlog", "testdata", "incidents", name, member+".log.gz")
 }

@@ -40,13 +40,16 @@ func createNamed(name string) (*NewFile, error) {
 	return &NewFile{File: file, name: name, temporary: temporary}, nil
 }
 
+// Folder returns the folder in which the file appears.
+func (f *NewFile) Folder() string { return filepath.Dir(f.name) }
+
 // Commit makes the file durable, gives it its name and closes it.
 func (f *NewFile) Commit() error {
 	if err := f.Sync(); err != nil {
 		return err
 	}
 	if f.temporary == "" { // A link cannot replace a file.
-		temporary := temporaryName(filepath.Dir(f.name))
+		temporary := temporaryName(f.Folder())
 		if err := link(f.File, temporary); err != nil {
 			return err
 		}
@@ -56,7 +59,7 @@ func (f *NewFile) Commit() error {
 		return err
 	}
 	f.temporary = ""
-	return SyncFolder(filepath.Dir(f.name))
+	return SyncFolder(f.Folder())
 }
 
 // Discard removes the file unless it was committed.

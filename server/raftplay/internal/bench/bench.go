@@ -1,24 +1,26 @@
-package main
+// Package bench is `raftplay bench`, which puts load on a live cluster (load.go) and prints its throughput and latency.
+package bench
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"runtime/debug"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"raftplay/server/latency"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/connect"
 )
 
 // bench holds the flags of `raftplay bench`.
 type bench struct {
-	connectFlags
+	connect.Flags
 	clients    []int
 	duration   time.Duration
 	valueBytes int
@@ -27,12 +29,13 @@ type bench struct {
 }
 
 const (
-	benchClientsMax  = 1000 // A region remembers 1,024 client sessions.
-	benchDurationMax = time.Hour
-	benchKeys        = 10_000
+	clientsMax  = 1000 // A region remembers 1,024 client sessions.
+	durationMax = time.Hour
+	keys        = 10_000
 )
 
-func (p *Program) benchCommand() *cobra.Command {
+// Command returns `raftplay bench`.
+func Command(p *cli.Program) *cobra.Command {
 	o := &bench{}
 	command := &cobra.Command{
 		Use:   "bench",
@@ -49,12 +52,11 @@ func (p *Program) benchCommand() *cobra.Command {
 			if err := o.check(); err != nil {
 				return err
 			}
-			p.job = func(ctx context.Context) error { return p.bench(ctx, o) }
-			return nil
+			return p.Schedule(func(ctx context.Context) error { return o.run(ctx, p) })
 		},
 	}
 	flags := command.Flags()
-	o.addFlags(command)
+	o.AddTo(command)
 	flags.IntSliceVar(&o.clients, "clients", []int{1, 64, 256}, "`numbers` of concurrent clients; each number is measured separately")
 	flags.DurationVar(&o.duration, "for", 5*time.Second, "length of each measurement")
 	flags.IntVar(&o.valueBytes, "value-bytes", 128, "`size` of the values in bytes")
@@ -65,25 +67,21 @@ func (p *Program) benchCommand() *cobra.Command {
 
 func (o *bench) check() error {
 	for _, n := range o.clients {
-		if n < 1 || n > benchClientsMax {
-			return fmt.Errorf("--clients must be 1 to %d, not %d", benchClientsMax, n)
+		if err := cli.CheckRange("--clients", n, 1, clientsMax); err != nil {
+			return err
 		}
 	}
 	switch {
 	case len(o.clients) == 0:
 		return errors.New("--clients is empty")
-	case o.duration <= 0 || o.duration > benchDurationMax:
-		return fmt.Errorf("--for must be more than 0s and at most %v, not %v", benchDurationMax, o.duration)
-	case o.valueBytes < 0 || o.valueBytes > valueBytesMax:
-		return fmt.Errorf("--value-bytes must be 0 to %d, not %d", valueBytesMax, o.valueBytes)
-	case o.reads < 0 || o.reads > 100:
-		return fmt.Errorf("--reads must be 0 to 100, not %d", o.reads)
+	case o.duration <= 0 || o.duration > durationMax:
+		return fmt.Errorf("--for must be more than 0s and at most %v, not %v", durationMax, o.duration)
 	}
-	return o.connectFlags.check()
+	return cmp.Or(cli.CheckRange("--value-bytes", o.valueBytes, 0, connect.ValueBytesMax), cli.CheckRange("--reads", o.reads, 0, 100), o.Check())
 }
 
-// benchLine is one measurement as --json prints it.
-type benchLine struct {
+// resultLine is one measurement as --json prints it.
+type resultLine struct {
 	System    string `json:"system"`
 	Op        string `json:"op"` // put, get or mixed
 	Clients   int    `json:"clients"`
@@ -103,14 +101,12 @@ func (o *bench) op() string {
 	return "mixed"
 }
 
-// benchGCPercent makes the garbage collector run less often. Nearly all garbage comes from single commands, of which there
+// gcPercent makes the garbage collector run less often. Nearly all garbage comes from single commands, of which there
 // are many.
-const benchGCPercent = 400
+const gcPercent = 400
 
-func (p *Program) bench(ctx context.Context, o *bench) error {
-	if os.Getenv("GOGC") == "" {
-		defer debug.SetGCPercent(debug.SetGCPercent(benchGCPercent))
-	}
+func (o *bench) run(ctx context.Context, p *cli.Program) error {
+	defer cli.SetGCPercent(gcPercent)()
 	var table *tabwriter.Writer
 	if !o.json {
 		table = tabwriter.NewWriter(p.Stdout, 9, 0, 2, ' ', tabwriter.AlignRight)
@@ -119,7 +115,7 @@ func (p *Program) bench(ctx context.Context, o *bench) error {
 	var failed uint64
 	var first error
 	for _, n := range o.clients {
-		load, err := o.measure(ctx, n, newProgress(p.Stderr))
+		load, err := o.measure(ctx, n, p.Progress())
 		if err != nil {
 			return err
 		}
@@ -136,17 +132,17 @@ func (p *Program) bench(ctx context.Context, o *bench) error {
 	return nil
 }
 
-func (o *bench) line(clients int, l *benchResult) *benchLine {
+func (o *bench) line(clients int, l *result) *resultLine {
 	counts := l.latencies.Counts()
 	answered, _, _ := l.latencies.Cumulative()
-	return &benchLine{
+	return &resultLine{
 		System: "raftplay", Op: o.op(), Clients: clients, Errors: l.errors,
 		PerSecond: int(float64(answered) / l.took.Seconds()),
-		P50Micros: latency.Percentile(counts, benchResolution, 50), P99Micros: latency.Percentile(counts, benchResolution, 99),
+		P50Micros: latency.Percentile(counts, resolution, 50), P99Micros: latency.Percentile(counts, resolution, 99),
 	}
 }
 
-func (l *benchLine) print(out io.Writer, table *tabwriter.Writer) error {
+func (l *resultLine) print(out io.Writer, table *tabwriter.Writer) error {
 	if table == nil {
 		return json.NewEncoder(out).Encode(l)
 	}

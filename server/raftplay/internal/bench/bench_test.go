@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"encoding/json"
@@ -9,14 +9,18 @@ import (
 
 	"raftplay/server/client/clienttest"
 	"raftplay/server/latency"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
+
+var program = clitest.With(Command)
 
 func TestBenchPrintsATableOrLinesOfJSON(t *testing.T) {
 	cluster := clienttest.Start(t, clienttest.Options{})
 	endpoints := strings.Join(cluster.Endpoints(), ",")
-	code, stdout, stderr := runProgram(t, "bench", "--endpoints", endpoints, "--clients", "1,16", "--for", "1ns")
+	code, stdout, stderr := program.Run(t, "bench", "--endpoints", endpoints, "--clients", "1,16", "--for", "1ns")
 	lines := strings.Split(strings.TrimSpace(stdout), "\n")
-	if code != exitFine || stderr != "" || len(lines) != 3 ||
+	if code != cli.ExitFine || stderr != "" || len(lines) != 3 ||
 		strings.Join(strings.Fields(lines[0]), " ") != "op clients per second p50 p99 errors" ||
 		!regexp.MustCompile(`^put 16 \d+ [1-9]\S*s [1-9]\S*s 0$`).MatchString(strings.Join(strings.Fields(lines[2]), " ")) {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
@@ -26,9 +30,9 @@ func TestBenchPrintsATableOrLinesOfJSON(t *testing.T) {
 		t.Error("nothing was written")
 	}
 	for reads, op := range map[string]string{"100": "get", "50": "mixed"} {
-		code, stdout, stderr = runProgram(t, "bench", "--endpoints", endpoints, "--clients", "4", "--for", "20ms", "--reads", reads, "--json")
-		var line benchLine
-		if err := json.Unmarshal([]byte(stdout), &line); err != nil || code != exitFine || line.System != "raftplay" || line.Op != op ||
+		code, stdout, stderr = program.Run(t, "bench", "--endpoints", endpoints, "--clients", "4", "--for", "20ms", "--reads", reads, "--json")
+		var line resultLine
+		if err := json.Unmarshal([]byte(stdout), &line); err != nil || code != cli.ExitFine || line.System != "raftplay" || line.Op != op ||
 			line.Clients != 4 || line.P50Micros == 0 || line.P99Micros < line.P50Micros || line.Errors != 0 {
 			t.Errorf("%s reads: code %d, %v, %s%s", reads, code, err, stdout, stderr)
 		}
@@ -36,11 +40,11 @@ func TestBenchPrintsATableOrLinesOfJSON(t *testing.T) {
 }
 
 func TestBenchCountsTheAnsweredCommandsPerSecond(t *testing.T) {
-	result := &benchResult{latencies: latency.New(benchResolution), errors: 4, took: 2 * time.Second}
+	measured := &result{latencies: latency.New(resolution), errors: 4, took: 2 * time.Second}
 	for range 10 {
-		result.latencies.Add(1000)
+		measured.latencies.Add(1000)
 	}
-	if line := (&bench{}).line(1, result); line.PerSecond != 5 || line.Errors != 4 {
+	if line := (&bench{}).line(1, measured); line.PerSecond != 5 || line.Errors != 4 {
 		t.Errorf("%+v", line)
 	}
 }
@@ -48,16 +52,16 @@ func TestBenchCountsTheAnsweredCommandsPerSecond(t *testing.T) {
 func TestBenchCountsFailedCommands(t *testing.T) {
 	t.Parallel()
 	cluster := clienttest.Start(t, clienttest.Options{})
-	code, _, stderr := runProgram(t, "bench", "--endpoints", cluster.Address(1), "--clients", "2", "--for", "1ns", "--value-bytes", "1048576")
-	if code != exitFine {
+	code, _, stderr := program.Run(t, "bench", "--endpoints", cluster.Address(1), "--clients", "2", "--for", "1ns", "--value-bytes", "1048576")
+	if code != cli.ExitFine {
 		t.Errorf("values as large as they may be: code %d, %s", code, stderr)
 	}
 	for id := uint64(1); id <= 3; id++ {
 		cluster.Cut(id, true)
 	}
 	cluster.Eventually("nobody leads", func() bool { return cluster.Leader(1) == 0 })
-	code, stdout, stderr := runProgram(t, strings.Fields("bench --endpoints "+cluster.Address(1)+inVain)...)
-	if code != exitFailed || strings.Contains(stdout, "put") || !strings.Contains(stderr, "gave up after") {
+	code, stdout, stderr := program.Run(t, strings.Fields("bench --endpoints "+cluster.Address(1)+" --timeout 5s")...)
+	if code != cli.ExitFailed || strings.Contains(stdout, "put") || !strings.Contains(stderr, "gave up after") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 	for _, c := range []struct{ args, want string }{
@@ -66,8 +70,8 @@ func TestBenchCountsFailedCommands(t *testing.T) {
 		{"--value-bytes -1", "--value-bytes must be"},
 		{"--reads 101", "--reads must be 0 to 100"},
 	} {
-		code, _, stderr := runProgram(t, append([]string{"bench"}, strings.Fields(c.args)...)...)
-		if code != exitUsage || !strings.Contains(stderr, c.want) {
+		code, _, stderr := program.Run(t, append([]string{"bench"}, strings.Fields(c.args)...)...)
+		if code != cli.ExitUsage || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: code %d, %s", c.args, code, stderr)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -13,31 +13,32 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
 	"raftplay/server/latency"
+	"raftplay/server/raftplay/internal/cli"
 )
 
-// benchResult is the result of one measurement.
-type benchResult struct {
+// result is the result of one measurement.
+type result struct {
 	latencies *latency.Histogram
 	errors    uint64
 	failure   error // one of the errors
 	took      time.Duration
 }
 
-// benchResolution makes percentiles at most 2.2 % too high.
-const benchResolution = 32
+// resolution makes percentiles at most 2.2 % too high.
+const resolution = 32
 
-// benchConnectionClients is how many clients share one connection to each store.
-const benchConnectionClients = 500
+// connectionClients is how many clients share one connection to each store.
+const connectionClients = 500
 
 // measure runs the given number of clients for o.duration. It returns an error if the cluster does not respond at all.
-func (o *bench) measure(ctx context.Context, clients int, shown *progress) (*benchResult, error) {
+func (o *bench) measure(ctx context.Context, clients int, shown *cli.Progress) (*result, error) {
 	var connections []*client.Client
 	defer func() {
 		for _, c := range connections {
 			_ = c.Close()
 		}
 	}()
-	for range 1 + (clients-1)/benchConnectionClients {
+	for range 1 + (clients-1)/connectionClients {
 		c, err := o.connect(ctx)
 		if err != nil {
 			return nil, err
@@ -45,11 +46,11 @@ func (o *bench) measure(ctx context.Context, clients int, shown *progress) (*ben
 		connections = append(connections, c)
 	}
 	// Commands that are in progress at the end may still finish.
-	running, cancel := context.WithTimeout(ctx, o.duration+o.timeout)
+	running, cancel := context.WithTimeout(ctx, o.duration+o.Timeout)
 	defer cancel()
 	var over atomic.Bool
-	l := &benchResult{latencies: latency.New(benchResolution)}
-	workers := make([]*benchClient, clients)
+	l := &result{latencies: latency.New(resolution)}
+	workers := make([]*worker, clients)
 	var work sync.WaitGroup
 	began := time.Now()
 	for i := range workers {
@@ -60,7 +61,7 @@ func (o *bench) measure(ctx context.Context, clients int, shown *progress) (*ben
 	over.Store(true)
 	work.Wait()
 	l.took = time.Since(began)
-	shown.clear()
+	shown.Clear()
 	if ctx.Err() != nil {
 		return nil, errors.New("interrupted")
 	}
@@ -75,20 +76,20 @@ func (o *bench) measure(ctx context.Context, clients int, shown *progress) (*ben
 
 // connect returns a client that has found the leader of at least one region.
 func (o *bench) connect(ctx context.Context) (*client.Client, error) {
-	ctx, cancel := context.WithTimeout(ctx, o.timeout)
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	c, err := o.open(ctx, io.Discard) // Each connection would print the same warning.
+	c, err := o.Open(ctx, io.Discard) // Each connection would print the same warning.
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := c.Get(ctx, []byte(benchKey(0)), 0); err != nil {
+	if _, _, err := c.Get(ctx, []byte(keyName(0)), 0); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
 
 // wait shows the progress until the measurement is over.
-func (o *bench) wait(ctx context.Context, began time.Time, shown *progress) {
+func (o *bench) wait(ctx context.Context, began time.Time, shown *cli.Progress) {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	over := time.NewTimer(o.duration)
@@ -96,7 +97,7 @@ func (o *bench) wait(ctx context.Context, began time.Time, shown *progress) {
 	for {
 		select {
 		case <-ticker.C:
-			shown.show(time.Since(began).Microseconds(), o.duration.Microseconds())
+			shown.Show(time.Since(began).Microseconds(), o.duration.Microseconds())
 		case <-over.C:
 			return
 		case <-ctx.Done():
@@ -105,10 +106,10 @@ func (o *bench) wait(ctx context.Context, began time.Time, shown *progress) {
 	}
 }
 
-func benchKey(i int) string { return fmt.Sprintf("bench-%05d", i) }
+func keyName(i int) string { return fmt.Sprintf("bench-%05d", i) }
 
-// benchClient sends one command after another. It reuses the requests.
-type benchClient struct {
+// worker sends one command after another. It reuses the requests.
+type worker struct {
 	c          *client.Client
 	reads      int
 	read       *raftcmdpb.RaftCommandRequest
@@ -121,8 +122,8 @@ type benchClient struct {
 	keyNumbers *rand.Rand
 }
 
-func (o *bench) client(c *client.Client, latencies *latency.Histogram) *benchClient {
-	b := &benchClient{
+func (o *bench) client(c *client.Client, latencies *latency.Histogram) *worker {
+	b := &worker{
 		c: c, latencies: latencies, reads: o.reads, get: &raftcmdpb.GetRequest{}, put: &raftcmdpb.PutRequest{Value: make([]byte, o.valueBytes)},
 		keyNumbers: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
@@ -137,11 +138,11 @@ func (o *bench) client(c *client.Client, latencies *latency.Histogram) *benchCli
 	return b
 }
 
-func (b *benchClient) run(ctx context.Context, over *atomic.Bool) {
-	key := []byte(benchKey(0))
+func (b *worker) run(ctx context.Context, over *atomic.Bool) {
+	key := []byte(keyName(0))
 	b.get.Key, b.put.Key = key, key
 	for first := true; first || !over.Load(); first = false { // A measurement without a command would report nothing.
-		n := b.keyNumbers.IntN(benchKeys)
+		n := b.keyNumbers.IntN(keys)
 		for i := len(key) - 1; n > 0 || key[i] != '-'; i-- {
 			key[i] = '0' + byte(n%10)
 			n /= 10

@@ -1,6 +1,8 @@
-package main
+// Package cert is `raftplay cert`, which creates certificates for clusters without a certificate authority of their organisation.
+package cert
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -11,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/big"
 	"net"
 	"net/url"
 	"os"
@@ -22,35 +23,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/server/internal/input"
+	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/transport"
 )
-
-// These certificates are for clusters without a certificate authority of their organisation.
 
 const (
 	authorityName  = "ca"
 	authorityYears = 10
-	certDaysMax    = 3650
+	daysMax        = 3650
 	certFileMode   = 0o644
 	keyFileMode    = 0o600
+	folderMode     = 0o700
 )
 
-func (p *Program) certCommand() *cobra.Command {
-	command := &cobra.Command{
+// Command returns `raftplay cert`.
+func Command(p *cli.Program) *cobra.Command {
+	return cli.Group(&cobra.Command{
 		Use:   "cert",
 		Short: "Create TLS certificates for the stores and clients of a live cluster",
 		Long: "cert creates a certificate authority for a cluster, and certificates signed by it, with which stores and clients\n" +
 			"authenticate each other. If your organisation has an authority, you can use that instead.",
 		Example: "  raftplay cert authority secrets\n" +
 			"  raftplay cert issue secrets store1 --host 10.0.0.1",
-		Args: cobra.NoArgs,
-		RunE: showHelp,
-	}
-	command.AddCommand(p.certAuthority(), p.certIssue())
-	return command
+	}, authorityCommand(p), issueCommand(p))
 }
 
-func (p *Program) certAuthority() *cobra.Command {
+func authorityCommand(p *cli.Program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "authority FOLDER",
 		Short: "Create a certificate authority: FOLDER/ca.pem and FOLDER/ca.key",
@@ -59,21 +57,20 @@ func (p *Program) certAuthority() *cobra.Command {
 		Example: "  raftplay cert authority secrets",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			p.job = func(context.Context) error { return p.makeAuthority(args[0]) }
-			return nil
+			return p.Schedule(func(context.Context) error { return makeAuthority(p, args[0]) })
 		},
 	}
 }
 
-// certOptions holds the flags of `raftplay cert issue`.
-type certOptions struct {
+// issueOptions holds the flags of `raftplay cert issue`.
+type issueOptions struct {
 	hosts   []string
 	storeID uint64 // 0 for a client, or for a certificate that any store may use
 	days    int
 }
 
-func (p *Program) certIssue() *cobra.Command {
-	o := certOptions{}
+func issueCommand(p *cli.Program) *cobra.Command {
+	o := issueOptions{}
 	command := &cobra.Command{
 		Use:   "issue FOLDER NAME",
 		Short: "Create a certificate: FOLDER/NAME.pem and FOLDER/NAME.key",
@@ -87,8 +84,8 @@ func (p *Program) certIssue() *cobra.Command {
 			switch {
 			case !certName.MatchString(args[1]) || args[1] == authorityName:
 				return fmt.Errorf("%q cannot be the name of a certificate: use letters, digits, . _ and -, but not %q", args[1], authorityName)
-			case o.days < 1 || o.days > certDaysMax:
-				return fmt.Errorf("--days must be 1 to %d, not %d", certDaysMax, o.days)
+			case o.days < 1 || o.days > daysMax:
+				return fmt.Errorf("--days must be 1 to %d, not %d", daysMax, o.days)
 			case o.storeID != 0 && len(o.hosts) == 0:
 				return errors.New("--store requires --host, which other stores and clients check")
 			}
@@ -97,8 +94,7 @@ func (p *Program) certIssue() *cobra.Command {
 					return fmt.Errorf("--host: %q is not a host name or IP address, such as store1.example or 10.0.0.1 without a port", host)
 				}
 			}
-			p.job = func(context.Context) error { return p.issue(args[0], args[1], o) }
-			return nil
+			return p.Schedule(func(context.Context) error { return issue(p, args[0], args[1], o) })
 		},
 	}
 	command.Flags().StringSliceVar(&o.hosts, "host", nil, "`names` and addresses under which others reach the store, separated by commas")
@@ -112,32 +108,22 @@ var certName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 // certHost matches a host name, which may begin with a wildcard.
 var certHost = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9._-]{0,250}[A-Za-z0-9_])?$`)
 
-func (p *Program) makeAuthority(folder string) error {
-	if err := os.MkdirAll(folder, dataDirMode); err != nil {
-		return &usageError{fmt.Errorf("cannot create the folder: %w", err)}
+func makeAuthority(p *cli.Program, folder string) error {
+	if err := os.MkdirAll(folder, folderMode); err != nil {
+		return cli.Usagef("cannot create the folder: %w", err)
 	}
-	template, err := newTemplate("raftplay authority", 365*authorityYears)
-	if err != nil {
-		return err
-	}
+	template := newTemplate("raftplay authority", 365*authorityYears)
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return err
-	}
-	return p.sign(folder, authorityName, template, template, key, key)
+	return sign(p, folder, authorityName, template, template, nil)
 }
 
-func (p *Program) issue(folder, name string, o certOptions) error {
+func issue(p *cli.Program, folder, name string, o issueOptions) error {
 	authority, authorityKey, err := readAuthority(folder)
 	if err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
-	template, err := newTemplate(name, o.days)
-	if err != nil {
-		return err
-	}
+	template := newTemplate(name, o.days)
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	// Stores are also clients of each other.
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
@@ -145,7 +131,7 @@ func (p *Program) issue(folder, name string, o certOptions) error {
 		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
 	}
 	if err := limitValidity(template, authority); err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
 	if o.storeID != 0 {
 		template.URIs = []*url.URL{transport.StoreURI(o.storeID)}
@@ -157,24 +143,17 @@ func (p *Program) issue(folder, name string, o certOptions) error {
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return err
-	}
-	return p.sign(folder, name, template, authority, key, authorityKey)
+	return sign(p, folder, name, template, authority, authorityKey)
 }
 
-func newTemplate(name string, days int) (*x509.Certificate, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
-	if err != nil {
-		return nil, err
-	}
+// newTemplate leaves the serial number to x509.CreateCertificate, which chooses a random one.
+func newTemplate(name string, days int) *x509.Certificate {
 	now := time.Now()
 	return &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: name},
+		Subject: pkix.Name{CommonName: name},
 		// The clocks of other machines may be slightly behind.
 		NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(0, 0, days),
-	}, nil
+	}
 }
 
 // limitValidity makes a certificate expire no later than that of its authority, after which nobody would accept it.
@@ -188,9 +167,13 @@ func limitValidity(template, authority *x509.Certificate) error {
 	return nil
 }
 
-// sign writes a signed certificate and its key. It never overwrites files.
-func (p *Program) sign(folder, name string, template, authority *x509.Certificate, key, authorityKey *ecdsa.PrivateKey) error {
-	signed, err := x509.CreateCertificate(rand.Reader, template, authority, &key.PublicKey, authorityKey)
+// sign writes a signed certificate and its new key. Without authorityKey, it signs itself. It never overwrites files.
+func sign(p *cli.Program, folder, name string, template, authority *x509.Certificate, authorityKey *ecdsa.PrivateKey) error {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return err
+	}
+	signed, err := x509.CreateCertificate(rand.Reader, template, authority, &key.PublicKey, cmp.Or(authorityKey, key))
 	if err != nil {
 		return err
 	}
@@ -212,10 +195,10 @@ func (p *Program) sign(folder, name string, template, authority *x509.Certificat
 func writeNew(name string, mode fs.FileMode, content []byte) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return &usageError{fmt.Errorf("%s already exists: remove it, or choose another name", name)}
+		return cli.Usagef("%s already exists: remove it, or choose another name", name)
 	}
 	if err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
 	_, err = file.Write(content)
 	return errors.Join(err, file.Close())

@@ -1,10 +1,9 @@
-package main
+package ctl
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -14,9 +13,11 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/notation"
 )
 
-func (p *Program) ctlSplit(o *ctl) *cobra.Command {
+func (o *ctl) splitCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "split KEY",
 		Short:   "Split the region that contains KEY in two; KEY becomes the first key of the second one",
@@ -27,39 +28,32 @@ func (p *Program) ctlSplit(o *ctl) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
+			return o.run(func(ctx context.Context, c *client.Client) error {
 				left, right, err := c.Split(ctx, key)
 				if err != nil {
 					return err
 				}
 				result := map[string]*regionResult{"left": o.region(left), "right": o.region(right)}
-				return p.printResult(o, result, func(out io.Writer) {
-					fmt.Fprintf(out, "region %d now ends before %s, where region %d begins\n", left.GetId(), o.text(key), right.GetId())
-				})
+				return o.printf(result, "region %d now ends before %s, where region %d begins", left.GetId(), o.text(key), right.GetId())
 			})
 		},
 	}
 }
 
-func (p *Program) ctlPeer(o *ctl) *cobra.Command {
-	command := &cobra.Command{
+func (o *ctl) peerCommand() *cobra.Command {
+	return cli.Group(&cobra.Command{
 		Use:   "peer",
 		Short: "Add or remove replicas of a region",
 		Example: "  raftplay ctl peer add-learner 4    # copy the data to store 4\n" +
 			"  raftplay ctl peer add 4            # let store 4 vote\n" +
 			"  raftplay ctl peer remove 1",
-		Args: cobra.NoArgs,
-		RunE: showHelp,
-	}
-	command.AddCommand(
-		p.ctlPeerChange(o, "add", "Add a voter on a store, or promote its learner", raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER),
-		p.ctlPeerChange(o, "add-learner", "Add a learner on a store, or demote its voter", raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER),
-		p.ctlPeerChange(o, "remove", "Remove the replica on a store", raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE))
-	return command
+	},
+		o.peerChangeCommand("add", "Add a voter on a store, or promote its learner", raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER),
+		o.peerChangeCommand("add-learner", "Add a learner on a store, or demote its voter", raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER),
+		o.peerChangeCommand("remove", "Remove the replica on a store", raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE))
 }
 
-func (p *Program) ctlPeerChange(o *ctl, use, short string, kind raftcmdpb.PeerChangeType) *cobra.Command {
-	var regionID uint64
+func (o *ctl) peerChangeCommand(use, short string, kind raftcmdpb.PeerChangeType) *cobra.Command {
 	var force bool
 	command := &cobra.Command{
 		Use:     use + " STORE",
@@ -71,7 +65,7 @@ func (p *Program) ctlPeerChange(o *ctl, use, short string, kind raftcmdpb.PeerCh
 			if err != nil {
 				return err
 			}
-			return p.runInRegion(o, &regionID, func(ctx context.Context, c *client.Client, id uint64) error {
+			return o.runInRegion(func(ctx context.Context, c *client.Client, id uint64) error {
 				if kind != raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE && !force {
 					if err := checkStoreKnown(ctx, c, storeID); err != nil {
 						return err
@@ -82,15 +76,12 @@ func (p *Program) ctlPeerChange(o *ctl, use, short string, kind raftcmdpb.PeerCh
 				if err != nil {
 					return err
 				}
-				return p.printResult(o, o.region(region), func(out io.Writer) {
-					fmt.Fprintf(out, "region %d is on %s\n", region.GetId(), formatMembers(region))
-				})
+				return o.printf(o.region(region), "region %d is on %s", region.GetId(), notation.Members(region))
 			})
 		},
 	}
-	addRegionFlag(command, &regionID)
 	command.Flags().BoolVar(&force, "force", false, "make the change even if it leaves too few active voters for a quorum")
-	return command
+	return o.withRegionFlag(command)
 }
 
 // checkStoreKnown returns an error for an unknown store. A peer there would count for the quorum, but never respond.
@@ -106,7 +97,7 @@ func checkStoreKnown(ctx context.Context, c *client.Client, storeID uint64) erro
 		}
 		names = append(names, fmt.Sprintf("S%d", s.ID))
 	}
-	return &usageError{fmt.Errorf("there is no store S%d; the cluster has %s", storeID, strings.Join(names, ", "))}
+	return cli.Usagef("there is no store S%d; the cluster has %s", storeID, strings.Join(names, ", "))
 }
 
 func storeID(argument string) (uint64, error) {
@@ -117,9 +108,8 @@ func storeID(argument string) (uint64, error) {
 	return id, nil
 }
 
-func (p *Program) ctlTransfer(o *ctl) *cobra.Command {
-	var regionID uint64
-	command := &cobra.Command{
+func (o *ctl) transferCommand() *cobra.Command {
+	return o.withRegionFlag(&cobra.Command{
 		Use:     "transfer STORE",
 		Short:   "Transfer the leadership of a region to a store, and wait until it leads",
 		Example: "  raftplay ctl transfer 2\n  raftplay ctl transfer 2 --region 4",
@@ -129,19 +119,17 @@ func (p *Program) ctlTransfer(o *ctl) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.runInRegion(o, &regionID, func(ctx context.Context, c *client.Client, id uint64) error {
+			return o.runInRegion(func(ctx context.Context, c *client.Client, id uint64) error {
 				if err := transfer(ctx, c, id, storeID); err != nil {
 					return err
 				}
-				return p.printResult(o, map[string]uint64{"region": id, "leader": storeID}, func(out io.Writer) {
-					fmt.Fprintf(out, "S%d leads region %d\n", storeID, id)
-				})
+				return o.printf(map[string]uint64{"region": id, "leader": storeID}, "S%d leads region %d", storeID, id)
 			})
 		},
-	}
-	addRegionFlag(command, &regionID)
-	return command
+	})
 }
+
+const pollEvery = 20 * time.Millisecond
 
 // transfer starts a leader transfer and waits until the new leader confirms it.
 func transfer(ctx context.Context, c *client.Client, regionID, storeID uint64) error {
@@ -172,8 +160,8 @@ func transfer(ctx context.Context, c *client.Client, regionID, storeID uint64) e
 	}
 }
 
-func (p *Program) ctlCompact(o *ctl) *cobra.Command {
-	var regionID, index uint64
+func (o *ctl) compactCommand() *cobra.Command {
+	var index uint64
 	command := &cobra.Command{
 		Use:     "compact",
 		Short:   "Remove applied entries from the beginning of a region's log",
@@ -183,18 +171,15 @@ func (p *Program) ctlCompact(o *ctl) *cobra.Command {
 			if command.Flags().Changed("index") && index == 0 {
 				return errors.New("--index must be at least 1")
 			}
-			return p.runInRegion(o, &regionID, func(ctx context.Context, c *client.Client, id uint64) error {
+			return o.runInRegion(func(ctx context.Context, c *client.Client, id uint64) error {
 				first, err := c.CompactLog(ctx, id, index)
 				if err != nil {
 					return err
 				}
-				return p.printResult(o, map[string]uint64{"region": id, "firstIndex": first}, func(out io.Writer) {
-					fmt.Fprintf(out, "the log of region %d begins at entry %d\n", id, first)
-				})
+				return o.printf(map[string]uint64{"region": id, "firstIndex": first}, "the log of region %d begins at entry %d", id, first)
 			})
 		},
 	}
-	addRegionFlag(command, &regionID)
 	command.Flags().Uint64Var(&index, "index", 0, "`index` of the last entry to remove (default all applied entries)")
-	return command
+	return o.withRegionFlag(command)
 }

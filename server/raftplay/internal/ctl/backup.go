@@ -1,6 +1,7 @@
-package main
+package ctl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,9 +17,11 @@ import (
 	"raftplay/server/backup"
 	"raftplay/server/client"
 	"raftplay/server/internal/platform"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/notation"
 )
 
-func (p *Program) ctlExport(o *ctl) *cobra.Command {
+func (o *ctl) exportCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "export FILE",
 		Short: "Write all keys to a file, or to standard output if FILE is -",
@@ -30,25 +32,24 @@ func (p *Program) ctlExport(o *ctl) *cobra.Command {
 		Example: "  raftplay ctl export backup.gz\n  raftplay ctl export - | ssh other-host 'cat > backup.gz'",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if args[0] == "-" && isTerminal(p.Stdout) {
+			if args[0] == "-" && cli.IsTerminal(o.Stdout) {
 				return errors.New("standard output is a terminal: redirect it, or name a file")
 			}
-			p.job = func(ctx context.Context) error { return p.export(ctx, o, args[0]) }
-			return o.check()
+			return cmp.Or(o.Check(), o.Schedule(func(ctx context.Context) error { return o.export(ctx, args[0]) }))
 		},
 	}
 }
 
-func (p *Program) export(ctx context.Context, o *ctl, name string) error {
-	out, folder, messages := p.Stdout, "", p.Stderr
-	var file *newFile
+func (o *ctl) export(ctx context.Context, name string) error {
+	out, folder, messages := o.Stdout, "", o.Stderr
+	var file *platform.NewFile
 	if name != "-" {
 		var err error
-		if file, err = createFile(name); err != nil {
-			return &usageError{err}
+		if file, err = cli.CreateFile(name); err != nil {
+			return cli.Usage(err)
 		}
-		defer file.discard()
-		out, folder, messages = file, filepath.Dir(file.name), p.Stdout
+		defer file.Discard()
+		out, folder, messages = file, file.Folder(), o.Stdout
 	}
 	scratch, err := temporaryFile(folder)
 	if err != nil {
@@ -56,37 +57,27 @@ func (p *Program) export(ctx context.Context, o *ctl, name string) error {
 	}
 	defer scratch.Close()
 	var totals backup.Totals
-	err = p.withCluster(ctx, o, func(ctx context.Context, c *client.Client, alive func()) (err error) {
-		shown := newProgress(p.Stderr)
-		defer shown.clear()
+	err = o.withCluster(ctx, func(ctx context.Context, c *client.Client, shown *cli.Progress, alive func()) (err error) {
 		totals, err = backup.Export(ctx, c, core.Version, out, scratch, func(t backup.Totals) {
 			alive()
-			shown.note(count(t.Keys, "key"))
+			shown.Note(func() string { return notation.Count(t.Keys, "key") })
 		})
 		return err
 	})
 	if err == nil && file != nil {
-		err = file.commit()
+		err = file.Commit()
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was exported: %w", err)
 	}
 	if name != "-" && o.json {
-		return json.NewEncoder(p.Stdout).Encode(totals)
+		return json.NewEncoder(o.Stdout).Encode(totals)
 	}
-	_, err = fmt.Fprintf(messages, "exported %s in %s\n", count(totals.Keys, "key"), count(totals.Regions, "region"))
+	_, err = fmt.Fprintf(messages, "exported %s in %s\n", notation.Count(totals.Keys, "key"), notation.Count(totals.Regions, "region"))
 	return err
 }
 
-// count returns a number with a noun, such as "3 keys".
-func count(n uint64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-func (p *Program) ctlImport(o *ctl) *cobra.Command {
+func (o *ctl) importCommand() *cobra.Command {
 	var overwrite bool
 	command := &cobra.Command{
 		Use:   "import FILE",
@@ -99,35 +90,32 @@ func (p *Program) ctlImport(o *ctl) *cobra.Command {
 		Example: "  raftplay ctl import backup.gz\n  raftplay ctl import --overwrite backup.gz",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			p.job = func(ctx context.Context) error { return p.importFile(ctx, o, args[0], overwrite) }
-			return o.check()
+			return cmp.Or(o.Check(), o.Schedule(func(ctx context.Context) error { return o.importFile(ctx, args[0], overwrite) }))
 		},
 	}
 	command.Flags().BoolVar(&overwrite, "overwrite", false, "replace the values of keys that exist")
 	return command
 }
 
-func (p *Program) importFile(ctx context.Context, o *ctl, name string, overwrite bool) error {
-	file, totals, err := p.checkImport(ctx, name)
+func (o *ctl) importFile(ctx context.Context, name string, overwrite bool) error {
+	file, totals, err := o.checkImport(ctx, name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	var done backup.Imported
-	err = p.withCluster(ctx, o, func(ctx context.Context, c *client.Client, alive func()) (err error) {
-		shown := newProgress(p.Stderr)
-		defer shown.clear()
+	err = o.withCluster(ctx, func(ctx context.Context, c *client.Client, shown *cli.Progress, alive func()) (err error) {
 		done, err = backup.Import(ctx, c, file, overwrite, func(i backup.Imported) {
 			alive()
-			shown.count(i.Total(), totals.Keys, "keys")
+			shown.Count(i.Total(), totals.Keys, "keys")
 		})
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("the import ended after %d of %s, and can be repeated: %w", done.Total(), count(totals.Keys, "key"), err)
+		return fmt.Errorf("the import ended after %d of %s, and can be repeated: %w", done.Total(), notation.Count(totals.Keys, "key"), err)
 	}
-	err = p.printResult(o, done, func(out io.Writer) {
-		fmt.Fprintf(out, "imported %s", count(done.Written, "key"))
+	err = o.print(done, func(out io.Writer) {
+		fmt.Fprintf(out, "imported %s", notation.Count(done.Written, "key"))
 		if done.Unchanged > 0 {
 			fmt.Fprintf(out, "; %d existed with the same value", done.Unchanged)
 		}
@@ -135,21 +123,21 @@ func (p *Program) importFile(ctx context.Context, o *ctl, name string, overwrite
 	})
 	if err == nil && done.Kept > 0 {
 		err = fmt.Errorf("the cluster has another value for %s of the file, such as %q, and kept it: use --overwrite to replace it",
-			count(done.Kept, "key"), encodeAs(o.encoding(), done.FirstKept))
+			notation.Count(done.Kept, "key"), encodeAs(o.encoding(), done.FirstKept))
 	}
 	return err
 }
 
 // checkImport reads a whole backup, and returns it for reading again. A stream is copied to a temporary file while it is checked, so one
 // that is no backup ends early.
-func (p *Program) checkImport(ctx context.Context, name string) (_ *os.File, _ backup.Totals, err error) {
-	opened, called, err := openInput(name, p.Stdin)
+func (o *ctl) checkImport(ctx context.Context, name string) (_ *os.File, _ backup.Totals, err error) {
+	opened, called, err := cli.OpenInput(name, o.Stdin)
 	if err != nil {
-		return nil, backup.Totals{}, &usageError{err}
+		return nil, backup.Totals{}, cli.Usage(err)
 	}
 	var in io.Reader = opened
 	if name == "-" {
-		in = p.Stdin
+		in = o.Stdin
 	}
 	file, start := rereadable(in)
 	if file == nil {
@@ -170,7 +158,7 @@ func (p *Program) checkImport(ctx context.Context, name string) (_ *os.File, _ b
 	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Op == "write" {
 		return nil, totals, fmt.Errorf("%s cannot be copied to a temporary file: %w", called, err)
 	}
-	return nil, totals, &usageError{fmt.Errorf("nothing was imported from %s: %w", name, err)}
+	return nil, totals, cli.Usagef("nothing was imported from %s: %w", name, err)
 }
 
 // rereadable returns a regular file and its position, or nil for a stream.
@@ -193,49 +181,20 @@ func temporaryFile(folder string) (*os.File, error) {
 	return file, nil
 }
 
-// newFile is a file that appears under its name only when it is complete.
-type newFile struct {
-	*platform.NewFile
-	name string // without symbolic links
-}
-
-// createFile creates a file that only its owner can read. It replaces an existing file, but nothing else.
-func createFile(name string) (*newFile, error) {
-	if real, err := filepath.EvalSymlinks(name); err == nil {
-		name = real
-	}
-	info, err := os.Stat(name)
-	if err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s exists and is not a file: name a file, or use - for standard output", name)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("cannot create the file: %w", err)
-	}
-	file, err := platform.CreateFile(name)
-	if err != nil {
-		return nil, fmt.Errorf("cannot create the file: %w", err)
-	}
-	return &newFile{NewFile: file, name: name}, nil
-}
-
-func (f *newFile) commit() error { return f.Commit() }
-
-func (f *newFile) discard() { f.Discard() }
-
 // withCluster does work that may take longer than --timeout, but must not stall for so long: it calls alive when it makes progress.
-func (p *Program) withCluster(ctx context.Context, o *ctl, work func(ctx context.Context, c *client.Client, alive func()) error) error {
-	opening, cancelOpening := context.WithTimeout(ctx, o.timeout)
-	defer cancelOpening()
-	c, err := o.open(opening, p.Stderr)
+func (o *ctl) withCluster(ctx context.Context, work func(ctx context.Context, c *client.Client, shown *cli.Progress, alive func()) error) error {
+	c, err := o.Open(ctx, o.Stderr)
 	if err != nil {
 		return err
 	}
-	timeout := max(o.timeout, stallTimeoutMin)
+	timeout := max(o.Timeout, stallTimeoutMin)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stalled := time.AfterFunc(timeout, cancel)
 	defer stalled.Stop()
-	return errors.Join(work(ctx, c, func() { stalled.Reset(timeout) }), c.Close())
+	shown := o.Progress()
+	defer shown.Clear()
+	return errors.Join(work(ctx, c, shown, func() { stalled.Reset(timeout) }), c.Close())
 }
 
 // stallTimeoutMin allows a region to elect a new leader during an export or import.

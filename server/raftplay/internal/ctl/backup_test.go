@@ -1,12 +1,16 @@
-package main
+package ctl
 
 import (
+	"compress/gzip"
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 func mustWriteFile(t *testing.T, name, text string) string {
@@ -39,40 +43,40 @@ func TestCtlExportsAndImportsAllKeys(t *testing.T) {
 		{args: "import " + file, stdout: "imported 0 keys; 2 existed with the same value\n"},
 		{args: "scan --hex", stdout: "61    31\n6dff  00\n"},
 		{args: "put a 2", stdout: "ok\n"},
-		{args: "import " + file, code: exitFailed, stdout: "imported 0 keys; 1 existed with the same value\n",
+		{args: "import " + file, code: cli.ExitFailed, stdout: "imported 0 keys; 1 existed with the same value\n",
 			stderr: `the cluster has another value for 1 key of the file, such as "a", and kept it: use --overwrite`},
 		{args: "import --json --overwrite " + file, stdout: `{"written":2,"unchanged":0,"kept":0}` + "\n"},
 		{args: "get a", stdout: "1"},
 		{args: "delete a", stdout: "ok\n"},
 	})
 	code, exported, stderr := runCtl(t, from, "", "export", "-")
-	if code != exitFine || stderr != "exported 2 keys in 2 regions\n" {
+	if code != cli.ExitFine || stderr != "exported 2 keys in 2 regions\n" {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	ctlScript(t, to, []ctlStep{
 		{args: "import -", stdin: exported, stdout: "imported 1 key; 1 existed with the same value\n"},
-		{args: "import -", stdin: exported[:len(exported)-1], code: exitUsage, stderr: "nothing was imported from -: it is incomplete: its end is missing"},
+		{args: "import -", stdin: exported[:len(exported)-1], code: cli.ExitUsage, stderr: "nothing was imported from -: it is incomplete: its end is missing"},
 	})
 }
 
 func TestCtlImportRefusesOtherFilesAndChangesNothing(t *testing.T) {
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
 	folder := t.TempDir()
-	whole, err := os.ReadFile("../backup/testdata/format-1.gz")
+	whole, err := os.ReadFile("../../../backup/testdata/format-1.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
 	changed := []byte(string(whole))
 	changed[len(changed)/2] ^= 1
 	ctlScript(t, cluster, []ctlStep{
-		{args: "import " + mustWriteFile(t, folder+"/text", "not an export"), code: exitUsage, stderr: "it is not a file that `raftplay ctl export` has written"},
-		{args: "import " + mustWriteFile(t, folder+"/half", string(whole[:300])), code: exitUsage, stderr: "it is incomplete"},
-		{args: "import " + mustWriteFile(t, folder+"/changed", string(changed)), code: exitUsage, stderr: "it is damaged"},
-		{args: "import " + folder, code: exitUsage, stderr: "is a directory"},
-		{args: "import " + folder + "/none", code: exitUsage, stderr: "no such file"},
-		{args: "export " + folder, code: exitUsage, stderr: "exists and is not a file"},
-		{args: "export /dev/null", code: exitUsage, stderr: "exists and is not a file"},
-		{args: "export " + folder + "/none/file", code: exitUsage, stderr: "no such file"},
+		{args: "import " + mustWriteFile(t, folder+"/text", "not an export"), code: cli.ExitUsage, stderr: "it is not a file that `raftplay ctl export` has written"},
+		{args: "import " + mustWriteFile(t, folder+"/half", string(whole[:300])), code: cli.ExitUsage, stderr: "it is incomplete"},
+		{args: "import " + mustWriteFile(t, folder+"/changed", string(changed)), code: cli.ExitUsage, stderr: "it is damaged"},
+		{args: "import " + folder, code: cli.ExitUsage, stderr: "is a directory"},
+		{args: "import " + folder + "/none", code: cli.ExitUsage, stderr: "no such file"},
+		{args: "export " + folder, code: cli.ExitUsage, stderr: "exists and is not a file"},
+		{args: "export /dev/null", code: cli.ExitUsage, stderr: "exists and is not a file"},
+		{args: "export " + folder + "/none/file", code: cli.ExitUsage, stderr: "no such file"},
 		{args: "scan", stdout: ""},
 	})
 }
@@ -83,12 +87,33 @@ func TestAViewerMayExportButNotImport(t *testing.T) {
 	viewer := mustWriteFile(t, filepath.Join(folder, "viewer"), "looking-on-01234567")
 	file := filepath.Join(folder, "backup.gz")
 	ctlScript(t, cluster, []ctlStep{
-		{args: "export " + file, code: exitFailed, stderr: "this store requires a token"},
+		{args: "export " + file, code: cli.ExitFailed, stderr: "this store requires a token"},
 		{args: "export --token-file " + viewer + " " + file, stdout: "exported 0 keys in 1 region\n"},
-		{args: "import --token-file " + viewer + " ../backup/testdata/format-1.gz", code: exitFailed,
+		{args: "import --token-file " + viewer + " ../../../backup/testdata/format-1.gz", code: cli.ExitFailed,
 			stderr: "the import ended after 0 of 3 keys, and can be repeated: a viewer's token allows only reading and watching"},
 	})
 	if files, err := os.ReadDir(folder); err != nil || len(files) != 2 {
 		t.Errorf("the folder has %v, %v", files, err)
 	}
+}
+
+func TestAnUnpackedBackupIsImportedFromAFileAndFromStandardInput(t *testing.T) {
+	packed, err := os.Open("../../../backup/testdata/format-1.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer packed.Close()
+	unzipped, err := gzip.NewReader(packed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	content, err := io.ReadAll(unzipped)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := "\ufeff" + strings.ReplaceAll(strings.TrimSpace(string(content)), "\n", "\r\n")
+	ctlScript(t, clienttest.Start(t, clienttest.Options{Stores: 1}), []ctlStep{
+		{args: "import -", stdin: text, stdout: "imported 3 keys\n"},
+		{args: "import " + mustWriteFile(t, filepath.Join(t.TempDir(), "backup"), text), stdout: "imported 0 keys; 3 existed with the same value\n"},
+	})
 }

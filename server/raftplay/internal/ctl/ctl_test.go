@@ -1,8 +1,6 @@
-package main
+package ctl
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
 	"net"
 	"os"
@@ -12,17 +10,16 @@ import (
 
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
+	"raftplay/server/raftplay/internal/connect"
 )
+
+var program = clitest.With(Command)
 
 // runCtl runs `raftplay ctl` on a cluster.
 func runCtl(t *testing.T, cluster *clienttest.Cluster, stdin string, args ...string) (code int, stdout, stderr string) {
-	t.Helper()
-	var out, errs bytes.Buffer
-	ctx, cancel := context.WithTimeout(t.Context(), hangLimit)
-	defer cancel()
-	args = append([]string{"ctl", "--endpoints", strings.Join(cluster.Endpoints(), ",")}, args...)
-	code = execute(ctx, &Program{Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Site: onePage}, patiently(args))
-	return code, out.String(), errs.String()
+	return program.Pipe(t, stdin, append([]string{"ctl", "--endpoints", strings.Join(cluster.Endpoints(), ",")}, args...)...)
 }
 
 // ctlScript runs commands one after another and compares their output.
@@ -37,7 +34,7 @@ func ctlScript(t *testing.T, cluster *clienttest.Cluster, script []ctlStep) {
 			t.Errorf("ctl %s: stderr %q, want %q in it", step.args, stderr, step.stderr)
 		}
 		if stderr != "" {
-			checkOneSentence(t, "ctl "+step.args, stderr)
+			clitest.CheckOneSentence(t, "ctl "+step.args, stderr)
 		}
 	}
 }
@@ -54,18 +51,18 @@ type ctlStep struct {
 func TestCtlReadsAndWritesKeys(t *testing.T) {
 	cluster := clienttest.Start(t, clienttest.Options{})
 	ctlScript(t, cluster, []ctlStep{
-		{args: "get a", code: exitFailed, stderr: `there is no key "a"`},
-		{args: "get a --json", code: exitFailed, stdout: `{"key":"a","found":false,"encoding":"text"}` + "\n", stderr: `there is no key "a"`},
+		{args: "get a", code: cli.ExitFailed, stderr: `there is no key "a"`},
+		{args: "get a --json", code: cli.ExitFailed, stdout: `{"key":"a","found":false,"encoding":"text"}` + "\n", stderr: `there is no key "a"`},
 		{args: "put a 1", stdout: "ok\n"},
 		{args: "put long-name - --json", stdin: "two\n", stdout: `{"applied":true}` + "\n"},
 		{args: "get a", stdout: "1"},
 		{args: "get a --read stale", stdout: "1"},
 		{args: "get long-name", stdout: "two\n"},
 		{args: "get a --json", stdout: `{"key":"a","found":true,"value":"1","encoding":"text"}` + "\n"},
-		{args: "put a 2 --if 0", code: exitFailed, stderr: `nothing was written: key "a" has the value "1"`},
-		{args: "put a 2 --if-absent", code: exitFailed, stderr: `key "a" has the value "1"`},
+		{args: "put a 2 --if 0", code: cli.ExitFailed, stderr: `nothing was written: key "a" has the value "1"`},
+		{args: "put a 2 --if-absent", code: cli.ExitFailed, stderr: `key "a" has the value "1"`},
 		{args: "put a 2 --if 1", stdout: "ok\n"},
-		{args: "put b 2 --if 1", code: exitFailed, stderr: `nothing was written: there is no key "b"`},
+		{args: "put b 2 --if 1", code: cli.ExitFailed, stderr: `nothing was written: there is no key "b"`},
 		{args: "put --hex 6300 00ff", stdout: "ok\n"},
 		{args: "get --base64 YwA=", stdout: "AP8=\n"},
 		{args: "scan c d --json", stdout: `{"pairs":[{"key":"YwA=","value":"AP8="}],"more":false,"encoding":"base64"}` + "\n"},
@@ -74,10 +71,10 @@ func TestCtlReadsAndWritesKeys(t *testing.T) {
 		{args: "scan --limit 1", stdout: "a  2\nand more: --limit is 1\n"},
 		{args: "scan --limit 1 --reverse --hex", stdout: "6c6f6e672d6e616d65  74776f0a\nand more: --limit is 1\n"},
 		{args: "scan x --json", stdout: `{"pairs":[],"more":false,"encoding":"text"}` + "\n"},
-		{args: "seek b --hex", code: exitUsage, stderr: `the key "b" is not hex`},
-		{args: "seek a1 --hex", code: exitFailed, stderr: "there is no key at or after"},
+		{args: "seek b --hex", code: cli.ExitUsage, stderr: `the key "b" is not hex`},
+		{args: "seek a1 --hex", code: cli.ExitFailed, stderr: "there is no key at or after"},
 		{args: "seek", stdout: "a  2\n"},
-		{args: "seek x", code: exitFailed, stderr: `there is no key at or after "x"`},
+		{args: "seek x", code: cli.ExitFailed, stderr: `there is no key at or after "x"`},
 		{args: "seek a --json", stdout: `{"key":"a","found":true,"value":"2","encoding":"text"}` + "\n"},
 		{args: "delete a", stdout: "ok\n"},
 		{args: "delete a", stdout: "ok, there was no such key\n"},
@@ -90,23 +87,23 @@ func TestCtlChangesACluster(t *testing.T) {
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 1", stdout: "ok\n"},
 		{args: "peer add-learner 4", stdout: "region 1 is on S1, S2, S3 and S4 (learner)\n"},
-		{args: "peer add 9", code: exitUsage, stderr: "there is no store S9; the cluster has S1, S2, S3, S4"},
+		{args: "peer add 9", code: cli.ExitUsage, stderr: "there is no store S9; the cluster has S1, S2, S3, S4"},
 	})
 	cluster.Eventually("S4 has the data", func() bool { return cluster.Data(4, 1)["a"] == "1" })
 	ctlScript(t, cluster, []ctlStep{
 		{args: "peer add 4", stdout: "region 1 is on S1, S2, S3 and S4\n"},
 		{args: "transfer 4", stdout: "S4 leads region 1\n"},
 		{args: "peer remove 1", stdout: "region 1 is on S2, S3 and S4\n"},
-		{args: "peer remove 1", code: exitFailed, stderr: "S1"},
-		{args: "transfer 1", code: exitFailed, stderr: "S1"},
+		{args: "peer remove 1", code: cli.ExitFailed, stderr: "S1"},
+		{args: "transfer 1", code: cli.ExitFailed, stderr: "S1"},
 		{args: "split m", stdout: "region 1 now ends before m, where region 1002 begins\n"},
-		{args: "split m", code: exitFailed, stderr: `region 1002 cannot be split at "m"`},
-		{args: "compact", code: exitUsage, stderr: "the cluster has 2 regions: select one with --region"},
-		{args: "compact --region 7", code: exitFailed, stderr: "there is no region 7"},
-		{args: "compact --region 1 --index 1000000", code: exitFailed, stderr: "entry 1000000 is not applied yet"},
+		{args: "split m", code: cli.ExitFailed, stderr: `region 1002 cannot be split at "m"`},
+		{args: "compact", code: cli.ExitUsage, stderr: "the cluster has 2 regions: select one with --region"},
+		{args: "compact --region 7", code: cli.ExitFailed, stderr: "there is no region 7"},
+		{args: "compact --region 1 --index 1000000", code: cli.ExitFailed, stderr: "entry 1000000 is not applied yet"},
 	})
 	code, stdout, stderr := runCtl(t, cluster, "", "compact", "--region", "1")
-	if code != exitFine || !strings.HasPrefix(stdout, "the log of region 1 begins at entry ") {
+	if code != cli.ExitFine || !strings.HasPrefix(stdout, "the log of region 1 begins at entry ") {
 		t.Errorf("compact: code %d, %s%s", code, stdout, stderr)
 	}
 }
@@ -115,12 +112,12 @@ func TestCtlShowsTheStatusOfACluster(t *testing.T) {
 	// As the only voter, S2 leads however busy the machine is.
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 2, Spare: 1})
 	for _, change := range []string{"remove 1", "add-learner 3"} {
-		mustCtl(t, strings.Join(cluster.Endpoints(), ","), strings.Fields("peer "+change)...)
+		ctlArgs(t, cluster, strings.Fields("peer "+change)...)
 	}
 	cluster.Crash(3)
 	code, stdout, stderr := runCtl(t, cluster, "", "status", "--json")
 	var got statusResult
-	if err := json.Unmarshal([]byte(stdout), &got); code != exitFine || err != nil {
+	if err := json.Unmarshal([]byte(stdout), &got); code != cli.ExitFine || err != nil {
 		t.Fatalf("code %d, %v: %s%s", code, err, stdout, stderr)
 	}
 	if got.ClusterID != 7 || len(got.Stores) != 3 || got.Stores[1].Leaders != 1 || got.Stores[1].Address != cluster.Address(2) ||
@@ -132,7 +129,7 @@ func TestCtlShowsTheStatusOfACluster(t *testing.T) {
 	}
 	code, stdout, stderr = runCtl(t, cluster, "", "status")
 	lines := strings.Split(stdout, "\n")
-	if code != exitFine || len(lines) < 9 || lines[0] != "cluster 7" ||
+	if code != cli.ExitFine || len(lines) < 9 || lines[0] != "cluster 7" ||
 		strings.Join(strings.Fields(lines[2]), " ") != "STORE ADDRESS REGIONS LEADS VERSION" ||
 		strings.Join(strings.Fields(lines[4]), " ") != "S2 "+cluster.Address(2)+" 1 1 test" ||
 		strings.Join(strings.Fields(lines[5]), " ") != "S3 "+cluster.Address(3)+" - - unreachable: connection refused" ||
@@ -146,7 +143,7 @@ func TestCtlReportsAnUnknownOutcome(t *testing.T) {
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
 	ctlScript(t, cluster, []ctlStep{{args: "put a 1", stdout: "ok\n"}})
 	cluster.Pause(1, true)
-	ctlScript(t, cluster, []ctlStep{{args: "put a 2" + inVain, code: exitFailed, stderr: "the outcome is unknown after"}})
+	ctlScript(t, cluster, []ctlStep{{args: "put a 2" + inVain, code: cli.ExitFailed, stderr: "the outcome is unknown after"}})
 }
 
 func TestCtlSendsItsToken(t *testing.T) {
@@ -156,10 +153,10 @@ func TestCtlSendsItsToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctlScript(t, cluster, []ctlStep{
-		{args: "put a 1", code: exitFailed, stderr: "this store requires a token"},
+		{args: "put a 1", code: cli.ExitFailed, stderr: "this store requires a token"},
 		{args: "put a 1 --token-file " + file, stdout: "ok\n"},
-		{args: "put a 1 --token-file " + file + "x", code: exitUsage, stderr: "cannot read the token file"},
-		{args: "put a 1 --tls-ca " + file, code: exitUsage, stderr: "holds no certificate"},
+		{args: "put a 1 --token-file " + file + "x", code: cli.ExitUsage, stderr: "cannot read the token file"},
+		{args: "put a 1 --tls-ca " + file, code: cli.ExitUsage, stderr: "holds no certificate"},
 	})
 }
 
@@ -177,34 +174,28 @@ func TestCtlReportsInvalidInputInOneSentence(t *testing.T) {
 		code int
 		want string
 	}{
-		{"get", exitUsage, "accepts 1 arg(s), received 0; see `raftplay ctl get --help`"},
-		{"get a --read now", exitUsage, "--read must be one of read-index, log, lease, stale"},
-		{"put a", exitUsage, "accepts 2 arg(s)"},
-		{"put a 1 --if 2 --if-absent", exitUsage, "[if if-absent]"},
-		{"scan b a", exitUsage, "START must be before END"},
-		{"scan --limit 0", exitUsage, "--limit must be 1 to"},
-		{"transfer S2", exitUsage, "is not the ID of a store"},
-		{"peer remove 0", exitUsage, "is not the ID of a store"},
-		{"compact --index 0", exitUsage, "--index must be at least 1"},
-		{"get a --hex --base64", exitUsage, "[base64 hex]"},
-		{"get a --timeout 0s", exitUsage, "--timeout must be"},
-		{"get a --tls-cert x", exitUsage, "--tls-cert and --tls-key must be used together"},
-		{"get a --tls-cert x --tls-key y", exitUsage, "requires --tls-ca"},
-		{"get a --endpoints nowhere", exitUsage, `"nowhere" is not of the form host:port`},
-		{"get a --endpoints " + nobody, exitFailed, "no store answers: " + nobody + ": connection refused"},
-		{"frobnicate", exitUsage, "unknown command"},
+		{"get", cli.ExitUsage, "accepts 1 arg(s), received 0; see `raftplay ctl get --help`"},
+		{"get a --read now", cli.ExitUsage, "--read must be one of read-index, log, lease, stale"},
+		{"put a", cli.ExitUsage, "accepts 2 arg(s)"},
+		{"put a 1 --if 2 --if-absent", cli.ExitUsage, "[if if-absent]"},
+		{"scan b a", cli.ExitUsage, "START must be before END"},
+		{"scan --limit 0", cli.ExitUsage, "--limit must be 1 to"},
+		{"transfer S2", cli.ExitUsage, "is not the ID of a store"},
+		{"peer remove 0", cli.ExitUsage, "is not the ID of a store"},
+		{"compact --index 0", cli.ExitUsage, "--index must be at least 1"},
+		{"get a --hex --base64", cli.ExitUsage, "[base64 hex]"},
+		{"get a --timeout 0s", cli.ExitUsage, "--timeout must be"},
+		{"get a --tls-cert x", cli.ExitUsage, "--tls-cert and --tls-key must be used together"},
+		{"get a --tls-cert x --tls-key y", cli.ExitUsage, "requires --tls-ca"},
+		{"get a --endpoints nowhere", cli.ExitUsage, `"nowhere" is not of the form host:port`},
+		{"get a --endpoints " + nobody, cli.ExitFailed, "no store answers: " + nobody + ": connection refused"},
+		{"frobnicate", cli.ExitUsage, "unknown command"},
 	} {
-		code, stdout, stderr := runProgram(t, append([]string{"ctl"}, strings.Fields(c.args)...)...)
+		code, stdout, stderr := program.Run(t, append([]string{"ctl"}, strings.Fields(c.args)...)...)
 		if code != c.code || stdout != "" || !strings.Contains(stderr, c.want) {
 			t.Errorf("ctl %s: code %d, stdout %q, stderr %q", c.args, code, stdout, stderr)
 		}
-		checkOneSentence(t, c.args, stderr)
-	}
-	for _, args := range []string{"ctl", "ctl put --help", "ctl peer", "ctl peer add-learner --help", "bench --help"} {
-		code, stdout, _ := runProgram(t, strings.Fields(args)...)
-		if code != exitFine || !strings.Contains(stdout, "Examples:") || !strings.Contains(stdout, "  raftplay "+strings.Fields(args)[0]) {
-			t.Errorf("%s: code %d, no examples in\n%s", args, code, stdout)
-		}
+		clitest.CheckOneSentence(t, c.args, stderr)
 	}
 }
 
@@ -212,36 +203,35 @@ func TestCtlFindsTheClusterOfThisMachine(t *testing.T) {
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("HOME", t.TempDir())
-	t.Setenv(endpointsVariable, "")
+	t.Setenv("RAFTPLAY_ENDPOINTS", "")
 	want := func(code int, output string) {
 		t.Helper()
-		got, stdout, stderr := runProgram(t, "ctl", "put", "a", "1")
+		got, stdout, stderr := program.Run(t, "ctl", "put", "a", "1")
 		if got != code || !strings.Contains(stdout+stderr, output) {
 			t.Errorf("code %d, want %d: %s%s", got, code, stdout, stderr)
 		}
 	}
-	want(exitUsage, "there is no cluster on this machine")
-	remove, err := writeEndpoints(cluster.Endpoints())
+	want(cli.ExitUsage, "there is no cluster on this machine")
+	remove, err := connect.WriteEndpoints(cluster.Endpoints())
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(exitFine, "ok\n")
-	if err := remove(); err != nil {
-		t.Fatal(err)
-	}
-	want(exitUsage, "there is no cluster on this machine")
-	t.Setenv(endpointsVariable, cluster.Address(1))
-	want(exitFine, "ok\n")
-	t.Setenv(endpointsVariable, "")
+	want(cli.ExitFine, "ok\n")
+	remove()
+	want(cli.ExitUsage, "there is no cluster on this machine")
+	t.Setenv("RAFTPLAY_ENDPOINTS", cluster.Address(1))
+	want(cli.ExitFine, "ok\n")
+	t.Setenv("RAFTPLAY_ENDPOINTS", "")
 
 	// The file is ignored if its process has ended, and it is kept if another process has replaced it.
-	if remove, err = writeEndpoints(cluster.Endpoints()); err != nil {
+	if remove, err = connect.WriteEndpoints(cluster.Endpoints()); err != nil {
 		t.Fatal(err)
 	}
-	name, err := endpointsFile()
+	cache, err := os.UserCacheDir()
 	if err != nil {
 		t.Fatal(err)
 	}
+	name := filepath.Join(cache, "raftplay", "endpoints")
 	leave := func(text string) {
 		t.Helper()
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
@@ -249,13 +239,11 @@ func TestCtlFindsTheClusterOfThisMachine(t *testing.T) {
 		}
 	}
 	leave(`{"pid":2147483647,"endpoints":["127.0.0.1:1"]}`)
-	want(exitUsage, "has ended")
-	if err := remove(); err != nil {
-		t.Fatal(err)
-	}
+	want(cli.ExitUsage, "has ended")
+	remove()
 	if _, err := os.Stat(name); err != nil {
 		t.Errorf("the endpoints of another process were removed: %v", err)
 	}
 	leave("{}")
-	want(exitUsage, "is not a list of endpoints")
+	want(cli.ExitUsage, "is not a list of endpoints")
 }

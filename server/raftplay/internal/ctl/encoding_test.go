@@ -1,4 +1,4 @@
-package main
+package ctl
 
 import (
 	"bytes"
@@ -17,13 +17,16 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
+	"raftplay/server/raftplay/internal/notation"
 )
 
 // ctlArgs runs `raftplay ctl` with arguments that may contain spaces, and returns what it prints to a file.
 func ctlArgs(t *testing.T, cluster *clienttest.Cluster, args ...string) string {
 	t.Helper()
 	code, stdout, stderr := runCtl(t, cluster, "", args...)
-	if code != exitFine || stderr != "" {
+	if code != cli.ExitFine || stderr != "" {
 		t.Errorf("ctl %q: code %d, %s", args, code, stderr)
 	}
 	return stdout
@@ -40,7 +43,7 @@ func TestAValueIsPrintedByteForByteUnlessOnATerminal(t *testing.T) {
 		{"New York", "'New York'"},
 		{"it's \u202e京", `$'it\x27s \xe2\x80\xae京'`},
 	} {
-		if code, _, stderr := runCtl(t, cluster, c.value, "put", "p", "-"); code != exitFine {
+		if code, _, stderr := runCtl(t, cluster, c.value, "put", "p", "-"); code != cli.ExitFine {
 			t.Fatal(stderr)
 		}
 		if got := ctlArgs(t, cluster, "get", "p"); got != c.value {
@@ -75,7 +78,7 @@ func onTerminal(t *testing.T, cluster *clienttest.Cluster, args ...string) strin
 	}
 	var errs bytes.Buffer
 	args = append([]string{"ctl", "--endpoints", cluster.Address(1)}, args...)
-	if code := execute(t.Context(), &Program{Stdin: strings.NewReader(""), Stdout: terminal, Stderr: &errs, Site: onePage}, args); code != exitFine {
+	if code := program.Execute(t.Context(), &cli.Program{Stdin: strings.NewReader(""), Stdout: terminal, Stderr: &errs, Site: clitest.OnePage}, args); code != cli.ExitFine {
 		t.Fatalf("%q: code %d, %s", args, code, errs.String())
 	}
 	_ = terminal.Close()
@@ -102,7 +105,7 @@ func TestPrintedKeysCanBeTypedBack(t *testing.T) {
 	}
 	script := ""
 	for _, key := range keys {
-		word := formatBytes([]byte(key))
+		word := notation.Bytes([]byte(key))
 		if strings.ContainsFunc(word, func(r rune) bool { return r < ' ' || r == 0x7f || r == utf8.RuneError }) {
 			t.Errorf("%q is shown as %q", key, word)
 		}
@@ -119,7 +122,7 @@ func TestPrintedKeysCanBeTypedBack(t *testing.T) {
 	}
 	for i, key := range keys {
 		if got, err := (&ctl{}).bytes("key", arguments[i]); err != nil || string(got) != key {
-			t.Errorf("%q is shown as %s, which stands for %q, %v", key, formatBytes([]byte(key)), got, err)
+			t.Errorf("%q is shown as %s, which stands for %q, %v", key, notation.Bytes([]byte(key)), got, err)
 		}
 	}
 }
@@ -138,9 +141,9 @@ func TestKeysAndValuesMayBeginWithADash(t *testing.T) {
 		{args: "put -- --json -json", stdout: "ok\n"},
 		{args: "get -- --json", stdout: "-json"},
 		{args: "split -7", stdout: "region 1 now ends before -7, where region 1001 begins\n"},
-		{args: "get --jsn", code: exitUsage, stderr: "unknown flag: --jsn; if it is a key or value, put -- before the arguments, as in `raftplay ctl get -- --jsn`"},
-		{args: "put temp -json", code: exitUsage, stderr: "flags begin with two dashes: --json"},
-		{args: "transfer -2", code: exitUsage, stderr: `"-2" is not the ID of a store`},
+		{args: "get --jsn", code: cli.ExitUsage, stderr: "unknown flag: --jsn; if it is a key or value, put -- before the arguments, as in `raftplay ctl get -- --jsn`"},
+		{args: "put temp -json", code: cli.ExitUsage, stderr: "flags begin with two dashes: --json"},
+		{args: "transfer -2", code: cli.ExitUsage, stderr: `"-2" is not the ID of a store`},
 	})
 }
 
@@ -162,7 +165,7 @@ func TestEachKeyIsShownInTheSameNotation(t *testing.T) {
 			t.Errorf("no region has the bounds %s in\n%s", bounds, status)
 		}
 	}
-	if code, _, stderr := runCtl(t, cluster, "", "get", `$'\q'`); code != exitUsage || !strings.Contains(stderr, `a backslash begins one of \n`) {
+	if code, _, stderr := runCtl(t, cluster, "", "get", `$'\q'`); code != cli.ExitUsage || !strings.Contains(stderr, `a backslash begins one of \n`) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 }

@@ -1,6 +1,7 @@
-package main
+package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 // keyResult is a key and its value as --json prints them.
@@ -42,36 +44,37 @@ var readModes = []struct {
 	{"stale", raftcmdpb.ReadMode_READ_MODE_STALE},
 }
 
-func addReadFlag(command *cobra.Command, name *string) {
-	command.Flags().StringVar(name, "read", "read-index",
+// withReadFlag adds --read to a subcommand that calls readMode.
+func (o *ctl) withReadFlag(command *cobra.Command) *cobra.Command {
+	command.Flags().StringVar(&o.read, "read", "read-index",
 		"read `mode`: read-index asks a quorum, log uses the Raft log, lease relies on the leader's clock, stale may return old data")
+	return command
 }
 
-func readMode(name string) (raftcmdpb.ReadMode, error) {
+func (o *ctl) readMode() (raftcmdpb.ReadMode, error) {
 	var names []string
 	for _, m := range readModes {
-		if m.name == name {
+		if m.name == o.read {
 			return m.mode, nil
 		}
 		names = append(names, m.name)
 	}
-	return 0, fmt.Errorf("--read must be one of %s, not %q", strings.Join(names, ", "), name)
+	return 0, fmt.Errorf("--read must be one of %s, not %q", strings.Join(names, ", "), o.read)
 }
 
-func (p *Program) ctlGet(o *ctl) *cobra.Command {
-	var how string
-	command := &cobra.Command{
+func (o *ctl) getCommand() *cobra.Command {
+	return o.withReadFlag(&cobra.Command{
 		Use:     "get KEY",
 		Short:   "Print the value of a key, byte for byte unless on a terminal; the exit code is 1 if there is none",
 		Example: "  raftplay ctl get greeting\n  raftplay ctl get picture > picture.png\n  raftplay ctl get greeting --read stale\n  raftplay ctl get --hex 00ff",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			mode, err := readMode(how)
+			mode, err := o.readMode()
 			key, keyErr := o.key(args[0])
 			if err := errors.Join(err, keyErr); err != nil {
 				return err
 			}
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
+			return o.run(func(ctx context.Context, c *client.Client) error {
 				value, found, err := c.Get(ctx, key, mode)
 				if err != nil {
 					return err
@@ -79,10 +82,10 @@ func (p *Program) ctlGet(o *ctl) *cobra.Command {
 				if !found && !o.json {
 					return fmt.Errorf("there is no key %q", args[0])
 				}
-				if o.json || o.encoding() != asText || isTerminal(p.Stdout) {
-					err = p.printResult(o, o.keyResult(key, value, found), func(out io.Writer) { fmt.Fprintln(out, o.text(value)) })
+				if o.json || o.encoding() != asText || cli.IsTerminal(o.Stdout) {
+					err = o.printf(o.keyResult(key, value, found), "%s", o.text(value))
 				} else {
-					_, err = p.Stdout.Write(value) // exactly the value's bytes, for a file or another program
+					_, err = o.Stdout.Write(value) // exactly the value's bytes, for a file or another program
 				}
 				if err == nil && !found {
 					err = fmt.Errorf("there is no key %q", args[0])
@@ -90,12 +93,10 @@ func (p *Program) ctlGet(o *ctl) *cobra.Command {
 				return err
 			})
 		},
-	}
-	addReadFlag(command, &how)
-	return command
+	})
 }
 
-func (p *Program) ctlPut(o *ctl) *cobra.Command {
+func (o *ctl) putCommand() *cobra.Command {
 	var expected string
 	var absent bool
 	command := &cobra.Command{
@@ -110,10 +111,10 @@ func (p *Program) ctlPut(o *ctl) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := o.check(); err != nil {
+			if err := o.Check(); err != nil {
 				return err
 			}
-			value, err := o.value(args[1], p.Stdin)
+			value, err := o.value(args[1])
 			if err != nil {
 				return err
 			}
@@ -123,7 +124,7 @@ func (p *Program) ctlPut(o *ctl) *cobra.Command {
 					return err
 				}
 			}
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
+			return o.run(func(ctx context.Context, c *client.Client) error {
 				if !absent && want == nil {
 					err = c.Put(ctx, key, value)
 				} else {
@@ -135,7 +136,7 @@ func (p *Program) ctlPut(o *ctl) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return p.printResult(o, map[string]bool{"applied": true}, func(out io.Writer) { fmt.Fprintln(out, "ok") })
+				return o.printf(map[string]bool{"applied": true}, "ok")
 			})
 		},
 	}
@@ -154,7 +155,7 @@ func (o *ctl) compareFailed(key string, failed *raftcmdpb.CompareFailed) error {
 	return fmt.Errorf("nothing was written: key %q has the value %q", key, value)
 }
 
-func (p *Program) ctlDelete(o *ctl) *cobra.Command {
+func (o *ctl) deleteCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "delete KEY",
 		Short:   "Delete a key",
@@ -165,45 +166,40 @@ func (p *Program) ctlDelete(o *ctl) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
+			return o.run(func(ctx context.Context, c *client.Client) error {
 				found, err := c.Delete(ctx, key)
 				if err != nil {
 					return err
 				}
-				return p.printResult(o, map[string]bool{"found": found}, func(out io.Writer) {
-					if found {
-						fmt.Fprintln(out, "ok")
-					} else {
-						fmt.Fprintln(out, "ok, there was no such key")
-					}
-				})
+				text := "ok"
+				if !found {
+					text = "ok, there was no such key"
+				}
+				return o.printf(map[string]bool{"found": found}, "%s", text)
 			})
 		},
 	}
 }
 
-func (p *Program) ctlSeek(o *ctl) *cobra.Command {
-	var how string
-	command := &cobra.Command{
+func (o *ctl) seekCommand() *cobra.Command {
+	return o.withReadFlag(&cobra.Command{
 		Use:     "seek [KEY]",
 		Short:   "Print the first key at or after KEY with its value; the exit code is 1 if there is none",
 		Example: "  raftplay ctl seek user/\n  raftplay ctl seek    # the first key of all",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			mode, err := readMode(how)
+			mode, err := o.readMode()
 			key, keyErr := o.bytes("key", strings.Join(args, ""))
 			if err := errors.Join(err, keyErr); err != nil {
 				return err
 			}
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
+			return o.run(func(ctx context.Context, c *client.Client) error {
 				pair, err := c.Seek(ctx, key, mode)
 				if err != nil {
 					return err
 				}
 				if pair != nil || o.json {
-					err = p.printResult(o, o.keyResult(pair.GetKey(), pair.GetValue(), pair != nil), func(out io.Writer) {
-						fmt.Fprintf(out, "%s  %s\n", o.text(pair.GetKey()), o.text(pair.GetValue()))
-					})
+					err = o.printf(o.keyResult(pair.GetKey(), pair.GetValue(), pair != nil), "%s  %s", o.text(pair.GetKey()), o.text(pair.GetValue()))
 				}
 				if err == nil && pair == nil {
 					err = fmt.Errorf("there is no key at or after %q", strings.Join(args, ""))
@@ -211,9 +207,7 @@ func (p *Program) ctlSeek(o *ctl) *cobra.Command {
 				return err
 			})
 		},
-	}
-	addReadFlag(command, &how)
-	return command
+	})
 }
 
 // scanResult is the output of `ctl scan` with --json.
@@ -230,19 +224,16 @@ type pairResult struct {
 
 const scanPairsMax = 100_000
 
-func (p *Program) ctlScan(o *ctl) *cobra.Command {
+func (o *ctl) scanCommand() *cobra.Command {
 	r := client.Range{}
-	var how string
 	command := &cobra.Command{
 		Use:     "scan [START [END]]",
 		Short:   "Print the keys and values from START (inclusive) to END (exclusive)",
 		Example: "  raftplay ctl scan --limit 10\n  raftplay ctl scan user/ user0\n  raftplay ctl scan --reverse --limit 1    # the last key",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(_ *cobra.Command, args []string) error {
-			mode, err := readMode(how)
-			if err == nil && (r.Limit < 1 || r.Limit > scanPairsMax) {
-				err = fmt.Errorf("--limit must be 1 to %d, not %d", scanPairsMax, r.Limit)
-			}
+			mode, err := o.readMode()
+			err = cmp.Or(err, cli.CheckRange("--limit", r.Limit, 1, scanPairsMax))
 			for i, end := range []*[]byte{&r.Start, &r.End} {
 				if err == nil && i < len(args) {
 					*end, err = o.bytes("key", args[i])
@@ -254,19 +245,18 @@ func (p *Program) ctlScan(o *ctl) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
+			return o.run(func(ctx context.Context, c *client.Client) error {
 				pairs, more, err := c.Scan(ctx, r, mode)
 				if err != nil {
 					return err
 				}
-				return p.printResult(o, o.scanResult(pairs, more), func(out io.Writer) { o.printScan(out, pairs, more) })
+				return o.print(o.scanResult(pairs, more), func(out io.Writer) { o.printScan(out, pairs, more) })
 			})
 		},
 	}
 	command.Flags().IntVar(&r.Limit, "limit", 100, "maximum number of keys")
 	command.Flags().BoolVar(&r.Reverse, "reverse", false, "print in descending order, starting at END")
-	addReadFlag(command, &how)
-	return command
+	return o.withReadFlag(command)
 }
 
 func (o *ctl) scanResult(pairs []*raftcmdpb.Pair, more bool) *scanResult {

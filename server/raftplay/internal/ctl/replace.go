@@ -1,15 +1,15 @@
-package main
+package ctl
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
 	"raftplay/server/client"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/notation"
 )
 
 // replaceResult is the last line of `ctl replace --json`. Those before it are replaceProgressLines.
@@ -27,7 +27,7 @@ type replaceProgressLine struct {
 	Message string `json:"message"`
 }
 
-func (p *Program) ctlReplace(o *ctl) *cobra.Command {
+func (o *ctl) replaceCommand() *cobra.Command {
 	var with string
 	command := &cobra.Command{
 		Use:   "replace STORE --with STORE",
@@ -48,24 +48,21 @@ func (p *Program) ctlReplace(o *ctl) *cobra.Command {
 				return fmt.Errorf("--with: %w", err)
 			}
 			o.endless = !command.Flags().Changed("timeout")
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
-				moved, err := c.ReplaceStore(ctx, from, to, func(progress client.ReplaceProgress) { p.printReplaceProgress(o, progress) })
+			return o.run(func(ctx context.Context, c *client.Client) error {
+				moved, err := c.ReplaceStore(ctx, from, to, func(p client.ReplaceProgress) {
+					_ = o.printf(replaceProgressLine{Region: p.RegionID, Moved: p.Moved, Total: p.Total, Waiting: p.Waiting, Message: p.Message}, "%v", p)
+				})
 				if errors.As(err, new(*client.InvalidReplacement)) {
-					return &usageError{err}
+					return cli.Usage(err)
 				}
 				if err != nil {
 					return err
 				}
-				return p.printResult(o, replaceResult{Replaced: from, With: to, Moved: moved}, func(out io.Writer) {
-					switch moved {
-					case 0:
-						fmt.Fprintf(out, "no region has a replica on S%d\n", from)
-					case 1:
-						fmt.Fprintf(out, "no region has a replica on S%d any more: S%d has replaced it in 1 region\n", from, to)
-					default:
-						fmt.Fprintf(out, "no region has a replica on S%d any more: S%d has replaced it in %d regions\n", from, to, moved)
-					}
-				})
+				result := replaceResult{Replaced: from, With: to, Moved: moved}
+				if moved == 0 {
+					return o.printf(result, "no region has a replica on S%d", from)
+				}
+				return o.printf(result, "no region has a replica on S%d any more: S%d has replaced it in %s", from, to, notation.Count(moved, "region"))
 			})
 		},
 	}
@@ -74,13 +71,4 @@ func (p *Program) ctlReplace(o *ctl) *cobra.Command {
 		panic(err) // there is no such flag
 	}
 	return command
-}
-
-func (p *Program) printReplaceProgress(o *ctl, progress client.ReplaceProgress) {
-	if o.json {
-		_ = json.NewEncoder(p.Stdout).Encode(replaceProgressLine{
-			Region: progress.RegionID, Moved: progress.Moved, Total: progress.Total, Waiting: progress.Waiting, Message: progress.Message})
-		return
-	}
-	fmt.Fprintln(p.Stdout, progress)
 }

@@ -1,4 +1,4 @@
-package main
+package ctl
 
 import (
 	"os"
@@ -8,6 +8,7 @@ import (
 
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 func TestCtlReplacesNothingForAViewer(t *testing.T) {
@@ -17,7 +18,7 @@ func TestCtlReplacesNothingForAViewer(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, _, stderr := runCtl(t, cluster, "", "replace", "3", "--with", "4", "--token-file", file)
-	if code != exitFailed || !strings.Contains(stderr, "operator") {
+	if code != cli.ExitFailed || !strings.Contains(stderr, "operator") {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 }
@@ -27,10 +28,10 @@ func TestCtlReplacesADeadStore(t *testing.T) {
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 1", stdout: "ok\n"},
 		{args: "split m", stdout: "region 1 now ends before m, where region 1001 begins\n"},
-		{args: "replace 3", code: exitUsage, stderr: `required flag(s) "with" not set`},
-		{args: "replace 3 --with S4", code: exitUsage, stderr: `--with: "S4" is not the ID of a store`},
-		{args: "replace 3 --with 3", code: exitUsage, stderr: "S3 cannot replace itself"},
-		{args: "replace 3 --with 7", code: exitUsage, stderr: "there is no store S7: start it first (the cluster has S1, S2, S3 and S4)"},
+		{args: "replace 3", code: cli.ExitUsage, stderr: `required flag(s) "with" not set`},
+		{args: "replace 3 --with S4", code: cli.ExitUsage, stderr: `--with: "S4" is not the ID of a store`},
+		{args: "replace 3 --with 3", code: cli.ExitUsage, stderr: "S3 cannot replace itself"},
+		{args: "replace 3 --with 7", code: cli.ExitUsage, stderr: "there is no store S7: start it first (the cluster has S1, S2, S3 and S4)"},
 	})
 	cluster.Transfer(1, 1)
 	cluster.Transfer(1001, 1)
@@ -44,7 +45,7 @@ func TestCtlReplacesADeadStore(t *testing.T) {
 	})
 	cluster.Crash(2)
 	code, stdout, stderr := runCtl(t, cluster, "", "replace", "2", "--with", "3", "--timeout", "9s", "--json")
-	if code != exitFailed || stdout != "" || !strings.Contains(stderr, "S3 cannot replace S2 while it does not answer") {
+	if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, "S3 cannot replace S2 while it does not answer") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 }

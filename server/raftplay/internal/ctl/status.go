@@ -1,8 +1,7 @@
-package main
+package ctl
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -14,6 +13,8 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/server/client"
 	"raftplay/server/health"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/notation"
 )
 
 // healthResult is the output of `ctl health` with --json.
@@ -22,13 +23,6 @@ type healthResult struct {
 	// Summary is a sentence about the worst problem, or says that there is none.
 	Summary  string           `json:"summary"`
 	Problems []health.Problem `json:"problems"`
-}
-
-func (r *healthResult) exitError() error {
-	if r.State == health.Unavailable {
-		return errPrinted
-	}
-	return nil
 }
 
 // statusResult is the output of `ctl status` with --json.
@@ -87,42 +81,15 @@ func (o *ctl) region(region *metapb.Region) *regionResult {
 		ID: region.GetId(), ConfVer: region.GetRegionEpoch().GetConfVer(), Version: region.GetRegionEpoch().GetVersion(),
 		Joint: region.GetJoint(), Encoding: o.encodingOf(region.GetStartKey(), region.GetEndKey()), Peers: []peerResult{},
 	}
-	r.startText, r.endText = "-", "-"
-	if len(region.GetStartKey()) > 0 {
-		r.startText = o.text(region.GetStartKey())
-	}
-	if len(region.GetEndKey()) > 0 {
-		r.endText = o.text(region.GetEndKey())
-	}
+	r.startText, r.endText = notation.Bound(region.GetStartKey(), o.text), notation.Bound(region.GetEndKey(), o.text)
 	r.Start, r.End = encodeAs(r.Encoding, region.GetStartKey()), encodeAs(r.Encoding, region.GetEndKey())
 	for _, member := range region.GetPeers() {
-		r.Peers = append(r.Peers, peerResult{ID: member.GetId(), Store: member.GetStoreId(), Role: formatRole(member.GetRole())})
+		r.Peers = append(r.Peers, peerResult{ID: member.GetId(), Store: member.GetStoreId(), Role: notation.Role(member.GetRole())})
 	}
 	return r
 }
 
-func formatRole(role metapb.PeerRole) string {
-	name := strings.TrimPrefix(role.String(), "PEER_ROLE_")
-	return strings.ReplaceAll(strings.ToLower(name), "_", " ")
-}
-
-// formatMembers lists the stores of a region, such as "S1, S2 and S4 (learner)".
-func formatMembers(region *metapb.Region) string {
-	var members []string
-	for _, member := range region.GetPeers() {
-		name := fmt.Sprintf("S%d", member.GetStoreId())
-		if member.GetRole() != metapb.PeerRole_PEER_ROLE_VOTER {
-			name += " (" + formatRole(member.GetRole()) + ")"
-		}
-		members = append(members, name)
-	}
-	if last := len(members) - 1; last > 0 {
-		return strings.Join(members[:last], ", ") + " and " + members[last]
-	}
-	return strings.Join(members, "")
-}
-
-func (p *Program) ctlStatus(o *ctl) *cobra.Command {
+func (o *ctl) statusCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Print the stores and regions of the cluster, and whether it is healthy",
@@ -131,20 +98,15 @@ func (p *Program) ctlStatus(o *ctl) *cobra.Command {
 		Example: "  raftplay ctl status\n  raftplay ctl status --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
-				observed, err := o.health(ctx, c)
-				if err != nil {
-					return err
-				}
-				result := o.statusResult(c.ClusterID(), observed)
-				err = p.printResult(o, result, func(out io.Writer) { result.print(out) })
-				return errors.Join(err, result.exitError())
+			return o.runHealthCheck(func(c *client.Client, observed *client.ClusterHealth, h healthResult) error {
+				result := o.statusResult(c.ClusterID(), observed, h)
+				return o.print(result, result.print)
 			})
 		},
 	}
 }
 
-func (p *Program) ctlHealth(o *ctl) *cobra.Command {
+func (o *ctl) healthCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "health",
 		Short: "Check the cluster in a script: print nothing if it is healthy, and otherwise the worst problem",
@@ -154,40 +116,36 @@ func (p *Program) ctlHealth(o *ctl) *cobra.Command {
 		Example: "  raftplay ctl health\n  raftplay ctl health --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return p.runJob(o, func(ctx context.Context, c *client.Client) error {
-				observed, err := o.health(ctx, c)
-				if err != nil {
-					return err
+			return o.runHealthCheck(func(_ *client.Client, _ *client.ClusterHealth, h healthResult) error {
+				if h.State == health.Healthy && !o.json {
+					return nil
 				}
-				result := newHealthResult(observed)
-				err = p.printResult(o, result, func(out io.Writer) {
-					if result.State != health.Healthy {
-						fmt.Fprintln(out, result.Summary)
-					}
-				})
-				return errors.Join(err, result.exitError())
+				return o.printf(h, "%s", h.Summary)
 			})
 		},
 	}
 }
 
-// health returns the state of the cluster and of the client's own certificate.
-func (o *ctl) health(ctx context.Context, c *client.Client) (*client.ClusterHealth, error) {
-	h, err := c.Health(ctx)
-	if err == nil {
-		for _, problem := range o.loadedTLS.Problems() {
+// runHealthCheck is run for work that prints the state of the cluster and of the client's own certificate. It fails if keys are unavailable.
+func (o *ctl) runHealthCheck(print func(*client.Client, *client.ClusterHealth, healthResult) error) error {
+	return o.run(func(ctx context.Context, c *client.Client) error {
+		h, err := c.Health(ctx)
+		if err != nil {
+			return err
+		}
+		for _, problem := range o.CertificateProblems() {
 			h.Add(health.Problem{State: health.Degraded, Text: problem})
 		}
-	}
-	return h, err
+		err = print(c, h, healthResult{State: h.State, Summary: h.Summary, Problems: append([]health.Problem{}, h.Problems...)})
+		if h.State == health.Unavailable {
+			return cli.ErrPrinted
+		}
+		return err
+	})
 }
 
-func newHealthResult(h *client.ClusterHealth) healthResult {
-	return healthResult{State: h.State, Summary: h.Summary, Problems: append([]health.Problem{}, h.Problems...)}
-}
-
-func (o *ctl) statusResult(clusterID uint64, h *client.ClusterHealth) *statusResult {
-	result := &statusResult{healthResult: newHealthResult(h), ClusterID: clusterID, Stores: []storeResult{}, Regions: []*regionResult{}}
+func (o *ctl) statusResult(clusterID uint64, h *client.ClusterHealth, summary healthResult) *statusResult {
+	result := &statusResult{healthResult: summary, ClusterID: clusterID, Stores: []storeResult{}, Regions: []*regionResult{}}
 	for _, s := range h.Stores {
 		store := storeResult{
 			ID: s.ID, Address: s.Address, Version: s.Version, Retired: s.Retired, Regions: s.Load.GetRegions(), Leaders: s.Load.GetLeaders()}

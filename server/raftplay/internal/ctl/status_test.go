@@ -1,4 +1,4 @@
-package main
+package ctl
 
 import (
 	"encoding/json"
@@ -8,6 +8,7 @@ import (
 
 	"raftplay/server/client/clienttest"
 	"raftplay/server/health"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 // checkHealth expects `ctl status` and `ctl health` to end with a summary that matches want, and with the exit code that belongs to it.
@@ -25,9 +26,9 @@ func checkHealth(t *testing.T, cluster *clienttest.Cluster, state health.State, 
 	}
 	status, short, asJSON := run("status"), run("health"), run("status", "--json")
 	work.Wait()
-	code := exitFine
+	code := cli.ExitFine
 	if state == health.Unavailable {
-		code = exitFailed
+		code = cli.ExitFailed
 	}
 	lines := strings.Split(strings.TrimSuffix(status.stdout, "\n"), "\n")
 	if last := lines[len(lines)-1]; status.code != code || status.stderr != "" || last != want {
@@ -70,9 +71,9 @@ func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
 	}
 	var waiting sync.WaitGroup
 	for _, step := range []ctlStep{
-		{args: "get a" + inVain, code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3); start one of them again"},
-		{args: "put a 1" + inVain, code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
-		{args: "split m" + inVain, code: exitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
+		{args: "get a" + inVain, code: cli.ExitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3); start one of them again"},
+		{args: "put a 1" + inVain, code: cli.ExitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
+		{args: "split m" + inVain, code: cli.ExitFailed, stderr: "region 1 has no leader: 2 of 3 voters are down (S2, S3)"},
 	} {
 		waiting.Go(func() { ctlScript(t, cluster, []ctlStep{step}) })
 	}
@@ -80,7 +81,7 @@ func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
 
 	cluster.Crash(1)
 	for _, args := range []string{"status", "health", "get a", "put a 1"} {
-		ctlScript(t, cluster, []ctlStep{{args: args, code: exitFailed, stderr: "no store answers: 127."}})
+		ctlScript(t, cluster, []ctlStep{{args: args, code: cli.ExitFailed, stderr: "no store answers: 127."}})
 	}
 	cluster.Restart(2)
 	cluster.Restart(1)
@@ -98,7 +99,7 @@ func TestStatusTellsRegionsApart(t *testing.T) {
 	})
 	// Region 1001 moves to S3, S4 and S5.
 	for _, change := range []string{"add 4", "add 5", "remove 1", "remove 2"} {
-		if code, _, stderr := runCtl(t, cluster, "", "peer", strings.Fields(change)[0], strings.Fields(change)[1], "--region", "1001"); code != exitFine {
+		if code, _, stderr := runCtl(t, cluster, "", "peer", strings.Fields(change)[0], strings.Fields(change)[1], "--region", "1001"); code != cli.ExitFine {
 			t.Fatalf("%s: %s", change, stderr)
 		}
 	}
@@ -108,7 +109,7 @@ func TestStatusTellsRegionsApart(t *testing.T) {
 	checkHealth(t, cluster, health.Unavailable, `region 1001 has no leader: 2 of 3 voters are down (S4, S5); start one of them again`)
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 2", stdout: "ok\n"},
-		{args: "put z 2" + inVain, code: exitFailed, stderr: "region 1001 has no leader: 2 of 3 voters are down (S4, S5)"},
+		{args: "put z 2" + inVain, code: cli.ExitFailed, stderr: "region 1001 has no leader: 2 of 3 voters are down (S4, S5)"},
 	})
 	cluster.Crash(3)
 	checkHealth(t, cluster, health.Unavailable, `no store that answers has the region of the keys from "m" on; S3, S4 and S5 may have it, but must be started first`)

@@ -1,4 +1,4 @@
-package main
+package ctl
 
 import (
 	"crypto/ecdsa"
@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"raftplay/server/client/clienttest"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 // selfSigned returns a self-signed certificate for this machine, and writes it and its key to files.
@@ -62,11 +63,11 @@ func TestCtlUsesTLSWithClientCertificates(t *testing.T) {
 	own := " --tls-cert " + certFile + " --tls-key " + keyFile
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 1 --tls-ca " + certFile + own, stdout: "ok\n"},
-		{args: "put a 1 --tls-ca " + otherFile + own, code: exitFailed, stderr: "certificate signed by unknown authority"},
-		{args: "put a 1 --tls-ca " + certFile, code: exitFailed, stderr: "no store answers"},
-		{args: "put a 1", code: exitFailed, stderr: "no store answers"},
+		{args: "put a 1 --tls-ca " + otherFile + own, code: cli.ExitFailed, stderr: "certificate signed by unknown authority"},
+		{args: "put a 1 --tls-ca " + certFile, code: cli.ExitFailed, stderr: "no store answers"},
+		{args: "put a 1", code: cli.ExitFailed, stderr: "no store answers"},
 	})
 	ctlScript(t, clienttest.Start(t, clienttest.Options{Stores: 1}), []ctlStep{
-		{args: "get a --tls-ca " + certFile, code: exitFailed, stderr: "does not use TLS, but this client does"},
+		{args: "get a --tls-ca " + certFile, code: cli.ExitFailed, stderr: "does not use TLS, but this client does"},
 	})
 }

@@ -1,52 +1,125 @@
-package main
+// Package daemon is what the commands that run until they are stopped, `raftplay serve` and `raftplay store`, have in common: flags
+// (flags.go), the data folder (data_dir.go), the log, HTTP ports, and an orderly end.
+package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log"
+	"log/slog"
 	"net"
+	"net/http"
 	"net/netip"
-	"os"
-	"os/signal"
-	"syscall"
+	"slices"
 	"time"
 
-	"google.golang.org/grpc/grpclog"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"raftplay/server/internal/output"
+	"raftplay/server/auth"
+	"raftplay/server/cluster"
+	"raftplay/server/connlimit"
+	"raftplay/server/disk"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/web"
 )
 
-// flushWait is how long a server that ends waits for the reader of each output.
-const flushWait = time.Second
+// closeTimeout is how long it may take to stop everything.
+const closeTimeout = 15 * time.Second
 
-// becomeDaemon prepares the process for a command that runs until it is stopped. From now on, nothing that happens to its output ends
-// or delays it, and SIGHUP calls stop. The returned function must be called after the last output.
-func (p *Program) becomeDaemon(stop func()) (flush func()) {
-	// Programs that this one starts would inherit an ignored signal.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
-		// Unlike with other signals, a second one does not end the process at once: a terminal that is closed sends two.
-		hangUp := make(chan os.Signal, 1)
-		signal.Notify(hangUp, syscall.SIGHUP)
-		go func() { <-hangUp; stop() }()
+// Daemon is a command that has begun to start its servers.
+type Daemon struct {
+	*cli.Program
+	Log    *slog.Logger
+	Tokens *auth.Tokens
+	// Metrics has those of the process from the start.
+	Metrics *prometheus.Registry
+
+	// closers stop what has been started, in reverse order.
+	closers []func(ctx context.Context) error
+	// failed has the error of the first server that has ended by itself.
+	failed chan error
+}
+
+// Schedule makes it the program's work to call start, to wait until it is stopped or a server fails, and then to stop what start has
+// started. It may be stopped while it starts.
+func (f *Flags) Schedule(p *cli.Program, start func(context.Context, *Daemon) error) error {
+	return p.Schedule(func(ctx context.Context) (err error) {
+		if p.BeforeServing != nil {
+			p.BeforeServing()
+		}
+		d := &Daemon{Program: p, Log: Logger(p, f.level), Metrics: prometheus.NewRegistry(), failed: make(chan error, 1)}
+		d.Metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+		if d.Tokens, err = f.ReadTokens(d.Log); err != nil {
+			return err
+		}
+		if err = start(ctx, d); err == nil {
+			select {
+			case <-ctx.Done():
+			case err = <-d.failed:
+			}
+		} else if errors.Is(err, ctx.Err()) {
+			err = nil
+		}
+		return errors.Join(err, d.close())
+	})
+}
+
+// close stops what has been started. Servers finish the responses in progress.
+func (d *Daemon) close() (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	for _, stop := range slices.Backward(d.closers) {
+		err = errors.Join(err, stop(ctx))
 	}
-	notice := func(lost int) []byte {
-		return fmt.Appendf(nil, "time=%s level=WARN msg=\"lines of output were lost, because it was not read or could not be written\" lines=%d\n",
-			time.Now().Format("2006-01-02T15:04:05.000Z07:00"), lost)
+	return err
+}
+
+// OnStop calls stop at the end, before what was passed earlier.
+func (d *Daemon) OnStop(stop func(context.Context) error) { d.closers = append(d.closers, stop) }
+
+// OnClose is OnStop for what takes no context.
+func (d *Daemon) OnClose(close func() error) {
+	d.OnStop(func(context.Context) error { return close() })
+}
+
+// Defer is OnStop for what cannot fail.
+func (d *Daemon) Defer(do func()) { d.OnClose(func() error { do(); return nil }) }
+
+// FailWith ends the command with the error of a server that has ended by itself. wait returns it, or nil if the server was stopped.
+func (d *Daemon) FailWith(wait func() error) {
+	go func() {
+		if err := wait(); err != nil {
+			select {
+			case d.failed <- err:
+			default:
+			}
+		}
+	}()
+}
+
+// ListenHTTP opens the port that a flag names.
+func (d *Daemon) ListenHTTP(ctx context.Context, flag, address string) (net.Listener, error) {
+	if err := d.AwaitName(ctx, flag, address); err != nil {
+		return nil, err
 	}
-	stdout, stderr := output.New(p.Stdout, notice), output.New(p.Stderr, notice)
-	p.Stdout, p.Stderr = stdout, stderr
-	// Libraries report their own errors.
-	log.SetOutput(stderr)
-	if os.Getenv("GRPC_GO_LOG_SEVERITY_LEVEL") == "" {
-		grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, stderr))
+	listener, err := web.Listen(address)
+	if err != nil {
+		return nil, cli.Usagef("%s: %w", flag, err)
 	}
-	return func() {
-		stdout.Flush(flushWait)
-		stderr.Flush(flushWait)
-	}
+	d.Defer(func() { _ = listener.Close() }) // Once the port is served, it has been closed before.
+	return listener, nil
+}
+
+// Serve serves HTTP on one port. Unless options say otherwise, half of the port's share of connections may come from one address.
+func (d *Daemon) Serve(listener net.Listener, handler http.Handler, files connlimit.Shares, options web.ServerOptions) (url string) {
+	options.Log, options.Registerer, options.ConnectionsMax = d.Log, d.Metrics, files.ConnectionsMax
+	options.ConnectionsPerAddressMax = cmp.Or(options.ConnectionsPerAddressMax, files.ConnectionsMax/2)
+	server := web.Serve(listener, handler, options)
+	d.OnClose(server.Close)
+	d.FailWith(func() error { return <-server.Failed() })
+	return server.URL()
 }
 
 const (
@@ -56,8 +129,8 @@ const (
 	nameInterval = 250 * time.Millisecond
 )
 
-// awaitName waits until the host of an address to listen on is known. It returns ctx.Err() if the server is stopped meanwhile.
-func (p *Program) awaitName(ctx context.Context, flag, address string) error {
+// AwaitName waits until the host of an address to listen on is known. It returns ctx.Err() if the server is stopped meanwhile.
+func (d *Daemon) AwaitName(ctx context.Context, flag, address string) error {
 	host, _, _ := net.SplitHostPort(address)
 	if _, err := netip.ParseAddr(host); err == nil || host == "" {
 		return nil
@@ -71,14 +144,27 @@ func (p *Program) awaitName(ctx context.Context, flag, address string) error {
 			if failure, is := errors.AsType[*net.DNSError](err); is {
 				err = errors.New(failure.Err)
 			}
-			return &usageError{fmt.Errorf("%s: the name %s has no address after %v (%w): correct it, or use an IP address", flag, host, nameWait, err)}
+			return cli.Usagef("%s: the name %s has no address after %v (%w): correct it, or use an IP address", flag, host, nameWait, err)
 		}
 		if !said {
-			fmt.Fprintf(p.Stdout, "waiting up to %v until the name %s has an address\n", nameWait, host)
+			fmt.Fprintf(d.Stdout, "waiting up to %v until the name %s has an address\n", nameWait, host)
 		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(nameInterval):
 		}
 	}
+}
+
+// AsUsage marks errors that the user can correct, such as a data folder of another store or a port in use.
+func AsUsage(err error) error {
+	for _, kind := range []error{
+		disk.ErrOtherCluster, disk.ErrOtherStore, disk.ErrNewerFormat, disk.ErrInUse, disk.ErrNotDataDir, disk.ErrNotDirectory,
+		disk.ErrPermission, disk.ErrDataMissing, cluster.ErrConfig, cluster.ErrPortTaken, cluster.ErrNotAdmitted,
+	} {
+		if errors.Is(err, kind) {
+			return cli.Usage(err)
+		}
+	}
+	return err
 }

@@ -1,4 +1,5 @@
-package main
+// Package explain is `raftplay explain`, which passes files of logs to core/etcdlog (files.go) and prints what that finds.
+package explain
 
 import (
 	"bufio"
@@ -12,12 +13,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core/etcdlog"
+	"raftplay/server/raftplay/internal/cli"
 )
 
-type explainOptions struct{ asJSON, findings, all bool }
+type flags struct{ asJSON, findings, all bool }
 
-func (p *Program) explainCommand() *cobra.Command {
-	var options explainOptions
+// Command returns `raftplay explain`.
+func Command(p *cli.Program) *cobra.Command {
+	var options flags
 	command := &cobra.Command{
 		Use:   "explain FILE...",
 		Short: "Say from the logs of etcd or TiKV what is wrong, and why the leader changed",
@@ -39,8 +42,7 @@ func (p *Program) explainCommand() *cobra.Command {
 			if options.asJSON && options.findings {
 				return errors.New("--json prints the changes of leader and --findings the findings, both as JSON: choose one")
 			}
-			p.job = func(ctx context.Context) error { return p.explain(ctx, args, options) }
-			return nil
+			return p.Schedule(func(ctx context.Context) error { return explain(ctx, p, args, options) })
 		},
 	}
 	command.Flags().BoolVar(&options.asJSON, "json", false, "print the changes of leader as JSON objects, one per line")
@@ -49,9 +51,9 @@ func (p *Program) explainCommand() *cobra.Command {
 	return command
 }
 
-func (p *Program) explain(ctx context.Context, args []string, options explainOptions) error {
+func explain(ctx context.Context, p *cli.Program, args []string, options flags) error {
 	logs := &etcdlog.Logs{Now: time.Now().UnixMicro()}
-	if err := p.readLogs(ctx, logs, args); err != nil {
+	if err := readLogs(ctx, p, logs, args); err != nil {
 		return err
 	}
 	changes := logs.Changes()

@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"bytes"
@@ -8,18 +8,23 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
+
+var program = clitest.With(Command)
 
 // incident is the path of the log of a member in a real incident.
 func incident(name, member string) string {
-	return filepath.Join("..", "..", "core", "etcdlog", "testdata", "incidents", name, member+".log.gz")
+	return filepath.Join("../../../../core/etcdlog/testdata/incidents", name, member+".log.gz")
 }
 
 func TestExplainSaysWhyTheLeaderChanged(t *testing.T) {
 	m1, m2, m3 := incident("leader-frozen", "m1"), incident("leader-frozen", "m2"), incident("leader-frozen", "m3")
-	code, stdout, stderr := runProgram(t, "explain", m1, m2, m3)
+	code, stdout, stderr := program.Run(t, "explain", m1, m2, m3)
 	sentence, evidence, _ := strings.Cut(stdout, "\n")
-	if code != exitFine || stderr != "" || !strings.HasPrefix(sentence, "At 16:52:12, m2 took over from m1, which had been frozen for at least 3 s") ||
+	if code != cli.ExitFine || stderr != "" || !strings.HasPrefix(sentence, "At 16:52:12, m2 took over from m1, which had been frozen for at least 3 s") ||
 		!strings.Contains(evidence, m1+":101") || !strings.Contains(evidence, "m2 became leader at term 3") {
 		t.Errorf("code %d, stderr %q\n%s", code, stderr, stdout)
 	}
@@ -29,18 +34,18 @@ func TestExplainSaysWhyTheLeaderChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	p := &Program{Stdin: bytes.NewReader(content), Stdout: &out, Stderr: &out, Site: onePage}
-	if code := execute(t.Context(), p, []string{"explain", "-"}); code != exitFine || !strings.Contains(out.String(), "m2 took over from m1") {
+	p := &cli.Program{Stdin: bytes.NewReader(content), Stdout: &out, Stderr: &out, Site: clitest.OnePage}
+	if code := program.Execute(t.Context(), p, []string{"explain", "-"}); code != cli.ExitFine || !strings.Contains(out.String(), "m2 took over from m1") {
 		t.Errorf("from standard input: code %d\n%s", code, out.String())
 	}
 }
 
 func TestExplainExpandsWildcardsThatTheShellHasLeft(t *testing.T) {
-	_, want, _ := runProgram(t, "explain", incident("leader-frozen", "m1"), incident("leader-frozen", "m2"), incident("leader-frozen", "m3"))
-	if code, got, stderr := runProgram(t, "explain", incident("leader-frozen", "m*")); code != exitFine || got != want {
+	_, want, _ := program.Run(t, "explain", incident("leader-frozen", "m1"), incident("leader-frozen", "m2"), incident("leader-frozen", "m3"))
+	if code, got, stderr := program.Run(t, "explain", incident("leader-frozen", "m*")); code != cli.ExitFine || got != want {
 		t.Errorf("code %d, %s%s", code, got, stderr)
 	}
-	if code, _, stderr := runProgram(t, "explain", "none*.log"); code != exitUsage || !strings.Contains(stderr, "none*.log") {
+	if code, _, stderr := program.Run(t, "explain", "none*.log"); code != cli.ExitUsage || !strings.Contains(stderr, "none*.log") {
 		t.Errorf("no match: code %d, %s", code, stderr)
 	}
 }
@@ -50,9 +55,9 @@ func TestExplainPrintsJSONLines(t *testing.T) {
 	for _, m := range []string{"m1", "m2", "m3", "m4", "m5"} {
 		args = append(args, incident("two-causes", m))
 	}
-	code, stdout, stderr := runProgram(t, args...)
+	code, stdout, stderr := program.Run(t, args...)
 	lines := strings.Split(strings.TrimSpace(stdout), "\n")
-	if code != exitFine || stderr != "" || len(lines) != 2 {
+	if code != cli.ExitFine || stderr != "" || len(lines) != 2 {
 		t.Fatalf("code %d, stderr %q\n%s", code, stderr, stdout)
 	}
 	var change struct {
@@ -84,13 +89,13 @@ func TestExplainPrintsJSONLines(t *testing.T) {
 	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, stdout, _ = runProgram(t, "explain", "--json", name)
+	_, stdout, _ = program.Run(t, "explain", "--json", name)
 	if !strings.Contains(stdout, `{"at":null,"from":"5c1726035c5fa1ec","to":null,"term":2,`) {
 		t.Errorf("without a new leader:\n%s", stdout)
 	}
 
 	// Nothing has changed.
-	if code, stdout, stderr := runProgram(t, "explain", "--json", incident("control", "m1")); code != exitFine || stdout != "" || stderr != "" {
+	if code, stdout, stderr := program.Run(t, "explain", "--json", incident("control", "m1")); code != cli.ExitFine || stdout != "" || stderr != "" {
 		t.Errorf("code %d, stderr %q\n%s", code, stderr, stdout)
 	}
 }
@@ -110,13 +115,13 @@ func TestExplainPrintsFindingsAndRegions(t *testing.T) {
 		lines = append(lines, fmt.Sprintf(`[2026/05/04 18:00:01.000 +08:00] [INFO] [raft.rs:7] ["became leader at term 7"] [raft_id=%d1] [region_id=%[1]d0]`, region+1))
 	}
 	log := writeLog(t, lines...)
-	code, stdout, stderr := runProgram(t, "explain", "--json", log)
-	if first, _, _ := strings.Cut(stdout, "\n"); code != exitFine || stderr != "" || strings.Count(stdout, "\n") != 6 ||
+	code, stdout, stderr := program.Run(t, "explain", "--json", log)
+	if first, _, _ := strings.Cut(stdout, "\n"); code != cli.ExitFine || stderr != "" || strings.Count(stdout, "\n") != 6 ||
 		!strings.Contains(first, `"from":null,"to":"11","term":7`) || !strings.HasSuffix(first, `"region":10}`) {
 		t.Errorf("code %d, stderr %q\n%s", code, stderr, stdout)
 	}
 
-	_, stdout, _ = runProgram(t, "explain", "--findings", log)
+	_, stdout, _ = program.Run(t, "explain", "--findings", log)
 	var findings []findingJSON
 	if err := json.Unmarshal([]byte("["+strings.ReplaceAll(strings.TrimSpace(stdout), "\n", ",")+"]"), &findings); err != nil || len(findings) != 2 {
 		t.Fatalf("%v\n%s", err, stdout)
@@ -126,37 +131,37 @@ func TestExplainPrintsFindingsAndRegions(t *testing.T) {
 		t.Errorf("%s", stdout)
 	}
 
-	if _, stdout, _ = runProgram(t, "explain", "--all", log); strings.Count(stdout, "became leader in term 7") != 6 {
+	if _, stdout, _ = program.Run(t, "explain", "--all", log); strings.Count(stdout, "became leader in term 7") != 6 {
 		t.Errorf("--all:\n%s", stdout)
 	}
-	if code, _, stderr = runProgram(t, "explain", "--json", "--findings", log); code != exitUsage || !strings.Contains(stderr, "choose one") {
+	if code, _, stderr = program.Run(t, "explain", "--json", "--findings", log); code != cli.ExitUsage || !strings.Contains(stderr, "choose one") {
 		t.Errorf("both forms: code %d, %s", code, stderr)
 	}
 }
 
 func TestExplainSaysThatHashicorpsRaftIsNotSupported(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "explain", writeLog(t, "2026-05-04T10:00:01.000Z [WARN]  agent.server.raft: heartbeat timeout reached, starting election"))
-	if code != exitUsage || stdout != "" || !strings.Contains(stderr, "HashiCorp's raft (Consul, Vault, Nomad), which is not supported") {
+	code, stdout, stderr := program.Run(t, "explain", writeLog(t, "2026-05-04T10:00:01.000Z [WARN]  agent.server.raft: heartbeat timeout reached, starting election"))
+	if code != cli.ExitUsage || stdout != "" || !strings.Contains(stderr, "HashiCorp's raft (Consul, Vault, Nomad), which is not supported") {
 		t.Errorf("code %d, printed %q, %s", code, stdout, stderr)
 	}
 }
 
 func TestExplainReportsOtherFilesInOneSentence(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "explain", "explain_test.go")
-	if code != exitUsage || stdout != "" {
+	code, stdout, stderr := program.Run(t, "explain", "explain_test.go")
+	if code != cli.ExitUsage || stdout != "" {
 		t.Errorf("code %d, printed %q", code, stdout)
 	}
-	checkOneSentence(t, "a Go file", stderr)
+	clitest.CheckOneSentence(t, "a Go file", stderr)
 
-	code, stdout, stderr = runProgram(t, "explain", "explain_test.go", incident("leader-killed", "m2"))
-	if code != exitFine || !strings.Contains(stdout, "took over") {
+	code, stdout, stderr = program.Run(t, "explain", "explain_test.go", incident("leader-killed", "m2"))
+	if code != cli.ExitFine || !strings.Contains(stdout, "took over") {
 		t.Errorf("code %d, printed %q", code, stdout)
 	}
-	checkOneSentence(t, "a Go file next to a log", stderr)
+	clitest.CheckOneSentence(t, "a Go file next to a log", stderr)
 
-	code, _, stderr = runProgram(t, "explain", "missing.log")
-	if code != exitUsage {
+	code, _, stderr = program.Run(t, "explain", "missing.log")
+	if code != cli.ExitUsage {
 		t.Errorf("code %d", code)
 	}
-	checkOneSentence(t, "a missing file", stderr)
+	clitest.CheckOneSentence(t, "a missing file", stderr)
 }

@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"context"
@@ -12,17 +12,17 @@ import (
 
 	"raftplay/core/etcdlog"
 	"raftplay/server/internal/input"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/notation"
 )
 
 // readLogs reads the files, folders and archives that the arguments of explain name. It fails if none has lines that logs understands.
-func (p *Program) readLogs(ctx context.Context, logs *etcdlog.Logs, args []string) error {
+func readLogs(ctx context.Context, p *cli.Program, logs *etcdlog.Logs, args []string) error {
 	r := logReader{logs: logs, buffer: make([]byte, 256<<10), failed: map[string]bool{}}
-	progress := newProgress(p.Stderr)
+	progress := p.Progress()
 	walk := input.Walk{Text: r.read, Failed: r.fail, Ignored: func(name string) { r.ignored = append(r.ignored, name) }}
 	walk.Reading = func(name string) error {
-		if progress.due() {
-			progress.replaceLine(fmt.Sprintf("%d MB: %s ", r.bytes>>20, shortName(name)))
-		}
+		progress.Note(func() string { return fmt.Sprintf("%d MB: %s", r.bytes>>20, shortName(name)) })
 		if ctx.Err() != nil {
 			return fmt.Errorf("interrupted while reading %s", name)
 		}
@@ -36,20 +36,20 @@ func (p *Program) readLogs(ctx context.Context, logs *etcdlog.Logs, args []strin
 		} else {
 			err = walk.Path(name)
 		}
-		progress.clear()
+		progress.Clear()
 		if err != nil && ctx.Err() != nil {
 			return err
 		} else if err != nil {
-			return &usageError{err}
+			return cli.Usage(err)
 		}
 	}
 
 	sentences, found := r.summary(names)
 	for i, sentence := range sentences {
 		if !found && i == len(sentences)-1 {
-			return &usageError{errors.New(sentence)}
+			return cli.Usage(errors.New(sentence))
 		}
-		fmt.Fprintf(p.Stderr, "raftplay: %s\n", sentence)
+		p.Warnf("%s", sentence)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (r *logReader) fail(name string, err error) {
 func (r *logReader) summary(args []string) (sentences []string, found bool) {
 	for _, f := range r.failures {
 		if f.more > 0 {
-			f.name += fmt.Sprintf(", like %s,", moreFiles(f.more))
+			f.name += fmt.Sprintf(", like %s,", notation.Count(f.more, "more file"))
 		}
 		sentences = append(sentences, f.name+" "+f.predicate)
 	}
@@ -149,16 +149,9 @@ func someNames(names []string) string {
 		shown = append(shown, shortName(name))
 	}
 	if len(names) > namesMax {
-		return strings.Join(shown, ", ") + " and " + moreFiles(len(names)-namesMax)
+		return strings.Join(shown, ", ") + " and " + notation.Count(len(names)-namesMax, "more file")
 	}
 	return strings.Join(shown, ", ")
-}
-
-func moreFiles(n int) string {
-	if n == 1 {
-		return "1 more file"
-	}
-	return fmt.Sprintf("%d more files", n)
 }
 
 // shortName keeps the end of a long name, which says most about the file.

@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"archive/zip"
@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
 
 // bundle returns the files of a support bundle, in which only m2.log.gz is a log.
@@ -46,11 +49,11 @@ func TestExplainFindsTheLogsInFoldersAndArchives(t *testing.T) {
 	_ = w.Close()
 	archive := filepath.Join(folderWith(t, map[string][]byte{"bundle.zip": packed.Bytes()}), "bundle.zip")
 	for path, want := range map[string]string{folderWith(t, bundle(t)): "m2.log.gz:", archive: "bundle.zip/dir/m2.log.gz:"} {
-		code, stdout, stderr := runProgram(t, "explain", path)
-		if code != exitFine || !strings.Contains(stdout, want) || !strings.HasSuffix(stderr, "and 49 more files\n") || strings.Contains(stderr, "\u202e") {
+		code, stdout, stderr := program.Run(t, "explain", path)
+		if code != cli.ExitFine || !strings.Contains(stdout, want) || !strings.HasSuffix(stderr, "and 49 more files\n") || strings.Contains(stderr, "\u202e") {
 			t.Errorf("code %d, %s%s", code, stderr, stdout)
 		}
-		checkOneSentence(t, path, stderr)
+		clitest.CheckOneSentence(t, path, stderr)
 	}
 }
 
@@ -61,15 +64,15 @@ func TestExplainSaysWhatItCouldNotRead(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{nil, exitUsage, "no lines of etcd or TiKV in "},
-		{map[string][]byte{"a": journal, "b": journal}, exitUsage, "a, like 1 more file, is a binary journal of systemd: turn it into text with `journalctl --file"},
-		{map[string][]byte{"a": []byte("\xfd7zXZ\x00"), "b": log}, exitFine, "`xz -d`"},
-		{map[string][]byte{"a": log[:len(log)-20]}, exitFine, "a could only be read in part, because it is a truncated gzip file"},
+		{nil, cli.ExitUsage, "no lines of etcd or TiKV in "},
+		{map[string][]byte{"a": journal, "b": journal}, cli.ExitUsage, "a, like 1 more file, is a binary journal of systemd: turn it into text with `journalctl --file"},
+		{map[string][]byte{"a": []byte("\xfd7zXZ\x00"), "b": log}, cli.ExitFine, "`xz -d`"},
+		{map[string][]byte{"a": log[:len(log)-20]}, cli.ExitFine, "a could only be read in part, because it is a truncated gzip file"},
 	} {
-		code, _, stderr := runProgram(t, "explain", folderWith(t, c.files))
+		code, _, stderr := program.Run(t, "explain", folderWith(t, c.files))
 		if code != c.code || !strings.Contains(stderr, c.want) {
 			t.Errorf("code %d, %swant %q", code, stderr, c.want)
 		}
-		checkOneSentence(t, c.want, stderr)
+		clitest.CheckOneSentence(t, c.want, stderr)
 	}
 }

@@ -1,4 +1,5 @@
-package main
+// Package runs reads the runs and recordings that the page has saved, and plays runs (play.go), for `raftplay sim` and `raftplay trace`.
+package runs
 
 import (
 	"bytes"
@@ -13,21 +14,11 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/gateway"
 	"raftplay/server/internal/input"
+	"raftplay/server/raftplay/internal/cli"
 )
 
-// openInput opens a file, or standard input if the name is -. It also returns what to call it in errors.
-func openInput(name string, stdin io.Reader) (file io.ReadCloser, called string, err error) {
-	if name == "-" {
-		return io.NopCloser(stdin), "standard input", nil
-	}
-	if file, err = input.Open(name); err != nil {
-		return nil, "", err
-	}
-	return file, name, nil
-}
-
-// readTrace reads a recording or an exported run. One of them is nil.
-func readTrace(name string, stdin io.Reader) (recording *sessionpb.Recording, run *sessionpb.Run, err error) {
+// ReadTrace reads a recording or an exported run. One of them is nil.
+func ReadTrace(name string, stdin io.Reader) (recording *sessionpb.Recording, run *sessionpb.Run, err error) {
 	err = readContent(name, stdin, "is neither a recording nor an exported run", func(content *input.Content) (err error) {
 		if content.Kind() == input.Recording {
 			recording, err = gateway.ReadRecording(content)
@@ -39,8 +30,8 @@ func readTrace(name string, stdin io.Reader) (recording *sessionpb.Recording, ru
 	return recording, run, err
 }
 
-// readRun reads a run that the page has exported.
-func readRun(name string, stdin io.Reader) (run *sessionpb.Run, err error) {
+// ReadRun reads a run that the page has exported.
+func ReadRun(name string, stdin io.Reader) (run *sessionpb.Run, err error) {
 	err = readContent(name, stdin, "is not an exported run", func(content *input.Content) (err error) {
 		run, err = decodeRun(content)
 		return err
@@ -50,7 +41,7 @@ func readRun(name string, stdin io.Reader) (run *sessionpb.Run, err error) {
 
 // readContent passes a file's content to decode, and returns errors as sentences about the file. isOther says that it is not the wanted kind.
 func readContent(name string, stdin io.Reader, isOther string, decode func(*input.Content) error) error {
-	file, called, err := openInput(name, stdin)
+	file, called, err := cli.OpenInput(name, stdin)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
-package main
+package serve
 
 import (
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,19 +12,14 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
 
 // A class whose devices are all clients has a cluster on the server.
 func TestAClassWatchesItsCluster(t *testing.T) {
-	p := &Program{Stdout: io.Discard, Stderr: io.Discard, Site: onePage}
-	if err := p.ParseFlags([]string{"serve", "--classroom", "--listen", "127.0.0.1:0"}); err != nil {
-		t.Fatal(err)
-	}
-	if err := p.Run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	defer p.Close()
-	conn, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(p.server.URL(), "http")+"api/classroom", nil)
+	p := program.Start(t, "serve", "--classroom", "--listen", "127.0.0.1:0")
+	conn, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(p.URL, "http")+"api/classroom", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,14 +36,14 @@ func TestAClassWatchesItsCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_ = conn.SetReadDeadline(time.Now().Add(hangLimit))
+	_ = conn.SetReadDeadline(time.Now().Add(clitest.HangLimit))
 	for len(room.Clusters.Clusters) == 0 || room.Secret == "" {
 		if err := conn.ReadJSON(&room); err != nil {
 			t.Fatal(err)
 		}
 	}
 	attachWith := func(token string) (*testViewer, *sessionpb.Frame) {
-		v := connect(t, p, "api/classroom/live/"+room.Code+"/"+room.Clusters.Clusters[0].ID)
+		v := dial(t, p, "api/classroom/live/"+room.Code+"/"+room.Clusters.Clusters[0].ID)
 		return v, v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: token}})
 	}
 	if _, first := attachWith("a-student-who-guesses"); first.GetClosed() == "" {
@@ -104,12 +98,12 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 		Live          struct{ ID, Token string }
 	}
 	enter := func(first string) *websocket.Conn {
-		conn, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(p.server.URL(), "http")+"api/classroom", nil)
+		conn, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(p.URL, "http")+"api/classroom", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { conn.Close() })
-		_ = conn.SetReadDeadline(time.Now().Add(hangLimit))
+		_ = conn.SetReadDeadline(time.Now().Add(clitest.HangLimit))
 		if err := conn.WriteMessage(websocket.TextMessage, []byte(first)); err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +135,7 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 	show(`{"shown":{"live":true},"live":"` + viewer + `"}`)
 	live := until(student, func(r *room) bool { return r.Live.ID != "" }).Live
 
-	watcher := connect(t, p, "api/classroom/live/"+code+"/"+live.ID)
+	watcher := dial(t, p, "api/classroom/live/"+code+"/"+live.ID)
 	watcher.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: live.Token}})
 	watcher.until("the leader", func() bool { return watcher.leader() == 1 })
 	if r := watcher.act(put("city", "Oslo")); r.GetFailure() == "" {
@@ -151,12 +145,12 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 		Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: []byte("city")}}}}})); r.GetFailure() != "you can only watch this cluster" {
 		t.Errorf("a student has read from the cluster: %v", r)
 	}
-	if first := connect(t, p, "api/live").request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: live.Token}}); first.GetClosed() == "" {
+	if first := dial(t, p, "api/live").request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: live.Token}}); first.GetClosed() == "" {
 		t.Error("the class's token is valid elsewhere")
 	}
 	show(`{"shown":{"lesson":"b"}}`)
 	until(student, func(r *room) bool { return r.Shown.Lesson == "b" && r.Code != "" && r.Live.ID == "" })
-	_ = watcher.conn.SetReadDeadline(time.Now().Add(hangLimit))
+	_ = watcher.conn.SetReadDeadline(time.Now().Add(clitest.HangLimit))
 	for {
 		if _, _, err := watcher.conn.ReadMessage(); err != nil {
 			if !websocket.IsCloseError(err, websocket.CloseGoingAway) {
@@ -168,9 +162,9 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 }
 
 func TestAClassBehindAProxyIsSentToThePublicAddress(t *testing.T) {
-	p := startServer(t, "serve", "--classroom", "--listen", "127.0.0.1:0", "--trusted-proxy", "127.0.0.1", "--allow-origin", "https://raft.example/")
-	if !strings.Contains(p.notes, "through your proxy, at https://raft.example\n") {
-		t.Error(p.notes)
+	p := program.Start(t, "serve", "--classroom", "--listen", "127.0.0.1:0", "--trusted-proxy", "127.0.0.1", "--allow-origin", "https://raft.example/")
+	if !strings.Contains(p.Stdout.String(), "through your proxy, at https://raft.example\n") {
+		t.Error(p.Stdout.String())
 	}
 }
 
@@ -186,12 +180,12 @@ func TestNoErrorHasThePasswordOfNATS(t *testing.T) {
 		{"-nats=u:secret@127.0.0.1:1"},
 		{"nats://u:secret@127.0.0.1:1"},
 		{"--stores", "nats://u:secret@127.0.0.1:1"},
-		{"--config", writeFile(t, "a.yaml", "nats: nats://u:se%cret@127.0.0.1:1")},
-		{"--config", writeFile(t, "b.yaml", "nats:nats://u:secret@127.0.0.1:1")},
-		{"--config", writeFile(t, "c.yaml", `nats: "nats://u:secret\q@127.0.0.1:1"`)},
+		{"--config", clitest.WriteFile(t, "a.yaml", "nats: nats://u:se%cret@127.0.0.1:1")},
+		{"--config", clitest.WriteFile(t, "b.yaml", "nats:nats://u:secret@127.0.0.1:1")},
+		{"--config", clitest.WriteFile(t, "c.yaml", `nats: "nats://u:secret\q@127.0.0.1:1"`)},
 	} {
-		code, out, said := runProgram(t, append([]string{"serve", "--classroom", "--listen", "127.0.0.1:0"}, args...)...)
-		if checkOneSentence(t, strings.Join(args, " "), said); code != exitUsage || strings.Contains(out+said, "cret") {
+		code, out, said := program.Run(t, append([]string{"serve", "--classroom", "--listen", "127.0.0.1:0"}, args...)...)
+		if clitest.CheckOneSentence(t, strings.Join(args, " "), said); code != cli.ExitUsage || strings.Contains(out+said, "cret") {
 			t.Errorf("%v: code %d, %s%s", args, code, out, said)
 		}
 	}

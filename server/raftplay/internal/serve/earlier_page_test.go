@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"compress/gzip"
@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -54,14 +53,14 @@ func recordedPage(t *testing.T, name string) (requests []*sessionpb.Request, rep
 
 // TestPagesOfEarlierVersionsGetTheSameReplies replays what a page sent when S3 was the leader.
 func TestPagesOfEarlierVersionsGetTheSameReplies(t *testing.T) {
-	recordings, err := filepath.Glob("testdata/version-*/page.gz")
+	recordings, err := filepath.Glob("../../testdata/version-*/page.gz")
 	if err != nil || len(recordings) == 0 {
 		t.Fatalf("no recordings: %v", err)
 	}
 	for _, name := range recordings {
 		p, operator := serveAndAttach(t, "", "--election-ticks", "30")
 		operator.makeLeader(3)
-		v := connect(t, p, "api/live")
+		v := dial(t, p, "api/live")
 		requests, replies := recordedPage(t, name)
 		for _, request := range requests {
 			v.request(request)
@@ -112,22 +111,4 @@ func essence(r *sessionpb.Reply) *sessionpb.Reply {
 		split.Right = nil
 	}
 	return r
-}
-
-func TestTraceReadsRecordingsOfEarlierVersions(t *testing.T) {
-	recordings, err := filepath.Glob("testdata/version-*/recording.raftplay")
-	if err != nil || len(recordings) == 0 {
-		t.Fatalf("no recordings: %v", err)
-	}
-	for _, name := range recordings {
-		code, stdout, stderr := runProgram(t, "trace", name)
-		if code != exitFine || stderr != "" {
-			t.Errorf("%s: code %d, %s", name, code, stderr)
-		}
-		for _, part := range []string{`{"put":{"key":"city","value":"Oslo"}}`, `"event":"role_changed"`, `"event":"applied"`, `"event":"region_changed"`} {
-			if !strings.Contains(stdout, part) {
-				t.Errorf("%s has no %s", name, part)
-			}
-		}
-	}
 }

@@ -1,27 +1,31 @@
-package main
+package serve
 
 import (
 	"os"
 	"strings"
 	"testing"
+
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
+	"raftplay/server/raftplay/internal/connect"
 )
 
 func TestAServeThatFailsToStartKeepsTheEndpointsOfTheRunningOne(t *testing.T) {
 	p, _ := serveAndAttach(t, "")
-	before, err := readEndpoints()
+	before, err := connect.ReadEndpoints()
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := strings.Trim(strings.TrimPrefix(p.server.URL(), "http://"), "/")
+	address := strings.Trim(strings.TrimPrefix(p.URL, "http://"), "/")
 	folder := t.TempDir()
 	for _, args := range [][]string{
 		{"serve", "--listen", address, "--data-dir", folder}, {"serve", "--listen", "127.0.0.1:0", "--host", "not a name"},
 	} {
-		code, _, stderr := runProgram(t, args...)
-		if code != exitUsage {
+		code, _, stderr := program.Run(t, args...)
+		if code != cli.ExitUsage {
 			t.Errorf("%v: code %d, %s", args, code, stderr)
 		}
-		if after, err := readEndpoints(); err != nil || strings.Join(after, ",") != strings.Join(before, ",") {
+		if after, err := connect.ReadEndpoints(); err != nil || strings.Join(after, ",") != strings.Join(before, ",") {
 			t.Errorf("%v: the note was %v and is %v, %v", args, before, after, err)
 		}
 	}
@@ -37,10 +41,10 @@ func TestTheStoresOfServeRequireItsTokens(t *testing.T) {
 	if r := v.act(put("city", "Oslo")); r.GetFailure() != "" {
 		t.Fatal(r.GetFailure())
 	}
-	if code, _, stderr := runProgram(t, "ctl", "put", "city", "Kyoto", "--endpoints", p.endpoints); code == exitFine || !strings.Contains(stderr, "token") {
+	if code, _, stderr := program.Run(t, "ctl", "put", "city", "Kyoto", "--endpoints", p.Endpoints); code == cli.ExitFine || !strings.Contains(stderr, "token") {
 		t.Errorf("without a token: code %d, %s", code, stderr)
 	}
-	if code, stdout, stderr := runProgram(t, "ctl", "get", "city", "--endpoints", p.endpoints, "--token-file", operator); code != exitFine || !strings.Contains(stdout, "Oslo") {
+	if code, stdout, stderr := program.Run(t, "ctl", "get", "city", "--endpoints", p.Endpoints, "--token-file", operator); code != cli.ExitFine || !strings.Contains(stdout, "Oslo") {
 		t.Errorf("with the token: code %d, %s%s", code, stdout, stderr)
 	}
 }
@@ -67,7 +71,7 @@ func TestServeReplacesItsTokensWithoutARestart(t *testing.T) {
 		t.Errorf("with the next token: %v", r)
 	}
 	// The command line, and the connections of the page's server to its own stores, use the next token too.
-	if code, stdout, stderr := runProgram(t, "ctl", "get", "city", "--endpoints", p.endpoints, "--token-file", file); code != exitFine || stdout != "Kyoto" {
+	if code, stdout, stderr := program.Run(t, "ctl", "get", "city", "--endpoints", p.Endpoints, "--token-file", file); code != cli.ExitFine || stdout != "Kyoto" {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 }
@@ -88,11 +92,11 @@ func TestErrorsThatTheUserCanCorrectHaveTheUsageExitCode(t *testing.T) {
 		"--listen":               {"store", "--id", "1", "--peers", "1=127.0.0.1:1", "--data-dir", t.TempDir(), "--listen", "nowhere", "--insecure"},
 		"an odd folder":          {"serve", "--listen", "127.0.0.1:0", "--data-dir", "/dev/null/folder"},
 	} {
-		code, _, stderr := runProgram(t, args...)
-		if code != exitUsage {
+		code, _, stderr := program.Run(t, args...)
+		if code != cli.ExitUsage {
 			t.Errorf("%s: code %d, %s", what, code, stderr)
 		}
-		checkOneSentence(t, what, stderr)
+		clitest.CheckOneSentence(t, what, stderr)
 		if what == "--listen" && strings.Contains(stderr, "--insecure") {
 			t.Errorf("the error was printed twice: %s", stderr)
 		}

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"context"
@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 
 	"raftplay/server/etcd"
 	"raftplay/server/gateway"
 	"raftplay/server/internal/input"
 	"raftplay/server/internal/parse"
+	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/transport"
 )
 
@@ -111,41 +111,42 @@ func (f *etcdFlags) readPassword() (string, error) {
 }
 
 // openEtcd attaches to a cluster of etcd.
-func (p *Program) openEtcd(f *etcdFlags, config gateway.Config, registry *prometheus.Registry) (*gateway.Gateway, error) {
+func (s *server) openEtcd(config gateway.Config) (*gateway.Gateway, error) {
+	f := &s.o.etcd
 	reach := etcd.Config{Endpoints: f.endpoints, Metrics: f.metrics, Logs: f.logs, Logger: config.Logger}
 	variables := strings.Join(f.variables, ", ")
 	if variables != "" {
-		p.notes += "it uses etcdctl's " + variables + "\n"
+		s.notes += "it uses etcdctl's " + variables + "\n"
 	}
 	if f.tls != (transport.TLSFiles{}) {
 		clientTLS, err := transport.LoadClientTLS(f.tls)
 		if err != nil && variables != "" {
-			return nil, &usageError{fmt.Errorf("%w (with %s)", err, variables)}
+			return nil, cli.Usagef("%w (with %s)", err, variables)
 		} else if err != nil {
-			return nil, &usageError{err}
+			return nil, cli.Usage(err)
 		}
-		p.watchCertificates(clientTLS, "etcd", registry, config.Logger)
+		s.Defer(clientTLS.Watch("etcd", s.Log, s.Metrics))
 		reach.TLS = clientTLS.Client()
 	}
 	if password, err := f.readPassword(); err != nil {
-		return nil, &usageError{err}
+		return nil, cli.Usage(err)
 	} else if password != "" {
 		reach.User, reach.Password = f.user, f.readPassword
 	} else if f.user != "" {
-		p.notes += "it does not log in, because ETCDCTL_USER has no password: set ETCDCTL_PASSWORD, or add --etcd-password-file\n"
+		s.notes += "it does not log in, because ETCDCTL_USER has no password: set ETCDCTL_PASSWORD, or add --etcd-password-file\n"
 	}
 	c, err := etcd.Open(reach)
 	if err != nil {
-		return nil, &usageError{fmt.Errorf("--etcd: %w", err)}
+		return nil, cli.Usagef("--etcd: %w", err)
 	}
-	p.closers = append(p.closers, func(context.Context) error { return c.Close() })
+	s.OnClose(c.Close)
 	config.Cluster, config.Hidden = c, c.Hidden()
 	ctx, cancel := context.WithTimeout(context.Background(), etcdWait)
 	defer cancel()
 	if _, err := c.Stores(ctx); errors.Is(err, etcd.ErrLogin) {
-		p.notes += fmt.Sprintln(err)
+		s.notes += fmt.Sprintln(err)
 	} else if err != nil {
-		p.notes += fmt.Sprintf("etcd does not answer yet: %v\n", err)
+		s.notes += fmt.Sprintf("etcd does not answer yet: %v\n", err)
 	}
-	return p.openGateway(config)
+	return s.openGateway(config)
 }

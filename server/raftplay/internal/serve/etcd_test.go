@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"fmt"
@@ -62,7 +62,7 @@ func TestErrorsDoNotRepeatAPasswordForEtcd(t *testing.T) {
 		"--etcd root:sesame@localhost",
 		"--etcd 127.0.0.1:1 --etcd-metrics http://root:sesame@localhost",
 	} {
-		code, stdout, stderr := runProgram(t, strings.Fields("serve --listen 127.0.0.1:0 "+flags)...)
+		code, stdout, stderr := program.Run(t, strings.Fields("serve --listen 127.0.0.1:0 "+flags)...)
 		if code != 2 || strings.Contains(stdout+stderr, "sesame") {
 			t.Errorf("%s: exit code %d, %s%s", flags, code, stdout, stderr)
 		}

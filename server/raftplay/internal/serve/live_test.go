@@ -1,12 +1,8 @@
-package main
+package serve
 
 import (
-	"bytes"
-	"io"
 	"maps"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +12,8 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
 
 // testViewer is a live session of the page.
@@ -35,36 +33,24 @@ type testViewer struct {
 }
 
 // serveAndAttach starts `raftplay serve` and attaches to its live cluster.
-func serveAndAttach(t *testing.T, token string, args ...string) (*Program, *testViewer) {
+func serveAndAttach(t *testing.T, token string, args ...string) (*clitest.Server, *testViewer) {
 	t.Helper()
-	p := &Program{Stdout: io.Discard, Stderr: io.Discard, Site: onePage}
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	if err := p.ParseFlags(append([]string{"serve", "--listen", "127.0.0.1:0", "--tick", "10ms"}, args...)); err != nil {
-		t.Fatal(err)
-	}
-	if err := p.Run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := p.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	p := program.Start(t, append([]string{"serve", "--listen", "127.0.0.1:0", "--tick", "10ms"}, args...)...)
 	return p, attach(t, p, token)
 }
 
-func attach(t *testing.T, p *Program, token string) *testViewer {
+func attach(t *testing.T, p *clitest.Server, token string) *testViewer {
 	t.Helper()
-	v := connect(t, p, "api/live")
+	v := dial(t, p, "api/live")
 	v.hello = v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: token}}).GetHello()
 	return v
 }
 
-// connect connects a viewer, who then has to attach.
-func connect(t *testing.T, p *Program, path string) *testViewer {
+// dial connects a viewer, who then has to attach.
+func dial(t *testing.T, p *clitest.Server, path string) *testViewer {
 	t.Helper()
 	dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
-	conn, _, err := dialer.Dial(strings.Replace(p.server.URL(), "http", "ws", 1)+path, http.Header{})
+	conn, _, err := dialer.Dial(strings.Replace(p.URL, "http", "ws", 1)+path, http.Header{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +70,7 @@ func (v *testViewer) request(r *sessionpb.Request) *sessionpb.Frame {
 	if err := v.conn.WriteMessage(websocket.BinaryMessage, data); err != nil {
 		v.t.Fatal(err)
 	}
-	if err := v.conn.SetReadDeadline(time.Now().Add(hangLimit)); err != nil {
+	if err := v.conn.SetReadDeadline(time.Now().Add(clitest.HangLimit)); err != nil {
 		v.t.Fatal(err)
 	}
 	_, data, err = v.conn.ReadMessage()
@@ -154,7 +140,7 @@ func (v *testViewer) shown(s *sessionpb.StoreState) {
 // until requests frames until a condition holds.
 func (v *testViewer) until(what string, is func() bool) {
 	v.t.Helper()
-	for deadline := time.Now().Add(hangLimit); !is(); {
+	for deadline := time.Now().Add(clitest.HangLimit); !is(); {
 		if time.Now().After(deadline) {
 			v.t.Fatalf("it never came: %s; roles %v, keys %v", what, v.roles, v.applied)
 		}
@@ -247,13 +233,13 @@ func TestAViewerTokenDoesNotAllowCommands(t *testing.T) {
 
 func tokenFile(t *testing.T, token string) string {
 	t.Helper()
-	return writeFile(t, "token", token+"\n")
+	return clitest.WriteFile(t, "token", token+"\n")
 }
 
 // attachFrame returns the first frame for a token.
-func attachFrame(t *testing.T, p *Program, token string) *sessionpb.Frame {
+func attachFrame(t *testing.T, p *clitest.Server, token string) *sessionpb.Frame {
 	t.Helper()
-	return connect(t, p, "api/live").request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: token}})
+	return dial(t, p, "api/live").request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: token}})
 }
 
 func TestCtlFindsTheClusterOfServe(t *testing.T) {
@@ -261,8 +247,8 @@ func TestCtlFindsTheClusterOfServe(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"ctl put city Oslo", "ok\n"}, {"ctl get city", "Oslo"}, {"ctl split m", ""}, {"ctl status", "REGION"},
 	} {
-		code, stdout, stderr := runProgram(t, strings.Fields(c.args)...)
-		if code != exitFine || !strings.Contains(stdout, c.want) {
+		code, stdout, stderr := program.Run(t, strings.Fields(c.args)...)
+		if code != cli.ExitFine || !strings.Contains(stdout, c.want) {
 			t.Errorf("%s: code %d, %s%s", c.args, code, stdout, stderr)
 		}
 	}
@@ -271,7 +257,7 @@ func TestCtlFindsTheClusterOfServe(t *testing.T) {
 func TestThePageTellsItsCommandsFromThoseOfOtherClients(t *testing.T) {
 	_, v := serveAndAttach(t, "")
 	v.until("a leader", func() bool { return v.leader() != 0 })
-	if code, _, stderr := runProgram(t, "ctl", "put", "load", "1"); code != exitFine {
+	if code, _, stderr := program.Run(t, "ctl", "put", "load", "1"); code != cli.ExitFine {
 		t.Fatal(stderr)
 	}
 	scan := &raftcmdpb.Request{Request: &raftcmdpb.Request_Scan{Scan: &raftcmdpb.ScanRequest{StartKey: []byte("c"), Limit: 1}}}
@@ -289,15 +275,7 @@ func TestThePageTellsItsCommandsFromThoseOfOtherClients(t *testing.T) {
 
 func TestAttachShowsARunningCluster(t *testing.T) {
 	p, _ := serveAndAttach(t, "")
-	var out bytes.Buffer
-	q := &Program{Stdout: &out, Stderr: io.Discard, Site: onePage}
-	if err := q.ParseFlags([]string{"serve", "--listen", "127.0.0.1:0", "--attach", p.endpoints}); err != nil {
-		t.Fatal(err)
-	}
-	if err := q.Run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	defer q.Close()
+	q := program.Start(t, "serve", "--listen", "127.0.0.1:0", "--attach", p.Endpoints)
 	v := attach(t, q, "")
 	if v.hello.GetLive().GetEmbedded() {
 		t.Error("the attached cluster is marked as embedded")
@@ -307,13 +285,4 @@ func TestAttachShowsARunningCluster(t *testing.T) {
 	if r := v.act(crash); r.GetFailure() == "" {
 		t.Error("a store that runs elsewhere was crashed")
 	}
-}
-
-func writeFile(t *testing.T, name, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }

@@ -1,26 +1,22 @@
-package main
+// Package settings reads the values of flags as people type them (values.go), from the command line (arguments.go), from environment
+// variables (settings.go) and from a YAML file (file.go).
+package settings
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"raftplay/server/auth"
-	"raftplay/server/cluster"
-	"raftplay/server/transport"
 )
 
 const configFlag = "config"
 
-// withSettings allows a command's flags to be set by environment variables (RAFTPLAY_DATA_DIR for --data-dir) and by a YAML
+// Allow lets a command's flags be set by environment variables (RAFTPLAY_DATA_DIR for --data-dir) and by a YAML
 // file. A flag takes precedence over a variable, and a variable over the file.
-func (p *Program) withSettings(command *cobra.Command) {
+func Allow(command *cobra.Command) {
 	command.Flags().String(configFlag, "", "YAML `file` with settings, named like these flags")
 	command.Long += "\n\nEach flag can also be set by an environment variable, such as RAFTPLAY_DATA_DIR for --data-dir, or in a YAML file\n" +
 		"(--config). A flag takes precedence over a variable, and a variable over the file."
@@ -71,7 +67,7 @@ func fillFromEnvironment(flags *pflag.FlagSet, given map[string]bool, lookup fun
 		if broken != nil || given[f.Name] || !set || f.Name == "help" {
 			return
 		}
-		if err := setFlag(f, value); err != nil {
+		if err := Set(f, value); err != nil {
 			broken = fmt.Errorf("%s: %w", variable, err)
 			return
 		}
@@ -80,8 +76,8 @@ func fillFromEnvironment(flags *pflag.FlagSet, given map[string]bool, lookup fun
 	return broken
 }
 
-// setFlag is FlagSet.Set for a value that is not from the command line, so its error does not name the flag.
-func setFlag(f *pflag.Flag, value string) error {
+// Set is FlagSet.Set for a value that is not from the command line, so its error does not name the flag.
+func Set(f *pflag.Flag, value string) error {
 	f.Changed = true
 	if err := f.Value.Set(value); err != nil {
 		return fmt.Errorf("invalid argument %.80q: %w", value, err)
@@ -96,8 +92,8 @@ func applySetting(f *pflag.Flag, s setting) error {
 		values = s.items
 	}
 	for _, value := range values {
-		err := setFlag(f, value)
-		if err != nil && strings.Contains(f.Value.Type(), "int") && s.converted != "" && setFlag(f, s.converted) == nil {
+		err := Set(f, value)
+		if err != nil && strings.Contains(f.Value.Type(), "int") && s.converted != "" && Set(f, s.converted) == nil {
 			continue // a whole number such as 15.0
 		} else if err != nil {
 			return err
@@ -118,63 +114,4 @@ func settingNames(flags *pflag.FlagSet) string {
 	})
 	slices.Sort(all)
 	return strings.Join(all, ", ")
-}
-
-func addTimingFlags(flags *pflag.FlagSet, t *cluster.Timing) {
-	flags.DurationVar(&t.BaseTick, "tick", 100*time.Millisecond, "length of a tick")
-	flags.IntVar(&t.HeartbeatTicks, "heartbeat-ticks", 3, "`ticks` between two heartbeats of a leader")
-	flags.IntVar(&t.ElectionTicks, "election-ticks", 15, "minimum election timeout in `ticks`")
-}
-
-// checkTiming names the flags that are wrong.
-func checkTiming(t cluster.Timing) error {
-	if err := (cluster.Timing{BaseTick: t.BaseTick}).Check(); err != nil {
-		return fmt.Errorf("--tick: %w", err)
-	}
-	if err := t.Check(); err != nil {
-		return fmt.Errorf("--heartbeat-ticks and --election-ticks: %w", err)
-	}
-	return nil
-}
-
-// tlsFlags holds the flags with the TLS files for connections to stores.
-type tlsFlags struct{ files transport.TLSFiles }
-
-// addFlags adds the flags. The help texts for --tls-ca and --tls-cert differ between commands.
-func (t *tlsFlags) addFlags(flags *pflag.FlagSet, authorities, certificate string) {
-	flags.StringVar(&t.files.CA, "tls-ca", "", authorities)
-	flags.StringVar(&t.files.Cert, "tls-cert", "", certificate)
-	flags.StringVar(&t.files.Key, "tls-key", "", "`file` with the private key of --tls-cert")
-}
-
-func (t *tlsFlags) set() bool { return t.files != transport.TLSFiles{} }
-
-// tokenFlags holds the flags with the files of the viewer's and the operator's token.
-type tokenFlags struct{ viewerFile, operatorFile string }
-
-func (t *tokenFlags) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&t.viewerFile, "viewer-token-file", "", "`file` with the tokens that allow to watch the cluster, one per line")
-	flags.StringVar(&t.operatorFile, "operator-token-file", "", "`file` with the tokens that also allow to send commands, one per line")
-}
-
-// read returns the tokens in the files. They are read again when the files change.
-func (t *tokenFlags) read(log *slog.Logger) (*auth.Tokens, error) {
-	tokens, err := auth.ReadFiles(t.viewerFile, t.operatorFile, log.Warn)
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	return tokens, nil
-}
-
-func logLevel(name string) (slog.Level, error) {
-	var level slog.Level
-	if err := level.UnmarshalText([]byte(name)); err != nil || strings.ContainsAny(name, "+-") {
-		return 0, fmt.Errorf("--log-level must be debug, info, warn or error, not %q", name)
-	}
-	return level, nil
-}
-
-func (p *Program) logger(level string) *slog.Logger {
-	l, _ := logLevel(level)
-	return slog.New(slog.NewTextHandler(p.Stderr, &slog.HandlerOptions{Level: l}))
 }

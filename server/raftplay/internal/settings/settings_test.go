@@ -1,6 +1,7 @@
-package main
+package settings
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,15 @@ import (
 
 	"github.com/spf13/pflag"
 )
+
+func writeSettings(t *testing.T, text string) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "store.yaml")
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
 
 // settingsOf fills some flags from arguments, environment variables and a file.
 func settingsOf(t *testing.T, args []string, variables map[string]string, file string) (*pflag.FlagSet, error) {
@@ -24,10 +34,7 @@ func settingsOf(t *testing.T, args []string, variables map[string]string, file s
 	flags.Bool("insecure", false, "")
 	flags.VisitAll(acceptTypedValue)
 	if file != "" {
-		name := filepath.Join(t.TempDir(), "store.yaml")
-		if err := os.WriteFile(name, []byte(file), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		name := writeSettings(t, file)
 		args = append(args, "--config", name)
 	}
 	if err := flags.Parse(args); err != nil {
@@ -57,10 +64,7 @@ func TestAFlagTakesPrecedenceOverAVariableAndThatOverTheFile(t *testing.T) {
 }
 
 func TestAVariableCanNameTheSettingsFile(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "store.yaml")
-	if err := os.WriteFile(name, []byte("id: 7\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	name := writeSettings(t, "id: 7\n")
 	flags, err := settingsOf(t, nil, map[string]string{"RAFTPLAY_CONFIG": name}, "")
 	if got := flags.Lookup("id").Value.String(); err != nil || got != "7" {
 		t.Errorf("id is %s, %v", got, err)
@@ -119,5 +123,17 @@ func TestDuplicateAndNestedSettingsAreRefused(t *testing.T) {
 	}
 	if _, err := settingsOf(t, nil, nil, ""); err != nil {
 		t.Errorf("no settings: %v", err)
+	}
+}
+
+func TestThePeersOfTheLargestClusterAreWithinTheLimits(t *testing.T) {
+	var peers []string
+	for id := 1; id <= 999; id++ {
+		peers = append(peers, fmt.Sprintf("%d: 'store-%[1]d.example:7000'", id))
+	}
+	for _, text := range []string{"peers:\n  " + strings.Join(peers, " # x\n  "), "peers: {" + strings.Join(peers, ", ") + "}"} {
+		if settings, err := readSettings(writeSettings(t, text)); err != nil || len(settings[0].items) != 999 {
+			t.Errorf("%.20q: %v", text, err)
+		}
 	}
 }

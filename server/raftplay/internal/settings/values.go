@@ -1,10 +1,9 @@
-package main
+package settings
 
 import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -18,7 +17,7 @@ import (
 type typedValue struct {
 	pflag.Value
 	read func(text string) (string, error)
-	// literal is what version 0.2 made of the last text; see resolveDataDir.
+	// literal is what version 0.2 made of the last text; see Literal.
 	literal    string
 	asksForTLS bool
 }
@@ -39,12 +38,12 @@ func (v *typedValue) Set(text string) error {
 	return err
 }
 
-// acceptTypedValues makes every flag of a command and its subcommands a typedValue. Variables and settings files set the same flags.
-func acceptTypedValues(command *cobra.Command) {
+// AcceptTypedValues makes every flag of a command and its subcommands a typedValue. Variables and settings files set the same flags.
+func AcceptTypedValues(command *cobra.Command) {
 	command.Flags().VisitAll(acceptTypedValue)
 	command.PersistentFlags().VisitAll(acceptTypedValue)
 	for _, sub := range command.Commands() {
-		acceptTypedValues(sub)
+		AcceptTypedValues(sub)
 	}
 }
 
@@ -126,8 +125,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// requireTLS refuses https:// in flags of connections that would not be encrypted. enabledBy names the flags that are missing.
-func requireTLS(flags *pflag.FlagSet, hasTLS bool, enabledBy string, names ...string) error {
+// RequireTLS refuses https:// in flags of connections that would not be encrypted. enabledBy names the flags that are missing.
+func RequireTLS(flags *pflag.FlagSet, hasTLS bool, enabledBy string, names ...string) error {
 	for _, name := range names {
 		if !hasTLS && flags.Lookup(name).Value.(*typedValue).asksForTLS {
 			return fmt.Errorf("--%s has https://, but TLS needs %s; for a connection without TLS, write host:port", name, enabledBy)
@@ -136,37 +135,7 @@ func requireTLS(flags *pflag.FlagSet, hasTLS bool, enabledBy string, names ...st
 	return nil
 }
 
-// joinLists repairs lists that a shell has split at the space after a comma, as in --peers 1=a:1, 2=b:1. If the command takes
-// arguments, the second part may be one, and so it is refused.
-func joinLists(root *cobra.Command, args []string) ([]string, error) {
-	command, _, err := root.Find(args)
-	if err != nil {
-		return args, nil // cobra reports the error
-	}
-	command.InheritedFlags() // merges the flags of the parents into Flags
-	args = slices.Clone(args)
-	for i := 0; i < len(args)-1 && args[i] != "--"; i++ {
-		word, isFlag := strings.CutPrefix(args[i], "--")
-		name, _, hasValue := strings.Cut(word, "=")
-		f := command.Flags().Lookup(name)
-		if !isFlag || f == nil || !isList(f) && name != "peers" && name != "join" && name != "nats" {
-			continue
-		}
-		value := i
-		if !hasValue {
-			value++
-		}
-		for value+1 < len(args) && strings.HasSuffix(args[value], ",") && !strings.HasPrefix(args[value+1], "-") {
-			if takesArguments := strings.Contains(command.Use, " ") || command.HasSubCommands(); takesArguments {
-				if _, err := parse.Addresses(args[value+1]); err != nil || name != "endpoints" {
-					break
-				}
-				return nil, fmt.Errorf("--%s ends in a comma, so %s may be an endpoint or an argument: leave out the space or the comma, as in --%s 10.0.0.1:7000,10.0.0.2:7000",
-					name, args[value+1], name)
-			}
-			args[value] += args[value+1]
-			args = slices.Delete(args, value+1, value+2)
-		}
-	}
-	return args, nil
+// Literal returns what version 0.2 made of the value of a flag: no ~ was replaced, and 010 in a settings file was 8.
+func Literal(flags *pflag.FlagSet, name string) string {
+	return flags.Lookup(name).Value.(*typedValue).literal
 }

@@ -1,4 +1,6 @@
-package main
+// Package sim is `raftplay sim`, which runs simulated clusters: `sim run` one of them, whose summary is in result.go, and `sim swarm`
+// (swarm.go) many with random faults.
+package sim
 
 import (
 	"bufio"
@@ -12,29 +14,27 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftplay/core"
-	"raftplay/core/check"
 	"raftplay/core/check/history"
 	"raftplay/core/condition"
+	"raftplay/core/export/tla"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/runs"
 )
 
-func (p *Program) simCommand() *cobra.Command {
-	command := &cobra.Command{
+// Command returns `raftplay sim`.
+func Command(p *cli.Program) *cobra.Command {
+	return cli.Group(&cobra.Command{
 		Use:     "sim",
 		Short:   "Run simulated clusters on the command line",
 		Example: "  raftplay sim run --seed 7",
-		Args:    cobra.NoArgs,
-		RunE:    showHelp,
-	}
-	command.AddCommand(p.simRunCommand(), p.simSwarmCommand())
-	return command
+	}, runCommand(p), swarmCommand(p))
 }
 
-// simRun holds the flags of `raftplay sim run`.
-type simRun struct {
+// runFlags holds the flags of `raftplay sim run`.
+type runFlags struct {
 	seed     uint64
 	stores   uint32
 	duration time.Duration
@@ -52,8 +52,8 @@ type simRun struct {
 	tla      string
 }
 
-func (p *Program) simRunCommand() *cobra.Command {
-	var o simRun
+func runCommand(p *cli.Program) *cobra.Command {
+	var o runFlags
 	defaults := sim.DefaultConfig()
 	command := &cobra.Command{
 		Use:   "run",
@@ -79,13 +79,10 @@ func (p *Program) simRunCommand() *cobra.Command {
 			if o.unsafe && !o.swarm {
 				return errors.New("--unsafe requires --swarm")
 			}
-			if o.tla != "" {
-				if err := checkTLA(); err != nil {
-					return err
-				}
+			if o.tla != "" && !tla.Available {
+				return errors.New("--tla requires a raftplay that was built with `make build`, or with `go build -tags with_tla`")
 			}
-			p.job = func(ctx context.Context) error { return p.simRun(ctx, o) }
-			return nil
+			return p.Schedule(func(ctx context.Context) error { return o.simulate(ctx, p) })
 		},
 	}
 	flags := command.Flags()
@@ -117,9 +114,9 @@ func (p *Program) simRunCommand() *cobra.Command {
 }
 
 // run returns the run that the flags describe.
-func (o *simRun) run(stdin io.Reader) (*sessionpb.Run, error) {
+func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 	if o.actions != "" {
-		return readRun(o.actions, stdin)
+		return runs.ReadRun(o.actions, stdin)
 	}
 	workloads, err := workloadsOf(o.workload)
 	if err != nil {
@@ -144,21 +141,21 @@ func (o *simRun) run(stdin io.Reader) (*sessionpb.Run, error) {
 	return run, nil
 }
 
-func (p *Program) simRun(ctx context.Context, o simRun) error {
+func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	run, err := o.run(p.Stdin)
 	if err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
 	bugs, err := parseBugs(o.bugs)
 	if err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
 	if run.GetConfig() != nil {
 		run.Config.Bugs = append(run.Config.Bugs, bugs...)
 	}
 	until, err := newUntil(o.until)
 	if err != nil {
-		return &usageError{fmt.Errorf("--until: %w", err)}
+		return cli.Usagef("--until: %w", err)
 	}
 	out := bufio.NewWriter(p.Stdout)
 	t, hasher, recorder := newRunStats(), sim.NewHasher(), history.NewCollector()
@@ -172,20 +169,20 @@ func (p *Program) simRun(ctx context.Context, o simRun) error {
 	var traces *tlaFiles
 	if o.tla != "" {
 		if beyond := beyondTLA(run.GetConfig().GetRaft()); beyond != "" {
-			fmt.Fprintf(p.Stderr, "raftplay: this run uses %s, which the specification does not have, so it may reject the trace\n", beyond)
+			p.Warnf("this run uses %s, which the specification does not have, so it may reject the trace", beyond)
 		}
 		traces = newTLAFiles(o.tla)
 		defer traces.discard()
 		observers = append(observers, traces)
 	}
-	player, err := p.newPlayer(run, observers...)
+	player, err := runs.NewPlayer(p, run, observers...)
 	if err != nil {
 		return err
 	}
 	done := func() bool {
 		return run.GetConfig().GetStopAtViolation() && len(t.violations) > 0 || until.isMet(player)
 	}
-	if err := p.play(ctx, player, run, done); err != nil {
+	if err := runs.Play(ctx, p, player, run, done); err != nil {
 		return errors.Join(err, out.Flush())
 	}
 	s := t.result(run, player, hasher.Sum(player.World))
@@ -198,7 +195,7 @@ func (p *Program) simRun(ctx context.Context, o simRun) error {
 	}
 	if traces != nil {
 		if err := traces.commit(); err != nil {
-			return errors.Join(&usageError{err}, out.Flush())
+			return errors.Join(cli.Usage(err), out.Flush())
 		}
 	}
 	s.setVerdict(history.Check(recorder.History(player.World.Now())))
@@ -252,52 +249,6 @@ func (u *until) isMet(player *sim.Player) bool {
 		}
 	}
 	return u.met
-}
-
-// newPlayer returns a player whose run is checked after every event, before the other observers receive it.
-func (p *Program) newPlayer(run *sessionpb.Run, observers ...sim.Observer) (*sim.Player, error) {
-	var player *sim.Player // set before the checks can report a violation
-	checks := check.New(func(v *sessionpb.Violation) { player.World.Report(v) })
-	player, err := sim.NewPlayer(run, append([]sim.Observer{checks}, observers...)...)
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	if v := run.GetVersion(); v != "" && v != core.Version {
-		player.OtherVersion = true
-		fmt.Fprintf(p.Stderr, "raftplay: this run was made by version %s and may go differently in version %s\n", v, core.Version)
-	}
-	return player, nil
-}
-
-// play plays the run to its end, or until it is done.
-func (p *Program) play(ctx context.Context, player *sim.Player, run *sessionpb.Run, done func() bool) error {
-	shown := newProgress(p.Stderr)
-	defer shown.clear()
-	for i := 1; !done(); i++ {
-		more, err := player.Next()
-		if err != nil {
-			return &usageError{err}
-		}
-		if !more {
-			break
-		}
-		if i%1024 == 0 {
-			if ctx.Err() != nil {
-				return fmt.Errorf("interrupted after %d steps", player.World.Steps())
-			}
-			if err := checkRunMemory(); err != nil {
-				return &usageError{err}
-			}
-			shown.show(player.World.Now(), run.GetNowMicros())
-		}
-	}
-	shown.clear()
-	if n := len(player.Refused); n == 1 && player.OtherVersion {
-		fmt.Fprintf(p.Stderr, "raftplay: 1 action of this run is no longer possible and was skipped: %v\n", player.Refused[0])
-	} else if n > 1 && player.OtherVersion {
-		fmt.Fprintf(p.Stderr, "raftplay: %d actions of this run are no longer possible and were skipped, the first of them: %v\n", n, player.Refused[0])
-	}
-	return nil
 }
 
 // clientsDefault is the number of clients of a workload that does not specify it.

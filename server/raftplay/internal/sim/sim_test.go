@@ -1,4 +1,4 @@
-package main
+package sim
 
 import (
 	"bytes"
@@ -17,24 +17,28 @@ import (
 	"raftplay/core/session"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
+
+var program = clitest.With(Command)
 
 var hashLine = regexp.MustCompile(`(?m)^hash ([0-9a-f]{64})$`)
 
 // hashOf runs `raftplay sim run` and returns the hash that it prints.
 func hashOf(t *testing.T, args ...string) string {
 	t.Helper()
-	code, stdout, stderr := runProgram(t, append([]string{"sim", "run"}, args...)...)
+	code, stdout, stderr := program.Run(t, append([]string{"sim", "run"}, args...)...)
 	found := hashLine.FindStringSubmatch(stdout)
-	if code != exitFine || found == nil || stderr != "" {
+	if code != cli.ExitFine || found == nil || stderr != "" {
 		t.Fatalf("sim run %v: code %d, stderr %q, stdout\n%s", args, code, stderr, stdout)
 	}
 	return found[1]
 }
 
 func TestARunPrintsASummary(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "run", "--exercise", "--seed", "7")
-	if code != exitFine || stderr != "" {
+	code, stdout, stderr := program.Run(t, "sim", "run", "--exercise", "--seed", "7")
+	if code != cli.ExitFine || stderr != "" {
 		t.Fatalf("code %d: %s", code, stderr)
 	}
 	for _, want := range []string{
@@ -79,15 +83,15 @@ func TestARunEndsWhereTheConditionIsMet(t *testing.T) {
 	if got := hashOf(t, "--seed", "7", "--until", condition); got != want || len(want) != 64 {
 		t.Errorf("the hash is %s; the page shows %s", got, want)
 	}
-	code, stdout, stderr := runProgram(t, "sim", "run", "--for", "3s", "--until", "no store is up", "--json")
-	if code != exitFailed || !strings.Contains(stderr, "this was not true within 3s: no store is up") || !strings.Contains(stdout, `"until":"no store is up"`) {
+	code, stdout, stderr := program.Run(t, "sim", "run", "--for", "3s", "--until", "no store is up", "--json")
+	if code != cli.ExitFailed || !strings.Contains(stderr, "this was not true within 3s: no store is up") || !strings.Contains(stdout, `"until":"no store is up"`) {
 		t.Errorf("code %d, %s%s", code, stderr, stdout)
 	}
 }
 
 func TestJSONOutputHasOneObjectPerLine(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "run", "--for", "3s", "--events", "--json")
-	if code != exitFine || stderr != "" {
+	code, stdout, stderr := program.Run(t, "sim", "run", "--for", "3s", "--events", "--json")
+	if code != cli.ExitFine || stderr != "" {
 		t.Fatalf("code %d: %s", code, stderr)
 	}
 	lines := strings.Split(strings.TrimSuffix(stdout, "\n"), "\n")
@@ -105,20 +109,6 @@ func TestJSONOutputHasOneObjectPerLine(t *testing.T) {
 	if s.Events != uint64(len(events)) || s.TimeMicros != 3_000_000 || s.Stores != 5 || len(s.Hash) != 64 || s.Violations == nil {
 		t.Errorf("after %d events: %s", len(events), last)
 	}
-}
-
-// writeRun writes a run to a file, like the page's export.
-func writeRun(t *testing.T, run *sessionpb.Run) string {
-	t.Helper()
-	text, err := protojson.Marshal(run)
-	if err != nil {
-		t.Fatal(err)
-	}
-	name := filepath.Join(t.TempDir(), "run.json")
-	if err := os.WriteFile(name, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
 }
 
 func TestAnExportedRunReplaysToTheSameHash(t *testing.T) {
@@ -139,8 +129,8 @@ func exportedRunEndsInItsHash(t *testing.T, flag string, run *sessionpb.Run) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	p := &Program{Stdin: bytes.NewReader(text), Stdout: &out, Stderr: &out, Site: onePage}
-	if code := execute(t.Context(), p, []string{"sim", "run", "--actions", "-"}); code != exitFine || !strings.Contains(out.String(), want) {
+	p := &cli.Program{Stdin: bytes.NewReader(text), Stdout: &out, Stderr: &out, Site: clitest.OnePage}
+	if code := program.Execute(t.Context(), p, []string{"sim", "run", "--actions", "-"}); code != cli.ExitFine || !strings.Contains(out.String(), want) {
 		t.Errorf("from standard input: code %d, no hash %s in\n%s", code, want, out.String())
 	}
 }
@@ -161,8 +151,8 @@ func TestARunWithOldFieldNamesKeepsItsHash(t *testing.T) {
 	if content, err := io.ReadAll(text); err != nil || os.WriteFile(name, content, 0o600) != nil {
 		t.Fatal(err)
 	}
-	code, stdout, stderr := runProgram(t, "sim", "run", "--actions", name)
-	if code != exitFine || !strings.Contains(stdout, "hash "+want) {
+	code, stdout, stderr := program.Run(t, "sim", "run", "--actions", name)
+	if code != cli.ExitFine || !strings.Contains(stdout, "hash "+want) {
 		t.Errorf("code %d, no hash %s in\n%s", code, want, stdout)
 	}
 	if !strings.Contains(stderr, "made by version 0.1.0-dev and may go differently") {
@@ -172,7 +162,7 @@ func TestARunWithOldFieldNamesKeepsItsHash(t *testing.T) {
 
 // In this version, the run has another number of steps at the time of each action, and one action is no longer possible.
 func TestARunOfAnOlderVersionWhoseStepsDoNotFitIsPlayedToItsEnd(t *testing.T) {
-	text, err := os.ReadFile("../../core/session/testdata/version-0.1.0/late.json")
+	text, err := os.ReadFile("../../../../core/session/testdata/version-0.1.0/late.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,9 +171,9 @@ func TestARunOfAnOlderVersionWhoseStepsDoNotFitIsPlayedToItsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	run.Config.Network.LatencyMicros += 3_000
-	code, stdout, stderr := runProgram(t, "sim", "run", "--json", "--actions", writeRun(t, run))
+	code, stdout, stderr := program.Run(t, "sim", "run", "--json", "--actions", writeRun(t, run))
 	var s simResult
-	if err := json.Unmarshal([]byte(stdout), &s); err != nil || code != exitFine {
+	if err := json.Unmarshal([]byte(stdout), &s); err != nil || code != cli.ExitFine {
 		t.Fatalf("code %d, %v: %s", code, err, stderr)
 	}
 	if s.TimeMicros != run.GetNowMicros() || s.Actions != len(run.GetActions()) || s.ActionsRefused != 1 {
@@ -235,11 +225,11 @@ func TestInvalidInputIsReportedInOneSentence(t *testing.T) {
 		{"--actions " + write("none.json", "{}"), "no configuration"},
 		{"--actions " + writeRun(t, unreachable), "does not go back"},
 	} {
-		code, stdout, stderr := runProgram(t, append([]string{"sim", "run"}, strings.Fields(c.args)...)...)
-		if code != exitUsage || stdout != "" || !strings.Contains(stderr, c.want) {
+		code, stdout, stderr := program.Run(t, append([]string{"sim", "run"}, strings.Fields(c.args)...)...)
+		if code != cli.ExitUsage || stdout != "" || !strings.Contains(stderr, c.want) {
 			t.Errorf("sim run %s: code %d, want %q in %q; stdout %q", c.args, code, c.want, stderr, stdout)
 		}
-		checkOneSentence(t, c.args, stderr)
+		clitest.CheckOneSentence(t, c.args, stderr)
 	}
 }
 
@@ -264,14 +254,14 @@ func TestARunWithAViolationFails(t *testing.T) {
 		!strings.Contains(out.String(), "at event 41") {
 		t.Errorf("%v\n%s", err, out.String())
 	}
-	if code := report(&out, err); code != exitFailed {
+	if code := cli.ExitCode(err); code != cli.ExitFailed {
 		t.Errorf("code %d for a violation", code)
 	}
 }
 
 func TestTheHistoryOfSimulatedClientsIsChecked(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "run", "--for", "20s", "--workload", "registers,bank:8", "--json")
-	if code != exitFine || stderr != "" {
+	code, stdout, stderr := program.Run(t, "sim", "run", "--for", "20s", "--workload", "registers,bank:8", "--json")
+	if code != cli.ExitFine || stderr != "" {
 		t.Fatalf("code %d: %s", code, stderr)
 	}
 	var s simResult
@@ -281,7 +271,7 @@ func TestTheHistoryOfSimulatedClientsIsChecked(t *testing.T) {
 	if s.Checked < 100 || s.Linearizable != "yes" || !strings.Contains(s.LinearizableWhy, "one order explains all answers") {
 		t.Errorf("the summary says %s", stdout)
 	}
-	if _, stdout, _ := runProgram(t, "sim", "run", "--exercise", "--seed", "7"); !strings.Contains(stdout, "linearizable         yes: ") {
+	if _, stdout, _ := program.Run(t, "sim", "run", "--exercise", "--seed", "7"); !strings.Contains(stdout, "linearizable         yes: ") {
 		t.Errorf("no verdict in\n%s", stdout)
 	}
 }
@@ -294,8 +284,8 @@ func TestAnInvalidWorkloadIsRefused(t *testing.T) {
 		"bank:0":          "workload 1: it must have 1 to 64 clients, not 0",
 		"bank:40,sets:40": "all workloads together can have at most 64 clients, not 80",
 	} {
-		code, _, stderr := runProgram(t, "sim", "run", "--workload", given)
-		if code != exitUsage || !strings.Contains(stderr, want) {
+		code, _, stderr := program.Run(t, "sim", "run", "--workload", given)
+		if code != cli.ExitUsage || !strings.Contains(stderr, want) {
 			t.Errorf("%s: code %d, %q, want %q", given, code, stderr, want)
 		}
 	}
@@ -314,4 +304,9 @@ func TestARunWithoutLinearizabilityFails(t *testing.T) {
 			t.Errorf("%v: %v", kind, err)
 		}
 	}
+}
+
+// writeRun writes a run to a file, like the page's export.
+func writeRun(t *testing.T, run *sessionpb.Run) string {
+	return clitest.WriteFile(t, "run.json", protojson.Format(run))
 }

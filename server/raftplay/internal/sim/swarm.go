@@ -1,4 +1,4 @@
-package main
+package sim
 
 import (
 	"bufio"
@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -16,14 +15,15 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/swarm"
 )
 
 // seedsMax bounds --seeds to a few days of work.
 const seedsMax = 10_000_000
 
-// simSwarm holds the flags of `raftplay sim swarm`.
-type simSwarm struct {
+// swarmFlags holds the flags of `raftplay sim swarm`.
+type swarmFlags struct {
 	swarm.Options
 	bugs     []string
 	coverage bool
@@ -32,8 +32,8 @@ type simSwarm struct {
 	json     bool
 }
 
-func (p *Program) simSwarmCommand() *cobra.Command {
-	o := simSwarm{Options: swarm.Options{Seeds: 100, Start: 1}}
+func swarmCommand(p *cli.Program) *cobra.Command {
+	o := swarmFlags{Options: swarm.Options{Seeds: 100, Start: 1}}
 	command := &cobra.Command{
 		Use:   "swarm",
 		Short: "Run many simulated clusters with random faults, and check each of them",
@@ -52,8 +52,7 @@ func (p *Program) simSwarmCommand() *cobra.Command {
 			if err := o.check(); err != nil {
 				return err
 			}
-			p.job = func(ctx context.Context) error { return p.simSwarm(ctx, &o) }
-			return nil
+			return p.Schedule(func(ctx context.Context) error { return o.simulate(ctx, p) })
 		},
 	}
 	flags := command.Flags()
@@ -69,7 +68,7 @@ func (p *Program) simSwarmCommand() *cobra.Command {
 	return command
 }
 
-func (o *simSwarm) check() (err error) {
+func (o *swarmFlags) check() (err error) {
 	switch {
 	case o.Seeds < 1 || o.Seeds > seedsMax:
 		return fmt.Errorf("--seeds must be 1 to %d, not %d", seedsMax, o.Seeds)
@@ -107,25 +106,23 @@ type swarmSummary struct {
 // swarmGCPercent makes the garbage collector run less often, because runs are short and need little memory.
 const swarmGCPercent = 400
 
-func (p *Program) simSwarm(ctx context.Context, o *simSwarm) error {
-	if os.Getenv("GOGC") == "" {
-		defer debug.SetGCPercent(debug.SetGCPercent(swarmGCPercent))
-	}
+func (o *swarmFlags) simulate(ctx context.Context, p *cli.Program) error {
+	defer cli.SetGCPercent(swarmGCPercent)()
 	out := bufio.NewWriter(p.Stdout)
-	shown := newProgress(p.Stderr)
+	shown := p.Progress()
 	var done, failed uint64
 	var trouble error
 	s, err := swarm.Run(ctx, o.Options, func(r *swarm.Result) bool {
 		done++
 		if len(r.Failures) > 0 {
 			failed++
-			shown.clear()
-			trouble = errors.Join(p.printFailure(ctx, out, o, r), out.Flush())
+			shown.Clear()
+			trouble = errors.Join(printFailure(ctx, p, out, o, r), out.Flush())
 		}
-		shown.count(done, o.Seeds, fmt.Sprintf("seeds, %d failed", failed))
+		shown.Count(done, o.Seeds, fmt.Sprintf("seeds, %d failed", failed))
 		return trouble == nil
 	})
-	shown.clear()
+	shown.Clear()
 	switch {
 	case trouble != nil:
 		return errors.Join(trouble, out.Flush())
@@ -146,7 +143,7 @@ func (p *Program) simSwarm(ctx context.Context, o *simSwarm) error {
 }
 
 // replay returns the command that replays the run of a seed.
-func (o *simSwarm) replay(seed uint64) string {
+func (o *swarmFlags) replay(seed uint64) string {
 	command := fmt.Sprintf("raftplay sim run --swarm --seed %d", seed)
 	if o.Unsafe {
 		command += " --unsafe"
@@ -157,13 +154,13 @@ func (o *simSwarm) replay(seed uint64) string {
 	return command
 }
 
-func (p *Program) printFailure(ctx context.Context, out *bufio.Writer, o *simSwarm, r *swarm.Result) error {
+func printFailure(ctx context.Context, p *cli.Program, out *bufio.Writer, o *swarmFlags, r *swarm.Result) error {
 	line := swarmLine{Seed: r.Seed, Replay: o.replay(r.Seed)}
 	for _, f := range r.Failures {
 		line.Failures = append(line.Failures, f.String())
 	}
 	if o.minimize {
-		name, err := p.minimize(ctx, o, r.Seed)
+		name, err := minimize(ctx, p, o, r.Seed)
 		if err != nil {
 			return err
 		}
@@ -184,12 +181,12 @@ func (p *Program) printFailure(ctx context.Context, out *bufio.Writer, o *simSwa
 }
 
 // minimize writes the shortest run it finds that still fails like that of the seed, and returns the name of the file.
-func (p *Program) minimize(ctx context.Context, o *simSwarm, seed uint64) (string, error) {
-	shown := newProgress(p.Stderr)
+func minimize(ctx context.Context, p *cli.Program, o *swarmFlags, seed uint64) (string, error) {
+	shown := p.Progress()
 	run, _ := swarm.Shrink(ctx, o.Plan(seed), func(tries, actions int) {
-		shown.count(uint64(tries), swarm.ShrinkTriesMax, fmt.Sprintf("tries to shorten seed %d, %d actions left", seed, actions))
+		shown.Count(uint64(tries), swarm.ShrinkTriesMax, fmt.Sprintf("tries to shorten seed %d, %d actions left", seed, actions))
 	})
-	shown.clear()
+	shown.Clear()
 	text, err := protojson.MarshalOptions{Multiline: true}.Marshal(run)
 	if err != nil {
 		return "", err
@@ -199,7 +196,7 @@ func (p *Program) minimize(ctx context.Context, o *simSwarm, seed uint64) (strin
 }
 
 // printSwarm prints the summary. With --coverage, it returns what never happened.
-func printSwarm(out *bufio.Writer, o *simSwarm, s *swarm.Summary) (missing []string, err error) {
+func printSwarm(out *bufio.Writer, o *swarmFlags, s *swarm.Summary) (missing []string, err error) {
 	var lines []swarm.Line
 	if o.coverage {
 		lines = s.Coverage.Lines(o.Unsafe)

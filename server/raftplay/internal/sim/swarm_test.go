@@ -1,4 +1,4 @@
-package main
+package sim
 
 import (
 	"encoding/json"
@@ -7,15 +7,17 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftplay/server/raftplay/internal/cli"
 )
 
 func TestASwarmPrintsHowManyRunsPassed(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "swarm", "--seeds", "3", "--start", "40")
-	if code != exitFine || stderr != "" || !strings.HasSuffix(stdout, "\n3 passed, 0 failed\n") {
+	code, stdout, stderr := program.Run(t, "sim", "swarm", "--seeds", "3", "--start", "40")
+	if code != cli.ExitFine || stderr != "" || !strings.HasSuffix(stdout, "\n3 passed, 0 failed\n") {
 		t.Errorf("code %d, stderr %q, stdout\n%s", code, stderr, stdout)
 	}
-	again, one, _ := runProgram(t, "sim", "swarm", "--seeds", "3", "--start", "40", "--workers", "1")
-	if again != exitFine || one != stdout {
+	again, one, _ := program.Run(t, "sim", "swarm", "--seeds", "3", "--start", "40", "--workers", "1")
+	if again != cli.ExitFine || one != stdout {
 		t.Errorf("with one worker: code %d\n%s\nwith one for each core:\n%s", again, one, stdout)
 	}
 }
@@ -23,22 +25,22 @@ func TestASwarmPrintsHowManyRunsPassed(t *testing.T) {
 var failedLine = regexp.MustCompile(`(?m)^seed (\d+) failed: (.*); replay: raftplay (sim run --swarm --seed \d+ --bug no-fsync)$`)
 
 func TestAFailedRunIsPrintedWithTheCommandThatReplaysIt(t *testing.T) {
-	code, stdout, stderr := runProgram(t, "sim", "swarm", "--seeds", "2", "--start", "3", "--bug", "no-fsync")
+	code, stdout, stderr := program.Run(t, "sim", "swarm", "--seeds", "2", "--start", "3", "--bug", "no-fsync")
 	found := failedLine.FindStringSubmatch(stdout)
-	if code != exitFailed || found == nil || !strings.Contains(stderr, "of 2 runs failed") {
+	if code != cli.ExitFailed || found == nil || !strings.Contains(stderr, "of 2 runs failed") {
 		t.Fatalf("code %d, stderr %q, stdout\n%s", code, stderr, stdout)
 	}
 	if !regexp.MustCompile(`\n[01] passed, [12] failed\n$`).MatchString(stdout) {
 		t.Errorf("no count at the end of\n%s", stdout)
 	}
-	code, stdout, _ = runProgram(t, strings.Fields(found[3])...)
-	if code != exitFailed {
+	code, stdout, _ = program.Run(t, strings.Fields(found[3])...)
+	if code != cli.ExitFailed {
 		t.Errorf("%s: code %d\n%s", found[3], code, stdout)
 	}
 }
 
 func TestSwarmJSONHasOneObjectPerLine(t *testing.T) {
-	_, stdout, _ := runProgram(t, "sim", "swarm", "--seeds", "2", "--start", "3", "--bug", "no-fsync", "--coverage", "--json")
+	_, stdout, _ := program.Run(t, "sim", "swarm", "--seeds", "2", "--start", "3", "--bug", "no-fsync", "--coverage", "--json")
 	lines := strings.Split(strings.TrimSuffix(stdout, "\n"), "\n")
 	var failed swarmLine
 	if err := json.Unmarshal([]byte(lines[0]), &failed); err != nil || failed.Seed == 0 || len(failed.Failures) == 0 || failed.Replay == "" {
@@ -53,14 +55,14 @@ func TestSwarmJSONHasOneObjectPerLine(t *testing.T) {
 
 func TestAMinimizedRunStillFails(t *testing.T) {
 	folder := t.TempDir()
-	if _, stdout, _ := runProgram(t, "sim", "swarm", "--seeds", "1", "--start", "1", "--bug", "send-before-sync", "--minimize", "--out", folder); !strings.Contains(stdout, "short: raftplay sim run --recover --actions ") {
+	if _, stdout, _ := program.Run(t, "sim", "swarm", "--seeds", "1", "--start", "1", "--bug", "send-before-sync", "--minimize", "--out", folder); !strings.Contains(stdout, "short: raftplay sim run --recover --actions ") {
 		t.Fatal(stdout)
 	}
 	name := filepath.Join(folder, "raftplay-seed-1.json")
 	if _, err := os.Stat(name); err != nil {
 		t.Fatal(err)
 	}
-	if code, stdout, _ := runProgram(t, "sim", "run", "--recover", "--actions", name); code != exitFailed {
+	if code, stdout, _ := program.Run(t, "sim", "run", "--recover", "--actions", name); code != cli.ExitFailed {
 		t.Errorf("code %d\n%s", code, stdout)
 	}
 }
@@ -74,8 +76,8 @@ func TestInvalidSwarmOptionsAreReportedInOneSentence(t *testing.T) {
 		{"--bug nonsense", "there is no bug"},
 		{"extra", "unknown command"},
 	} {
-		code, stdout, stderr := runProgram(t, append([]string{"sim", "swarm"}, strings.Fields(c.args)...)...)
-		if code != exitUsage || stdout != "" || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
+		code, stdout, stderr := program.Run(t, append([]string{"sim", "swarm"}, strings.Fields(c.args)...)...)
+		if code != cli.ExitUsage || stdout != "" || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: code %d, stdout %q, stderr %q", c.args, code, stdout, stderr)
 		}
 	}

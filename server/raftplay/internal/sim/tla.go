@@ -1,7 +1,6 @@
-package main
+package sim
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -9,13 +8,15 @@ import (
 
 	"raftplay/core/export/tla"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/platform"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 // tlaFiles are the files of --tla, one for each region.
 type tlaFiles struct {
 	*tla.Tracer
 	name  string
-	files []*newFile
+	files []*platform.NewFile
 }
 
 func newTLAFiles(name string) *tlaFiles {
@@ -31,7 +32,7 @@ func (f *tlaFiles) create(regionID uint64) (io.Writer, error) {
 		extension := filepath.Ext(name)
 		name = fmt.Sprintf("%s-region%d%s", strings.TrimSuffix(name, extension), regionID, extension)
 	}
-	file, err := createFile(name)
+	file, err := cli.CreateFile(name)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +45,7 @@ func (f *tlaFiles) commit() error {
 	err := f.Close()
 	for _, file := range f.files {
 		if err == nil {
-			err = file.commit()
+			err = file.Commit()
 		}
 	}
 	return err
@@ -52,16 +53,8 @@ func (f *tlaFiles) commit() error {
 
 func (f *tlaFiles) discard() {
 	for _, file := range f.files {
-		file.discard()
+		file.Discard()
 	}
-}
-
-// checkTLA returns an error if this program cannot trace raft.
-func checkTLA() error {
-	if !tla.Available {
-		return errors.New("--tla requires a raftplay that was built with `make build`, or with `go build -tags with_tla`")
-	}
-	return nil
 }
 
 // beyondTLA names the options of a run that the specification does not have.

@@ -1,4 +1,4 @@
-package main
+package sim
 
 import (
 	"os"
@@ -6,34 +6,37 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/encoding/protojson"
+
 	"raftplay/core/export/tla"
 	"raftplay/core/sim/generate"
+	"raftplay/server/raftplay/internal/cli"
 )
 
 func TestTLAWritesAFileForEachRegion(t *testing.T) {
 	folder := t.TempDir()
 	name := filepath.Join(folder, "run.ndjson")
-	code, _, stderr := runProgram(t, "sim", "run", "--stores", "3", "--for", "3s", "--tla", name)
+	code, _, stderr := program.Run(t, "sim", "run", "--stores", "3", "--for", "3s", "--tla", name)
 	if !tla.Available {
-		if code != exitUsage || !strings.Contains(stderr, "go build -tags with_tla") {
+		if code != cli.ExitUsage || !strings.Contains(stderr, "go build -tags with_tla") {
 			t.Errorf("code %d: %s", code, stderr)
 		}
 		return
 	}
-	if text, err := os.ReadFile(name); code != exitFine || stderr != "" || err != nil || strings.Count(string(text), `"InitState"`) != 3 {
+	if text, err := os.ReadFile(name); code != cli.ExitFine || stderr != "" || err != nil || strings.Count(string(text), `"InitState"`) != 3 {
 		t.Errorf("code %d, stderr %q, error %v, trace\n%s", code, stderr, err, text)
 	}
 	run := filepath.Join(folder, "run.json")
 	split := generate.RegionRun(3)
 	split.NowMicros = 20_000_000
-	if err := os.WriteFile(run, []byte(exportedRun(t, split)), 0o600); err != nil {
+	if err := os.WriteFile(run, []byte(protojson.Format(split)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, _, stderr = runProgram(t, "sim", "run", "--actions", run, "--tla", name)
-	if _, err := os.Stat(filepath.Join(folder, "run-region2.ndjson")); code != exitFine || err != nil || !strings.Contains(stderr, "does not have, so it may reject") {
+	code, _, stderr = program.Run(t, "sim", "run", "--actions", run, "--tla", name)
+	if _, err := os.Stat(filepath.Join(folder, "run-region2.ndjson")); code != cli.ExitFine || err != nil || !strings.Contains(stderr, "does not have, so it may reject") {
 		t.Errorf("code %d, stderr %q, error %v", code, stderr, err)
 	}
-	if code, _, stderr = runProgram(t, "sim", "run", "--for", "1s", "--tla", folder); code != exitUsage || !strings.Contains(stderr, "is not a file") {
+	if code, _, stderr = program.Run(t, "sim", "run", "--for", "1s", "--tla", folder); code != cli.ExitUsage || !strings.Contains(stderr, "is not a file") {
 		t.Errorf("code %d: %s", code, stderr)
 	}
 }

@@ -1,20 +1,23 @@
-package main
+// Package site is `raftplay site`, which writes the files of server/internal/site to a folder.
+package site
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"raftplay/server/internal/site"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/notation"
 	"raftplay/server/web"
 )
 
-func (p *Program) siteCommand() *cobra.Command {
+// Command returns `raftplay site`.
+func Command(p *cli.Program) *cobra.Command {
 	var lessons string
 	command := &cobra.Command{
 		Use:   "site DIR",
@@ -29,15 +32,14 @@ func (p *Program) siteCommand() *cobra.Command {
 			if args[0] == "" {
 				return errors.New("the name of the folder is empty")
 			}
-			p.job = func(context.Context) error { return p.writeSite(args[0], lessons) }
-			return nil
+			return p.Schedule(func(context.Context) error { return writeSite(p, args[0], lessons) })
 		},
 	}
 	command.Flags().StringVar(&lessons, "lessons", "", "`folder` with lessons of your own, which are listed after the course")
 	return command
 }
 
-func (p *Program) writeSite(folder, lessons string) error {
+func writeSite(p *cli.Program, folder, lessons string) error {
 	files, err := site.FromPage(p.Site)
 	if errors.Is(err, fs.ErrNotExist) {
 		return web.ErrNotBuilt
@@ -46,37 +48,29 @@ func (p *Program) writeSite(folder, lessons string) error {
 	}
 	own := ""
 	if lessons != "" {
-		lessonFiles, err := openLessons(lessons)
+		lessonFiles, err := cli.OpenLessons(lessons)
 		if err != nil {
 			return err
 		}
 		added, err := files.AddLessons(lessonFiles)
 		if err != nil {
-			return &usageError{fmt.Errorf("--lessons %s: %w", lessons, err)}
+			return cli.Usagef("--lessons %s: %w", lessons, err)
 		}
 		if len(added.Unlisted) > 0 {
-			fmt.Fprintf(p.Stderr, "raftplay: left out, because README.md in %s does not list them: %s\n", lessons, strings.Join(added.Unlisted, ", "))
+			p.Warnf("left out, because README.md in %s does not list them: %s", lessons, strings.Join(added.Unlisted, ", "))
 		}
 		for _, err := range added.Images {
-			fmt.Fprintf(p.Stderr, "raftplay: left out %v\n", err)
+			p.Warnf("left out %v", err)
 		}
-		own = fmt.Sprintf(", with %s of your own", count(uint64(added.Lessons), "lesson"))
+		own = fmt.Sprintf(", with %s of your own", notation.Count(added.Lessons, "lesson"))
 	}
 	target, err := site.Open(folder)
 	if err != nil {
-		return &usageError{fmt.Errorf("nothing was written: %w", err)}
+		return cli.Usagef("nothing was written: %w", err)
 	}
 	if err := target.Write(files); err != nil {
 		return fmt.Errorf("the site is incomplete, and the command can be repeated: %w", err)
 	}
 	_, err = fmt.Fprintf(p.Stdout, "wrote the site to %s%s\nupload the whole folder to a web server; browsers do not run it from a disk\n", folder, own)
 	return err
-}
-
-// openLessons opens the folder of --lessons.
-func openLessons(folder string) (fs.FS, error) {
-	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return nil, &usageError{fmt.Errorf("--lessons %s is not a folder", folder)}
-	}
-	return os.DirFS(folder), nil
 }

@@ -1,4 +1,4 @@
-package main
+package site
 
 import (
 	"bytes"
@@ -11,7 +11,12 @@ import (
 	"testing"
 	"testing/fstest"
 	"unicode/utf16"
+
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
+
+var program = clitest.With(Command)
 
 // builtPage has the kinds of files that the build writes.
 func builtPage(version string) fstest.MapFS {
@@ -32,13 +37,13 @@ func builtPage(version string) fstest.MapFS {
 func runSite(t *testing.T, page fs.FS, args ...string) (code int, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	code = execute(t.Context(), &Program{Stdout: &out, Stderr: &errs, Site: page}, append([]string{"site"}, args...))
+	code = program.Execute(t.Context(), &cli.Program{Stdout: &out, Stderr: &errs, Site: page}, append([]string{"site"}, args...))
 	return code, errs.String()
 }
 
 func mustWriteSite(t *testing.T, page fs.FS, args ...string) map[string]string {
 	t.Helper()
-	if code, stderr := runSite(t, page, args...); code != exitFine || stderr != "" {
+	if code, stderr := runSite(t, page, args...); code != cli.ExitFine || stderr != "" {
 		t.Fatalf("site %v: code %d, %s", args, code, stderr)
 	}
 	return filesIn(t, args[0])
@@ -114,7 +119,7 @@ func TestAnInterruptedSiteIsCompleted(t *testing.T) {
 	if os.Remove(obstacle) != nil || os.Mkdir(obstacle, 0o755) != nil {
 		t.Fatal("no obstacle")
 	}
-	if code, stderr := runSite(t, builtPage("2"), folder); code != exitFailed || !strings.Contains(stderr, "can be repeated") {
+	if code, stderr := runSite(t, builtPage("2"), folder); code != cli.ExitFailed || !strings.Contains(stderr, "can be repeated") {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	if err := os.Remove(obstacle); err != nil {
@@ -141,23 +146,23 @@ func TestASiteRefusesAFolderWithOtherFiles(t *testing.T) {
 		}
 		before := filesIn(t, putFiles(t, folder, map[string]string{c.name: "mine"}))
 		code, stderr := runSite(t, builtPage("2"), folder)
-		if code != exitUsage || !strings.Contains(stderr, c.want) || !maps.Equal(filesIn(t, folder), before) {
+		if code != cli.ExitUsage || !strings.Contains(stderr, c.want) || !maps.Equal(filesIn(t, folder), before) {
 			t.Errorf("%s: code %d, %s", c.name, code, stderr)
 		}
-		checkOneSentence(t, c.name, stderr)
+		clitest.CheckOneSentence(t, c.name, stderr)
 	}
 
 	folder := t.TempDir()
 	if err := os.Symlink(t.TempDir(), filepath.Join(folder, "assets")); err != nil {
 		t.Fatal(err)
 	}
-	if code, stderr := runSite(t, builtPage("1"), folder); code != exitUsage || !strings.Contains(stderr, "did not write, assets") {
+	if code, stderr := runSite(t, builtPage("1"), folder); code != cli.ExitUsage || !strings.Contains(stderr, "did not write, assets") {
 		t.Errorf("a link to another folder: code %d, %s", code, stderr)
 	}
-	if code, stderr := runSite(t, builtPage("1"), writeFile(t, "file", "")); code != exitUsage || !strings.Contains(stderr, "is a file") {
+	if code, stderr := runSite(t, builtPage("1"), clitest.WriteFile(t, "file", "")); code != cli.ExitUsage || !strings.Contains(stderr, "is a file") {
 		t.Errorf("a file: code %d, %s", code, stderr)
 	}
-	if code, stderr := runSite(t, fstest.MapFS{}, t.TempDir()); code != exitFailed || !strings.Contains(stderr, "make build") {
+	if code, stderr := runSite(t, fstest.MapFS{}, t.TempDir()); code != cli.ExitFailed || !strings.Contains(stderr, "make build") {
 		t.Errorf("no page: code %d, %s", code, stderr)
 	}
 }
@@ -186,7 +191,7 @@ func TestOwnLessonsFollowTheCourseHoweverTheyWereSaved(t *testing.T) {
 func TestAnOwnListDecidesWhatIsPublishedAndWhere(t *testing.T) {
 	folder, list := t.TempDir(), "## Week 1\n\n- [Mine](mine.md)\n- [Two again](02.md)\n"
 	lessons := putFiles(t, t.TempDir(), map[string]string{"README.md": list, "mine.md": "# Mine", "exam.md": "# Exam"})
-	if code, stderr := runSite(t, builtPage("1"), folder, "--lessons", lessons); code != exitFine || !strings.HasSuffix(stderr, "does not list them: exam.md\n") {
+	if code, stderr := runSite(t, builtPage("1"), folder, "--lessons", lessons); code != cli.ExitFine || !strings.HasSuffix(stderr, "does not list them: exam.md\n") {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	files := filesIn(t, folder)
@@ -203,7 +208,7 @@ func TestASiteHasTheImagesOfItsLessonsAndKeepsThemOffline(t *testing.T) {
 		"my images/a.png": "a", "exam.png": "secret", "holiday.jpg": "private",
 	})
 	code, stderr := runSite(t, builtPage("1"), folder, "--lessons", lessons)
-	if code != exitFine || !strings.Contains(stderr, "left out an image of mine (1).md: gone.png is not in the folder") {
+	if code != cli.ExitFine || !strings.Contains(stderr, "left out an image of mine (1).md: gone.png is not in the folder") {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	files := filesIn(t, folder)
@@ -223,7 +228,7 @@ func TestLessonsThatCannotBeUsedStopTheSite(t *testing.T) {
 	} {
 		folder := filepath.Join(t.TempDir(), "site")
 		code, stderr := runSite(t, builtPage("1"), folder, "--lessons", putFiles(t, t.TempDir(), files))
-		if _, err := os.Stat(folder); code != exitUsage || !strings.Contains(stderr, want) || err == nil {
+		if _, err := os.Stat(folder); code != cli.ExitUsage || !strings.Contains(stderr, want) || err == nil {
 			t.Errorf("%s: code %d, %s", want, code, stderr)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package store
 
 import (
 	"bufio"
@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 
@@ -20,6 +22,10 @@ import (
 	"raftplay/server/client"
 	"raftplay/server/cluster"
 	"raftplay/server/internal/dialer"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/daemon"
+	"raftplay/server/raftplay/internal/notation"
+	"raftplay/server/raftplay/internal/settings"
 	"raftplay/server/transport"
 )
 
@@ -31,7 +37,8 @@ type recoverOptions struct {
 	createMissing bool
 }
 
-func (p *Program) recoverCommand() *cobra.Command {
+// RecoverCommand returns `raftplay recover`.
+func RecoverCommand(p *cli.Program) *cobra.Command {
 	o := &recoverOptions{}
 	var confirm uint64
 	var force bool
@@ -48,22 +55,21 @@ func (p *Program) recoverCommand() *cobra.Command {
 		// Settings files and variables are applied later: they must never confirm anything.
 		PreRun: func(*cobra.Command, []string) { o.confirm, o.force = confirm, force },
 		RunE: func(command *cobra.Command, _ []string) error {
-			if o.dataDir.path == "" {
+			if o.DataDir.Path == "" {
 				return errors.New("--data-dir is required: the folder of the store")
 			}
-			if err := o.dataDir.resolve(command.Flags(), holdsStore(o.id)); err != nil {
+			if err := o.DataDir.Resolve(command.Flags(), daemon.HoldsStore(o.id)); err != nil {
 				return err
 			}
-			p.job = func(ctx context.Context) error { return p.recover(ctx, o) }
-			return nil
+			return p.Schedule(func(ctx context.Context) error { return recoverFolder(ctx, p, o) })
 		},
 	}
 	flags := command.Flags()
 	flags.Uint64Var(&confirm, "confirm-store", 0, "`ID` of the store, to confirm the recovery without a question")
 	flags.BoolVar(&force, "force", false, "recover the store even if a majority still runs, which creates a second cluster")
 	flags.BoolVar(&o.createMissing, "create-missing", false, "create empty regions for keys of which the store has no data")
-	p.withSettings(command)
-	flags.AddFlagSet(p.storeCommand(&o.storeOptions).Flags())
+	settings.Allow(command)
+	flags.AddFlagSet(o.command(p).Flags())
 	for _, name := range []string{
 		"id", "join", "listen", "http", "cluster-id", "insecure", "pprof", "log-level", "tick", "heartbeat-ticks", "election-ticks",
 	} {
@@ -72,38 +78,38 @@ func (p *Program) recoverCommand() *cobra.Command {
 	return command
 }
 
-func (p *Program) recover(ctx context.Context, o *recoverOptions) error {
-	if err := o.dataDir.use(p.logger("warn")); err != nil {
+func recoverFolder(ctx context.Context, p *cli.Program, o *recoverOptions) error {
+	if err := o.DataDir.Use(daemon.Logger(p, slog.LevelWarn)); err != nil {
 		return err
 	}
-	s, err := cluster.OpenSurvivor(o.dataDir.path, nil, o.createMissing, p.logger("error"))
+	s, err := cluster.OpenSurvivor(o.DataDir.Path, nil, o.createMissing, daemon.Logger(p, slog.LevelError))
 	if err != nil {
-		return asUsageError(err)
+		return daemon.AsUsage(err)
 	}
-	err = p.recoverSurvivor(ctx, o, s)
+	err = recoverSurvivor(ctx, p, o, s)
 	return errors.Join(err, s.Close())
 }
 
-func (p *Program) recoverSurvivor(ctx context.Context, o *recoverOptions, s *cluster.Survivor) error {
+func recoverSurvivor(ctx context.Context, p *cli.Program, o *recoverOptions, s *cluster.Survivor) error {
 	if o.id != 0 && o.id != s.StoreID {
-		return &usageError{fmt.Errorf("folder %s belongs to store %d, not to store %d", o.dataDir.path, s.StoreID, o.id)}
+		return cli.Usagef("folder %s belongs to store %d, not to store %d", o.DataDir.Path, s.StoreID, o.id)
 	}
 	if s.Recovery != nil {
-		running, err := p.findRunningStores(ctx, o, s)
+		running, err := findRunningStores(ctx, p, o, s)
 		if err != nil {
 			return err
 		}
 		printRegions(p.Stdout, s)
 		printRunning(p.Stdout, running)
 		if err := checkRecovery(s, running, o.force); err != nil {
-			return &usageError{err}
+			return cli.Usage(err)
 		}
 		printConsequences(p.Stdout, s)
 	} else {
 		fmt.Fprintf(p.Stdout, "An earlier recovery of store %d was interrupted, and will be completed.\n\n", s.StoreID)
 	}
-	if err := p.confirmRecovery(s.StoreID, o.confirm); err != nil {
-		return &usageError{fmt.Errorf("nothing was changed: %w", err)}
+	if err := confirmRecovery(p, s.StoreID, o.confirm); err != nil {
+		return cli.Usagef("nothing was changed: %w", err)
 	}
 	clusterID, err := s.Recover()
 	if err != nil {
@@ -122,7 +128,7 @@ type runningStore struct {
 }
 
 // findRunningStores asks the stores that were members of the survivor's regions.
-func (p *Program) findRunningStores(ctx context.Context, o *recoverOptions, s *cluster.Survivor) ([]runningStore, error) {
+func findRunningStores(ctx context.Context, p *cli.Program, o *recoverOptions, s *cluster.Survivor) ([]runningStore, error) {
 	peers, err := s.Peers()
 	if err != nil {
 		return nil, err
@@ -130,18 +136,18 @@ func (p *Program) findRunningStores(ctx context.Context, o *recoverOptions, s *c
 	configured := cluster.StoreAddresses{}
 	if o.peers != "" {
 		if configured, err = cluster.ParsePeers(o.peers); err != nil {
-			return nil, &usageError{fmt.Errorf("--peers: %w", err)}
+			return nil, cli.Usagef("--peers: %w", err)
 		}
 	}
-	tokens, err := o.tokens.read(p.logger("error"))
+	tokens, err := o.ReadTokens(daemon.Logger(p, slog.LevelError))
 	if err != nil {
 		return nil, err
 	}
 	config := client.Config{Token: tokens.First}
-	if o.tls.set() {
-		loaded, err := transport.LoadClientTLS(o.tls.files)
+	if o.HasTLS() {
+		loaded, err := transport.LoadClientTLS(o.TLS)
 		if err != nil {
-			return nil, &usageError{err}
+			return nil, cli.Usage(err)
 		}
 		config.TLS = loaded.Client()
 	}
@@ -154,9 +160,9 @@ func (p *Program) findRunningStores(ctx context.Context, o *recoverOptions, s *c
 	slices.Sort(ids)
 	ids = slices.DeleteFunc(slices.Compact(ids), func(id uint64) bool { return id == s.StoreID })
 	stores := make([]runningStore, len(ids))
-	answers := make(chan struct{})
+	var asking sync.WaitGroup
 	for i, id := range ids {
-		go func() {
+		asking.Go(func() {
 			stores[i] = runningStore{id: id}
 			// Either address may be outdated.
 			for _, address := range []string{configured[id], peers[id]} {
@@ -164,12 +170,9 @@ func (p *Program) findRunningStores(ctx context.Context, o *recoverOptions, s *c
 					stores[i].address, stores[i].runs = address, stillRuns(ctx, config, address, s.ClusterID)
 				}
 			}
-			answers <- struct{}{}
-		}()
+		})
 	}
-	for range ids {
-		<-answers
-	}
+	asking.Wait()
 	return stores, ctx.Err()
 }
 
@@ -199,11 +202,11 @@ func printRegions(out io.Writer, s *cluster.Survivor) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "REGION\tSTART\tEND\tAPPLIED\tLAST\tTERM\tMEMBERS")
 	for _, r := range s.Recovery.Regions {
-		members := formatMembers(r.Region)
+		members := notation.Members(r.Region)
 		if r.Created {
 			members = "new, and empty"
 		}
-		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Region.GetId(), formatBound(r.Region.GetStartKey()), formatBound(r.Region.GetEndKey()),
+		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Region.GetId(), notation.Bound(r.Region.GetStartKey(), notation.Bytes), notation.Bound(r.Region.GetEndKey(), notation.Bytes),
 			r.Applied, r.LastIndex, r.LastTerm, members)
 	}
 	_ = table.Flush()
@@ -233,20 +236,12 @@ func printConsequences(out io.Writer, s *cluster.Survivor) {
 	for _, missing := range s.Recovery.Missing {
 		fmt.Fprintf(out, "The store has no data of the keys from %s to %s, and no region will hold them: they cannot be read or written. If another\n"+
 			"store has them, recover that one too, and copy its keys with `raftplay ctl export` and `import`. --create-missing creates\n"+
-			"an empty region, which this requires.\n\n", formatBound(missing.GetStartKey()), formatBound(missing.GetEndKey()))
+			"an empty region, which this requires.\n\n", notation.Bound(missing.GetStartKey(), notation.Bytes), notation.Bound(missing.GetEndKey(), notation.Bytes))
 	}
 	fmt.Fprint(out, "Writes that only the lost stores had are lost, even if they were acknowledged. Entries up to LAST are applied, even if they\n"+
 		"were never acknowledged. If several stores are left, recover the one with the highest TERM and, within it, the highest LAST.\n"+
 		"The store will belong to a new cluster, which the others cannot join with their old data. This cannot be undone: copy the\n"+
 		"folder first if you can.\n\n")
-}
-
-// formatBound formats the start or end of a key range on one line.
-func formatBound(key []byte) string {
-	if len(key) == 0 {
-		return "-"
-	}
-	return formatBytes(key)
 }
 
 // checkRecovery refuses a recovery that is not necessary.
@@ -280,9 +275,9 @@ func checkRecovery(s *cluster.Survivor, others []runningStore, force bool) error
 }
 
 // confirmRecovery requires the store's ID, from the command line or typed on a terminal.
-func (p *Program) confirmRecovery(storeID, confirmed uint64) error {
+func confirmRecovery(p *cli.Program, storeID, confirmed uint64) error {
 	if confirmed == 0 {
-		if !isTerminal(p.Stdin) {
+		if !cli.IsTerminal(p.Stdin) {
 			return fmt.Errorf("confirm the recovery with --confirm-store %d", storeID)
 		}
 		fmt.Fprint(p.Stdout, "To recover this store, type its ID: ")

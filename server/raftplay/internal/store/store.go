@@ -1,4 +1,6 @@
-package main
+// Package store is `raftplay store`, which runs one store of a live cluster, and `raftplay recover` (recover.go), which works on the
+// folder of a stopped one and reads the same settings.
+package store
 
 import (
 	"cmp"
@@ -6,44 +8,39 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"runtime/debug"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"raftplay/core"
-	"raftplay/server/auth"
 	"raftplay/server/cluster"
 	"raftplay/server/connlimit"
 	"raftplay/server/internal/parse"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/daemon"
+	"raftplay/server/raftplay/internal/settings"
 	"raftplay/server/web"
 )
 
 // storeOptions holds the flags of `raftplay store`.
 type storeOptions struct {
+	daemon.Flags
 	id        uint64
 	peers     string
 	join      joinFlag
 	listen    string
 	http      string
-	dataDir   dataDir
 	clusterID uint64
-	tls       tlsFlags
-	tokens    tokenFlags
-	insecure  bool
-	pprof     bool
-	logLevel  string
-	timing    cluster.Timing
 
 	// withoutSync is a hidden flag for tests that have to detect the lost data.
 	withoutSync bool
 }
 
-func (p *Program) storeCommand(o *storeOptions) *cobra.Command {
+// Command returns `raftplay store`.
+func Command(p *cli.Program) *cobra.Command { return new(storeOptions).command(p) }
+
+func (o *storeOptions) command(p *cli.Program) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "store",
 		Short: "Run one store of a live cluster",
@@ -67,8 +64,7 @@ func (p *Program) storeCommand(o *storeOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p.runServer(func(ctx context.Context) error { return p.runStore(ctx, o, config) })
-			return nil
+			return o.Schedule(p, func(ctx context.Context, d *daemon.Daemon) error { return o.start(ctx, d, config) })
 		},
 	}
 	flags := command.Flags()
@@ -78,18 +74,15 @@ func (p *Program) storeCommand(o *storeOptions) *cobra.Command {
 	flags.Lookup("join").NoOptDefVal = string(joinAny)
 	flags.StringVar(&o.listen, "listen", "", "`host:port` to listen on (default this store's address in --peers); with --join also the address that other stores use")
 	flags.StringVar(&o.http, "http", "", "`host:port` for /metrics, /healthz and /readyz (default none)")
-	flags.StringVar(&o.dataDir.path, dataDirFlag, "", "`folder` for the store's data")
+	flags.StringVar(&o.DataDir.Path, "data-dir", "", "`folder` for the store's data")
 	flags.Uint64Var(&o.clusterID, "cluster-id", 0, "`ID` of the cluster (default derived from --peers)")
-	flags.BoolVar(&o.insecure, "insecure", false, "allow other machines to connect without TLS or tokens")
-	flags.BoolVar(&o.pprof, "pprof", false, "serve Go profiles under /debug/pprof/ on --http")
-	flags.StringVar(&o.logLevel, "log-level", "info", "minimum `level` of log messages: debug, info, warn or error")
+	flags.BoolVar(&o.Insecure, "insecure", false, "allow other machines to connect without TLS or tokens")
+	flags.BoolVar(&o.Pprof, "pprof", false, "serve Go profiles under /debug/pprof/ on --http")
 	flags.BoolVar(&o.withoutSync, "without-sync", false, "acknowledge writes before they are on disk, which loses data; only for tests")
 	_ = flags.MarkHidden("without-sync")
-	o.tls.addFlags(flags, "`file` with the authorities that sign the certificates of stores and clients; all of them then need one",
-		"`file` with the certificate of this store")
-	o.tokens.addFlags(flags)
-	addTimingFlags(flags, &o.timing)
-	p.withSettings(command)
+	flags.StringVar(&o.TLS.CA, "tls-ca", "", "`file` with the authorities that sign the certificates of stores and clients; all of them then need one")
+	flags.StringVar(&o.TLS.Cert, "tls-cert", "", "`file` with the certificate of this store")
+	o.AddTo(command, "info")
 	return command
 }
 
@@ -147,72 +140,68 @@ func (o *storeOptions) config(flags *pflag.FlagSet) (cluster.Config, error) {
 		return cluster.Config{}, errors.New("--listen is required with --join: the address of this store")
 	case !joins && peers[o.id] == "":
 		return cluster.Config{}, fmt.Errorf("--peers lacks store %d: include the address of this store", o.id)
-	case o.dataDir.path == "":
+	case o.DataDir.Path == "":
 		return cluster.Config{}, errors.New("--data-dir is required: the folder for the data")
-	case o.pprof && o.http == "":
+	case o.Pprof && o.http == "":
 		return cluster.Config{}, errors.New("--pprof requires --http")
 	}
-	_, err = logLevel(o.logLevel)
-	if err = cmp.Or(err,
-		checkTiming(o.timing),
-		requireTLS(flags, o.tls.files.Cert != "", "--tls-cert and --tls-key", "peers", "join", "listen"),
-		requireTLS(flags, false, "a proxy", "http"),
-		o.dataDir.resolve(flags, holdsStore(o.id)),
+	if err = cmp.Or(
+		o.CheckLogLevel(),
+		o.CheckTiming(),
+		settings.RequireTLS(flags, o.TLS.Cert != "", "--tls-cert and --tls-key", "peers", "join", "listen"),
+		settings.RequireTLS(flags, false, "a proxy", "http"),
+		o.DataDir.Resolve(flags, daemon.HoldsStore(o.id)),
 	); err != nil {
 		return cluster.Config{}, err
 	}
 	return cluster.Config{
-		StoreID: o.id, ClusterID: o.clusterID, Peers: peers, Join: o.join != "", JoinAddresses: o.join.addresses(), Listen: o.listen, DataDir: o.dataDir.path,
-		TLS: o.tls.files, Timing: o.timing, Version: core.Version, WithoutSync: o.withoutSync,
+		StoreID: o.id, ClusterID: o.clusterID, Peers: peers, Join: o.join != "", JoinAddresses: o.join.addresses(), Listen: o.listen, DataDir: o.DataDir.Path,
+		TLS: o.TLS, Timing: o.Timing, Version: core.Version, WithoutSync: o.withoutSync,
 	}, nil
 }
 
-// runStore starts the store. Nothing is created until all settings have been checked and the ports are open.
-func (p *Program) runStore(ctx context.Context, o *storeOptions, config cluster.Config) error {
-	config.Logger = p.logger(o.logLevel)
-	tokens, err := o.tokens.read(config.Logger)
-	if err != nil {
-		return err
-	}
-	config.Tokens = tokens
+// start starts the store. Nothing is created until all settings have been checked and the ports are open.
+func (o *storeOptions) start(ctx context.Context, d *daemon.Daemon, config cluster.Config) (err error) {
+	config.Logger, config.Tokens, config.Registerer = d.Log, d.Tokens, d.Metrics
 	listenFlag, listen := "--listen", o.listen
 	if listen == "" {
 		listenFlag, listen = "--peers", config.Peers[o.id]
 	}
 	// Stores accept each other only because of their certificates, so a token is not enough here.
-	if err := web.CheckListen(listen, o.tls.files.CA != "", o.insecure); err != nil {
-		return &usageError{fmt.Errorf("anyone who can reach %s could pose as a store: set --tls-ca, --tls-cert and --tls-key, or use --insecure", listen)}
+	if err := web.CheckListen(listen, o.TLS.CA != "", o.Insecure); err != nil {
+		return cli.Usagef("anyone who can reach %s could pose as a store: set --tls-ca, --tls-cert and --tls-key, or use --insecure", listen)
 	}
 	if config.Files, err = connlimit.ShareFiles(1); err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
-	var monitoring net.Listener
+	var monitoring net.Listener // for metrics, health checks and profiles
 	if o.http != "" {
-		if monitoring, err = p.listenForMonitoring(ctx, o, tokens); err != nil {
+		if err := web.CheckListen(o.http, d.Tokens.HasOperator(), o.Insecure); err != nil {
+			return cli.Usagef("--http: %w", err)
+		}
+		if monitoring, err = d.ListenHTTP(ctx, "--http", o.http); err != nil {
 			return err
 		}
 	}
-	if err := p.awaitName(ctx, listenFlag, listen); err != nil {
+	if err := d.AwaitName(ctx, listenFlag, listen); err != nil {
 		return err
 	}
-	if err := o.dataDir.use(config.Logger); err != nil {
+	if err := o.DataDir.Use(config.Logger); err != nil {
 		return err
 	}
-	reduceGarbageCollection()
-	registry := newRegistry()
-	config.Registerer = registry
+	cli.SetGCPercent(storeGCPercent)
 	s, err := cluster.Open(config)
 	if err != nil {
-		return asUsageError(err)
+		return daemon.AsUsage(err)
 	}
-	p.closers = append(p.closers, func(ctx context.Context) error {
+	d.OnStop(func(ctx context.Context) error {
 		err := s.Stop(ctx)
 		if reason := s.Err(); reason != nil && errors.Is(err, reason) {
-			return nil // It had stopped by itself, which Wait has reported.
+			return nil // It had stopped by itself, which is reported below.
 		}
 		return err
 	})
-	p.failWith(func() error {
+	d.FailWith(func() error {
 		<-s.Done()
 		if s.Err() == nil {
 			return nil
@@ -220,46 +209,22 @@ func (p *Program) runStore(ctx context.Context, o *storeOptions, config cluster.
 		return fmt.Errorf("store %d has stopped: %w", o.id, s.Err())
 	})
 	if monitoring != nil {
-		handler, err := web.NewHandler(nil, web.Options{Tokens: tokens, Ready: s.Ready, Metrics: registry, Pprof: o.pprof, Log: config.Logger})
+		handler, err := web.NewHandler(nil, web.Options{Tokens: d.Tokens, Ready: s.Ready, Metrics: d.Metrics, Pprof: o.Pprof, Log: config.Logger})
 		if err != nil {
 			return err
 		}
-		p.serveHTTP(monitoring, handler, config.Files, web.ServerOptions{Log: config.Logger, Registerer: registry})
+		d.Serve(monitoring, handler, config.Files, web.ServerOptions{})
 	}
 	err = s.AwaitOpen(ctx, func(reason string) {
-		_, _ = fmt.Fprintf(p.Stdout, "store %d is %s\n", o.id, reason)
+		_, _ = fmt.Fprintf(d.Stdout, "store %d is %s\n", o.id, reason)
 	})
-	if ctx.Err() != nil {
-		return nil // stopped while it waited
+	if err = cmp.Or(ctx.Err(), err); err != nil { // It may have been stopped while it waited.
+		return daemon.AsUsage(err)
 	}
-	if err != nil {
-		return asUsageError(err)
-	}
-	_, err = fmt.Fprintf(p.Stdout, "store %d of cluster %d serves at %s\n", o.id, s.ClusterID(), s.Address())
+	_, err = fmt.Fprintf(d.Stdout, "store %d of cluster %d serves at %s\n", o.id, s.ClusterID(), s.Address())
 	return err
 }
 
 // storeGCPercent makes the garbage collector run less often. Most garbage comes from single commands, and the live heap is
 // small.
 const storeGCPercent = 300
-
-func reduceGarbageCollection() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(storeGCPercent)
-	}
-}
-
-// newRegistry returns a registry with the metrics of the process.
-func newRegistry() *prometheus.Registry {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return registry
-}
-
-// listenForMonitoring opens the port for metrics, health checks and profiles.
-func (p *Program) listenForMonitoring(ctx context.Context, o *storeOptions, tokens *auth.Tokens) (net.Listener, error) {
-	if err := web.CheckListen(o.http, tokens.HasOperator(), o.insecure); err != nil {
-		return nil, &usageError{fmt.Errorf("--http: %w", err)}
-	}
-	return p.listenHTTP(ctx, "--http", o.http)
-}

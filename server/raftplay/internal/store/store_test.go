@@ -1,10 +1,15 @@
-package main
+package store
 
 import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
+
+var program = clitest.With(Command)
 
 func TestJoinTakesAnAddressOrTheStoresInPeers(t *testing.T) {
 	for text, want := range map[string][]string{
@@ -33,8 +38,8 @@ func TestJoinWithoutUsableAddressesIsRefusedWithOneSentence(t *testing.T) {
 		"--join a:1 --listen 0.0.0.0:7000":      "name the address of this store with --peers 4=host:port",
 		"--join a:1 --listen :7000 --peers 1=a": "--peers",
 	} {
-		code, _, stderr := runProgram(t, append([]string{"store", "--id", "4", "--insecure", "--data-dir", t.TempDir()}, strings.Fields(args)...)...)
-		if code != exitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") != 1 {
+		code, _, stderr := program.Run(t, append([]string{"store", "--id", "4", "--insecure", "--data-dir", t.TempDir()}, strings.Fields(args)...)...)
+		if code != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: code %d, %s; want %s", args, code, stderr, want)
 		}
 	}

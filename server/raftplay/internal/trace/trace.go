@@ -1,4 +1,5 @@
-package main
+// Package trace is `raftplay trace`, which passes the events of a recording or of a run to core/export.
+package trace
 
 import (
 	"context"
@@ -15,6 +16,9 @@ import (
 	"raftplay/core/export"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/server/internal/platform"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/runs"
 )
 
 // trace holds the flags of `raftplay trace`.
@@ -27,7 +31,8 @@ type trace struct {
 	types        []string // of events and messages
 }
 
-func (p *Program) traceCommand() *cobra.Command {
+// Command returns `raftplay trace`.
+func Command(p *cli.Program) *cobra.Command {
 	var o trace
 	command := &cobra.Command{
 		Use:   "trace FILE",
@@ -63,8 +68,7 @@ func (p *Program) traceCommand() *cobra.Command {
 			if err := o.check(); err != nil {
 				return err
 			}
-			p.job = func(ctx context.Context) error { return p.trace(ctx, &o) }
-			return nil
+			return p.Schedule(func(ctx context.Context) error { return o.write(ctx, p) })
 		},
 	}
 	flags := command.Flags()
@@ -116,50 +120,48 @@ func (n *idList) String() string { return "" }
 // Type implements pflag.Value.
 func (n *idList) Type() string { return "numbers" }
 
-// trace writes to the output only if the whole export succeeds, except to standard output.
-func (p *Program) trace(ctx context.Context, o *trace) error {
-	recording, run, err := readTrace(o.file, p.Stdin)
-	if err != nil {
-		return &usageError{err}
+// write writes to the output only if the whole export succeeds, except to standard output.
+func (o *trace) write(ctx context.Context, p *cli.Program) error {
+	recording, run, err := runs.ReadTrace(o.file, p.Stdin)
+	if err == nil && run != nil {
+		err = sim.ValidateRun(run)
 	}
-	if run != nil {
-		if err := sim.ValidateRun(run); err != nil {
-			return &usageError{err}
-		}
+	if err != nil {
+		return cli.Usage(err)
 	}
 	source, length := "run", time.Duration(run.GetNowMicros())*time.Microsecond
 	if recording != nil {
 		source, length = "recording", recordingLength(recording)
 	}
 	if o.from > length {
-		return &usageError{fmt.Errorf("--from %v is after the end of the %s, which is %v long", o.from, source, length)}
+		return cli.Usagef("--from %v is after the end of the %s, which is %v long", o.from, source, length)
 	}
-	if o.output == "-" && o.format == "perfetto" && isTerminal(p.Stdout) {
-		return &usageError{errors.New("standard output is a terminal, and this format is not text: name a file with --output")}
+	if o.output == "-" && o.format == "perfetto" && cli.IsTerminal(p.Stdout) {
+		return cli.Usagef("standard output is a terminal, and this format is not text: name a file with --output")
 	}
 	out := p.Stdout
-	var file *newFile
+	var file *platform.NewFile
 	if o.output != "-" {
-		if file, err = createFile(o.output); err != nil {
-			return &usageError{err}
+		if file, err = cli.CreateFile(o.output); err != nil {
+			return cli.Usage(err)
 		}
-		defer file.discard()
+		defer file.Discard()
 		out = file
 	}
 	x, err := o.exporter(out)
 	if err != nil {
-		return &usageError{err}
+		return cli.Usage(err)
 	}
 	if recording != nil {
 		err = exportRecording(ctx, x, recording)
 	} else {
-		err = p.exportRun(ctx, x, run)
+		err = exportRun(ctx, p, x, run)
 	}
 	if err = errors.Join(err, x.Close()); err != nil {
 		return explainExportError(err)
 	}
 	if file != nil {
-		return file.commit()
+		return file.Commit()
 	}
 	return nil
 }
@@ -170,11 +172,11 @@ func explainExportError(err error) error {
 	switch {
 	case errors.As(err, &tooLong):
 		fits := (time.Duration(tooLong.FitsMicros) * time.Microsecond).Truncate(time.Millisecond)
-		return &usageError{fmt.Errorf("%w; choose a part with --from and --to, such as --to %v, or with --type, --store or --region", err, fits)}
+		return cli.Usagef("%w; choose a part with --from and --to, such as --to %v, or with --type, --store or --region", err, fits)
 	case errors.Is(err, history.ErrPageTooLarge):
-		return &usageError{fmt.Errorf("%w; choose a part with --from and --to", err)}
+		return cli.Usagef("%w; choose a part with --from and --to", err)
 	case errors.Is(err, export.ErrNothing):
-		return &usageError{err}
+		return cli.Usage(err)
 	}
 	return err
 }
@@ -193,12 +195,12 @@ func exportRecording(ctx context.Context, x *export.Exporter, r *sessionpb.Recor
 }
 
 // exportRun simulates a run again.
-func (p *Program) exportRun(ctx context.Context, x *export.Exporter, run *sessionpb.Run) error {
-	player, err := p.newPlayer(run, x)
+func exportRun(ctx context.Context, p *cli.Program, x *export.Exporter, run *sessionpb.Run) error {
+	player, err := runs.NewPlayer(p, run, x)
 	if err != nil {
 		return err
 	}
-	return p.play(ctx, player, run, x.Done)
+	return runs.Play(ctx, p, player, run, x.Done)
 }
 
 // recordingLength returns the time from the first keyframe to the last event.

@@ -1,4 +1,4 @@
-package main
+package trace
 
 import (
 	"bytes"
@@ -9,15 +9,19 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
 	"raftplay/server/gateway"
-
-	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/clitest"
 )
+
+var program = clitest.With(Command)
 
 // writeRecording writes a recording to a file.
 func writeRecording(t *testing.T, segments ...*sessionpb.RecordingSegment) string {
@@ -81,8 +85,8 @@ func TestTracePrintsEventsAsLinesOfJSON(t *testing.T) {
 {"seq":7,"time_micros":15000000,"store":0,"event":"keyframe","stores":[],"messages":0,"gap":{"events":8,"reason":"the \u001b[31mviewer\" did not keep up"}}
 {"seq":8,"time_micros":16000000,"store":2,"event":"store_state_reported","state":{"id":2},"reason":"it stopped"}
 `
-	code, stdout, stderr := runProgram(t, "trace", name)
-	if code != exitFine || stderr != "" || stdout != want {
+	code, stdout, stderr := program.Run(t, "trace", name)
+	if code != cli.ExitFine || stderr != "" || stdout != want {
 		t.Errorf("code %d, stderr %q, printed\n%s\nwant\n%s", code, stderr, stdout, want)
 	}
 	content, err := os.ReadFile(name)
@@ -90,8 +94,8 @@ func TestTracePrintsEventsAsLinesOfJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	p := &Program{Stdin: bytes.NewReader(content), Stdout: &out, Stderr: &out, Site: onePage}
-	if code := execute(t.Context(), p, []string{"trace", "-"}); code != exitFine || out.String() != want {
+	p := &cli.Program{Stdin: bytes.NewReader(content), Stdout: &out, Stderr: &out, Site: clitest.OnePage}
+	if code := program.Execute(t.Context(), p, []string{"trace", "-"}); code != cli.ExitFine || out.String() != want {
 		t.Errorf("from standard input: code %d\n%s", code, out.String())
 	}
 }
@@ -116,7 +120,7 @@ func TestTraceFlagsSelectEvents(t *testing.T) {
 		"--store 1 --store 2 --to 2s":               {0, 1, 2},
 		"--from 6s":                                 {8},
 	} {
-		code, stdout, stderr := runProgram(t, append([]string{"trace", name}, strings.Fields(args)...)...)
+		code, stdout, stderr := program.Run(t, append([]string{"trace", name}, strings.Fields(args)...)...)
 		var got []uint64
 		for line := range strings.Lines(stdout) {
 			var e struct{ Seq uint64 }
@@ -125,7 +129,7 @@ func TestTraceFlagsSelectEvents(t *testing.T) {
 			}
 			got = append(got, e.Seq)
 		}
-		if code != exitFine || stderr != "" || !slices.Equal(got, want) {
+		if code != cli.ExitFine || stderr != "" || !slices.Equal(got, want) {
 			t.Errorf("trace %s: code %d, stderr %q, events %v, want %v", args, code, stderr, got, want)
 		}
 	}
@@ -142,9 +146,9 @@ func TestTracePrintsEveryEventOfABusyRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.events = c.events[:min(len(c.events), 5_000)]
-	code, stdout, stderr := runProgram(t, "trace", writeRecording(t, &sessionpb.RecordingSegment{Keyframe: &sessionpb.Keyframe{}, Events: c.events}))
+	code, stdout, stderr := program.Run(t, "trace", writeRecording(t, &sessionpb.RecordingSegment{Keyframe: &sessionpb.Keyframe{}, Events: c.events}))
 	lines := strings.Split(strings.TrimSuffix(stdout, "\n"), "\n")
-	if code != exitFine || stderr != "" || len(lines) != len(c.events)+1 {
+	if code != cli.ExitFine || stderr != "" || len(lines) != len(c.events)+1 {
 		t.Fatalf("code %d, stderr %q, %d lines for %d events", code, stderr, len(lines), len(c.events))
 	}
 	body := (&sessionpb.Event{}).ProtoReflect().Descriptor().Oneofs().ByName("body")
@@ -180,8 +184,8 @@ func TestTraceSimulatesAnExportedRunAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	p := &Program{Stdin: strings.NewReader(exportedRun(t, run)), Stdout: &out, Stderr: &out, Site: onePage}
-	if code := execute(t.Context(), p, []string{"trace", "-"}); code != exitFine || strings.Count(out.String(), "\n") != len(c.events) {
+	p := &cli.Program{Stdin: strings.NewReader(exportedRun(t, run)), Stdout: &out, Stderr: &out, Site: clitest.OnePage}
+	if code := program.Execute(t.Context(), p, []string{"trace", "-"}); code != cli.ExitFine || strings.Count(out.String(), "\n") != len(c.events) {
 		t.Errorf("code %d, %d lines for %d events", code, strings.Count(out.String(), "\n"), len(c.events))
 	}
 }
@@ -191,8 +195,8 @@ func TestTraceOutputReplacesTheFileOnlyOnSuccess(t *testing.T) {
 	for _, c := range []struct {
 		to   string
 		code int
-	}{{"6s", exitFine}, {"1ms", exitUsage}} {
-		code, stdout, stderr := runProgram(t, "trace", recording, "--format", "mermaid", "--to", c.to, "--output", name)
+	}{{"6s", cli.ExitFine}, {"1ms", cli.ExitUsage}} {
+		code, stdout, stderr := program.Run(t, "trace", recording, "--format", "mermaid", "--to", c.to, "--output", name)
 		text, err := os.ReadFile(name)
 		if code != c.code || stdout != "" || err != nil || !strings.HasPrefix(string(text), "sequenceDiagram\n") || !strings.Contains(string(text), "Client->>S1: put fruit") {
 			t.Errorf("--to %s: code %d, stdout %q, stderr %q, error %v, file %q", c.to, code, stdout, stderr, err, text)
@@ -250,14 +254,32 @@ func TestTraceReportsInvalidInputInOneSentence(t *testing.T) {
 		good + " --to 2":                       "missing unit",
 		good + " --from 6001ms":                "--from 6.001s is after the end of the recording, which is 6s long",
 	} {
-		code, stdout, stderr := runProgram(t, append([]string{"trace"}, strings.Fields(args)...)...)
-		if code != exitUsage || stdout != "" || !strings.Contains(stderr, want) {
+		code, stdout, stderr := program.Run(t, append([]string{"trace"}, strings.Fields(args)...)...)
+		if code != cli.ExitUsage || stdout != "" || !strings.Contains(stderr, want) {
 			t.Errorf("trace %s: code %d, want %q in %q; stdout %q", args, code, want, stderr, stdout)
 		}
-		checkOneSentence(t, args, stderr)
+		clitest.CheckOneSentence(t, args, stderr)
 	}
-	code, _, stderr := runProgram(t, "trace", good, "--type", "ticket")
-	if code != exitUsage || !strings.Contains(stderr, `no type "ticket"`) || !strings.Contains(stderr, "role_changed") || !strings.Contains(stderr, "append_response") {
+	code, _, stderr := program.Run(t, "trace", good, "--type", "ticket")
+	if code != cli.ExitUsage || !strings.Contains(stderr, `no type "ticket"`) || !strings.Contains(stderr, "role_changed") || !strings.Contains(stderr, "append_response") {
 		t.Errorf("code %d: %s", code, stderr)
+	}
+}
+
+func TestTraceReadsRecordingsOfEarlierVersions(t *testing.T) {
+	recordings, err := filepath.Glob("../../testdata/version-*/recording.raftplay")
+	if err != nil || len(recordings) == 0 {
+		t.Fatalf("no recordings: %v", err)
+	}
+	for _, name := range recordings {
+		code, stdout, stderr := program.Run(t, "trace", name)
+		if code != cli.ExitFine || stderr != "" {
+			t.Errorf("%s: code %d, %s", name, code, stderr)
+		}
+		for _, part := range []string{`{"put":{"key":"city","value":"Oslo"}}`, `"event":"role_changed"`, `"event":"applied"`, `"event":"region_changed"`} {
+			if !strings.Contains(stdout, part) {
+				t.Errorf("%s has no %s", name, part)
+			}
+		}
 	}
 }

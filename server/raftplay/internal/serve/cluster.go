@@ -1,0 +1,93 @@
+package serve
+
+import (
+	"fmt"
+	"strings"
+
+	"raftplay/core"
+	"raftplay/server/client"
+	"raftplay/server/cluster"
+	"raftplay/server/gateway"
+	"raftplay/server/internal/tempdir"
+	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/raftplay/internal/connect"
+	"raftplay/server/raftplay/internal/daemon"
+	"raftplay/server/transport"
+)
+
+// openCluster starts or attaches to the cluster that the page shows.
+func (s *server) openCluster() (*gateway.Gateway, error) {
+	config := gateway.Config{Version: core.Version, Logger: s.Log}
+	if len(s.o.etcd.endpoints) > 0 {
+		return s.openEtcd(config)
+	}
+	reach := client.Config{Endpoints: s.o.attach, Token: s.Tokens.First}
+	if len(s.o.attach) == 0 {
+		embedded, err := s.openEmbedded()
+		if err != nil {
+			return nil, err
+		}
+		config.Embedded, config.Operator = true, embedded
+		reach.Endpoints = embedded.Endpoints()
+	} else if s.o.HasTLS() {
+		clientTLS, err := transport.LoadClientTLS(s.o.TLS)
+		if err != nil {
+			return nil, cli.Usage(err)
+		}
+		s.Defer(clientTLS.Watch("client", s.Log, s.Metrics))
+		reach.TLS = clientTLS.Client()
+	}
+	c, err := client.Open(reach)
+	if err != nil {
+		return nil, cli.Usagef("--attach: %w", err)
+	}
+	s.OnClose(c.Close)
+	config.Cluster = gateway.NewClientCluster(c)
+	s.endpoints = reach.Endpoints
+	s.notes += "endpoints " + strings.Join(s.endpoints, ",") + "\n"
+	return s.openGateway(config)
+}
+
+func (s *server) openGateway(config gateway.Config) (*gateway.Gateway, error) {
+	g, err := gateway.Open(config)
+	if err != nil {
+		return nil, err
+	}
+	s.OnClose(g.Close)
+	return g, nil
+}
+
+// openEmbedded starts a cluster in this process.
+func (s *server) openEmbedded() (*cluster.Embedded, error) {
+	dir := s.o.DataDir.Path
+	if dir == "" {
+		folder, remove, err := tempdir.Create()
+		if err != nil {
+			return nil, fmt.Errorf("cannot create a temporary folder: %w; set --data-dir", err)
+		}
+		s.OnClose(remove)
+		s.notes += fmt.Sprintf("the cluster's data is in %s until the end; --data-dir keeps it\n", folder)
+		dir = folder
+	}
+	embedded, err := cluster.OpenEmbedded(cluster.EmbeddedConfig{
+		Stores: s.o.stores, DataDir: dir, Listen: s.o.storeListen, Timing: s.o.Timing, Version: core.Version, Logger: s.Log,
+		Registerer: s.Metrics, Tokens: s.Tokens,
+	})
+	if err != nil {
+		return nil, daemon.AsUsage(err)
+	}
+	s.OnClose(embedded.Close)
+	return embedded, nil
+}
+
+// publishEndpoints lets `ctl` on this machine find the cluster. It is called when everything is running, because a process
+// that fails to start must not replace the endpoints of another one.
+func (s *server) publishEndpoints() {
+	remove, err := connect.WriteEndpoints(s.endpoints)
+	if err != nil {
+		// The cluster can still be reached with --endpoints.
+		s.Log.Warn("`raftplay ctl` on this machine needs --endpoints to find the cluster", "reason", err)
+		return
+	}
+	s.Defer(remove)
+}
