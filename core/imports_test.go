@@ -36,6 +36,7 @@ const (
 	input      = "server/internal/input"
 	dialer     = "server/internal/dialer"
 	parse      = "server/internal/parse"
+	wait       = "server/internal/wait"
 	tempdir    = "server/internal/tempdir"
 	commands   = "server/raftplay/internal/"
 	cli        = commands + "cli"
@@ -77,13 +78,13 @@ var importRules = []importRule{
 	{folder: commands + "connect", own: []string{cli, commands + "settings", "server/auth", "server/client", "server/transport"}, others: []string{cobra, pflag}},
 	{folder: commands + "runs", own: []string{cli, "core", "server/gateway", input}, others: []string{protobuf}},
 	{folder: commands + "daemon", own: []string{
-		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", parse, tempdir,
+		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", parse, tempdir, wait,
 	}, others: []string{cobra, pflag, prometheus}},
 	// The families of commands. None imports another.
 	{folder: commands + "bench", own: []string{cli, commands + "connect", "core/pb", "server/client", "server/latency"}, others: []string{cobra}},
 	{folder: commands + "cert", own: []string{cli, "server/transport", input}, others: []string{cobra}},
 	{folder: commands + "ctl", own: []string{
-		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform,
+		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform, wait,
 	}, others: []string{cobra}},
 	{folder: commands + "explain", own: []string{cli, commands + "notation", "core/etcdlog", input}, others: []string{cobra}},
 	{folder: commands + "serve", own: []string{
@@ -101,6 +102,8 @@ var importRules = []importRule{
 	{folder: "server/raftplay", exact: true, own: []string{"core", "server/internal/output", "static"}, others: []string{
 		cobra, "github.com/inconshreveable/mousetrap", grpc + "/grpclog",
 	}},
+	// How goroutines wait for each other and for time.
+	{folder: wait},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
 	{folder: platform, others: []string{"golang.org/x/sys"}},
@@ -123,11 +126,11 @@ var importRules = []importRule{
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
 	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
-	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer}, others: []string{protobuf, grpc, prometheus}},
+	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
 	// One live store: the loop around core/store.
-	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc"}, others: []string{
+	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait}, others: []string{
 		raft, protobuf, prometheus,
 	}},
 	// Latency histograms with the same buckets for stores, gateway and benchmarks.
@@ -137,29 +140,29 @@ var importRules = []importRule{
 	// Access tokens, for everything that authenticates.
 	{folder: "server/auth", own: []string{"server/reload", input}},
 	// What a live store serves to clients and watchers.
-	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth"}, others: []string{protobuf, grpc}},
+	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
-	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc"}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer}, others: []string{protobuf, grpc}},
+	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
+	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region"}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}},
-	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input}, others: []string{protobuf, timeRate}},
+	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
-	{folder: "server/raftwatch", own: []string{"core/event", "core/pb", "core/store", "server/api", "server/rpc"}, others: []string{raft, protobuf, grpc}},
+	{folder: "server/raftwatch", own: []string{"core/event", "core/pb", "core/store", "server/api", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
 	// Only for tests: addresses for servers.
 	{folder: "server/loopback"},
 	// Only for tests: real etcd members.
 	{folder: "server/etcd/etcdtest", own: []string{"server/loopback"}, others: []string{grpc, "go.etcd.io/etcd/api/v3"}},
 	// Shows a running etcd cluster through the gateway.
-	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc", oserr, platform}, others: []string{
+	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc", oserr, platform, wait}, others: []string{
 		protobuf, grpc, "go.etcd.io/etcd/api/v3", "github.com/prometheus/client_model", "github.com/prometheus/common",
 	}},
 	// Assembles live stores: one or several in a process.
 	{folder: "server/cluster", own: []string{
-		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse,
+		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/src/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},
@@ -178,7 +181,7 @@ var importRules = []importRule{
 	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc"}, others: []string{protobuf}},
 	// Relays what a teacher's page shows to those of a class, and connects the stores of its clusters.
 	{folder: "server/classroom", own: []string{
-		"core", "server/api", "server/auth", "server/client", "server/gateway", "server/rpc", platform,
+		"core", "server/api", "server/auth", "server/client", "server/gateway", "server/rpc", platform, wait,
 	}, others: []string{protobuf, grpc, "github.com/gorilla/websocket", "github.com/nats-io/nats.go", "golang.org/x/sync", timeRate}},
 	{folder: "static"},
 }

@@ -10,6 +10,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -22,16 +23,14 @@ type commandStream struct {
 	ctx     context.Context // ends with the stream; see authorizeStream
 	granted auth.Role
 
-	wake      chan struct{} // there is a response to send, or the stream has ended
-	slotFreed chan struct{} // fewer commands are in flight
-	timer     *time.Timer   // fires at or before the earliest deadline in waiting
+	wake      wait.Signal // there is a response to send, or the stream has ended
+	slotFreed wait.Signal // fewer commands are in flight
 
 	mu sync.Mutex
 	// waiting are the commands without a response; inFlight counts those and the responses that are not sent yet.
-	waiting    map[*call]struct{}
+	waiting    *wait.Pending[*call, time.Time] // with the time of their start
 	inFlight   int
 	completed  []*call
-	earliest   time.Time
 	takesMore  bool // the client reads several responses in one message
 	halfClosed bool // the client has sent all its commands
 	closed     bool
@@ -39,11 +38,10 @@ type commandStream struct {
 
 // call is a command that waits for its response, and then for the response to be sent.
 type call struct {
-	stream            *commandStream
-	id                uint64
-	request           *raftcmdpb.RaftCommandRequest
-	started, deadline time.Time
-	response          *raftcmdpb.RaftCommandResponse // nil while the command waits
+	stream   *commandStream
+	id       uint64
+	request  *raftcmdpb.RaftCommandRequest
+	response *raftcmdpb.RaftCommandResponse // nil while the command waits
 }
 
 // Stream implements rpcpb.CommandServiceServer.
@@ -54,8 +52,8 @@ func (s *Server) Stream(rpc grpc.BidiStreamingServer[rpcpb.StreamRequest, rpcpb.
 	}
 	defer end()
 	st := &commandStream{
-		server: s, rpc: rpc, ctx: ctx, granted: granted, wake: make(chan struct{}, 1), slotFreed: make(chan struct{}, 1),
-		timer: time.NewTimer(time.Hour), waiting: map[*call]struct{}{},
+		server: s, rpc: rpc, ctx: ctx, granted: granted, wake: wait.NewSignal(), slotFreed: wait.NewSignal(),
+		waiting: wait.NewPending[*call, time.Time](),
 	}
 	defer st.close()
 	go st.receive() // ends with the stream, if not before
@@ -70,7 +68,7 @@ func (st *commandStream) receive() {
 				st.mu.Lock()
 				st.halfClosed = true
 				st.mu.Unlock()
-				st.signal()
+				st.wake.Notify()
 			}
 			return // the sender sees any other error through the context
 		}
@@ -118,9 +116,8 @@ func (st *commandStream) propose(in *rpcpb.StreamRequest) {
 	if micros := in.GetTimeoutMicros(); micros > 0 && micros < timeout.Microseconds() {
 		timeout = time.Duration(micros) * time.Microsecond
 	}
-	c := &call{stream: st, id: in.GetId(), request: req, started: time.Now()}
-	c.deadline = c.started.Add(timeout)
-	st.add(c, in.GetTakesMore())
+	c := &call{stream: st, id: in.GetId(), request: req}
+	st.add(c, timeout, in.GetTakesMore())
 	if refusal != nil {
 		c.respond(refusal)
 		return
@@ -128,18 +125,13 @@ func (st *commandStream) propose(in *rpcpb.StreamRequest) {
 	st.server.store.Propose(req, c.respond)
 }
 
-func (st *commandStream) add(c *call, takesMore bool) {
+func (st *commandStream) add(c *call, timeout time.Duration, takesMore bool) {
+	now := time.Now()
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.inFlight++
 	st.takesMore = st.takesMore || takesMore
-	st.waiting[c] = struct{}{}
-	// One timer serves all commands. It fires at the earliest deadline since it last fired, usually for a command that has
-	// long completed.
-	if st.earliest.IsZero() || c.deadline.Before(st.earliest) {
-		st.earliest = c.deadline
-		st.timer.Reset(time.Until(c.deadline))
-	}
+	st.waiting.Add(c, now, now.Add(timeout))
 }
 
 // respond is the store's callback. It never blocks.
@@ -149,7 +141,7 @@ func (c *call) respond(response *raftcmdpb.RaftCommandResponse) {
 	first := st.complete(c, response)
 	st.mu.Unlock()
 	if first {
-		st.signal()
+		st.wake.Notify()
 	}
 }
 
@@ -159,16 +151,9 @@ func (st *commandStream) complete(c *call, response *raftcmdpb.RaftCommandRespon
 		return false
 	}
 	c.response = response
-	delete(st.waiting, c)
+	st.waiting.Remove(c)
 	st.completed = append(st.completed, c)
 	return len(st.completed) == 1
-}
-
-func (st *commandStream) signal() {
-	select {
-	case st.wake <- struct{}{}:
-	default:
-	}
 }
 
 // send sends responses until the stream ends, and returns its status.
@@ -192,7 +177,7 @@ func (st *commandStream) send() error {
 		}
 		select {
 		case <-st.wake:
-		case <-st.timer.C:
+		case <-st.waiting.Due():
 			st.expire(time.Now())
 		case <-st.ctx.Done():
 			return context.Cause(st.ctx)
@@ -237,36 +222,21 @@ func (st *commandStream) release(n int) {
 	st.mu.Lock()
 	st.inFlight -= n
 	st.mu.Unlock()
-	select {
-	case st.slotFreed <- struct{}{}:
-	default:
-	}
+	st.slotFreed.Notify()
 }
 
-// expire responds to the commands whose deadline has passed, and sets the timer for the next ones.
+// expire responds to the commands whose deadline has passed.
 func (st *commandStream) expire(now time.Time) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	st.earliest = time.Time{}
-	for c := range st.waiting {
-		switch {
-		case !c.deadline.After(now):
-			st.complete(c, timeoutResponse(c.request, now.Sub(c.started)))
-		case st.earliest.IsZero() || c.deadline.Before(st.earliest):
-			st.earliest = c.deadline
-		}
-	}
-	if !st.earliest.IsZero() {
-		st.timer.Reset(st.earliest.Sub(now))
-	}
+	st.waiting.Expire(now, func(c *call, started time.Time) { st.complete(c, timeoutResponse(c.request, now.Sub(started))) })
 }
 
 // close discards the responses to the commands that are still waiting.
 func (st *commandStream) close() {
-	st.timer.Stop()
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.closed = true
-	clear(st.waiting)
+	st.waiting.Clear(func(*call, time.Time) {})
 	st.completed = nil
 }

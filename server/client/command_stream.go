@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -24,24 +25,21 @@ import (
 type commandStream struct {
 	stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb.StreamResponse]
 	cancel context.CancelFunc
-	wake   chan struct{}
+	wake   wait.Signal
 	lastID atomic.Uint64
 	// takesMore is set once the store has said that it reads several commands in one message.
 	takesMore atomic.Bool
-	timer     *time.Timer // fires at or before the earliest deadline in waiting
 	calls     sync.Pool
 
-	mu       sync.Mutex
-	waiting  map[uint64]*call
-	queue    []*call
-	earliest time.Time
-	broken   error
+	mu      sync.Mutex
+	waiting *wait.Pending[uint64, *call]
+	queue   []*call
+	broken  error
 }
 
 // call is a command on a stream.
 type call struct {
 	encoded   encodedRequest
-	deadline  time.Time
 	done      chan struct{} // receives a token once response or err is set
 	response  *raftcmdpb.RaftCommandResponse
 	err       error
@@ -62,7 +60,7 @@ const storeReplyGrace = 250 * time.Millisecond
 
 func newCommandStream(stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb.StreamResponse], cancel context.CancelFunc) *commandStream {
 	return &commandStream{
-		stream: stream, cancel: cancel, wake: make(chan struct{}, 1), timer: time.NewTimer(time.Hour), waiting: map[uint64]*call{},
+		stream: stream, cancel: cancel, wake: wait.NewSignal(), waiting: wait.NewPending[uint64, *call](),
 		calls: sync.Pool{New: newCall},
 	}
 }
@@ -76,8 +74,7 @@ func (s *commandStream) call(ctx context.Context, req *raftcmdpb.RaftCommandRequ
 	if c.encoded, err = proto.Marshal(request); err != nil {
 		return nil, false, err
 	}
-	c.deadline = time.Now().Add(timeout + storeReplyGrace)
-	if err := s.submit(id, c); err != nil {
+	if err := s.submit(id, c, time.Now().Add(timeout+storeReplyGrace)); err != nil {
 		return nil, false, err
 	}
 	select {
@@ -98,7 +95,7 @@ func (s *commandStream) call(ctx context.Context, req *raftcmdpb.RaftCommandRequ
 	return response, sent, err
 }
 
-func (s *commandStream) submit(id uint64, c *call) error {
+func (s *commandStream) submit(id uint64, c *call, deadline time.Time) error {
 	s.mu.Lock()
 	if s.broken != nil {
 		defer s.mu.Unlock()
@@ -108,35 +105,23 @@ func (s *commandStream) submit(id uint64, c *call) error {
 		// The store has stopped reading. Most of these have been abandoned.
 		s.queue = slices.DeleteFunc(s.queue, func(c *call) bool { return c.abandoned })
 	}
-	s.waiting[id] = c
+	s.waiting.Add(id, c, deadline)
 	s.queue = append(s.queue, c)
 	first := len(s.queue) == 1
-	if s.earliest.IsZero() || c.deadline.Before(s.earliest) {
-		s.earliest = c.deadline
-		s.timer.Reset(time.Until(c.deadline))
-	}
 	s.mu.Unlock()
 	if first {
-		s.signal()
+		s.wake.Notify()
 	}
 	return nil
-}
-
-func (s *commandStream) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
 }
 
 // abandon stops waiting for a command. It returns false if the command has already completed.
 func (s *commandStream) abandon(id uint64, c *call) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.waiting[id] != c {
+	if _, waited := s.waiting.Remove(id); !waited {
 		return false
 	}
-	delete(s.waiting, id)
 	c.abandoned = true
 	return true
 }
@@ -180,7 +165,7 @@ func (s *commandStream) write(ctx context.Context) error {
 			if s.takesMore.Load() {
 				runtime.Gosched() // callers that are ready to run add their commands
 			}
-		case <-s.timer.C:
+		case <-s.waiting.Due():
 			s.expire(time.Now())
 		case <-ctx.Done():
 			return ctx.Err()
@@ -207,33 +192,22 @@ func (s *commandStream) read() error {
 
 func (s *commandStream) complete(in *rpcpb.StreamResponse) {
 	s.mu.Lock()
-	c := s.waiting[in.GetId()]
-	delete(s.waiting, in.GetId())
+	c, waited := s.waiting.Remove(in.GetId())
 	s.mu.Unlock()
-	if c != nil {
+	if waited {
 		c.response = in.GetResponse()
 		c.done <- struct{}{}
 	}
 }
 
-// expire fails the commands whose deadline has passed, and sets the timer for the next ones.
+// expire fails the commands whose deadline has passed.
 func (s *commandStream) expire(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.earliest = time.Time{}
-	for id, c := range s.waiting {
-		if !c.deadline.After(now) {
-			delete(s.waiting, id)
-			c.err = errNoAnswer
-			c.abandoned = true
-			c.done <- struct{}{}
-		} else if s.earliest.IsZero() || c.deadline.Before(s.earliest) {
-			s.earliest = c.deadline
-		}
-	}
-	if !s.earliest.IsZero() {
-		s.timer.Reset(s.earliest.Sub(now))
-	}
+	s.waiting.Expire(now, func(_ uint64, c *call) {
+		c.err, c.abandoned = errNoAnswer, true
+		c.done <- struct{}{}
+	})
 }
 
 // fail ends the stream: all commands on it, and later ones, fail with reason.
@@ -245,12 +219,10 @@ func (s *commandStream) fail(reason error) {
 		return
 	}
 	s.broken, s.queue = reason, nil
-	s.timer.Stop()
-	for id, c := range s.waiting {
-		delete(s.waiting, id)
+	s.waiting.Clear(func(_ uint64, c *call) {
 		c.err = reason
 		c.done <- struct{}{}
-	}
+	})
 }
 
 func (s *commandStream) isBroken() bool {

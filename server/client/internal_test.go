@@ -48,18 +48,17 @@ func TestOnlyStoresThatDoNotWorkAreDown(t *testing.T) {
 
 func TestAbandonedCommandsDoNotAccumulateWhenAStoreStopsReading(t *testing.T) {
 	w := newCommandStream(nil, func() {}) // without a goroutine that writes
-	defer w.timer.Stop()
 	for id := range uint64(3 * queueMax) {
-		c := &call{deadline: time.Now().Add(time.Hour), done: make(chan struct{}, 1)}
-		if err := w.submit(id, c); err != nil {
+		c := &call{done: make(chan struct{}, 1)}
+		if err := w.submit(id, c, time.Now().Add(time.Hour)); err != nil {
 			t.Fatal(err)
 		}
 		if !w.abandon(id, c) {
 			t.Fatalf("command %d had already completed", id)
 		}
 	}
-	if len(w.queue) > queueMax || len(w.waiting) > 0 {
-		t.Errorf("%d commands are queued, %d wait", len(w.queue), len(w.waiting))
+	if len(w.queue) > queueMax || w.waiting.Len() > 0 {
+		t.Errorf("%d commands are queued, %d wait", len(w.queue), w.waiting.Len())
 	}
 }
 

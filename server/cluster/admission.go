@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	rpcpb "raftplay/server/rpc/rpcpb/v1"
-
 	"raftplay/server/disk"
+	"raftplay/server/internal/wait"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
 )
 
@@ -30,7 +30,7 @@ const (
 type admission struct {
 	s *Store
 	// news is signalled when a store has asked this one that had not done so before.
-	news chan struct{}
+	news wait.Signal
 
 	mu        sync.Mutex
 	bootstrap *bootstrap
@@ -44,7 +44,7 @@ type admission struct {
 
 func newAdmission(s *Store, clusterID uint64) *admission {
 	return &admission{
-		s: s, bootstrap: newBootstrap(clusterID, s.cfg.StoreID, s.diskID, s.cfg.Peers.IDs()), news: make(chan struct{}, 1),
+		s: s, bootstrap: newBootstrap(clusterID, s.cfg.StoreID, s.diskID, s.cfg.Peers.IDs()), news: wait.NewSignal(),
 		callers: map[uint64]string{}, heard: map[uint64]uint64{}, admitted: make(chan struct{}), changed: make(chan struct{}),
 	}
 }
@@ -68,10 +68,7 @@ func (a *admission) respond(caller *rpcpb.StoreIdentity) *rpcpb.IdentifyResponse
 	}
 	if a.heard[caller.GetStoreId()] != caller.GetDiskId() || caller.GetMember() {
 		a.heard[caller.GetStoreId()] = caller.GetDiskId()
-		select {
-		case a.news <- struct{}{}:
-		default:
-		}
+		a.news.Notify()
 	}
 	return &rpcpb.IdentifyResponse{Callee: a.identity()}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftplay/server/internal/platform"
+	"raftplay/server/internal/wait"
 )
 
 // followInterval is how often a log file is checked for new lines. It is shorter than quietMin, so that the lines of one election do not
@@ -49,9 +50,7 @@ func copyUntilRotated(ctx context.Context, file *os.File, pastBytes int64, out i
 		if _, err := io.Copy(out, lines); err != nil || rotated {
 			return err
 		}
-		select {
-		case <-time.After(followInterval):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, followInterval) {
 			return ctx.Err()
 		}
 		// While no file has the name, the writer may still add to the old one.

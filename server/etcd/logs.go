@@ -19,6 +19,7 @@ import (
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/internal/platform"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -47,7 +48,7 @@ type logs struct {
 	log     *slog.Logger
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
-	changed chan struct{} // has a buffer of one: there are lines of raft
+	changed wait.Signal // there are lines of raft
 
 	mu      sync.Mutex
 	sources []*logSource
@@ -123,10 +124,7 @@ func (l *logs) run(ctx context.Context, s *logSource, source string) {
 			warned = err.Error()
 			l.log.Warn("a log cannot be read, and is tried again until it can", "log", s.name, "error", err)
 		}
-		select {
-		case <-time.After(restartWait):
-		case <-ctx.Done():
-		}
+		wait.Sleep(ctx, restartWait)
 	}
 }
 
@@ -161,10 +159,7 @@ func (w writer) Write(p []byte) (int, error) {
 	}
 	if bytes.Contains(p, []byte("raft")) {
 		w.l.arrived = time.Now()
-		select {
-		case w.l.changed <- struct{}{}:
-		default:
-		}
+		w.l.changed.Notify()
 	}
 	return len(p), nil
 }
@@ -189,9 +184,7 @@ func (l *logs) follow(ctx context.Context) {
 		began := time.Now()
 		l.passOn()
 		// A member in trouble may log many lines. Reading them takes at most a fifth of a core.
-		select {
-		case <-time.After(4 * time.Since(began)):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, 4*time.Since(began)) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/wait"
 )
 
 // A member that does not answer need not be down: behind a forwarded port or outside of Docker's network, only one of them can be
@@ -56,12 +57,7 @@ func (c *Cluster) connect(ctx context.Context, m *member) (connection, error) {
 
 // keepTrying connects to a member that is out of reach, and hands the connection to its stream.
 func (s *stream) keepTrying() {
-	for {
-		select {
-		case <-time.After(retryInterval):
-		case <-s.ctx.Done():
-			return
-		}
+	for wait.Sleep(s.ctx, retryInterval) {
 		if found, err := s.c.connect(s.ctx, s.m); err == nil {
 			select {
 			case s.connected <- found:

@@ -18,6 +18,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/gateway"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -45,7 +46,7 @@ type stream struct {
 
 	// stateRequest is the ID of the last request for the state without an answer, or 0. wake has a buffer of one and tells Recv.
 	stateRequest atomic.Uint64
-	wake         chan struct{}
+	wake         wait.Signal
 
 	// connected delivers the connection to a member that was out of reach.
 	connected chan connection
@@ -72,7 +73,7 @@ type stream struct {
 var _ gateway.Stream = (*stream)(nil)
 
 func newStream(ctx context.Context, c *Cluster, m *member, found connection) *stream {
-	s := &stream{c: c, m: m, first: found.first, wake: make(chan struct{}, 1), connected: make(chan connection)}
+	s := &stream{c: c, m: m, first: found.first, wake: wait.NewSignal(), connected: make(chan connection)}
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	if found.endpoint != nil {
 		s.use(found.endpoint)
@@ -91,10 +92,7 @@ func (s *stream) use(e *endpoint) {
 // RequestState implements gateway.Stream.
 func (s *stream) RequestState(n uint64) error {
 	s.stateRequest.Store(n)
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	s.wake.Notify()
 	return nil
 }
 

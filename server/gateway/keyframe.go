@@ -112,7 +112,7 @@ func (w *watch) beginRound(now int64) {
 				continue // The last request was not even sent.
 			}
 			c.stateRequestID = w.rounds
-			c.wakeSender()
+			c.wake.Notify()
 			w.round.waiting[id] = true
 		}
 	}

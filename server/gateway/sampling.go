@@ -91,7 +91,7 @@ func (w *watch) setStoreRates() {
 		// Small changes are not worth a message.
 		if was := c.rate; was.pause != p.pause || max(was.perSecond, p.perSecond)-min(was.perSecond, p.perSecond) > uint32(most/shareFraction/2) {
 			c.rate = p
-			c.wakeSender()
+			c.wake.Notify()
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/wait"
 )
 
 const (
@@ -40,7 +41,7 @@ type Session struct {
 	handling        bool // a request is being handled
 	commandsRunning int  // commands that the cluster is executing
 	// replyQueued has a buffer of one and tells that there is a reply.
-	replyQueued chan struct{}
+	replyQueued wait.Signal
 
 	helloVersion uint64 // watch.helloVersion+1 of the last hello sent; 0 before the first
 	filter       *eventFilter
@@ -70,7 +71,7 @@ type Session struct {
 func newSession(g *Gateway, w *watch, role sessionpb.ViewerRole, of *eventFilter) *Session {
 	s := &Session{
 		g: g, w: w, role: role, filter: of, nextFilter: of, lastRequest: g.cfg.Now(), needsKeyframe: true,
-		ended: make(chan struct{}), replyQueued: make(chan struct{}, 1),
+		ended: make(chan struct{}), replyQueued: wait.NewSignal(),
 		budget:   viewerBudget{eventsMax: g.limits.EventsPerSecondMax, startedMicros: g.micros()},
 		commands: rate.NewLimiter(rate.Limit(g.limits.CommandsPerSecondMax), g.limits.CommandsPerSecondMax),
 	}
@@ -151,10 +152,7 @@ func (s *Session) reply(r *sessionpb.Reply) {
 	s.mu.Lock()
 	s.replies = append(s.replies, r)
 	s.mu.Unlock()
-	select {
-	case s.replyQueued <- struct{}{}:
-	default:
-	}
+	s.replyQueued.Notify()
 }
 
 func (s *Session) refuse(commandID uint64, format string, values ...any) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -26,14 +27,7 @@ type storeConnection struct {
 	// buffer of one and tells sendRequests that one of them has changed.
 	stateRequestID uint64
 	rate           storeRate
-	wake           chan struct{}
-}
-
-func (c *storeConnection) wakeSender() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	wake           wait.Signal
 }
 
 // keepConnected reconnects to a store until the watch ends.
@@ -50,7 +44,7 @@ func (w *watch) keepConnected(storeID uint64) {
 		if time.Since(began) > limits.BackoffMax {
 			backoff = limits.BackoffMin
 		}
-		if !w.sleep(backoff/2 + rand.N(backoff/2+1)) {
+		if !wait.Sleep(w.ctx, backoff/2+rand.N(backoff/2+1)) {
 			return
 		}
 		backoff = min(2*backoff, limits.BackoffMax)

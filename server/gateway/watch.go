@@ -12,6 +12,7 @@ import (
 
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -149,21 +150,9 @@ func (w *watch) discoverStores() {
 			}
 		}
 		w.mu.Unlock()
-		if !w.sleep(pause) {
+		if !wait.Sleep(w.ctx, pause) {
 			return
 		}
-	}
-}
-
-// sleep reports false if the watch has ended.
-func (w *watch) sleep(d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-w.ctx.Done():
-		return false
 	}
 }
 
@@ -181,7 +170,7 @@ func (w *watch) addStores(stores []*rpcpb.StoreAddress) {
 			continue
 		}
 		changed = true
-		w.connections[id] = &storeConnection{address: s.GetAddress(), wake: make(chan struct{}, 1)}
+		w.connections[id] = &storeConnection{address: s.GetAddress(), wake: wait.NewSignal()}
 		w.merger.addStore(id)
 		w.emitOwnEvent(id, &sessionpb.Event{Body: &sessionpb.Event_StoreAdded{StoreAdded: &sessionpb.StoreAdded{Store: &sessionpb.StoreState{Id: id, Name: s.GetName()}}}})
 		w.goroutines.Go(func() { w.keepConnected(id) })

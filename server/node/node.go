@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	rpcpb "raftplay/server/rpc/rpcpb/v1"
-
 	"raftplay/core/engine"
 	"raftplay/core/region"
 	"raftplay/core/store"
 	"raftplay/server/health"
+	"raftplay/server/internal/wait"
 	"raftplay/server/latency"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // ErrStopped is the error of calls on a store that has stopped.
@@ -37,7 +37,7 @@ type Node struct {
 		sync.Mutex
 		stores []uint64
 	}
-	wakeup chan struct{}
+	wakeup wait.Signal
 
 	// commandsPending counts the commands without a response.
 	commandsPending atomic.Int64
@@ -69,7 +69,7 @@ func Open(cfg Config) (*Node, error) {
 		messages: queue[inboundMessage]{itemsMax: l.MessagesMax, bytesMax: l.MessageBytesMax},
 		commands: queue[*command]{itemsMax: l.CommandsMax, bytesMax: l.CommandBytesMax},
 		tasks:    queue[func(*loop)]{itemsMax: tasksMax, bytesMax: 1},
-		wakeup:   make(chan struct{}, 1), killed: make(chan struct{}), done: make(chan struct{}),
+		wakeup:   wait.NewSignal(), killed: make(chan struct{}), done: make(chan struct{}),
 	}
 	n.slowDisk.n, n.slowDisk.periodStart = n, n.startedAt
 	n.stats.latency, n.stats.sync = latency.New(latency.MetricsResolution), latency.New(latency.MetricsResolution)
@@ -118,12 +118,7 @@ func (n *Node) bootstrap() error {
 func (n *Node) now() int64 { return time.Since(n.startedAt).Microseconds() }
 
 // wake makes the loop check its input.
-func (n *Node) wake() {
-	select {
-	case n.wakeup <- struct{}{}:
-	default:
-	}
-}
+func (n *Node) wake() { n.wakeup.Notify() }
 
 // runOnLoop has the loop run a function, with nil if the loop ends first. It returns false, and the function does not run, if
 // the loop has ended or too many functions wait.

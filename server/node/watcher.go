@@ -10,6 +10,7 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -27,7 +28,7 @@ type Watcher struct {
 	stateRequest atomic.Uint64
 	closed       atomic.Bool
 	// ready and full each have room for one signal: that something is queued, and that it fills a response.
-	ready, full chan struct{}
+	ready, full wait.Signal
 	responded   time.Time // when Next last returned a response
 
 	mu        sync.Mutex
@@ -56,7 +57,7 @@ func (n *Node) Watch(eventsPerSecondMax uint32) (*Watcher, error) {
 		n.watchers.Add(-1)
 		return nil, fmt.Errorf("%w: the limit is %d", ErrWatchersMax, n.cfg.Limits.WatchersMax)
 	}
-	w := &Watcher{n: n, ready: make(chan struct{}, 1), full: make(chan struct{}, 1), hello: n.hello()}
+	w := &Watcher{n: n, ready: wait.NewSignal(), full: wait.NewSignal(), hello: n.hello()}
 	w.gap = watcherGap{open: true, first: true, reason: "the viewer has just connected"}
 	w.LimitRate(eventsPerSecondMax, 0)
 	if !n.runOnLoop(func(l *loop) { l.addWatcher(w) }) {
@@ -185,23 +186,9 @@ func (w *Watcher) LimitRate(eventsPerSecondMax uint32, pause time.Duration) {
 // Close removes the watcher from the store.
 func (w *Watcher) Close() {
 	w.closed.Store(true)
-	w.signal()
-	w.signalFull()
+	w.ready.Notify()
+	w.full.Notify()
 	w.n.wake()
-}
-
-func (w *Watcher) signal() {
-	select {
-	case w.ready <- struct{}{}:
-	default:
-	}
-}
-
-func (w *Watcher) signalFull() {
-	select {
-	case w.full <- struct{}{}:
-	default:
-	}
 }
 
 // setMetrics queues metrics in the place of those that Next has not returned.
@@ -209,7 +196,7 @@ func (w *Watcher) setMetrics(metrics *rpcpb.StoreMetrics) {
 	w.mu.Lock()
 	w.metrics = metrics
 	w.mu.Unlock()
-	w.signal()
+	w.ready.Notify()
 }
 
 // end queues the reason why the store stopped.
@@ -217,8 +204,8 @@ func (w *Watcher) end(reason string) {
 	w.mu.Lock()
 	w.endReason, w.ended = reason, true
 	w.mu.Unlock()
-	w.signal()
-	w.signalFull()
+	w.ready.Notify()
+	w.full.Notify()
 }
 
 // watcherGap is the loop's account of the events that a watcher does not receive.
@@ -289,10 +276,10 @@ func (w *Watcher) enqueue(events []builtEvent, eventsMax int) (added int, full b
 	fillsResponse := len(w.queue)-w.head >= responseEventsMax
 	w.mu.Unlock()
 	if added > 0 {
-		w.signal()
+		w.ready.Notify()
 	}
 	if fillsResponse {
-		w.signalFull()
+		w.full.Notify()
 	}
 	return added, full
 }
@@ -333,5 +320,5 @@ func (w *Watcher) addState(state *sessionpb.StoreState, bytes int, incomplete st
 	case observed.StateRequestId != 0 && w.pauseMicros.Load() > 0:
 		w.gap.windowEvents, w.gap.windowStart = 0, now
 	}
-	w.signal()
+	w.ready.Notify()
 }

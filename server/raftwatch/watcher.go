@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
+	"raftplay/core/event"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-
-	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/api"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -63,7 +63,7 @@ func (w *Watched) addresses() []*rpcpb.StoreAddress {
 func (s served) Watch(perSecond uint32) (api.Watcher, error) {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
-	v := &watcher{w: s.w, ready: make(chan struct{}, 1), closed: make(chan struct{}), needsState: true, reason: "the viewer has just connected"}
+	v := &watcher{w: s.w, ready: wait.NewSignal(), closed: make(chan struct{}), needsState: true, reason: "the viewer has just connected"}
 	v.limit(perSecond, 0)
 	v.hello = &rpcpb.WatchHello{ClusterId: clusterID, StoreId: s.w.cfg.ID, Incarnation: s.w.incarnation, Stores: s.w.addresses(), Hidden: hidden}
 	if len(s.w.cluster.Stores) == 0 {
@@ -83,8 +83,9 @@ const (
 
 // watcher is one connection of a server that shows the page. Its fields are guarded by the node's mutex.
 type watcher struct {
-	w             *Watched
-	ready, closed chan struct{}
+	w      *Watched
+	ready  wait.Signal
+	closed chan struct{}
 
 	hello *rpcpb.WatchHello
 	queue []*rpcpb.ObservedEvent
@@ -114,14 +115,7 @@ func (v *watcher) add(o *rpcpb.ObservedEvent, now time.Time) {
 		v.count++
 		v.queue = append(v.queue, o)
 	}
-	v.wake()
-}
-
-func (v *watcher) wake() {
-	select {
-	case v.ready <- struct{}{}:
-	default:
-	}
+	v.ready.Notify()
 }
 
 // take returns what is due, or nil.
@@ -144,7 +138,7 @@ func (v *watcher) take() *rpcpb.WatchResponse {
 	n := min(len(v.queue), responseMax)
 	r.Events, v.queue, v.hello = v.queue[:n:n], v.queue[n:], nil
 	if len(v.queue) > 0 {
-		v.wake()
+		v.ready.Notify()
 	}
 	if now.Sub(v.measured) >= metricsInterval {
 		v.measured = now
@@ -189,7 +183,7 @@ func (v *watcher) RequestState(id uint64) {
 	v.w.mu.Lock()
 	defer v.w.mu.Unlock()
 	v.stateRequest = id
-	v.wake()
+	v.ready.Notify()
 }
 
 // LimitRate implements api.Watcher.

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
+	"raftplay/server/internal/wait"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -156,9 +157,9 @@ func (c *connection) runSnapshotStream(ctx context.Context) {
 		c.dropped.Add(uint64(c.snapshots.setOpen(false)))
 		c.lastError = reason
 		c.mu.Unlock()
-		c.signalLoss()
+		c.losses.Notify()
 		c.t.cfg.Logger.Warn("a snapshot stream failed", "store", c.t.cfg.StoreID, "to", c.storeID, "reason", reason)
-		sleep(ctx, backoff.delay(time.Since(started)))
+		wait.Sleep(ctx, backoff.delay(time.Since(started)))
 		c.mu.Lock()
 		if c.connected {
 			c.snapshots.setOpen(true)

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -20,7 +21,7 @@ func (c *connection) probe(ctx context.Context) error {
 	limits := &c.t.cfg.Limits
 	for {
 		if silence := c.activity.silence(); silence < limits.PingInterval {
-			if sleep(ctx, limits.PingInterval-silence); ctx.Err() != nil {
+			if wait.Sleep(ctx, limits.PingInterval-silence); ctx.Err() != nil {
 				return ctx.Err()
 			}
 			continue
@@ -37,7 +38,7 @@ func (c *connection) probe(ctx context.Context) error {
 			return fmt.Errorf("S%d has been silent for %v", c.storeID, c.activity.silence().Round(time.Millisecond))
 		}
 		// The store has replied, or something else has arrived since the ping: the link is slow, not dead.
-		if sleep(ctx, limits.PingInterval); ctx.Err() != nil {
+		if wait.Sleep(ctx, limits.PingInterval); ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}

@@ -3,6 +3,7 @@ package transport
 import (
 	"sync"
 
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -15,7 +16,7 @@ type queue struct {
 	envelopes []queuedMessage
 	bytes     int
 	// ready is signalled when the queue is not empty.
-	ready chan struct{}
+	ready wait.Signal
 }
 
 type queuedMessage struct {
@@ -24,7 +25,7 @@ type queuedMessage struct {
 }
 
 func newQueue(messagesMax, bytesMax int) *queue {
-	return &queue{messagesMax: messagesMax, bytesMax: bytesMax, ready: make(chan struct{}, 1)}
+	return &queue{messagesMax: messagesMax, bytesMax: bytesMax, ready: wait.NewSignal()}
 }
 
 type enqueueResult uint8
@@ -46,15 +47,8 @@ func (q *queue) add(envelope *rpcpb.MessageEnvelope, bytes int) enqueueResult {
 	}
 	q.envelopes = append(q.envelopes, queuedMessage{envelope, bytes})
 	q.bytes += bytes
-	q.signal()
+	q.ready.Notify()
 	return enqueued
-}
-
-func (q *queue) signal() {
-	select {
-	case q.ready <- struct{}{}:
-	default:
-	}
 }
 
 // take removes and returns messages up to the limits, but at least one unless the queue is empty.
@@ -77,7 +71,7 @@ func (q *queue) take(messagesMax, bytesMax int) []*rpcpb.MessageEnvelope {
 	clear(q.envelopes[rest:])
 	q.envelopes, q.bytes = q.envelopes[:rest], q.bytes-bytes
 	if rest > 0 {
-		q.signal()
+		q.ready.Notify()
 	}
 	return batch
 }

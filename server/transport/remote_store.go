@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"raftplay/server/internal/dialer"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -23,19 +23,19 @@ type remoteStore struct {
 	messages  *queue
 	snapshots *queue
 	// losses is signalled when queued messages were lost or a queue was full.
-	losses chan struct{}
+	losses wait.Signal
 
 	sent, dropped, connects atomic.Uint64
 	// wanted is set when a message could not be queued, since the last attempt to connect, and demand is signalled.
 	wanted atomic.Bool
-	demand chan struct{}
+	demand wait.Signal
 
 	mu        sync.Mutex
 	addresses addressList
 	cut       bool
 	changed   chan struct{} // closed when addresses or cut change
-	retryNow  chan struct{} // signalled when the store has connected to this one, so that it is running
-	announce  chan struct{} // signalled when this store has news for the other one
+	retryNow  wait.Signal   // signalled when the store has connected to this one, so that it is running
+	announce  wait.Signal   // signalled when this store has news for the other one
 	connected bool
 	lastError string
 }
@@ -43,9 +43,9 @@ type remoteStore struct {
 func newRemoteStore(t *Transport, storeID uint64, address string, cut bool) *remoteStore {
 	limits := &t.cfg.Limits
 	return &remoteStore{
-		t: t, storeID: storeID, cut: cut, losses: make(chan struct{}, 1),
-		addresses: addressList{addresses: []string{address}}, changed: make(chan struct{}), retryNow: make(chan struct{}, 1), announce: make(chan struct{}, 1),
-		demand:    make(chan struct{}, 1),
+		t: t, storeID: storeID, cut: cut, losses: wait.NewSignal(),
+		addresses: addressList{addresses: []string{address}}, changed: make(chan struct{}), retryNow: wait.NewSignal(), announce: wait.NewSignal(),
+		demand:    wait.NewSignal(),
 		messages:  newQueue(limits.QueueMessagesMax, limits.QueueBytesMax),
 		snapshots: newQueue(limits.SnapshotChunksMax, limits.QueueBytesMax),
 	}
@@ -62,16 +62,13 @@ func (r *remoteStore) enqueue(envelope *rpcpb.MessageEnvelope, bytes int) error 
 		return nil
 	case queueFull:
 		r.dropped.Add(1)
-		r.signalLoss()
+		r.losses.Notify()
 		waiting, waitingBytes := q.size()
 		return fmt.Errorf("the queue for S%d is full: %d messages, %d bytes", r.storeID, waiting, waitingBytes)
 	}
 	r.dropped.Add(1)
 	r.wanted.Store(true)
-	select {
-	case r.demand <- struct{}{}:
-	default:
-	}
+	r.demand.Notify()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
@@ -85,13 +82,6 @@ func (r *remoteStore) enqueue(envelope *rpcpb.MessageEnvelope, bytes int) error 
 	return fmt.Errorf("S%d is not connected: %s", r.storeID, r.lastError)
 }
 
-func (r *remoteStore) signalLoss() {
-	select {
-	case r.losses <- struct{}{}:
-	default:
-	}
-}
-
 // reportUnreachable calls Unreachable once for all losses within UnreachableInterval.
 func (r *remoteStore) reportUnreachable() {
 	for {
@@ -101,17 +91,7 @@ func (r *remoteStore) reportUnreachable() {
 		case <-r.losses:
 		}
 		r.t.cfg.Unreachable(r.storeID)
-		sleep(r.t.ctx, r.t.cfg.Limits.UnreachableInterval)
-	}
-}
-
-// sleep waits for d or until the context ends.
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
+		wait.Sleep(r.t.ctx, r.t.cfg.Limits.UnreachableInterval)
 	}
 }
 
@@ -205,10 +185,7 @@ func (r *remoteStore) setAddress(address string) {
 	case r.addresses.prefer(address):
 		r.signalChange()
 	case !r.connected:
-		select {
-		case r.retryNow <- struct{}{}:
-		default:
-		}
+		r.retryNow.Notify()
 	}
 }
 
@@ -261,7 +238,7 @@ func (r *remoteStore) closeQueues() {
 	r.connected = false
 	if waiting := r.messages.setOpen(false) + r.snapshots.setOpen(false); waiting > 0 {
 		r.dropped.Add(uint64(waiting))
-		r.signalLoss()
+		r.losses.Notify()
 	}
 }
 
@@ -279,7 +256,7 @@ func (r *remoteStore) onDisconnect(address string, connectedFor time.Duration, e
 	}
 	r.mu.Unlock()
 	if wasOpen {
-		r.signalLoss() // messages in flight
+		r.losses.Notify() // messages in flight
 	}
 	if isNew {
 		r.t.cfg.Logger.Warn("a store is not connected", "store", r.t.cfg.StoreID, "to", r.storeID, "address", address, "reason", reason)

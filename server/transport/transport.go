@@ -111,10 +111,7 @@ func (t *Transport) Announce() {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, r := range t.remotes {
-		select {
-		case r.announce <- struct{}{}:
-		default:
-		}
+		r.announce.Notify()
 	}
 }
 

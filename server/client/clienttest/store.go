@@ -18,6 +18,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/store"
 	"raftplay/server/api"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -41,7 +42,7 @@ type testStore struct {
 	inputs []input
 	up     bool
 	paused bool
-	wake   chan struct{}
+	wake   wait.Signal
 	quit   chan struct{}
 	ended  chan struct{}
 
@@ -131,10 +132,7 @@ func (ts *testStore) enqueue(in input) bool {
 		return false
 	}
 	ts.inputs = append(ts.inputs, in)
-	select {
-	case ts.wake <- struct{}{}:
-	default:
-	}
+	ts.wake.Notify()
 	return true
 }
 

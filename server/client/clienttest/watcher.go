@@ -10,13 +10,14 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
 	"raftplay/server/api"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // watcher receives an event without a body for each tick, numbered by the tick. What does not fit into its queue is dropped.
 type watcher struct {
 	ts   *testStore
-	wake chan struct{}
+	wake wait.Signal
 
 	mu     sync.Mutex
 	queue  []*rpcpb.WatchResponse
@@ -29,7 +30,7 @@ const watcherQueueMax = 16
 
 // Watch implements api.Store.
 func (ts *testStore) Watch(eventsPerSecondMax uint32) (api.Watcher, error) {
-	w := &watcher{ts: ts, wake: make(chan struct{}, 1), limit: eventsPerSecondMax}
+	w := &watcher{ts: ts, wake: wait.NewSignal(), limit: eventsPerSecondMax}
 	w.queue = append(w.queue, &rpcpb.WatchResponse{Hello: &rpcpb.WatchHello{
 		ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Incarnation: ts.incarnation}})
 	ts.do(func(*store.Store) { ts.watchers[w] = true })
@@ -56,14 +57,7 @@ func (w *watcher) push(response *rpcpb.WatchResponse) {
 	if len(w.queue) < watcherQueueMax {
 		w.queue = append(w.queue, response)
 	}
-	w.signal()
-}
-
-func (w *watcher) signal() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	w.wake.Notify()
 }
 
 // Next implements api.Watcher.
@@ -99,7 +93,7 @@ func (w *watcher) RequestState(number uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.shows = append(w.shows, number)
-	w.signal()
+	w.wake.Notify()
 }
 
 // LimitRate implements api.Watcher.
@@ -132,7 +126,7 @@ func (w *watcher) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.closed = true
-	w.signal()
+	w.wake.Notify()
 }
 
 // Flood sends so many events of so many bytes to the store's watchers at once.

@@ -13,6 +13,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
+	"raftplay/server/internal/wait"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/notation"
 )
@@ -153,10 +154,7 @@ func transfer(ctx context.Context, c *client.Client, regionID, storeID uint64) e
 		case status.GetLeader().GetStoreId() == storeID:
 			return nil
 		}
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
-		}
+		wait.Sleep(ctx, pollEvery)
 	}
 }
 

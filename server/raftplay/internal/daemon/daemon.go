@@ -21,6 +21,7 @@ import (
 	"raftplay/server/cluster"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/wait"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/web"
 )
@@ -149,10 +150,7 @@ func (d *Daemon) AwaitName(ctx context.Context, flag, address string) error {
 		if !said {
 			fmt.Fprintf(d.Stdout, "waiting up to %v until the name %s has an address\n", nameWait, host)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(nameInterval):
-		}
+		wait.Sleep(ctx, nameInterval)
 	}
 }
 
