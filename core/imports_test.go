@@ -38,6 +38,7 @@ const (
 	parse      = "server/internal/parse"
 	wait       = "server/internal/wait"
 	tempdir    = "server/internal/tempdir"
+	classes    = "server/classroom/internal/"
 	commands   = "server/raftplay/internal/"
 	cli        = commands + "cli"
 )
@@ -179,10 +180,16 @@ var importRules = []importRule{
 	}},
 	// One store of a class's cluster, on a student's device.
 	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc"}, others: []string{protobuf}},
-	// Relays what a teacher's page shows to those of a class, and connects the stores of its clusters.
-	{folder: "server/classroom", own: []string{
-		"core", "server/api", "server/auth", "server/client", "server/gateway", "server/rpc", platform, wait,
-	}, others: []string{protobuf, grpc, "github.com/gorilla/websocket", "github.com/nats-io/nats.go", "golang.org/x/sync", timeRate}},
+	// The three parts of classes, each of which imports only those before it.
+	{folder: classes + "clusters", own: []string{
+		"core", "server/api", "server/auth", "server/classroom/device", "server/client", "server/gateway", "server/rpc", wait,
+	}, others: []string{protobuf, grpc}},
+	{folder: classes + "room", own: []string{classes + "clusters", "server/auth", "server/gateway", platform, wait}},
+	{folder: classes + "share", own: []string{classes + "room", wait}, others: []string{"github.com/nats-io/nats.go", "golang.org/x/sync"}},
+	// The websockets and files of classes.
+	{folder: "server/classroom", exact: true, own: []string{"server/auth", "server/gateway", "server/rpc", wait}, others: []string{
+		protobuf, "github.com/gorilla/websocket", timeRate,
+	}},
 	{folder: "static"},
 }
 

@@ -3,6 +3,7 @@ package classroom
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -19,6 +20,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
 	ondevice "raftplay/server/classroom/device"
+	"raftplay/server/classroom/internal/clusters"
 	"raftplay/server/client"
 	"raftplay/server/gateway"
 )
@@ -75,7 +77,7 @@ type classDevice struct {
 }
 
 func newClassDevice(t testing.TB, url, room string) *classDevice {
-	d := &classDevice{t: t, room: room, id: newDeviceID(), disk: &crashDisk{Memory: ondevice.NewMemory()}, changed: make(chan struct{})}
+	d := &classDevice{t: t, room: room, id: clusters.NewDeviceID(), disk: &crashDisk{Memory: ondevice.NewMemory()}, changed: make(chan struct{})}
 	d.join(url)
 	d.open()
 	t.Cleanup(d.kill)
@@ -233,15 +235,17 @@ func (c *class) serve() {
 
 // restart restarts the server. The teacher's page has opened the class again, and has restored the clusters.
 func (c *class) restart() {
-	of := c.cluster().of
-	of.mu.Lock()
-	secret, clusters := of.secret, encode(of.state().(clustersState).Clusters)
-	of.mu.Unlock()
+	secret := c.teacher.told["secret"]
+	known, err := json.Marshal(c.state().Clusters)
+	if err != nil {
+		c.t.Fatal(err)
+	}
 	c.rooms.Close()
 	c.serve()
 	c.teacher = connect(c.t, c.url, `{"open":{"code":%q,"secret":%q}}`, c.code, secret)
-	c.teacher.send(`{"clusters":{"restore":%s}}`, clusters)
+	c.teacher.send(`{"clusters":{"restore":%s}}`, known)
 	c.teacher.await("clusters.clusters")
+	c.teacher.await("secret") // It may come after the clusters, and the next restart needs it.
 }
 
 // divide waits until so many devices are ready, and makes clusters of them.
@@ -251,14 +255,14 @@ func (c *class) divide(ready int) {
 	c.teacher.await("clusters.ready", 0.0)
 }
 
+func (c *class) state() *clusters.State { return c.rooms.registry().Find(c.code).Clusters.State() }
+
+// name returns the ID of the first cluster.
+func (c *class) name() string { return c.state().Clusters[0].ID }
+
 // cluster returns the first cluster.
-func (c *class) cluster() *cluster {
-	c.rooms.mu.Lock()
-	of := c.rooms.rooms[c.code].clusters
-	c.rooms.mu.Unlock()
-	of.mu.Lock()
-	defer of.mu.Unlock()
-	return of.all[0]
+func (c *class) cluster() *clusters.Cluster {
+	return c.rooms.registry().Find(c.code).Clusters.Find(c.name())
 }
 
 // poll asks the cluster until the answer is as wanted.
@@ -267,7 +271,7 @@ func (c *class) poll(request func(context.Context, *client.Client) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 	defer cancel()
 	for {
-		err := request(ctx, c.cluster().client)
+		err := request(ctx, c.cluster().Client)
 		if err == nil {
 			return
 		}
@@ -283,7 +287,7 @@ func (c *class) put(key, value string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if err := c.cluster().client.Put(ctx, []byte(key), []byte(value)); err != nil {
+	if err := c.cluster().Client.Put(ctx, []byte(key), []byte(value)); err != nil {
 		c.t.Fatal(err)
 	}
 }
@@ -292,7 +296,7 @@ func (c *class) get(key string) string {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	value, _, err := c.cluster().client.Get(ctx, []byte(key), raftcmdpb.ReadMode_READ_MODE_UNSPECIFIED)
+	value, _, err := c.cluster().Client.Get(ctx, []byte(key), raftcmdpb.ReadMode_READ_MODE_UNSPECIFIED)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -302,7 +306,7 @@ func (c *class) get(key string) string {
 // write lets a phone write a key, without waiting for the answer.
 func (c *class) write(phone *page, id int, key, value string) {
 	c.t.Helper()
-	phone.send(`{"key":{"id":%d,"cluster":%q,"key":%q,"value":%q}}`, id, c.cluster().name(), key, value)
+	phone.send(`{"key":{"id":%d,"cluster":%q,"key":%q,"value":%q}}`, id, c.name(), key, value)
 }
 
 // awaitSuccess waits for the answer to a request, which has read the value. A write reads nil.

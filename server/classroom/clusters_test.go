@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,14 +19,16 @@ import (
 
 	"raftplay/core/check/history"
 	errorpb "raftplay/core/pb/errorpb/v1"
-	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	ondevice "raftplay/server/classroom/device"
+	"raftplay/server/classroom/internal/clusters"
 	"raftplay/server/client"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
+
+// The limits of package clusters that these tests reach.
+const replacedMax, unknownStoresMax, firstRegionID = 3, 7, 1
 
 func TestAClassIsACluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -41,7 +44,7 @@ func TestAClassIsACluster(t *testing.T) {
 		phone.await("clusters.ready")
 		c.write(phone, 1, "phone", "yes")
 		phone.awaitSuccess(1, nil)
-		phone.send(`{"key":{"id":2,"cluster":%q,"key":"phone"}}`, c.cluster().name())
+		phone.send(`{"key":{"id":2,"cluster":%q,"key":"phone"}}`, c.name())
 		phone.awaitSuccess(2, "yes")
 
 		// Its laptop is closed, and another store leads.
@@ -123,7 +126,7 @@ func TestAStoreWithoutItsDiskIsReplaced(t *testing.T) {
 			lost.open()
 			has = lost.await("connected", func(s ondevice.Status) bool { return s.Connected }).StoreID != 0
 		}
-		if n := c.cluster().lastID; n > 4+replacedMax {
+		if n := c.state().Clusters[0].LastStore; n > 4+replacedMax {
 			t.Errorf("a device has had S%d", n)
 		}
 	})
@@ -140,11 +143,11 @@ func TestAClusterSurvivesARestartOfTheServer(t *testing.T) {
 			c.put(fmt.Sprintf("key %d", 10+i), "1")
 		}
 		before := devices[0].awaitStore()
-		c.teacher.send(`{"clusters":{"add":%q}}`, c.cluster().name())
+		c.teacher.send(`{"clusters":{"add":%q}}`, c.name())
 		c.awaitStores(1, 2, 3, 4)
-		c.teacher.send(`{"clusters":{"move":{"cluster":%q,"store":4}}}`, c.cluster().name())
+		c.teacher.send(`{"clusters":{"move":{"cluster":%q,"store":4}}}`, c.name())
 		c.awaitStores(1, 2, 3)
-		for c.cluster().isConnected(4) {
+		for len(c.state().Clusters[0].Stores) > 3 {
 			time.Sleep(10 * time.Millisecond)
 		}
 		c.restart()
@@ -153,8 +156,8 @@ func TestAClusterSurvivesARestartOfTheServer(t *testing.T) {
 		thief.disk = &crashDisk{Memory: devices[0].disk.Memory}
 		thief.open()
 		thief.await("ready", func(s ondevice.Status) bool { return s.Connected && s.StoreID == 0 })
-		c.teacher.send(`{"clusters":{"add":%q}}`, c.cluster().name())
-		c.teacher.await("clusters.problem", errReturning.Error())
+		c.teacher.send(`{"clusters":{"add":%q}}`, c.name())
+		c.teacher.await("clusters.problem", "the cluster continues when most of its devices are connected again")
 		// A write waits for the devices.
 		phone := join(t, c.url, c.code)
 		c.write(phone, 1, "a", "2")
@@ -171,30 +174,10 @@ func TestAClusterSurvivesARestartOfTheServer(t *testing.T) {
 		if a, old := c.get("a"), c.get("key 10"); a != "2" || old != "1" {
 			t.Errorf("a is %q, and a key from before the restart is %q", a, old)
 		}
-		d := c.cluster().data
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if d.bytes != keys*(len("key 10")+len("1"))+len("a1") {
-			t.Errorf("%d bytes are counted after the restart", d.bytes)
+		if bytes := c.cluster().Data.Bytes(); bytes != keys*(len("key 10")+len("1"))+len("a1") {
+			t.Errorf("%d bytes are counted after the restart", bytes)
 		}
 	})
-}
-
-// What a single device says about the members of a restored cluster does not count.
-func TestARestoredClusterWaitsForAMajority(t *testing.T) {
-	c := &cluster{stores: map[uint64]*member{}}
-	for id := range uint64(5) {
-		c.insert(id + 1).joins = id >= 3
-	}
-	for i, want := range []struct {
-		store    uint64
-		majority bool
-	}{{1, false}, {4, false}, {5, false}, {2, true}} {
-		c.stores[want.store].link = &link{running: true}
-		if got := c.hasMajority(); got != want.majority {
-			t.Errorf("step %d: %v", i, got)
-		}
-	}
 }
 
 func TestADeviceThatOnlyLosesItsConnectionGoesOn(t *testing.T) {
@@ -231,64 +214,14 @@ func TestAnOlderTabOfTheSameStoreIsRefused(t *testing.T) {
 		newer.open()
 		t.Cleanup(newer.kill)
 		newer.awaitStore()
-		refused := func(s ondevice.Status) bool { return s.Ended == errOtherTab.Error() }
+		refused := func(s ondevice.Status) bool {
+			return strings.HasPrefix(s.Ended, "this store has been opened in another tab")
+		}
 		older.await("refused", refused)
 		if s := newer.awaitStore(); s.Ended != "" {
 			t.Errorf("the newer tab: %+v", s)
 		}
 	})
-}
-
-// A device sends as its own store, whatever it says, and only as its newest start.
-func TestOnlyMessagesOfTheStoreItselfAreRelayed(t *testing.T) {
-	s := &clusters{changed: make(chan struct{}, 1), links: map[string]*link{}, members: map[string]*member{}}
-	c := &cluster{of: s, stores: map[uint64]*member{}, cut: map[[2]uint64]bool{}}
-	connect := func(m *member) *link {
-		l := newLink()
-		l.device = m.device
-		m.begin(l)
-		<-l.frames // the welcome
-		l.running = true
-		return l
-	}
-	first, second := connect(c.add("1", false)), connect(c.add("2", false))
-	message := func(from uint64) *rpcpb.StoreMessage {
-		return &rpcpb.StoreMessage{StoreId: 2, Envelope: &rpcpb.MessageEnvelope{
-			Id: 1, Message: &raftserverpb.RaftMessage{FromPeer: &metapb.Peer{StoreId: from}}}}
-	}
-	relayed := func(l *link, m *rpcpb.StoreMessage) bool {
-		before := len(second.frames)
-		s.relay(l, m)
-		return len(second.frames) > before
-	}
-	if !relayed(first, message(1)) {
-		t.Error("a message was not relayed")
-	}
-	if relayed(first, message(3)) {
-		t.Error("a message in another name was relayed")
-	}
-	if err := c.Cut([]*sessionpb.Link{{FromStore: 1, ToStore: 2, Cut: true}}); err != nil {
-		t.Fatal(err)
-	}
-	if relayed(first, message(1)) || !first.unreachable[2] {
-		t.Error("a message crossed a cut link")
-	}
-	_ = c.Cut([]*sessionpb.Link{{FromStore: 1, ToStore: 2}})
-	s.drop(first)
-	connect(c.stores[1])
-	if relayed(first, message(1)) {
-		t.Error("a message of an earlier start was relayed")
-	}
-	for range 2 * linkFramesMax {
-		s.relay(c.stores[1].link, message(1)) // It never waits for a device that does not read.
-	}
-	if n := len(second.frames); n < linkFramesMax/2-10 || n > linkFramesMax/2 {
-		t.Errorf("%d frames of one store wait for a device that does not read", n)
-	}
-	third := connect(c.add("3", false))
-	if !relayed(third, message(3)) {
-		t.Error("a flood of messages has kept out those of another store")
-	}
 }
 
 func TestAStoreMovesToAnotherCluster(t *testing.T) {
@@ -358,7 +291,7 @@ func TestAClassLosesNothing(t *testing.T) {
 		devices := []*classDevice{newClassDevice(t, c.url, c.code), newClassDevice(t, c.url, c.code), newClassDevice(t, c.url, c.code)}
 		c.divide(3)
 		c.put("served", "")
-		var serving atomic.Pointer[cluster]
+		var serving atomic.Pointer[clusters.Cluster]
 		serving.Store(c.cluster())
 		ctx, cancel := context.WithCancel(context.Background())
 		var work sync.WaitGroup
@@ -367,7 +300,7 @@ func TestAClassLosesNothing(t *testing.T) {
 		var clock atomic.Int64 // orders what happens at the same instant
 		do := func(ctx context.Context, worker uint32, r *raftcmdpb.RaftCommandRequest) {
 			op := &sessionpb.Operation{Request: r, WorkloadClient: worker, StartedMicros: clock.Add(1)}
-			response, err := serving.Load().client.Do(ctx, r)
+			response, err := serving.Load().Client.Do(ctx, r)
 			mu.Lock()
 			defer mu.Unlock()
 			h.Operations = append(h.Operations, op)
@@ -453,11 +386,11 @@ func TestATabHasOneStore(t *testing.T) {
 		c := openClass(t)
 		d := newClassDevice(t, c.url, c.code)
 		c.teacher.await("clusters.ready", 1.0)
-		hello, err := proto.Marshal(&rpcpb.DeviceFrame{Frame: &rpcpb.DeviceFrame_Hello{Hello: &rpcpb.DeviceHello{Room: c.code, Device: newDeviceID()}}})
+		hello, err := proto.Marshal(&rpcpb.DeviceFrame{Frame: &rpcpb.DeviceFrame_Hello{Hello: &rpcpb.DeviceHello{Room: c.code, Device: clusters.NewDeviceID()}}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, url := range []string{d.url, c.url + storePath, c.url + storePath + "?device=" + newDeviceID() + newDeviceID()} {
+		for _, url := range []string{d.url, c.url + storePath, c.url + storePath + "?device=" + clusters.NewDeviceID() + clusters.NewDeviceID()} {
 			conn, _, err := dialer.Dial(url, nil)
 			if err != nil {
 				t.Fatal(err)
@@ -471,37 +404,6 @@ func TestATabHasOneStore(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestAClusterHasALimitOfData(t *testing.T) {
-	d := &data{pairs: map[string]int{}}
-	put := func(key string, bytes int) []*raftcmdpb.Request {
-		return []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Put{Put: &raftcmdpb.PutRequest{Key: []byte(key), Value: make([]byte, bytes)}}}}
-	}
-	remove := func(key string) []*raftcmdpb.Request {
-		return []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Delete{Delete: &raftcmdpb.DeleteRequest{Key: []byte(key)}}}}
-	}
-	d.keep(&raftcmdpb.Pair{Key: []byte("old"), Value: make([]byte, dataBytesMax/2)})
-	for i, step := range []struct {
-		requests []*raftcmdpb.Request
-		want     error
-	}{
-		{put("a", dataBytesMax/4), nil},
-		{put("b", dataBytesMax/4), errClusterFull},
-		{put("a", dataBytesMax/4), nil},
-		{put("a", dataBytesMax/8), nil},
-		{put("b", dataBytesMax/4), nil},
-		{put("c", dataBytesMax/4), errClusterFull},
-		{remove("b"), nil},
-		{put("c", dataBytesMax/4), nil},
-		{put("d", dataBytesMax/2), errClusterFull},
-		{remove("old"), nil},
-		{put("d", dataBytesMax/2), nil},
-	} {
-		if err := d.add(step.requests); err != step.want {
-			t.Errorf("step %d: %v", i, err)
-		}
-	}
 }
 
 func TestTheTeacherIsToldWhichStoresOnlyTheirDevicesCanStart(t *testing.T) {

@@ -13,7 +13,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/server/classroom/internal/clusters"
+	"raftplay/server/classroom/internal/room"
 )
+
+// pieceBytes is how much of a file servers send each other at once.
+const pieceBytes = 512 << 10
 
 // transfer uploads a file, or fetches it if body is nil, and returns the status and what was received.
 func transfer(t testing.TB, url, code, id string, token any, body []byte) (status int, received []byte) {
@@ -90,22 +96,22 @@ func TestTheDiskKeepsNoFileThatNoClassShows(t *testing.T) {
 	rooms, url := serveRooms(t, DefaultLimits)
 	teacher, code := openRoom(t, url)
 	student := join(t, url, code)
-	show := func(id string) *file {
+	show := func(id string) *room.File {
 		transfer(t, url, code, id, teacher.told["secret"], []byte(id))
 		return rooms.openFile(code, id, fmt.Sprint(student.told["device"]))
 	}
 	first, second := show("a"), show("b")
-	if _, err := second.disk.Stat(); err != nil {
+	if _, err := second.Disk.Stat(); err != nil {
 		t.Error(err)
 	}
 	if names, err := os.ReadDir(folder); err != nil || len(names) > 0 {
 		t.Errorf("a server that is killed would leave %v, %v", names, err)
 	}
 	teacher.send(`{"end":true}`)
-	student.awaitFailure(errEnded)
-	for _, f := range []*file{first, second} {
-		if _, err := f.disk.Stat(); !errors.Is(err, os.ErrClosed) {
-			t.Errorf("the file %s is still there: %v", f.id, err)
+	student.awaitFailure(clusters.ErrEnded)
+	for i, f := range []*room.File{first, second} {
+		if _, err := f.Disk.Stat(); !errors.Is(err, os.ErrClosed) {
+			t.Errorf("file %d is still there: %v", i+1, err)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/gorilla/websocket"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/server/classroom/internal/clusters"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -41,7 +42,7 @@ func (c *class) connectStore(query string) *websocket.Conn {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	hello, _ := proto.Marshal(&rpcpb.DeviceFrame{Frame: &rpcpb.DeviceFrame_Hello{Hello: &rpcpb.DeviceHello{Room: c.code, Device: newDeviceID()}}})
+	hello, _ := proto.Marshal(&rpcpb.DeviceFrame{Frame: &rpcpb.DeviceFrame_Hello{Hello: &rpcpb.DeviceHello{Room: c.code, Device: clusters.NewDeviceID()}}})
 	if err := conn.WriteMessage(websocket.BinaryMessage, hello); err != nil {
 		c.t.Fatal(err)
 	}

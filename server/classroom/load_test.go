@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"raftplay/server/classroom/internal/room"
 )
 
 // lecture is a large class behind one address.
@@ -22,12 +24,12 @@ type lecture struct {
 func begin(t testing.TB, url string, devices, returning, deaf int) *lecture {
 	l := &lecture{url: url, received: make(chan time.Time, devices)}
 	l.teacher, l.code = openRoom(t, l.url)
-	l.teacher.send(`{"shown":{"run":%q}}`, strings.Repeat("r", messageBytesMax/2))
+	l.teacher.send(`{"shown":{"run":%q}}`, strings.Repeat("r", room.MessageBytesMax/2))
 	for n := range devices {
 		p := join(t, l.url, l.code)
 		if n < deaf {
 			if tcp, is := p.conn.NetConn().(*net.TCPConn); is {
-				_ = tcp.SetReadBuffer(studentBytesMax)
+				_ = tcp.SetReadBuffer(room.StudentBytesMax)
 			}
 			continue
 		}
@@ -80,7 +82,7 @@ func (l *lecture) dropDeaf(left int) {
 			case <-done:
 				return
 			case <-time.After(time.Second):
-				l.teacher.send(`{"shown":{"run":"%s%d"}}`, strings.Repeat("r", messageBytesMax-100), time.Now().UnixNano())
+				l.teacher.send(`{"shown":{"run":"%s%d"}}`, strings.Repeat("r", room.MessageBytesMax-100), time.Now().UnixNano())
 			}
 		}
 	}()

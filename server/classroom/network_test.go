@@ -10,6 +10,8 @@ import (
 
 	"github.com/gorilla/websocket"
 	"google.golang.org/grpc/test/bufconn"
+
+	"raftplay/server/classroom/internal/clusters"
 )
 
 // memoryServer is a server without sockets. Its tests run on the clock of synctest, with the product's own timeouts.
@@ -25,7 +27,7 @@ type memoryServer struct {
 var memoryServers sync.Map
 
 func serveInMemory(t testing.TB, limits Limits) *memoryServer {
-	address := newDeviceID() + ".invalid:80"
+	address := clusters.NewDeviceID() + ".invalid:80"
 	s := &memoryServer{Listener: bufconn.Listen(8 << 10), url: "ws://" + address}
 	s.rooms = serveOn(t, s, limits)
 	memoryServers.Store(address, s)

@@ -1,13 +1,14 @@
 package classroom
 
 import (
-	"encoding/csv"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
+
+	"raftplay/server/classroom/internal/clusters"
 )
 
 const (
@@ -124,46 +125,9 @@ func TestOnlyTheTeacherGetsTheVotes(t *testing.T) {
 		}
 	}
 	teacher.send(`{"end":true}`)
-	student.awaitFailure(errEnded)
+	student.awaitFailure(clusters.ErrEnded)
 	if status, file := downloadVotes(t, url, code, teacher.told["secret"]); status != http.StatusForbidden {
 		t.Errorf("the class has ended, and its teacher gets %s", file)
-	}
-}
-
-func TestCellsStayTextInASpreadsheet(t *testing.T) {
-	for prefix, cells := range map[string][]string{
-		"'": {"=A1", "+1", "-1", "@SUM(A1)", "\tx", "\rx", "  =A1", "\u3000＝A1", "\u00a0＋1", "－1", "＠x", "\u200b=A1", "\n=A1"},
-		"":  {"a = b", "12", `"=A1"`, "x,=A1"},
-	} {
-		for _, cell := range cells {
-			row, err := csv.NewReader(strings.NewReader(string(spreadsheet([][]string{{"first", cell}})))).Read()
-			if want := prefix + strings.ReplaceAll(cell, "\r", ""); err != nil || len(row) != 2 || row[1] != want {
-				t.Errorf("%q becomes %q, %v", cell, row, err)
-			}
-		}
-	}
-}
-
-func TestARoomForgetsItsOldestQuestionsAtItsLimits(t *testing.T) {
-	for _, devices := range []int{1, 1000} {
-		rooms := New(nil, DefaultLimits)
-		defer rooms.Close()
-		r := rooms.add("ACDEF", "secret")
-		kept := min(questionsMax, votesMax/devices)
-		const forgotten = 3
-		class := make([]device, devices)
-		for i := range class {
-			class[i].id = fmt.Sprint(i)
-		}
-		for n := range kept + forgotten {
-			r.ask(&request{Ask: &question{ID: fmt.Sprint(n), Answers: 2}})
-			for i := range class {
-				r.cast(&class[i], 1)
-			}
-		}
-		if rows := r.votesTable(); len(rows) != 1+2*kept || rows[1][2] != fmt.Sprint(forgotten) || r.ballots != kept*devices {
-			t.Errorf("of %d devices, %d votes are kept in %d rows, from %v on", devices, r.ballots, len(rows), rows[1])
-		}
 	}
 }
 

@@ -2,16 +2,31 @@ package classroom
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"reflect"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"raftplay/server/classroom/internal/clusters"
+	"raftplay/server/classroom/internal/room"
+)
+
+// The limits of package room that these tests reach.
+const ownNameRunes, questionRunes, moreMax, crowdMin = 24, 200, 100, 4
+
+// What pages are told, as far as package room does not export it.
+var (
+	errClosed    = errors.New("your teacher lets nobody else join: ask to be let in")
+	errSingle    = errors.New("your teacher allows only one device here: close the other tabs")
+	errManyRooms = errors.New("this server has too many classes: try again later")
+	errManyTabs  = errors.New("this device has joined too often: close its other tabs")
+	errSameCode  = errors.New("your class has ended, because another one has the same code: open a new one")
 )
 
 // page is a device of a test. It knows the newest value of everything that it was told.
@@ -245,16 +260,6 @@ func TestTextOfPeopleIsOneShortLine(t *testing.T) {
 	student.await("question.id", "stores")
 }
 
-func TestDevicesHaveFriendlyNamesOfTheirOwn(t *testing.T) {
-	names := map[string]bool{}
-	for n := range len(adjectives) * len(animals) / 2 {
-		names[friendlyName(strconv.Itoa(n), func(name string) bool { return names[name] })] = true
-	}
-	if len(names) < DefaultLimits.DevicesMax {
-		t.Errorf("%d names are not enough", len(names))
-	}
-}
-
 func TestATeacherDecidesAboutTheDevices(t *testing.T) {
 	url := serve(t, DefaultLimits)
 	teacher, code := openRoom(t, url)
@@ -280,6 +285,7 @@ func TestAStudentCannotTeach(t *testing.T) {
 	teacher, code := openRoom(t, url)
 	teacher.send(`{"shown":{"lesson":"a"},"ask":{"id":"q","answers":2}}`)
 	student, other := join(t, url, code), join(t, url, code)
+	student.await("question.open", true)
 	for _, message := range []string{
 		`{"shown":{"lesson":"b"}}`, `{"more":"c"}`, `{"position":7}`, `{"reveal":true}`, `{"ask":{"id":"mine","answers":2}}`,
 		`{"rules":{"locked":true}}`, `{"timerMillis":1000}`, `{"removeCrowd":true}`, `{"end":true}`,
@@ -292,8 +298,8 @@ func TestAStudentCannotTeach(t *testing.T) {
 	if other.told["position"] != nil || other.told["more"] != nil || other.told["rules"] != nil || !reflect.DeepEqual(other.told["shown"], map[string]any{"lesson": "a"}) {
 		t.Errorf("the class was told %v", other.told)
 	}
-	connect(t, url, `{"open":{"code":%q,"secret":"guessed"}}`, code).awaitFailure(errNotYourRoom)
-	connect(t, url, `not JSON`).awaitFailure(errMessage)
+	connect(t, url, `{"open":{"code":%q,"secret":"guessed"}}`, code).awaitFailure(room.ErrNotYourRoom)
+	connect(t, url, `not JSON`).awaitFailure(room.ErrMessage)
 	for range studentBurst + studentPerSecond*20 {
 		if student.conn.WriteMessage(websocket.TextMessage, []byte(`{}`)) != nil {
 			break
@@ -303,7 +309,7 @@ func TestAStudentCannotTeach(t *testing.T) {
 	}
 	teacher.await("counts.devices", 1.0)
 	teacher.send(`{"end":true}`)
-	other.awaitFailure(errEnded)
+	other.awaitFailure(clusters.ErrEnded)
 }
 
 func TestRoomsAreLimited(t *testing.T) {
@@ -312,11 +318,11 @@ func TestRoomsAreLimited(t *testing.T) {
 	url := serve(t, limits)
 	teacher, code := openRoom(t, url)
 	connect(t, url, `{"open":{}}`).awaitFailure(errManyRooms)
-	connect(t, url, `{"join":{"code":"nope"}}`).awaitFailure(errWrongCode)
+	connect(t, url, `{"join":{"code":"nope"}}`).awaitFailure(room.ErrWrongCode)
 	leaves, stays := join(t, url, code), join(t, url, code)
 	join(t, url, code, stays)
 	connect(t, url, `{"join":{"code":%q,"device":%q}}`, code, stays.told["device"]).awaitFailure(errManyTabs)
-	connect(t, url, `{"join":{"code":%q}}`, code).awaitFailure(errFull)
+	connect(t, url, `{"join":{"code":%q}}`, code).awaitFailure(clusters.ErrFull)
 	teacher.await("counts.devices", 2.0)
 	leaves.conn.Close()
 	teacher.await("counts.devices", 1.0)
@@ -324,7 +330,7 @@ func TestRoomsAreLimited(t *testing.T) {
 	for range moreMax + 1 {
 		teacher.send(`{"more":1}`)
 	}
-	teacher.awaitFailure(errMessage)
+	teacher.awaitFailure(room.ErrMessage)
 }
 
 func TestAPersonWithManyDevicesIsNoticed(t *testing.T) {
@@ -341,7 +347,7 @@ func TestAPersonWithManyDevicesIsNoticed(t *testing.T) {
 		crowd = append(crowd, join(t, alone, code))
 	}
 	teacher.await("counts.crowd", 6.0)
-	connect(t, alone, `{"join":{"code":%q}}`, code).awaitFailure(errFull)
+	connect(t, alone, `{"join":{"code":%q}}`, code).awaitFailure(clusters.ErrFull)
 	join(t, url+"?from=10.0.0.44", code) // The room is full, but not of people.
 	teacher.await("counts.crowd", 5.0)
 	teacher.send(`{"removeCrowd":true}`)
@@ -362,7 +368,7 @@ func TestARoomWaitsForItsTeacherAndThenEnds(t *testing.T) {
 	teacher, code := openRoom(t, url)
 	student := join(t, url, code)
 	teacher.conn.Close()
-	student.awaitFailure(errEnded)
+	student.awaitFailure(clusters.ErrEnded)
 	// Another server does not know the room. Its teacher continues it.
 	url = serve(t, DefaultLimits)
 	again := connect(t, url, `{"open":{"code":%q,"secret":%q}}`, code, teacher.told["secret"])

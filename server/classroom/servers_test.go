@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"raftplay/server/auth"
+	"raftplay/server/classroom/internal/clusters"
+	"raftplay/server/classroom/internal/room"
 	"raftplay/server/gateway"
 )
 
@@ -170,7 +172,7 @@ func enter(t testing.TB, url, code string, again ...*page) *page {
 			p.await("device")
 			return p
 		}
-		if p.told["failure"] != errWrongCode.Error() {
+		if p.told["failure"] != room.ErrWrongCode.Error() {
 			t.Fatal(p.told["failure"])
 		}
 	}
@@ -247,7 +249,7 @@ func TestAClassContinuesOnAnotherServer(t *testing.T) {
 	teacher.send(`{"reveal":true}`)
 	d.await("question.results", []any{numbers(1, 0, 1, 1), numbers(1, 0, 2, 0)})
 	teacher.send(`{"end":true}`)
-	d.awaitFailure(errEnded)
+	d.awaitFailure(clusters.ErrEnded)
 }
 
 func TestTheOlderOfTwoClassesKeepsTheirCode(t *testing.T) {
@@ -287,7 +289,7 @@ func TestTheOlderOfTwoClassesKeepsTheirCode(t *testing.T) {
 	older.send(`{"clusters":{"invite":true}}`)
 	older.await("clusters.ready", 0.0)
 	student.await("clustersElsewhere", true)
-	open(urls[1], "g").awaitFailure(errNotYourRoom)
+	open(urls[1], "g").awaitFailure(room.ErrNotYourRoom)
 
 	watcher := join(t, urls[0], code)
 	older.send(`{"shown":{"live":true},"live":""}`)
@@ -308,6 +310,6 @@ func TestTheOlderOfTwoClassesKeepsTheirCode(t *testing.T) {
 	early.await("clustersElsewhere", true)
 	early.await("clusters", nil)
 	again.send(`{"end":true}`)
-	student.awaitFailure(errEnded)
-	early.awaitFailure(errEnded)
+	student.awaitFailure(clusters.ErrEnded)
+	early.awaitFailure(clusters.ErrEnded)
 }

@@ -3,10 +3,13 @@ package classroom
 import (
 	"net/http"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"raftplay/server/internal/wait"
 )
 
 // Browsers answer pings, but do not show them to a page. So a page that asks for heartbeats gets an empty message when its websocket opens,
@@ -16,50 +19,81 @@ const (
 	pingInterval       = 3 * time.Second
 )
 
-// heartbeat has an element if one is due. It is nil for a page that has not asked for any.
-type heartbeat chan struct{}
+const (
+	firstTimeout      = 10 * time.Second
+	socketBufferBytes = 64 << 10
+)
 
-// startHeartbeat sends the first heartbeat, by which a page knows that others will follow. Nothing else may write to conn yet.
-func startHeartbeat(conn *websocket.Conn, r *http.Request) heartbeat {
-	if !r.URL.Query().Has(heartbeatParameter) {
-		return nil
-	}
-	_ = conn.SetWriteDeadline(time.Now().Add(firstTimeout))
-	_ = conn.WriteMessage(websocket.TextMessage, nil) // If it fails, so does the next write.
-	return make(heartbeat, 1)
-}
-
-// beat makes a heartbeat due. It does not wait.
-func (h heartbeat) beat() {
-	select {
-	case h <- struct{}{}:
-	default:
-	}
-}
-
-// pinger notices that a device has gone silent. Silence is counted in pings and not read from a clock, so the time in which the server itself
-// does not get to run does not count.
-type pinger struct {
-	conn          *websocket.Conn
+// socket is the websocket of a page or of a store. One goroutine reads it. Another one writes, which includes a heartbeat or a ping
+// whenever one is due.
+type socket struct {
+	*websocket.Conn
+	messageType  int
+	writeTimeout time.Duration
+	// heartbeat is nil for a page that has not asked for any.
+	heartbeat wait.Signal
+	pings     *time.Ticker
+	// Silence is counted in pings and not read from a clock, so the time in which the server itself does not get to run does not count.
 	unanswered    atomic.Int32
 	unansweredMax int32
 }
 
-// newPinger makes each pong a heartbeat. Nothing may read from conn yet.
-func newPinger(conn *websocket.Conn, h heartbeat, unansweredMax int32) *pinger {
-	p := &pinger{conn: conn, unansweredMax: unansweredMax}
+// writeBuffers are shared, because few connections write at the same time.
+var writeBuffers sync.Pool
+
+// serveSocket upgrades a request and calls serve, unless the rooms are closed. The first message has to arrive within firstTimeout.
+func (s *Rooms) serveSocket(w http.ResponseWriter, r *http.Request, messageType int, unansweredMax int32, serve func(*socket, *http.Request)) {
+	upgrader := websocket.Upgrader{HandshakeTimeout: firstTimeout, CheckOrigin: func(*http.Request) bool { return true }, WriteBufferPool: &writeBuffers}
+	conn, err := upgrader.Upgrade(w, r, nil)
+	if err != nil {
+		return // The response says why.
+	}
+	defer conn.Close()
+	s.mu.Lock()
+	if s.ctx.Err() != nil {
+		s.mu.Unlock()
+		return
+	}
+	s.running.Add(1)
+	s.mu.Unlock()
+	defer s.running.Done()
+
+	c := &socket{Conn: conn, messageType: messageType, writeTimeout: s.limits.WriteTimeout, pings: time.NewTicker(pingInterval), unansweredMax: unansweredMax}
+	defer c.pings.Stop()
+	if r.URL.Query().Has(heartbeatParameter) { // By the first heartbeat, the page knows that others will follow.
+		c.heartbeat = wait.NewSignal()
+		_ = conn.SetWriteDeadline(time.Now().Add(firstTimeout))
+		_ = conn.WriteMessage(websocket.TextMessage, nil) // If it fails, so does the next write.
+	}
 	conn.SetPongHandler(func(string) error {
-		p.unanswered.Store(0)
-		h.beat()
+		c.unanswered.Store(0)
+		c.heartbeat.Notify()
 		return nil
 	})
-	return p
+	_ = conn.SetReadDeadline(time.Now().Add(firstTimeout))
+	serve(c, r)
 }
 
-// ping is called every pingInterval. After an error, the connection has to be closed.
-func (p *pinger) ping(within time.Duration) error {
-	if p.unanswered.Add(1) > p.unansweredMax {
+// run calls write and read side by side. It closes the socket when write returns, which read must bring about when it returns itself.
+func (c *socket) run(write, read func()) {
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		defer c.Close()
+		write()
+	})
+	read()
+	writer.Wait()
+}
+
+func (c *socket) send(message []byte) error {
+	_ = c.SetWriteDeadline(time.Now().Add(c.writeTimeout))
+	return c.WriteMessage(c.messageType, message)
+}
+
+// ping fails if the device has gone silent. The connection then has to be closed.
+func (c *socket) ping() error {
+	if c.unanswered.Add(1) > c.unansweredMax {
 		return os.ErrDeadlineExceeded
 	}
-	return p.conn.WriteControl(websocket.PingMessage, nil, time.Now().Add(within))
+	return c.WriteControl(websocket.PingMessage, nil, time.Now().Add(c.writeTimeout))
 }

@@ -1,10 +1,14 @@
-package classroom
+// Package clusters makes live clusters of the devices of a class. The stores run on the devices (server/classroom/device). The server
+// relays their messages and decides who is who (devices.go), serves each store like any other (link.go), and shows each cluster
+// through a gateway (operator.go). A device that has gone is a store that has crashed: it stays a member.
+package clusters
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -17,11 +21,9 @@ import (
 	"raftplay/server/auth"
 	"raftplay/server/client"
 	"raftplay/server/gateway"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
-
-// The stores of a class's clusters run on students' devices (server/classroom/device). The server relays their messages, decides who is
-// who, and shows each cluster through a gateway. A device that has gone is a store that has crashed: it stays a member.
 
 const (
 	clusterStoresMin, clusterStoresMax = 3, 7
@@ -37,12 +39,18 @@ const (
 var raftTiming = &rpcpb.RaftTiming{BaseTickMicros: 100_000, HeartbeatTicks: 3, ElectionTicksMin: 15, PreVote: true, CheckQuorum: true}
 
 var (
-	errOtherTab    = errors.New("this store has been opened in another tab or window: continue there, or reload this page")
-	errNoClusters  = errors.New("this class has no clusters at present")
-	errRemoved     = errors.New("this device was removed from the class")
-	errNoSuchStore = errors.New("the class has no such store or cluster")
-	errNoRoom      = fmt.Errorf("the cluster has %d stores already", clusterStoresMax)
-	errLastStore   = errors.New("the last store of a cluster cannot leave it")
+	// ErrEnded and ErrFull refuse a page as well as its store.
+	ErrEnded = errors.New("the class has ended")
+	ErrFull  = errors.New("this class is full")
+	// ErrNoClusters refuses a store while the teacher has not asked for any.
+	ErrNoClusters = errors.New("this class has no clusters at present")
+
+	errOtherTab      = errors.New("this store has been opened in another tab or window: continue there, or reload this page")
+	errRemoved       = errors.New("this device was removed from the class")
+	errNoSuchStore   = errors.New("the class has no such store or cluster")
+	errNoLiveHandler = errors.New("this server has no clusters for classes")
+	errNoRoom        = fmt.Errorf("the cluster has %d stores already", clusterStoresMax)
+	errLastStore     = errors.New("the last store of a cluster cannot leave it")
 )
 
 // LiveHandler serves the sessions of one cluster at any path.
@@ -51,8 +59,15 @@ type LiveHandler interface {
 	Close(context.Context) error
 }
 
-// clusterRequest is a teacher's request about the clusters of the class.
-type clusterRequest struct {
+// CloseHandler ends the sessions of a handler. It closes the connections of those that do not end within a second.
+func CloseHandler(live LiveHandler) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_ = live.Close(ctx)
+}
+
+// Request is a teacher's request about the clusters of the class.
+type Request struct {
 	// Invite asks devices to offer themselves. Divide makes clusters of at least so many of those that have no store.
 	Invite bool `json:"invite"`
 	Divide int  `json:"divide"`
@@ -73,8 +88,8 @@ type storeName struct {
 	Store   uint64 `json:"store"`
 }
 
-// clustersState is what everybody in the room knows about the clusters.
-type clustersState struct {
+// State is what everybody in the room knows about the clusters.
+type State struct {
 	// Ready is the number of devices that have no store yet.
 	Ready    int            `json:"ready"`
 	Clusters []clusterState `json:"clusters"`
@@ -104,50 +119,57 @@ type storeState struct {
 	AwaitsDevice bool `json:"awaitsDevice,omitempty"`
 }
 
-// clusters are those of one room.
-type clusters struct {
-	room, secret string
-	devicesMax   int
-	// newHandler and show do not change. show gets a clustersState, or nil while there is nothing to know.
-	newHandler func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error)
-	show       func(any)
+// Config is what the clusters know of their class. It does not change.
+type Config struct {
+	Code, Secret string
+	DevicesMax   int
+	// NewHandler may be nil, and then no cluster can be made.
+	NewHandler func(*gateway.Gateway, *auth.Tokens) (LiveHandler, error)
+	// Show tells everybody in the class the State. It is called without any lock.
+	Show func(*State)
+}
+
+// Set is the clusters of one class.
+type Set struct {
+	cfg Config
 
 	ctx     context.Context
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
-	changed chan struct{} // has an element if the state may have changed
+	changed wait.Signal // the state may have changed
 
 	mu      sync.Mutex
 	invited bool
 	began   bool // invited has been set before
 	problem string
-	links   map[string]*link   // the newest of each device
+	links   map[string]*Link   // the newest of each device
 	members map[string]*member // by device
-	all     []*cluster
+	all     []*Cluster
 }
 
-// cluster is one cluster. clusters.mu guards its fields that change.
-type cluster struct {
-	of        *clusters
+// Cluster is one cluster. Set.mu guards its fields that change.
+type Cluster struct {
+	of        *Set
 	id        uint64
 	stores    map[uint64]*member
 	lastID    uint64 // of a store
 	restored  bool   // the server was restarted, and has not yet heard from the cluster's leader
 	cut       map[[2]uint64]bool
-	data      *data
+	Data      *Data
 	addresses atomic.Pointer[[]*rpcpb.StoreAddress]
 	first     *metapb.Region
 
-	client  *client.Client
+	// Client sends commands to the cluster, and Live serves its sessions. Neither changes.
+	Client  *client.Client
+	Live    LiveHandler
 	gateway *gateway.Gateway
-	live    LiveHandler
 	cancel  context.CancelFunc
-	wake    chan struct{} // of changeMembers
+	wake    wait.Signal // makes keepMembers compare the members of the regions with the stores that the cluster is to have
 }
 
 // member is a store of a cluster.
 type member struct {
-	cluster *cluster
+	cluster *Cluster
 	id      uint64
 	device  string // "" if it is not known, or has another store now
 	// student is the ID of the device in the room, and name what the class calls it.
@@ -166,21 +188,30 @@ type member struct {
 	replaced int
 	// next is the store that takes the place of one that leaves, and moveTo the cluster that its device joins afterwards. Both may be nil.
 	next   *member
-	moveTo *cluster
-	link   *link // nil while the device is not connected
+	moveTo *Cluster
+	link   *Link // nil while the device is not connected
 	// recovers is the ID of the cluster whose only rest this store is, until it has run.
 	recovers uint64
 }
 
 func (m *member) connected() bool { return m.link != nil && m.link.running }
 
-func (s *clusters) start() {
+// New returns a set without clusters. It must be closed.
+func New(cfg Config) *Set {
+	s := &Set{cfg: cfg, changed: wait.NewSignal(), links: map[string]*Link{}, members: map[string]*member{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.work.Go(s.showChanges)
+	return s
 }
 
-// close ends all clusters. It does not wait. Devices are told the reason and do not connect again, unless it is "".
-func (s *clusters) close(reason string) {
+// Go runs work that Wait waits for. It must not be called after Close.
+func (s *Set) Go(work func()) { s.work.Go(work) }
+
+// Wait returns when everything has ended after Close.
+func (s *Set) Wait() { s.work.Wait() }
+
+// Close ends all clusters. It does not wait. Devices are told the reason and do not connect again, unless it is nil.
+func (s *Set) Close(reason error) {
 	s.cancel()
 	s.work.Go(func() {
 		s.mu.Lock()
@@ -190,48 +221,39 @@ func (s *clusters) close(reason string) {
 }
 
 // endAll ends all clusters, and the connections to all devices. The caller holds mu.
-func (s *clusters) endAll(reason string) {
+func (s *Set) endAll(reason error) {
 	s.invited = false
 	for _, c := range slices.Clone(s.all) {
 		s.endCluster(c)
 	}
 	for _, l := range s.links {
-		l.end(reason)
+		l.End(reason)
 	}
 }
 
 // showChanges tells the room about changes, but not too often.
-func (s *clusters) showChanges() {
-	for {
+func (s *Set) showChanges() {
+	for pause := time.Duration(0); wait.Sleep(s.ctx, pause); {
 		select {
 		case <-s.changed:
 		case <-s.ctx.Done():
 			return
 		}
 		s.mu.Lock()
-		state, pause := s.state(), stateInterval+time.Duration(len(s.links))*statePerStore
+		pause = stateInterval + time.Duration(len(s.links))*statePerStore
 		s.mu.Unlock()
-		s.show(state)
-		select {
-		case <-time.After(pause):
-		case <-s.ctx.Done():
-			return
-		}
+		s.cfg.Show(s.State())
 	}
 }
 
-func (s *clusters) notify() {
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
-}
-
-func (s *clusters) state() any {
+// State returns nil while there is nothing to know.
+func (s *Set) State() *State {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if !s.invited {
 		return nil
 	}
-	state := clustersState{Clusters: []clusterState{}, Problem: s.problem}
+	state := &State{Clusters: []clusterState{}, Problem: s.problem}
 	state.Ready = len(s.ready())
 	for _, c := range s.all {
 		of := clusterState{ID: c.name(), LastStore: c.lastID}
@@ -247,7 +269,7 @@ func (s *clusters) state() any {
 }
 
 // ready returns the devices that have no store.
-func (s *clusters) ready() (devices []string) {
+func (s *Set) ready() (devices []string) {
 	for device, l := range s.links {
 		if s.members[device] == nil && !l.onServer {
 			devices = append(devices, device)
@@ -256,19 +278,20 @@ func (s *clusters) ready() (devices []string) {
 	return devices
 }
 
-func (c *cluster) name() string { return strconv.FormatUint(c.id, 10) }
+func (c *Cluster) name() string { return strconv.FormatUint(c.id, 10) }
 
-func (c *cluster) sorted() []*member {
-	var list []*member
-	for _, m := range c.stores {
-		list = append(list, m)
-	}
-	slices.SortFunc(list, func(a, b *member) int { return cmp.Compare(a.id, b.id) })
-	return list
+func (c *Cluster) sorted() []*member {
+	return slices.SortedFunc(maps.Values(c.stores), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
 }
 
-// find returns a cluster by its name, or nil.
-func (s *clusters) find(name string) *cluster {
+// Find returns a cluster by the ID that State has for it, or nil.
+func (s *Set) Find(name string) *Cluster {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.find(name)
+}
+
+func (s *Set) find(name string) *Cluster {
 	for _, c := range s.all {
 		if c.name() == name {
 			return c
@@ -277,18 +300,18 @@ func (s *clusters) find(name string) *cluster {
 	return nil
 }
 
-func (s *clusters) member(name *storeName) *member {
+func (s *Set) member(name *storeName) *member {
 	if c := s.find(name.Cluster); c != nil {
 		return c.stores[name.Store]
 	}
 	return nil
 }
 
-// teach carries out a request of the teacher.
-func (s *clusters) teach(r *clusterRequest) {
+// Teach carries out a request of the teacher.
+func (s *Set) Teach(r *Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	defer s.notify()
+	defer s.changed.Notify()
 	var err error
 	restores := r.Restore != nil && !s.began
 	s.invited = s.invited || r.Invite || restores
@@ -299,13 +322,13 @@ func (s *clusters) teach(r *clusterRequest) {
 	case restores:
 		err = s.restore(r.Restore)
 	case r.End:
-		s.endAll(errNoClusters.Error())
+		s.endAll(ErrNoClusters)
 	case r.Divide != 0:
 		err = s.divide(min(max(r.Divide, clusterStoresMin), clusterStoresMax))
 	case r.Add != "":
 		to := s.find(r.Add)
 		if err = to.hasRoom(); err == nil {
-			err = to.startOnServer(to.add(newDeviceID(), true))
+			err = to.startOnServer(to.add(NewDeviceID(), true))
 		}
 	case r.Recover != nil:
 		err = s.recover(s.member(r.Recover))
@@ -324,7 +347,7 @@ func (s *clusters) teach(r *clusterRequest) {
 }
 
 // hasRoom returns why a cluster cannot have another store, or nil.
-func (c *cluster) hasRoom() error {
+func (c *Cluster) hasRoom() error {
 	switch {
 	case c == nil:
 		return errNoSuchStore
@@ -337,7 +360,7 @@ func (c *cluster) hasRoom() error {
 }
 
 // leave lets a store leave its cluster. Its device then joins the cluster to, if that is not nil.
-func (s *clusters) leave(m *member, to *cluster) error {
+func (s *Set) leave(m *member, to *Cluster) error {
 	switch {
 	case m == nil || m.cluster == to:
 		return errNoSuchStore
@@ -345,15 +368,15 @@ func (s *clusters) leave(m *member, to *cluster) error {
 		return errLastStore
 	}
 	m.leaves, m.moveTo = true, to
-	m.cluster.changeMembers()
+	m.cluster.wake.Notify()
 	return nil
 }
 
 // divide makes clusters of the devices that have no store. If there are not enough for one, stores on the server take part.
-func (s *clusters) divide(size int) error {
+func (s *Set) divide(size int) error {
 	devices := s.ready()
 	for len(devices) < clusterStoresMin && len(s.all) > 0 {
-		smallest := slices.MinFunc(s.all, func(a, b *cluster) int { return cmp.Compare(len(a.stores), len(b.stores)) })
+		smallest := slices.MinFunc(s.all, func(a, b *Cluster) int { return cmp.Compare(len(a.stores), len(b.stores)) })
 		if len(devices) == 0 {
 			return nil
 		}
@@ -377,7 +400,7 @@ func (s *clusters) divide(size int) error {
 }
 
 // join lets a device without a store start one in a running cluster.
-func (s *clusters) join(c *cluster, device string) {
+func (s *Set) join(c *Cluster, device string) {
 	m := c.add(device, true)
 	if l := s.links[device]; l != nil {
 		m.begin(l)
@@ -387,29 +410,29 @@ func (s *clusters) join(c *cluster, device string) {
 func newClusterID() uint64 { return rand.Uint64()>>1 | 1 }
 
 // newCluster returns a cluster that has no stores yet. firstStores are those that its client asks first.
-func (s *clusters) newCluster(id uint64, firstStores ...uint64) (*cluster, error) {
-	if s.newHandler == nil {
+func (s *Set) newCluster(id uint64, firstStores ...uint64) (*Cluster, error) {
+	if s.cfg.NewHandler == nil {
 		return nil, errNoLiveHandler
 	}
-	c := &cluster{of: s, id: id, stores: map[uint64]*member{}, cut: map[[2]uint64]bool{}, data: &data{pairs: map[string]int{}}, wake: make(chan struct{}, 1)}
+	c := &Cluster{of: s, id: id, stores: map[uint64]*member{}, cut: map[[2]uint64]bool{}, Data: &Data{pairs: map[string]int{}}, wake: wait.NewSignal()}
 	var endpoints []string
 	for _, id := range firstStores {
 		endpoints = append(endpoints, address(id))
 	}
 	c.updateAddresses()
 	var err error
-	c.client, err = client.Open(client.Config{Endpoints: endpoints, Dial: c.dial})
+	c.Client, err = client.Open(client.Config{Endpoints: endpoints, Dial: c.dial})
 	if err != nil {
 		return nil, err
 	}
 	c.gateway, err = gateway.Open(gateway.Config{
-		Cluster: classCluster{gateway.NewClientCluster(c.client), c}, Operator: c,
+		Cluster: classCluster{gateway.NewClientCluster(c.Client), c}, Operator: c,
 	})
 	if err == nil {
-		c.live, err = s.newHandler(c.gateway, auth.Fixed("", s.secret))
+		c.Live, err = s.cfg.NewHandler(c.gateway, auth.Fixed("", s.cfg.Secret))
 	}
 	if err != nil {
-		return nil, errors.Join(err, c.client.Close())
+		return nil, errors.Join(err, c.Client.Close())
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	c.cancel = cancel
@@ -419,7 +442,7 @@ func (s *clusters) newCluster(id uint64, firstStores ...uint64) (*cluster, error
 }
 
 // form starts a cluster.
-func (s *clusters) form(devices []string) error {
+func (s *Set) form(devices []string) error {
 	c, err := s.newCluster(newClusterID(), 1, 2, 3)
 	if err != nil {
 		return err
@@ -431,7 +454,7 @@ func (s *clusters) form(devices []string) error {
 		if i < len(devices) {
 			m = c.add(devices[i], false)
 		} else {
-			m = c.add(newDeviceID(), false)
+			m = c.add(NewDeviceID(), false)
 			onServer = append(onServer, m)
 		}
 		c.first.Peers = append(c.first.Peers, &metapb.Peer{Id: m.id, StoreId: m.id, Role: metapb.PeerRole_PEER_ROLE_VOTER})
@@ -448,7 +471,7 @@ func (s *clusters) form(devices []string) error {
 }
 
 // add adds a store on a device, which does not run yet. joins is false for the first stores of a cluster.
-func (c *cluster) add(device string, joins bool) *member {
+func (c *Cluster) add(device string, joins bool) *member {
 	c.lastID++
 	m := &member{cluster: c, id: c.lastID, device: device, joins: joins}
 	c.stores[m.id], c.of.members[device] = m, m
@@ -456,7 +479,7 @@ func (c *cluster) add(device string, joins bool) *member {
 	return m
 }
 
-func (c *cluster) updateAddresses() {
+func (c *Cluster) updateAddresses() {
 	list := []*rpcpb.StoreAddress{}
 	for _, m := range c.sorted() {
 		list = append(list, &rpcpb.StoreAddress{StoreId: m.id, Address: address(m.id)})
@@ -465,9 +488,9 @@ func (c *cluster) updateAddresses() {
 }
 
 // endCluster ends a cluster. Its devices have no store afterwards. The caller holds mu.
-func (s *clusters) endCluster(c *cluster) {
+func (s *Set) endCluster(c *Cluster) {
 	c.cancel()
-	s.all = slices.DeleteFunc(s.all, func(other *cluster) bool { return other == c })
+	s.all = slices.DeleteFunc(s.all, func(other *Cluster) bool { return other == c })
 	for _, m := range c.stores {
 		if s.members[m.device] == m {
 			delete(s.members, m.device)
@@ -477,10 +500,8 @@ func (s *clusters) endCluster(c *cluster) {
 		}
 	}
 	s.work.Go(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-		defer cancel()
-		_ = c.live.Close(ctx) // It then closes the connections.
+		CloseHandler(c.Live)
 		_ = c.gateway.Close()
-		_ = c.client.Close()
+		_ = c.Client.Close()
 	})
 }

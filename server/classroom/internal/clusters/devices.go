@@ -1,35 +1,42 @@
-package classroom
+package clusters
 
 import (
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	ondevice "raftplay/server/classroom/device"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
-// connect attaches a device that has just connected, and gives it its store if it has one.
-func (s *clusters) connect(l *link, h *rpcpb.DeviceHello) error {
+// Connect attaches a device that has just connected, and gives it its store if it has one. Unless it fails, Disconnect must follow.
+func (s *Set) Connect(l *Link, h *rpcpb.DeviceHello) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	m, before := s.storeOf(h), s.links[h.GetDevice()]
 	isStore := m.isOn(h)
 	switch {
 	case s.ctx.Err() != nil:
-		return errEnded
+		return ErrEnded
 	case !s.invited:
-		return errNoClusters
-	case before == nil && len(s.links) >= s.devicesMax:
-		return errFull
+		return ErrNoClusters
+	case before == nil && len(s.links) >= s.cfg.DevicesMax:
+		return ErrFull
 	case isStore && h.GetLastStart() < m.ran:
 		return errOtherTab // What it has read from its disk is out of date.
 	}
 	if before != nil {
 		s.drop(before)
-		before.end(errOtherTab.Error()) // If it is the same tab, its old connection is gone.
+		before.End(errOtherTab) // If it is the same tab, its old connection is gone.
 	}
 	if m != nil {
 		m.asleep = false
 	}
 	l.device, l.lastStart = h.GetDevice(), h.GetLastStart()
 	s.links[l.device] = l
-	s.notify()
+	s.changed.Notify()
 	switch {
 	case m == nil:
 		l.instruct(release)
@@ -58,17 +65,17 @@ func (m *member) replace() *member {
 	return next
 }
 
-func (m *member) attach(l *link) {
-	m.link, l.member, m.student, m.name = l, m, l.student, l.name
+func (m *member) attach(l *Link) {
+	m.link, l.member, m.student, m.name = l, m, l.Student, l.Name
 }
 
-// rename is told what the class calls students' devices now.
-func (s *clusters) rename(names map[string]string) {
+// Rename is told what the class calls students' devices now.
+func (s *Set) Rename(names map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if name, has := names[l.student]; has {
-			l.name = name
+		if name, has := names[l.Student]; has {
+			l.Name = name
 		}
 	}
 	for _, c := range s.all {
@@ -78,11 +85,11 @@ func (s *clusters) rename(names map[string]string) {
 			}
 		}
 	}
-	s.notify()
+	s.changed.Notify()
 }
 
 // begin lets a device start a store, unless the teacher has crashed that.
-func (m *member) begin(l *link) {
+func (m *member) begin(l *Link) {
 	m.attach(l)
 	if m.crashed {
 		l.instruct(release)
@@ -108,23 +115,23 @@ func (m *member) welcome() *rpcpb.ServerFrame {
 
 var release = &rpcpb.ServerFrame{Frame: &rpcpb.ServerFrame_Release{Release: &rpcpb.DeviceRelease{}}}
 
-// stop stops serving the device's store. The caller holds clusters.mu.
-func (l *link) stop() {
+// stop stops serving the device's store. The caller holds Set.mu.
+func (l *Link) stop() {
 	if l.running {
 		l.running = false
 		l.stopServing(l.member.id)
 	}
 }
 
-// detach tells a device that it has no store any more. The caller holds clusters.mu.
-func (l *link) detach() {
+// detach tells a device that it has no store any more. The caller holds Set.mu.
+func (l *Link) detach() {
 	l.stop()
 	l.member.link, l.member = nil, nil
 	l.instruct(release)
 }
 
 // drop forgets a link that has ended.
-func (s *clusters) drop(l *link) {
+func (s *Set) drop(l *Link) {
 	l.stop()
 	if l.member != nil {
 		l.member.link, l.member = nil, nil
@@ -132,40 +139,41 @@ func (s *clusters) drop(l *link) {
 	if s.links[l.device] == l {
 		delete(s.links, l.device)
 	}
-	s.notify()
+	s.changed.Notify()
 }
 
-// storesOf returns how many other stores a student's device has.
-func (s *clusters) storesOf(student, device string) (stores int) {
+// StoresOf returns how many other stores a student's device has.
+func (s *Set) StoresOf(student, device string) (stores int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if l.student == student && l.device != device {
+		if l.Student == student && l.device != device {
 			stores++
 		}
 	}
 	return stores
 }
 
-// remove ends the stores of a device that was removed from the class.
-func (s *clusters) remove(student string) {
+// Remove ends the stores of a device that was removed from the class.
+func (s *Set) Remove(student string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if l.student == student {
-			l.end(errRemoved.Error())
+		if l.Student == student {
+			l.End(errRemoved)
 		}
 	}
 }
 
-func (s *clusters) disconnect(l *link) {
+// Disconnect forgets a device that has gone. Its store stays a member.
+func (s *Set) Disconnect(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drop(l)
 }
 
-// receive handles a frame of a device. Frames of a start that is not the store's newest have no effect.
-func (s *clusters) receive(l *link, f *rpcpb.DeviceFrame) error {
+// Receive handles a frame of a device. Frames of a start that is not the store's newest have no effect.
+func (s *Set) Receive(l *Link, f *rpcpb.DeviceFrame) error {
 	switch b := f.GetFrame().(type) {
 	case *rpcpb.DeviceFrame_Message:
 		s.relay(l, b.Message)
@@ -175,13 +183,13 @@ func (s *clusters) receive(l *link, f *rpcpb.DeviceFrame) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		l.stop()
-		s.notify()
+		s.changed.Notify()
 	case *rpcpb.DeviceFrame_Asleep:
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if l.member != nil {
 			l.member.asleep = b.Asleep
-			s.notify()
+			s.changed.Notify()
 		}
 	default:
 		l.receive(f)
@@ -190,7 +198,7 @@ func (s *clusters) receive(l *link, f *rpcpb.DeviceFrame) error {
 }
 
 // run notes that a store has started.
-func (s *clusters) run(l *link, start uint64) error {
+func (s *Set) run(l *Link, start uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	m := l.member
@@ -198,13 +206,13 @@ func (s *clusters) run(l *link, start uint64) error {
 		return nil // It crossed another frame on its way.
 	}
 	m.ran, m.recovers, l.running = start, 0, true
-	m.cluster.changeMembers()
-	s.notify()
-	return l.serve(storeService{l: l, storeID: m.id, clusterID: m.cluster.id, start: start, addresses: &m.cluster.addresses, data: m.cluster.data})
+	m.cluster.wake.Notify()
+	s.changed.Notify()
+	return l.serve(storeService{l: l, storeID: m.id, clusterID: m.cluster.id, start: start, addresses: &m.cluster.addresses, data: m.cluster.Data})
 }
 
 // relay passes a message on to another store of the same cluster, or drops it.
-func (s *clusters) relay(l *link, message *rpcpb.StoreMessage) {
+func (s *Set) relay(l *Link, message *rpcpb.StoreMessage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	from := l.member
@@ -216,4 +224,40 @@ func (s *clusters) relay(l *link, message *rpcpb.StoreMessage) {
 		!to.link.pass(&rpcpb.StoreMessage{StoreId: from.id, Incarnation: from.start, Envelope: message.GetEnvelope()}) {
 		l.lost(message.GetStoreId())
 	}
+}
+
+// startOnServer runs a store in this process. It keeps its data in memory. The caller holds Set.mu.
+func (c *Cluster) startOnServer(m *member) error {
+	s := c.of
+	d, err := ondevice.Open(ondevice.Config{Room: s.cfg.Code, ID: m.device, Disk: ondevice.NewMemory()})
+	if err != nil {
+		return fmt.Errorf("no store can start on the server: %w", err)
+	}
+	l := NewLink()
+	l.onServer = true
+	s.work.Go(func() {
+		l.Run(d.Receive, nil, nil, nil)
+		s.Disconnect(l)
+		d.Close()
+	})
+	return d.Connect(func(frame []byte) error {
+		f := &rpcpb.DeviceFrame{}
+		err := proto.Unmarshal(frame, f)
+		if hello := f.GetHello(); err == nil && hello != nil {
+			err = s.Connect(l, hello)
+		} else if err == nil {
+			err = s.Receive(l, f)
+		}
+		if err != nil {
+			l.End(err)
+		}
+		return err
+	})
+}
+
+// NewDeviceID returns 16 random bytes in hexadecimal.
+func NewDeviceID() string {
+	random := make([]byte, 16)
+	_, _ = rand.Read(random) // It never fails.
+	return hex.EncodeToString(random)
 }

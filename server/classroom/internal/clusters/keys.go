@@ -1,4 +1,4 @@
-package classroom
+package clusters
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 	"raftplay/server/client"
 )
 
-// keyRequest reads or writes a key of a cluster, for a device that has no store.
-type keyRequest struct {
+// KeyRequest reads or writes a key of a cluster, for a device that has no store.
+type KeyRequest struct {
 	// ID is in the answer.
 	ID      uint32 `json:"id"`
 	Cluster string `json:"cluster"`
@@ -21,8 +21,8 @@ type keyRequest struct {
 	Value *string `json:"value"`
 }
 
-// keyAnswer answers a keyRequest. The page knows what it wanted.
-type keyAnswer struct {
+// KeyAnswer answers a KeyRequest. The page knows what it wanted.
+type KeyAnswer struct {
 	ID uint32 `json:"id"`
 	// Value is what was read; nil: there is no such key.
 	Value *string `json:"value"`
@@ -32,44 +32,25 @@ type keyAnswer struct {
 }
 
 const (
-	// keyTimeout is how long a device waits, keyRequestsMax how many of its requests wait at once, and keyBytesMax how long a value can be
-	// for a message of the room.
-	keyTimeout     = 10 * time.Second
-	keyRequestsMax = 4
-	keyBytesMax    = 512
+	// keyTimeout is how long a device waits, and keyBytesMax how long a value can be for a message of the room.
+	keyTimeout  = 10 * time.Second
+	keyBytesMax = 512
 	// dataBytesMax bounds the keys and values of a cluster. Every device of the cluster has all of them in memory.
 	dataBytesMax = 1 << 20
+	// FrameBytesMax bounds a frame of a device. The largest is the response to a scan of all keys.
+	FrameBytesMax = dataBytesMax + 512<<10
 )
 
-// answerKey answers a request exactly once, unless the connection ends first. It does not wait for the cluster.
-func (s *clusters) answerKey(c *connection, r *keyRequest) {
-	select {
-	case c.keys <- struct{}{}:
-	default:
-		c.answer(keyAnswer{ID: r.ID, Failure: errRate.Error()})
-		return
-	}
+// AnswerKey calls answer once, unless the set is closed. It does not wait for the cluster.
+func (s *Set) AnswerKey(r *KeyRequest, answer func(KeyAnswer)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	of := s.find(r.Cluster)
-	if s.ctx.Err() != nil {
-		return
-	}
-	s.work.Go(func() {
-		answer := keyAnswer{ID: r.ID, Failure: errNoCluster.Error()}
-		if of != nil {
-			answer = of.execute(s.ctx, r)
-		}
-		c.answer(answer)
-		<-c.keys
-	})
-}
-
-// answer waits until the connection's writer has taken an answer.
-func (c *connection) answer(a keyAnswer) {
-	select {
-	case c.answers <- encode(map[string]keyAnswer{"answer": a}):
-	case <-c.ended:
+	switch of := s.find(r.Cluster); {
+	case s.ctx.Err() != nil:
+	case of == nil:
+		s.work.Go(func() { answer(KeyAnswer{ID: r.ID, Failure: errNoCluster.Error()}) })
+	default:
+		s.work.Go(func() { answer(of.execute(s.ctx, r)) })
 	}
 }
 
@@ -78,16 +59,23 @@ var (
 	errClusterFull = errors.New("the cluster is full, with 1 MB of keys and values: delete keys first, or write shorter values to them")
 )
 
-// data is how much the clients of a cluster have written.
-type data struct {
+// Data is how much the clients of a cluster have written.
+type Data struct {
 	mu    sync.Mutex
 	bytes int
 	pairs map[string]int // the size of each
 }
 
+// Bytes returns the size of all keys and values.
+func (d *Data) Bytes() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.bytes
+}
+
 // add counts what a command writes, and returns an error if there is no room for it. A command that fails counts, too, until its keys are written
 // again.
-func (d *data) add(requests []*raftcmdpb.Request) error {
+func (d *Data) add(requests []*raftcmdpb.Request) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	added := 0
@@ -110,7 +98,7 @@ func (d *data) add(requests []*raftcmdpb.Request) error {
 }
 
 // keep counts a pair from the time before a restart of the server, unless its key has been written since.
-func (d *data) keep(p *raftcmdpb.Pair) {
+func (d *Data) keep(p *raftcmdpb.Pair) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.pairs[string(p.GetKey())] == 0 {
@@ -118,24 +106,24 @@ func (d *data) keep(p *raftcmdpb.Pair) {
 	}
 }
 
-func (d *data) set(key []byte, bytes int) {
+func (d *Data) set(key []byte, bytes int) {
 	d.bytes += bytes - d.pairs[string(key)]
 	if d.pairs[string(key)] = bytes; bytes == 0 {
 		delete(d.pairs, string(key))
 	}
 }
 
-func (c *cluster) execute(ctx context.Context, r *keyRequest) keyAnswer {
+func (c *Cluster) execute(ctx context.Context, r *KeyRequest) KeyAnswer {
 	ctx, cancel := context.WithTimeout(ctx, keyTimeout)
 	defer cancel()
-	answer, key := keyAnswer{ID: r.ID}, []byte(r.Key)
+	answer, key := KeyAnswer{ID: r.ID}, []byte(r.Key)
 	request := &raftcmdpb.Request{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: key}}}
 	if r.Value != nil {
 		request.Request = &raftcmdpb.Request_Put{Put: &raftcmdpb.PutRequest{Key: key, Value: []byte(*r.Value)}}
 	}
 	// Somebody has typed it, so the teacher's page shows it as a command and not as load.
 	header := &raftcmdpb.RequestHeader{ReadMode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX, Interactive: true}
-	response, err := c.client.Do(ctx, &raftcmdpb.RaftCommandRequest{Header: header, Requests: []*raftcmdpb.Request{request}})
+	response, err := c.Client.Do(ctx, &raftcmdpb.RaftCommandRequest{Header: header, Requests: []*raftcmdpb.Request{request}})
 	for _, one := range response.GetResponses() {
 		if get := one.GetGet(); get.GetFound() {
 			answer.Value = new(strings.ToValidUTF8(string(raftcmdpb.Cut(get.GetValue(), keyBytesMax)), "?"))

@@ -1,4 +1,4 @@
-package classroom
+package clusters
 
 import (
 	"context"
@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +22,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/api"
 	ondevice "raftplay/server/classroom/device"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -37,20 +40,19 @@ const (
 	pipeBytes       = 64 << 10
 )
 
-// link is a connection to a device. It serves the device's store as any live store is served, so that clients and the gateway need
+// Link is a connection to a device. It serves the device's store as any live store is served, so that clients and the gateway need
 // not know that it is in a browser.
-type link struct {
+type Link struct {
 	onServer bool // the store runs in this process
-	// student is the ID of the device in the room, and name is what the class calls it.
-	student, name string
+	// Student is the ID of the device in the room, and Name is what the class calls it. They are set before Set.Connect.
+	Student, Name string
 	frames        chan *rpcpb.ServerFrame
 	queued        atomic.Int64 // bytes of frames
-	heartbeat     heartbeat
 	ended         chan struct{}
 	once          sync.Once
-	reason        string // a sentence for the student, or ""; set before ended is closed
+	reason        error // a sentence for the student, or nil; set before ended is closed
 
-	// clusters.mu guards these. device is empty before the hello, and member is nil while the device has no store. running says that the
+	// Set.mu guards these. device is empty before the hello, and member is nil while the device has no store. running says that the
 	// store has started, and lastStart is the highest start of which the disk knows.
 	device    string
 	member    *member
@@ -72,23 +74,27 @@ type command struct {
 	callback func(*raftcmdpb.RaftCommandResponse)
 }
 
-func newLink() *link {
-	return &link{
+// NewLink returns the link to a device that has not yet said who it is.
+func NewLink() *Link {
+	return &Link{
 		frames: make(chan *rpcpb.ServerFrame, linkFramesMax), ended: make(chan struct{}), commands: map[uint64]command{},
 		descriptions: map[uint64]chan *rpcpb.DescribeResponse{}, watches: map[uint64]*deviceWatch{}, unreachable: map[uint64]bool{}, senders: map[uint64]int{},
 	}
 }
 
-// end ends the link. The device is told the reason and does not connect again, unless it is "".
-func (l *link) end(reason string) {
+// End ends the link. The device is told the reason and does not connect again, unless it is nil.
+func (l *Link) End(reason error) {
 	l.once.Do(func() {
 		l.reason = reason
 		close(l.ended)
 	})
 }
 
+// Ended is closed when the link has ended.
+func (l *Link) Ended() <-chan struct{} { return l.ended }
+
 // offer queues a frame for the device. It never waits: if too much is queued, the frame is lost.
-func (l *link) offer(f *rpcpb.ServerFrame) (queued bool) {
+func (l *Link) offer(f *rpcpb.ServerFrame) (queued bool) {
 	bytes := int64(proto.Size(f))
 	if l.queued.Add(bytes) > linkBytesMax {
 		l.queued.Add(-bytes)
@@ -105,7 +111,7 @@ func (l *link) offer(f *rpcpb.ServerFrame) (queued bool) {
 }
 
 // pass queues a message of another store, unless too many of that store wait already.
-func (l *link) pass(m *rpcpb.StoreMessage) (queued bool) {
+func (l *Link) pass(m *rpcpb.StoreMessage) (queued bool) {
 	bytes := messageBytes(m)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,7 +123,7 @@ func (l *link) pass(m *rpcpb.StoreMessage) (queued bool) {
 }
 
 // passed is called when a queued message is being sent.
-func (l *link) passed(m *rpcpb.StoreMessage) {
+func (l *Link) passed(m *rpcpb.StoreMessage) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.senders[m.GetStoreId()] -= messageBytes(m)
@@ -126,14 +132,14 @@ func (l *link) passed(m *rpcpb.StoreMessage) {
 func messageBytes(m *rpcpb.StoreMessage) int { return max(proto.Size(m), messageBytesMin) }
 
 // instruct tells a device which store it runs. If that cannot be queued, the device has to connect again.
-func (l *link) instruct(f *rpcpb.ServerFrame) {
+func (l *Link) instruct(f *rpcpb.ServerFrame) {
 	if !l.offer(f) {
-		l.end("")
+		l.End(nil)
 	}
 }
 
-// run sends the frames until the link ends.
-func (l *link) run(send func(frame []byte) error, ping <-chan time.Time, sendPing func() error) {
+// Run sends the frames until the link ends. It sends an empty one for each heartbeat, and calls sendPing for each ping.
+func (l *Link) Run(send func(frame []byte) error, heartbeat wait.Signal, ping <-chan time.Time, sendPing func() error) {
 	write := func(f *rpcpb.ServerFrame) error {
 		encoded, err := proto.Marshal(f)
 		if err != nil {
@@ -155,39 +161,36 @@ func (l *link) run(send func(frame []byte) error, ping <-chan time.Time, sendPin
 			if err == nil {
 				err = l.reportUnreachable(write)
 			}
-		case <-l.heartbeat:
+		case <-heartbeat:
 			err = send(nil)
 		case <-ping:
 			err = sendPing()
 		case <-l.ended:
-			if l.reason != "" {
-				_ = write(&rpcpb.ServerFrame{Frame: &rpcpb.ServerFrame_Ended{Ended: l.reason}}) // A device that does not get it only sees the end.
+			if l.reason != nil {
+				_ = write(&rpcpb.ServerFrame{Frame: &rpcpb.ServerFrame_Ended{Ended: l.reason.Error()}}) // A device that does not get it only sees the end.
 			}
 			return
 		}
 		if err != nil {
-			l.end("")
+			l.End(nil)
 		}
 	}
 }
 
 // lost notes that a message to a store was lost. The device is told soon, however many were.
-func (l *link) lost(storeID uint64) {
+func (l *Link) lost(storeID uint64) {
 	l.mu.Lock()
 	first := len(l.unreachable) == 0
 	l.unreachable[storeID] = true
 	l.mu.Unlock()
 	if first {
-		l.offer(&rpcpb.ServerFrame{}) // wakes run
+		l.offer(&rpcpb.ServerFrame{}) // wakes Run
 	}
 }
 
-func (l *link) reportUnreachable(write func(*rpcpb.ServerFrame) error) error {
+func (l *Link) reportUnreachable(write func(*rpcpb.ServerFrame) error) error {
 	l.mu.Lock()
-	var stores []uint64
-	for id := range l.unreachable {
-		stores = append(stores, id)
-	}
+	stores := slices.Collect(maps.Keys(l.unreachable))
 	clear(l.unreachable)
 	l.mu.Unlock()
 	if len(stores) == 0 {
@@ -197,7 +200,7 @@ func (l *link) reportUnreachable(write func(*rpcpb.ServerFrame) error) error {
 }
 
 // receive handles an answer of the device's store.
-func (l *link) receive(f *rpcpb.DeviceFrame) {
+func (l *Link) receive(f *rpcpb.DeviceFrame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch b := f.GetFrame().(type) {
@@ -220,12 +223,12 @@ func (l *link) receive(f *rpcpb.DeviceFrame) {
 
 // storeService serves the store of a link.
 type storeService struct {
-	l         *link
+	l         *Link
 	storeID   uint64
 	clusterID uint64
 	start     uint64
 	addresses *atomic.Pointer[[]*rpcpb.StoreAddress] // of all stores of the cluster
-	data      *data                                  // of the cluster
+	data      *Data                                  // of the cluster
 }
 
 var _ api.Store = storeService{}
@@ -329,7 +332,7 @@ func (s storeService) Watch(eventsPerSecondMax uint32) (api.Watcher, error) {
 // watchResponsesMax is how many responses wait for the gateway, which reads all of them at once.
 const watchResponsesMax = 256
 
-// deviceWatch is a watch of a device's store. link.mu guards its fields.
+// deviceWatch is a watch of a device's store. Link.mu guards its fields.
 type deviceWatch struct {
 	s         storeService
 	id        uint64
@@ -420,7 +423,7 @@ type storeServer struct {
 }
 
 // serve starts to serve the store, once it runs.
-func (l *link) serve(s storeService) error {
+func (l *Link) serve(s storeService) error {
 	limits := api.Limits{ValueBytesMax: ondevice.ValueBytesMax, CommandBytesMax: 4 * ondevice.ValueBytesMax}
 	service, err := api.New(api.Config{Store: s, Limits: limits})
 	if err != nil {
@@ -436,7 +439,7 @@ func (l *link) serve(s storeService) error {
 }
 
 // stopServing ends the calls of clients. The outcome of their commands is unknown. It does not wait.
-func (l *link) stopServing(storeID uint64) {
+func (l *Link) stopServing(storeID uint64) {
 	l.mu.Lock()
 	serving, commands := l.serving, l.commands
 	l.serving, l.commands = nil, map[uint64]command{}
@@ -460,7 +463,7 @@ func (l *link) stopServing(storeID uint64) {
 }
 
 // dial opens a connection to the store's gRPC server.
-func (l *link) dial(ctx context.Context) (net.Conn, error) {
+func (l *Link) dial(ctx context.Context) (net.Conn, error) {
 	l.mu.Lock()
 	serving := l.serving
 	l.mu.Unlock()

@@ -1,4 +1,4 @@
-package classroom
+package clusters
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
 	"raftplay/server/client"
+	"raftplay/server/internal/wait"
 )
 
 const (
@@ -18,38 +19,24 @@ const (
 	changePause   = 500 * time.Millisecond
 )
 
-// changeMembers makes keepMembers compare the members of the regions with the stores that the cluster is to have.
-func (c *cluster) changeMembers() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
-
 // keepMembers adds stores to the regions and removes others, with the same steps that an operator would take.
-func (c *cluster) keepMembers(ctx context.Context) {
+func (c *Cluster) keepMembers(ctx context.Context) {
 	for {
 		select {
 		case <-c.wake:
 		case <-ctx.Done():
 			return
 		}
-		for done := false; !done && ctx.Err() == nil; {
-			attempt, cancel := context.WithTimeout(ctx, changeTimeout)
-			done = c.changeOnce(attempt)
-			cancel()
-			if !done {
-				select {
-				case <-time.After(changePause):
-				case <-ctx.Done():
-				}
-			}
+		for ctx.Err() == nil && !c.changeOnce(ctx) {
+			wait.Sleep(ctx, changePause)
 		}
 	}
 }
 
 // changeOnce makes one change. It reports whether no other is left that could be made.
-func (c *cluster) changeOnce(ctx context.Context) (done bool) {
+func (c *Cluster) changeOnce(ctx context.Context) (done bool) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
 	if c.isRestored() {
 		_ = c.settle(ctx) // If it fails, it is tried again.
 		return false
@@ -58,13 +45,12 @@ func (c *cluster) changeOnce(ctx context.Context) (done bool) {
 	if len(leaving)+len(joining) == 0 {
 		return true
 	}
-	regions, err := c.client.Regions(ctx)
+	regions, err := c.Client.Regions(ctx)
 	if err != nil || len(regions) == 0 {
 		return false
 	}
-	lists := func(storeID uint64) bool { return listedBy(regions, storeID) }
 	for _, id := range leaving {
-		if !lists(id) {
+		if !slices.ContainsFunc(regions, func(r client.RegionInfo) bool { return region.PeerOn(r.Region, id) != nil }) {
 			c.hasLeft(id)
 			return false
 		}
@@ -75,7 +61,7 @@ func (c *cluster) changeOnce(ctx context.Context) (done bool) {
 	case isVoterEverywhere(regions, joining[0]):
 		c.hasJoined(joining[0])
 	case len(leaving) > 0:
-		_, _ = c.client.ReplaceStore(ctx, leaving[0], joining[0], func(client.ReplaceProgress) {}) // Whatever is left is tried again.
+		_, _ = c.Client.ReplaceStore(ctx, leaving[0], joining[0], func(client.ReplaceProgress) {}) // Whatever is left is tried again.
 	default:
 		c.addPeers(ctx, regions, joining[0])
 	}
@@ -83,7 +69,7 @@ func (c *cluster) changeOnce(ctx context.Context) (done bool) {
 }
 
 // wantedChanges returns the stores that leave the cluster, and running ones that join it.
-func (c *cluster) wantedChanges() (leaving, joining []uint64) {
+func (c *Cluster) wantedChanges() (leaving, joining []uint64) {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	for _, m := range c.sorted() {
@@ -97,15 +83,6 @@ func (c *cluster) wantedChanges() (leaving, joining []uint64) {
 	return leaving, joining
 }
 
-func listedBy(regions []client.RegionInfo, storeID uint64) bool {
-	for _, r := range regions {
-		if region.PeerOn(r.Region, storeID) != nil {
-			return true
-		}
-	}
-	return false
-}
-
 func isVoterEverywhere(regions []client.RegionInfo, storeID uint64) bool {
 	for _, r := range regions {
 		if p := region.PeerOn(r.Region, storeID); p == nil || p.GetRole() != metapb.PeerRole_PEER_ROLE_VOTER {
@@ -116,7 +93,7 @@ func isVoterEverywhere(regions []client.RegionInfo, storeID uint64) bool {
 }
 
 // addPeers adds a store to every region: as a learner first, so that the region does not wait for it while it gets the data.
-func (c *cluster) addPeers(ctx context.Context, regions []client.RegionInfo, storeID uint64) {
+func (c *Cluster) addPeers(ctx context.Context, regions []client.RegionInfo, storeID uint64) {
 	for _, r := range regions {
 		kind := raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER
 		switch peer := region.PeerOn(r.Region, storeID); {
@@ -130,7 +107,7 @@ func (c *cluster) addPeers(ctx context.Context, regions []client.RegionInfo, sto
 }
 
 // removePeers removes a store from every region, after another one has taken over its leadership.
-func (c *cluster) removePeers(ctx context.Context, regions []client.RegionInfo, storeID uint64) {
+func (c *Cluster) removePeers(ctx context.Context, regions []client.RegionInfo, storeID uint64) {
 	for _, r := range regions {
 		if region.PeerOn(r.Region, storeID) == nil {
 			continue
@@ -138,7 +115,7 @@ func (c *cluster) removePeers(ctx context.Context, regions []client.RegionInfo, 
 		if r.Leader.GetStoreId() == storeID {
 			for _, peer := range r.Region.GetPeers() {
 				if peer.GetStoreId() != storeID && c.isConnected(peer.GetStoreId()) {
-					_, _ = c.client.TransferLeader(ctx, r.Region.GetId(), peer.GetStoreId()) // The next attempt sees whether it has worked.
+					_, _ = c.Client.TransferLeader(ctx, r.Region.GetId(), peer.GetStoreId()) // The next attempt sees whether it has worked.
 					break
 				}
 			}
@@ -148,20 +125,20 @@ func (c *cluster) removePeers(ctx context.Context, regions []client.RegionInfo, 
 	}
 }
 
-func (c *cluster) changePeer(ctx context.Context, of *metapb.Region, kind raftcmdpb.PeerChangeType, storeID uint64) {
+func (c *Cluster) changePeer(ctx context.Context, of *metapb.Region, kind raftcmdpb.PeerChangeType, storeID uint64) {
 	// If it fails, the next attempt sees what is left to do.
-	_, _ = c.client.ChangePeers(ctx, of.GetId(), &raftcmdpb.ChangePeersRequest{
+	_, _ = c.Client.ChangePeers(ctx, of.GetId(), &raftcmdpb.ChangePeersRequest{
 		Changes: []*raftcmdpb.PeerChange{{Type: kind, Peer: &metapb.Peer{StoreId: storeID}}}})
 }
 
-func (c *cluster) isConnected(storeID uint64) bool {
+func (c *Cluster) isConnected(storeID uint64) bool {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	m := c.stores[storeID]
 	return m != nil && m.connected()
 }
 
-func (c *cluster) hasJoined(storeID uint64) {
+func (c *Cluster) hasJoined(storeID uint64) {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	if m := c.stores[storeID]; m != nil {
@@ -169,7 +146,7 @@ func (c *cluster) hasJoined(storeID uint64) {
 	}
 }
 
-func (c *cluster) hasLeft(storeID uint64) {
+func (c *Cluster) hasLeft(storeID uint64) {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	if m := c.stores[storeID]; m != nil {
@@ -178,11 +155,11 @@ func (c *cluster) hasLeft(storeID uint64) {
 }
 
 // forget removes a store that no region lists any more. Its device can then join another cluster. The caller holds mu.
-func (c *cluster) forget(m *member) {
+func (c *Cluster) forget(m *member) {
 	s := c.of
 	delete(c.stores, m.id)
 	c.updateAddresses()
-	s.notify()
+	s.changed.Notify()
 	if m.device == "" {
 		return // It has a new store already.
 	}
@@ -197,7 +174,7 @@ func (c *cluster) forget(m *member) {
 
 // recover lets a cluster that has lost its majority for good go on with the data of one store, as `raftplay recover` does. Entries that
 // only the lost stores had are gone. The other devices start again with empty disks. The caller holds mu.
-func (s *clusters) recover(of *member) error {
+func (s *Set) recover(of *member) error {
 	switch {
 	case of == nil:
 		return errNoSuchStore
@@ -218,7 +195,7 @@ func (s *clusters) recover(of *member) error {
 		return err
 	}
 	s.endCluster(old)
-	c.lastID, c.data = of.id-1, old.data
+	c.lastID, c.Data = of.id-1, old.Data
 	m := c.add(of.device, false)
 	m.recovers = old.id
 	m.begin(s.links[m.device])

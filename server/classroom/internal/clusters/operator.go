@@ -1,4 +1,4 @@
-package classroom
+package clusters
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 )
 
 // Crash implements gateway.Operator. The device stops its store and keeps the disk.
-func (c *cluster) Crash(storeID uint64) error {
+func (c *Cluster) Crash(storeID uint64) error {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	m := c.stores[storeID]
@@ -25,12 +25,12 @@ func (c *cluster) Crash(storeID uint64) error {
 		m.link.stop()
 		m.link.instruct(release)
 	}
-	c.of.notify()
+	c.of.changed.Notify()
 	return nil
 }
 
 // Restart implements gateway.Operator.
-func (c *cluster) Restart(storeID uint64) error {
+func (c *Cluster) Restart(storeID uint64) error {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	m := c.stores[storeID]
@@ -42,7 +42,7 @@ func (c *cluster) Restart(storeID uint64) error {
 		if m.link != nil {
 			m.begin(m.link)
 		}
-		c.of.notify()
+		c.of.changed.Notify()
 		return nil
 	case m.connected():
 		return fmt.Errorf("S%d is running already", storeID)
@@ -51,7 +51,7 @@ func (c *cluster) Restart(storeID uint64) error {
 }
 
 // Cut implements gateway.Operator.
-func (c *cluster) Cut(links []*sessionpb.Link) error {
+func (c *Cluster) Cut(links []*sessionpb.Link) error {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	for _, l := range links {
@@ -63,7 +63,7 @@ func (c *cluster) Cut(links []*sessionpb.Link) error {
 // classCluster is a gateway.Cluster that lists the present stores, whether they answer or not, and says why a device cannot be reached.
 type classCluster struct {
 	gateway.Cluster
-	c *cluster
+	c *Cluster
 }
 
 func (c classCluster) Watch(ctx context.Context, storeID uint64) (gateway.Stream, error) {
@@ -94,7 +94,7 @@ func (c classCluster) Stores(context.Context) ([]*rpcpb.StoreAddress, error) {
 // address returns the name of a store, which only has a meaning for the cluster's own client.
 func address(storeID uint64) string { return fmt.Sprintf("S%d", storeID) }
 
-func (c *cluster) dial(ctx context.Context, address string) (net.Conn, error) {
+func (c *Cluster) dial(ctx context.Context, address string) (net.Conn, error) {
 	id, _ := strconv.ParseUint(strings.TrimPrefix(address, "S"), 10, 64)
 	l, err := c.reach(id)
 	if err != nil {
@@ -104,7 +104,7 @@ func (c *cluster) dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // reach returns the link to a store, or why there is none.
-func (c *cluster) reach(storeID uint64) (*link, error) {
+func (c *Cluster) reach(storeID uint64) (*Link, error) {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	switch m := c.stores[storeID]; {

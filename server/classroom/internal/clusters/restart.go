@@ -1,4 +1,4 @@
-package classroom
+package clusters
 
 import (
 	"context"
@@ -24,8 +24,8 @@ const unknownStoresMax = clusterStoresMax
 var errReturning = errors.New("the cluster continues when most of its devices are connected again")
 
 // restore brings back clusters as the teacher's page has last seen them, without their devices.
-func (s *clusters) restore(list []clusterState) error {
-	for _, known := range list[:min(len(list), s.devicesMax/clusterStoresMin)] {
+func (s *Set) restore(list []clusterState) error {
+	for _, known := range list[:min(len(list), s.cfg.DevicesMax/clusterStoresMin)] {
 		var id uint64
 		if _, err := fmt.Sscan(known.ID, &id); err != nil || s.find(known.ID) != nil || len(known.Stores) > 2*clusterStoresMax {
 			return errNoSuchStore
@@ -50,22 +50,22 @@ func (s *clusters) restore(list []clusterState) error {
 }
 
 // insert adds a store that has run before, and whose device is not known.
-func (c *cluster) insert(id uint64) *member {
+func (c *Cluster) insert(id uint64) *member {
 	m := &member{cluster: c, id: id, ran: 1}
 	c.stores[id], c.lastID = m, max(c.lastID, id)
 	return m
 }
 
 // prove returns the proof that a device has got a store from this class.
-func (s *clusters) prove(device string, clusterID, storeID uint64) []byte {
-	mac := hmac.New(sha256.New, []byte(s.secret))
+func (s *Set) prove(device string, clusterID, storeID uint64) []byte {
+	mac := hmac.New(sha256.New, []byte(s.cfg.Secret))
 	fmt.Fprintf(mac, "%s runs store %d of cluster %d", device, storeID, clusterID)
 	return mac.Sum(nil)
 }
 
 // storeOf returns the store of a device that connects, or nil. It starts again if the server was restarted: only the disk knows whether another
 // tab has continued it meanwhile.
-func (s *clusters) storeOf(h *rpcpb.DeviceHello) *member {
+func (s *Set) storeOf(h *rpcpb.DeviceHello) *member {
 	if m := s.members[h.GetDevice()]; m != nil {
 		if m.isOn(h) || m.ran == 0 || m.replaced < replacedMax && !m.cluster.restored {
 			return m
@@ -98,14 +98,14 @@ func (m *member) isOn(h *rpcpb.DeviceHello) bool {
 	return m != nil && h.GetClusterId() == m.cluster.id && h.GetStoreId() == m.id
 }
 
-func (c *cluster) isRestored() bool {
+func (c *Cluster) isRestored() bool {
 	c.of.mu.Lock()
 	defer c.of.mu.Unlock()
 	return c.restored
 }
 
 // hasMajority reports whether most of the known voters are connected. The caller holds mu.
-func (c *cluster) hasMajority() bool {
+func (c *Cluster) hasMajority() bool {
 	voters, connected := 0, 0
 	for _, m := range c.stores {
 		if !m.joins {
@@ -119,17 +119,17 @@ func (c *cluster) hasMajority() bool {
 }
 
 // countData counts the keys and values that the cluster has from before the restart. What cannot be read in time counts once it is written again.
-func (c *cluster) countData(ctx context.Context) {
+func (c *Cluster) countData(ctx context.Context) {
 	// The response to each scan fits into one frame.
-	next := client.Range{Limit: frameBytesMax / 2 / ondevice.ValueBytesMax}
+	next := client.Range{Limit: FrameBytesMax / 2 / ondevice.ValueBytesMax}
 	for bytes, more := 0, true; more && bytes <= dataBytesMax; {
 		var pairs []*raftcmdpb.Pair
 		var err error
-		if pairs, more, err = c.client.Scan(ctx, next, raftcmdpb.ReadMode_READ_MODE_READ_INDEX); err != nil {
+		if pairs, more, err = c.Client.Scan(ctx, next, raftcmdpb.ReadMode_READ_MODE_READ_INDEX); err != nil {
 			return
 		}
 		for _, p := range pairs {
-			c.data.keep(p)
+			c.Data.keep(p)
 			bytes += len(p.GetKey()) + len(p.GetValue())
 			next.Start = append(p.GetKey(), 0)
 		}
@@ -137,18 +137,18 @@ func (c *cluster) countData(ctx context.Context) {
 }
 
 // settle corrects the list of a restored cluster's stores. Until it succeeds, no store can be added, because its ID might be another's.
-func (c *cluster) settle(ctx context.Context) error {
-	regions, err := c.client.Regions(ctx)
+func (c *Cluster) settle(ctx context.Context) error {
+	regions, err := c.Client.Regions(ctx)
 	if err != nil {
 		return err
 	}
 	peers := map[uint64][]metapb.PeerRole{} // by store
 	for _, r := range regions {
 		// After this read, the leader has applied all changes of the members.
-		if _, err := c.client.Seek(ctx, r.Region.GetStartKey(), raftcmdpb.ReadMode_READ_MODE_READ_INDEX); err != nil {
+		if _, err := c.Client.Seek(ctx, r.Region.GetStartKey(), raftcmdpb.ReadMode_READ_MODE_READ_INDEX); err != nil {
 			return err
 		}
-		status, err := c.client.Status(ctx, r.Region.GetId())
+		status, err := c.Client.Status(ctx, r.Region.GetId())
 		if err != nil {
 			return err
 		}
@@ -182,11 +182,11 @@ func (c *cluster) settle(ctx context.Context) error {
 		case m.lost && m.joins:
 			m.joins, m.leaves = false, true
 		case m.lost:
-			m.device = newDeviceID()
+			m.device = NewDeviceID()
 			err = errors.Join(err, c.startOnServer(m.replace()))
 		}
 	}
 	c.updateAddresses()
-	s.notify()
+	s.changed.Notify()
 	return err
 }

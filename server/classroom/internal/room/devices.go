@@ -1,68 +1,83 @@
-package classroom
+package room
 
 import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
+
+	"raftplay/server/classroom/internal/clusters"
 )
 
 // device is what a room knows of a student's browser tab. It gets its id from the server, so that it cannot invent others.
 type device struct {
 	id string
 	// name is friendly, and own is what its user has typed.
-	name, own   string
-	address     string
-	connections []*connection
+	name, own string
+	address   string
+	pages     []*Page
 }
 
-// join makes c a connection of the device that a token belongs to, or else of a new one.
-func (s *Rooms) join(c *connection, code, token string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r := s.rooms[code]
+// Join makes c a page of the device that a token belongs to, or else of a new one.
+func (g *Registry) Join(c *Page, code, token string) error {
+	r, limits := g.Find(code), &g.cfg.Limits
 	if r == nil {
-		return errWrongCode
+		return ErrWrongCode
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	id, known := r.verify(token)
 	d := r.devices[id]
 	switch {
-	case r.single[c.address] && r.perAddress()[c.address] > 0 && (d == nil || len(d.connections) == 0):
+	case r.ended:
+		return ErrWrongCode
+	case r.single[c.address] && r.perAddress()[c.address] > 0 && (d == nil || len(d.pages) == 0):
 		return errSingle
 	case r.rules.Closed && !known:
 		return errClosed
-	case d != nil && len(d.connections) >= s.limits.ConnectionsPerDeviceMax:
+	case d != nil && len(d.pages) >= limits.ConnectionsPerDeviceMax:
 		return errManyTabs
-	case d == nil && !r.makePlace(s.limits.DevicesMax, c.address):
-		return errFull
+	case d == nil && !r.makePlace(limits.DevicesMax, c.address):
+		return clusters.ErrFull
 	case d == nil:
 		d = &device{id: id}
 		d.name = friendlyName(id, r.hasName)
 		r.devices[id] = d
 	}
-	d.address, d.connections = c.address, append(d.connections, c)
-	c.room, c.device = r, d
+	d.address, d.pages = c.address, append(d.pages, c)
+	c.Room, c.device = r, d
 	inform(r.teachers...)
-	c.notify()
+	c.HasNews.Notify()
 	return nil
 }
 
 // verify returns the id in a device's token, or a new one if this room has not made the token.
-func (r *room) verify(token string) (id string, known bool) {
+func (r *Room) verify(token string) (id string, known bool) {
 	if len(token) > 32 && subtle.ConstantTimeCompare([]byte(token), []byte(r.token(token[:32]))) == 1 {
 		return token[:32], true
 	}
-	return newDeviceID(), false
+	return clusters.NewDeviceID(), false
+}
+
+// Device returns the ID and the name of the device that a token belongs to, and how many of its pages are connected: none if the room does
+// not know it.
+func (r *Room) Device(token string) (id, name string, pages int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if id, known := r.verify(token); known && r.devices[id] != nil {
+		return id, r.shownName(r.devices[id]), len(r.devices[id].pages)
+	}
+	return "", "", 0
 }
 
 // token proves that a device got its id from this room, also to a server that was restarted.
-func (r *room) token(id string) string {
+func (r *Room) token(id string) string {
 	mac := hmac.New(sha256.New, []byte(r.secret))
 	mac.Write([]byte(id))
 	return id + hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
-func (r *room) hasName(name string) bool {
+func (r *Room) hasName(name string) bool {
 	for _, d := range r.devices {
 		if d.name == name || d.own == name {
 			return true
@@ -72,44 +87,44 @@ func (r *room) hasName(name string) bool {
 }
 
 // makePlace reports whether there is room for another device. In a full room, it takes the place of one that has left, or of one in a crowd.
-func (r *room) makePlace(devicesMax int, address string) bool {
+func (r *Room) makePlace(devicesMax int, address string) bool {
 	if len(r.devices) < devicesMax {
 		return true
 	}
 	crowded, _ := r.crowd()
 	for _, d := range r.devices {
-		if len(d.connections) == 0 || crowded != "" && crowded != address && d.address == crowded {
-			r.remove(d, errFull)
+		if len(d.pages) == 0 || crowded != "" && crowded != address && d.address == crowded {
+			r.remove(d, clusters.ErrFull)
 			return true
 		}
 	}
 	return false
 }
 
-func (r *room) remove(d *device, reason error) {
+func (r *Room) remove(d *device, reason error) {
 	delete(r.devices, d.id)
-	r.clusters.remove(d.id)
+	r.Clusters.Remove(d.id)
 	// With several servers, a device that has left may be connected to another one.
-	if p := r.poll; p != nil && p.Open && p.answerOf(d.id) >= 0 && (len(d.connections) > 0 || r.shared == nil) {
+	if p := r.poll; p != nil && p.Open && p.answerOf(d.id) >= 0 && (len(d.pages) > 0 || r.shared == nil) {
 		r.cast(d, -1)
 	}
-	for _, c := range d.connections {
+	for _, c := range d.pages {
 		c.end(reason)
 	}
 }
 
 // connected returns how many devices are connected, and perAddress how many at each address.
-func (r *room) connected() (devices int) {
+func (r *Room) connected() (devices int) {
 	for _, n := range r.perAddress() {
 		devices += n
 	}
 	return devices
 }
 
-func (r *room) perAddress() map[string]int {
+func (r *Room) perAddress() map[string]int {
 	count := map[string]int{}
 	for _, d := range r.devices {
-		if len(d.connections) > 0 {
+		if len(d.pages) > 0 {
 			count[d.address]++
 		}
 	}
@@ -118,7 +133,7 @@ func (r *room) perAddress() map[string]int {
 
 // crowd returns the address with the most devices, if addresses say something about who is who: most of them have a single device, and this one
 // many.
-func (r *room) crowd() (address string, devices int) {
+func (r *Room) crowd() (address string, devices int) {
 	alone := 0
 	perAddress := r.perAddress()
 	for a, n := range perAddress {
@@ -136,7 +151,7 @@ func (r *room) crowd() (address string, devices int) {
 }
 
 // removeCrowd removes the devices that crowd has found. One of them can join again.
-func (r *room) removeCrowd() {
+func (r *Room) removeCrowd() {
 	address, _ := r.crowd()
 	if address == "" {
 		return
@@ -150,31 +165,31 @@ func (r *room) removeCrowd() {
 	inform(r.teachers...)
 }
 
-// rename gives a device the name that its user has typed, if the teacher allows that.
-func (s *Rooms) rename(c *connection, name string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	d := c.device
-	if name = plainText(name, ownNameRunes); !c.room.rules.OwnNames || name == "" || name != d.name && c.room.hasName(name) {
+// Rename gives a student's device the name that its user has typed, if the teacher allows that.
+func (c *Page) Rename(name string) {
+	r, d := c.Room, c.device
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if name = plainText(name, ownNameRunes); !r.rules.OwnNames || name == "" || name != d.name && r.hasName(name) {
 		return
 	}
 	d.own = name
-	inform(d.connections...)
-	c.room.clusters.rename(map[string]string{d.id: c.room.shownName(d)})
+	inform(d.pages...)
+	r.Clusters.Rename(map[string]string{d.id: r.shownName(d)})
 }
 
 // namesChanged is called when the teacher has allowed or forbidden own names.
-func (r *room) namesChanged() {
+func (r *Room) namesChanged() {
 	r.informAll()
 	names := map[string]string{}
 	for id, d := range r.devices {
 		names[id] = r.shownName(d)
 	}
-	r.clusters.rename(names)
+	r.Clusters.Rename(names)
 }
 
 // shownName is what others see.
-func (r *room) shownName(d *device) string {
+func (r *Room) shownName(d *device) string {
 	if r.rules.OwnNames && d.own != "" {
 		return d.own
 	}

@@ -1,4 +1,4 @@
-package classroom
+package room
 
 import (
 	"hash/fnv"

@@ -1,16 +1,21 @@
-package classroom
+package room
 
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
+
+	"raftplay/server/classroom/internal/clusters"
 )
 
-// Servers that share their rooms all have every room. Each one serves its own devices and tells the others what has changed, so it can go
-// on alone if they fail. Of each thing, the newest state wins. So updates may arrive in any order, or twice, and a server that may have
-// missed some is sent everything.
-//
-// Clusters of devices are not shared: they run on the teacher's server, with the devices that are connected there.
+// Servers is what a room needs of the other servers that have it. It calls the methods with its lock held, and they never wait.
+type Servers interface {
+	// Alive reports whether a server has been heard recently.
+	Alive(server string) bool
+	// Changed asks for a call of Room.Updates.
+	Changed(code string)
+	// Ended is called when the teacher has ended a class at this server.
+	Ended(code, secret string)
+}
 
 const (
 	// sharedTimer is shared like the parts of a room.
@@ -20,10 +25,8 @@ const (
 
 var sharedNames = append(partNames[:], "timer")
 
-var errSameCode = errors.New("your class has ended, because another one has the same code: open a new one")
-
-// roomUpdate is what a server tells the others about a room.
-type roomUpdate struct {
+// Update is what a server tells the others about a room. Of each thing in it, the newest state wins.
+type Update struct {
 	Code   string `json:"code"`
 	Secret string `json:"secret"`
 	// Opened is when the class began. If two have the same code, the older one keeps it.
@@ -52,10 +55,10 @@ type sharedState struct {
 	Value   json.RawMessage `json:"value"`
 }
 
-// sharedRoom is what a server remembers to share a room. Its times are those of room.now.
+// sharedRoom is what a server remembers to share a room. Its times are those of Room.now.
 type sharedRoom struct {
-	notify func()
-	opened int64
+	servers Servers
+	opened  int64
 	// changed is when each kind of state has changed, and told the last change that the others know.
 	changed, told [sharedTotal]int64
 	// untoldPolls and untoldBallots are those that the others do not know.
@@ -66,34 +69,46 @@ type sharedRoom struct {
 	elsewhere map[string]presence
 }
 
-func newSharedRoom(notify func(), opened int64) *sharedRoom {
+func newSharedRoom(servers Servers, opened int64) *sharedRoom {
 	return &sharedRoom{
-		notify: notify, opened: opened, untoldPolls: map[*poll]bool{}, untoldBallots: map[ballotName]bool{}, elsewhere: map[string]presence{},
+		servers: servers, opened: opened, untoldPolls: map[*poll]bool{}, untoldBallots: map[ballotName]bool{}, elsewhere: map[string]presence{},
 	}
 }
 
 // share tells the other servers about a kind of state that has changed here.
-func (r *room) share(kind int) {
+func (r *Room) share(kind int) {
 	if r.shared != nil && kind != partClusters {
 		r.shared.changed[kind] = r.now()
-		r.shared.notify()
+		r.shared.servers.Changed(r.code)
 	}
 }
 
-// tellEverything makes the next updates complete.
-func (r *room) tellEverything() {
+// TellEverything makes the next updates complete.
+func (r *Room) TellEverything() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.shared.told, r.shared.toldPresence = [sharedTotal]int64{}, nil
 	r.shareAllPolls()
 }
 
+// Updates returns what the other servers do not know.
+func (r *Room) Updates() (updates []*Update) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for u := r.nextUpdate(); u != nil && !r.ended; u = r.nextUpdate() {
+		updates = append(updates, u)
+	}
+	return updates
+}
+
 // nextUpdate returns what the other servers do not know, or nil if they know everything.
-func (r *room) nextUpdate() *roomUpdate {
+func (r *Room) nextUpdate() *Update {
 	h := r.shared
 	now := presence{Devices: r.connected(), Teacher: len(r.teachers) > 0, Clusters: r.hasClusters()}
 	if h.told == h.changed && len(h.untoldPolls)+len(h.untoldBallots) == 0 && h.toldPresence != nil && *h.toldPresence == now {
 		return nil
 	}
-	u := &roomUpdate{
+	u := &Update{
 		Code: r.code, Secret: r.secret, Opened: h.opened, Presence: now, States: map[string]sharedState{}, Votes: map[string]sharedVote{},
 	}
 	for kind, changed := range h.changed {
@@ -118,13 +133,88 @@ func (r *room) nextUpdate() *roomUpdate {
 	return u
 }
 
-func (r *room) hasClusters() bool {
+func (r *Room) hasClusters() bool {
 	value := r.parts[partClusters].value
 	return value != nil && string(value) != "null"
 }
 
+// elsewhere returns what is connected to the other servers.
+func (r *Room) elsewhere() (total presence) {
+	if r.shared == nil {
+		return total
+	}
+	for id, p := range r.shared.elsewhere {
+		if r.shared.servers.Alive(id) {
+			total.Devices += p.Devices
+			total.Teacher = total.Teacher || p.Teacher
+			total.Clusters = total.Clusters || p.Clusters
+		}
+	}
+	return total
+}
+
+// ServersWithClusters returns the other servers that had clusters of the room when they were last heard.
+func (r *Room) ServersWithClusters() (servers []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for id, p := range r.shared.elsewhere {
+		if p.Clusters {
+			servers = append(servers, id)
+		}
+	}
+	return servers
+}
+
+// ServersChanged is called when another server has appeared or gone silent.
+func (r *Room) ServersChanged() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.teachersChanged()
+	r.informAll()
+}
+
+// Receive applies the update of another server to the room with its code, which may be a new one.
+func (g *Registry) Receive(server string, u *Update) {
+	for again := true; again; {
+		r := g.Find(u.Code)
+		if !u.Ended {
+			r = g.findOrAdd(u.Code, u.Secret)
+		}
+		again = r != nil && !r.receive(server, u)
+	}
+}
+
+// receive returns false if the room has ended, so that the update is for the next one with its code.
+func (r *Room) receive(server string, u *Update) (done bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch isOther := r.secret != u.Secret; {
+	case r.ended:
+		return false
+	case isOther && (u.Ended || r.shared.opened <= u.Opened):
+	case isOther:
+		for _, p := range r.teachers {
+			p.end(errSameCode)
+		}
+		r.end(clusters.ErrEnded)
+		return false
+	case u.Ended:
+		r.end(clusters.ErrEnded)
+	default:
+		before := r.elsewhere()
+		r.shared.elsewhere[server] = u.Presence
+		r.merge(u)
+		r.teachersChanged()
+		if before.Clusters != r.elsewhere().Clusters {
+			r.informAll()
+		}
+		inform(r.teachers...)
+	}
+	return true
+}
+
 // merge takes over what another server knows better.
-func (r *room) merge(u *roomUpdate) {
+func (r *Room) merge(u *Update) {
 	h := r.shared
 	h.opened = min(h.opened, u.Opened)
 	for kind, name := range sharedNames {
@@ -139,7 +229,7 @@ func (r *room) merge(u *roomUpdate) {
 }
 
 // take replaces a kind of state by what another server has sent. It returns false if that is not valid.
-func (r *room) take(kind int, state sharedState, more []json.RawMessage) bool {
+func (r *Room) take(kind int, state sharedState, more []json.RawMessage) bool {
 	value := state.Value
 	switch kind {
 	case partShown:
@@ -174,7 +264,7 @@ func (r *room) take(kind int, state sharedState, more []json.RawMessage) bool {
 }
 
 // takeShown only adds what is new if the run that is shown continues.
-func (r *room) takeShown(value json.RawMessage, more []json.RawMessage) {
+func (r *Room) takeShown(value json.RawMessage, more []json.RawMessage) {
 	continues := bytes.Equal(value, r.parts[partShown].value) && len(more) >= len(r.more)
 	for i := 0; continues && i < len(r.more); i++ {
 		continues = bytes.Equal(more[i], r.more[i].value)

@@ -1,8 +1,8 @@
-package classroom
+package room
 
 import "cmp"
 
-// Polls are shared like the rest of a room (shared.go): of each question and of each vote, the newest state wins.
+// Polls are shared like the rest of a room (updates.go): of each question and of each vote, the newest state wins.
 
 const (
 	// votesPerUpdate and pollsPerUpdate keep updates below the 1 MB that NATS accepts.
@@ -22,7 +22,7 @@ type sharedVote struct {
 	Poll     string `json:"poll,omitempty"`
 	Question string `json:"question"`
 	Round    int    `json:"round"`
-	// Device is only set in roomUpdate.EarlierVotes.
+	// Device is only set in Update.EarlierVotes.
 	Device string `json:"device,omitempty"`
 	// Answer is -1 if the device was removed.
 	Answer  int   `json:"answer"`
@@ -36,7 +36,7 @@ type ballotName struct {
 }
 
 // sharePoll tells the other servers about a question, and about its last round again: those of version 0.2 forget it when another one is asked.
-func (r *room) sharePoll(p *poll) {
+func (r *Room) sharePoll(p *poll) {
 	if r.shared == nil {
 		return
 	}
@@ -46,14 +46,14 @@ func (r *room) sharePoll(p *poll) {
 	}
 }
 
-func (r *room) shareBallot(p *poll, round int, device string) {
+func (r *Room) shareBallot(p *poll, round int, device string) {
 	if r.shared != nil {
 		r.shared.untoldBallots[ballotName{p, round, device}] = true
-		r.shared.notify()
+		r.shared.servers.Changed(r.code)
 	}
 }
 
-func (r *room) shareAllPolls() {
+func (r *Room) shareAllPolls() {
 	for _, p := range r.polls {
 		if p.Answers > 0 {
 			r.shared.untoldPolls[p] = true
@@ -67,7 +67,7 @@ func (r *room) shareAllPolls() {
 }
 
 // addUntoldPolls adds some of the questions and votes that the other servers do not know to an update.
-func (r *room) addUntoldPolls(u *roomUpdate) {
+func (r *Room) addUntoldPolls(u *Update) {
 	h := r.shared
 	for p := range h.untoldPolls {
 		if len(u.Polls) == pollsPerUpdate {
@@ -95,7 +95,7 @@ func (r *room) addUntoldPolls(u *roomUpdate) {
 }
 
 // takeQuestion takes over the state of a question if that is newer. It returns nil if the question is not valid.
-func (r *room) takeQuestion(q *question, changed int64) *poll {
+func (r *Room) takeQuestion(q *question, changed int64) *poll {
 	if !q.isValid() || q.round() < 0 || q.round() >= roundsMax {
 		return nil
 	}
@@ -113,7 +113,7 @@ func (r *room) takeQuestion(q *question, changed int64) *poll {
 }
 
 // mergePolls takes over the questions and votes that another server knows better.
-func (r *room) mergePolls(u *roomUpdate) {
+func (r *Room) mergePolls(u *Update) {
 	for _, told := range u.Polls {
 		if p := r.takeQuestion(&told.Question, told.Changed); p != nil {
 			p.asked = min(p.asked, told.Asked)
@@ -131,7 +131,7 @@ func (r *room) mergePolls(u *roomUpdate) {
 	}
 }
 
-func (r *room) takeVote(v sharedVote) {
+func (r *Room) takeVote(v sharedVote) {
 	if v.Poll == "" || v.Round < 0 || v.Round >= roundsMax {
 		return
 	}
@@ -141,6 +141,6 @@ func (r *room) takeVote(v sharedVote) {
 	}
 	r.latest = max(r.latest, v.Changed)
 	if d := r.devices[v.Device]; d != nil && p == r.poll {
-		inform(d.connections...)
+		inform(d.pages...)
 	}
 }

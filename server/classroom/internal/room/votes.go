@@ -1,105 +1,29 @@
-package classroom
+package room
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"maps"
 	"slices"
 	"time"
 )
 
+// How a vote is counted. The teacher asks a question, and Room.ask opens its poll. Page.Vote checks a student's vote, and Room.record
+// keeps it as the ballot of that device in the present round. So the last vote of each device counts, once, however many tabs it has.
+// While the poll is open, the teacher only sees how many have voted. When the teacher reveals it, poll.tally adds up the ballots, and
+// the result is final: it becomes part of the question, which all pages are told. A second round has ballots of its own.
+//
+// Ballots that were cast at other servers pass through Room.record as well, if they are newer than the device's ballot here.
+
 const (
-	// answersMax allows for a question about all stores of a large cluster.
-	answersMax = 16
-	roundsMax  = 2
-
-	ownAnswersMax              = 5
-	questionRunes, answerRunes = 200, 100
-	// lessonRunes bounds each text of a lesson's question.
-	lessonRunes = 500
-	// questionIDBytes allows for the longest name of a file, percent-encoded, and a step.
-	questionIDBytes = 800
-
 	// questionsMax and votesMax bound what a room keeps. Beyond that, it forgets the questions that were asked first.
 	questionsMax = 200
 	votesMax     = 100_000
 )
 
-// question is what the class votes on.
-type question struct {
-	ID string `json:"id"`
-	// Answers is how many there are.
-	Answers int `json:"answers"`
-	// Own is a question of the teacher's. The pages know those of lessons, and Lesson is only for the table of votes.
-	Own    *ownQuestion    `json:"own,omitempty"`
-	Lesson *lessonQuestion `json:"lesson,omitempty"`
-	// Open says that votes are accepted.
-	Open bool `json:"open"`
-	// Results has the number of votes for each answer, in each round that the teacher has revealed.
-	Results [][]int `json:"results"`
-}
-
-type ownQuestion struct {
-	Text string `json:"text"`
-	// Answers are empty if each answer is a store: the first one is S1.
-	Answers []string `json:"answers"`
-	// VoteRequest is set if the question is what a store answers. Each device words it in its own language.
-	VoteRequest *voteRequest `json:"voteRequest,omitempty"`
-}
-
-type voteRequest struct {
-	Candidate    uint64    `json:"candidate"`
-	Voter        uint64    `json:"voter"`
-	PreVote      bool      `json:"preVote"`
-	Term         uint64    `json:"term"`
-	CandidateLog [2]uint64 `json:"candidateLog"`
-	VoterLog     [2]uint64 `json:"voterLog"`
-	VotedFor     uint64    `json:"votedFor"`
-}
-
-type lessonQuestion struct {
-	Title   string   `json:"title"`
-	Text    string   `json:"text"`
-	Answers []string `json:"answers"`
-}
-
-// key is the same whenever the same question is asked. After a lesson was edited, its step may have another question with the same ID.
-func (q *question) key() string {
-	sum := sha256.Sum256(encode([]any{q.ID, q.Answers, q.Own, q.Lesson}))
-	return hex.EncodeToString(sum[:8])
-}
-
-// isValid also makes the texts harmless.
-func (q *question) isValid() bool {
-	if own := q.Own; own != nil {
-		own.Text = plainText(own.Text, questionRunes)
-		for i, answer := range own.Answers {
-			own.Answers[i] = plainText(answer, answerRunes)
-		}
-		if len(own.Answers) > ownAnswersMax || len(own.Answers) > 0 && len(own.Answers) != q.Answers {
-			return false
-		}
-	}
-	if lesson := q.Lesson; lesson != nil {
-		lesson.Title, lesson.Text = plainText(lesson.Title, lessonRunes), plainText(lesson.Text, lessonRunes)
-		for i, answer := range lesson.Answers {
-			lesson.Answers[i] = plainText(answer, lessonRunes)
-		}
-		if len(lesson.Answers) != q.Answers {
-			return false
-		}
-	}
-	return len(q.ID) <= questionIDBytes && q.Answers > 1 && q.Answers <= answersMax
-}
-
-// round counts from 0.
-func (q *question) round() int {
-	if q.Open {
-		return len(q.Results)
-	}
-	return len(q.Results) - 1
+type vote struct {
+	Question string `json:"question"`
+	Answer   int    `json:"answer"`
 }
 
 // poll is a question with its votes.
@@ -117,6 +41,44 @@ type ballot struct {
 	// answer is -1 if the device was removed.
 	answer  int
 	changed int64
+}
+
+// Vote accepts the vote of a student if it answers the question that is asked and open.
+func (c *Page) Vote(v *vote) {
+	r := c.Room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p := r.poll
+	if p == nil || !p.Open || p.ID != v.Question || v.Answer < 0 || v.Answer >= p.Answers || r.devices[c.device.id] != c.device {
+		return // It crossed the teacher's request on its way.
+	}
+	r.cast(c.device, v.Answer)
+}
+
+// cast records what a device of this server answers to the question that is asked.
+func (r *Room) cast(d *device, answer int) {
+	p := r.poll
+	if r.record(p, p.round(), d.id, ballot{answer: answer, changed: r.now()}) {
+		r.shareBallot(p, p.round(), d.id)
+		inform(r.teachers...)
+	}
+}
+
+// record replaces the vote of a device. It reports false if a single question has all the votes that a room can keep.
+func (r *Room) record(p *poll, round int, device string, b ballot) bool {
+	if _, voted := p.ballots[round][device]; !voted {
+		for r.ballots >= votesMax {
+			if !r.forgetPoll(p) {
+				return false
+			}
+		}
+		r.ballots++
+	}
+	if p.ballots[round] == nil {
+		p.ballots[round] = map[string]ballot{}
+	}
+	p.ballots[round][device] = b
+	return true
 }
 
 // tally returns the number of votes for each answer in a round.
@@ -171,8 +133,8 @@ type counts struct {
 	Questions int `json:"questions"`
 }
 
-func (s *Rooms) counts(r *room) counts {
-	elsewhere := s.elsewhere(r).Devices
+func (r *Room) counts() counts {
+	elsewhere := r.elsewhere().Devices
 	now := counts{Devices: r.connected() + elsewhere, Elsewhere: elsewhere}
 	if p := r.poll; p != nil {
 		now.Voted = p.voted(p.round())
@@ -187,7 +149,7 @@ func (s *Rooms) counts(r *room) counts {
 }
 
 // ask carries out what a teacher requests about questions.
-func (r *room) ask(m *request) {
+func (r *Room) ask(m *Request) {
 	p := r.poll
 	switch {
 	case m.Ask != nil && m.Ask.ID == "" && p != nil:
@@ -215,18 +177,18 @@ func (r *room) ask(m *request) {
 }
 
 // show makes a poll the one that is asked, and reminds devices of their votes. It may be nil.
-func (r *room) show(p *poll) {
+func (r *Room) show(p *poll) {
 	r.poll = p
 	for id, d := range r.devices {
 		if p != nil && p.answerOf(id) >= 0 {
-			inform(d.connections...)
+			inform(d.pages...)
 		}
 	}
 	inform(r.teachers...)
 }
 
 // pollOf returns the poll with a key, which may be a new one.
-func (r *room) pollOf(key string) *poll {
+func (r *Room) pollOf(key string) *poll {
 	p := r.polls[key]
 	if p == nil {
 		if len(r.polls) >= questionsMax {
@@ -239,7 +201,7 @@ func (r *room) pollOf(key string) *poll {
 }
 
 // forgetPoll forgets a poll without votes, or else the oldest, but neither keep nor the one that is asked. It reports whether there was one.
-func (r *room) forgetPoll(keep *poll) bool {
+func (r *Room) forgetPoll(keep *poll) bool {
 	others := slices.DeleteFunc(slices.Collect(maps.Values(r.polls)), func(p *poll) bool { return p == keep || p == r.poll })
 	if len(others) == 0 {
 		return false
@@ -252,45 +214,8 @@ func (r *room) forgetPoll(keep *poll) bool {
 	return true
 }
 
-// record replaces the vote of a device. It reports false if a single question has all the votes that a room can keep.
-func (r *room) record(p *poll, round int, device string, b ballot) bool {
-	if _, voted := p.ballots[round][device]; !voted {
-		for r.ballots >= votesMax {
-			if !r.forgetPoll(p) {
-				return false
-			}
-		}
-		r.ballots++
-	}
-	if p.ballots[round] == nil {
-		p.ballots[round] = map[string]ballot{}
-	}
-	p.ballots[round][device] = b
-	return true
-}
-
-// cast records what a device of this server answers to the question that is asked.
-func (r *room) cast(d *device, answer int) {
-	p := r.poll
-	if r.record(p, p.round(), d.id, ballot{answer: answer, changed: r.now()}) {
-		r.shareBallot(p, p.round(), d.id)
-		inform(r.teachers...)
-	}
-}
-
-// vote counts the last vote of each device.
-func (s *Rooms) vote(c *connection, v *vote) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	p := c.room.poll
-	if p == nil || !p.Open || p.ID != v.Question || v.Answer < 0 || v.Answer >= p.Answers || c.room.devices[c.device.id] != c.device {
-		return // It crossed the teacher's request on its way.
-	}
-	c.room.cast(c.device, v.Answer)
-}
-
 // now returns a time in nanoseconds since 1970. It is later than all that the room has seen before, whatever the server's clock says.
-func (r *room) now() int64 {
+func (r *Room) now() int64 {
 	r.latest = max(r.latest+1, time.Now().UnixNano())
 	return r.latest
 }

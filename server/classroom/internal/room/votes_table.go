@@ -1,47 +1,26 @@
-package classroom
+package room
 
 import (
 	"bytes"
 	"cmp"
-	"crypto/subtle"
 	"encoding/csv"
 	"fmt"
 	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 )
 
-// votesPath is followed by the room's code.
-const votesPath = "/api/classroom/votes/"
-
-// serveVotes gives a room's teacher its votes as CSV. It returns false for other paths.
-func (s *Rooms) serveVotes(w http.ResponseWriter, r *http.Request) bool {
-	code, is := strings.CutPrefix(r.URL.Path, votesPath)
-	if !is {
-		return false
-	}
-	secret := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
-	var rows [][]string
-	s.mu.Lock()
-	if of := s.rooms[code]; of != nil && subtle.ConstantTimeCompare([]byte(of.secret), []byte(secret)) == 1 {
-		rows = of.votesTable()
-	}
-	s.mu.Unlock()
-	w.Header().Set("Cache-Control", "no-store")
-	if rows == nil {
-		http.Error(w, "only the teacher of a class gets its votes", http.StatusForbidden)
-		return true
-	}
-	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	_, _ = w.Write(spreadsheet(rows)) // An error only means that the client is gone.
-	return true
+// VotesCSV returns the table of votes as a file for a spreadsheet.
+func (r *Room) VotesCSV() []byte {
+	r.mu.Lock()
+	rows := r.votesTable()
+	r.mu.Unlock()
+	return spreadsheet(rows)
 }
 
 // votesTable has a row for each answer of each question with votes, in the order in which they were first asked.
-func (r *room) votesTable() [][]string {
+func (r *Room) votesTable() [][]string {
 	rows := [][]string{{"Number", "Lesson", "Question", "Answer", "First vote", "Second vote"}}
 	polls := slices.DeleteFunc(slices.Collect(maps.Values(r.polls)), func(p *poll) bool { return !p.hasVotes() })
 	slices.SortFunc(polls, func(a, b *poll) int { return cmp.Compare(a.asked, b.asked) })

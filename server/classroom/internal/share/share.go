@@ -1,14 +1,31 @@
-package classroom
+// Package share lets several servers share their classes, over NATS.
+//
+// Servers that share their rooms all have every room. Each one serves its own devices and tells the others what has changed, so it can go
+// on alone if they fail. Of each thing, the newest state wins. So updates may arrive in any order, or twice, and a server that may have
+// missed some is sent everything.
+//
+// Clusters of devices are not shared: they run on the teacher's server, with the devices that are connected there.
+//
+// All work for a class goes through a queue of its own (Servers.enqueue), so its updates stay in order, and a busy class delays no other.
+package share
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
+	"golang.org/x/sync/singleflight"
+
+	"raftplay/server/classroom/internal/room"
+	"raftplay/server/internal/wait"
 )
 
 const (
@@ -17,306 +34,243 @@ const (
 	alivePerSilence = 4
 )
 
-// servers are the others that share the rooms, over NATS.
-type servers struct {
-	conn *nats.Conn
-	log  *slog.Logger
-	id   string
-	wake chan struct{} // has an element if there may be something to tell
-	stop chan struct{}
+// Servers is this server's connection to the others. It implements room.Servers.
+type Servers struct {
+	// These do not change after Connect.
+	limits room.Limits
+	log    *slog.Logger
+	id     string
+	rooms  *room.Registry
+	conn   *nats.Conn
 
-	// Rooms.mu guards these.
+	missed  wait.Signal // messages may have been lost, in both directions
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	fetches singleflight.Group
 
-	// missed means that the others have to send everything.
-	missed bool
-	heard  map[string]time.Time // by server
-	// ended has the rooms that their teachers have ended, by secret, and endings those of which the others have yet to be told.
-	ended   map[string]time.Time
-	endings []*roomUpdate
+	// mu guards the maps. Nothing waits for another lock while it is held.
+	mu    sync.Mutex
+	heard map[string]time.Time // by server
+	// ended has the rooms that their teachers have ended, by secret.
+	ended map[string]time.Time
+	// queues has the work that waits for each class, by code. A class has an entry as long as a goroutine works for it.
+	queues map[string][]func()
 }
 
 // serverUpdate is a message to the other servers.
 type serverUpdate struct {
 	Server string `json:"server"`
 	// Missed asks for everything.
-	Missed bool        `json:"missed,omitempty"`
-	Room   *roomUpdate `json:"room,omitempty"`
+	Missed bool         `json:"missed,omitempty"`
+	Room   *room.Update `json:"room,omitempty"`
 }
 
-func (o *servers) notify() {
-	select {
-	case o.wake <- struct{}{}:
-	default:
+// New returns Servers that are not connected yet.
+func New(limits room.Limits, log *slog.Logger) *Servers {
+	s := &Servers{
+		limits: limits, log: log, id: rand.Text(), missed: wait.NewSignal(),
+		heard: map[string]time.Time{}, ended: map[string]time.Time{}, queues: map[string][]func(){},
 	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	return s
 }
 
-// Share shares the rooms with all servers that use the same NATS, whose URLs are separated by commas. It must be called before there are any
-// rooms. NATS may be away, at first or later: until it is back, each server goes on alone.
-func (s *Rooms) Share(urls string, log *slog.Logger) error {
-	o := &servers{
-		log: log, id: rand.Text(), wake: make(chan struct{}, 1), stop: make(chan struct{}), missed: true,
-		heard: map[string]time.Time{}, ended: map[string]time.Time{},
-	}
-	s.mu.Lock()
-	s.servers = o
-	s.mu.Unlock()
-	conn, err := connectNATS(urls, s.limits.ServerSilentMax, log, s.catchUp)
-	if err != nil {
+// Connect begins to share the rooms of a registry that has none yet.
+func (s *Servers) Connect(urls string, rooms *room.Registry) (err error) {
+	s.rooms = rooms
+	if s.conn, err = connectNATS(urls, s.limits.ServerSilentMax, s.log, s.missed.Notify); err != nil {
 		return err
 	}
-	o.conn = conn
-	subscription, err := conn.Subscribe(subject, func(m *nats.Msg) {
-		u := &serverUpdate{}
-		if err := json.Unmarshal(m.Data, u); err != nil {
-			log.Warn("a message on NATS was not understood", "reason", err)
-			return
-		}
-		s.receive(u)
-	})
+	subscription, err := s.conn.Subscribe(subject, s.receive)
 	if err == nil {
 		err = subscription.SetPendingLimits(-1, -1) // Nothing is lost while the connection lasts.
 	}
 	if err == nil {
-		_, err = conn.Subscribe(fileSubject, s.sendPiece)
+		_, err = s.conn.Subscribe(fileSubject, s.sendPiece)
 	}
 	if err != nil {
-		conn.Close()
+		s.conn.Close()
 		return fmt.Errorf("NATS cannot be used: %w", err)
 	}
-	s.running.Go(s.tellServers)
+	s.missed.Notify()
+	s.running.Go(s.stayInTouch)
 	return nil
 }
 
-// tellServers sends what is new until the rooms are closed.
-func (s *Rooms) tellServers() {
-	o := s.servers
-	defer o.conn.Close()
+// Close must come before the rooms end. The others are not to hear that their clusters have ended: they continue elsewhere.
+func (s *Servers) Close() {
+	s.mu.Lock()
+	s.cancel()
+	s.mu.Unlock()
+	s.running.Wait()
+	s.conn.Close()
+}
+
+// enqueue runs work after all earlier work for a class, and then tells the other servers what is new in it. It never waits.
+func (s *Servers) enqueue(code string, work func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() != nil {
+		return
+	}
+	queue, isServed := s.queues[code]
+	if s.queues[code] = append(queue, work); !isServed {
+		s.running.Go(func() { s.serve(code) })
+	}
+}
+
+func (s *Servers) serve(code string) {
+	for queue := s.dequeue(code); queue != nil; queue = s.dequeue(code) {
+		for _, work := range queue {
+			work()
+		}
+		if r := s.rooms.Find(code); r != nil {
+			for _, u := range r.Updates() {
+				s.send(&serverUpdate{Room: u})
+			}
+		}
+	}
+}
+
+// dequeue takes all work for a class. If there is none, the caller no longer works for it.
+func (s *Servers) dequeue(code string) []func() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	queue := s.queues[code]
+	if s.queues[code] = nil; queue == nil {
+		delete(s.queues, code)
+	}
+	return queue
+}
+
+// forEachRoom enqueues work for all classes.
+func (s *Servers) forEachRoom(work func(*room.Room)) {
+	for _, code := range s.rooms.Codes() {
+		s.enqueue(code, func() {
+			if r := s.rooms.Find(code); r != nil {
+				work(r)
+			}
+		})
+	}
+}
+
+// Changed implements room.Servers.
+func (s *Servers) Changed(code string) { s.enqueue(code, func() {}) }
+
+// Ended implements room.Servers. It also ends the room again, in case an update that was under way has brought it back.
+func (s *Servers) Ended(code, secret string) {
+	u := &room.Update{Code: code, Secret: secret, Ended: true}
+	s.enqueue(code, func() {
+		s.receiveRoom(s.id, u)
+		s.send(&serverUpdate{Room: u})
+	})
+}
+
+// Alive implements room.Servers.
+func (s *Servers) Alive(server string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, alive := s.heard[server]
+	return alive
+}
+
+// stayInTouch catches up after lost messages, says that this server is alive, and notices those that are not.
+func (s *Servers) stayInTouch() {
 	alive := time.NewTicker(s.limits.ServerSilentMax / alivePerSilence)
 	defer alive.Stop()
 	for {
-		for _, u := range s.serverUpdates() {
-			o.send(u)
-		}
 		select {
-		case <-o.wake:
+		case <-s.missed:
+			s.send(&serverUpdate{Missed: true})
+			s.forEachRoom((*room.Room).TellEverything)
 		case <-alive.C:
-			s.forgetSilent()
-			o.send(&serverUpdate{})
-		case <-o.stop:
+			if s.forgetSilent() {
+				s.forEachRoom((*room.Room).ServersChanged)
+			}
+			s.send(&serverUpdate{})
+			s.forEachRoom(func(*room.Room) {}) // Rooms do not report each device that comes or goes.
+		case <-s.ctx.Done():
 			return
 		}
 	}
 }
 
-func (o *servers) send(u *serverUpdate) {
-	u.Server = o.id
+// forgetSilent reports whether a server is gone.
+func (s *Servers) forgetSilent() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// After TeacherAwayMax, no server has the room any more.
+	maps.DeleteFunc(s.ended, func(_ string, at time.Time) bool { return time.Since(at) > s.limits.TeacherAwayMax })
+	before := len(s.heard)
+	maps.DeleteFunc(s.heard, func(_ string, at time.Time) bool { return time.Since(at) > s.limits.ServerSilentMax })
+	return len(s.heard) < before
+}
+
+func (s *Servers) send(u *serverUpdate) {
+	u.Server = s.id
+	message, err := json.Marshal(u)
+	if err == nil {
+		err = s.conn.Publish(subject, message)
+	}
 	// Without a connection, nothing has to be kept: everything is sent when there is one again.
-	if err := o.conn.Publish(subject, encode(u)); err != nil && !errors.Is(err, nats.ErrReconnectBufExceeded) {
-		o.log.Warn("the other servers were not told about a class", "reason", withoutAddresses(err))
+	if err != nil && !errors.Is(err, nats.ErrReconnectBufExceeded) {
+		s.log.Warn("the other servers were not told about a class", "reason", withoutAddresses(err))
 	}
 }
 
-func (s *Rooms) serverUpdates() (list []*serverUpdate) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	o := s.servers
-	if s.closed {
-		return nil // The others are not to hear that its clusters have ended: they continue elsewhere.
-	}
-	if o.missed {
-		list = append(list, &serverUpdate{Missed: true})
-	}
-	for _, u := range o.endings {
-		list = append(list, &serverUpdate{Room: u})
-	}
-	o.missed, o.endings = false, nil
-	for _, r := range s.rooms {
-		for u := r.nextUpdate(); u != nil; u = r.nextUpdate() {
-			list = append(list, &serverUpdate{Room: u})
-		}
-	}
-	return list
-}
-
-// catchUp is called when messages may have been lost, in both directions.
-func (s *Rooms) catchUp() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.servers.missed = true
-	s.tellEverything()
-}
-
-func (s *Rooms) tellEverything() {
-	for _, r := range s.rooms {
-		r.tellEverything()
-	}
-	s.servers.notify()
-}
-
-func (s *Rooms) receive(u *serverUpdate) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
+func (s *Servers) receive(m *nats.Msg) {
+	u := &serverUpdate{}
+	if err := json.Unmarshal(m.Data, u); err != nil {
+		s.log.Warn("a message on NATS was not understood", "reason", err)
 		return
 	}
-	_, known := s.servers.heard[u.Server]
-	s.servers.heard[u.Server] = time.Now()
+	s.mu.Lock()
+	_, known := s.heard[u.Server]
+	s.heard[u.Server] = time.Now()
+	s.mu.Unlock()
 	if u.Missed || !known {
-		s.tellEverything()
+		s.forEachRoom((*room.Room).TellEverything)
 	}
 	if u.Room != nil {
-		s.receiveRoom(u.Server, u.Room)
+		s.enqueue(u.Room.Code, func() { s.receiveRoom(u.Server, u.Room) })
 	}
 	if !known {
-		s.presencesChanged()
+		s.forEachRoom((*room.Room).ServersChanged)
 	}
 }
 
-func (s *Rooms) receiveRoom(server string, u *roomUpdate) {
-	o, r := s.servers, s.rooms[u.Code]
-	if _, ended := o.ended[u.Secret]; ended && !u.Ended {
-		o.tellEnded(u.Code, u.Secret)
-		return
-	}
-	if r != nil && r.secret != u.Secret {
-		if u.Ended || r.shared.opened <= u.Opened {
-			return
-		}
-		for _, c := range r.teachers {
-			c.end(errSameCode)
-		}
-		s.end(r)
-		r = nil
-	}
-	if u.Ended {
-		o.ended[u.Secret] = time.Now()
-		if r != nil {
-			s.end(r)
-		}
-		return
-	}
-	if r == nil {
-		r = s.add(u.Code, u.Secret)
-	}
-	before := s.elsewhere(r)
-	r.shared.elsewhere[server] = u.Presence
-	r.merge(u)
-	s.presenceChanged(r)
-	if before.Clusters != s.elsewhere(r).Clusters {
-		r.informAll()
-	}
-	inform(r.teachers...)
-}
-
-// endEverywhere carries out a teacher's request to end the class.
-func (s *Rooms) endEverywhere(r *room) {
-	if s.servers != nil {
-		s.servers.ended[r.secret] = time.Now()
-		s.servers.tellEnded(r.code, r.secret)
-	}
-	s.end(r)
-}
-
-func (o *servers) tellEnded(code, secret string) {
-	o.endings = append(o.endings, &roomUpdate{Code: code, Secret: secret, Ended: true})
-	o.notify()
-}
-
-// forgetSilent no longer counts what was connected to servers that are gone.
-func (s *Rooms) forgetSilent() {
+// receiveRoom applies an update, unless its server has missed that the class has ended.
+func (s *Servers) receiveRoom(server string, u *room.Update) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		return
+	_, ended := s.ended[u.Secret]
+	if u.Ended {
+		s.ended[u.Secret] = time.Now()
 	}
-	o, before := s.servers, len(s.servers.heard)
-	for id, at := range o.heard {
-		if time.Since(at) > s.limits.ServerSilentMax {
-			delete(o.heard, id)
-		}
-	}
-	if len(o.heard) < before {
-		s.presencesChanged()
-	}
-	for secret, at := range o.ended {
-		if time.Since(at) > s.limits.TeacherAwayMax { // By then, no server has the room any more.
-			delete(o.ended, secret)
-		}
+	s.mu.Unlock()
+	if ended && !u.Ended {
+		s.send(&serverUpdate{Room: &room.Update{Code: u.Code, Secret: u.Secret, Ended: true}})
+	} else {
+		s.rooms.Receive(server, u)
 	}
 }
 
-func (s *Rooms) presencesChanged() {
-	for _, r := range s.rooms {
-		s.presenceChanged(r)
-		r.informAll()
-	}
-}
-
-// presenceChanged is called when other devices or teachers are connected to the other servers, or when a teacher has left this one. Only the
-// teacher's server can have clusters or let the class watch its own, because nobody else could end that.
-func (s *Rooms) presenceChanged(r *room) {
-	s.awaitTeacher(r)
-	if len(r.teachers) > 0 || !s.elsewhere(r).Teacher {
-		return
-	}
-	s.letWatch(r, nil)
-	if r.hasClusters() {
-		r.clusters.work.Go(func() { r.clusters.teach(&clusterRequest{End: true}) })
-	}
-}
-
-// haveEndedElsewhere is called when a teacher's page that comes from another server wants to restore the clusters. If that server is gone, they
-// continue here. Otherwise, it ends them, because the teacher is here. It takes a while to find out.
-func (s *Rooms) haveEndedElsewhere(c *connection) bool {
-	server := s.serverOfClusters(c.room)
-	if server == "" {
+// HaveClustersEnded is called when a teacher's page that comes from another server wants to restore the clusters. If that server is gone,
+// they continue here. Otherwise, it ends them, because the teacher is here. It takes a while to find out, in which waiting is notified.
+func (s *Servers) HaveClustersEnded(ctx context.Context, r *room.Room, waiting wait.Signal) bool {
+	servers := r.ServersWithClusters()
+	i := slices.IndexFunc(servers, s.Alive)
+	if i < 0 {
 		return false
 	}
-	check := time.NewTicker(s.limits.ServerSilentMax / alivePerSilence)
-	defer check.Stop()
 	for range 3 * alivePerSilence {
-		select {
-		case <-check.C:
-			c.heartbeat.beat() // Pongs are not read meanwhile.
-		case <-c.ended:
+		if !wait.Sleep(ctx, s.limits.ServerSilentMax/alivePerSilence) {
 			return true
 		}
-		s.mu.Lock()
-		_, alive := s.servers.heard[server]
-		ended := !c.room.shared.elsewhere[server].Clusters
-		s.mu.Unlock()
-		if !alive || ended {
+		waiting.Notify()
+		if ended := !slices.Contains(r.ServersWithClusters(), servers[i]); ended || !s.Alive(servers[i]) {
 			return ended
 		}
 	}
 	return true // Another page of the teacher is still there.
-}
-
-// serverOfClusters returns another server that has clusters of the room, or "".
-func (s *Rooms) serverOfClusters(r *room) string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if r.shared != nil {
-		for id, p := range r.shared.elsewhere {
-			if _, alive := s.servers.heard[id]; alive && p.Clusters {
-				return id
-			}
-		}
-	}
-	return ""
-}
-
-// elsewhere returns what is connected to the other servers.
-func (s *Rooms) elsewhere(r *room) (total presence) {
-	if r.shared == nil {
-		return total
-	}
-	for id, p := range r.shared.elsewhere {
-		if _, alive := s.servers.heard[id]; alive {
-			total.Devices += p.Devices
-			total.Teacher = total.Teacher || p.Teacher
-			total.Clusters = total.Clusters || p.Clusters
-		}
-	}
-	return total
 }

@@ -1,0 +1,94 @@
+package room
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+)
+
+const (
+	// answersMax allows for a question about all stores of a large cluster.
+	answersMax = 16
+	roundsMax  = 2
+
+	ownAnswersMax              = 5
+	questionRunes, answerRunes = 200, 100
+	// lessonRunes bounds each text of a lesson's question.
+	lessonRunes = 500
+	// questionIDBytes allows for the longest name of a file, percent-encoded, and a step.
+	questionIDBytes = 800
+)
+
+// question is what the class votes on.
+type question struct {
+	ID string `json:"id"`
+	// Answers is how many there are.
+	Answers int `json:"answers"`
+	// Own is a question of the teacher's. The pages know those of lessons, and Lesson is only for the table of votes.
+	Own    *ownQuestion    `json:"own,omitempty"`
+	Lesson *lessonQuestion `json:"lesson,omitempty"`
+	// Open says that votes are accepted.
+	Open bool `json:"open"`
+	// Results has the number of votes for each answer, in each round that the teacher has revealed.
+	Results [][]int `json:"results"`
+}
+
+type ownQuestion struct {
+	Text string `json:"text"`
+	// Answers are empty if each answer is a store: the first one is S1.
+	Answers []string `json:"answers"`
+	// VoteRequest is set if the question is what a store answers. Each device words it in its own language.
+	VoteRequest *voteRequest `json:"voteRequest,omitempty"`
+}
+
+type voteRequest struct {
+	Candidate    uint64    `json:"candidate"`
+	Voter        uint64    `json:"voter"`
+	PreVote      bool      `json:"preVote"`
+	Term         uint64    `json:"term"`
+	CandidateLog [2]uint64 `json:"candidateLog"`
+	VoterLog     [2]uint64 `json:"voterLog"`
+	VotedFor     uint64    `json:"votedFor"`
+}
+
+type lessonQuestion struct {
+	Title   string   `json:"title"`
+	Text    string   `json:"text"`
+	Answers []string `json:"answers"`
+}
+
+// key is the same whenever the same question is asked. After a lesson was edited, its step may have another question with the same ID.
+func (q *question) key() string {
+	sum := sha256.Sum256(encode([]any{q.ID, q.Answers, q.Own, q.Lesson}))
+	return hex.EncodeToString(sum[:8])
+}
+
+// isValid also makes the texts harmless.
+func (q *question) isValid() bool {
+	if own := q.Own; own != nil {
+		own.Text = plainText(own.Text, questionRunes)
+		for i, answer := range own.Answers {
+			own.Answers[i] = plainText(answer, answerRunes)
+		}
+		if len(own.Answers) > ownAnswersMax || len(own.Answers) > 0 && len(own.Answers) != q.Answers {
+			return false
+		}
+	}
+	if lesson := q.Lesson; lesson != nil {
+		lesson.Title, lesson.Text = plainText(lesson.Title, lessonRunes), plainText(lesson.Text, lessonRunes)
+		for i, answer := range lesson.Answers {
+			lesson.Answers[i] = plainText(answer, lessonRunes)
+		}
+		if len(lesson.Answers) != q.Answers {
+			return false
+		}
+	}
+	return len(q.ID) <= questionIDBytes && q.Answers > 1 && q.Answers <= answersMax
+}
+
+// round counts from 0.
+func (q *question) round() int {
+	if q.Open {
+		return len(q.Results)
+	}
+	return len(q.Results) - 1
+}
