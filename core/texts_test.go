@@ -23,14 +23,15 @@ var update = flag.Bool("update", false, "write ui/locales/core.pot")
 const (
 	templatePath = "../ui/locales/core.pot"
 	// namesPath has the words from which the devices of a class get their names.
-	namesPath = "server/classroom/names.go"
+	namesPath = "server/classroom/internal/room/names.go"
 )
 
 // foldersWithTexts make sentences that the page shows.
 var foldersWithTexts = strings.Fields(`
 	core/check core/check/history core/condition core/etcdlog core/event core/event/record core/export core/pb/sessionpb/v1 core/region core/session
 	core/sim core/store wasm wasm/store wasm/tools
-	server/classroom server/classroom/device server/client server/cluster server/disk server/etcd server/gateway server/health server/node
+	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
+	server/client server/cluster server/disk server/etcd server/gateway server/health server/node
 	server/transport server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
@@ -42,7 +43,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	core/export/(describe|history|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
 	core/store/(config|raft_internals|recover)
 	wasm/.*main_other
-	server/classroom/(nats|votes_table)
+	server/classroom/internal/(share/nats|room/votes_table)
 	server/client/(client|export|keyvalue|health)
 	server/cluster/(admission|config|registry|store|survivor)
 	server/disk/(data_dir|folder|id_allocator|options|owner)
