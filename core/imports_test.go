@@ -115,7 +115,7 @@ var importRules = []importRule{
 	// What a server needs in other people's surroundings: proxies and the DNS, its output, and its temporary folder.
 	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy"}},
 	{folder: "server/internal/output"},
-	{folder: tempdir},
+	{folder: tempdir, own: []string{platform}},
 	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},

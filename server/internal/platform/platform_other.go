@@ -29,15 +29,31 @@ func removeUnlessHeld(name string, info os.FileInfo) {
 	if info.Size() == 0 && time.Since(info.ModTime()) < unheldMax { // It may be about to be locked.
 		return
 	}
-	file, err := os.OpenFile(name, os.O_RDWR|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return
-	}
-	defer file.Close()
-	if syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
+	if file, err := openLocked(name, os.O_RDWR|syscall.O_NOFOLLOW|syscall.O_NONBLOCK); err == nil {
 		_ = os.Remove(name)
+		_ = file.Close()
 	}
 }
+
+// LockName is empty, because the folder itself is locked. That also keeps systemd-tmpfiles from removing old files in it.
+const LockName = ""
+
+func lockFolder(name string) (*os.File, error) { return openLocked(name, os.O_RDONLY) }
+
+// openLocked fails if another lock on the file is held.
+func openLocked(name string, flag int) (*os.File, error) {
+	file, err := os.OpenFile(name, flag, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+// IsOwn reports whether something in the temporary folder belongs to this user.
+func IsOwn(info os.FileInfo) bool { return int(info.Sys().(*syscall.Stat_t).Uid) == os.Geteuid() }
 
 // renameAndClose holds the file for as long as it has its temporary name.
 func renameAndClose(file *os.File, from, to string) error {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -36,12 +37,25 @@ func syncFolder(string) error { return nil }
 
 // openShared differs from os.Open by FILE_SHARE_DELETE.
 func openShared(name string) (*os.File, error) {
+	return open(name, windows.GENERIC_READ, windows.FILE_SHARE_READ|windows.FILE_SHARE_WRITE|windows.FILE_SHARE_DELETE, windows.OPEN_EXISTING)
+}
+
+// LockName is a file that is opened without sharing it.
+const LockName = "LOCK"
+
+func lockFolder(name string) (*os.File, error) {
+	return open(filepath.Join(name, LockName), windows.GENERIC_WRITE, 0, windows.OPEN_ALWAYS)
+}
+
+// IsOwn reports true, because each user has a temporary folder of their own.
+func IsOwn(os.FileInfo) bool { return true }
+
+func open(name string, access, sharing, disposition uint32) (*os.File, error) {
 	wide, err := windows.UTF16PtrFromString(name)
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: name, Err: err}
 	}
-	const sharing = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE | windows.FILE_SHARE_DELETE
-	handle, err := windows.CreateFile(wide, windows.GENERIC_READ, sharing, nil, windows.OPEN_EXISTING, windows.FILE_ATTRIBUTE_NORMAL, 0)
+	handle, err := windows.CreateFile(wide, access, sharing, nil, disposition, windows.FILE_ATTRIBUTE_NORMAL, 0)
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: name, Err: err}
 	}

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"raftplay/server/internal/platform"
 )
 
 const (
@@ -24,7 +26,7 @@ func marker(folder string) string {
 
 // isMarked reports whether a folder is one that Create has made for this user.
 func isMarked(folder string) bool {
-	if info, err := os.Lstat(folder); err != nil || !strings.HasPrefix(info.Name(), prefix) || !info.IsDir() || !isOwn(info) {
+	if info, err := os.Lstat(folder); err != nil || !strings.HasPrefix(info.Name(), prefix) || !info.IsDir() || !platform.IsOwn(info) {
 		return false
 	}
 	name, want := filepath.Join(folder, markerName), marker(folder)
@@ -40,7 +42,7 @@ func Create() (folder string, remove func() error, err error) {
 	if folder, err = os.MkdirTemp("", prefix); err != nil {
 		return "", nil, err
 	}
-	held, err := lock(folder)
+	held, err := platform.LockFolder(folder)
 	if err != nil { // On a file system without locks, nobody can tell a leftover from a folder in use.
 		return folder, func() error { return os.RemoveAll(folder) }, nil
 	}
@@ -59,7 +61,7 @@ func Create() (folder string, remove func() error, err error) {
 func removeLocked(folder string, held io.Closer) error {
 	entries, err := os.ReadDir(folder)
 	for _, entry := range entries {
-		if entry.Name() != markerName && entry.Name() != lockName {
+		if entry.Name() != markerName && entry.Name() != platform.LockName {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(folder, entry.Name())))
 		}
 	}
@@ -78,7 +80,7 @@ func RemoveLeftovers() error {
 		if !strings.HasPrefix(entry.Name(), prefix) || !isMarked(folder) {
 			continue
 		}
-		held, err := lock(folder)
+		held, err := platform.LockFolder(folder)
 		switch {
 		case err != nil:
 		case isMarked(folder):
@@ -105,7 +107,7 @@ func Keep(named string) error {
 		if !isMarked(folder) {
 			continue
 		}
-		held, err := lock(folder)
+		held, err := platform.LockFolder(folder)
 		if err != nil {
 			return fmt.Errorf("folder %s is in use by a running process, which removes it at its end: choose another one", folder)
 		}
