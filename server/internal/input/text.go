@@ -7,9 +7,11 @@ import (
 	"encoding/binary"
 	"io"
 	"regexp"
-	"unicode/utf16"
 	"unicode/utf8"
 
+	textencoding "golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 	"golang.org/x/text/transform"
 )
 
@@ -19,53 +21,59 @@ const byteOrderMark = '\ufeff'
 type encoding struct {
 	name      string
 	unitBytes int
-	order     binary.ByteOrder
+	wide      textencoding.Encoding // nil for UTF-8
 }
 
 // encodings has UTF-32 before UTF-16, because their little-endian marks begin alike.
 var encodings = []encoding{
 	{"UTF-8", 1, nil},
-	{"UTF-32", 4, binary.LittleEndian}, {"UTF-32", 4, binary.BigEndian},
-	{"UTF-16", 2, binary.LittleEndian}, {"UTF-16", 2, binary.BigEndian},
+	{"UTF-32", 4, utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)}, {"UTF-32", 4, utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)},
+	{"UTF-16", 2, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)}, {"UTF-16", 2, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)},
 }
 
 // invalid stands for bytes that are no character.
 const invalid rune = -1
 
-// decode returns the first character and its length, which is 0 if the bytes end before it does.
-func (e encoding) decode(b []byte) (r rune, size int) {
-	switch {
-	case len(b) < e.unitBytes, e.unitBytes == 1 && !utf8.FullRune(b):
+// decodeFunc returns the first character and its length, which is 0 if the bytes end before it does.
+type decodeFunc func(b []byte) (r rune, size int)
+
+// newDecodeFunc gives x/text one character at a time. Otherwise, what it replaces could not be told from U+FFFD in the text.
+func (e encoding) newDecodeFunc() decodeFunc {
+	if e.wide == nil {
+		return decodeUTF8
+	}
+	replacement, _ := e.wide.NewEncoder().String(string(utf8.RuneError))
+	wide, decoded := e.wide.NewDecoder(), make([]byte, 2*utf8.UTFMax)
+	return func(b []byte) (rune, int) {
+		for size := e.unitBytes; size <= len(b); size += e.unitBytes {
+			if n, _, _ := wide.Transform(decoded, b[:size], false); n == 0 {
+				continue // the first half of a surrogate pair
+			} else if r, _ := utf8.DecodeRune(decoded); r != utf8.RuneError || string(b[:size]) == replacement {
+				return r, size
+			}
+			return invalid, e.unitBytes
+		}
 		return invalid, 0
-	case e.unitBytes == 1:
-		if r, size = utf8.DecodeRune(b); r == utf8.RuneError && size == 1 {
-			r = invalid
-			for size < len(b) && !utf8.FullRune(b[:size+1]) { // Like browsers, take the bytes of an incomplete character as one.
-				size++
-			}
-		}
-		return r, size
-	case e.unitBytes == 4:
-		r = rune(e.order.Uint32(b))
-	default:
-		if r = rune(e.order.Uint16(b)); utf16.IsSurrogate(r) {
-			if len(b) < 4 {
-				return invalid, 0
-			}
-			if pair := utf16.DecodeRune(r, rune(e.order.Uint16(b[2:]))); pair != utf8.RuneError {
-				return pair, 4
-			}
-		}
 	}
-	if !utf8.ValidRune(r) {
+}
+
+func decodeUTF8(b []byte) (r rune, size int) {
+	if !utf8.FullRune(b) {
+		return invalid, 0
+	}
+	if r, size = utf8.DecodeRune(b); r == utf8.RuneError && size == 1 {
 		r = invalid
+		for size < len(b) && !utf8.FullRune(b[:size+1]) { // Like browsers, take the bytes of an incomplete character as one.
+			size++
+		}
 	}
-	return r, e.unitBytes
+	return r, size
 }
 
 // survey counts the printable ASCII characters and the control characters that text does not have.
 func (e encoding) survey(head []byte) (ascii, controls, all int) {
-	for r, size := e.decode(head); size > 0; r, size = e.decode(head) {
+	decode := e.newDecodeFunc()
+	for r, size := decode(head); size > 0; r, size = decode(head) {
 		switch {
 		case r >= ' ' && r <= '~', r >= '\t' && r <= '\r':
 			ascii++
@@ -80,7 +88,7 @@ func (e encoding) survey(head []byte) (ascii, controls, all int) {
 // encodingOf goes by the byte order mark. Without one, it goes by the zeros that ASCII characters have in UTF-16 and UTF-32.
 func encodingOf(head []byte) (e encoding, marked bool) {
 	for _, e := range encodings {
-		if r, _ := e.decode(head); r == byteOrderMark {
+		if r, _ := e.newDecodeFunc()(head); r == byteOrderMark {
 			return e, true
 		}
 	}
@@ -158,15 +166,19 @@ func (c *Content) text(lossy bool) (*bufio.Reader, error) {
 type decoder struct {
 	transform.NopResetter
 	encoding
-	lossy bool
-	last  rune // 0 at the start
-	lines int  // that have ended
+	decode decodeFunc // nil at the start
+	lossy  bool
+	last   rune // 0 at the start
+	lines  int  // that have ended
 	// log leaves out zeros, up to zerosBytesMax, and takes the \r\r\n of a terminal's transcript for one line end.
 	log   bool
 	zeros int
 }
 
 func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
+	if d.decode == nil {
+		d.decode = d.newDecodeFunc()
+	}
 	for read < len(src) {
 		if d.unitBytes == 1 {
 			if n := copy(dst[written:], plainPrefix(src[read:])); n > 0 {
