@@ -225,7 +225,7 @@ func storeNames(ids []uint64) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
-// storeTexts names the two stores that differ, or the two times if a store differs from itself.
+// describeStores names the two stores that differ, or the two times if a store differs from itself.
 func describeStores(first, second uint64) (there, here string) {
 	if first == second {
 		return fmt.Sprintf("S%d earlier", first), fmt.Sprintf("S%d now", second)

@@ -33,7 +33,7 @@ type Config struct {
 	// 500 ms.
 	BackoffMin, BackoffMax time.Duration
 	// SessionsMax bounds the concurrent writes outside a Session of the caller. A region remembers 1,024 clients
-	// (store.Limits.ClientsRememberedMax); with more sessions than that, it would forget some that are still in use.
+	// (store.Limits.ClientSessionsMax); with more sessions than that, it would forget some that are still in use.
 	// Default: 512.
 	SessionsMax int
 	// InFlightMax bounds the commands that wait for one store. Default: 1,000.

@@ -8,7 +8,7 @@
 //
 // Before the first message, two stores say who they are and exchange the addresses that they know (identify.go).
 //
-// A Server receives. It checks who opened a stream (handshake.go) and where each message comes from and goes to (server.go),
+// A Server receives. It checks who opened a stream (handshake.go) and where each message comes from and goes to (grpc_server.go),
 // and passes valid messages to its Inbox. The store itself checks their raft content.
 //
 // The messages of one connection arrive in the order in which they were sent, and so do its snapshot chunks. After a
