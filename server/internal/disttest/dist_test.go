@@ -108,7 +108,7 @@ func TestTheSiteIsComplete(t *testing.T) {
 // packaged is what both kinds of packages have.
 var packaged = []string{
 	"/usr/bin/raftplay", "/usr/lib/systemd/system/raftplay-store.service", "/etc/raftplay/store.yaml", "/usr/share/doc/raftplay/docs/operating.md",
-	"/usr/share/bash-completion/completions/raftplay", "/usr/share/fish/vendor_completions.d/raftplay.fish",
+	"/usr/share/bash-completion/completions/raftplay", "/usr/share/fish/vendor_completions.d/raftplay.fish", "/usr/share/man/man1/raftplay.1.gz",
 }
 
 func TestTheDebWorksAndItsRemovalLeavesTheData(t *testing.T) {
@@ -116,7 +116,7 @@ func TestTheDebWorksAndItsRemovalLeavesTheData(t *testing.T) {
 	dpkg := []string{"dpkg", "--root", root, "--log", os.DevNull, "--force-not-root,script-chrootless,bad-path"}
 	run(t, root, "mkdir", "-p", "var/lib/dpkg", "var/lib/raftplay")
 	run(t, root, append(dpkg, "--install", deb)...)
-	checkFiles(t, root, append(packaged, "/usr/share/zsh/vendor-completions/_raftplay")...)
+	checkFiles(t, root, append(packaged, "/usr/share/zsh/vendor-completions/_raftplay", "/usr/share/doc/raftplay/changelog.gz")...)
 	program := filepath.Join(root, "usr/bin/raftplay")
 	checkProgramFile(t, program, filepath.Join(root, "usr/share/doc/raftplay/copyright"))
 	useProgram(t, program)
@@ -130,6 +130,27 @@ func TestTheDebWorksAndItsRemovalLeavesTheData(t *testing.T) {
 	checkFiles(t, root, "var/lib/raftplay/identity.json")
 	if _, err := os.Stat(program); err == nil {
 		t.Error("the program is still there")
+	}
+}
+
+func TestLintianAcceptsTheDeb(t *testing.T) {
+	run(t, ".", "lintian", "--allow-root", "--fail-on", "error,warning", distFile(t, "*_"+runtime.GOARCH+".deb"))
+}
+
+func TestTheManualPageHasEveryCommandAndFlagOfTheRelease(t *testing.T) {
+	root := t.TempDir()
+	run(t, root, "dpkg-deb", "--extract", distFile(t, "*_"+runtime.GOARCH+".deb"), root)
+	manual := run(t, root, "env", "LC_ALL=C.UTF-8", "man", "--local-file", "usr/share/man/man1/raftplay.1.gz")
+	released, err := os.ReadFile(filepath.Join(repository, "server/raftplay/testdata/version-0.2.0-856c14b4/flags.txt"))
+	must(t, err)
+	for line := range strings.Lines(string(released)) {
+		command, rest, hasFlag := strings.Cut(strings.TrimSpace(line), " --")
+		if flag, _, _ := strings.Cut(rest, " "); hasFlag && flag != "without-sync" && !strings.Contains(manual, " --"+flag) { // which is hidden
+			t.Errorf("the manual page lacks --%s", flag)
+		}
+		if !hasFlag && command != "raftplay" && !strings.Contains(manual, "\n   "+command+"\n") {
+			t.Errorf("the manual page has no section for `%s`", command)
+		}
 	}
 }
 
