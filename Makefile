@@ -77,7 +77,7 @@ dist: $(raftplay) ## build archives for all systems, deb and rpm packages, the s
 
 .PHONY: dist-test
 dist-test: dist ## install and run the archives, the packages and `make install`, and build them again elsewhere
-	@.ci/need qemu rpm unzip
+	@.ci/need qemu rpm unzip lintian man
 	@go test -count=1 -timeout 0 -v ./server/internal/disttest -dist
 
 .PHONY: wasm
