@@ -173,7 +173,7 @@ var importRules = []importRule{
 	// Measures core natively and in wasm, and compares it with bare raft.
 	{folder: "server/bench/core", own: []string{"core"}, others: []string{raft, protobuf}},
 	{folder: "server/bench/runhash", own: []string{"core"}},
-	{folder: "server/bench", own: []string{"core/pb", "server/client"}, others: []string{protobuf, "github.com/gorilla/websocket"}},
+	{folder: "server/bench", own: []string{"core/pb", "server/client"}, others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
 	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli"}},
 	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr}, others: []string{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,

@@ -77,7 +77,7 @@ func explainTimes(rounds int, logs ...[]byte) (seconds, kept []float64) {
 	kept = make([]float64, len(logs))
 	for range max(rounds, 1) {
 		for i, log := range logs {
-			before, began, l := heapBytes(), time.Now(), &etcdlog.Logs{}
+			before, began, l := liveBytes(), time.Now(), &etcdlog.Logs{}
 			file := l.File("log")
 			for piece := range slices.Chunk(log, 256<<10) {
 				_, _ = file.Write(piece) // It is within the limits.
@@ -85,7 +85,7 @@ func explainTimes(rounds int, logs ...[]byte) (seconds, kept []float64) {
 			_ = file.Close()
 			_ = l.WriteReport(io.Discard, l.Changes())
 			times[i] = append(times[i], time.Since(began).Seconds())
-			kept[i] = max(kept[i], heapBytes()-before)
+			kept[i] = max(kept[i], float64(liveBytes()-before))
 			runtime.KeepAlive(l)
 		}
 	}
@@ -95,28 +95,12 @@ func explainTimes(rounds int, logs ...[]byte) (seconds, kept []float64) {
 	return seconds, kept
 }
 
-func heapBytes() float64 {
-	var stats runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&stats)
-	return float64(stats.HeapAlloc)
-}
-
 // busyLog returns the log of a real incident, and then its warnings and traces again and again.
 func busyLog(incident string) ([]byte, error) {
 	const logBytes = 30 << 20
-	log, err := readGzip("core/etcdlog/testdata/incidents/" + incident + "/m1.log.gz")
+	log, routine, err := readLog(incident+"/m1.log", "took too long", "trace[", "request stats")
 	if err != nil {
-		return nil, fmt.Errorf("run the benchmark in the repository's folder: %w", err)
-	}
-	var routine []byte
-	for line := range bytes.Lines(log) {
-		if bytes.Contains(line, []byte("took too long")) || bytes.Contains(line, []byte("trace[")) || bytes.Contains(line, []byte("request stats")) {
-			routine = append(routine, line...)
-		}
-	}
-	if len(routine) == 0 {
-		return nil, fmt.Errorf("%s has no slow requests", incident)
+		return nil, err
 	}
 	return append(log, bytes.Repeat(routine, logBytes/len(routine))...), nil
 }

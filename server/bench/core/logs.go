@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 
 	"raftplay/core/etcdlog"
@@ -14,22 +15,13 @@ import (
 
 // readLogs returns how many megabytes of etcd's logs are read per second. Most lines of a busy cluster are warnings about slow requests.
 func readLogs(length time.Duration) (float64, error) {
-	const folder = "core/etcdlog/testdata/incidents/very-slow-disk/"
+	const folder = "very-slow-disk/"
 	logs, read := &etcdlog.Logs{}, 0
 	var spent time.Duration
 	for _, name := range []string{"m1.log", "m2.log", "m3.log"} {
-		content, err := readGzip(folder + name + ".gz")
+		content, routine, err := readLog(folder+name, "took too long")
 		if err != nil {
-			return 0, fmt.Errorf("run the benchmark in the repository's folder: %w", err)
-		}
-		var routine []byte
-		for line := range bytes.Lines(content) {
-			if bytes.Contains(line, []byte("took too long")) {
-				routine = append(routine, line...)
-			}
-		}
-		if len(routine) == 0 {
-			return 0, fmt.Errorf("%s%s has no slow requests", folder, name)
+			return 0, err
 		}
 		runtime.GC()
 		file, began := logs.File(name), time.Now()
@@ -45,15 +37,23 @@ func readLogs(length time.Duration) (float64, error) {
 	return float64(read) / 1e6 / spent.Seconds(), nil
 }
 
-func readGzip(name string) ([]byte, error) {
-	file, err := os.Open(name)
+// readLog returns a log of a real incident, and those of its lines that have one of the phrases.
+func readLog(name string, phrases ...string) (log, routine []byte, err error) {
+	packed, err := os.ReadFile("core/etcdlog/testdata/incidents/" + name + ".gz")
 	if err != nil {
-		return nil, err
+		return nil, nil, fmt.Errorf("run the benchmark in the repository's folder: %w", err)
 	}
-	defer file.Close()
-	content, err := gzip.NewReader(file)
-	if err != nil {
-		return nil, err
+	content, err := gzip.NewReader(bytes.NewReader(packed))
+	if err == nil {
+		log, err = io.ReadAll(content)
 	}
-	return io.ReadAll(content)
+	for line := range bytes.Lines(log) {
+		if slices.ContainsFunc(phrases, func(phrase string) bool { return bytes.Contains(line, []byte(phrase)) }) {
+			routine = append(routine, line...)
+		}
+	}
+	if err == nil && len(routine) == 0 {
+		err = fmt.Errorf("%s has no slow requests", name)
+	}
+	return log, routine, err
 }

@@ -10,6 +10,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+	"raftplay/core/sim"
 	"raftplay/core/store"
 )
 
@@ -81,11 +82,7 @@ func proposals(regions, waiting int, length time.Duration) (float64, error) {
 		for i := range waiting {
 			puts++
 			key := fmt.Appendf(regionPrefix(i%regions), "-%d", puts%1000)
-			f.stores[0].Propose(&raftcmdpb.RaftCommandRequest{
-				Header: &raftcmdpb.RequestHeader{},
-				Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Put{
-					Put: &raftcmdpb.PutRequest{Key: key, Value: fmt.Appendf(nil, "value-%d", puts)}}}},
-			}, func(r *raftcmdpb.RaftCommandResponse) {
+			f.stores[0].Propose(command(sim.Put(key, fmt.Appendf(nil, "value-%d", puts))), func(r *raftcmdpb.RaftCommandResponse) {
 				if r.GetHeader().GetError() == nil {
 					done++
 				}
@@ -135,14 +132,8 @@ func tickCost(regions, sleepTicks int) (float64, error) {
 		}
 		began := time.Now()
 		f.stores[0].Tick()
-		for {
-			more, err := f.processReady(0)
-			if err != nil {
-				return 0, err
-			}
-			if !more {
-				break
-			}
+		if _, err := f.processReady(0); err != nil {
+			return 0, err
 		}
 		spent += time.Since(began)
 		if err := f.runUntilIdle(); err != nil {
@@ -184,11 +175,7 @@ func snapshot(measured bool) (took time.Duration, peak int64, err error) {
 	}
 	for i := range snapshotBytes / valueBytes {
 		value := make([]byte, valueBytes)
-		err := f.call(&raftcmdpb.RaftCommandRequest{
-			Header: &raftcmdpb.RequestHeader{},
-			Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Put{
-				Put: &raftcmdpb.PutRequest{Key: fmt.Appendf(nil, "k%05d", i), Value: value}}}},
-		})
+		err := f.call(command(sim.Put(fmt.Appendf(nil, "k%05d", i), value)))
 		if err != nil {
 			return 0, 0, err
 		}
@@ -202,10 +189,7 @@ func snapshot(measured bool) (took time.Duration, peak int64, err error) {
 		return 0, 0, err
 	}
 	// Another write causes a sync. Until then, the engine keeps what was compacted.
-	if err := f.call(&raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{}, Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Delete{
-			Delete: &raftcmdpb.DeleteRequest{Key: []byte("nothing")}}}},
-	}); err != nil {
+	if err := f.call(command(sim.Delete([]byte("nothing")))); err != nil {
 		return 0, 0, err
 	}
 	before := liveBytes()

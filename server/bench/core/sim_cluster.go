@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"raftplay/core/check"
-	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -20,9 +19,8 @@ const (
 
 // put returns a small write to one of a thousand keys.
 func put(n uint64) *sessionpb.Action {
-	command := sim.NewCommand(sim.Put(fmt.Appendf(nil, "key-%d", n%1000), fmt.Appendf(nil, "value-%d", n)))
-	command.Header = &raftcmdpb.RequestHeader{}
-	return &sessionpb.Action{Action: &sessionpb.Action_Propose{Propose: &sessionpb.Propose{Request: command}}}
+	request := command(sim.Put(fmt.Appendf(nil, "key-%d", n%1000), fmt.Appendf(nil, "value-%d", n)))
+	return &sessionpb.Action{Action: &sessionpb.Action_Propose{Propose: &sessionpb.Propose{Request: request}}}
 }
 
 // simCluster is a simulated cluster under load.

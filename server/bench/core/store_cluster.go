@@ -66,16 +66,11 @@ func (f *storeCluster) runUntilIdle() error {
 	for busy := true; busy; {
 		busy = false
 		for i := range f.stores {
-			for {
-				more, err := f.processReady(i)
-				if err != nil {
-					return err
-				}
-				if !more {
-					break
-				}
-				busy = true
+			worked, err := f.processReady(i)
+			if err != nil {
+				return err
 			}
+			busy = busy || worked
 		}
 		mail := f.messages
 		f.messages = nil
@@ -94,25 +89,21 @@ func (f *storeCluster) runUntilIdle() error {
 	return nil
 }
 
-// processReady processes one Ready of a store, if there is one.
-func (f *storeCluster) processReady(i int) (bool, error) {
+// processReady processes each Ready of a store, and reports whether there was one.
+func (f *storeCluster) processReady(i int) (worked bool, err error) {
 	s, e := f.stores[i], f.engines[i]
-	rd, ok := s.Ready()
-	if !ok {
-		return false, nil
-	}
-	f.messages = append(f.messages, rd.Messages...)
-	if err := e.Write(rd.Batch); err != nil {
-		return false, err
-	}
-	if rd.MustSync {
-		if err := e.Sync(); err != nil {
+	for rd, ok := s.Ready(); ok; rd, ok = s.Ready() {
+		if err = e.Write(rd.Batch); err == nil && rd.MustSync {
+			err = e.Sync()
+		}
+		if err != nil {
 			return false, err
 		}
+		f.messages = append(append(f.messages, rd.Messages...), rd.MessagesAfterSync...)
+		s.Advance()
+		worked = true
 	}
-	f.messages = append(f.messages, rd.MessagesAfterSync...)
-	s.Advance()
-	return true, nil
+	return worked, nil
 }
 
 func (f *storeCluster) tick(ticks int) error {
@@ -142,6 +133,11 @@ func (f *storeCluster) call(req *raftcmdpb.RaftCommandRequest) error {
 		return fmt.Errorf("%s", e.GetMessage())
 	}
 	return nil
+}
+
+// command returns a command that the store routes by its key.
+func command(request *raftcmdpb.Request) *raftcmdpb.RaftCommandRequest {
+	return &raftcmdpb.RaftCommandRequest{Header: &raftcmdpb.RequestHeader{}, Requests: []*raftcmdpb.Request{request}}
 }
 
 // split splits the first region into n regions, all led by S1.

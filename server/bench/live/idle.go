@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"raftplay/server/client"
 )
@@ -81,34 +82,16 @@ func fill(ctx context.Context, endpoints []string) error {
 		return err
 	}
 	defer c.Close()
-	var work sync.WaitGroup
-	failed := make(chan error, fillers)
-	next := make(chan int)
-	for range fillers {
-		work.Go(func() {
+	work, ctx := errgroup.WithContext(ctx)
+	for filler := range fillers {
+		work.Go(func() (err error) {
 			value := []byte(strings.Repeat(fmt.Sprint(os.Getpid()), bigValue)[:bigValue])
-			for i := range next {
+			for i := filler; i < gigabyte/bigValue && err == nil; i += fillers {
 				copy(value, fmt.Sprintf("%020d", i))
-				if err := c.Put(ctx, fmt.Appendf(nil, "data-%06d", i), value); err != nil {
-					failed <- err
-					cancel()
-					return
-				}
+				err = c.Put(ctx, fmt.Appendf(nil, "data-%06d", i), value)
 			}
+			return err
 		})
 	}
-	for i := range gigabyte / bigValue {
-		select {
-		case next <- i:
-		case <-ctx.Done():
-		}
-	}
-	close(next)
-	work.Wait()
-	select {
-	case err := <-failed:
-		return err
-	default:
-		return ctx.Err()
-	}
+	return work.Wait()
 }

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -136,17 +135,11 @@ func median(of []result, value func(result) int) int {
 
 func millis(micros int64) string { return fmt.Sprintf("%.1f ms", float64(micros)/1000) }
 
-const (
-	pacedKeys       = 10_000
-	pacedValueBytes = 128
-)
+const pacedValueBytes = 128
 
 // measurePaced sends puts at a fixed rate from 64 clients, so that their cost can be compared on a machine that is not idle.
 func measurePaced(ctx context.Context, endpoints []string, rate int, length time.Duration) ([]result, error) {
-	clients, err := strconv.Atoi(viewersClients)
-	if err != nil {
-		return nil, err
-	}
+	const clients = viewersClients
 	c, err := client.Open(client.Config{Endpoints: endpoints})
 	if err != nil {
 		return nil, err
@@ -164,7 +157,7 @@ func measurePaced(ctx context.Context, endpoints []string, rate int, length time
 			for due := began.Add(pause * time.Duration(i) / time.Duration(clients)); due.Before(began.Add(length)); due = due.Add(pause) {
 				time.Sleep(time.Until(due))
 				sent := time.Now()
-				if err := c.Put(ctx, fmt.Appendf(nil, "bench-%05d", rand.IntN(pacedKeys)), value); err != nil {
+				if err := c.Put(ctx, fmt.Appendf(nil, "bench-%05d", rand.IntN(benchKeys)), value); err != nil {
 					failures.Add(1)
 					if ctx.Err() != nil {
 						return

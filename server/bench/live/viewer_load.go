@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,7 +24,7 @@ const (
 	// settleTime is the pause before each measurement. The server goes on watching the stores for some seconds after the last
 	// viewer has left.
 	settleTime      = 6 * time.Second
-	viewersClients  = "64"
+	viewersClients  = 64
 	protocolVersion = 1
 )
 
@@ -116,12 +117,12 @@ func (p plan) put(ctx context.Context, endpoints []string) ([]result, error) {
 	if p.rate > 0 {
 		return measurePaced(ctx, endpoints, p.rate, p.length)
 	}
-	return p.load(ctx, endpoints, viewersClients, "0")
+	return p.load(ctx, endpoints, strconv.Itoa(viewersClients), "0")
 }
 
 func printCosts(p plan, costs map[int]*viewerCosts) error {
 	alone := medians(costs[p.viewers[0]].figures)
-	fmt.Printf("\nPuts of %s clients with viewers connected, %d %% of which never read (goal: p99 rises by at most 5 %% with one viewer and 10 %% with 200).\n\n", viewersClients, viewersSilent)
+	fmt.Printf("\nPuts of %d clients with viewers connected, %d %% of which never read (goal: p99 rises by at most 5 %% with one viewer and 10 %% with 200).\n\n", viewersClients, viewersSilent)
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "viewers\tputs/s\tp50\tp99\tputs\tp99\tframes/s\tMiB/s\tserver\t")
 	for _, n := range p.viewers {
