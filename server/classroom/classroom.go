@@ -42,14 +42,34 @@ import (
 	"raftplay/server/gateway"
 )
 
-type (
-	// Limits bound what devices can make the server store and do. They count devices and not addresses, because a school may share one.
-	Limits = room.Limits
-	// ServerCluster is the live cluster that this server shows to those who have one of the tokens.
-	ServerCluster = room.ServerCluster
-	// LiveHandler serves the sessions of one cluster at any path.
-	LiveHandler = clusters.LiveHandler
-)
+// Limits bound what devices can make the server store and do. They count devices and not addresses, because a school may share one.
+type Limits struct {
+	RoomsMax, DevicesMax int
+	// ConnectionsPerDeviceMax allows for a tab that was duplicated, and for a connection whose end has not been noticed yet.
+	ConnectionsPerDeviceMax int
+	// TeacherAwayMax is how long a room waits for its teacher.
+	TeacherAwayMax time.Duration
+	// WrongCodeDelay is how long a connection waits for the response to a wrong code.
+	WrongCodeDelay time.Duration
+	// WriteTimeout is how long a device may take to receive a message.
+	WriteTimeout time.Duration
+	// ServerSilentMax is how long the devices of another server still count if that is not heard.
+	ServerSilentMax time.Duration
+	// FileBytesMax bounds a file that a teacher shows.
+	FileBytesMax int
+}
+
+// ServerCluster is the live cluster that this server shows to those who have one of the tokens.
+type ServerCluster struct {
+	Gateway *gateway.Gateway
+	Tokens  *auth.Tokens
+}
+
+// LiveHandler serves the sessions of one cluster at any path.
+type LiveHandler interface {
+	http.Handler
+	Close(context.Context) error
+}
 
 // DefaultLimits are for one server.
 var DefaultLimits = Limits{
@@ -82,7 +102,13 @@ func New(addresses []string, limits Limits) *Rooms {
 	s := &Rooms{limits: limits}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.registry = sync.OnceValue(func() *room.Registry {
-		cfg := room.Config{Limits: limits, Addresses: addresses, NewHandler: s.NewLiveHandler, ServerCluster: s.ServerCluster}
+		cfg := room.Config{Limits: room.Limits(limits), Addresses: addresses}
+		if s.NewLiveHandler != nil {
+			cfg.NewHandler = func(g *gateway.Gateway, t *auth.Tokens) (clusters.LiveHandler, error) { return s.NewLiveHandler(g, t) }
+		}
+		if s.ServerCluster != nil {
+			cfg.Gateway, cfg.Role = s.ServerCluster.Gateway, s.ServerCluster.Tokens.Role
+		}
 		if s.servers != nil {
 			cfg.Servers = s.servers
 		}
@@ -94,7 +120,7 @@ func New(addresses []string, limits Limits) *Rooms {
 // Share shares the rooms with all servers that use the same NATS, whose URLs are separated by commas. It must be called before there are any
 // rooms. NATS may be away, at first or later: until it is back, each server goes on alone.
 func (s *Rooms) Share(urls string, log *slog.Logger) error {
-	s.servers = share.New(s.limits, log)
+	s.servers = share.New(room.Limits(s.limits), log)
 	return s.servers.Connect(urls, s.registry())
 }
 

@@ -19,21 +19,11 @@ const (
 	codeLength  = 5
 )
 
-// Limits bound what devices can make the server store and do. They count devices and not addresses, because a school may share one.
+// Limits is classroom.Limits, whose fields are explained there. A released type has to stay in its package.
 type Limits struct {
-	RoomsMax, DevicesMax int
-	// ConnectionsPerDeviceMax allows for a tab that was duplicated, and for a connection whose end has not been noticed yet.
-	ConnectionsPerDeviceMax int
-	// TeacherAwayMax is how long a room waits for its teacher.
-	TeacherAwayMax time.Duration
-	// WrongCodeDelay is how long a connection waits for the response to a wrong code.
-	WrongCodeDelay time.Duration
-	// WriteTimeout is how long a device may take to receive a message.
-	WriteTimeout time.Duration
-	// ServerSilentMax is how long the devices of another server still count if that is not heard.
-	ServerSilentMax time.Duration
-	// FileBytesMax bounds a file that a teacher shows.
-	FileBytesMax int
+	RoomsMax, DevicesMax, ConnectionsPerDeviceMax                 int
+	TeacherAwayMax, WrongCodeDelay, WriteTimeout, ServerSilentMax time.Duration
+	FileBytesMax                                                  int
 }
 
 // Config is the same for all rooms of a server.
@@ -41,9 +31,11 @@ type Config struct {
 	Limits Limits
 	// Addresses are those at which devices can reach the page.
 	Addresses []string
-	// NewHandler serves the sessions of a cluster. ServerCluster is what classes can watch if their teachers may. Both may be nil.
-	NewHandler    func(*gateway.Gateway, *auth.Tokens) (clusters.LiveHandler, error)
-	ServerCluster *ServerCluster
+	// NewHandler serves the sessions of a cluster. It may be nil.
+	NewHandler func(*gateway.Gateway, *auth.Tokens) (clusters.LiveHandler, error)
+	// Gateway shows the server's live cluster to those whose token has a Role. Role is nil if there is no such cluster.
+	Gateway *gateway.Gateway
+	Role    func(token string) auth.Role
 	// Servers is nil unless other servers share the rooms.
 	Servers Servers
 }

@@ -5,14 +5,7 @@ import (
 
 	"raftplay/server/auth"
 	"raftplay/server/classroom/internal/clusters"
-	"raftplay/server/gateway"
 )
-
-// ServerCluster is the live cluster that this server shows to those who have one of the tokens.
-type ServerCluster struct {
-	Gateway *gateway.Gateway
-	Tokens  *auth.Tokens
-}
 
 // watching lets the class watch the server's live cluster, and do nothing else with it.
 type watching struct {
@@ -26,14 +19,14 @@ type watching struct {
 // watching are disconnected. The caller holds mu.
 func (r *Room) letWatch(token *string) {
 	cfg := &r.of.cfg
-	may := token != nil && cfg.ServerCluster != nil && cfg.ServerCluster.Tokens.Role(*token) != auth.Nothing
+	may := token != nil && cfg.Role != nil && cfg.Role(*token) != auth.Nothing
 	if may == (r.watching != nil) {
 		return
 	}
 	if may {
 		w := &watching{ID: rand.Text(), Token: rand.Text()}
 		var err error
-		if w.live, err = cfg.NewHandler(cfg.ServerCluster.Gateway, auth.Fixed(w.Token, "")); err != nil {
+		if w.live, err = cfg.NewHandler(cfg.Gateway, auth.Fixed(w.Token, "")); err != nil {
 			return // The class is told that it cannot watch.
 		}
 		r.watching = w
