@@ -1,6 +1,6 @@
 //go:build !js
 
-// The import rules of the whole repository, as tests. docs/decisions/import-rules.md explains them.
+// The import rules of the whole repository, as tests. docs/decisions/build.md explains them.
 package core
 
 import (

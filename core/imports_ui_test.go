@@ -20,7 +20,7 @@ var uiMayImport = map[string][]string{
 	// Texts in the user's language.
 	"i18n":  {},
 	"model": {"pb", "i18n"},
-	// Playback of live clusters and recordings needs the state at any event; see docs/decisions/import-rules.md.
+	// Playback of live clusters and recordings needs the state at any event; see docs/decisions/build.md.
 	"source": {"pb", "i18n", "model"},
 	// Lessons: their files, and how they are played.
 	"lesson": {"pb", "i18n", "source", "model"},

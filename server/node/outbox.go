@@ -12,7 +12,7 @@ import (
 // each commit, and a response to each of them. The outbox joins those of one Ready, and holds back those that a later one may replace.
 //
 // The result is always something that raft could have sent, or that a network could have made of it by delaying and dropping messages.
-// Stores of all versions understand it. See docs/decisions/fewer-messages.md.
+// Stores of all versions understand it. See docs/decisions/live-store.md.
 type outbox struct {
 	// appendBytesMax limits the entries of a joined append.
 	appendBytesMax int

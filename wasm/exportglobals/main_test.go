@@ -97,7 +97,7 @@ func TestTheLinkerLeavesOutWhatTheSimulationDoesNotNeed(t *testing.T) {
 	}
 	unwanted := regexp.MustCompile(`(?m)^.*(<ReflectMethod>|-> (regexp\.compile|encoding/json\.(Marshal|Unmarshal)|(net|time/tzdata|\S*/protojson)\.\.inittask)$).*`)
 	if edge := unwanted.Find(edges); edge != nil {
-		t.Errorf("the simulation has grown through %s; see docs/decisions/page-compression.md", edge)
+		t.Errorf("the simulation has grown through %s; see docs/decisions/first-load.md", edge)
 	}
 }
 

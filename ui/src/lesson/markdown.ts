@@ -1,6 +1,6 @@
 /**
  * Splits a lesson into blocks, each with its line in the file. markdown-it does the parsing. The rules here are those in which lessons
- * differ from GitHub's Markdown; docs/decisions/lesson-markdown.md has the reasons.
+ * differ from GitHub's Markdown; docs/decisions/texts.md has the reasons.
  */
 import MarkdownIt, { type Env, type StateBlock, type Token } from "markdown-it";
 import { fullWidth, unspaced } from "../i18n/scripts";

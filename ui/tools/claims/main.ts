@@ -1,4 +1,4 @@
-/** The claims checker: reads situations from stdin and compares the page with the truth in each. See docs/decisions/claims.md. */
+/** The claims checker: reads situations from stdin and compares the page with the truth in each. See docs/decisions/build.md. */
 import { createInterface } from "node:readline";
 import { Checker } from "./checker";
 import { parseSituation } from "./situation";

@@ -101,7 +101,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
 	flags.BoolVar(&o.events, "events", false, "print every event as one line of JSON")
 	flags.BoolVar(&o.json, "json", false, "print the summary as one line of JSON")
-	flags.StringVar(&o.tla, "tla", "", "write what raft does to this `file`, for etcd's specification Traceetcdraft.tla; see docs/tla.md")
+	flags.StringVar(&o.tla, "tla", "", "write what raft does to this `file`, for etcd's specification Traceetcdraft.tla; see docs/bugs.md")
 	command.MarkFlagsMutuallyExclusive("actions", "seed")
 	command.MarkFlagsMutuallyExclusive("actions", "exercise", "regions", "swarm")
 	command.MarkFlagsMutuallyExclusive("actions", "swarm", "workload")

@@ -1,6 +1,6 @@
 /**
  * Asks the core what waits inside a store. The core that answers has a worker of its own, so the run on the page never waits for it and
- * never has to move; see docs/decisions/inside.md.
+ * never has to move; see docs/decisions/time-travel.md.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg } from "../../i18n";

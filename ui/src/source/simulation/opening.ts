@@ -1,6 +1,6 @@
 /**
  * The opening of a lesson: the commands that its script sends, and the frames with which the core answered them during the build. It answers
- * the same commands in the same order, and no others. See docs/decisions/opening.md.
+ * the same commands in the same order, and no others. See docs/decisions/first-load.md.
  */
 import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
