@@ -7,9 +7,9 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
-// A callback stays in the memory of the store that got the command; it is not part of the log. It succeeds when the entry with
-// its index and term is applied, or when its read is served. It fails in these cases, and the error's outcome says whether the
-// command may still take effect:
+// A callback stays in the memory of the store that got the command; it is not part of the log. It gets its response when the entry
+// with its index and term is applied, when its read is served, or at once if the command needs neither, like a retry that has been
+// applied. The response is an error in these cases, and its outcome says whether the command may still take effect:
 //
 //	when                                                        where                    outcome
 //	the command is refused before it reaches the log            propose.go, read.go      not applied
@@ -18,6 +18,9 @@ import (
 //	it is refused when applied or read, as after a split        applyCommand, serveRead  not applied
 //	its client's session is newer than the command, or evicted  checkDuplicate           an earlier attempt may be
 //	its peer stops leading or is destroyed, or the store stops  failPending              may apply, if raft has it
+//
+// The second and third case are safeguards. proposeConfChange waits until raft accepts a change, and only another leader replaces
+// entries, by which time failPending has run.
 //
 // The store has no timeout: while a leader that cannot commit stays the leader, its callbacks wait. After a crash they are never
 // called. A compare that does not hold is a result, not an error.
@@ -107,7 +110,7 @@ func (w *proposal) isFor(e *raftpb.Entry) bool {
 
 // assignProposalIndexes matches new entries to the proposals without an index. Only the leader of a term creates its
 // entries, so entries with data are this leader's proposals, in order. Raft replaces a conf change that it does not accept
-// by an empty entry; such a proposal fails.
+// by an empty entry; such a proposal fails when the next entry with data shows that.
 func (p *peer) assignProposalIndexes(entries []*raftpb.Entry) {
 	q := &p.proposals
 	for _, e := range entries {

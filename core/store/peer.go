@@ -87,6 +87,7 @@ func (p *peer) raftConfig() *raft.Config {
 		MaxInflightMsgs:             cfg.Limits.InflightMessagesMax,
 		CheckQuorum:                 p.checksQuorum(),
 		PreVote:                     cfg.PreVote,
+		ReadOnlyOption:              raft.ReadOnlySafe,
 		StepDownOnRemoval:           true,
 		DisableProposalForwarding:   true,
 		DisableConfChangeValidation: !p.changesMembersOneAtATime(),

@@ -16,7 +16,7 @@ import (
 //  1. The leader waits until it has applied an entry of its own term (appliedOwnTerm). From then on, its commit index covers all
 //     that earlier leaders have committed.
 //  2. After the read has arrived, the leader notes its commit index, the read index, and sends a round of heartbeats
-//     (requestReadIndex). A read never joins a round that has already begun.
+//     (requestReadIndex, raft.ReadOnlySafe). A read never joins a round that has already begun.
 //  3. A quorum responds in the leader's term (confirmReads). A newer leader needs the vote of one of them, so there was none when
 //     the read arrived, and every write that was acknowledged by then is at or below the read index.
 //  4. The leader waits until it has applied the read index, and reads its keys (serveReads).
@@ -48,7 +48,8 @@ type readQueue struct {
 	queued []read
 	// pending wait for the confirmation of their round, and then until their index is applied.
 	pending []read
-	// lastRound counts the rounds of the current leadership.
+	// lastRound counts the rounds of the current leadership. Raft drops its own when a leadership ends, and counts only responses
+	// of the current term, so a round of an earlier leadership with the same number is never confirmed later.
 	lastRound uint64
 	// roundStarts has the start times of the rounds that are not confirmed yet, on the clock of Config.Now. Rounds are confirmed
 	// in order, so these are the newest ones, and the last belongs to lastRound.

@@ -9,7 +9,8 @@ import (
 	"raftplay/server/classroom/internal/clusters"
 )
 
-// device is what a room knows of a student's browser tab. It gets its id from the server, so that it cannot invent others.
+// device is what a room knows of a student's browser: all pages that present the same token. It gets its id from the server,
+// so that it cannot invent others.
 type device struct {
 	id string
 	// name is friendly, and own is what its user has typed.

@@ -13,10 +13,11 @@ import (
 // While the poll is open, the teacher only sees how many have voted. When the teacher reveals it, poll.tally adds up the ballots, and
 // the result is final: it becomes part of the question, which all pages are told. A second round has ballots of its own.
 //
+// A device that is removed from the room, for example to make space for another, loses its vote in an open poll (Room.remove).
 // Ballots that were cast at other servers pass through Room.record as well, if they are newer than the device's ballot here.
 
 const (
-	// questionsMax and votesMax bound what a room keeps. Beyond that, it forgets the questions that were asked first.
+	// questionsMax and votesMax bound what a room keeps. Beyond that, it forgets questions without votes, and then the oldest.
 	questionsMax = 200
 	votesMax     = 100_000
 )

@@ -2,7 +2,8 @@
 //
 // To add a subcommand, write a method like [ctl.deleteCommand], and add it to the list in [Command]. Its RunE checks the arguments and
 // passes the work to [ctl.run], which connects to the cluster. The work ends with [ctl.printf] or [ctl.print], which take care of --json.
-// Each subcommand also needs a line in commandLines (server/raftplay/promises_probes_test.go), so that the next release records it.
+// Each subcommand also needs a line with --json in commandLines (server/raftplay/promises_probes_test.go), so that the next
+// release records it.
 //
 //	keys.go      get, put, delete, seek and scan
 //	admin.go     split, peer, transfer and compact

@@ -63,7 +63,7 @@ class Teaching {
   readonly #run = $derived.by(() => {
     if (this.#source) return JSON.stringify(this.#source);
     const isRun = contributions.activity.ownsRun || (learn.player?.wandered && !sharedFile.needsConsent);
-    return isRun && onScreen.status && onScreen.seq > 0 ? `${onScreen.runNumber} ${onScreen.runs} ${onScreen.status.branchId} ${onScreen.status.actions}` : "";
+    return isRun && onScreen.status && onScreen.seq > 0 ? `${onScreen.runNumber} ${onScreen.runsBegun} ${onScreen.status.branchId} ${onScreen.status.actions}` : "";
   });
   /** The run whose positions the class can follow. */
   #sent = "";

@@ -119,7 +119,7 @@ export class Comparison {
       other: () => capitalize(describeOwnSettings(run.config!, own)) || (without.length > 0 ? t("With {commands}", { commands: commands() }) : t("The other run")),
     };
     this.#isFork = false;
-    this.#run = onScreen.runs;
+    this.#run = onScreen.runsBegun;
     const other = (this.#other = new Simulation(this.#newViewer()));
     other.start();
     const reply = await other.send({ case: "reset", value: { run } });
@@ -188,7 +188,7 @@ export class Comparison {
     clearTimeout(this.#resting);
     // The user goes on with the branch, so it no longer belongs to the other run.
     if (onScreen.status?.branchId === this.#keptId) this.#keptId = 0;
-    if (this.#run !== onScreen.runs) this.#stop();
+    if (this.#run !== onScreen.runsBegun) this.#stop();
     else if (this.open) this.#moving ??= this.#move();
   }
 
@@ -223,12 +223,12 @@ export class Comparison {
 
   async #fork(title: () => string): Promise<Simulation | null> {
     this.#stop();
-    const { runs: runsBefore, signal } = onScreen;
+    const { runsBegun: runsBefore, signal } = onScreen;
     const turn = this.#turn;
     await playback.paused();
     if (signal.aborted) return null;
     const other = (await runs.simulation?.fork(this.#newViewer())) ?? null;
-    if (turn !== this.#turn || runsBefore !== onScreen.runs) {
+    if (turn !== this.#turn || runsBefore !== onScreen.runsBegun) {
       other?.stop();
       return null;
     }
@@ -240,7 +240,7 @@ export class Comparison {
   }
 
   #begin(): void {
-    this.#run = onScreen.runs;
+    this.#run = onScreen.runsBegun;
     this.#branches = "";
     this.#remove();
     this.target = "both";

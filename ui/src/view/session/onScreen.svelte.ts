@@ -1,9 +1,11 @@
 /**
  * What the page shows: one instant of one run. Any panel may read all of it, and nothing in it changes anything.
  *
- * A panel may also read `contributions` (what the activity and its extensions bring), `eventList`, `sharedSelection` and `preferences`.
+ * A panel may also read `contributions`, which is what the activity and its extensions bring. It may read and change the state of the page
+ * itself, which never affects a run: `sharedSelection`, `eventList`, `preferences`, `dialogs` and the other small files of this folder.
  * To act, it imports the part for that job: `playback` moves in time, `commands` acts on the cluster, `runs` replaces or exports the run,
- * `showRegion` chooses the region, `notices` tells the user something, and `extensions` adds to the activity.
+ * `showRegion` chooses the region, `notices` tells the user something, and `extensions` adds to the activity. A folder's row in
+ * core/imports_ui_test.go must name those of them that change the run or the activity.
  *
  * The stage, the table of logs, the inside of a store and the widgets import nothing from this folder: they get what they show as props.
  */
@@ -41,7 +43,7 @@ class OnScreen {
   regionId = $derived(this.region?.id ?? 1);
 
   /** How many runs the source has begun. */
-  runs = $state(0);
+  runsBegun = $state(0);
   /** Increases with each run that begins. A run that is replayed after a failure is still the same. */
   runNumber = $state(0);
   /** The events of the whole run; null at its start. A new object whenever there may be more of them. */
@@ -95,7 +97,7 @@ export function writeState(state: SessionState): void {
   const stores = cluster.stores.filter((s) => s.up || !current.last("hasLeft")?.(s.id));
   if (stores.length < cluster.stores.length) cluster = { ...cluster, stores };
   if (cluster.stores !== onScreen.cluster.stores) nameStores(cluster.stores);
-  Object.assign(writableScreen, { cluster, history, checkResults, status, branches, hello, runs });
+  Object.assign(writableScreen, { cluster, history, checkResults, status, branches, hello, runsBegun: runs });
   writableScreen.nowMicros = Number(status?.nowMicros ?? 0n);
   writableScreen.playing = status?.playing ?? false;
   writableScreen.speedPpm = Number(status?.speedPpm ?? 0n);

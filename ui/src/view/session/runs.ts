@@ -46,7 +46,7 @@ class Runs {
     const { runs: runsBefore, status } = current.state;
     const reply = await this.replaceRun(run, options.restorePosition === true, options.play === true);
     if (signal.aborted) return;
-    if (reply?.failure && status && onScreen.runs !== runsBefore) {
+    if (reply?.failure && status && onScreen.runsBegun !== runsBefore) {
       // The new run had begun. The core is back at the previous one, but the page needs its events again.
       await activity.source.send({ case: "seek", value: { seq: 1n } });
       await activity.source.send({ case: "seek", value: { seq: status.seq, nowMicros: status.nowMicros } });

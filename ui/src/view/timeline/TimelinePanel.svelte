@@ -61,7 +61,7 @@
   $effect(() => () => timelineWindow.stopAnimation());
 
   // A check's result applies to one branch of one run.
-  const run = $derived(`${onScreen.runs}/${onScreen.status?.branchId ?? 0}`);
+  const run = $derived(`${onScreen.runsBegun}/${onScreen.status?.branchId ?? 0}`);
   $effect(() => {
     void run;
     return () => historyCheck.clear();
