@@ -53,7 +53,7 @@ function storedSoFar(page: Page): Promise<{ files: IDBValidKey[]; actions: numbe
 }
 
 test("a live cluster", async ({ page, playground, program, server }) => {
-  // server/raftplay/earlier_page_test.go repeats the commands with this leader.
+  // server/raftplay/internal/serve/earlier_page_test.go repeats the commands with this leader.
   execFileSync(program, ["ctl", "transfer", "3", "--endpoints", server.endpoints, "--timeout", "3m"]);
   const messages: object[] = [];
   page.on("websocket", (socket) => {
