@@ -181,13 +181,13 @@ func (r *Room) end(reason error) {
 	}
 	r.ended = true
 	r.of.forget(r)
+	r.dropFile()
 	for p := range r.pages {
 		p.end(reason)
 	}
 	if r.awayEnds != nil {
 		r.awayEnds.Stop()
 	}
-	r.dropFile()
 	r.letWatch(nil)
 	r.Clusters.Close(reason)
 }
