@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -161,6 +162,11 @@ func TestAFolderInUseIsRefusedWhicheverPathNamesIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(filepath.Dir(o.Dir))
+	// After it has opened, the running engine changes its own files in the background.
+	for e.db.Metrics().Compact.NumInProgress+e.db.Metrics().Flush.NumInProgress > 0 {
+		runtime.Gosched()
+	}
+	e.db.TestOnlyWaitForCleaning()
 	before := contents(t, o.Dir)
 	for _, dir := range []string{o.Dir, "store", "./store/../store/", link} {
 		again := o

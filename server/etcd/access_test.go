@@ -61,7 +61,10 @@ func TestMetricsComeFromTheURLOfTheirMember(t *testing.T) {
 			cfg.Metrics = append(cfg.Metrics, m.MetricsURL+"/metrics")
 		}
 		p := open(t, cfg)
-		p.await("the member reports its database", func() bool { return len(p.metrics.GetMembers()) == 1 })
+		p.await("the member reports its database, and its syncs if it has their URL", func() bool {
+			c.Put(m, "k", "v") // Later reports have only the syncs since an earlier one.
+			return len(p.metrics.GetMembers()) == 1 && (!own || p.metrics.Members[0].GetSyncP99Micros() > 0)
+		})
 		if got := p.metrics.Members[0]; got.GetDatabaseBytes() == 0 || got.GetSyncP99Micros() > 0 != own {
 			t.Errorf("with the URL of its own metrics (%v), it reports %v", own, got)
 		}
