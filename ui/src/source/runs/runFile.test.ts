@@ -7,7 +7,7 @@ import { withNote } from "./runNote";
 import { decodeShareLink, encodeShareLink } from "./shareLink";
 
 test("a run with former names of fields and enum values opens", () => {
-  const run = parseRun(gunzipSync(readFileSync("../server/raftplay/testdata/run-old-names.json.gz")).toString());
+  const run = parseRun(gunzipSync(readFileSync("../server/raftplay/internal/sim/testdata/run-old-names.json.gz")).toString());
   expect(run.config?.filters[0].action).toBe(FilterAction.DELAY);
   expect(run.actions).toHaveLength(5);
 });
