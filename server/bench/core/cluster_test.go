@@ -4,22 +4,11 @@ import "testing"
 
 func TestRawAndSimulatedClusterSendTheSameMessages(t *testing.T) {
 	const commands = 200
-	b, err := newRawCluster()
-	if err != nil {
-		t.Fatal(err)
-	}
-	w, err := newSimCluster(true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	b, w := newRawCluster(), newSimCluster(true)
 	before := w.world.Counts().MessagesSent
 	for range commands {
-		if err := b.propose(commandBytes()); err != nil {
-			t.Fatal(err)
-		}
-		if err := w.propose(); err != nil {
-			t.Fatal(err)
-		}
+		b.propose(commandBytes())
+		w.propose()
 	}
 	if err := w.checkApplied(); err != nil {
 		t.Error(err)

@@ -2,9 +2,11 @@ package main
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"runtime"
 	"slices"
 	"strconv"
@@ -15,15 +17,8 @@ import (
 )
 
 // printLogs measures `raftplay explain` from the text of logs to the answer.
-func printLogs(rounds int) error {
-	busy, err := busyLog("very-slow-disk")
-	if err != nil {
-		return err
-	}
-	text, err := busyLog("leader-disk-stall@3.4.23")
-	if err != nil {
-		return err
-	}
+func printLogs(rounds int) {
+	busy, text := busyLog("very-slow-disk"), busyLog("leader-disk-stall@3.4.23")
 	fmt.Printf("\n%-66s %12s %14s %8s\n", "explaining logs, on one core", "median", "share of raw", "target")
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for _, c := range []struct {
@@ -55,27 +50,24 @@ func printLogs(rounds int) error {
 	fmt.Printf("%-66s %12.1f %14s %8s\n", "time for ten times the lines (ratio)", seconds[1]/seconds[0], "", "12")
 	fmt.Printf("%-66s %12.1f %14s %8s\n", "time for ten times the changes of leader, 15,000 (ratio)", seconds[3]/seconds[2], "", "12")
 	fmt.Printf("%-66s %12.1f %14s %8s\n", "memory for ten times the lines, with the same findings (ratio)", kept[1]/kept[0], "", "")
-	return nil
 }
 
 // validationSpeed returns at how many MB/s encoding/json checks the lines of a log, without reading any value.
 func validationSpeed(rounds int, log []byte) float64 {
-	var speeds []float64
-	for range max(rounds, 1) {
+	return float64(len(log)) / 1e6 / medianOf(rounds, func() float64 {
 		began := time.Now()
 		for line := range bytes.Lines(log) {
 			json.Valid(line)
 		}
-		speeds = append(speeds, float64(len(log))/1e6/time.Since(began).Seconds())
-	}
-	return median(speeds)
+		return time.Since(began).Seconds()
+	})
 }
 
 // explainTimes explains logs in turns. It returns for each the median of the seconds, and the most memory that its answer kept.
 func explainTimes(rounds int, logs ...[]byte) (seconds, kept []float64) {
 	times := make([][]float64, len(logs))
 	kept = make([]float64, len(logs))
-	for range max(rounds, 1) {
+	for range rounds {
 		for i, log := range logs {
 			before, began, l := liveBytes(), time.Now(), &etcdlog.Logs{}
 			file := l.File("log")
@@ -96,13 +88,49 @@ func explainTimes(rounds int, logs ...[]byte) (seconds, kept []float64) {
 }
 
 // busyLog returns the log of a real incident, and then its warnings and traces again and again.
-func busyLog(incident string) ([]byte, error) {
+func busyLog(incident string) []byte {
 	const logBytes = 30 << 20
-	log, routine, err := readLog(incident+"/m1.log", "took too long", "trace[", "request stats")
-	if err != nil {
-		return nil, err
+	log, routine := readLog(incident+"/m1.log", "took too long", "trace[", "request stats")
+	return append(log, bytes.Repeat(routine, logBytes/len(routine))...)
+}
+
+// readLogs returns how many megabytes of etcd's logs are read per second. Most lines of a busy cluster are warnings about slow requests.
+func readLogs(length time.Duration) float64 {
+	const folder = "very-slow-disk/"
+	logs, read := &etcdlog.Logs{}, 0
+	var spent time.Duration
+	for _, name := range []string{"m1.log", "m2.log", "m3.log"} {
+		content, routine := readLog(folder+name, "took too long")
+		runtime.GC()
+		file, began := logs.File(name), time.Now()
+		for _, _ = file.Write(content); time.Since(began) < length/3; read += len(routine) {
+			_, _ = file.Write(routine) // It never fails.
+		}
+		_ = file.Close()
+		spent += time.Since(began)
 	}
-	return append(log, bytes.Repeat(routine, logBytes/len(routine))...), nil
+	if len(logs.Changes()) == 0 {
+		failf("%s: no change of leader was found", folder)
+	}
+	return float64(read) / 1e6 / spent.Seconds()
+}
+
+// readLog returns a log of a real incident, and those of its lines that have one of the phrases.
+func readLog(name string, phrases ...string) (log, routine []byte) {
+	packed, err := os.ReadFile("core/etcdlog/testdata/incidents/" + name + ".gz")
+	if err != nil {
+		failf("run the benchmark in the repository's folder: %v", err)
+	}
+	log = mustGet(io.ReadAll(mustGet(gzip.NewReader(bytes.NewReader(packed)))))
+	for line := range bytes.Lines(log) {
+		if slices.ContainsFunc(phrases, func(phrase string) bool { return bytes.Contains(line, []byte(phrase)) }) {
+			routine = append(routine, line...)
+		}
+	}
+	if len(routine) == 0 {
+		failf("%s has no slow requests", name)
+	}
+	return log, routine
 }
 
 func wrap(log []byte, wrapLine func(string) string) []byte {

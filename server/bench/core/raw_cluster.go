@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"log"
 
@@ -29,7 +28,7 @@ type rawCluster struct {
 }
 
 // newRawCluster returns five nodes, of which node 1 is the leader.
-func newRawCluster() (*rawCluster, error) {
+func newRawCluster() *rawCluster {
 	b := &rawCluster{}
 	quiet := &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}
 	voters := []uint64{1, 2, 3, 4, 5}
@@ -37,42 +36,31 @@ func newRawCluster() (*rawCluster, error) {
 		b.storages[i] = raft.NewMemoryStorage()
 		snapshot := &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{
 			Index: new(uint64(1)), Term: new(uint64(1)), ConfState: &raftpb.ConfState{Voters: voters}}}
-		if err := b.storages[i].ApplySnapshot(snapshot); err != nil {
-			return nil, err
-		}
-		node, err := raft.NewRawNode(&raft.Config{
+		must(b.storages[i].ApplySnapshot(snapshot))
+		b.nodes[i] = mustGet(raft.NewRawNode(&raft.Config{
 			ID: uint64(i + 1), ElectionTick: 15, HeartbeatTick: 3, Storage: b.storages[i], MaxSizePerMsg: 1 << 20,
 			MaxInflightMsgs: 256, PreVote: true, CheckQuorum: true, DisableProposalForwarding: true, Logger: quiet,
-		})
-		if err != nil {
-			return nil, err
-		}
-		b.nodes[i] = node
+		}))
 	}
-	if err := b.nodes[0].Campaign(); err != nil {
-		return nil, err
-	}
+	must(b.nodes[0].Campaign())
 	for b.step() {
 	}
 	if state := b.nodes[0].BasicStatus().RaftState; state != raft.StateLeader {
-		return nil, fmt.Errorf("node 1 is %v, not the leader", state)
+		failf("node 1 is %v, not the leader", state)
 	}
 	b.messages, b.commits = 0, 0
-	return b, nil
+	return b
 }
 
 // propose commits a command. Messages that are not needed for that may remain in the inboxes.
-func (b *rawCluster) propose(command []byte) error {
+func (b *rawCluster) propose(command []byte) {
 	before := b.commits
-	if err := b.nodes[0].Propose(command); err != nil {
-		return err
-	}
+	must(b.nodes[0].Propose(command))
 	for b.commits == before {
 		if !b.step() {
-			return fmt.Errorf("nothing is on its way after %d commits", b.commits)
+			failf("nothing is on its way after %d commits", b.commits)
 		}
 	}
-	return nil
 }
 
 // step lets every node handle its messages and then do its work. It returns false if there was nothing to do.
@@ -114,16 +102,5 @@ func (b *rawCluster) processReady(i int, ready raft.Ready) {
 	b.nodes[i].Advance(ready)
 }
 
-// must panics on errors of raft's memory storage, which fails only if it is used incorrectly.
-func must(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
-
 // commandBytes returns a command as long as the log entry that the store writes for a put.
-func commandBytes() []byte {
-	encoded, err := proto.Marshal(put(1).GetPropose().GetRequest())
-	must(err)
-	return encoded
-}
+func commandBytes() []byte { return mustGet(proto.Marshal(put(1).GetPropose().GetRequest())) }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"time"
 
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -40,7 +41,7 @@ func configuration() *sessionpb.Config {
 }
 
 // newSimCluster returns a cluster that has a leader. With observed, every event is checked, encoded and recorded.
-func newSimCluster(observed bool) (*simCluster, error) {
+func newSimCluster(observed bool) *simCluster {
 	w := &simCluster{}
 	var observers []sim.Observer
 	if observed {
@@ -48,38 +49,35 @@ func newSimCluster(observed bool) (*simCluster, error) {
 		w.recorder.bytes = make([]byte, 0, recordBytesMax+recordBytesMax/8)
 		observers = []sim.Observer{checks, &w.recorder}
 	}
-	var err error
-	if w.world, err = sim.New(configuration(), observers...); err != nil {
-		return nil, err
-	}
+	w.world = mustGet(sim.New(configuration(), observers...))
 	if !w.world.RunWhile(electionMicrosMax, func() bool { return w.world.Leader() == 0 }) {
-		return nil, fmt.Errorf("no leader after %d s", electionMicrosMax/1_000_000)
+		failf("no leader after %d s", electionMicrosMax/1_000_000)
 	}
-	return w, nil
+	return w
 }
 
 // propose sends one put and waits for the response.
-func (w *simCluster) propose() error {
+func (w *simCluster) propose() {
 	w.puts++
 	before := w.world.Counts().OperationsEnded
-	if _, err := w.world.Act(put(w.puts)); err != nil {
-		return err
-	}
+	mustGet(w.world.Act(put(w.puts)))
 	deadline := w.world.Now() + commandMicrosMax
 	if !w.world.RunWhile(deadline, func() bool { return w.world.Counts().OperationsEnded == before }) {
-		return fmt.Errorf("put %d had no answer", w.puts)
+		failf("put %d had no answer", w.puts)
 	}
-	return nil
+}
+
+// measure returns the messages per second.
+func (w *simCluster) measure(length time.Duration) float64 {
+	speed := messagesPerSecond(length, w.propose, func() uint64 { return w.world.Counts().MessagesSent })
+	must(w.checkApplied())
+	return speed
 }
 
 // checkApplied returns an error unless every put was applied without violations.
 func (w *simCluster) checkApplied() error {
-	var applied uint64
-	if view, ok := w.world.Store(w.world.Leader()).PeerStatus(1); ok {
-		applied = view.Applied
-	}
-	if applied < w.puts {
-		return fmt.Errorf("%d puts, but only %d entries applied", w.puts, applied)
+	if view, _ := w.world.Store(w.world.Leader()).PeerStatus(1); view.Applied < w.puts {
+		return fmt.Errorf("%d puts, but only %d entries applied", w.puts, view.Applied)
 	}
 	if w.recorder.violations > 0 {
 		return fmt.Errorf("the checks found %d violations", w.recorder.violations)

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
-	"time"
 
 	"raftplay/core/check"
 	"raftplay/core/check/history"
@@ -15,8 +15,8 @@ import (
 const swarmSeeds = 40
 
 // printSwarm measures the cost of the checks: swarm runs with and without them, and histories of several lengths.
-func printSwarm(rounds int) error {
-	fmt.Printf("\n%-66s %12s\n", "swarm runs and their checks, one core, "+platform(), "median")
+func printSwarm(rounds int) {
+	fmt.Printf("\n%-66s %12s\n", "swarm runs and their checks, one core, "+native, "median")
 	var alone float64
 	for _, kind := range []struct {
 		what      string
@@ -29,41 +29,22 @@ func printSwarm(rounds int) error {
 		}},
 	} {
 		var micros int64
-		seconds, err := repeat(rounds, func() (float64, error) {
-			began := time.Now()
-			var err error
-			micros, err = playSwarm(kind.observers)
-			return time.Since(began).Seconds(), err
-		})
-		if err != nil {
-			return err
-		}
-		if alone == 0 {
-			alone = seconds
-		}
+		seconds := medianOf(rounds, func() float64 { return secondsOf(func() { micros = playSwarm(kind.observers) }) })
+		alone = cmp.Or(alone, seconds)
 		fmt.Printf("%-66s %12.0f %10.2f×\n", kind.what+" (seeds a minute)", swarmSeeds*60/seconds, seconds/alone)
 		fmt.Printf("%-66s %12.0f\n", "  simulated seconds a second", float64(micros)/1e6/seconds)
 	}
 	for _, operations := range []int{100, 1_000, 10_000} {
-		clientHistory, err := recordHistory(operations)
-		if err != nil {
-			return err
-		}
-		millis, err := repeat(rounds, func() (float64, error) {
-			began := time.Now()
-			verdict := history.Check(clientHistory)
-			if verdict.GetKind() != sessionpb.VerdictKind_VERDICT_KIND_LINEARIZABLE {
-				return 0, fmt.Errorf("a sound history: %s", verdict.GetMessage())
+		clientHistory := recordHistory(operations)
+		checkHistory := func() {
+			if verdict := history.Check(clientHistory); verdict.GetKind() != sessionpb.VerdictKind_VERDICT_KIND_LINEARIZABLE {
+				failf("a sound history: %s", verdict.GetMessage())
 			}
-			return float64(time.Since(began).Microseconds()) / 1000, nil
-		})
-		if err != nil {
-			return err
 		}
+		millis := 1000 * medianOf(rounds, func() float64 { return secondsOf(checkHistory) })
 		fmt.Printf("%-66s %12.1f\n", fmt.Sprintf("linearizability of %d operations by 8 clients on 16 keys (ms)", operations), millis)
 	}
 	fmt.Println("target: 300 checked seeds per minute natively; checks at most double the time without observers")
-	return nil
 }
 
 // discardEvents is an observer that does nothing.
@@ -71,27 +52,21 @@ type discardEvents struct{}
 
 func (discardEvents) Event(*sessionpb.Event) {}
 
-func playSwarm(observers func(w **sim.World) []sim.Observer) (micros int64, err error) {
+func playSwarm(observers func(w **sim.World) []sim.Observer) (micros int64) {
 	for seed := uint64(1); seed <= swarmSeeds; seed++ {
 		var w *sim.World
-		player, err := sim.NewPlayer(generate.SwarmRun(seed, false), observers(&w)...)
-		if err != nil {
-			return 0, err
-		}
+		player := mustGet(sim.NewPlayer(generate.SwarmRun(seed, false), observers(&w)...))
 		w = player.World
-		for more := true; more; {
-			if more, err = player.Next(); err != nil {
-				return 0, err
-			}
+		for mustGet(player.Next()) {
 		}
 		micros += w.Now()
 	}
-	return micros, nil
+	return micros
 }
 
 // recordHistory returns the history of eight clients of registers, with at least the given number of operations, while
 // stores crash and the network loses one message in fifty.
-func recordHistory(operations int) (*sessionpb.History, error) {
+func recordHistory(operations int) *sessionpb.History {
 	cfg := sim.DefaultConfig()
 	cfg.Network.LossPpm, cfg.Raft.BaseTickMicros = 20_000, 20_000
 	cfg.Workloads = []*sessionpb.Workload{{
@@ -99,10 +74,7 @@ func recordHistory(operations int) (*sessionpb.History, error) {
 		ThinkMicros: 50_000, TimeoutMicros: 300_000, AttemptsMax: 2,
 	}}
 	recorder := history.NewCollector()
-	w, err := sim.New(cfg, recorder)
-	if err != nil {
-		return nil, err
-	}
+	w := mustGet(sim.New(cfg, recorder))
 	for second := int64(1); recorder.Len() < operations; second++ {
 		store, action := 1+uint64(second/2)%5, &sessionpb.Action{}
 		if second%2 == 0 {
@@ -113,5 +85,5 @@ func recordHistory(operations int) (*sessionpb.History, error) {
 		_, _ = w.Act(action) // it may be up, or down, already
 		w.RunUntil(second * 1_000_000)
 	}
-	return recorder.History(w.Now()), nil
+	return recorder.History(w.Now())
 }
