@@ -49,7 +49,7 @@ func (b *branch) positionBefore(seq uint64) position {
 }
 
 // act executes an action now. If the branch has a future, a new branch begins here.
-func (s *Session) act(id uint64, given *sessionpb.Action) error {
+func (s *Session) act(given *sessionpb.Action) error {
 	w := s.world
 	if given == nil {
 		return errors.New("the action is empty")
@@ -80,8 +80,8 @@ func (s *Session) act(id uint64, given *sessionpb.Action) error {
 	s.pending = append(s.pending, events...)
 	s.showPending()
 	s.stopAtViolation(events)
-	s.reply(&sessionpb.Reply{CommandId: id, Result: &sessionpb.Reply_Act{Act: &sessionpb.ActResult{OperationId: operation}}})
-	return errReplied
+	s.result.Result = &sessionpb.Reply_Act{Act: &sessionpb.ActResult{OperationId: operation}}
+	return nil
 }
 
 var errTooManyBranches = fmt.Errorf("the run has %d branches, which is the limit: start a new run", branchesMax)
@@ -143,10 +143,8 @@ func (s *Session) setBranches(list *sessionpb.BranchList) error {
 			positions: w.branch.positions[:1:1], headSeq: b.GetHeadSeq(),
 		}
 	}
-	to, done := branches[id-1], w.branch.actions[:w.action]
-	isSame := func(a, b *sessionpb.Action) bool { return a == b || proto.Equal(a, b) }
-	if len(to.actions) < w.action || !proto.Equal(to.config, w.branch.config) || !slices.EqualFunc(to.actions[:w.action], done, isSame) ||
-		len(to.actions) > w.action && to.actions[w.action].GetAtMicros() < w.Now() {
+	to := branches[id-1]
+	if !w.sharesPast(to) || len(to.actions) > w.action && to.actions[w.action].GetAtMicros() < w.Now() {
 		return fmt.Errorf("branch %d has another past", id)
 	}
 	watches, err := newWatches(s, list.GetWatches())
@@ -201,17 +199,25 @@ func newBoundChecker() *boundChecker {
 // newBranchWorld returns the world of a branch at its start. Observers see the run from its first event, or not at all.
 func newBranchWorld(b *branch, observed bool) (*branchWorld, error) {
 	w := &branchWorld{branch: b, checker: newBoundChecker()}
-	var observers []sim.Observer
 	if observed {
-		observers = []sim.Observer{w.checker.Checker, w}
+		return w, w.start(w.checker.Checker, w)
 	}
-	world, err := sim.New(b.config, observers...)
-	if err != nil {
-		return nil, err
+	return w, w.start()
+}
+
+func (w *branchWorld) start(observers ...sim.Observer) (err error) {
+	if w.World, err = sim.New(w.branch.config, observers...); err == nil {
+		w.checker.world = w.World
+		w.SetSeq(w.EventsAtStart()) // even if nobody observed them
 	}
-	w.World, w.checker.world = world, world
-	world.SetSeq(world.EventsAtStart()) // even if nobody observed them
-	return w, nil
+	return err
+}
+
+// sharesPast reports whether a branch begins with what the world has done.
+func (w *branchWorld) sharesPast(b *branch) bool {
+	isSame := func(a, b *sessionpb.Action) bool { return a == b || proto.Equal(a, b) }
+	return len(b.actions) >= w.action && proto.Equal(b.config, w.branch.config) &&
+		slices.EqualFunc(b.actions[:w.action], w.branch.actions[:w.action], isSame)
 }
 
 // Event implements sim.Observer.

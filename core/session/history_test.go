@@ -109,7 +109,8 @@ func TestTooLargeHistoryIsNotSent(t *testing.T) {
 		"the run has more than 10 client operations, which is the limit": func(g *historyJob) { g.operationsMax = 10 },
 		"KiB; the limit is 1 KiB: check an earlier moment of the run":    func(g *historyJob) { g.bytesMax = 1 << 10 },
 	} {
-		if err := v.s.startHistory(77); err != nil {
+		v.s.result = &sessionpb.Reply{CommandId: 77}
+		if err := v.s.startHistory(); err != nil {
 			t.Fatal(err)
 		}
 		limit(v.s.job.(*historyJob))

@@ -3,8 +3,6 @@ package session
 import (
 	"errors"
 
-	"google.golang.org/protobuf/proto"
-
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -20,12 +18,9 @@ type inspectedWorld struct {
 }
 
 // insideJob plays the copy through the steps that a GetInside asks for. It builds events only for these steps.
-type insideJob struct {
-	id    uint64
-	asked *sessionpb.GetInside
-}
+type insideJob struct{ asked *sessionpb.GetInside }
 
-func (s *Session) startInside(id uint64, asked *sessionpb.GetInside) error {
+func (s *Session) startInside(asked *sessionpb.GetInside) error {
 	if asked == nil || asked.StoreId == 0 || asked.ThroughStep < asked.FromStep || asked.ThroughStep-asked.FromStep >= insideStepsMax {
 		return errors.New("the query needs a store, and 1 to 1,000 steps")
 	}
@@ -38,7 +33,7 @@ func (s *Session) startInside(id uint64, asked *sessionpb.GetInside) error {
 		s.inspected = &inspectedWorld{world: world, storeID: asked.StoreId, inspector: world.Inspect(asked.StoreId)}
 	}
 	s.inspected.world.branch = b
-	s.job = &insideJob{id: id, asked: asked}
+	s.job = &insideJob{asked: asked}
 	return nil
 }
 
@@ -49,13 +44,8 @@ func (w *inspectedWorld) canAnswer(asked *sessionpb.GetInside) bool {
 
 // canFollow reports whether the world's past is that of a branch.
 func (w *branchWorld) canFollow(b *branch) bool {
-	if len(b.actions) < w.action || !proto.Equal(b.config, w.branch.config) {
+	if !w.sharesPast(b) {
 		return false
-	}
-	for i, done := range w.branch.actions[:w.action] {
-		if done != b.actions[i] && !proto.Equal(done, b.actions[i]) {
-			return false
-		}
 	}
 	if len(b.actions) == w.action {
 		return true
@@ -63,8 +53,6 @@ func (w *branchWorld) canFollow(b *branch) bool {
 	next := b.actions[w.action]
 	return next.AtMicros > w.Now() || next.AtMicros == w.Now() && (next.ByTime || next.AfterStep >= w.Steps())
 }
-
-func (j *insideJob) command() uint64 { return j.id }
 
 func (j *insideJob) status(s *Session) *sessionpb.Work {
 	return &sessionpb.Work{Description: "replaying the run", Done: s.inspected.world.Steps(), Total: j.asked.ThroughStep}
@@ -79,7 +67,7 @@ func (j *insideJob) work(s *Session) (bool, error) {
 			step++
 		}
 		if !ok || step > j.asked.ThroughStep || w.CheckLimits(micros) != nil {
-			s.reply(&sessionpb.Reply{CommandId: j.id, Insides: s.inspected.insidesFrom(j.asked.FromStep)})
+			s.result.Insides = s.inspected.insidesFrom(j.asked.FromStep)
 			return true, nil
 		}
 		s.inspected.observe(step >= j.asked.FromStep)

@@ -20,10 +20,10 @@ const (
 	elapsedMicrosMax = 400_000 // of one request, so that a viewer that was away does not skip anything
 )
 
-func (s *Session) startPlay(id uint64, p *sessionpb.Play) error {
+func (s *Session) startPlay(p *sessionpb.Play) error {
 	switch p.GetPace() {
 	case sessionpb.Pace_PACE_INSTANT:
-		return s.playInstantly(id, p)
+		return s.playInstantly(p)
 	case sessionpb.Pace_PACE_STORY:
 		if f := p.GetFlightMicros(); f < flightMicrosMin || f > flightMicrosMax {
 			return fmt.Errorf("a message in flight must be shown for %d ms to %d ms, not %d ms",

@@ -14,22 +14,22 @@ import (
 // replaySteps is how many steps are replayed without observers before the budget is checked.
 const replaySteps = 256
 
-// replay repeats the run in a new world up to the current position, with another observer.
+// replay repeats the run in a new world up to the current position, with another observer or with none.
 type replay struct {
 	run   *sessionpb.Run
 	world *branchWorld
 }
 
-func (s *Session) startReplay(watcher sim.Observer) (*replay, error) {
+func (s *Session) startReplay(observers ...sim.Observer) (*replay, error) {
 	b := &branch{id: 1, config: s.world.branch.config, actions: s.world.branch.actions[:s.world.action]}
 	w := &branchWorld{branch: b, checker: newBoundChecker()}
-	world, err := sim.New(b.config, watcher, w.checker.Checker)
-	if err != nil {
-		return nil, err
+	if len(observers) > 0 {
+		observers = append(observers, w.checker.Checker) // Violations are events of the run.
 	}
-	w.World, w.checker.world = world, world
-	return &replay{run: s.Run(), world: w}, nil
+	return &replay{run: s.Run(), world: w}, w.start(observers...)
 }
+
+var errReplayDiffers = errors.New("replaying the run gave a different result: this is a bug in raftplay")
 
 // work replays some steps and reports whether it has reached the session's position.
 func (r *replay) work() (done bool, err error) {
@@ -38,7 +38,7 @@ func (r *replay) work() (done bool, err error) {
 			return true, nil
 		}
 		if !r.world.runNext() {
-			return true, errors.New("replaying the run gave a different result: this is a bug in raftplay")
+			return true, errReplayDiffers
 		}
 	}
 	return false, nil
@@ -50,7 +50,6 @@ func (r *replay) progress(what string) *sessionpb.Work {
 
 // resumeRunJob replays a run up to the position at which it was shared.
 type resumeRunJob struct {
-	id  uint64
 	run *sessionpb.Run
 	// otherVersion means that the position may not fit exactly; see sim.World.Reached.
 	otherVersion bool
@@ -60,8 +59,6 @@ type resumeRunJob struct {
 		world    *branchWorld
 	}
 }
-
-func (j *resumeRunJob) command() uint64 { return j.id }
 
 func (j *resumeRunJob) status(s *Session) *sessionpb.Work {
 	return &sessionpb.Work{
@@ -85,7 +82,6 @@ func (j *resumeRunJob) replay(s *Session) (bool, error) {
 			if err := s.world.AdvanceTo(j.run.GetNowMicros()); err != nil {
 				return true, fmt.Errorf("the run's position cannot be restored: %w", err)
 			}
-			s.reply(&sessionpb.Reply{CommandId: j.id})
 			return true, nil
 		}
 		if !s.stepObserved() {
@@ -121,29 +117,22 @@ func (j *resumeRunJob) restorePrevious(s *Session) {
 // hashJob replays the run to compute its hash.
 type hashJob struct {
 	*replay
-	id     uint64
 	hasher *sim.Hasher
 }
 
-func (s *Session) startHash(id uint64) error {
+func (s *Session) startHash() error {
 	hasher := sim.NewHasher()
 	again, err := s.startReplay(hasher)
-	if err != nil {
-		return err
-	}
-	s.job = &hashJob{replay: again, id: id, hasher: hasher}
-	return nil
+	s.job = &hashJob{replay: again, hasher: hasher}
+	return err
 }
-
-func (j *hashJob) command() uint64 { return j.id }
 
 func (j *hashJob) status(*Session) *sessionpb.Work { return j.progress("hashing the run") }
 
 func (j *hashJob) work(s *Session) (bool, error) {
 	done, err := j.replay.work()
 	if done && err == nil {
-		s.reply(&sessionpb.Reply{CommandId: j.id,
-			Result: &sessionpb.Reply_Hash{Hash: &sessionpb.HashResult{Hash: j.hasher.Sum(j.world.World)}}})
+		s.result.Result = &sessionpb.Reply_Hash{Hash: &sessionpb.HashResult{Hash: j.hasher.Sum(j.world.World)}}
 	}
 	return done, err
 }
@@ -157,24 +146,17 @@ const (
 // historyJob replays the run to collect the operations of clients up to the current position.
 type historyJob struct {
 	*replay
-	id       uint64
 	recorder *history.Collector
 
 	operationsMax, bytesMax int
 }
 
-func (s *Session) startHistory(id uint64) error {
+func (s *Session) startHistory() error {
 	recorder := history.NewCollector()
 	again, err := s.startReplay(recorder)
-	if err != nil {
-		return err
-	}
-	s.job = &historyJob{
-		replay: again, id: id, recorder: recorder, operationsMax: historyOperationsMax, bytesMax: historyBytesMax}
-	return nil
+	s.job = &historyJob{replay: again, recorder: recorder, operationsMax: historyOperationsMax, bytesMax: historyBytesMax}
+	return err
 }
-
-func (j *historyJob) command() uint64 { return j.id }
 
 func (j *historyJob) status(*Session) *sessionpb.Work {
 	return j.progress("collecting the history of client operations")
@@ -194,63 +176,46 @@ func (j *historyJob) work(s *Session) (bool, error) {
 		return true, fmt.Errorf("the run's history has %d KiB; the limit is %d KiB: check an earlier moment of the run",
 			bytes>>10, j.bytesMax>>10)
 	}
-	s.reply(&sessionpb.Reply{CommandId: j.id, Result: &sessionpb.Reply_History{History: taken}})
+	s.result.Result = &sessionpb.Reply_History{History: taken}
 	return true, nil
 }
 
 // recoverJob replays the run and checks whether the copy recovers. The session's own world does not change.
 type recoverJob struct {
-	id       uint64
+	*replay
 	asked    *sessionpb.CheckRecovery
-	run      *sessionpb.Run
-	world    *branchWorld
-	recovery *sim.Recovery
+	recovery *sim.Recovery // nil until the run is replayed
 }
 
-func (s *Session) startRecover(id uint64, asked *sessionpb.CheckRecovery) error {
-	b := &branch{id: 1, config: s.world.branch.config, actions: s.world.branch.actions[:s.world.action]}
-	w, err := newBranchWorld(b, false)
-	if err != nil {
-		return err
-	}
-	s.job = &recoverJob{id: id, asked: asked, run: s.Run(), world: w}
-	return nil
+func (s *Session) startRecover(asked *sessionpb.CheckRecovery) error {
+	again, err := s.startReplay()
+	s.job = &recoverJob{replay: again, asked: asked}
+	return err
 }
-
-func (j *recoverJob) command() uint64 { return j.id }
 
 func (j *recoverJob) status(*Session) *sessionpb.Work {
 	if j.recovery == nil {
-		return &sessionpb.Work{Description: "replaying the run", Done: j.world.Steps(), Total: j.run.GetSteps()}
+		return j.progress("replaying the run")
 	}
 	done, total := j.recovery.Progress()
 	return &sessionpb.Work{Description: "waiting for every region to serve", Done: done, Total: total}
 }
 
-func (j *recoverJob) work(s *Session) (bool, error) {
-	for range replaySteps {
-		switch {
-		case j.recovery != nil:
-			more, err := j.recovery.Next()
-			if err != nil {
-				return true, err
-			}
-			if !more {
-				s.reply(&sessionpb.Reply{CommandId: j.id, Result: &sessionpb.Reply_Recovery{Recovery: j.recovery.Result()}})
-				return true, nil
-			}
-		case j.world.Steps() >= j.run.GetSteps() && j.world.action == len(j.world.branch.actions):
-			err := j.world.AdvanceTo(j.run.GetNowMicros())
-			if err == nil {
-				j.recovery, err = j.world.StartRecovery(j.asked.GetSeed(), j.asked.GetWithoutHealing())
-			}
-			if err != nil {
-				return true, err
-			}
-		case !j.world.runNext():
-			return true, errors.New("replaying the run gave a different result: this is a bug in raftplay")
+func (j *recoverJob) work(s *Session) (done bool, err error) {
+	if j.recovery == nil {
+		if done, err = j.replay.work(); !done || err != nil {
+			return done, err
 		}
-		j.world.takeEvents()
+		if err = j.world.AdvanceTo(j.run.GetNowMicros()); err == nil {
+			j.recovery, err = j.world.StartRecovery(j.asked.GetSeed(), j.asked.GetWithoutHealing())
+		}
+		return false, err
+	}
+	for range replaySteps {
+		if more, err := j.recovery.Next(); !more {
+			s.result.Result = &sessionpb.Reply_Recovery{Recovery: j.recovery.Result()}
+			return true, err
+		}
 	}
 	return false, nil
 }

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"errors"
 	"fmt"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -14,7 +13,6 @@ const viewerEvents = 12_000
 // observers up to the last position that the checker can rewind to, then with the checker, and finally, from the last
 // position before the target, with the viewer.
 type seekJob struct {
-	id     uint64
 	target uint64
 	// nowMicros is the time to let pass after that, if possible.
 	nowMicros int64
@@ -31,7 +29,7 @@ type seekJob struct {
 }
 
 // seek goes to the moment just after an event, back or forward. A target of 0 is the last event of the branch.
-func (s *Session) seek(id uint64, c *sessionpb.Seek) error {
+func (s *Session) seek(c *sessionpb.Seek) error {
 	target := c.GetSeq()
 	if target == 0 {
 		target = s.world.branch.headSeq
@@ -45,7 +43,7 @@ func (s *Session) seek(id uint64, c *sessionpb.Seek) error {
 	if c.GetFuture() == sessionpb.Future_FUTURE_BRANCH && len(s.branches) >= branchesMax {
 		return errTooManyBranches
 	}
-	j := &seekJob{id: id, target: target, nowMicros: c.GetNowMicros(), future: c.GetFuture(), sharedSeq: target}
+	j := &seekJob{target: target, nowMicros: c.GetNowMicros(), future: c.GetFuture(), sharedSeq: target}
 	if target > s.shownSeq || target == s.shownSeq && (j.nowMicros == 0 || j.nowMicros >= s.world.Now()) {
 		s.restartWatches()
 		j.installed = true
@@ -57,7 +55,7 @@ func (s *Session) seek(id uint64, c *sessionpb.Seek) error {
 
 // switchBranch goes to the last event of another branch. The viewer receives all events that it does not share with the
 // current one.
-func (s *Session) switchBranch(id uint64, branchID uint32) error {
+func (s *Session) switchBranch(branchID uint32) error {
 	if branchID < 1 || int(branchID) > len(s.branches) {
 		return fmt.Errorf("there is no branch %d", branchID)
 	}
@@ -66,7 +64,7 @@ func (s *Session) switchBranch(id uint64, branchID uint32) error {
 		return nil
 	}
 	s.branchesChanged = true
-	j := &seekJob{id: id, target: to.headSeq, sharedSeq: s.commonSeq(s.world.branch, to)}
+	j := &seekJob{target: to.headSeq, sharedSeq: s.commonSeq(s.world.branch, to)}
 	showAfter := j.sharedSeq
 	if s.world.branch.headSeq > j.sharedSeq+viewerEvents {
 		// The viewer may have dropped the shared events, too.
@@ -89,8 +87,6 @@ func (s *Session) rebuild(j *seekJob, b *branch, showAfter uint64) error {
 	s.job = j
 	return nil
 }
-
-func (j *seekJob) command() uint64 { return j.id }
 
 func (j *seekJob) status(s *Session) *sessionpb.Work {
 	if j.world == nil {
@@ -127,13 +123,10 @@ func (j *seekJob) finish(s *Session) (done bool, err error) {
 		}
 		s.endFuture(j.future)
 	}
-	if err == nil {
-		done, err = s.watches.catchUp()
+	if err != nil {
+		return true, err
 	}
-	if done && err == nil {
-		s.reply(&sessionpb.Reply{CommandId: j.id})
-	}
-	return done, err
+	return s.watches.catchUp()
 }
 
 // replay replays the branch up to the position from which the viewer sees events, and then gives the new world to the
@@ -154,7 +147,7 @@ func (j *seekJob) replay(s *Session) error {
 			return nil
 		}
 		if !j.world.runNext() {
-			return errors.New("replaying the run gave a different result: this is a bug in raftplay")
+			return errReplayDiffers
 		}
 		j.world.takeEvents()
 	}

@@ -61,6 +61,8 @@ type Session struct {
 	stopped, playNothing bool
 
 	commands []*sessionpb.Command
+	// result is the reply to the command that is being executed, which may add to it. endCommand sends it.
+	result *sessionpb.Reply
 	// job is the unfinished part of a command. The commands after it wait.
 	job job
 	// inspected is the copy of the run that has answered the last GetInside, or nil.
@@ -82,7 +84,6 @@ type job interface {
 	work(s *Session) (done bool, err error)
 	// status returns the progress for the viewer, or nil for a short job.
 	status(s *Session) *sessionpb.Work
-	command() uint64
 }
 
 // New returns a session without a run. version is the version of raftplay.
@@ -130,11 +131,8 @@ func (s *Session) work(more func() bool) {
 				s.memory.hadCopy = true
 			}
 			done, err := s.job.work(s)
-			if err != nil {
-				s.fail(s.job.command(), err)
-			}
 			if done || err != nil {
-				s.job = nil
+				s.endCommand(err)
 			} else if s.interrupt(); s.job != nil && (!more() || len(s.frame.GetEvents()) >= eventsFrameMax) {
 				return
 			}
@@ -143,11 +141,9 @@ func (s *Session) work(more func() bool) {
 			return
 		}
 		c := s.commands[0]
-		s.commands = s.commands[1:]
-		if err := s.do(c); err != nil {
-			s.fail(c.GetId(), err)
-		} else if s.job == nil {
-			s.reply(&sessionpb.Reply{CommandId: c.GetId()})
+		s.commands, s.result = s.commands[1:], &sessionpb.Reply{CommandId: c.GetId()}
+		if err := s.do(c); err != nil || s.job == nil {
+			s.endCommand(err)
 		}
 		if s.job == nil && len(s.commands) > 0 && !more() {
 			return
@@ -177,18 +173,17 @@ func (s *Session) interrupt() {
 			stops = reset
 		}
 		if stops {
-			s.fail(s.job.command(), errors.New("the command was interrupted"))
-			s.job = nil
+			s.endCommand(errors.New("the command was interrupted"))
 			return
 		}
 	}
 }
 
-// do executes a command. A command that needs more time creates a job, which replies itself.
+// do executes a command. A command that needs more time creates a job.
 func (s *Session) do(c *sessionpb.Command) error {
 	switch body := c.GetCommand().(type) {
 	case *sessionpb.Command_Reset_:
-		return s.reset(c.GetId(), body.Reset_)
+		return s.reset(body.Reset_)
 	case nil:
 		return errors.New("the command is empty")
 	}
@@ -200,38 +195,38 @@ func (s *Session) do(c *sessionpb.Command) error {
 	switch body := c.GetCommand().(type) {
 	case *sessionpb.Command_Step:
 		s.play = nil
-		return s.step(c.GetId(), body.Step)
+		return s.step(body.Step)
 	case *sessionpb.Command_Play:
 		if playNothing {
 			return nil
 		}
-		return s.startPlay(c.GetId(), body.Play)
+		return s.startPlay(body.Play)
 	case *sessionpb.Command_Pause:
 		s.play = nil
 		return nil
 	case *sessionpb.Command_Act:
-		return s.act(c.GetId(), body.Act.GetAction())
+		return s.act(body.Act.GetAction())
 	case *sessionpb.Command_Seek:
 		s.play = nil
-		return s.seek(c.GetId(), body.Seek)
+		return s.seek(body.Seek)
 	case *sessionpb.Command_SetWatches:
-		return s.setWatches(c.GetId(), body.SetWatches.GetWatches())
+		return s.setWatches(body.SetWatches.GetWatches())
 	case *sessionpb.Command_SetBranches:
 		return s.setBranches(body.SetBranches)
 	case *sessionpb.Command_GetHash:
-		return s.startHash(c.GetId())
+		return s.startHash()
 	case *sessionpb.Command_CheckRecovery:
-		return s.startRecover(c.GetId(), body.CheckRecovery)
+		return s.startRecover(body.CheckRecovery)
 	case *sessionpb.Command_GetHistory:
-		return s.startHistory(c.GetId())
+		return s.startHistory()
 	case *sessionpb.Command_GetInside:
-		return s.startInside(c.GetId(), body.GetInside)
+		return s.startInside(body.GetInside)
 	case *sessionpb.Command_ExportRun:
-		s.reply(&sessionpb.Reply{CommandId: c.GetId(), Result: &sessionpb.Reply_Run{Run: s.Run()}})
-		return errReplied
+		s.result.Result = &sessionpb.Reply_Run{Run: s.Run()}
+		return nil
 	case *sessionpb.Command_SwitchBranch:
 		s.play = nil
-		return s.switchBranch(c.GetId(), body.SwitchBranch.GetBranchId())
+		return s.switchBranch(body.SwitchBranch.GetBranchId())
 	case *sessionpb.Command_GetKeyframe:
 		s.showPending()
 		s.showKeyframe()
@@ -241,19 +236,24 @@ func (s *Session) do(c *sessionpb.Command) error {
 	}
 }
 
-// errReplied means that the command already has its reply.
-var errReplied = errors.New("replied")
+// endCommand sends the one reply that each command gets.
+func (s *Session) endCommand(err error) {
+	if err != nil {
+		s.fail(s.result.GetCommandId(), err)
+	} else {
+		s.reply(s.result)
+	}
+	s.job, s.result = nil, nil
+}
 
 func (s *Session) fail(commandID uint64, err error) {
-	if !errors.Is(err, errReplied) {
-		s.reply(&sessionpb.Reply{CommandId: commandID, Failure: err.Error()})
-	}
+	s.reply(&sessionpb.Reply{CommandId: commandID, Failure: err.Error()})
 }
 
 func (s *Session) reply(r *sessionpb.Reply) { s.frame.Replies = append(s.frame.Replies, r) }
 
 // reset starts a new run and discards the branches of the old one. An invalid run changes nothing.
-func (s *Session) reset(id uint64, r *sessionpb.Reset) error {
+func (s *Session) reset(r *sessionpb.Reset) error {
 	run := &sessionpb.Run{}
 	if r.GetRun() != nil {
 		run = proto.Clone(r.GetRun()).(*sessionpb.Run)
@@ -273,7 +273,7 @@ func (s *Session) reset(id uint64, r *sessionpb.Reset) error {
 		return err
 	}
 	w.recordPosition()
-	j := &resumeRunJob{id: id, run: run, otherVersion: run.GetVersion() != s.version}
+	j := &resumeRunJob{run: run, otherVersion: run.GetVersion() != s.version}
 	j.before.branches, j.before.world = s.branches, s.world
 	s.branches, s.branchesChanged = []*branch{b}, true
 	s.world, s.memory = w, memoryWatch{hadCopy: true}

@@ -17,15 +17,14 @@ const quietMicrosMax = 10_000_000
 
 // stepJob runs until an event of the wanted kind has been shown, or until a time. Whatever stops playback ends it, too.
 type stepJob struct {
-	id      uint64
 	unit    sessionpb.StepUnit
 	storeID uint64
 	// deadline is the time to go to, or when waiting for an event is no longer worthwhile.
 	began, deadline int64
 }
 
-func (s *Session) step(id uint64, c *sessionpb.Step) error {
-	j := &stepJob{id: id, unit: c.GetUnit(), storeID: c.GetStoreId(), began: s.world.Now(), deadline: s.world.Now() + quietMicrosMax}
+func (s *Session) step(c *sessionpb.Step) error {
+	j := &stepJob{unit: c.GetUnit(), storeID: c.GetStoreId(), began: s.world.Now(), deadline: s.world.Now() + quietMicrosMax}
 	switch {
 	case j.unit < sessionpb.StepUnit_STEP_UNIT_EVENT || j.unit > sessionpb.StepUnit_STEP_UNIT_TIME:
 		return fmt.Errorf("unknown step unit %d", j.unit)
@@ -54,8 +53,6 @@ func (s *Session) step(id uint64, c *sessionpb.Step) error {
 	return nil
 }
 
-func (j *stepJob) command() uint64 { return j.id }
-
 func (j *stepJob) status(s *Session) *sessionpb.Work {
 	if j.unit != sessionpb.StepUnit_STEP_UNIT_TIME {
 		return nil
@@ -68,21 +65,13 @@ func (j *stepJob) work(s *Session) (bool, error) {
 	if len(s.pending) == 0 {
 		due, ok := s.due()
 		if j.unit == sessionpb.StepUnit_STEP_UNIT_TIME && (!ok || due > j.deadline) {
-			if err := s.world.AdvanceTo(j.deadline); err != nil {
-				return true, err
-			}
-			s.reply(&sessionpb.Reply{CommandId: j.id})
-			return true, nil
+			return true, s.world.AdvanceTo(j.deadline)
 		}
 		if ok && due > j.deadline {
 			return true, errQuiet
 		}
-		if err := s.stepWithinLimits(); err != nil {
+		if err := s.stepWithinLimits(); err != nil || s.stopped {
 			return true, err
-		}
-		if s.stopped {
-			s.reply(&sessionpb.Reply{CommandId: j.id})
-			return true, nil
 		}
 	}
 	for len(s.pending) > 0 {
@@ -95,7 +84,6 @@ func (j *stepJob) work(s *Session) (bool, error) {
 		if !s.stopped && j.unit != sessionpb.StepUnit_STEP_UNIT_EVENT && j.unit != sessionpb.StepUnit_STEP_UNIT_EVENT_EXCEPT_TICK {
 			s.showPending()
 		}
-		s.reply(&sessionpb.Reply{CommandId: j.id})
 		return true, nil
 	}
 	return false, nil

@@ -56,7 +56,7 @@ func newWatches(s *Session, given []*sessionpb.Watch) (*watches, error) {
 	return w, nil
 }
 
-func (s *Session) setWatches(id uint64, given []*sessionpb.Watch) error {
+func (s *Session) setWatches(given []*sessionpb.Watch) error {
 	w, err := newWatches(s, given)
 	if err != nil {
 		return err
@@ -70,17 +70,12 @@ func (s *Session) setWatches(id uint64, given []*sessionpb.Watch) error {
 		w.state = s.watches.state
 	}
 	s.watches = w
-	s.job = &watchJob{id: id, paused: s.play == nil}
+	s.job = &watchJob{paused: s.play == nil}
 	return nil
 }
 
 // watchJob finds out what new watches have missed.
-type watchJob struct {
-	id     uint64
-	paused bool
-}
-
-func (j *watchJob) command() uint64 { return j.id }
+type watchJob struct{ paused bool }
 
 func (j *watchJob) status(s *Session) *sessionpb.Work {
 	if s.watches.catchingUp == nil {
@@ -94,7 +89,6 @@ func (j *watchJob) work(s *Session) (bool, error) {
 	done, err := s.watches.catchUp()
 	if done && err == nil {
 		s.playNothing = s.stopped && j.paused
-		s.reply(&sessionpb.Reply{CommandId: j.id})
 	}
 	return done, err
 }
@@ -210,18 +204,16 @@ func (s *Session) watchShown(e *sessionpb.Event) {
 }
 
 // instantJob plays as fast as possible until a watch pauses.
-type instantJob struct{ id uint64 }
+type instantJob struct{}
 
-func (s *Session) playInstantly(id uint64, p *sessionpb.Play) error {
+func (s *Session) playInstantly(p *sessionpb.Play) error {
 	if s.watches == nil || !slices.ContainsFunc(s.watches.list, func(of *watch) bool { return of.GetPause() }) {
 		return errors.New("playing instantly needs a condition at which it ends")
 	}
 	s.play, s.speed, s.fastForward = p, speedMax, true
-	s.job = &instantJob{id: id}
+	s.job = &instantJob{}
 	return nil
 }
-
-func (j *instantJob) command() uint64 { return j.id }
 
 func (j *instantJob) status(*Session) *sessionpb.Work { return nil }
 
@@ -229,7 +221,6 @@ func (j *instantJob) work(s *Session) (bool, error) {
 	for range 32 {
 		s.showWatched()
 		if s.play == nil {
-			s.reply(&sessionpb.Reply{CommandId: j.id})
 			return true, nil
 		}
 		if err := s.stepWithinLimits(); err != nil {
