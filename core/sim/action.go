@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -27,19 +28,16 @@ func ValidateAction(a *sessionpb.Action) error {
 		case a.Propose.GetRetry() && a.Propose.GetRequest().GetHeader().GetClient() != 0:
 			return errors.New("a command that the client retries gets its request id from the client")
 		}
-		if err := store.CheckRequest(withHeader(a.Propose.GetRequest()), storeLimits()); err != nil || a.Propose.GetStoreId() == 0 {
+		if err := store.CheckRequest(withOwnHeader(a.Propose.GetRequest()), storeLimits()); err != nil || a.Propose.GetStoreId() == 0 {
 			return err
 		}
 		return storeID(a.Propose.GetStoreId())
 	case *sessionpb.Action_CrashStore:
-		if err := validateCrash(a.CrashStore); err != nil {
-			return err
-		}
-		return storeID(a.CrashStore.GetStoreId())
+		return cmp.Or(validateCrash(a.CrashStore), storeID(a.CrashStore.GetStoreId()))
 	case *sessionpb.Action_RestartStore:
 		return storeID(a.RestartStore.GetStoreId())
 	case *sessionpb.Action_DropMessage, *sessionpb.Action_DeliverMessage, *sessionpb.Action_HoldMessage,
-		*sessionpb.Action_ReleaseMessage, *sessionpb.Action_DuplicateMessage, *sessionpb.Action_ReverseVote:
+		*sessionpb.Action_ReleaseMessage, *sessionpb.Action_DuplicateMessage, *sessionpb.Action_ReverseVote, *sessionpb.Action_AddStore:
 		return nil
 	case *sessionpb.Action_DelayMessage:
 		return within("the delay", a.DelayMessage.GetDelayMicros(), 1, delayMicrosMax)
@@ -58,8 +56,6 @@ func ValidateAction(a *sessionpb.Action) error {
 		return storeID(a.ReplaceStore.GetStoreId())
 	case *sessionpb.Action_TimeOutStore:
 		return storeID(a.TimeOutStore.GetStoreId())
-	case *sessionpb.Action_AddStore:
-		return nil
 	case *sessionpb.Action_SetNetwork:
 		return validateNetwork(a.SetNetwork.GetNetwork())
 	case *sessionpb.Action_SetDisk:
@@ -67,10 +63,7 @@ func ValidateAction(a *sessionpb.Action) error {
 	case *sessionpb.Action_SetWorkloads:
 		return validateWorkloads(a.SetWorkloads.GetWorkloads())
 	case *sessionpb.Action_FailDisk:
-		if err := validateDiskFault(a.FailDisk.GetFault()); err != nil {
-			return err
-		}
-		return storeID(a.FailDisk.GetStoreId())
+		return cmp.Or(validateDiskFault(a.FailDisk.GetFault()), storeID(a.FailDisk.GetStoreId()))
 	case *sessionpb.Action_CorruptDisk:
 		return storeID(a.CorruptDisk.GetStoreId())
 	case *sessionpb.Action_PauseStore:
@@ -78,10 +71,7 @@ func ValidateAction(a *sessionpb.Action) error {
 	case *sessionpb.Action_ResumeStore:
 		return storeID(a.ResumeStore.GetStoreId())
 	case *sessionpb.Action_SetClock:
-		if err := validateSetClock(a.SetClock); err != nil {
-			return err
-		}
-		return storeID(a.SetClock.GetStoreId())
+		return cmp.Or(validateSetClock(a.SetClock), storeID(a.SetClock.GetStoreId()))
 	case *sessionpb.Action_SetElectionTimeout:
 		if ticks := a.SetElectionTimeout.GetTimeoutTicks(); ticks < 1 || ticks > electionTimeoutTicksMax {
 			return fmt.Errorf("an election timeout must be 1 to %d ticks, not %d", electionTimeoutTicksMax, ticks)
@@ -106,19 +96,19 @@ func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
 	case *sessionpb.Action_RestartStore:
 		err = w.restartStore(a.RestartStore.GetStoreId(), a.RestartStore.GetWiped())
 	case *sessionpb.Action_DropMessage:
-		err = w.dropMessage(a.DropMessage.GetMessageId())
+		err = w.onMessage(a.DropMessage.GetMessageId(), w.dropMessage)
 	case *sessionpb.Action_DeliverMessage:
-		err = w.deliverMessage(a.DeliverMessage.GetMessageId())
+		err = w.onMessage(a.DeliverMessage.GetMessageId(), w.deliverMessage)
 	case *sessionpb.Action_HoldMessage:
-		err = w.holdMessage(a.HoldMessage.GetMessageId())
+		err = w.onMessage(a.HoldMessage.GetMessageId(), w.holdMessage)
 	case *sessionpb.Action_ReleaseMessage:
-		err = w.releaseMessage(a.ReleaseMessage.GetMessageId())
+		err = w.onMessage(a.ReleaseMessage.GetMessageId(), w.releaseMessage)
 	case *sessionpb.Action_DelayMessage:
-		err = w.delayMessage(a.DelayMessage.GetMessageId(), a.DelayMessage.GetDelayMicros())
+		err = w.onMessage(a.DelayMessage.GetMessageId(), func(slot uint32) error { return w.delayMessage(slot, a.DelayMessage.GetDelayMicros()) })
 	case *sessionpb.Action_DuplicateMessage:
-		err = w.duplicateMessage(a.DuplicateMessage.GetMessageId())
+		err = w.onMessage(a.DuplicateMessage.GetMessageId(), w.duplicateMessage)
 	case *sessionpb.Action_ReverseVote:
-		err = w.reverseVote(a.ReverseVote.GetMessageId())
+		err = w.onMessage(a.ReverseVote.GetMessageId(), w.reverseVote)
 	case *sessionpb.Action_SetLinks:
 		err = w.setLinks(a.SetLinks.GetLinks())
 	case *sessionpb.Action_Partition:
@@ -188,7 +178,7 @@ func (w *World) runningStore(storeID uint64) (*machine, error) {
 // configure changes the configuration. change must not modify parts of it in place, and what it sets must not be modified
 // later: events share the configuration.
 func (w *World) configure(change func(next *sessionpb.Config)) {
-	next := cloneConfig(w.config)
+	next := proto.CloneOf(w.config)
 	change(next)
 	w.config = next
 	if w.observed {

@@ -146,14 +146,8 @@ func (c *clients) known() []*operation {
 
 // propose sends a command from the user to a store. The caller must not change the request afterwards; its header is copied.
 func (w *World) propose(storeID uint64, given *raftcmdpb.RaftCommandRequest, retry bool) (operationID uint64, err error) {
-	h := &raftcmdpb.RequestHeader{
-		RegionId: given.GetHeader().GetRegionId(), RegionEpoch: given.GetHeader().GetRegionEpoch(),
-		Client: given.GetHeader().GetClient(), Sequence: given.GetHeader().GetSequence(),
-		ReadMode: given.GetHeader().GetReadMode(),
-	}
-	request := &raftcmdpb.RaftCommandRequest{
-		Header: h, Requests: given.GetRequests(), Compares: given.GetCompares(), Status: given.GetStatus(), Admin: given.GetAdmin(),
-	}
+	request := withOwnHeader(given)
+	h := request.Header
 	if retry {
 		return w.startUserCommand(request)
 	}
@@ -284,14 +278,14 @@ func (op *operation) toProto() *sessionpb.Operation {
 	return message
 }
 
-// withHeader returns the command with a header, so that its form can be checked. The given command is not changed.
-func withHeader(request *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
-	if request.GetHeader() != nil {
-		return request
-	}
+// withOwnHeader returns a command that shares all with the given one but its header, which is never nil, and may be completed.
+func withOwnHeader(given *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandRequest {
+	h := given.GetHeader()
 	return &raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{}, Requests: request.GetRequests(), Compares: request.GetCompares(),
-		Status: request.GetStatus(), Admin: request.GetAdmin(),
+		Header: &raftcmdpb.RequestHeader{
+			RegionId: h.GetRegionId(), RegionEpoch: h.GetRegionEpoch(), Client: h.GetClient(), Sequence: h.GetSequence(), ReadMode: h.GetReadMode(),
+		},
+		Requests: given.GetRequests(), Compares: given.GetCompares(), Status: given.GetStatus(), Admin: given.GetAdmin(),
 	}
 }
 

@@ -1,9 +1,12 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
@@ -134,10 +137,7 @@ func validateSetClock(a *sessionpb.SetClock) error {
 	if a.GetClock() == nil && a.GetJumpMicros() == 0 {
 		return errors.New("the action does not change the clock")
 	}
-	if err := validateClock(a.GetClock()); err != nil {
-		return err
-	}
-	return within("a clock's jump", a.GetJumpMicros(), -clockJumpMicrosMax, clockJumpMicrosMax)
+	return cmp.Or(validateClock(a.GetClock()), within("a clock's jump", a.GetJumpMicros(), -clockJumpMicrosMax, clockJumpMicrosMax))
 }
 
 // setClock changes the rate and jitter of a store's clock, if given, and makes it jump. The store may be down.
@@ -171,7 +171,7 @@ func (w *World) configureClock(storeID uint64, how *sessionpb.Clock) {
 		own = append(own, &sessionpb.StoreClock{
 			StoreId: storeID, Clock: &sessionpb.Clock{RatePpm: uint32(ratePPM(how)), TickJitterMicros: how.GetTickJitterMicros()}})
 	}
-	next := cloneConfig(w.config)
+	next := proto.CloneOf(w.config)
 	next.Clocks = own
 	w.config = next
 }

@@ -1,11 +1,11 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-
-	"google.golang.org/protobuf/proto"
+	"strings"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
@@ -96,38 +96,18 @@ func Validate(cfg *sessionpb.Config) error {
 	if n := cfg.GetMembers(); n > cfg.GetStores() {
 		return fmt.Errorf("the first region can have at most one member on each of the %d stores, not %d members", cfg.GetStores(), n)
 	}
-	if err := validateBugs(cfg.GetBugs()); err != nil {
-		return err
-	}
-	if err := validateRaft(cfg.GetRaft(), bugsOf(cfg)); err != nil {
-		return err
-	}
-	if err := validateNetwork(cfg.GetNetwork()); err != nil {
-		return err
-	}
-	if err := validateLinks(cfg.GetLinks(), int(cfg.GetStores())); err != nil {
-		return err
-	}
-	if err := validateFilters(cfg.GetFilters(), int(cfg.GetStores())); err != nil {
-		return err
-	}
-	if err := validateDisk(cfg.GetDisk()); err != nil {
-		return err
-	}
-	if err := validateOwnSettings("disk", cfg.GetDisks(), cfg.GetStores(), func(d *sessionpb.StoreDisk) error {
-		return validateDisk(d.GetDisk())
-	}); err != nil {
-		return err
-	}
-	if err := validateOwnSettings("clock", cfg.GetClocks(), cfg.GetStores(), func(c *sessionpb.StoreClock) error {
-		return validateClock(c.GetClock())
-	}); err != nil {
-		return err
-	}
-	if err := validateWorkloads(cfg.GetWorkloads()); err != nil {
-		return err
-	}
-	return within("the client timeout", cfg.GetClientTimeoutMicros(), clientTimeoutMinimum, clientTimeoutMaximum)
+	stores := int(cfg.GetStores())
+	return cmp.Or(
+		validateBugs(cfg.GetBugs()),
+		validateRaft(cfg.GetRaft(), bugsOf(cfg)),
+		validateNetwork(cfg.GetNetwork()),
+		validateLinks(cfg.GetLinks(), stores),
+		validateFilters(cfg.GetFilters(), stores),
+		validateDisk(cfg.GetDisk()),
+		validateOwnSettings("disk", cfg.GetDisks(), stores, func(d *sessionpb.StoreDisk) error { return validateDisk(d.GetDisk()) }),
+		validateOwnSettings("clock", cfg.GetClocks(), stores, func(c *sessionpb.StoreClock) error { return validateClock(c.GetClock()) }),
+		validateWorkloads(cfg.GetWorkloads()),
+		within("the client timeout", cfg.GetClientTimeoutMicros(), clientTimeoutMinimum, clientTimeoutMaximum))
 }
 
 func validateRaft(o *sessionpb.RaftOptions, broken store.Bugs) error {
@@ -172,7 +152,7 @@ func validateRegions(o *sessionpb.RaftOptions) error {
 }
 
 // validateOwnSettings checks the settings that single stores have in place of the cluster's.
-func validateOwnSettings[T interface{ GetStoreId() uint64 }](what string, own []T, stores uint32, validate func(T) error) error {
+func validateOwnSettings[T interface{ GetStoreId() uint64 }](what string, own []T, stores int, validate func(T) error) error {
 	for i, setting := range own {
 		id := setting.GetStoreId()
 		switch {
@@ -204,17 +184,6 @@ func millis(micros int64) string {
 	if micros < 0 {
 		sign, magnitude = "-", -magnitude
 	}
-	whole, rest := magnitude/1000, magnitude%1000
-	if rest == 0 {
-		return fmt.Sprintf("%s%d ms", sign, whole)
-	}
-	fraction := fmt.Sprintf("%03d", rest)
-	for fraction[len(fraction)-1] == '0' {
-		fraction = fraction[:len(fraction)-1]
-	}
-	return fmt.Sprintf("%s%d.%s ms", sign, whole, fraction)
-}
-
-func cloneConfig(cfg *sessionpb.Config) *sessionpb.Config {
-	return proto.Clone(cfg).(*sessionpb.Config)
+	fraction := strings.TrimRight(fmt.Sprintf(".%03d", magnitude%1000), "0.")
+	return fmt.Sprintf("%s%d%s ms", sign, magnitude/1000, fraction)
 }

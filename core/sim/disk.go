@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -306,7 +307,7 @@ func (m *machine) corruptibleValues() ([]corruptibleValue, error) {
 func validateSetDisk(a *sessionpb.SetDisk) error {
 	switch id := a.GetStoreId(); {
 	case id > storesMax:
-		return fmt.Errorf("there is no S%d: a cluster can have S1 to S%d", id, storesMax)
+		return validateStore(id, storesMax)
 	case id != 0 && a.GetDisk() == nil:
 		return nil
 	}
@@ -331,9 +332,7 @@ func (w *World) setDisk(a *sessionpb.SetDisk) error {
 	case a.GetDisk() == nil:
 		own = slices.Delete(own, at, at+1)
 	case at < 0:
-		own = append(own, nil)
-		at = len(own) - 1
-		fallthrough
+		own = append(own, &sessionpb.StoreDisk{StoreId: id, Disk: a.GetDisk()})
 	default:
 		own[at] = &sessionpb.StoreDisk{StoreId: id, Disk: a.GetDisk()}
 	}
@@ -357,11 +356,8 @@ func validateDisk(d *sessionpb.Disk) error {
 	if d == nil {
 		return errors.New("the disk has no settings")
 	}
-	if err := within("a disk write", d.GetWriteMicros(), 0, diskMicrosMax); err != nil {
-		return err
-	}
-	if err := within("an fsync", d.GetFsyncMicros(), 0, diskMicrosMax); err != nil {
-		return err
-	}
-	return within("the disk's jitter", d.GetJitterMicros(), 0, diskMicrosMax)
+	return cmp.Or(
+		within("a disk write", d.GetWriteMicros(), 0, diskMicrosMax),
+		within("an fsync", d.GetFsyncMicros(), 0, diskMicrosMax),
+		within("the disk's jitter", d.GetJitterMicros(), 0, diskMicrosMax))
 }

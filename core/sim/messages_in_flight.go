@@ -168,16 +168,16 @@ func (w *World) releaseHeld(reason sessionpb.HoldReason, matches func(*inFlightM
 
 // The user's actions on single messages.
 
-// findMessage returns the slot of a message in flight.
-func (w *World) findMessage(id uint64) (slot uint32, err error) {
+// onMessage applies an action to the slot of a message in flight.
+func (w *World) onMessage(id uint64, act func(slot uint32) error) error {
 	if id == 0 || id > w.network.lastID {
-		return 0, fmt.Errorf("there is no message %d", id)
+		return fmt.Errorf("there is no message %d", id)
 	}
 	i := slices.IndexFunc(w.network.slots, func(f inFlightMessage) bool { return f.id == id })
 	if i < 0 {
-		return 0, fmt.Errorf("message %d is no longer in flight", id)
+		return fmt.Errorf("message %d is no longer in flight", id)
 	}
-	return uint32(i), nil
+	return act(uint32(i))
 }
 
 // cancelArrival removes a message's scheduled arrival, or takes it out of the queue of a paused store.
@@ -186,37 +186,26 @@ func (w *World) cancelArrival(slot uint32) {
 	w.machines[w.network.at(slot).message.ToStore-1].unqueueWhilePaused(slot)
 }
 
-func (w *World) dropMessage(id uint64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
+func (w *World) dropMessage(slot uint32) error {
 	w.cancelArrival(slot)
 	f := w.network.remove(slot)
 	w.loseMessage(&f, sessionpb.LossReason_LOSS_REASON_USER, "")
 	return nil
 }
 
-func (w *World) deliverMessage(id uint64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
-	if _, err := w.runningStore(w.network.at(slot).message.ToStore); err != nil {
-		return fmt.Errorf("message %d cannot be delivered: %w", id, err)
+func (w *World) deliverMessage(slot uint32) error {
+	f := w.network.at(slot)
+	if _, err := w.runningStore(f.message.ToStore); err != nil {
+		return fmt.Errorf("message %d cannot be delivered: %w", f.id, err)
 	}
 	w.cancelArrival(slot)
 	w.deliverOrLose(slot, true)
 	return nil
 }
 
-func (w *World) holdMessage(id uint64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
-	if w.network.at(slot).held != 0 {
-		return fmt.Errorf("message %d is already held", id)
+func (w *World) holdMessage(slot uint32) error {
+	if f := w.network.at(slot); f.held != 0 {
+		return fmt.Errorf("message %d is already held", f.id)
 	}
 	w.cancelArrival(slot)
 	w.hold(slot, sessionpb.HoldReason_HOLD_REASON_USER)
@@ -225,32 +214,24 @@ func (w *World) holdMessage(id uint64) error {
 
 // releaseMessage releases a message that was held by the user or by a filter. Messages on clogged links and for paused
 // stores are released only when that ends.
-func (w *World) releaseMessage(id uint64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
+func (w *World) releaseMessage(slot uint32) error {
 	switch f := w.network.at(slot); f.held {
 	case sessionpb.HoldReason_HOLD_REASON_UNSPECIFIED:
-		return fmt.Errorf("message %d is not held", id)
+		return fmt.Errorf("message %d is not held", f.id)
 	case sessionpb.HoldReason_HOLD_REASON_CLOGGED:
-		return fmt.Errorf("message %d is held until the link from S%d to S%d is no longer clogged", id, f.message.FromStore, f.message.ToStore)
+		return fmt.Errorf("message %d is held until the link from S%d to S%d is no longer clogged", f.id, f.message.FromStore, f.message.ToStore)
 	case sessionpb.HoldReason_HOLD_REASON_PAUSED:
-		return fmt.Errorf("message %d is held until S%d is resumed", id, f.message.ToStore)
+		return fmt.Errorf("message %d is held until S%d is resumed", f.id, f.message.ToStore)
 	}
 	w.release(slot)
 	return nil
 }
 
 // delayMessage delays a message; later messages may overtake it.
-func (w *World) delayMessage(id uint64, micros int64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
+func (w *World) delayMessage(slot uint32, micros int64) error {
 	f := w.network.at(slot)
 	if f.held != 0 {
-		return fmt.Errorf("message %d is held: release it first", id)
+		return fmt.Errorf("message %d is held: release it first", f.id)
 	}
 	w.cancelArrival(slot)
 	f.due += micros
@@ -259,11 +240,7 @@ func (w *World) delayMessage(id uint64, micros int64) error {
 }
 
 // duplicateMessage sends a copy of a message. Neither random loss nor filters apply to it; a cut link does.
-func (w *World) duplicateMessage(id uint64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
+func (w *World) duplicateMessage(slot uint32) error {
 	f := w.network.at(slot)
 	l := w.network.link(f.message.FromStore, f.message.ToStore)
 	s := l.settings(w.config.Network)
@@ -277,19 +254,13 @@ func (w *World) duplicateMessage(id uint64) error {
 }
 
 // reverseVote replaces a response to a request for a vote by the opposite one, which arrives at the same time.
-func (w *World) reverseVote(id uint64) error {
-	slot, err := w.findMessage(id)
-	if err != nil {
-		return err
-	}
+func (w *World) reverseVote(slot uint32) error {
 	f := *w.network.at(slot)
 	isVote, isPreVote := f.message.Raft.GetType() == raftpb.MsgVoteResp, f.message.Raft.GetType() == raftpb.MsgPreVoteResp
 	if !isVote && !isPreVote || f.held != 0 {
-		return fmt.Errorf("message %d is no response to a request for a vote that is on its way", id)
+		return fmt.Errorf("message %d is no response to a request for a vote that is on its way", f.id)
 	}
-	w.cancelArrival(slot)
-	w.network.remove(slot)
-	w.loseMessage(&f, sessionpb.LossReason_LOSS_REASON_USER, "")
+	_ = w.dropMessage(slot) // It never fails.
 	f.message = f.message.Clone()
 	raft := f.message.Raft
 	reject := !raft.GetReject()

@@ -10,39 +10,17 @@ import (
 	"raftplay/core/store"
 )
 
-var storeBugs = map[sessionpb.Bug]store.Bugs{
-	sessionpb.Bug_BUG_SEND_BEFORE_SYNC:         store.BugSendBeforeSync,
-	sessionpb.Bug_BUG_NO_FSYNC:                 store.BugNoFsync,
-	sessionpb.Bug_BUG_FORGET_VOTE:              store.BugForgetVote,
-	sessionpb.Bug_BUG_FORGET_TERM:              store.BugForgetTerm,
-	sessionpb.Bug_BUG_TORN_WRITE_KEPT:          store.BugTornWriteKept,
-	sessionpb.Bug_BUG_KEEP_CONFLICTING_TAIL:    store.BugKeepConflictingTail,
-	sessionpb.Bug_BUG_FORGET_APPLIED:           store.BugForgetApplied,
-	sessionpb.Bug_BUG_WRONG_QUORUM:             store.BugWrongQuorum,
-	sessionpb.Bug_BUG_ANSWER_BEFORE_COMMIT:     store.BugAnswerBeforeCommit,
-	sessionpb.Bug_BUG_APPLY_BEFORE_COMMIT:      store.BugApplyBeforeCommit,
-	sessionpb.Bug_BUG_TWO_CONF_CHANGES:         store.BugTwoConfChanges,
-	sessionpb.Bug_BUG_STALE_CONF_STATE:         store.BugStaleConfState,
-	sessionpb.Bug_BUG_TOMBSTONE_FORGOTTEN:      store.BugTombstoneForgotten,
-	sessionpb.Bug_BUG_SKIP_EPOCH_CHECK:         store.BugSkipEpochCheck,
-	sessionpb.Bug_BUG_SPLIT_KEEPS_VERSION:      store.BugSplitKeepsVersion,
-	sessionpb.Bug_BUG_SPLIT_FORGETS_HARD_STATE: store.BugSplitForgetsHardState,
-	sessionpb.Bug_BUG_COMPACT_WITHOUT_SNAPSHOT: store.BugCompactWithoutSnapshot,
-	sessionpb.Bug_BUG_SNAPSHOT_APPLIED_HALF:    store.BugSnapshotAppliedHalf,
-	sessionpb.Bug_BUG_SNAPSHOT_KEEPS_OLD_KEYS:  store.BugSnapshotKeepsOldKeys,
-	sessionpb.Bug_BUG_STALE_READ:               store.BugStaleRead,
-	sessionpb.Bug_BUG_READ_BEFORE_APPLY:        store.BugReadBeforeApply,
-	sessionpb.Bug_BUG_LEASE_WITHOUT_QUORUM:     store.BugLeaseWithoutQuorum,
-	sessionpb.Bug_BUG_LEASE_KEPT_AT_TRANSFER:   store.BugLeaseKeptAtTransfer,
-	sessionpb.Bug_BUG_CALLBACK_TWICE:           store.BugCallbackTwice,
-	sessionpb.Bug_BUG_RETRY_APPLIED_AGAIN:      store.BugRetryAppliedAgain,
-	sessionpb.Bug_BUG_SNAPSHOT_FORGETS_CLIENTS: store.BugSnapshotForgetsClients,
-	sessionpb.Bug_BUG_COMPARE_AT_PROPOSE:       store.BugCompareAtPropose,
+// storeBug returns the store's bit for a bug, or 0 if there is no such bug. The schema and the store list the bugs in the same order.
+func storeBug(bug sessionpb.Bug) store.Bugs {
+	if _, known := sessionpb.Bug_name[int32(bug)]; !known || bug == sessionpb.Bug_BUG_UNSPECIFIED {
+		return 0
+	}
+	return 1 << (bug - 1)
 }
 
 func validateBugs(bugs []sessionpb.Bug) error {
 	for i, bug := range bugs {
-		if storeBugs[bug] == 0 {
+		if storeBug(bug) == 0 {
 			return fmt.Errorf("unknown planted bug %d", bug)
 		}
 		if slices.Contains(bugs[:i], bug) {
@@ -61,7 +39,7 @@ func bugName(bug sessionpb.Bug) string {
 func bugsOf(cfg *sessionpb.Config) store.Bugs {
 	all := store.Bugs(0)
 	for _, bug := range cfg.GetBugs() {
-		all |= storeBugs[bug]
+		all |= storeBug(bug)
 	}
 	return all
 }

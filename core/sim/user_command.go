@@ -97,11 +97,7 @@ func (w *World) commandTimeoutMicros() int64 {
 
 // newRequest returns the whole command with its request id.
 func (c *userCommand) newRequest() *raftcmdpb.RaftCommandRequest {
-	h := c.given.GetHeader()
-	request := &raftcmdpb.RaftCommandRequest{
-		Header:   &raftcmdpb.RequestHeader{RegionId: h.GetRegionId(), RegionEpoch: h.GetRegionEpoch(), ReadMode: h.GetReadMode()},
-		Requests: c.given.GetRequests(), Compares: c.given.GetCompares(), Status: c.given.GetStatus(), Admin: c.given.GetAdmin(),
-	}
+	request := withOwnHeader(c.given)
 	if c.session != nil {
 		request.Header.Client, request.Header.Sequence = c.session.client, c.session.sequence
 	}

@@ -100,8 +100,8 @@ func (w *World) startWorkloadClients() {
 
 // The limits of the backoff before another attempt. It doubles each time, and is reduced by up to half at random.
 const (
-	backoffMicrosMin = 20_000
-	backoffMicrosMax = 640_000
+	backoffMicrosMin    = 20_000
+	backoffDoublingsMax = 5
 )
 
 // workloadClientIDsAfter is the number after which the client ids of workloads begin.
@@ -133,7 +133,7 @@ type workloadClient struct {
 
 // clientRequest is one operation with all its attempts.
 type clientRequest struct {
-	request        *raftcmdpb.RaftCommandRequest
+	request        *raftcmdpb.RaftCommandRequest // without region and epoch, which each attempt gets anew
 	attempts       uint32
 	firstAttempt   uint64     // the id of its operation, or 0
 	currentAttempt *operation // nil between attempts
@@ -166,11 +166,8 @@ func (k *workloadClient) backOff(w *World) {
 
 // backoffMicros returns how long a client waits at most after so many attempts.
 func backoffMicros(attempts uint32) int64 {
-	backoff := int64(backoffMicrosMin)
-	for ; attempts > 1 && backoff < backoffMicrosMax; attempts-- {
-		backoff *= 2
-	}
-	return backoff
+	doublings := min(max(attempts, 1)-1, backoffDoublingsMax)
+	return backoffMicrosMin << doublings
 }
 
 // wake starts the next operation, or the next attempt of the current one.
@@ -181,7 +178,7 @@ func (k *workloadClient) wake(w *World) {
 	r := k.request
 	// Both are drawn for every attempt.
 	misrouted, randomStore := k.routeDraws.ChancePPM(k.workload.GetMisroutePpm()), 1+k.routeDraws.Below(uint64(len(w.machines)))
-	attempt := r.newAttempt()
+	attempt := withOwnHeader(r.request)
 	m, err := w.route(0, attempt)
 	if err != nil { // every store is down
 		k.backOff(w)
@@ -192,7 +189,7 @@ func (k *workloadClient) wake(w *World) {
 		to = randomStore
 	}
 	if to != 0 {
-		routed := r.newAttempt()
+		routed := withOwnHeader(r.request)
 		if other, err := w.route(to, routed); err == nil {
 			m, attempt = other, routed
 		}
@@ -203,15 +200,6 @@ func (k *workloadClient) wake(w *World) {
 	w.startOperation(m, op, k.workload.GetTimeoutMicros())
 	if r.firstAttempt == 0 {
 		r.firstAttempt = op.id
-	}
-}
-
-// newAttempt returns the request for another attempt, without region and epoch.
-func (r *clientRequest) newAttempt() *raftcmdpb.RaftCommandRequest {
-	h := r.request.GetHeader()
-	return &raftcmdpb.RaftCommandRequest{
-		Header:   &raftcmdpb.RequestHeader{Client: h.GetClient(), Sequence: h.GetSequence(), ReadMode: h.GetReadMode()},
-		Requests: r.request.GetRequests(), Compares: r.request.GetCompares(),
 	}
 }
 
@@ -240,7 +228,7 @@ func (k *workloadClient) sendLateDuplicate(w *World) {
 	i := slices.IndexFunc(k.lateDuplicates, func(d lateDuplicate) bool { return d.due == w.now })
 	r := k.lateDuplicates[i].request
 	k.lateDuplicates = slices.Delete(k.lateDuplicates, i, i+1)
-	attempt := r.newAttempt()
+	attempt := withOwnHeader(r.request)
 	if m, err := w.route(0, attempt); err == nil {
 		w.startOperation(m, &operation{request: attempt, client: k, retryOf: r.firstAttempt}, k.workload.GetTimeoutMicros())
 	}

@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
+	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/event/record"
 	metapb "raftplay/core/pb/metapb/v1"
@@ -71,17 +73,14 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 	if err := Validate(cfg); err != nil {
 		return nil, err
 	}
-	w := &World{config: cloneConfig(cfg)}
+	w := &World{config: proto.CloneOf(cfg)}
 	for _, o := range observers {
 		if tracer, is := o.(RaftTracer); is {
 			w.traceRaft = tracer.TraceRaft
 		}
 	}
 	stores := int(cfg.GetStores())
-	members := int(cfg.GetMembers())
-	if members == 0 {
-		members = stores
-	}
+	members := cmp.Or(int(cfg.GetMembers()), stores)
 	w.network.init(cfg.GetSeed())
 	w.applyLinkSettings()
 	w.lastIDs[store.RegionID], w.lastIDs[store.PeerID] = FirstRegionID, newPeerIDsAfter
@@ -280,13 +279,7 @@ func (w *World) AdvanceTo(micros int64) error {
 
 // RunUntil handles all events that are due up to and including the given time, and advances the clock to it.
 func (w *World) RunUntil(micros int64) {
-	for {
-		due, ok := w.NextDue()
-		if !ok || due > micros {
-			break
-		}
-		w.Step()
-	}
+	w.RunWhile(micros, func() bool { return true })
 	w.now = max(w.now, micros)
 }
 
@@ -326,15 +319,9 @@ const deliveryWaitMicrosMax = 60_000_000
 
 // StepThroughDelivery handles events until the next message is delivered or lost.
 func (w *World) StepThroughDelivery() error {
-	deadline := w.now + deliveryWaitMicrosMax
-	for {
-		due, ok := w.NextDue()
-		if !ok || due > deadline {
-			return errNoMessage
-		}
-		ended := w.network.ended
-		if w.Step(); w.network.ended > ended {
-			return nil
-		}
+	ended := w.network.ended
+	if !w.RunWhile(w.now+deliveryWaitMicrosMax, func() bool { return w.network.ended == ended }) {
+		return errNoMessage
 	}
+	return nil
 }
