@@ -183,7 +183,7 @@ define build_wasm
 bin/exportglobals $@
 endef
 
-$(wasm) $(tools) $(store): $(core_files) bin/exportglobals .ci/wasm go.mod go.sum
+$(wasm) $(tools) $(store): $(core_files) $(filter wasm/internal/%,$(go_files)) bin/exportglobals .ci/wasm go.mod go.sum
 $(tools) $(store): | $(wasm)
 
 bin/exportglobals: $(filter wasm/exportglobals/%,$(go_files)) go.mod

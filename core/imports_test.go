@@ -38,6 +38,7 @@ const (
 	parse      = "server/internal/parse"
 	wait       = "server/internal/wait"
 	tempdir    = "server/internal/tempdir"
+	jsbytes    = "wasm/internal/jsbytes"
 	classes    = "server/classroom/internal/"
 	commands   = "server/raftplay/internal/"
 	cli        = commands + "cli"
@@ -68,8 +69,9 @@ var importRules = []importRule{
 	{folder: "core/session", own: []string{"core/sim", "core/check", "core/condition", "core/pb"}, others: []string{protobuf}},
 	{folder: "core", exact: true},
 	// A live store in a browser.
-	{folder: "wasm/store", own: []string{"core", "server/classroom/device", "server/rpc"}, others: []string{protobuf}},
-	{folder: "wasm/tools", own: []string{"core"}, others: []string{protobuf}},
+	{folder: "wasm/store", own: []string{"core", "server/classroom/device", "server/rpc", jsbytes}, others: []string{protobuf}},
+	{folder: jsbytes},
+	{folder: "wasm/tools", own: []string{"core", jsbytes}, others: []string{protobuf}},
 	{folder: "wasm", own: []string{"core"}},
 	// What the families of commands share.
 	{folder: commands + "settings", own: []string{input, parse}, others: []string{cobra, pflag, "github.com/goccy/go-yaml"}},
@@ -165,7 +167,7 @@ var importRules = []importRule{
 	{folder: "server/cluster", own: []string{
 		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
-	// Random situations for the claims checker in ui/src/claims.
+	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},
 	{folder: "server/swarm", own: []string{"core"}, others: []string{protobuf}},
 	// Contains only tests.

@@ -6,6 +6,7 @@ import (
 
 	"raftplay/core/engine"
 	"raftplay/server/classroom/device"
+	"raftplay/wasm/internal/jsbytes"
 )
 
 // disk keeps a store in IndexedDB, and all of it also in memory, from where it is read. A write is visible once it is durable.
@@ -25,7 +26,7 @@ func readPairs(pairs js.Value) *device.Memory {
 	b, memory := &engine.Batch{}, device.NewMemory()
 	keys, values := pairs.Get("keys"), pairs.Get("values")
 	for i := range keys.Length() {
-		b.Put(fromJS(keys.Index(i)), fromJS(values.Index(i)))
+		b.Put(jsbytes.FromJS(keys.Index(i)), jsbytes.FromJS(values.Index(i)))
 	}
 	_ = memory.Commit(b, true) // It never fails.
 	return memory
@@ -46,10 +47,11 @@ func (d *disk) Commit(b *engine.Batch, sync bool) error {
 		return nil
 	}
 	operations := make([]any, 0, b.Len())
+	add := func(operation ...any) { operations = append(operations, operation) }
 	b.Visit(
-		func(key, value []byte) { operations = append(operations, []any{toJS(key), toJS(value)}) },
-		func(key []byte) { operations = append(operations, []any{toJS(key)}) },
-		func(from, to []byte) { operations = append(operations, []any{toJS(from), nil, toJS(to)}) },
+		func(key, value []byte) { add(jsbytes.ToJS(key), jsbytes.ToJS(value)) },
+		func(key []byte) { add(jsbytes.ToJS(key)) },
+		func(from, to []byte) { add(jsbytes.ToJS(from), nil, jsbytes.ToJS(to)) },
 	)
 	if _, err := await(d.database.Call("write", operations)); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 
 	"raftplay/server/classroom/device"
+	"raftplay/wasm/internal/jsbytes"
 )
 
 func main() {
@@ -34,7 +35,7 @@ func open(options js.Value) any {
 		},
 		Changed: func(r *rpcpb.WatchResponse) {
 			if encoded, err := proto.Marshal(view.frame(r)); err == nil { // otherwise a key is not UTF-8 where it must be
-				options.Call("changed", toJS(encoded))
+				options.Call("changed", jsbytes.ToJS(encoded))
 			}
 		},
 	})
@@ -59,7 +60,7 @@ func open(options js.Value) any {
 			return d.Connect(func(frame []byte) error { return sendFrame(send, frame) })
 		}),
 		"receive": call(func(frame js.Value) error {
-			bytes := fromJS(frame)
+			bytes := jsbytes.FromJS(frame)
 			view.arrive(bytes)
 			return d.Receive(bytes)
 		}),
@@ -79,7 +80,7 @@ const (
 
 // sendFrame sends a frame. send returns how many bytes are still queued, or -1 if the connection has ended.
 func sendFrame(send js.Value, frame []byte) error {
-	queued := send.Invoke(toJS(frame)).Int()
+	queued := send.Invoke(jsbytes.ToJS(frame)).Int()
 	for queued > queuedBytesMax {
 		time.Sleep(queueInterval)
 		queued = send.Invoke().Int()
@@ -88,16 +89,4 @@ func sendFrame(send js.Value, frame []byte) error {
 		return errors.New("the connection has ended")
 	}
 	return nil
-}
-
-func fromJS(array js.Value) []byte {
-	bytes := make([]byte, array.Get("length").Int())
-	js.CopyBytesToGo(bytes, array)
-	return bytes
-}
-
-func toJS(bytes []byte) js.Value {
-	array := js.Global().Get("Uint8Array").New(len(bytes))
-	js.CopyBytesToJS(array, bytes)
-	return array
 }

@@ -9,6 +9,7 @@ import (
 
 	"raftplay/core"
 	"raftplay/core/etcdlog"
+	"raftplay/wasm/internal/jsbytes"
 )
 
 // setLogReader sets raftplayLogs, whose functions read the logs of members one after the other, in pieces.
@@ -48,9 +49,7 @@ func finish(logs *etcdlog.Logs) map[string]any {
 		if err != nil {
 			panic(err)
 		}
-		bytes := js.Global().Get("Uint8Array").New(len(encoded))
-		js.CopyBytesToJS(bytes, encoded)
-		recordings = append(recordings, bytes)
+		recordings = append(recordings, jsbytes.ToJS(encoded))
 	}
 	for _, name := range logs.Unrecognized() {
 		unrecognized = append(unrecognized, name)

@@ -9,6 +9,7 @@ import (
 	"syscall/js"
 
 	"raftplay/core/export"
+	"raftplay/wasm/internal/jsbytes"
 )
 
 func main() {
@@ -28,9 +29,7 @@ func write(format string, fromMicros int64, frames js.Value) map[string]any {
 		return map[string]any{"failure": err.Error()}
 	}
 	for i := 0; i < frames.Length() && !x.Done(); i++ {
-		frame := make([]byte, frames.Index(i).Get("length").Int())
-		js.CopyBytesToGo(frame, frames.Index(i))
-		x.Frame(frame)
+		x.Frame(jsbytes.FromJS(frames.Index(i)))
 	}
 	if err := x.Close(); err != nil {
 		failure := map[string]any{"failure": err.Error()}
@@ -39,7 +38,5 @@ func write(format string, fromMicros int64, frames js.Value) map[string]any {
 		}
 		return failure
 	}
-	output := js.Global().Get("Uint8Array").New(out.Len())
-	js.CopyBytesToJS(output, out.Bytes())
-	return map[string]any{"output": output}
+	return map[string]any{"output": jsbytes.ToJS(out.Bytes())}
 }
