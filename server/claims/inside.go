@@ -17,17 +17,14 @@ type insideStretch struct {
 }
 
 // lookInside plays the run again, and inspects the leader or any other store.
-func (p *position) lookInside(seed uint64) (*insideStretch, error) {
+func (p *position) lookInside(seed uint64) *insideStretch {
 	draw := random.New(seed, "inside")
 	stretch := &insideStretch{Store: p.player.World.Leader()}
 	if stretch.Store == 0 || draw.OneIn(2) {
 		stretch.Store = 1 + draw.Below(uint64(p.player.World.Stores()))
 	}
 	again := &position{run: p.run}
-	w, err := again.start()
-	if err != nil {
-		return nil, err
-	}
+	w := again.start()
 	inspector, viewer, frame := w.Inspect(stretch.Store), &eventLog{}, &sessionpb.Frame{}
 	again.beforeMove = func() {
 		if again.moves == max(0, p.moves-insideMoves) {
@@ -37,13 +34,11 @@ func (p *position) lookInside(seed uint64) (*insideStretch, error) {
 			frame.Keyframe = w.Keyframe()
 		}
 	}
-	if err := again.catchUp(p); err != nil {
-		return nil, err
-	}
+	again.catchUp(p)
 	frame.Events = viewer.events
 	stretch.Frame = encode(frame)
 	for _, inside := range inspector.Insides {
 		stretch.Insides = append(stretch.Insides, inside.Encoded)
 	}
-	return stretch, nil
+	return stretch
 }

@@ -9,7 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"strconv"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -44,38 +44,29 @@ type appliedEntry struct {
 }
 
 func main() {
-	if err := printSituations(os.Args[1:]); err != nil {
-		fmt.Fprintf(os.Stderr, "claims: %v\n", err)
+	var first, last uint64
+	if _, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &first, &last); err != nil || len(os.Args) != 3 {
+		fmt.Fprintf(os.Stderr, "claims: want the first and the last seed, got %q\n", os.Args[1:])
 		os.Exit(1)
-	}
-}
-
-func printSituations(args []string) error {
-	if len(args) != 2 {
-		return fmt.Errorf("want the first and the last seed, got %q", args)
-	}
-	first, err := strconv.ParseUint(args[0], 10, 64)
-	if err != nil {
-		return fmt.Errorf("the first seed: %w", err)
-	}
-	last, err := strconv.ParseUint(args[1], 10, 64)
-	if err != nil {
-		return fmt.Errorf("the last seed: %w", err)
 	}
 	out := bufio.NewWriterSize(os.Stdout, 1<<20)
 	lines := json.NewEncoder(out)
 	for seed := first; seed <= last; seed++ {
-		if err := play(seed, func(r *situation) error { return lines.Encode(r) }); err != nil {
-			return fmt.Errorf("seed %d: %w", seed, err)
-		}
+		play(seed, func(s *situation) { must(lines.Encode(s)) })
 	}
-	return out.Flush()
+	must(out.Flush())
 }
 
-func encode(m proto.Message) []byte {
-	data, err := proto.Marshal(m)
+// must panics after an error, which generated runs do not have. play adds the seed.
+func must(err error) {
 	if err != nil {
-		panic(err) // only for text that is not UTF-8, which our messages do not contain
+		panic(err)
 	}
-	return data
 }
+
+func mustGet[T any](value T, err error) T {
+	must(err)
+	return value
+}
+
+func encode(m proto.Message) []byte { return mustGet(proto.Marshal(m)) }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 
 	"raftplay/core/event/record"
@@ -25,7 +26,12 @@ const (
 
 // play plays a run up to a random position, where a viewer joins, and then calls emit at several instants. Before each of them,
 // a user intervenes in some of the runs. Some viewers have watched for longer, or from the start, and know the causes of more.
-func play(seed uint64, emit func(*situation) error) error {
+func play(seed uint64, emit func(*situation)) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			panic(fmt.Sprintf("seed %d: %v", seed, reason))
+		}
+	}()
 	draw := random.New(seed, "claims")
 	p := &position{run: generate.SwarmRun(seed, true)}
 	if draw.OneIn(8) {
@@ -44,28 +50,17 @@ func play(seed uint64, emit func(*situation) error) error {
 	if fromStart {
 		joinMicros, observers = 0, append(observers, viewer)
 	}
-	w, err := p.start(observers...)
-	if err != nil {
-		return err
-	}
-	playUntil := func(micros int64) error {
-		for w.Now() < micros {
-			if err := p.move(); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	if err := playUntil(joinMicros); err != nil {
-		return err
+	w := p.start(observers...)
+	for w.Now() < joinMicros {
+		p.move()
 	}
 	frame := &sessionpb.Frame{}
 	if !fromStart {
 		w.Observe(viewer)
 		frame.Keyframe = w.Keyframe()
 	}
-	if err := playUntil(joinMicros + watchMicros); err != nil {
-		return err
+	for w.Now() < joinMicros+watchMicros {
+		p.move()
 	}
 	for instant := range instantsPerRun {
 		var applied []appliedEntry
@@ -76,9 +71,7 @@ func play(seed uint64, emit func(*situation) error) error {
 			if i == intervention {
 				p.intervene(drawIntervention(&draw, w))
 			}
-			if err := p.move(); err != nil {
-				return err
-			}
+			p.move()
 			applied = append(applied, appliedEntries(w, viewer.events[seen:])...)
 		}
 		frame.Events = viewer.events
@@ -91,26 +84,17 @@ func play(seed uint64, emit func(*situation) error) error {
 		// What follows without intervention is seen in another world at the same position, except at the last instant.
 		undisturbed := w
 		if instant == instantsPerRun-1 {
-			if s.Inside, err = p.lookInside(seed); err != nil {
-				return err
-			}
-			if s.Lost, s.AfterLoss, err = p.loseStores(&draw); err != nil {
-				return err
-			}
+			s.Inside = p.lookInside(seed)
+			s.Lost, s.AfterLoss = p.loseStores(&draw)
 		} else {
-			if undisturbed, err = p.replay(); err != nil {
-				return err
-			}
+			undisturbed = p.replay()
 		}
 		future := &eventLog{wanted: decides}
 		undisturbed.Observe(future)
 		undisturbed.RunUntil(undisturbed.Now() + laterMicros)
 		s.Future, s.Later = encode(&sessionpb.Frame{Events: future.events}), encode(undisturbed.Keyframe())
-		if err := emit(s); err != nil {
-			return err
-		}
+		emit(s)
 	}
-	return nil
 }
 
 // readBugs let a store read without asking a quorum. The page must not claim that a quorum was asked.
@@ -133,21 +117,17 @@ type intervention struct {
 	action     *sessionpb.Action
 }
 
-func (p *position) start(observers ...sim.Observer) (*sim.World, error) {
-	var err error
-	if p.player, err = sim.NewPlayer(p.run, observers...); err != nil {
-		return nil, err
-	}
-	return p.player.World, nil
+func (p *position) start(observers ...sim.Observer) *sim.World {
+	p.player = mustGet(sim.NewPlayer(p.run, observers...))
+	return p.player.World
 }
 
-func (p *position) move() error {
+func (p *position) move() {
 	if p.beforeMove != nil {
 		p.beforeMove()
 	}
 	p.moves++
-	_, err := p.player.Next()
-	return err
+	mustGet(p.player.Next())
 }
 
 // intervene does what a user could do now. The action may be refused.
@@ -157,40 +137,30 @@ func (p *position) intervene(a *sessionpb.Action) {
 }
 
 // replay returns another world at the same position.
-func (p *position) replay() (*sim.World, error) {
+func (p *position) replay() *sim.World {
 	again := &position{run: p.run}
-	w, err := again.start()
-	if err != nil {
-		return nil, err
-	}
-	return w, again.catchUp(p)
+	w := again.start()
+	again.catchUp(p)
+	return w
 }
 
 // catchUp plays a run that has just started up to the position of another.
-func (p *position) catchUp(other *position) error {
+func (p *position) catchUp(other *position) {
 	for _, next := range other.interventions {
 		for p.moves < next.afterMoves {
-			if err := p.move(); err != nil {
-				return err
-			}
+			p.move()
 		}
 		p.intervene(next.action)
 	}
 	for p.moves < other.moves {
-		if err := p.move(); err != nil {
-			return err
-		}
+		p.move()
 	}
-	return nil
 }
 
 // loseStores loses a minority of the stores in another world at the same position, ends all faults of the others, and lets them
 // recover.
-func (p *position) loseStores(draw *random.Stream) (lost []uint64, after []byte, err error) {
-	w, err := p.replay()
-	if err != nil {
-		return nil, nil, err
-	}
+func (p *position) loseStores(draw *random.Stream) (lost []uint64, after []byte) {
+	w := p.replay()
 	count := 1 + draw.Below(uint64(max(1, w.Stores()/2)))
 	var others []uint64
 	for id := uint64(1); id <= uint64(w.Stores()); id++ {
@@ -201,20 +171,12 @@ func (p *position) loseStores(draw *random.Stream) (lost []uint64, after []byte,
 		}
 		lost = append(lost, id)
 		if w.Store(id) != nil {
-			if _, err := w.Act(sim.NewAction(&sessionpb.CrashStore{StoreId: id})); err != nil {
-				return nil, nil, err
-			}
+			mustGet(w.Act(sim.NewAction(&sessionpb.CrashStore{StoreId: id})))
 		}
 	}
-	if _, err := w.Act(sim.NewAction(&sessionpb.Heal{StoreIds: others})); err != nil {
-		return nil, nil, err
-	}
-	recovery, err := w.StartRecovery(0, true)
-	for more := err == nil; more; {
-		more, err = recovery.Next()
-	}
-	if err != nil {
-		return nil, nil, err
+	mustGet(w.Act(sim.NewAction(&sessionpb.Heal{StoreIds: others})))
+	recovery := mustGet(w.StartRecovery(0, true))
+	for mustGet(recovery.Next()) {
 	}
 	// While the last region recovers, an election may begin in another.
 	for range electionTicksMax {
@@ -223,7 +185,7 @@ func (p *position) loseStores(draw *random.Stream) (lost []uint64, after []byte,
 		}
 		w.RunUntil(w.Now() + p.run.Config.Raft.BaseTickMicros)
 	}
-	return lost, encode(w.Keyframe()), nil
+	return lost, encode(w.Keyframe())
 }
 
 // drawIntervention returns an action that the generated runs hardly contain.
