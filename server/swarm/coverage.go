@@ -29,7 +29,7 @@ type Line struct {
 // name.
 func (c Coverage) Lines(unsafe bool) []Line {
 	var lines []Line
-	for _, name := range slices.Sorted(maps.Keys(expectedNames(unsafe))) {
+	for _, name := range expectedNames(unsafe) {
 		lines = append(lines, Line{name, c[name]})
 	}
 	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(min(a.Count, 1), min(b.Count, 1)) })
@@ -94,42 +94,28 @@ var regionChangeNames = map[sessionpb.RegionChangeReason]string{
 	sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT:       "region split",
 }
 
-// expectedNames returns the names that a swarm must cover.
-func expectedNames(unsafe bool) map[string]bool {
-	names := map[string]bool{
-		"message sent twice": true, "crash that loses a batch": true, "crash that keeps a batch that was not synced": true,
-		"store stops for a reason of its own": true, "snapshot restored": true, "peer destroyed": true,
-		"log compacted": true, "operation tried again": true,
+// sampleRuns are enough runs to contain every kind of action that a swarm may generate.
+const sampleRuns = 200
+
+// expectedNames returns the names that a swarm must cover, in order.
+func expectedNames(unsafe bool) []string {
+	names := []string{
+		"message sent twice", "crash that loses a batch", "crash that keeps a batch that was not synced",
+		"store stops for a reason of its own", "snapshot restored", "peer destroyed", "log compacted", "operation tried again",
 	}
-	for _, table := range []map[string]bool{values(lossNames), values(holdNames), values(regionChangeNames)} {
-		maps.Copy(names, table)
-	}
-	for _, run := range sampleRuns(unsafe) {
-		for _, a := range run.GetActions() {
+	names = slices.AppendSeq(names, maps.Values(lossNames))
+	names = slices.AppendSeq(names, maps.Values(holdNames))
+	names = slices.AppendSeq(names, maps.Values(regionChangeNames))
+	for seed := uint64(1); seed <= sampleRuns; seed++ {
+		for _, a := range generate.SwarmRun(seed, unsafe).GetActions() {
 			if name, _ := actionName(a); name != "" {
-				names[name] = true
+				names = append(names, name)
 			}
 		}
 	}
 	for _, c := range check.New(nil).Cases() {
-		names[c.Name] = true
+		names = append(names, c.Name)
 	}
-	return names
-}
-
-func values[K comparable](table map[K]string) map[string]bool {
-	names := map[string]bool{}
-	for _, name := range table {
-		names[name] = true
-	}
-	return names
-}
-
-// sampleRuns returns enough runs to contain every kind of action that a swarm may generate.
-func sampleRuns(unsafe bool) []*sessionpb.Run {
-	runs := make([]*sessionpb.Run, 200)
-	for i := range runs {
-		runs[i] = generate.SwarmRun(uint64(i)+1, unsafe)
-	}
-	return runs
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -128,7 +128,7 @@ func allCallsOf(h *sessionpb.History) (calls []*call, unchecked int) {
 			if op.GetRetryOf() == 0 {
 				unchecked++
 			}
-		case !writesKeys(request):
+		case !raftcmdpb.IsWrite(request):
 			calls = append(calls, readOf(op))
 		default:
 			id := requestID{request.GetHeader().GetClient(), request.GetHeader().GetSequence()}
@@ -212,26 +212,12 @@ func checkable(request *raftcmdpb.RaftCommandRequest) bool {
 	switch {
 	case request.GetAdmin() != nil || request.GetStatus() != nil:
 		return false
-	case writesKeys(request):
+	case raftcmdpb.IsWrite(request):
 		return true
 	case request.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_STALE:
 		return false
 	}
-	for _, r := range request.GetRequests() {
-		if r.GetGet() != nil {
-			return true
-		}
-	}
-	return false
-}
-
-func writesKeys(request *raftcmdpb.RaftCommandRequest) bool {
-	for _, r := range request.GetRequests() {
-		if r.GetPut() != nil || r.GetDelete() != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(request.GetRequests(), func(r *raftcmdpb.Request) bool { return r.GetGet() != nil })
 }
 
 // keyGroup is a set of keys that commands use together, with the calls on them. Groups are checked separately, because
@@ -300,13 +286,8 @@ func visitKeys(request *raftcmdpb.RaftCommandRequest, visit func(key []byte)) {
 		visit(c.GetKey())
 	}
 	for _, r := range request.GetRequests() {
-		switch r := r.GetRequest().(type) {
-		case *raftcmdpb.Request_Get:
-			visit(r.Get.GetKey())
-		case *raftcmdpb.Request_Put:
-			visit(r.Put.GetKey())
-		case *raftcmdpb.Request_Delete:
-			visit(r.Delete.GetKey())
+		if r.GetGet() != nil || r.GetPut() != nil || r.GetDelete() != nil {
+			visit(raftcmdpb.RequestKey(r))
 		}
 	}
 }
