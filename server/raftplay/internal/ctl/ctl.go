@@ -52,8 +52,8 @@ func Command(p *cli.Program) *cobra.Command {
 			"applied only once, no matter how often it was sent.\n\n" +
 			"Keys and values are printed as a shell reads them: Oslo, 'New York', $'two\\nlines'. Only `get` prints the bytes themselves,\n" +
 			"unless it prints to a terminal. A shell cannot pass zero bytes, so ctl itself reads an argument such as \"$'a\\x00b'\".\n\n" +
-			"Exit codes: 0 if the command was executed; 1 if it failed or if its outcome is unknown, which the error says; 2 if the\n" +
-			"input is invalid.",
+			"Exit codes: 0 on success; 1 if the command failed, if its outcome is unknown, or if its result is negative, such as a\n" +
+			"missing key or an unmet condition of `put`; 2 if the input is invalid.",
 		Example: "  raftplay ctl put greeting hello\n" +
 			"  raftplay ctl get greeting\n" +
 			"  raftplay ctl scan --limit 10\n" +

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -80,6 +81,18 @@ func TestCtlReadsAndWritesKeys(t *testing.T) {
 		{args: "delete a", stdout: "ok, there was no such key\n"},
 		{args: "delete a --json", stdout: `{"found":false}` + "\n"},
 	})
+}
+
+func TestTheHelpHasTheExitCodeOfAMissingKey(t *testing.T) {
+	code, _, _ := runCtl(t, clienttest.Start(t, clienttest.Options{}), "", "get", "missing")
+	_, help, _ := program.Run(t, "ctl", "--help")
+	_, codes, _ := strings.Cut(strings.Join(strings.Fields(help), " "), "Exit codes: ")
+	for meaning := range strings.SplitSeq(codes, "; ") {
+		if strings.HasPrefix(meaning, strconv.Itoa(code)+" ") && strings.Contains(meaning, "missing key") {
+			return
+		}
+	}
+	t.Errorf("get exits with %d, and the help says: %s", code, codes)
 }
 
 func TestCtlChangesACluster(t *testing.T) {
