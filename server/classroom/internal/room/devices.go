@@ -88,25 +88,36 @@ func (r *Room) hasName(name string) bool {
 }
 
 // makePlace reports whether there is room for another device. In a full room, it takes the place of one that has left, or of one in a crowd.
+// It prefers one that has left without a vote in the open poll, which would be lost.
 func (r *Room) makePlace(devicesMax int, address string) bool {
 	if len(r.devices) < devicesMax {
 		return true
 	}
 	crowded, _ := r.crowd()
+	var replaced *device
 	for _, d := range r.devices {
 		if len(d.pages) == 0 || crowded != "" && crowded != address && d.address == crowded {
-			r.remove(d, clusters.ErrFull)
-			return true
+			replaced = d
+		}
+		if len(d.pages) == 0 && !r.hasOpenVote(d) {
+			break
 		}
 	}
-	return false
+	if replaced != nil {
+		r.remove(replaced, clusters.ErrFull)
+	}
+	return replaced != nil
+}
+
+func (r *Room) hasOpenVote(d *device) bool {
+	return r.poll != nil && r.poll.Open && r.poll.answerOf(d.id) >= 0
 }
 
 func (r *Room) remove(d *device, reason error) {
 	delete(r.devices, d.id)
 	r.Clusters.Remove(d.id)
 	// With several servers, a device that has left may be connected to another one.
-	if p := r.poll; p != nil && p.Open && p.answerOf(d.id) >= 0 && (len(d.pages) > 0 || r.shared == nil) {
+	if r.hasOpenVote(d) && (len(d.pages) > 0 || r.shared == nil) {
 		r.cast(d, -1)
 	}
 	for _, c := range d.pages {

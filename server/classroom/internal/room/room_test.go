@@ -45,6 +45,40 @@ func TestARoomForgetsItsOldestQuestionsAtItsLimits(t *testing.T) {
 	}
 }
 
+func TestANewcomerToAFullRoomSparesTheOpenVotesOfThoseWhoHaveLeft(t *testing.T) {
+	const devices = 100
+	rooms := NewRegistry(Config{Limits: Limits{DevicesMax: devices}})
+	defer rooms.Close()
+	r := rooms.add("ACDEF", "secret")
+	if err := r.Teach(&Request{Ask: &question{ID: "q", Answers: 2}}); err != nil {
+		t.Fatal(err)
+	}
+	join := func() *Page {
+		p := NewPage("10.0.0.1", func(error) {})
+		if err := rooms.Join(p, "ACDEF", ""); err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	for n := range devices {
+		p := join()
+		if n%2 == 0 {
+			p.Vote(&vote{Question: "q", Answer: 1})
+		}
+		p.Leave()
+	}
+	for range devices / 2 {
+		join()
+	}
+	if voted := r.poll.voted(0); voted != devices/2 {
+		t.Errorf("%d of %d votes are left", voted, devices/2)
+	}
+	join() // Now only those who have voted can make place.
+	if voted := r.poll.voted(0); voted != devices/2-1 {
+		t.Errorf("%d votes are left, want %d", voted, devices/2-1)
+	}
+}
+
 func TestDevicesHaveFriendlyNamesOfTheirOwn(t *testing.T) {
 	names := map[string]bool{}
 	for n := range len(adjectives) * len(animals) / 2 {
