@@ -189,7 +189,7 @@ var importRules = []importRule{
 	{folder: classes + "room", own: []string{classes + "clusters", "server/auth", "server/gateway", platform, wait}},
 	{folder: classes + "share", own: []string{classes + "room", wait}, others: []string{"github.com/nats-io/nats.go", "golang.org/x/sync"}},
 	// The websockets and files of classes.
-	{folder: "server/classroom", exact: true, own: []string{"server/auth", "server/gateway", "server/rpc", wait}, others: []string{
+	{folder: "server/classroom", exact: true, own: []string{"server/auth", "server/gateway", "server/rpc", wait, "server/connlimit"}, others: []string{
 		protobuf, "github.com/gorilla/websocket", timeRate,
 	}},
 	{folder: "static"},

@@ -14,6 +14,7 @@ import (
 
 	"raftplay/server/classroom/internal/clusters"
 	"raftplay/server/classroom/internal/room"
+	"raftplay/server/connlimit"
 	"raftplay/server/internal/wait"
 )
 
@@ -45,9 +46,7 @@ type connection struct {
 
 // servePage serves the websocket of a page until the connection ends.
 func (s *Rooms) servePage(socket *socket, r *http.Request) {
-	if tcp, ok := socket.NetConn().(*net.TCPConn); ok {
-		_ = tcp.SetWriteBuffer(socketBufferBytes) // If it fails, the kernel's own limit applies.
-	}
+	connlimit.LimitWriteBuffer(socket.NetConn(), socketBufferBytes)
 	c := &connection{socket: socket, answers: make(chan clusters.KeyAnswer), keys: make(chan struct{}, keyRequestsMax)}
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
 	context.AfterFunc(c.ctx, func() { _ = c.NetConn().SetWriteDeadline(time.Now().Add(closeTimeout)) })

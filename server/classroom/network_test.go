@@ -61,3 +61,37 @@ var dialer = websocket.Dialer{NetDialContext: func(ctx context.Context, network,
 func answerPings(conn *websocket.Conn) {
 	conn.SetPingHandler(func(data string) error { return conn.WriteControl(websocket.PongMessage, []byte(data), time.Time{}) })
 }
+
+// wrappingListener hides the type of its TCP connections, as connlimit does, and reports the sizes of their write buffers.
+type wrappingListener struct {
+	net.Listener
+	bufferBytes chan int
+}
+
+type wrappedConn struct {
+	net.Conn
+	bufferBytes chan int
+}
+
+func (l wrappingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return wrappedConn{conn, l.bufferBytes}, err
+}
+
+func (c wrappedConn) SetWriteBuffer(bytes int) error {
+	c.bufferBytes <- bytes
+	return c.Conn.(*net.TCPConn).SetWriteBuffer(bytes)
+}
+
+func TestTheBufferOfAPageIsLimitedBehindAnotherListener(t *testing.T) {
+	tcp, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener := wrappingListener{tcp, make(chan int, 1)}
+	serveOn(t, listener, DefaultLimits)
+	openRoom(t, "ws://"+tcp.Addr().String())
+	if len(listener.bufferBytes) == 0 || <-listener.bufferBytes != socketBufferBytes {
+		t.Errorf("the buffer is not limited to %d bytes", socketBufferBytes)
+	}
+}

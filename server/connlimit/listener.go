@@ -251,6 +251,16 @@ func (c *conn) Close() error {
 	return c.closeErr
 }
 
+// LimitWriteBuffer bounds the kernel's buffer for what the other end does not read. The connection may be a Listener's, with or without TLS.
+func LimitWriteBuffer(c net.Conn, bytes int) {
+	if secure, ok := c.(interface{ NetConn() net.Conn }); ok {
+		c = secure.NetConn()
+	}
+	if tcp, ok := c.(interface{ SetWriteBuffer(int) error }); ok {
+		_ = tcp.SetWriteBuffer(bytes) // If it fails, the kernel's own limit applies.
+	}
+}
+
 // warning decides when something that happens often is logged: the first time, and then at most once per warningInterval.
 type warning struct {
 	mu       sync.Mutex

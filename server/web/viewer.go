@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/connlimit"
 )
 
 // viewer is the websocket of one viewer. It has two goroutines: run answers requests, sends pings and closes the connection;
@@ -54,18 +55,8 @@ func newViewer(h *Handler, conn *websocket.Conn, remote, key string) *viewer {
 		commands: newLimiter(h.limits.CommandsPerSecond, h.limits.CommandsBurst),
 	}
 	v.ctx, v.cancel = context.WithCancelCause(context.Background())
-	if tcp, ok := tcpOf(conn.NetConn()); ok {
-		_ = tcp.SetWriteBuffer(socketBufferBytes) // If it fails, the kernel's own limit applies.
-	}
+	connlimit.LimitWriteBuffer(conn.NetConn(), socketBufferBytes)
 	return v
-}
-
-func tcpOf(c net.Conn) (interface{ SetWriteBuffer(int) error }, bool) {
-	if secure, ok := c.(interface{ NetConn() net.Conn }); ok { // with TLS
-		c = secure.NetConn()
-	}
-	tcp, ok := c.(interface{ SetWriteBuffer(int) error })
-	return tcp, ok
 }
 
 // disconnected is the reason if the viewer itself has left, so that no close code can be sent.
