@@ -37,6 +37,7 @@ const (
 	dialer     = "server/internal/dialer"
 	parse      = "server/internal/parse"
 	wait       = "server/internal/wait"
+	bounds     = "server/internal/bounds"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
 	classes    = "server/classroom/internal/"
@@ -107,6 +108,8 @@ var importRules = []importRule{
 	}},
 	// How goroutines wait for each other and for time.
 	{folder: wait},
+	// Defaults for the Limits of servers.
+	{folder: bounds},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
 	{folder: platform, others: []string{"golang.org/x/sys"}},
@@ -129,11 +132,11 @@ var importRules = []importRule{
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
 	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
-	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait}, others: []string{protobuf, grpc, prometheus}},
+	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
 	// One live store: the loop around core/store.
-	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait}, others: []string{
+	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait, bounds}, others: []string{
 		raft, protobuf, prometheus,
 	}},
 	// Latency histograms with the same buckets for stores, gateway and benchmarks.
@@ -143,7 +146,7 @@ var importRules = []importRule{
 	// Access tokens, for everything that authenticates.
 	{folder: "server/auth", own: []string{"server/reload", input}},
 	// What a live store serves to clients and watchers.
-	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait}, others: []string{protobuf, grpc}},
+	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
 	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait}, others: []string{protobuf, grpc}},
@@ -151,7 +154,7 @@ var importRules = []importRule{
 	{folder: "server/health", own: []string{"core/pb", "core/region"}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}},
-	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait}, others: []string{protobuf, timeRate}},
+	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait, bounds}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
 	{folder: "server/raftwatch", own: []string{"core/event", "core/pb", "core/store", "server/api", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
@@ -177,7 +180,7 @@ var importRules = []importRule{
 	{folder: "server/bench/runhash", own: []string{"core"}},
 	{folder: "server/bench", own: []string{"core/pb", "server/client"}, others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
 	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli"}},
-	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr}, others: []string{
+	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr, bounds}, others: []string{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,
 	}},
 	// One store of a class's cluster, on a student's device.

@@ -20,6 +20,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
+	"raftplay/server/internal/bounds"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -70,17 +71,8 @@ func (c *Config) validate() error {
 	if err := c.Tokens.Check(); err != nil {
 		return fmt.Errorf("api: %w", err)
 	}
-	l := c.Limits.withDefaults()
-	for name, value := range map[string]int64{
-		"KeyBytesMax": int64(l.KeyBytesMax), "ValueBytesMax": int64(l.ValueBytesMax), "RequestsMax": int64(l.RequestsMax),
-		"CommandBytesMax": int64(l.CommandBytesMax), "ResponseBytesMax": int64(l.ResponseBytesMax),
-		"CommandTimeoutMax": int64(l.CommandTimeoutMax), "StreamCommandsMax": int64(l.StreamCommandsMax),
-		"WatchersMax": int64(l.WatchersMax), "ExportsMax": int64(l.ExportsMax), "ExportStallMax": int64(l.ExportStallMax), "KeepaliveIntervalMin": int64(l.KeepaliveIntervalMin),
-		"TokenCheckInterval": int64(l.TokenCheckInterval),
-	} {
-		if value < 1 {
-			return fmt.Errorf("api: limit %s must be at least 1, not %d", name, value)
-		}
+	if name, value := bounds.Negative(c.Limits); name != "" {
+		return fmt.Errorf("api: limit %s must be at least 1, not %d", name, value)
 	}
 	return nil
 }
@@ -112,7 +104,7 @@ func New(c Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{
-		store: c.Store, tokens: c.Tokens, limits: c.Limits.withDefaults(), onCaller: c.OnCaller, logger: c.Logger,
+		store: c.Store, tokens: c.Tokens, limits: bounds.WithDefaults(c.Limits, DefaultLimits()), onCaller: c.OnCaller, logger: c.Logger,
 		health: health.NewServer(), closing: make(chan struct{}),
 	}
 	if s.onCaller == nil {

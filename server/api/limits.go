@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"time"
 
 	"google.golang.org/grpc"
@@ -10,6 +9,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
+	"raftplay/server/internal/bounds"
 )
 
 // Limits bound what clients may send, and how much of it is queued.
@@ -67,7 +67,7 @@ const (
 // ServerOptions returns the options that a grpc.Server needs for these limits. Later options take precedence: a server that
 // also receives larger messages, from other stores, adds a larger MaxRecvMsgSize.
 func (l Limits) ServerOptions() []grpc.ServerOption {
-	l = l.withDefaults()
+	l = bounds.WithDefaults(l, DefaultLimits())
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(l.StreamsMax),
 		grpc.MaxRecvMsgSize(l.CommandBytesMax + messageOverheadBytes),
@@ -78,24 +78,6 @@ func (l Limits) ServerOptions() []grpc.ServerOption {
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: l.KeepaliveIntervalMin, PermitWithoutStream: true}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
 	}
-}
-
-func (l Limits) withDefaults() Limits {
-	d := DefaultLimits()
-	l.KeyBytesMax = cmp.Or(l.KeyBytesMax, d.KeyBytesMax)
-	l.ValueBytesMax = cmp.Or(l.ValueBytesMax, d.ValueBytesMax)
-	l.RequestsMax = cmp.Or(l.RequestsMax, d.RequestsMax)
-	l.CommandBytesMax = cmp.Or(l.CommandBytesMax, d.CommandBytesMax)
-	l.ResponseBytesMax = cmp.Or(l.ResponseBytesMax, d.ResponseBytesMax)
-	l.CommandTimeoutMax = cmp.Or(l.CommandTimeoutMax, d.CommandTimeoutMax)
-	l.StreamCommandsMax = cmp.Or(l.StreamCommandsMax, d.StreamCommandsMax)
-	l.StreamsMax = cmp.Or(l.StreamsMax, d.StreamsMax)
-	l.WatchersMax = cmp.Or(l.WatchersMax, d.WatchersMax)
-	l.ExportsMax = cmp.Or(l.ExportsMax, d.ExportsMax)
-	l.ExportStallMax = cmp.Or(l.ExportStallMax, d.ExportStallMax)
-	l.KeepaliveIntervalMin = cmp.Or(l.KeepaliveIntervalMin, d.KeepaliveIntervalMin)
-	l.TokenCheckInterval = cmp.Or(l.TokenCheckInterval, d.TokenCheckInterval)
-	return l
 }
 
 // check returns an error response for a command that is too large or that its caller may not execute, and nil for others.

@@ -2,8 +2,9 @@ package gateway
 
 import (
 	"log/slog"
-	"reflect"
 	"time"
+
+	"raftplay/server/internal/bounds"
 )
 
 // ProtocolVersion is the version of the session protocol; see docs/protocol.md.
@@ -100,12 +101,4 @@ func DefaultLimits() Limits {
 	}
 }
 
-func (l Limits) withDefaults() Limits {
-	limits, defaults := reflect.ValueOf(&l).Elem(), reflect.ValueOf(DefaultLimits())
-	for i := range limits.NumField() {
-		if limits.Field(i).Int() <= 0 {
-			limits.Field(i).Set(defaults.Field(i))
-		}
-	}
-	return l
-}
+func (l Limits) withDefaults() Limits { return bounds.WithDefaults(l, DefaultLimits()) }

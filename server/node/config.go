@@ -4,14 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"reflect"
 	"time"
 
-	metapb "raftplay/core/pb/metapb/v1"
-	rpcpb "raftplay/server/rpc/rpcpb/v1"
-
 	"raftplay/core/engine"
+	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/store"
+	"raftplay/server/internal/bounds"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // Disk is the engine of a live store. The loop reads it while the writer commits a batch, so it must support both at the same time.
@@ -110,15 +109,9 @@ func (c *Config) complete() error {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	limits, defaults := reflect.ValueOf(&c.Limits).Elem(), reflect.ValueOf(DefaultLimits())
-	for i := range limits.NumField() {
-		limit := limits.Field(i)
-		if limit.IsZero() {
-			limit.Set(defaults.Field(i))
-		}
-		if limit.Int() < 0 {
-			return fmt.Errorf("limit %s must be positive, not %d", limits.Type().Field(i).Name, limit.Int())
-		}
+	if name, value := bounds.Negative(c.Limits); name != "" {
+		return fmt.Errorf("limit %s must be positive, not %d", name, value)
 	}
+	c.Limits = bounds.WithDefaults(c.Limits, DefaultLimits())
 	return nil
 }

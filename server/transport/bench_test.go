@@ -13,7 +13,7 @@ func (w window) Deliver(uint64, uint64, *rpcpb.MessageEnvelope) { <-w }
 
 // BenchmarkSend measures messages with an entry of 200 bytes over the loopback interface, from Send to Deliver.
 func BenchmarkSend(b *testing.B) {
-	inFlight := make(window, queueMessagesMax/2)
+	inFlight := make(window, defaultLimits.QueueMessagesMax/2)
 	two := newTestStore(b, 2, setup{})
 	two.server.cfg.Inbox = inFlight
 	one := newTestStore(b, 1, setup{known: map[uint64]string{2: two.address}})

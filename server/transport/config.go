@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -10,6 +9,7 @@ import (
 	"net"
 	"time"
 
+	"raftplay/server/internal/bounds"
 	"raftplay/server/internal/dialer"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -79,23 +79,15 @@ type Limits struct {
 	IdentifyInterval time.Duration
 }
 
-const (
-	queueMessagesMax    = 4_096
-	queueBytesMax       = 32 << 20
-	snapshotChunksMax   = 16
-	batchMessagesMax    = 256
-	batchBytesMax       = 1 << 20
-	messageBytesMax     = 16 << 20
-	storesMax           = 999
-	backoffMin          = 50 * time.Millisecond
-	backoffMax          = 3 * time.Second
-	idleBackoff         = time.Minute
-	connectTimeout      = 3 * time.Second
-	pingInterval        = time.Second
-	pingTimeout         = 3 * time.Second
-	unreachableInterval = time.Second
-	identifyInterval    = 30 * time.Second
+var defaultLimits = Limits{
+	QueueMessagesMax: 4_096, QueueBytesMax: 32 << 20, SnapshotChunksMax: 16,
+	BatchMessagesMax: 256, BatchBytesMax: 1 << 20, MessageBytesMax: 16 << 20, StoresMax: 999,
+	BackoffMin: 50 * time.Millisecond, BackoffMax: 3 * time.Second, IdleBackoff: time.Minute,
+	ConnectTimeout: 3 * time.Second, PingInterval: time.Second, PingTimeout: 3 * time.Second,
+	UnreachableInterval: time.Second, IdentifyInterval: 30 * time.Second,
+}
 
+const (
 	// requestMessagesMax is how many messages a server accepts in one request, whatever the sender's BatchMessagesMax is.
 	requestMessagesMax = 4_096
 	// requestOverheadBytes bounds what a request holds besides its messages.
@@ -105,51 +97,7 @@ const (
 	invalidMessagesMax = 100
 )
 
-func (l Limits) withDefaults() Limits {
-	return Limits{
-		QueueMessagesMax:    cmp.Or(l.QueueMessagesMax, queueMessagesMax),
-		QueueBytesMax:       cmp.Or(l.QueueBytesMax, queueBytesMax),
-		SnapshotChunksMax:   cmp.Or(l.SnapshotChunksMax, snapshotChunksMax),
-		BatchMessagesMax:    cmp.Or(l.BatchMessagesMax, batchMessagesMax),
-		BatchBytesMax:       cmp.Or(l.BatchBytesMax, batchBytesMax),
-		MessageBytesMax:     cmp.Or(l.MessageBytesMax, messageBytesMax),
-		StoresMax:           cmp.Or(l.StoresMax, storesMax),
-		BackoffMin:          cmp.Or(l.BackoffMin, backoffMin),
-		BackoffMax:          cmp.Or(l.BackoffMax, backoffMax),
-		IdleBackoff:         cmp.Or(l.IdleBackoff, idleBackoff),
-		ConnectTimeout:      cmp.Or(l.ConnectTimeout, connectTimeout),
-		PingInterval:        cmp.Or(l.PingInterval, pingInterval),
-		PingTimeout:         cmp.Or(l.PingTimeout, pingTimeout),
-		UnreachableInterval: cmp.Or(l.UnreachableInterval, unreachableInterval),
-		IdentifyInterval:    cmp.Or(l.IdentifyInterval, identifyInterval),
-	}
-}
-
-func (l Limits) validate() error {
-	for _, limit := range []struct {
-		name  string
-		value int64
-	}{
-		{"QueueMessagesMax", int64(l.QueueMessagesMax)}, {"QueueBytesMax", int64(l.QueueBytesMax)},
-		{"ChunksMax", int64(l.SnapshotChunksMax)}, {"BatchMessagesMax", int64(l.BatchMessagesMax)},
-		{"BatchBytesMax", int64(l.BatchBytesMax)}, {"MessageBytesMax", int64(l.MessageBytesMax)},
-		{"StoresMax", int64(l.StoresMax)}, {"BackoffMin", int64(l.BackoffMin)}, {"BackoffMax", int64(l.BackoffMax)},
-		{"IdleBackoff", int64(l.IdleBackoff)}, {"ConnectTimeout", int64(l.ConnectTimeout)}, {"PingInterval", int64(l.PingInterval)},
-		{"PingTimeout", int64(l.PingTimeout)}, {"UnreachableInterval", int64(l.UnreachableInterval)},
-		{"IdentifyInterval", int64(l.IdentifyInterval)},
-	} {
-		if limit.value < 1 {
-			return fmt.Errorf("limit %s must be at least 1, not %d", limit.name, limit.value)
-		}
-	}
-	if l.BatchMessagesMax > requestMessagesMax {
-		return fmt.Errorf("limit BatchMessagesMax must be at most %d, not %d", requestMessagesMax, l.BatchMessagesMax)
-	}
-	if l.BackoffMin > l.BackoffMax {
-		return fmt.Errorf("limit BackoffMin (%v) must not exceed BackoffMax (%v)", l.BackoffMin, l.BackoffMax)
-	}
-	return nil
-}
+func (l Limits) withDefaults() Limits { return bounds.WithDefaults(l, defaultLimits) }
 
 // validate fills in the defaults and checks the rest.
 func (c *Config) validate() error {
@@ -179,11 +127,19 @@ func (c *Config) validate() error {
 		c.dial = dialer.Connect
 	}
 	c.Logger = orDiscard(c.Logger)
-	c.Limits = c.Limits.withDefaults()
-	if n := len(c.Addresses); n > c.Limits.StoresMax {
-		return fmt.Errorf("%d other stores; the limit is %d", n, c.Limits.StoresMax)
+	if name, value := bounds.Negative(c.Limits); name != "" {
+		return fmt.Errorf("limit %s must be at least 1, not %d", name, value)
 	}
-	return c.Limits.validate()
+	c.Limits = c.Limits.withDefaults()
+	switch l := c.Limits; {
+	case len(c.Addresses) > l.StoresMax:
+		return fmt.Errorf("%d other stores; the limit is %d", len(c.Addresses), l.StoresMax)
+	case l.BatchMessagesMax > requestMessagesMax:
+		return fmt.Errorf("limit BatchMessagesMax must be at most %d, not %d", requestMessagesMax, l.BatchMessagesMax)
+	case l.BackoffMin > l.BackoffMax:
+		return fmt.Errorf("limit BackoffMin (%v) must not exceed BackoffMax (%v)", l.BackoffMin, l.BackoffMax)
+	}
+	return nil
 }
 
 func orDiscard(logger *slog.Logger) *slog.Logger {

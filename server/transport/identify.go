@@ -23,7 +23,7 @@ var ErrEarlierVersion = errors.New("it runs an earlier version of raftplay")
 // Identify asks the store at an address who it is, without a Transport. toStore may be 0 if any store will do. An error says in one
 // sentence why there is no response.
 func Identify(ctx context.Context, address string, toStore uint64, secure func() *tls.Config, caller *rpcpb.StoreIdentity) (*rpcpb.IdentifyResponse, error) {
-	conn, err := connect(dialer.Connect, address, toStore, secure, Limits{}.withDefaults(), newReadActivity())
+	conn, err := connect(dialer.Connect, address, toStore, secure, defaultLimits, newReadActivity())
 	if err != nil {
 		return nil, err
 	}

@@ -152,7 +152,7 @@ func TestAnInvalidConfigurationIsRefused(t *testing.T) {
 		"2 other stores; the limit is 1": func(c *Config) {
 			c.Limits.StoresMax, c.Addresses = 1, map[uint64]string{2: "a:1", 3: "a:2"}
 		},
-		"limit ChunksMax must be at least 1, not -1":              func(c *Config) { c.Limits.SnapshotChunksMax = -1 },
+		"limit SnapshotChunksMax must be at least 1, not -1":      func(c *Config) { c.Limits.SnapshotChunksMax = -1 },
 		"limit BatchMessagesMax must be at most 4096, not 5000":   func(c *Config) { c.Limits.BatchMessagesMax = 5_000 },
 		"limit BackoffMin (1m0s) must not exceed BackoffMax (3s)": func(c *Config) { c.Limits.BackoffMin = time.Minute },
 		"the address of store 1 is longer than 300 bytes":         func(c *Config) { c.Address = strings.Repeat("a", 301) },

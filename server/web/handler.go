@@ -51,8 +51,7 @@ type Handler struct {
 // NewHandler returns a handler for the page in files, which it reads into memory, and for what the options add. If files is
 // nil, there is no page. If files contains no page, it returns ErrNotBuilt.
 func NewHandler(files fs.FS, options Options) (*Handler, error) {
-	options.Limits = options.Limits.withDefaults()
-	if err := options.check(); err != nil {
+	if err := options.complete(); err != nil {
 		return nil, err
 	}
 	h := &Handler{options: options, limits: options.Limits, log: options.Log}

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"reflect"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/auth"
+	"raftplay/server/internal/bounds"
 )
 
 // Sessions starts live sessions for viewers. It must be safe for concurrent use.
@@ -137,34 +137,17 @@ var defaultLimits = Limits{
 	CloseTimeout:     time.Second,
 }
 
-func (l Limits) withDefaults() Limits {
-	limits, defaults := reflect.ValueOf(&l).Elem(), reflect.ValueOf(defaultLimits)
-	for i := range limits.NumField() {
-		if limits.Field(i).IsZero() {
-			limits.Field(i).Set(defaults.Field(i))
-		}
-	}
-	return l
-}
-
-func (l Limits) check() error {
-	for field, value := range reflect.ValueOf(l).Fields() {
-		if value.Int() < 0 {
-			return fmt.Errorf("web: the limit %s is negative", field.Name)
-		}
-	}
-	if l.PingInterval >= l.PongTimeout {
-		return fmt.Errorf("web: PingInterval (%s) must be shorter than PongTimeout (%s)", l.PingInterval, l.PongTimeout)
-	}
-	return nil
-}
-
-func (o *Options) check() error {
-	if o.Sessions != nil && o.ProtocolVersion == 0 {
+// complete sets the defaults and checks the options.
+func (o *Options) complete() error {
+	negative, _ := bounds.Negative(o.Limits)
+	o.Limits = bounds.WithDefaults(o.Limits, defaultLimits)
+	switch l := o.Limits; {
+	case o.Sessions != nil && o.ProtocolVersion == 0:
 		return errors.New("web: Options.Sessions requires ProtocolVersion")
-	}
-	if err := o.Limits.check(); err != nil {
-		return err
+	case negative != "":
+		return fmt.Errorf("web: the limit %s is negative", negative)
+	case l.PingInterval >= l.PongTimeout:
+		return fmt.Errorf("web: PingInterval (%s) must be shorter than PongTimeout (%s)", l.PingInterval, l.PongTimeout)
 	}
 	return o.Tokens.Check()
 }
