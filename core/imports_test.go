@@ -38,6 +38,7 @@ const (
 	parse      = "server/internal/parse"
 	wait       = "server/internal/wait"
 	bounds     = "server/internal/bounds"
+	errtext    = "server/internal/errtext"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
 	classes    = "server/classroom/internal/"
@@ -110,11 +111,13 @@ var importRules = []importRule{
 	{folder: wait},
 	// Defaults for the Limits of servers.
 	{folder: bounds},
+	// Errors with a text of their own.
+	{folder: errtext},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
 	{folder: platform, others: []string{"golang.org/x/sys"}},
 	// Reads files as people save them.
-	{folder: input, others: []string{"golang.org/x/text"}},
+	{folder: input, own: []string{errtext}, others: []string{"golang.org/x/text"}},
 	// Reads values as people type them.
 	{folder: parse, others: []string{"golang.org/x/text"}},
 	// What a server needs in other people's surroundings: proxies and the DNS, its output, and its temporary folder.
@@ -131,7 +134,7 @@ var importRules = []importRule{
 	{folder: "server/internal/citest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
-	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
+	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
 	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
@@ -149,7 +152,7 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region"}},
 	// The file that `raftplay ctl export` writes.
@@ -168,7 +171,7 @@ var importRules = []importRule{
 	}},
 	// Assembles live stores: one or several in a process.
 	{folder: "server/cluster", own: []string{
-		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait,
+		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait, errtext,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},

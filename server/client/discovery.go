@@ -13,6 +13,7 @@ import (
 	"raftplay/core/region"
 	"raftplay/server/health"
 	"raftplay/server/internal/dialer"
+	"raftplay/server/internal/errtext"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -131,7 +132,7 @@ func (c *Client) discoveryError(stores []storeDescription) error {
 		return fmt.Errorf("no store answers: %w", failed)
 	}
 	slices.Sort(reasons)
-	return &causes{"no store answers: " + strings.Join(reasons[:min(len(reasons), reasonsMax)], "; ") + advice, []error{failed}}
+	return errtext.New("no store answers: "+strings.Join(reasons[:min(len(reasons), reasonsMax)], "; ")+advice, failed)
 }
 
 // reasonsMax is how many stores an error names if none answers.

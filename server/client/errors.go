@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
+	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/oserr"
 	"raftplay/server/rpc"
 )
@@ -137,11 +138,11 @@ func (r *requestRunner) finalError() error {
 	switch after := waited.Round(time.Millisecond); {
 	case r.ctxErr == nil:
 	case r.lastErr == nil:
-		cause = &causes{fmt.Sprintf("no answer within %v", after), []error{r.ctxErr}}
+		cause = errtext.New(fmt.Sprintf("no answer within %v", after), r.ctxErr)
 	case r.uncertain:
-		cause = &causes{r.lastErr.Error(), []error{r.lastErr, r.ctxErr}}
+		cause = errtext.New(r.lastErr.Error(), r.lastErr, r.ctxErr)
 	default:
-		cause = &causes{fmt.Sprintf("gave up after %v: %v", after, r.lastErr), []error{r.lastErr, r.ctxErr}}
+		cause = errtext.New(fmt.Sprintf("gave up after %v: %v", after, r.lastErr), r.lastErr, r.ctxErr)
 	}
 	if !r.uncertain {
 		return &NotApplied{StoreError: r.storeErr, Cause: cause}
@@ -149,12 +150,3 @@ func (r *requestRunner) finalError() error {
 	h := r.header()
 	return &UnknownOutcome{Waited: waited, Client: h.Client, Sequence: h.Sequence, Cause: cause}
 }
-
-// causes wraps several errors under a text of its own.
-type causes struct {
-	text string
-	errs []error
-}
-
-func (c *causes) Error() string   { return c.text }
-func (c *causes) Unwrap() []error { return c.errs }

@@ -12,6 +12,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
 	"raftplay/server/health"
+	"raftplay/server/internal/errtext"
 )
 
 // ReplaceProgress describes what ReplaceStore is doing.
@@ -229,7 +230,7 @@ func (r *replacement) unfinished(cause error) error {
 	if cause == nil {
 		return errors.New(text)
 	}
-	return &causes{text + "; repeat the command to continue", []error{cause}}
+	return errtext.New(text+"; repeat the command to continue", cause)
 }
 
 // errMoveLater is the error of a region that cannot be moved at present. The reason has been reported.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftplay/server/disk"
+	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
@@ -230,11 +231,11 @@ func (a *admission) joinCluster(ctx context.Context) (again bool, err error) {
 			case r.err != nil:
 				waiting = append(waiting, fmt.Sprintf("%v (%v)", r.target, r.err))
 			case callee.GetStoreId() == identity.GetStoreId() && callee.GetDiskId() == identity.GetDiskId():
-				err = configErrorf(ErrConfig, "%s is the address of this store itself: --join needs that of a running store", r.address)
+				err = errtext.Errorf(ErrConfig, "%s is the address of this store itself: --join needs that of a running store", r.address)
 			case !callee.GetMember():
 				waiting = append(waiting, fmt.Sprintf("%v (it does not belong to a cluster yet)", r.target))
 			case clusterID != 0 && callee.GetClusterId() != clusterID:
-				err = configErrorf(ErrNotAdmitted, "%s belongs to cluster %d, not to cluster %d: check the addresses and --cluster-id",
+				err = errtext.Errorf(ErrNotAdmitted, "%s belongs to cluster %d, not to cluster %d: check the addresses and --cluster-id",
 					r.address, callee.GetClusterId(), clusterID)
 			default:
 				if err = a.refusal(r); err == nil {
@@ -286,19 +287,19 @@ func (a *admission) refusal(r response) error {
 	switch r.GetRefusal() {
 	case rpcpb.Refusal_REFUSAL_OTHER_DISK:
 		if a.s.cfg.Join {
-			return configErrorf(ErrNotAdmitted, "store id %d already belongs to another data folder, and an id cannot be reused: "+
+			return errtext.Errorf(ErrNotAdmitted, "store id %d already belongs to another data folder, and an id cannot be reused: "+
 				"start this store with an id that was never used, such as --id %d; if store %d has lost its data, then run `raftplay ctl replace %d --with %d`",
 				id, unused, id, id, unused)
 		}
-		return configErrorf(ErrNotAdmitted, "store %d has belonged to this cluster and has lost its data: folder %s is empty, and starting with it could lose "+
+		return errtext.Errorf(ErrNotAdmitted, "store %d has belonged to this cluster and has lost its data: folder %s is empty, and starting with it could lose "+
 			"acknowledged writes; start a new store with `raftplay store --id %d --join %s --listen %s --data-dir %s` and the other settings of this one, "+
 			"then run `raftplay ctl replace %d --with %d`",
 			id, a.s.cfg.DataDir, unused, r.address, a.s.address, a.s.cfg.DataDir, id, unused)
 	case rpcpb.Refusal_REFUSAL_NOT_INITIAL:
-		return configErrorf(ErrNotAdmitted, "%s belongs to a running cluster without a store %d: start this store with `--join %s` to add it",
+		return errtext.Errorf(ErrNotAdmitted, "%s belongs to a running cluster without a store %d: start this store with `--join %s` to add it",
 			r.address, id, r.address)
 	case rpcpb.Refusal_REFUSAL_OTHER_CLUSTER:
-		return configErrorf(ErrNotAdmitted, "%s belongs to a running cluster, and the --peers of this store would start another one: "+
+		return errtext.Errorf(ErrNotAdmitted, "%s belongs to a running cluster, and the --peers of this store would start another one: "+
 			"to add a store, or to replace one that has lost its data, start it with `--id %d --join %s --listen %s`", r.address, unused, r.address, a.s.address)
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/parse"
 	"raftplay/server/transport"
 )
@@ -79,30 +80,17 @@ var (
 	ErrPortTaken = errors.New("the port is taken")
 )
 
-// configError has its own message and wraps one of the errors above.
-type configError struct {
-	kind    error
-	message string
-}
-
-func (w *configError) Error() string { return w.message }
-func (w *configError) Unwrap() error { return w.kind }
-
-func configErrorf(kind error, format string, args ...any) error {
-	return &configError{kind, fmt.Sprintf(format, args...)}
-}
-
 // complete sets the defaults and checks the configuration.
 func (c *Config) complete() error {
 	switch {
 	case c.StoreID == 0 || c.StoreID > disk.StoreIDMax:
-		return configErrorf(ErrConfig, "a store's id is a number from 1 to %d, not %d", disk.StoreIDMax, c.StoreID)
+		return errtext.Errorf(ErrConfig, "a store's id is a number from 1 to %d, not %d", disk.StoreIDMax, c.StoreID)
 	case c.Peers[c.StoreID] == "" && c.Listener == nil && !c.Join:
-		return configErrorf(ErrConfig, "store %d is not among the peers %v: include its own address", c.StoreID, c.Peers)
+		return errtext.Errorf(ErrConfig, "store %d is not among the peers %v: include its own address", c.StoreID, c.Peers)
 	case c.Peers[c.StoreID] == "" && c.Listener == nil && transport.CheckAddress(c.Listen) != nil:
-		return configErrorf(ErrConfig, "%v: name the address of this store with --peers %d=host:port", transport.CheckAddress(c.Listen), c.StoreID)
+		return errtext.Errorf(ErrConfig, "%v: name the address of this store with --peers %d=host:port", transport.CheckAddress(c.Listen), c.StoreID)
 	case c.DataDir == "":
-		return configErrorf(ErrConfig, "a store needs a data folder")
+		return errtext.Errorf(ErrConfig, "a store needs a data folder")
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -113,7 +101,7 @@ func (c *Config) complete() error {
 	if c.Files == (connlimit.Shares{}) {
 		var err error
 		if c.Files, err = connlimit.ShareFiles(1); err != nil {
-			return configErrorf(ErrConfig, "%v", err)
+			return errtext.Errorf(ErrConfig, "%v", err)
 		}
 	}
 	return c.Timing.complete()
@@ -134,12 +122,12 @@ func (t *Timing) complete() error {
 	}
 	switch {
 	case t.BaseTick < baseTickMin || t.BaseTick > baseTickMax:
-		return configErrorf(ErrConfig, "a tick lasts from %v to %v, not %v", baseTickMin, baseTickMax, t.BaseTick)
+		return errtext.Errorf(ErrConfig, "a tick lasts from %v to %v, not %v", baseTickMin, baseTickMax, t.BaseTick)
 	case t.HeartbeatTicks < 1 || t.ElectionTicks <= t.HeartbeatTicks:
-		return configErrorf(ErrConfig, "the election timeout (%d ticks) must be longer than the time between heartbeats (%d ticks, at least 1)",
+		return errtext.Errorf(ErrConfig, "the election timeout (%d ticks) must be longer than the time between heartbeats (%d ticks, at least 1)",
 			t.ElectionTicks, t.HeartbeatTicks)
 	case t.ElectionTicks > electionTicksMax:
-		return configErrorf(ErrConfig, "the election timeout has at most %d ticks, not %d", electionTicksMax, t.ElectionTicks)
+		return errtext.Errorf(ErrConfig, "the election timeout has at most %d ticks, not %d", electionTicksMax, t.ElectionTicks)
 	}
 	return nil
 }

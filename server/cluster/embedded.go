@@ -21,10 +21,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/errtext"
 )
 
 // EmbeddedConfig is the configuration of a cluster whose stores run in one process.
@@ -66,7 +66,7 @@ type link struct{ from, to uint64 }
 // Check returns what is wrong with the number of stores, their address or their timing, or nil.
 func (c EmbeddedConfig) Check() error {
 	if c.Stores < 1 || c.Stores > embeddedStoresMax {
-		return configErrorf(ErrConfig, "a cluster in one process has from 1 to %d stores, not %d", embeddedStoresMax, c.Stores)
+		return errtext.Errorf(ErrConfig, "a cluster in one process has from 1 to %d stores, not %d", embeddedStoresMax, c.Stores)
 	}
 	if _, _, err := c.firstPort(); err != nil {
 		return err
@@ -82,7 +82,7 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 	e := &Embedded{cfg: cfg, peers: StoreAddresses{}, stores: map[uint64]*Store{}, cut: map[link]bool{}}
 	var err error
 	if e.files, err = connlimit.ShareFiles(cfg.Stores); err != nil {
-		return nil, configErrorf(ErrConfig, "%v, or start fewer stores", err)
+		return nil, errtext.Errorf(ErrConfig, "%v, or start fewer stores", err)
 	}
 	if cfg.Logger != nil {
 		e.cfg.Logger = slog.New(shutdownLogFilter{cfg.Logger.Handler(), &e.shuttingDown})
@@ -133,7 +133,7 @@ func (e *Embedded) listen() (map[uint64]net.Listener, error) {
 			for _, l := range listeners {
 				_ = l.Close()
 			}
-			return nil, configErrorf(ErrPortTaken, "store %d cannot listen: %v", id, err)
+			return nil, errtext.Errorf(ErrPortTaken, "store %d cannot listen: %v", id, err)
 		}
 		listeners[id], e.peers[id] = listener, listener.Addr().String()
 	}
@@ -147,15 +147,15 @@ func (c EmbeddedConfig) firstPort() (host string, port int, err error) {
 	}
 	host, text, err := net.SplitHostPort(c.Listen)
 	if err != nil {
-		return "", 0, configErrorf(ErrConfig, "%q is not of the form host:port", c.Listen)
+		return "", 0, errtext.Errorf(ErrConfig, "%q is not of the form host:port", c.Listen)
 	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return "", 0, configErrorf(ErrConfig, "anyone who can reach %s could pose as a store: stores in one process only listen on this machine, for example on 127.0.0.1:%s",
+		return "", 0, errtext.Errorf(ErrConfig, "anyone who can reach %s could pose as a store: stores in one process only listen on this machine, for example on 127.0.0.1:%s",
 			c.Listen, text)
 	}
 	last := portMax - c.Stores + 1
 	if port, err = strconv.Atoi(text); err != nil || port < 0 || port > last {
-		return "", 0, configErrorf(ErrConfig, "%q: the first of %d stores' ports is a number from 0 to %d", c.Listen, c.Stores, last)
+		return "", 0, errtext.Errorf(ErrConfig, "%q: the first of %d stores' ports is a number from 0 to %d", c.Listen, c.Stores, last)
 	}
 	return host, port, nil
 }
@@ -187,7 +187,7 @@ func (e *Embedded) await(id uint64, s *Store) error {
 	defer cancel()
 	err := s.AwaitOpen(ctx, nil)
 	if errors.Is(err, ErrNotAdmitted) {
-		return configErrorf(ErrNotAdmitted, "folder %s has lost its data, but other stores of this cluster have theirs: restore the folder, or choose another data folder for a new cluster",
+		return errtext.Errorf(ErrNotAdmitted, "folder %s has lost its data, but other stores of this cluster have theirs: restore the folder, or choose another data folder for a new cluster",
 			e.storeDir(id))
 	}
 	if err != nil {
@@ -330,14 +330,14 @@ const (
 // checkStoreCount refuses the folder of a cluster with another number of stores. It writes the number to a new folder.
 func (e *Embedded) checkStoreCount() error {
 	if e.cfg.DataDir == "" {
-		return configErrorf(ErrConfig, "a cluster needs a data folder")
+		return errtext.Errorf(ErrConfig, "a cluster needs a data folder")
 	}
 	fsys := e.cfg.FS
 	if fsys == nil {
 		fsys = vfs.Default
 	}
 	if err := fsys.MkdirAll(e.cfg.DataDir, 0o700); err != nil {
-		return configErrorf(ErrConfig, "cannot create the data folder: %v", err)
+		return errtext.Errorf(ErrConfig, "cannot create the data folder: %v", err)
 	}
 	name := filepath.Join(e.cfg.DataDir, storeCountName)
 	stores, err := readStoreCount(fsys, name)
@@ -350,7 +350,7 @@ func (e *Embedded) checkStoreCount() error {
 		return err
 	}
 	if stores != e.cfg.Stores {
-		return configErrorf(ErrConfig, "folder %s contains a cluster of %d stores, not %d: start that many, or choose another folder",
+		return errtext.Errorf(ErrConfig, "folder %s contains a cluster of %d stores, not %d: start that many, or choose another folder",
 			e.cfg.DataDir, stores, e.cfg.Stores)
 	}
 	return nil
@@ -386,7 +386,7 @@ func readStoreCount(fsys vfs.FS, name string) (int, error) {
 	}
 	stores, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil || stores < 1 || stores > embeddedStoresMax {
-		return 0, configErrorf(ErrConfig, "%s does not say how many stores there are: write the number into it, or choose another folder", name)
+		return 0, errtext.Errorf(ErrConfig, "%s does not say how many stores there are: write the number into it, or choose another folder", name)
 	}
 	return stores, nil
 }
@@ -395,7 +395,7 @@ func readStoreCount(fsys vfs.FS, name string) (int, error) {
 func writeStoreCount(fsys vfs.FS, dir string, stores int) error {
 	err := disk.WriteFile(fsys, dir, storeCountName, fmt.Appendln(nil, stores))
 	if path := new(fs.PathError); errors.As(err, &path) && path.Op == "open" {
-		return configErrorf(ErrConfig, "the data folder cannot be written to: %v", err)
+		return errtext.Errorf(ErrConfig, "the data folder cannot be written to: %v", err)
 	}
 	return err // such as a full disk, which is no mistake in the configuration
 }

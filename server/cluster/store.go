@@ -16,14 +16,14 @@ import (
 	"google.golang.org/grpc/peer"
 
 	metapb "raftplay/core/pb/metapb/v1"
-	rpcpb "raftplay/server/rpc/rpcpb/v1"
-
 	"raftplay/core/store"
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/oserr"
 	"raftplay/server/node"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
 )
 
@@ -119,7 +119,7 @@ func (s *Store) run(ctx context.Context) {
 func (s *Store) prepare() (err error) {
 	cfg := &s.cfg
 	if s.tls, err = transport.LoadTLS(cfg.TLS, cfg.StoreID); err != nil {
-		return configErrorf(ErrConfig, "%v", err)
+		return errtext.Errorf(ErrConfig, "%v", err)
 	}
 	s.unwatch = s.tls.Watch("store", cfg.Logger.With("store", cfg.StoreID), cfg.Registerer)
 	if err := s.listen(); err != nil {
@@ -248,9 +248,9 @@ func (s *Store) listen() error {
 		listener, err := net.Listen("tcp", cfg.Listen)
 		switch {
 		case oserr.IsAddressInUse(err):
-			return configErrorf(ErrPortTaken, "%s is taken by another program: stop that one, or give store %d another address", cfg.Listen, cfg.StoreID)
+			return errtext.Errorf(ErrPortTaken, "%s is taken by another program: stop that one, or give store %d another address", cfg.Listen, cfg.StoreID)
 		case err != nil:
-			return configErrorf(ErrConfig, "store %d cannot listen on %s: %v", cfg.StoreID, cfg.Listen, err)
+			return errtext.Errorf(ErrConfig, "store %d cannot listen on %s: %v", cfg.StoreID, cfg.Listen, err)
 		}
 		cfg.Listener = listener
 	}

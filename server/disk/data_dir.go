@@ -12,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftplay/server/internal/errtext"
 )
 
 // Reasons to refuse a folder, for errors.Is. A refused folder has not been changed.
@@ -25,19 +27,6 @@ var (
 	ErrPermission   = errors.New("permission denied")
 	ErrDataMissing  = errors.New("its data is missing")
 )
-
-// openError has its own message and wraps one of the errors above.
-type openError struct {
-	message string
-	kind    error
-}
-
-func (r *openError) Error() string { return r.message }
-func (r *openError) Unwrap() error { return r.kind }
-
-func openErrorf(kind error, format string, args ...any) error {
-	return &openError{message: fmt.Sprintf(format, args...), kind: kind}
-}
 
 // dataDir is a store's data folder.
 type dataDir struct {
@@ -65,7 +54,7 @@ func newDataDir(o Options) (dataDir, error) {
 
 func (f dataDir) wrapError(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return openErrorf(ErrPermission, "no permission for folder %s: %v", f.dir, err)
+		return errtext.Errorf(ErrPermission, "no permission for folder %s: %v", f.dir, err)
 	}
 	return fmt.Errorf("folder %s cannot be opened: %w", f.dir, classify(err))
 }
@@ -93,7 +82,7 @@ func (f dataDir) checkNotFile() error {
 	case err != nil:
 		return f.wrapError(err)
 	case !info.IsDir():
-		return openErrorf(ErrNotDirectory, "%s is a file, and a store needs a folder", f.dir)
+		return errtext.Errorf(ErrNotDirectory, "%s is a file, and a store needs a folder", f.dir)
 	}
 	return nil
 }
@@ -131,7 +120,7 @@ func (f dataDir) checkContents() error {
 		}
 	}
 	if unknown != "" {
-		return openErrorf(ErrNotDataDir, "folder %s is not a store's: it is not empty (%s) and has no %s", f.dir, unknown, identityName)
+		return errtext.Errorf(ErrNotDataDir, "folder %s is not a store's: it is not empty (%s) and has no %s", f.dir, unknown, identityName)
 	}
 	return nil
 }
@@ -146,7 +135,7 @@ func (f dataDir) lock() (*pebble.Lock, error) {
 	if pathErr := (*fs.PathError)(nil); errors.As(err, &pathErr) {
 		return nil, f.wrapError(err)
 	}
-	return nil, openErrorf(ErrInUse, "folder %s is in use by a running process", f.dir)
+	return nil, errtext.Errorf(ErrInUse, "folder %s is in use by a running process", f.dir)
 }
 
 // loadIdentity returns the identity of the locked folder. A new folder gets one.
@@ -174,9 +163,9 @@ func (f dataDir) loadIdentity(o Options) (identity, error) {
 func (f dataDir) checkOwner(id identity, o Options) error {
 	switch {
 	case o.ClusterID != 0 && id.ClusterID != o.ClusterID:
-		return openErrorf(ErrOtherCluster, "folder %s belongs to cluster %d, not to cluster %d", f.dir, id.ClusterID, o.ClusterID)
+		return errtext.Errorf(ErrOtherCluster, "folder %s belongs to cluster %d, not to cluster %d", f.dir, id.ClusterID, o.ClusterID)
 	case id.StoreID != o.StoreID:
-		return openErrorf(ErrOtherStore, "folder %s belongs to store %d, not to store %d", f.dir, id.StoreID, o.StoreID)
+		return errtext.Errorf(ErrOtherStore, "folder %s belongs to store %d, not to store %d", f.dir, id.StoreID, o.StoreID)
 	}
 	return nil
 }
@@ -260,7 +249,7 @@ func (f dataDir) readFile(name string, v any) (found bool, err error) {
 	}
 	err = decodeWithChecksum(data, v)
 	if newer := (newerFormatError{}); errors.As(err, &newer) {
-		return true, openErrorf(ErrNewerFormat, "folder %s %s", f.dir, newer)
+		return true, errtext.Errorf(ErrNewerFormat, "folder %s %s", f.dir, newer)
 	} else if err != nil {
 		return true, f.wrapError(fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err))
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"raftplay/core/engine"
+	"raftplay/server/internal/errtext"
 )
 
 // Engine is an engine.Engine on a disk. It is safe for concurrent use.
@@ -87,7 +88,7 @@ func open(o Options, folder *Folder) (*Engine, error) {
 		return nil, f.wrapError(reason)
 	}
 	if errors.Is(err, pebble.ErrDBDoesNotExist) {
-		return nil, openErrorf(ErrDataMissing, "folder %s has the identity of store %d, but its data is missing", f.dir, o.StoreID)
+		return nil, errtext.Errorf(ErrDataMissing, "folder %s has the identity of store %d, but its data is missing", f.dir, o.StoreID)
 	}
 	if err != nil {
 		return nil, f.wrapError(err)

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"raftplay/server/internal/errtext"
 )
 
 // Folder is a data folder that this process has locked. It can be used before the store has an engine, which Open adds.
@@ -112,7 +114,7 @@ func (f *Folder) ReadRoster(storeID uint64) (Roster, error) {
 	}
 	switch {
 	case found && r.Member && f.identity.ClusterID == 0:
-		return Roster{}, openErrorf(ErrDataMissing, "folder %s is that of store %d, but its data is missing", f.dataDir.dir, r.StoreID)
+		return Roster{}, errtext.Errorf(ErrDataMissing, "folder %s is that of store %d, but its data is missing", f.dataDir.dir, r.StoreID)
 	case found && r.StoreID == storeID:
 		return r, nil
 	}

@@ -1,6 +1,10 @@
 package disk
 
-import "errors"
+import (
+	"errors"
+
+	"raftplay/server/internal/errtext"
+)
 
 // OpenExisting opens the data folder of whichever store it belongs to. It creates nothing.
 func OpenExisting(o Options) (*Engine, error) {
@@ -16,7 +20,7 @@ func OpenExisting(o Options) (*Engine, error) {
 		return nil, err
 	}
 	if !found {
-		return nil, openErrorf(ErrNotDataDir, "folder %s has no data of a store", f.dir)
+		return nil, errtext.Errorf(ErrNotDataDir, "folder %s has no data of a store", f.dir)
 	}
 	o.ClusterID, o.StoreID = id.ClusterID, id.StoreID
 	return Open(o)

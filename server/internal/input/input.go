@@ -13,6 +13,8 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+
+	"raftplay/server/internal/errtext"
 )
 
 // The kinds of a Problem, for errors.Is.
@@ -52,22 +54,13 @@ func Named(name string, err error) error {
 		return nil
 	}
 	if problem, ok := errors.AsType[*Problem](err); ok {
-		return &namedError{name + " " + problem.Predicate, err}
+		return errtext.New(name+" "+problem.Predicate, err)
 	}
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		return &namedError{fmt.Sprintf("cannot read %s: %v", name, failed.Err), err}
+		return errtext.Errorf(err, "cannot read %s: %v", name, failed.Err)
 	}
 	return fmt.Errorf("cannot read %s: %w", name, err)
 }
-
-type namedError struct {
-	sentence string
-	cause    error
-}
-
-func (e *namedError) Error() string { return e.sentence }
-
-func (e *namedError) Unwrap() error { return e.cause }
 
 // Open opens a file, a pipe or a device. Its errors name it.
 func Open(name string) (*os.File, error) {
