@@ -39,6 +39,7 @@ const (
 	wait       = "server/internal/wait"
 	bounds     = "server/internal/bounds"
 	errtext    = "server/internal/errtext"
+	cmderr     = "server/internal/cmderr"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
 	classes    = "server/classroom/internal/"
@@ -113,6 +114,8 @@ var importRules = []importRule{
 	{folder: bounds},
 	// Errors with a text of their own.
 	{folder: errtext},
+	// Responses to commands that fail outside of the store.
+	{folder: cmderr, own: []string{"core/pb"}},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
 	{folder: platform, others: []string{"golang.org/x/sys"}},
@@ -139,7 +142,7 @@ var importRules = []importRule{
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
 	// One live store: the loop around core/store.
-	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait, bounds}, others: []string{
+	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait, bounds, cmderr}, others: []string{
 		raft, protobuf, prometheus,
 	}},
 	// Latency histograms with the same buckets for stores, gateway and benchmarks.
@@ -149,7 +152,7 @@ var importRules = []importRule{
 	// Access tokens, for everything that authenticates.
 	{folder: "server/auth", own: []string{"server/reload", input}},
 	// What a live store serves to clients and watchers.
-	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds}, others: []string{protobuf, grpc}},
+	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
 	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext}, others: []string{protobuf, grpc}},
@@ -171,7 +174,7 @@ var importRules = []importRule{
 	}},
 	// Assembles live stores: one or several in a process.
 	{folder: "server/cluster", own: []string{
-		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait, errtext,
+		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait, errtext, cmderr,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},
@@ -190,7 +193,7 @@ var importRules = []importRule{
 	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc"}, others: []string{protobuf}},
 	// The three parts of classes, each of which imports only those before it.
 	{folder: classes + "clusters", own: []string{
-		"core", "server/api", "server/auth", "server/classroom/device", "server/client", "server/gateway", "server/rpc", wait,
+		"core", "server/api", "server/auth", "server/classroom/device", "server/client", "server/gateway", "server/rpc", wait, cmderr,
 	}, others: []string{protobuf, grpc}},
 	{folder: classes + "room", own: []string{classes + "clusters", "server/auth", "server/gateway", platform, wait}},
 	{folder: classes + "share", own: []string{classes + "room", wait}, others: []string{"github.com/nats-io/nats.go", "golang.org/x/sync"}},

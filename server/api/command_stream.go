@@ -10,6 +10,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
+	"raftplay/server/internal/cmderr"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -110,7 +111,7 @@ func (st *commandStream) propose(in *rpcpb.StreamRequest) {
 	l, req := &st.server.limits, in.GetRequest()
 	refusal := l.check(st.granted, req)
 	if refusal == nil && in.GetTimeoutMicros() < 0 {
-		refusal = invalidRequest(req, "the client waits for %d µs", in.GetTimeoutMicros())
+		refusal = cmderr.Invalidf(req, "the client waits for %d µs", in.GetTimeoutMicros())
 	}
 	timeout := l.CommandTimeoutMax
 	if micros := in.GetTimeoutMicros(); micros > 0 && micros < timeout.Microseconds() {

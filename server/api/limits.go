@@ -10,6 +10,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
 	"raftplay/server/internal/bounds"
+	"raftplay/server/internal/cmderr"
 )
 
 // Limits bound what clients may send, and how much of it is queued.
@@ -85,13 +86,13 @@ func (l Limits) ServerOptions() []grpc.ServerOption {
 func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandResponse {
 	switch {
 	case req == nil:
-		return invalidRequest(req, "the request has no command")
+		return cmderr.Invalidf(req, "the request has no command")
 	case granted < auth.Operate && raftcmdpb.IsWriteOrAdmin(req):
-		return invalidRequest(req, "a viewer's token allows only reading and watching: changes need an operator's token")
+		return cmderr.Invalidf(req, "a viewer's token allows only reading and watching: changes need an operator's token")
 	case len(req.GetRequests()) > l.RequestsMax:
-		return invalidRequest(req, "the command has %d requests; the limit is %d", len(req.GetRequests()), l.RequestsMax)
+		return cmderr.Invalidf(req, "the command has %d requests; the limit is %d", len(req.GetRequests()), l.RequestsMax)
 	case len(req.GetCompares()) > l.RequestsMax:
-		return invalidRequest(req, "the command has %d compares; the limit is %d", len(req.GetCompares()), l.RequestsMax)
+		return cmderr.Invalidf(req, "the command has %d compares; the limit is %d", len(req.GetCompares()), l.RequestsMax)
 	}
 	total := 0
 	for _, c := range req.GetCompares() {
@@ -108,7 +109,7 @@ func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) *ra
 		return refusal
 	}
 	if total > l.CommandBytesMax {
-		return invalidRequest(req, "the command has %d bytes of keys and values; the limit is %d", total, l.CommandBytesMax)
+		return cmderr.Invalidf(req, "the command has %d bytes of keys and values; the limit is %d", total, l.CommandBytesMax)
 	}
 	return nil
 }
@@ -137,9 +138,9 @@ func (l *Limits) checkPair(req *raftcmdpb.RaftCommandRequest, key, value []byte,
 	*total += len(key) + len(value)
 	switch {
 	case len(key) > l.KeyBytesMax:
-		return invalidRequest(req, "the key has %d bytes; the limit is %d", len(key), l.KeyBytesMax)
+		return cmderr.Invalidf(req, "the key has %d bytes; the limit is %d", len(key), l.KeyBytesMax)
 	case len(value) > l.ValueBytesMax:
-		return invalidRequest(req, "the value has %d bytes; the limit is %d", len(value), l.ValueBytesMax)
+		return cmderr.Invalidf(req, "the value has %d bytes; the limit is %d", len(value), l.ValueBytesMax)
 	}
 	return nil
 }
@@ -150,7 +151,7 @@ func (l *Limits) limitResponseSize(req *raftcmdpb.RaftCommandRequest, response *
 	if bytes <= l.ResponseBytesMax {
 		return response
 	}
-	refusal := invalidRequest(req, "the response has %d bytes; the limit is %d: request fewer pairs at a time", bytes, l.ResponseBytesMax)
+	refusal := cmderr.Invalidf(req, "the response has %d bytes; the limit is %d: request fewer pairs at a time", bytes, l.ResponseBytesMax)
 	if raftcmdpb.IsWriteOrAdmin(req) {
 		refusal.Header.Error.Outcome = errorpb.Outcome_OUTCOME_MAY_APPLY
 	}

@@ -7,6 +7,7 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/server/internal/cmderr"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -46,15 +47,6 @@ func (s *Server) Command(ctx context.Context, in *rpcpb.CommandRequest) (*rpcpb.
 	}
 }
 
-// invalidRequest returns the response to a command that is not passed to the store.
-func invalidRequest(req *raftcmdpb.RaftCommandRequest, format string, args ...any) *raftcmdpb.RaftCommandResponse {
-	return errorResponse(req, &errorpb.Error{
-		Message: fmt.Sprintf(format, args...),
-		Outcome: errorpb.Outcome_OUTCOME_NOT_APPLIED,
-		Reason:  &errorpb.Error_InvalidRequest{InvalidRequest: &errorpb.InvalidRequest{}},
-	})
-}
-
 // timeoutResponse returns the response to a command that has waited too long. A read has no effect in any case; a write may
 // still be applied.
 func timeoutResponse(req *raftcmdpb.RaftCommandRequest, waited time.Duration) *raftcmdpb.RaftCommandResponse {
@@ -67,11 +59,5 @@ func timeoutResponse(req *raftcmdpb.RaftCommandRequest, waited time.Duration) *r
 		e.Outcome = errorpb.Outcome_OUTCOME_MAY_APPLY
 		e.Message += "; the outcome is unknown"
 	}
-	return errorResponse(req, e)
-}
-
-func errorResponse(req *raftcmdpb.RaftCommandRequest, e *errorpb.Error) *raftcmdpb.RaftCommandResponse {
-	h := req.GetHeader()
-	return &raftcmdpb.RaftCommandResponse{Header: &raftcmdpb.ResponseHeader{
-		Error: e, Client: h.GetClient(), Sequence: h.GetSequence(), RegionId: h.GetRegionId()}}
+	return cmderr.Response(req, e)
 }

@@ -12,11 +12,11 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	rpcpb "raftplay/server/rpc/rpcpb/v1"
-
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/cmderr"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
 )
 
@@ -255,13 +255,7 @@ type nodeService struct{ s *Store }
 
 func (n nodeService) Propose(request *raftcmdpb.RaftCommandRequest, callback func(*raftcmdpb.RaftCommandResponse)) {
 	if err := n.s.displaced(); err != nil {
-		header := request.GetHeader()
-		callback(&raftcmdpb.RaftCommandResponse{Header: &raftcmdpb.ResponseHeader{
-			Client: header.GetClient(), Sequence: header.GetSequence(), RegionId: header.GetRegionId(),
-			Error: &errorpb.Error{
-				Message: err.Error(), Outcome: errorpb.Outcome_OUTCOME_NOT_APPLIED,
-				Reason: &errorpb.Error_StoreStopped{StoreStopped: &errorpb.StoreStopped{}},
-			}}})
+		callback(cmderr.Stopped(request, errorpb.Outcome_OUTCOME_NOT_APPLIED, err.Error()))
 		return
 	}
 	n.s.node.Propose(request, callback)

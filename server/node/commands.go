@@ -8,6 +8,7 @@ import (
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/server/internal/cmderr"
 )
 
 // command is a client's command. Once it has left its queue, it belongs to the loop.
@@ -26,7 +27,7 @@ type command struct {
 // Limits.CommandTimeout the response is a Timeout, and the command may still be applied.
 func (n *Node) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmdpb.RaftCommandResponse)) {
 	if n.stopping.Load() {
-		callback(stoppedResponse(req, notApplied, fmt.Sprintf("S%d is stopping", n.cfg.Store.StoreID)))
+		callback(cmderr.Stopped(req, notApplied, fmt.Sprintf("S%d is stopping", n.cfg.Store.StoreID)))
 		return
 	}
 	reject := func(response *raftcmdpb.RaftCommandResponse) {
@@ -44,7 +45,7 @@ func (n *Node) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmd
 	case full:
 		reject(n.busyResponse(req, "CommandBytesMax", n.cfg.Limits.CommandBytesMax))
 	case closed:
-		reject(stoppedResponse(req, notApplied, fmt.Sprintf("S%d has stopped", n.cfg.Store.StoreID)))
+		reject(cmderr.Stopped(req, notApplied, fmt.Sprintf("S%d has stopped", n.cfg.Store.StoreID)))
 	}
 }
 
@@ -100,30 +101,17 @@ func outcomeWithoutResponse(req *raftcmdpb.RaftCommandRequest) (outcome errorpb.
 	return mayApply, "; the outcome is unknown"
 }
 
-func errorResponse(req *raftcmdpb.RaftCommandRequest, e *errorpb.Error) *raftcmdpb.RaftCommandResponse {
-	h := req.GetHeader()
-	return &raftcmdpb.RaftCommandResponse{Header: &raftcmdpb.ResponseHeader{
-		Client: h.GetClient(), Sequence: h.GetSequence(), RegionId: h.GetRegionId(), Error: e,
-	}}
-}
-
 func (n *Node) busyResponse(req *raftcmdpb.RaftCommandRequest, limit string, value int) *raftcmdpb.RaftCommandResponse {
 	n.stats.commandsBusy.Add(1)
-	return errorResponse(req, &errorpb.Error{
+	return cmderr.Response(req, &errorpb.Error{
 		Message: fmt.Sprintf("the store is busy: it has reached the limit %s of %d", limit, value), Outcome: notApplied,
 		Reason: &errorpb.Error_ServerIsBusy{ServerIsBusy: &errorpb.ServerIsBusy{Limit: limit}},
 	})
 }
 
-func stoppedResponse(req *raftcmdpb.RaftCommandRequest, outcome errorpb.Outcome, message string) *raftcmdpb.RaftCommandResponse {
-	return errorResponse(req, &errorpb.Error{
-		Message: message, Outcome: outcome, Reason: &errorpb.Error_StoreStopped{StoreStopped: &errorpb.StoreStopped{}},
-	})
-}
-
 func timeoutResponse(req *raftcmdpb.RaftCommandRequest, waitedMicros int64) *raftcmdpb.RaftCommandResponse {
 	outcome, suffix := outcomeWithoutResponse(req)
-	return errorResponse(req, &errorpb.Error{
+	return cmderr.Response(req, &errorpb.Error{
 		Message: fmt.Sprintf("no response within %d ms%s", waitedMicros/1_000, suffix), Outcome: outcome,
 		Reason: &errorpb.Error_Timeout{Timeout: &errorpb.Timeout{WaitedMicros: waitedMicros}},
 	})

@@ -7,9 +7,9 @@ import (
 	"runtime/debug"
 	"time"
 
-	rpcpb "raftplay/server/rpc/rpcpb/v1"
-
 	"raftplay/core/store"
+	"raftplay/server/internal/cmderr"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // loop owns the store. Only its goroutine uses it.
@@ -233,11 +233,11 @@ func (l *loop) shutDown(err error) {
 	for e := l.pending.Front(); e != nil; e = l.pending.Front() {
 		c := e.Value.(*command)
 		outcome, suffix := outcomeWithoutResponse(c.request)
-		l.respond(c, stoppedResponse(c.request, outcome, message+suffix))
+		l.respond(c, cmderr.Stopped(c.request, outcome, message+suffix))
 	}
 	for _, c := range n.commands.close() {
 		n.commandsPending.Add(-1)
-		c.callback(stoppedResponse(c.request, notApplied, message))
+		c.callback(cmderr.Stopped(c.request, notApplied, message))
 	}
 	n.messages.close()
 	n.stats.leaders.Store(0)

@@ -22,6 +22,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/api"
 	ondevice "raftplay/server/classroom/device"
+	"raftplay/server/internal/cmderr"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -236,9 +237,7 @@ var _ api.Store = storeService{}
 // Propose implements api.Store.
 func (s storeService) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*raftcmdpb.RaftCommandResponse)) {
 	if err := s.data.add(req.GetRequests()); err != nil {
-		refusal := errorResponse(req, err.Error(), errorpb.Outcome_OUTCOME_NOT_APPLIED)
-		refusal.Header.Error.Reason = &errorpb.Error_InvalidRequest{InvalidRequest: &errorpb.InvalidRequest{}}
-		callback(refusal)
+		callback(cmderr.Invalidf(req, "%v", err))
 		return
 	}
 	l := s.l
@@ -251,7 +250,7 @@ func (s storeService) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*
 	}
 	l.mu.Unlock()
 	if full {
-		callback(errorResponse(req, "the store is busy", errorpb.Outcome_OUTCOME_NOT_APPLIED))
+		callback(cmderr.Stopped(req, errorpb.Outcome_OUTCOME_NOT_APPLIED, "the store is busy"))
 		return
 	}
 	if l.offer(&rpcpb.ServerFrame{Frame: &rpcpb.ServerFrame_Command{Command: &rpcpb.StreamRequest{Id: id, Request: req}}}) {
@@ -267,18 +266,7 @@ func (s storeService) Propose(req *raftcmdpb.RaftCommandRequest, callback func(*
 }
 
 func disconnectedResponse(req *raftcmdpb.RaftCommandRequest, storeID uint64, outcome errorpb.Outcome) *raftcmdpb.RaftCommandResponse {
-	return errorResponse(req, fmt.Sprintf("the device of S%d is not connected", storeID), outcome)
-}
-
-// errorResponse makes clients try another store.
-func errorResponse(req *raftcmdpb.RaftCommandRequest, message string, outcome errorpb.Outcome) *raftcmdpb.RaftCommandResponse {
-	h := req.GetHeader()
-	return &raftcmdpb.RaftCommandResponse{Header: &raftcmdpb.ResponseHeader{
-		Client: h.GetClient(), Sequence: h.GetSequence(), RegionId: h.GetRegionId(),
-		Error: &errorpb.Error{
-			Message: message, Outcome: outcome, Reason: &errorpb.Error_StoreStopped{StoreStopped: &errorpb.StoreStopped{}},
-		},
-	}}
+	return cmderr.Stopped(req, outcome, fmt.Sprintf("the device of S%d is not connected", storeID))
 }
 
 // Describe implements api.Store. If the device does not answer, it takes longer than its client waits.
