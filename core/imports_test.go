@@ -190,7 +190,7 @@ var importRules = []importRule{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,
 	}},
 	// One store of a class's cluster, on a student's device.
-	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc"}, others: []string{protobuf}},
+	{folder: "server/classroom/device", own: []string{"core", "server/node", "server/rpc", wait}, others: []string{protobuf}},
 	// The three parts of classes, each of which imports only those before it.
 	{folder: classes + "clusters", own: []string{
 		"core", "server/api", "server/auth", "server/classroom/device", "server/client", "server/gateway", "server/rpc", wait, cmderr,

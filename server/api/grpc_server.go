@@ -21,6 +21,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
 	"raftplay/server/internal/bounds"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -145,10 +146,8 @@ func (s *Server) Close() {
 
 // authorize returns what the caller may do. It refuses callers without a valid token, and all calls after Close.
 func (s *Server) authorize(ctx context.Context) (auth.Role, error) {
-	select {
-	case <-s.closing:
+	if wait.IsClosed(s.closing) {
 		return 0, errStopping
-	default:
 	}
 	granted, err := callerRole(ctx, s.tokens)
 	if err != nil {

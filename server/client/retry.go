@@ -3,11 +3,11 @@ package client
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/server/internal/wait"
 )
 
 // retryDecision is what to do after an attempt.
@@ -26,7 +26,7 @@ const immediateRetriesMax = 3
 // run executes the command: it repeats attempts until one is final or ctx ends.
 func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse, error) {
 	r.started = time.Now()
-	wait, immediateRetries := r.c.cfg.BackoffMin, 0
+	backoff, immediateRetries := wait.Backoff{Min: r.c.cfg.BackoffMin, Max: r.c.cfg.BackoffMax}, 0
 	for {
 		next := r.attempt(ctx)
 		switch {
@@ -42,11 +42,10 @@ func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse
 			continue
 		}
 		immediateRetries = 0
-		if err := r.c.sleep(ctx, wait/2+rand.N(wait/2+1)); err != nil {
+		if err := r.c.sleep(ctx, backoff.Next(0)); err != nil {
 			r.ctxErr = err
 			return nil, r.finalError()
 		}
-		wait = min(2*wait, r.c.cfg.BackoffMax)
 		r.failedStore = 0 // it may have recovered
 	}
 }

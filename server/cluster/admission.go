@@ -323,14 +323,7 @@ func (a *admission) startAlone() error {
 	return a.admit(a.bootstrap.clusterID, []disk.KnownStore{{StoreID: a.bootstrap.storeID, DiskID: a.bootstrap.diskID}})
 }
 
-func (a *admission) isAdmitted() bool {
-	select {
-	case <-a.admitted:
-		return true
-	default:
-		return false
-	}
-}
+func (a *admission) isAdmitted() bool { return wait.IsClosed(a.admitted) }
 
 // reasonToWait returns what the store waits for, and a channel that is closed when that changes.
 func (a *admission) reasonToWait() (string, <-chan struct{}) {

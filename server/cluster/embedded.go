@@ -25,6 +25,7 @@ import (
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
 	"raftplay/server/internal/errtext"
+	"raftplay/server/internal/wait"
 )
 
 // EmbeddedConfig is the configuration of a cluster whose stores run in one process.
@@ -244,7 +245,7 @@ func (e *Embedded) Restart(id uint64) error {
 		return errors.New("the cluster is stopping")
 	case e.peers[id] == "":
 		return fmt.Errorf("there is no S%d: the stores are S1 to S%d", id, e.cfg.Stores)
-	case e.stores[id] != nil && !stopped(e.stores[id]):
+	case e.stores[id] != nil && !wait.IsClosed(e.stores[id].done):
 		return fmt.Errorf("S%d runs already", id)
 	}
 	if s := e.stores[id]; s != nil {
@@ -265,15 +266,6 @@ func (e *Embedded) Restart(id uint64) error {
 	}
 	e.stores[id] = s
 	return nil
-}
-
-func stopped(s *Store) bool {
-	select {
-	case <-s.Done():
-		return true
-	default:
-		return false
-	}
 }
 
 // Cut cuts or restores the given links. A cut link carries no messages.

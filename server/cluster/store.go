@@ -22,6 +22,7 @@ import (
 	"raftplay/server/disk"
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/oserr"
+	"raftplay/server/internal/wait"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
@@ -311,12 +312,10 @@ func (s *Store) Done() <-chan struct{} { return s.done }
 
 // Err is the error that stopped the store. It is nil while the store runs, and after Stop and Kill.
 func (s *Store) Err() error {
-	select {
-	case <-s.done:
+	if wait.IsClosed(s.done) {
 		return s.err
-	default:
-		return nil
 	}
+	return nil
 }
 
 // errWaiting is the error of a store that does not belong to a cluster yet.
@@ -328,14 +327,7 @@ func (s *Store) errWaiting() error {
 	return errors.New(cmp.Or(reason, "the store is starting"))
 }
 
-func (s *Store) isOpen() bool {
-	select {
-	case <-s.opened:
-		return true
-	default:
-		return false
-	}
-}
+func (s *Store) isOpen() bool { return wait.IsClosed(s.opened) }
 
 // AwaitOpen waits until the store serves. While it does not, waiting is called with what the store waits for, and again when that
 // changes; it may be nil.
@@ -366,24 +358,15 @@ func (s *Store) AwaitOpen(ctx context.Context, waiting func(reason string)) erro
 
 // Ready returns an error if the store cannot serve at present.
 func (s *Store) Ready() error {
-	select {
-	case <-s.done:
-		if s.err != nil {
-			return fmt.Errorf("%w: %w", node.ErrStopped, s.err)
-		}
+	switch stopped := wait.IsClosed(s.done); {
+	case stopped && s.err != nil:
+		return fmt.Errorf("%w: %w", node.ErrStopped, s.err)
+	case stopped:
 		return node.ErrStopped
-	default:
-	}
-	if !s.isOpen() {
+	case !s.isOpen():
 		return s.errWaiting()
 	}
-	if err := s.node.Slow(); err != nil {
-		return err
-	}
-	if err := s.displaced(); err != nil {
-		return err
-	}
-	return s.node.MissingLeader()
+	return cmp.Or(s.node.Slow(), s.displaced(), s.node.MissingLeader())
 }
 
 // Stop stops the store gracefully; see node.Node.Stop.

@@ -98,15 +98,6 @@ func (s *Session) end(reason string) {
 	})
 }
 
-func (s *Session) isOver() bool {
-	select {
-	case <-s.ended:
-		return true
-	default:
-		return false
-	}
-}
-
 func (s *Session) isIdle(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,13 +114,13 @@ func (s *Session) Handle(ctx context.Context, request *sessionpb.Request) *Encod
 		s.g.detach(s)
 		s.end(fmt.Sprintf("a request has at most %d commands, not %d", requestCommandsMax, n))
 	}
-	if !s.isOver() {
+	if !wait.IsClosed(s.ended) {
 		for _, c := range request.GetCommands() {
 			s.command(c)
 		}
 		s.wait(ctx)
 	}
-	if s.isOver() {
+	if wait.IsClosed(s.ended) {
 		return &EncodedFrame{frame: &sessionpb.Frame{Replies: s.takeReplies(), Closed: s.closeReason}}
 	}
 	f := s.nextFrame()

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"time"
@@ -32,8 +31,7 @@ type storeConnection struct {
 
 // keepConnected reconnects to a store until the watch ends.
 func (w *watch) keepConnected(storeID uint64) {
-	limits := &w.g.limits
-	backoff := limits.BackoffMin
+	backoff := wait.Backoff{Min: w.g.limits.BackoffMin, Max: w.g.limits.BackoffMax}
 	for {
 		began := time.Now()
 		err := w.runStream(storeID)
@@ -41,13 +39,9 @@ func (w *watch) keepConnected(storeID uint64) {
 			return
 		}
 		w.onDisconnect(storeID, err)
-		if time.Since(began) > limits.BackoffMax {
-			backoff = limits.BackoffMin
-		}
-		if !wait.Sleep(w.ctx, backoff/2+rand.N(backoff/2+1)) {
+		if !wait.Sleep(w.ctx, backoff.Next(time.Since(began))) {
 			return
 		}
-		backoff = min(2*backoff, limits.BackoffMax)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"raftplay/core/store"
 	"raftplay/server/internal/cmderr"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -115,10 +116,8 @@ var errKilled = errors.New("it was killed")
 
 // wait returns when there is something to do.
 func (l *loop) wait() error {
-	select {
-	case <-l.n.killed: // takes precedence
+	if wait.IsClosed(l.n.killed) { // takes precedence
 		return errKilled
-	default:
 	}
 	if l.runAgain {
 		l.runAgain = false

@@ -143,12 +143,10 @@ func (n *Node) Done() <-chan struct{} { return n.done }
 // Err is the error that stopped the store: a failed disk or a broken invariant. It is nil while the store runs, and after Stop
 // and Kill.
 func (n *Node) Err() error {
-	select {
-	case <-n.done:
+	if wait.IsClosed(n.done) {
 		return n.err
-	default:
-		return nil
 	}
+	return nil
 }
 
 const (

@@ -159,7 +159,7 @@ func (c *connection) runSnapshotStream(ctx context.Context) {
 		c.mu.Unlock()
 		c.losses.Notify()
 		c.t.cfg.Logger.Warn("a snapshot stream failed", "store", c.t.cfg.StoreID, "to", c.storeID, "reason", reason)
-		wait.Sleep(ctx, backoff.delay(time.Since(started)))
+		wait.Sleep(ctx, backoff.Next(time.Since(started)))
 		c.mu.Lock()
 		if c.connected {
 			c.snapshots.setOpen(true)

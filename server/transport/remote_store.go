@@ -3,7 +3,6 @@ package transport
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -95,25 +94,8 @@ func (r *remoteStore) reportUnreachable() {
 	}
 }
 
-// backoff computes the delay between connection attempts.
-type backoff struct {
-	min, max, next time.Duration
-}
-
-func (r *remoteStore) newBackoff() backoff {
-	limits := &r.t.cfg.Limits
-	return backoff{min: limits.BackoffMin, max: limits.BackoffMax, next: limits.BackoffMin}
-}
-
-// delay returns how long to wait after a connection that lasted for connectedFor. It is partly random, so that two stores
-// that lost each other do not retry in lockstep.
-func (b *backoff) delay(connectedFor time.Duration) time.Duration {
-	if connectedFor > b.max {
-		b.next = b.min
-	}
-	now := b.next
-	b.next = min(2*now, b.max)
-	return now/2 + rand.N(now/2+1)
+func (r *remoteStore) newBackoff() wait.Backoff {
+	return wait.Backoff{Min: r.t.cfg.Limits.BackoffMin, Max: r.t.cfg.Limits.BackoffMax}
 }
 
 var (
@@ -146,7 +128,7 @@ func (r *remoteStore) run() {
 		if unwanted++; connectedFor > 0 || r.wanted.Swap(false) {
 			unwanted = 0
 		}
-		if !r.pause(backoff.delay(connectedFor), changed, nil) && unwanted >= unwantedAttemptsMax {
+		if !r.pause(backoff.Next(connectedFor), changed, nil) && unwanted >= unwantedAttemptsMax {
 			r.pause(r.t.cfg.Limits.IdleBackoff, changed, r.demand)
 		}
 		if _, _, now := r.target(); now != changed {

@@ -242,19 +242,6 @@ func TestAFailedSnapshotStreamDoesNotAffectMessages(t *testing.T) {
 	}
 }
 
-func TestBackoffDoublesUpToItsLimit(t *testing.T) {
-	b := backoff{min: 10 * time.Millisecond, max: 70 * time.Millisecond, next: 10 * time.Millisecond}
-	for _, want := range []time.Duration{10, 20, 40, 70, 70} {
-		want *= time.Millisecond
-		if got := b.delay(0); got < want/2 || got > want {
-			t.Errorf("the delay is %v, want %v to %v", got, want/2, want)
-		}
-	}
-	if got := b.delay(time.Second); got > 10*time.Millisecond {
-		t.Errorf("the delay is %v after a long connection", got)
-	}
-}
-
 func TestUnreachableIsReportedOncePerInterval(t *testing.T) {
 	two := newTestStore(t, 2, setup{})
 	limits := fastRetries()

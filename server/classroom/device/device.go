@@ -16,6 +16,7 @@ import (
 	"raftplay/core"
 	"raftplay/core/engine"
 	"raftplay/core/store"
+	"raftplay/server/internal/wait"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -106,7 +107,7 @@ func (d *Device) Connect(send func(frame []byte) error) error {
 	hello.ClusterId, hello.StoreId = identity.GetClusterId(), identity.GetStoreId()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.isClosed() {
+	if wait.IsClosed(d.closed) {
 		return node.ErrStopped
 	}
 	d.disconnect()
@@ -171,7 +172,7 @@ func (d *Device) follow(conn *connection, welcome *rpcpb.DeviceWelcome) {
 		d.starting.Lock()
 		defer d.starting.Unlock()
 		d.mu.Lock()
-		running, obsolete := d.running, d.welcome != welcome || d.isClosed()
+		running, obsolete := d.running, d.welcome != welcome || wait.IsClosed(d.closed)
 		d.mu.Unlock()
 		if obsolete {
 			return
@@ -317,7 +318,7 @@ func (d *Device) SetAsleep(asleep bool) {
 // Close ends the store and the connection at once, as a crash does: nothing is handed over, and only what is on the disk remains.
 func (d *Device) Close() {
 	d.mu.Lock()
-	if !d.isClosed() {
+	if !wait.IsClosed(d.closed) {
 		close(d.closed)
 	}
 	d.disconnect()
@@ -325,15 +326,6 @@ func (d *Device) Close() {
 	d.starting.Lock()
 	defer d.starting.Unlock()
 	d.stop()
-}
-
-func (d *Device) isClosed() bool {
-	select {
-	case <-d.closed:
-		return true
-	default:
-		return false
-	}
 }
 
 // report changes the status and reports it.
@@ -345,7 +337,7 @@ func (d *Device) report(change func(*Status)) {
 	change(&d.status)
 	now := d.status
 	d.mu.Unlock()
-	if now != before && d.cfg.Status != nil && !d.isClosed() {
+	if now != before && d.cfg.Status != nil && !wait.IsClosed(d.closed) {
 		d.cfg.Status(now)
 	}
 }

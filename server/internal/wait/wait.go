@@ -3,6 +3,7 @@ package wait
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 )
 
@@ -21,6 +22,16 @@ func (s Signal) Notify() {
 	}
 }
 
+// IsClosed reports whether a channel has been closed. Nothing may ever be sent on it.
+func IsClosed(done <-chan struct{}) bool {
+	select {
+	case <-done:
+		return true
+	default:
+		return false
+	}
+}
+
 // Sleep waits for d, and reports whether that was over before ctx was done.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
@@ -29,4 +40,19 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	case <-ctx.Done():
 		return false
 	}
+}
+
+// Backoff computes the pauses between attempts, which double from Min to Max.
+type Backoff struct {
+	Min, Max time.Duration
+	last     time.Duration
+}
+
+// Next returns how long to wait after an attempt. One that has worked for longer than Max resets the pauses. Half of a pause is random, so
+// that those who have failed together do not retry in lockstep.
+func (b *Backoff) Next(workedFor time.Duration) time.Duration {
+	if b.last = min(2*b.last, b.Max); b.last == 0 || workedFor > b.Max {
+		b.last = b.Min
+	}
+	return b.last/2 + rand.N(b.last/2+1)
 }

@@ -51,3 +51,16 @@ func TestEachCallThatStillWaitsExpiresAtItsDeadline(t *testing.T) {
 		}
 	})
 }
+
+func TestBackoffDoublesUpToItsLimit(t *testing.T) {
+	b := Backoff{Min: 10 * time.Millisecond, Max: 70 * time.Millisecond}
+	for _, want := range []time.Duration{10, 20, 40, 70, 70} {
+		want *= time.Millisecond
+		if got := b.Next(0); got < want/2 || got > want {
+			t.Errorf("the delay is %v, want %v to %v", got, want/2, want)
+		}
+	}
+	if got := b.Next(time.Second); got > 10*time.Millisecond {
+		t.Errorf("the delay is %v after a long connection", got)
+	}
+}
