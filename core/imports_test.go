@@ -40,6 +40,7 @@ const (
 	bounds     = "server/internal/bounds"
 	errtext    = "server/internal/errtext"
 	cmderr     = "server/internal/cmderr"
+	words      = "server/internal/words"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
 	classes    = "server/classroom/internal/"
@@ -80,7 +81,7 @@ var importRules = []importRule{
 	{folder: commands + "settings", own: []string{input, parse}, others: []string{cobra, pflag, "github.com/goccy/go-yaml"}},
 	{folder: cli, own: []string{commands + "settings", input, platform}, others: []string{cobra, "golang.org/x/term"}},
 	{folder: commands + "clitest", own: []string{cli}, others: []string{cobra}},
-	{folder: commands + "notation", own: []string{"core/pb"}},
+	{folder: commands + "notation", own: []string{"core/pb", words}},
 	{folder: commands + "connect", own: []string{cli, commands + "settings", "server/auth", "server/client", "server/transport"}, others: []string{cobra, pflag}},
 	{folder: commands + "runs", own: []string{cli, "core", "server/gateway", input}, others: []string{protobuf}},
 	{folder: commands + "daemon", own: []string{
@@ -116,6 +117,8 @@ var importRules = []importRule{
 	{folder: errtext},
 	// Responses to commands that fail outside of the store.
 	{folder: cmderr, own: []string{"core/pb"}},
+	// Lists in sentences.
+	{folder: words},
 	// What differs between Unix and Windows.
 	{folder: oserr, others: []string{"golang.org/x/sys"}},
 	{folder: platform, others: []string{"golang.org/x/sys"}},
@@ -155,9 +158,9 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
-	{folder: "server/health", own: []string{"core/pb", "core/region"}},
+	{folder: "server/health", own: []string{"core/pb", "core/region", words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}},
 	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait, bounds}, others: []string{protobuf, timeRate}},

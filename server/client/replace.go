@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -13,6 +12,7 @@ import (
 	"raftplay/core/region"
 	"raftplay/server/health"
 	"raftplay/server/internal/errtext"
+	"raftplay/server/internal/words"
 )
 
 // ReplaceProgress describes what ReplaceStore is doing.
@@ -104,12 +104,12 @@ func (r *replacement) checkStores(ctx context.Context) error {
 		answers, to := r.findStore(ctx, stores, r.to)
 		switch {
 		case !slices.Contains(ids, r.from) && len(r.remaining()) == 0:
-			return &InvalidReplacement{fmt.Sprintf("there is no store S%d; the cluster has %s", r.from, storeNames(ids))}
+			return &InvalidReplacement{fmt.Sprintf("there is no store S%d; the cluster has %s", r.from, words.List(words.Stores(ids)))}
 		case answers:
 			return nil
 		case time.Since(began) < r.c.cfg.ConnectTimeout:
 		case to == nil:
-			return &InvalidReplacement{fmt.Sprintf("there is no store S%d: start it first (the cluster has %s)", r.to, storeNames(ids))}
+			return &InvalidReplacement{fmt.Sprintf("there is no store S%d: start it first (the cluster has %s)", r.to, words.List(words.Stores(ids)))}
 		default:
 			return &NotApplied{Cause: fmt.Errorf("S%d cannot replace S%d while it does not answer: %w", r.to, r.from, to.Err)}
 		}
@@ -335,17 +335,5 @@ func (r *replacement) explainNoLeader(ctx context.Context, regionID uint64) (rea
 		restart = "start one of them again"
 	}
 	return fmt.Errorf("the region has lost its quorum, because %d of its %d voters, %s, %s not answer: %s to continue",
-		len(missing), voters, storeNames(missing), are, restart), true
-}
-
-// storeNames lists stores, such as "S1, S2 and S4".
-func storeNames(ids []uint64) string {
-	var names []string
-	for _, id := range ids {
-		names = append(names, fmt.Sprintf("S%d", id))
-	}
-	if last := len(names) - 1; last > 0 {
-		return strings.Join(names[:last], ", ") + " and " + names[last]
-	}
-	return strings.Join(names, "")
+		len(missing), voters, words.List(words.Stores(missing)), are, restart), true
 }

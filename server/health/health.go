@@ -10,6 +10,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
+	"raftplay/server/internal/words"
 )
 
 // State is how well a cluster works.
@@ -192,24 +193,9 @@ func subject(ids []uint64, total int, has, have string) string {
 		for _, id := range ids {
 			names = append(names, fmt.Sprint(id))
 		}
-		return "regions " + enumerate(names) + " " + have
+		return "regions " + words.List(names) + " " + have
 	}
 	return fmt.Sprintf("%d of %d regions %s", len(ids), total, have)
-}
-
-func enumerate(names []string) string {
-	if last := len(names) - 1; last > 0 {
-		return strings.Join(names[:last], ", ") + " and " + names[last]
-	}
-	return strings.Join(names, "")
-}
-
-func storeNames(ids []uint64) []string {
-	var names []string
-	for _, id := range ids {
-		names = append(names, fmt.Sprintf("S%d", id))
-	}
-	return names
 }
 
 // LostVoters returns the voters that are down if the others are no quorum, how many of them are needed for one, and how many voters there
@@ -234,7 +220,7 @@ func (r *Report) checkCoverage(stores []Store, regions []Region) {
 	}
 	where := ""
 	if len(silent) > 0 {
-		where = fmt.Sprintf("; %s may have it, but must be started first", enumerate(storeNames(silent)))
+		where = fmt.Sprintf("; %s may have it, but must be started first", words.List(words.Stores(silent)))
 	}
 	for _, gap := range Gaps(regions) {
 		keys := fmt.Sprintf("the keys from %q to %q", gap.GetStartKey(), gap.GetEndKey())
@@ -355,7 +341,7 @@ func (r *Report) checkReplicasOn(s Store, regions []Region, lacking []shortage, 
 			s.ID, subject(without, total, "lacks", "lack"))
 	case len(without) > 0 && len(spares) > 0:
 		r.add(Degraded, "S%d is down, so %s a replica; a new one is being added on %s",
-			s.ID, subject(without, total, "lacks", "lack"), enumerate(storeNames(spares)))
+			s.ID, subject(without, total, "lacks", "lack"), words.List(words.Stores(spares)))
 	case len(without) > 0:
 		r.add(Degraded, "S%d is down, so %s a replica; start it again, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, subject(without, total, "lacks", "lack"), s.ID)
@@ -387,7 +373,7 @@ func (r *Report) checkVersions(stores []Store) {
 	}
 	var parts []string
 	for _, version := range versions {
-		parts = append(parts, fmt.Sprintf("%s (%s)", version, strings.Join(storeNames(by[version]), ", ")))
+		parts = append(parts, fmt.Sprintf("%s (%s)", version, strings.Join(words.Stores(by[version]), ", ")))
 	}
-	r.add(Healthy, "the stores run different versions, %s: complete the upgrade", enumerate(parts))
+	r.add(Healthy, "the stores run different versions, %s: complete the upgrade", words.List(parts))
 }

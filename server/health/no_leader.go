@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/server/internal/words"
 )
 
 // WhyNoLeader returns why a region has no leader and what to do, such as "2 of 3 voters are down (S2, S3); start one of them again".
 func WhyNoLeader(r *metapb.Region, isDown func(storeID uint64) bool) string {
 	down, needed, voters := LostVoters(r, isDown)
-	names := strings.Join(storeNames(down), ", ")
+	names := strings.Join(words.Stores(down), ", ")
 	switch {
 	case needed == 0:
 		return "enough of its voters run, so they are electing one, or cannot reach each other"

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/server/internal/words"
 )
 
 // Bytes formats bytes as a word of a POSIX shell: Oslo, 'New York', $'two\nlines'. The page uses the same notation. No argument can
@@ -116,8 +117,5 @@ func Members(region *metapb.Region) string {
 		}
 		members = append(members, name)
 	}
-	if last := len(members) - 1; last > 0 {
-		return strings.Join(members[:last], ", ") + " and " + members[last]
-	}
-	return strings.Join(members, "")
+	return words.List(members)
 }
