@@ -88,7 +88,7 @@ var importRules = []importRule{
 		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", parse, tempdir, wait,
 	}, others: []string{cobra, pflag, prometheus}},
 	// The families of commands. None imports another.
-	{folder: commands + "bench", own: []string{cli, commands + "connect", "core/pb", "server/client", "server/latency"}, others: []string{cobra}},
+	{folder: commands + "bench", own: []string{cli, commands + "connect", "core/pb", "server/client", "server/latency", wait}, others: []string{cobra}},
 	{folder: commands + "cert", own: []string{cli, "server/transport", input}, others: []string{cobra}},
 	{folder: commands + "ctl", own: []string{
 		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform, wait,
@@ -162,7 +162,7 @@ var importRules = []importRule{
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region", words}},
 	// The file that `raftplay ctl export` writes.
-	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}},
+	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
 	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait, bounds}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
@@ -188,7 +188,7 @@ var importRules = []importRule{
 	{folder: "server/bench/core", own: []string{"core"}, others: []string{raft, protobuf}},
 	{folder: "server/bench/runhash", own: []string{"core"}},
 	{folder: "server/bench", own: []string{"core/pb", "server/client"}, others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
-	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli"}},
+	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli", "golang.org/x/sync"}},
 	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr, bounds}, others: []string{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,
 	}},

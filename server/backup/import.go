@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/sync/errgroup"
+
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
 )
@@ -40,49 +42,27 @@ const (
 // repeated after an error: it has then written a part of the keys. The caller has read the whole file before, to know that it is
 // intact. progress is called often, by one goroutine at a time.
 func Import(ctx context.Context, c *client.Client, in io.Reader, overwrite bool, progress func(Imported)) (Imported, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	i := importer{c: c, overwrite: overwrite, progress: progress}
-	batches := make(chan []*raftcmdpb.Pair)
-	var writers sync.WaitGroup
-	for range batchesMax {
-		writers.Go(func() {
-			for batch := range batches {
-				if err := i.write(ctx, batch); err != nil {
-					i.fail(err)
-					cancel()
-				}
-			}
-		})
-	}
+	writers, ctx := errgroup.WithContext(ctx)
+	writers.SetLimit(batchesMax)
 	var batch []*raftcmdpb.Pair
 	batchBytes := 0
-	send := func() error {
-		select {
-		case batches <- batch:
-			batch, batchBytes = nil, 0
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+	send := func(pairs []*raftcmdpb.Pair) { writers.Go(func() error { return i.write(ctx, pairs) }) }
 	_, _, err := Read(in, func(key, value []byte) error {
 		size := len(key) + len(value)
 		if len(batch) == batchKeysMax || len(batch) > 0 && batchBytes+size > batchBytesMax {
-			if err := send(); err != nil {
-				return err
-			}
+			send(batch)
+			batch, batchBytes = nil, 0
 		}
 		batch = append(batch, &raftcmdpb.Pair{Key: key, Value: value})
 		batchBytes += size
-		return nil
+		return ctx.Err()
 	})
 	if err == nil && len(batch) > 0 {
-		err = send()
+		send(batch)
 	}
-	close(batches)
-	writers.Wait()
-	return i.done, cmp.Or(i.failed, err)
+	err = cmp.Or(writers.Wait(), err)
+	return i.done, err
 }
 
 type importer struct {
@@ -93,15 +73,8 @@ type importer struct {
 	// resuming means that keys of the last batches existed, as after an interrupted import. Then it is cheaper to read before writing.
 	resuming atomic.Bool
 
-	mu     sync.Mutex
-	done   Imported
-	failed error // the first error of a write
-}
-
-func (i *importer) fail(err error) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.failed = cmp.Or(i.failed, err)
+	mu   sync.Mutex
+	done Imported
 }
 
 // write imports a batch.

@@ -14,9 +14,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"sync"
 
 	"github.com/andybalholm/brotli"
+	"golang.org/x/sync/errgroup"
 )
 
 // encodings use the highest compression level, because files are compressed once but sent often. For large files that are loaded on
@@ -56,23 +56,15 @@ func compressAll(site, kept string) error {
 	if err != nil {
 		return err
 	}
-	var (
-		group sync.WaitGroup
-		seats = make(chan struct{}, runtime.GOMAXPROCS(0))
-		errs  = make([]error, len(names)*len(encodings))
-	)
-	for i, name := range names {
-		for j := range encodings {
-			group.Go(func() {
-				seats <- struct{}{}
-				defer func() { <-seats }()
-				errs[i*len(encodings)+j] = compressOne(filepath.Join(site, name), kept, j, isLater(name, page))
-			})
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for _, name := range names {
+		for encoding := range encodings {
+			group.Go(func() error { return compressOne(filepath.Join(site, name), kept, encoding, isLater(name, page)) })
 		}
 	}
-	group.Wait()
-	trimCache(kept)
-	return errors.Join(errs...)
+	defer trimCache(kept)
+	return group.Wait()
 }
 
 // plainFiles lists the files of site that are worth compressing, by their sorted relative names.
@@ -133,13 +125,9 @@ func compress(body []byte, encoding int, quick bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := w.Write(body); err != nil {
-		return nil, err
-	}
-	if err := w.Close(); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
+	_, err = w.Write(body)
+	err = errors.Join(err, w.Close())
+	return out.Bytes(), err
 }
 
 // writeWhole writes a file so that it is complete or missing, even if the program is interrupted.

@@ -36,24 +36,16 @@ func measure(site string) ([]size, error) {
 		return nil, fmt.Errorf("there is no page in %s: %w", site, err)
 	}
 	var sizes []size
-	err = filepath.WalkDir(site, func(file string, entry fs.DirEntry, err error) error {
-		base := filepath.Base(file)
-		skip := base[0] == '.' || strings.HasSuffix(base, ".br") || strings.HasSuffix(base, ".gz")
-		if err != nil || entry.IsDir() || skip {
-			return err
-		}
-		name, err := filepath.Rel(site, file)
-		if err != nil {
+	err = fs.WalkDir(os.DirFS(site), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || entry.Name()[0] == '.' || strings.HasSuffix(name, ".br") || strings.HasSuffix(name, ".gz") {
 			return err
 		}
 		info, err := entry.Info()
 		if err != nil {
 			return err
 		}
-		s := size{name: filepath.ToSlash(name), plain: info.Size()}
-		s.brotli, s.gzip = sizeOr(file+".br", s.plain), sizeOr(file+".gz", s.plain)
-		s.later = isLater(s.name, page)
-		sizes = append(sizes, s)
+		file, plain := filepath.Join(site, name), info.Size()
+		sizes = append(sizes, size{name: name, plain: plain, gzip: sizeOr(file+".gz", plain), brotli: sizeOr(file+".br", plain), later: isLater(name, page)})
 		return nil
 	})
 	return sizes, err

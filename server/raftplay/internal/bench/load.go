@@ -12,6 +12,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/client"
+	"raftplay/server/internal/wait"
 	"raftplay/server/latency"
 	"raftplay/server/raftplay/internal/cli"
 )
@@ -57,7 +58,7 @@ func (o *bench) measure(ctx context.Context, clients int, shown *cli.Progress) (
 		workers[i] = o.client(connections[i%len(connections)], l.latencies)
 		work.Go(func() { workers[i].run(running, &over) })
 	}
-	o.wait(ctx, began, shown)
+	o.showProgress(ctx, began, shown)
 	over.Store(true)
 	work.Wait()
 	l.took = time.Since(began)
@@ -88,21 +89,12 @@ func (o *bench) connect(ctx context.Context) (*client.Client, error) {
 	return c, nil
 }
 
-// wait shows the progress until the measurement is over.
-func (o *bench) wait(ctx context.Context, began time.Time, shown *cli.Progress) {
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
-	over := time.NewTimer(o.duration)
-	defer over.Stop()
-	for {
-		select {
-		case <-ticker.C:
-			shown.Show(time.Since(began).Microseconds(), o.duration.Microseconds())
-		case <-over.C:
-			return
-		case <-ctx.Done():
-			return
-		}
+// showProgress returns when the measurement is over.
+func (o *bench) showProgress(ctx context.Context, began time.Time, shown *cli.Progress) {
+	ctx, cancel := context.WithTimeout(ctx, o.duration)
+	defer cancel()
+	for wait.Sleep(ctx, 100*time.Millisecond) {
+		shown.Show(time.Since(began).Microseconds(), o.duration.Microseconds())
 	}
 }
 
