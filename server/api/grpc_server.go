@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,14 +106,11 @@ func New(c Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{
-		store: c.Store, tokens: c.Tokens, limits: bounds.WithDefaults(c.Limits, DefaultLimits()), onCaller: c.OnCaller, logger: c.Logger,
-		health: health.NewServer(), closing: make(chan struct{}),
+		store: c.Store, tokens: c.Tokens, limits: bounds.WithDefaults(c.Limits, DefaultLimits()), onCaller: c.OnCaller,
+		logger: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)), health: health.NewServer(), closing: make(chan struct{}),
 	}
 	if s.onCaller == nil {
 		s.onCaller = func(context.Context) {}
-	}
-	if s.logger == nil {
-		s.logger = slog.New(slog.DiscardHandler)
 	}
 	return s, nil
 }

@@ -83,7 +83,7 @@ func (l Limits) ServerOptions() []grpc.ServerOption {
 
 // check returns an error response for a command that is too large or that its caller may not execute, and nil for others.
 // The store checks the rest.
-func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) *raftcmdpb.RaftCommandResponse {
+func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) (refusal *raftcmdpb.RaftCommandResponse) {
 	switch {
 	case req == nil:
 		return cmderr.Invalidf(req, "the request has no command")
@@ -95,54 +95,27 @@ func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) *ra
 		return cmderr.Invalidf(req, "the command has %d compares; the limit is %d", len(req.GetCompares()), l.RequestsMax)
 	}
 	total := 0
-	for _, c := range req.GetCompares() {
-		if refusal := l.checkPair(req, c.GetKey(), c.GetValue(), &total); refusal != nil {
-			return refusal
+	checkPair := func(key, value []byte) {
+		switch total += len(key) + len(value); {
+		case refusal != nil:
+		case len(key) > l.KeyBytesMax:
+			refusal = cmderr.Invalidf(req, "the key has %d bytes; the limit is %d", len(key), l.KeyBytesMax)
+		case len(value) > l.ValueBytesMax:
+			refusal = cmderr.Invalidf(req, "the value has %d bytes; the limit is %d", len(value), l.ValueBytesMax)
 		}
+	}
+	for _, c := range req.GetCompares() {
+		checkPair(c.GetKey(), c.GetValue())
 	}
 	for _, r := range req.GetRequests() {
-		if refusal := l.checkRequest(req, r, &total); refusal != nil {
-			return refusal
-		}
+		checkPair(raftcmdpb.RequestKey(r), r.GetPut().GetValue())
+		checkPair(r.GetScan().GetEndKey(), nil)
 	}
-	if refusal := l.checkPair(req, req.GetAdmin().GetSplit().GetSplitKey(), nil, &total); refusal != nil {
-		return refusal
-	}
-	if total > l.CommandBytesMax {
+	checkPair(req.GetAdmin().GetSplit().GetSplitKey(), nil)
+	if refusal == nil && total > l.CommandBytesMax {
 		return cmderr.Invalidf(req, "the command has %d bytes of keys and values; the limit is %d", total, l.CommandBytesMax)
 	}
-	return nil
-}
-
-func (l *Limits) checkRequest(req *raftcmdpb.RaftCommandRequest, r *raftcmdpb.Request, total *int) *raftcmdpb.RaftCommandResponse {
-	switch r := r.GetRequest().(type) {
-	case *raftcmdpb.Request_Get:
-		return l.checkPair(req, r.Get.GetKey(), nil, total)
-	case *raftcmdpb.Request_Seek:
-		return l.checkPair(req, r.Seek.GetKey(), nil, total)
-	case *raftcmdpb.Request_Scan:
-		if refusal := l.checkPair(req, r.Scan.GetStartKey(), nil, total); refusal != nil {
-			return refusal
-		}
-		return l.checkPair(req, r.Scan.GetEndKey(), nil, total)
-	case *raftcmdpb.Request_Put:
-		return l.checkPair(req, r.Put.GetKey(), r.Put.GetValue(), total)
-	case *raftcmdpb.Request_Delete:
-		return l.checkPair(req, r.Delete.GetKey(), nil, total)
-	}
-	return nil
-}
-
-// checkPair checks one key and value, and adds their size to total.
-func (l *Limits) checkPair(req *raftcmdpb.RaftCommandRequest, key, value []byte, total *int) *raftcmdpb.RaftCommandResponse {
-	*total += len(key) + len(value)
-	switch {
-	case len(key) > l.KeyBytesMax:
-		return cmderr.Invalidf(req, "the key has %d bytes; the limit is %d", len(key), l.KeyBytesMax)
-	case len(value) > l.ValueBytesMax:
-		return cmderr.Invalidf(req, "the value has %d bytes; the limit is %d", len(value), l.ValueBytesMax)
-	}
-	return nil
+	return refusal
 }
 
 // limitResponseSize returns the response, or an error response if it is too large.

@@ -33,18 +33,15 @@ func (s *Server) Command(ctx context.Context, in *rpcpb.CommandRequest) (*rpcpb.
 	started := time.Now()
 	answered := make(chan *raftcmdpb.RaftCommandResponse, 1)
 	s.store.Propose(req, func(response *raftcmdpb.RaftCommandResponse) { answered <- response })
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	select {
 	case response := <-answered:
 		return &rpcpb.CommandResponse{Response: s.limits.limitResponseSize(req, response)}, nil
-	case <-timer.C:
-		return &rpcpb.CommandResponse{Response: timeoutResponse(req, time.Since(started))}, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
+	case <-time.After(timeout):
 	case <-s.closing:
-		return &rpcpb.CommandResponse{Response: timeoutResponse(req, time.Since(started))}, nil
 	}
+	return &rpcpb.CommandResponse{Response: timeoutResponse(req, time.Since(started))}, nil
 }
 
 // timeoutResponse returns the response to a command that has waited too long. A read has no effect in any case; a write may

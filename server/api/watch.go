@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -37,7 +38,11 @@ func (s *Server) Watch(rpc grpc.BidiStreamingServer[rpcpb.WatchRequest, rpcpb.Wa
 		return status.Errorf(codes.Unavailable, "the store cannot be watched: %v", err)
 	}
 	defer w.Close()
-	return s.sendEvents(ctx, rpc, w, first, requests)
+	var applying sync.WaitGroup
+	defer applying.Wait()
+	defer end() // so that nothing uses the watcher when it is closed
+	applying.Go(func() { applyWatchRequests(ctx, w, first, requests) })
+	return sendEvents(ctx, rpc, w)
 }
 
 // pauseMicrosMax bounds the pause that a watcher may request.
@@ -61,17 +66,8 @@ func receiveWatch(ctx context.Context, rpc grpc.BidiStreamingServer[rpcpb.WatchR
 	}
 }
 
-// sendEvents sends events, while another goroutine handles the watcher's requests.
-func (s *Server) sendEvents(ctx context.Context, rpc grpc.BidiStreamingServer[rpcpb.WatchRequest, rpcpb.WatchResponse],
-	w Watcher, first *rpcpb.WatchRequest, requests <-chan *rpcpb.WatchRequest,
-) error {
-	requestsCtx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		applyWatchRequests(requestsCtx, w, first, requests)
-	}()
-	defer func() { cancel(); <-done }()
+// sendEvents sends the watcher's responses until the stream ends, and returns its status.
+func sendEvents(ctx context.Context, rpc grpc.BidiStreamingServer[rpcpb.WatchRequest, rpcpb.WatchResponse], w Watcher) error {
 	for {
 		response, err := w.Next(ctx)
 		switch {
