@@ -138,45 +138,28 @@ func (f dataDir) lock() (*pebble.Lock, error) {
 	return nil, errtext.Errorf(ErrInUse, "folder %s is in use by a running process", f.dir)
 }
 
-// loadIdentity returns the identity of the locked folder. A new folder gets one.
-func (f dataDir) loadIdentity(o Options) (identity, error) {
+// ownIdentity returns the identity of the locked folder, and whether it has one. It refuses the folder of another cluster or store. A cluster
+// id of 0 stands for any cluster.
+func (f dataDir) ownIdentity(o Options) (id identity, found bool, err error) {
 	if err := f.checkContents(); err != nil {
-		return identity{}, err
+		return id, false, err
 	}
-	id, found, err := f.readIdentity()
-	if err == nil && found {
-		err = f.checkOwner(id, o)
-	}
-	if err == nil && !found {
-		id = identity{Format: FormatVersion, ClusterID: o.ClusterID, StoreID: o.StoreID}
-		if err = id.write(f.fs, f.dir); err != nil {
-			err = f.wrapError(err)
-		}
-	}
-	if err != nil {
-		return identity{}, err
-	}
-	return id, nil
-}
-
-// checkOwner refuses the folder of another cluster or store. A cluster id of 0 stands for any cluster.
-func (f dataDir) checkOwner(id identity, o Options) error {
-	switch {
+	switch found, err = f.readFile(identityName, &id); {
+	case err != nil || !found:
 	case o.ClusterID != 0 && id.ClusterID != o.ClusterID:
-		return errtext.Errorf(ErrOtherCluster, "folder %s belongs to cluster %d, not to cluster %d", f.dir, id.ClusterID, o.ClusterID)
+		err = errtext.Errorf(ErrOtherCluster, "folder %s belongs to cluster %d, not to cluster %d", f.dir, id.ClusterID, o.ClusterID)
 	case id.StoreID != o.StoreID:
-		return errtext.Errorf(ErrOtherStore, "folder %s belongs to store %d, not to store %d", f.dir, id.StoreID, o.StoreID)
+		err = errtext.Errorf(ErrOtherStore, "folder %s belongs to store %d, not to store %d", f.dir, id.StoreID, o.StoreID)
 	}
-	return nil
+	return id, found, err
 }
 
-// readIdentity returns the folder's identity, and whether it has one.
-func (f dataDir) readIdentity() (id identity, found bool, err error) {
-	found, err = f.readFile(identityName, &id)
-	if err != nil {
-		return identity{}, found, err
+// peekIdentity returns the identity of a folder that is not locked, and need not exist. Its ids are 0 if it has none.
+func (f dataDir) peekIdentity() (id identity, err error) {
+	if err = f.checkNotFile(); err == nil {
+		_, err = f.readFile(identityName, &id)
 	}
-	return id, found, nil
+	return id, err
 }
 
 // FormatVersion is the newest format of a data folder that this version can read. It is the one that it writes.
@@ -202,38 +185,12 @@ type identity struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// encodeWithChecksum returns a line of JSON and a line with its checksum.
-func encodeWithChecksum(v any) ([]byte, error) {
-	line, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	return fmt.Appendf(nil, "%s\ncrc32c %08x\n", line, crc32.Checksum(line, castagnoli)), nil
+// checksumLine returns the second line of a file, whose first line is JSON.
+func checksumLine(line []byte) string {
+	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum(line, castagnoli))
 }
 
-type newerFormatError struct{ format uint64 }
-
-func (e newerFormatError) Error() string {
-	return fmt.Sprintf("has format %d, and this version reads formats up to %d", e.format, FormatVersion)
-}
-
-// decodeWithChecksum decodes what encodeWithChecksum has returned. Both files in this form have a format.
-func decodeWithChecksum(data []byte, v any) error {
-	line, rest, _ := bytes.Cut(data, []byte("\n"))
-	// The format is checked first, because a newer one may have another checksum and other fields.
-	var format struct {
-		Format uint64 `json:"format"`
-	}
-	if err := json.Unmarshal(line, &format); err == nil && format.Format > FormatVersion {
-		return newerFormatError{format.Format}
-	}
-	if want := fmt.Sprintf("crc32c %08x\n", crc32.Checksum(line, castagnoli)); string(rest) != want {
-		return errors.New("its checksum is wrong")
-	}
-	return json.Unmarshal(line, v)
-}
-
-// readFile decodes a file of the folder that has a checksum, and returns whether there is one.
+// readFile decodes what writeFile has written, and returns whether there is such a file.
 func (f dataDir) readFile(name string, v any) (found bool, err error) {
 	path := f.fs.PathJoin(f.dir, name)
 	file, err := f.fs.Open(path)
@@ -247,35 +204,30 @@ func (f dataDir) readFile(name string, v any) (found bool, err error) {
 	if err := errors.Join(err, file.Close()); err != nil {
 		return false, f.wrapError(err)
 	}
-	err = decodeWithChecksum(data, v)
-	if newer := (newerFormatError{}); errors.As(err, &newer) {
-		return true, errtext.Errorf(ErrNewerFormat, "folder %s %s", f.dir, newer)
-	} else if err != nil {
+	line, rest, _ := bytes.Cut(data, []byte("\n"))
+	// The format is checked first, because a newer one may have another checksum and other fields.
+	var head struct{ Format uint64 }
+	if err := json.Unmarshal(line, &head); err == nil && head.Format > FormatVersion {
+		return true, errtext.Errorf(ErrNewerFormat, "folder %s has format %d, and this version reads formats up to %d", f.dir, head.Format, FormatVersion)
+	}
+	if string(rest) != checksumLine(line) {
+		err = errors.New("its checksum is wrong")
+	} else {
+		err = json.Unmarshal(line, v)
+	}
+	if err != nil {
 		return true, f.wrapError(fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err))
 	}
 	return true, nil
 }
 
-// ReadClusterID returns the id of the cluster that a folder belongs to, or 0 if it does not belong to any yet. It changes nothing. Like
-// Open, it returns ErrNotDirectory, ErrPermission and ErrNewerFormat.
-func ReadClusterID(fsys vfs.FS, dir string) (uint64, error) {
-	f, err := newDataDir(Options{FS: fsys, Dir: dir})
-	if err != nil {
-		return 0, err
-	}
-	if err := f.checkNotFile(); err != nil {
-		return 0, err
-	}
-	id, _, err := f.readIdentity()
-	return id.ClusterID, err
-}
-
-func (id identity) write(fsys vfs.FS, dir string) error {
-	data, err := encodeWithChecksum(id)
+// writeFile replaces a file of the folder by a line of JSON and a line with its checksum. v has a field for its format.
+func (f dataDir) writeFile(name string, v any) error {
+	line, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	return WriteFile(fsys, dir, identityName, data)
+	return WriteFile(f.fs, f.dir, name, fmt.Appendf(nil, "%s\n%s", line, checksumLine(line)))
 }
 
 // WriteFile replaces a file atomically and durably. A crash may leave a temporary file, whose name ends in tempSuffix.

@@ -172,7 +172,7 @@ func TestAFolderInUseIsRefusedWhicheverPathNamesIt(t *testing.T) {
 		again := o
 		again.Dir, again.ClusterID = dir, 9 // the lock is checked before the identity
 		_, err := Open(again)
-		if !errors.Is(err, ErrInUse) || err.Error() != fmt.Sprintf("folder %s is in use by a running process", e.dataDir.dir) {
+		if !errors.Is(err, ErrInUse) || err.Error() != fmt.Sprintf("folder %s is in use by a running process", e.folder.dataDir.dir) {
 			t.Errorf("%s: the second Open returns %v", dir, err)
 		}
 	}

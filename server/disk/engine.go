@@ -13,7 +13,6 @@ import (
 
 // Engine is an engine.Engine on a disk. It is safe for concurrent use.
 type Engine struct {
-	dataDir dataDir
 	folder  *Folder
 	db      *pebble.DB
 	failure *failure
@@ -62,13 +61,17 @@ func Open(o Options) (*Engine, error) {
 // open opens a locked folder.
 func open(o Options, folder *Folder) (*Engine, error) {
 	f := folder.dataDir
-	id, err := f.loadIdentity(o)
+	id, found, err := f.ownIdentity(o)
+	if err == nil && !found {
+		id = identity{Format: FormatVersion, ClusterID: o.ClusterID, StoreID: o.StoreID}
+		err = folder.write(identityName, id)
+	}
 	if err != nil {
 		return nil, err
 	}
 	e := &Engine{
-		dataDir: f, folder: folder, identity: id,
-		failure:   newFailure(o.StoreID, o.Log),
+		folder: folder, identity: id,
+		failure:   &failure{storeID: o.StoreID, log: o.Log},
 		synced:    pebble.Sync,
 		idRanges:  map[uint8]idRange{},
 		snapshots: map[*snapshot]struct{}{},
@@ -101,7 +104,7 @@ func open(o Options, folder *Folder) (*Engine, error) {
 		}
 	}
 	e.identity.Starts++
-	if err := e.identity.write(f.fs, f.dir); err != nil {
+	if err := f.writeFile(identityName, e.identity); err != nil {
 		return nil, errors.Join(f.wrapError(fmt.Errorf("the incarnation cannot be saved: %w", err)), e.db.Close())
 	}
 	return e, nil

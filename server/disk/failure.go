@@ -3,7 +3,6 @@ package disk
 import (
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"sync"
@@ -49,10 +48,6 @@ type failure struct {
 
 	mu  sync.RWMutex
 	err error
-}
-
-func newFailure(storeID uint64, log *slog.Logger) *failure {
-	return &failure{storeID: storeID, log: log}
 }
 
 // fail stops the engine, unless it has already stopped, and returns the error that stopped it.
@@ -148,7 +143,7 @@ func (s *writeGuardFS) write(do func() error) {
 }
 
 // create opens a file for writing. After a failure it returns one in memory.
-func (s *writeGuardFS) create(name string, do func() (vfs.File, error)) (vfs.File, error) {
+func (s *writeGuardFS) create(do func() (vfs.File, error)) (vfs.File, error) {
 	if s.failed() {
 		time.Sleep(retryPause)
 	}
@@ -158,7 +153,7 @@ func (s *writeGuardFS) create(name string, do func() (vfs.File, error)) (vfs.Fil
 		return err
 	})
 	if file == nil {
-		return &writeGuardFile{File: vfs.NewMemFile(nil), guard: s}, nil
+		file = vfs.NewMemFile(nil)
 	}
 	return &writeGuardFile{File: file, guard: s}, nil
 }
@@ -187,13 +182,13 @@ func (s *writeGuardFS) waitForFiles(open func() (vfs.File, error)) (vfs.File, er
 
 // Create implements vfs.FS.
 func (s *writeGuardFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	return s.create(name, func() (vfs.File, error) { return s.FS.Create(name, category) })
+	return s.create(func() (vfs.File, error) { return s.FS.Create(name, category) })
 }
 
 // ReuseForWrite implements vfs.FS.
 func (s *writeGuardFS) ReuseForWrite(oldName, newName string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	renamed := false
-	return s.create(newName, func() (vfs.File, error) {
+	return s.create(func() (vfs.File, error) {
 		if renamed { // and then not opened, because too many files were open
 			return s.FS.OpenReadWrite(newName, category)
 		}
@@ -204,7 +199,7 @@ func (s *writeGuardFS) ReuseForWrite(oldName, newName string, category vfs.DiskW
 
 // OpenReadWrite implements vfs.FS.
 func (s *writeGuardFS) OpenReadWrite(name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
-	return s.create(name, func() (vfs.File, error) { return s.FS.OpenReadWrite(name, category, opts...) })
+	return s.create(func() (vfs.File, error) { return s.FS.OpenReadWrite(name, category, opts...) })
 }
 
 // Open implements vfs.FS.
@@ -217,7 +212,7 @@ func (s *writeGuardFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, erro
 
 // OpenDir implements vfs.FS. Folders are opened to be synced.
 func (s *writeGuardFS) OpenDir(name string) (vfs.File, error) {
-	return s.create(name, func() (vfs.File, error) { return s.FS.OpenDir(name) })
+	return s.create(func() (vfs.File, error) { return s.FS.OpenDir(name) })
 }
 
 // Link implements vfs.FS.
@@ -253,9 +248,6 @@ func (s *writeGuardFS) RemoveAll(name string) error {
 	}
 	return s.FS.RemoveAll(name)
 }
-
-// Lock implements vfs.FS.
-func (s *writeGuardFS) Lock(name string) (io.Closer, error) { return s.FS.Lock(name) }
 
 // GetDiskUsage implements vfs.FS. Pebble accepts ErrUnsupported.
 func (s *writeGuardFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {

@@ -36,15 +36,7 @@ func OpenFolder(o Options) (*Folder, error) {
 		return nil, err
 	}
 	f := &Folder{dataDir: d, lock: lock}
-	err = d.checkContents()
-	found := false
-	if err == nil {
-		f.identity, found, err = d.readIdentity()
-	}
-	if err == nil && found {
-		err = d.checkOwner(f.identity, o)
-	}
-	if err != nil {
+	if f.identity, _, err = d.ownIdentity(o); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
@@ -129,14 +121,9 @@ func (f *Folder) Claim(clusterID, storeID uint64) error {
 	if f.identity.ClusterID != 0 {
 		return nil
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.closed {
-		return ErrClosed
-	}
 	id := identity{Format: FormatVersion, ClusterID: clusterID, StoreID: storeID}
-	if err := id.write(f.dataDir.fs, f.dataDir.dir); err != nil {
-		return f.dataDir.wrapError(err)
+	if err := f.write(identityName, id); err != nil {
+		return err
 	}
 	f.identity = id
 	return nil
@@ -148,16 +135,16 @@ const diskIDShift = 16
 // WriteRoster replaces the roster durably. It fails once the folder is closed.
 func (f *Folder) WriteRoster(r Roster) error {
 	r.Format = FormatVersion
-	data, err := encodeWithChecksum(r)
-	if err != nil {
-		return err
-	}
+	return f.write(storesName, r)
+}
+
+func (f *Folder) write(name string, v any) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return ErrClosed
 	}
-	if err := WriteFile(f.dataDir.fs, f.dataDir.dir, storesName, data); err != nil {
+	if err := f.dataDir.writeFile(name, v); err != nil {
 		return f.dataDir.wrapError(err)
 	}
 	return nil

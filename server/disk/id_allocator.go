@@ -2,6 +2,7 @@ package disk
 
 import (
 	"fmt"
+	"maps"
 	"math"
 )
 
@@ -55,13 +56,10 @@ func (e *Engine) reserveIDs(kind uint8, n uint64) (first uint64, err error) {
 	}
 	defer e.release()
 	next := e.identity
-	next.Reserved = map[uint8]uint64{kind: taken + n}
-	for other, taken := range e.identity.Reserved {
-		if other != kind {
-			next.Reserved[other] = taken
-		}
-	}
-	if err := next.write(e.dataDir.fs, e.dataDir.dir); err != nil {
+	next.Reserved = map[uint8]uint64{}
+	maps.Copy(next.Reserved, e.identity.Reserved)
+	next.Reserved[kind] = taken + n
+	if err := e.folder.dataDir.writeFile(identityName, next); err != nil {
 		return 0, e.failure.fail(fmt.Errorf("ids cannot be reserved: %w", err))
 	}
 	e.identity = next

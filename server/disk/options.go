@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -62,18 +63,10 @@ func (o *Options) complete() error {
 	case o.StoreID == 0 || o.StoreID > StoreIDMax:
 		return fmt.Errorf("the store's id is %d: it must be between 1 and %d", o.StoreID, StoreIDMax)
 	}
-	if o.CacheBytes == 0 {
-		o.CacheBytes = cacheBytesDefault
-	}
-	if o.MemTableBytes == 0 {
-		o.MemTableBytes = memTableBytesDefault
-	}
-	if o.OpenFilesMax == 0 {
-		o.OpenFilesMax = openFilesDefault
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.CacheBytes = cmp.Or(o.CacheBytes, cacheBytesDefault)
+	o.MemTableBytes = cmp.Or(o.MemTableBytes, memTableBytesDefault)
+	o.OpenFilesMax = cmp.Or(o.OpenFilesMax, openFilesDefault)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return nil
 }
 

@@ -3,8 +3,34 @@ package disk
 import (
 	"errors"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"raftplay/server/internal/errtext"
 )
+
+// ReadClusterID returns the id of the cluster that a folder belongs to, or 0 if it does not belong to any yet. It changes nothing. Like
+// Open, it returns ErrNotDirectory, ErrPermission and ErrNewerFormat.
+func ReadClusterID(fsys vfs.FS, dir string) (uint64, error) {
+	f, err := newDataDir(Options{FS: fsys, Dir: dir})
+	if err != nil {
+		return 0, err
+	}
+	id, err := f.peekIdentity()
+	return id.ClusterID, err
+}
+
+// ReadStoreID returns the id of the store that a folder belongs to, or 0 if there is none. It changes nothing.
+func ReadStoreID(dir string) (uint64, error) {
+	f, err := newDataDir(Options{Dir: dir})
+	if err != nil {
+		return 0, err
+	}
+	if f.checkNotFile() != nil {
+		return 0, nil
+	}
+	id, err := f.peekIdentity()
+	return id.StoreID, err
+}
 
 // OpenExisting opens the data folder of whichever store it belongs to. It creates nothing.
 func OpenExisting(o Options) (*Engine, error) {
@@ -12,14 +38,11 @@ func OpenExisting(o Options) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := f.checkNotFile(); err != nil {
-		return nil, err
-	}
-	id, found, err := f.readIdentity()
+	id, err := f.peekIdentity()
 	if err != nil {
 		return nil, err
 	}
-	if !found {
+	if id.StoreID == 0 {
 		return nil, errtext.Errorf(ErrNotDataDir, "folder %s has no data of a store", f.dir)
 	}
 	o.ClusterID, o.StoreID = id.ClusterID, id.StoreID
@@ -56,7 +79,7 @@ func (e *Engine) SetClusterID(clusterID uint64) error {
 	defer e.idMu.Unlock()
 	next := e.identity
 	next.ClusterID = clusterID
-	if err := next.write(e.dataDir.fs, e.dataDir.dir); err != nil {
+	if err := e.folder.dataDir.writeFile(identityName, next); err != nil {
 		return e.failure.fail(err)
 	}
 	e.identity = next

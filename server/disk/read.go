@@ -20,33 +20,38 @@ func engineKey(key []byte) []byte {
 }
 
 // Get implements engine.Reader.
-func (e *Engine) Get(key []byte) (value []byte, found bool, err error) {
-	if err := e.acquire(); err != nil {
-		return nil, false, err
-	}
-	defer e.release()
-	return e.get(e.db, key)
-}
+func (e *Engine) Get(key []byte) (value []byte, found bool, err error) { return e.get(nil, key) }
 
 // Ascend implements engine.Reader. visit may use the engine, but not close it.
 func (e *Engine) Ascend(from, to []byte, visit func(key, value []byte) bool) error {
-	if err := e.acquire(); err != nil {
-		return err
-	}
-	defer e.release()
-	return e.walk(e.db, from, to, visit, (*pebble.Iterator).First, (*pebble.Iterator).Next)
+	return e.walk(nil, from, to, visit, (*pebble.Iterator).First, (*pebble.Iterator).Next)
 }
 
 // Descend implements engine.Reader. visit may use the engine, but not close it.
 func (e *Engine) Descend(from, to []byte, visit func(key, value []byte) bool) error {
-	if err := e.acquire(); err != nil {
-		return err
-	}
-	defer e.release()
-	return e.walk(e.db, from, to, visit, (*pebble.Iterator).Last, (*pebble.Iterator).Prev)
+	return e.walk(nil, from, to, visit, (*pebble.Iterator).Last, (*pebble.Iterator).Prev)
 }
 
-func (e *Engine) get(r pebble.Reader, key []byte) (value []byte, found bool, err error) {
+// acquireReader returns a snapshot for reading, or the present state if s is nil. The caller releases the engine.
+func (e *Engine) acquireReader(s *snapshot) (pebble.Reader, error) {
+	if err := e.acquire(); err != nil || s == nil {
+		return e.db, err
+	}
+	e.mu.RLock()
+	defer e.mu.RUnlock()
+	if s.frozen == nil {
+		e.release()
+		return nil, ErrClosed
+	}
+	return s.frozen, nil
+}
+
+func (e *Engine) get(s *snapshot, key []byte) (value []byte, found bool, err error) {
+	r, err := e.acquireReader(s)
+	if err != nil {
+		return nil, false, err
+	}
+	defer e.release()
 	borrowed, closer, err := r.Get(engineKey(key))
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
@@ -61,9 +66,12 @@ func (e *Engine) get(r pebble.Reader, key []byte) (value []byte, found bool, err
 	return value, true, nil
 }
 
-func (e *Engine) walk(
-	r pebble.Reader, from, to []byte, visit func(key, value []byte) bool, first, next func(*pebble.Iterator) bool,
-) (err error) {
+func (e *Engine) walk(s *snapshot, from, to []byte, visit func(key, value []byte) bool, first, next func(*pebble.Iterator) bool) (err error) {
+	r, err := e.acquireReader(s)
+	if err != nil {
+		return err
+	}
+	defer e.release()
 	bounds := pebble.IterOptions{LowerBound: engineKey(from), UpperBound: []byte{keySpace + 1}}
 	if len(to) > 0 {
 		if bytes.Compare(from, to) >= 0 {
@@ -119,48 +127,17 @@ func (e *Engine) Snapshot() engine.Snapshot {
 	return s
 }
 
-// acquire returns the Pebble snapshot for reading. The caller releases the engine.
-func (s *snapshot) acquire() (*pebble.Snapshot, error) {
-	if err := s.e.acquire(); err != nil {
-		return nil, err
-	}
-	s.e.mu.RLock()
-	defer s.e.mu.RUnlock()
-	if s.frozen == nil {
-		s.e.release()
-		return nil, ErrClosed
-	}
-	return s.frozen, nil
-}
-
 // Get implements engine.Reader.
-func (s *snapshot) Get(key []byte) (value []byte, found bool, err error) {
-	frozen, err := s.acquire()
-	if err != nil {
-		return nil, false, err
-	}
-	defer s.e.release()
-	return s.e.get(frozen, key)
-}
+func (s *snapshot) Get(key []byte) (value []byte, found bool, err error) { return s.e.get(s, key) }
 
 // Ascend implements engine.Reader.
 func (s *snapshot) Ascend(from, to []byte, visit func(key, value []byte) bool) error {
-	frozen, err := s.acquire()
-	if err != nil {
-		return err
-	}
-	defer s.e.release()
-	return s.e.walk(frozen, from, to, visit, (*pebble.Iterator).First, (*pebble.Iterator).Next)
+	return s.e.walk(s, from, to, visit, (*pebble.Iterator).First, (*pebble.Iterator).Next)
 }
 
 // Descend implements engine.Reader.
 func (s *snapshot) Descend(from, to []byte, visit func(key, value []byte) bool) error {
-	frozen, err := s.acquire()
-	if err != nil {
-		return err
-	}
-	defer s.e.release()
-	return s.e.walk(frozen, from, to, visit, (*pebble.Iterator).Last, (*pebble.Iterator).Prev)
+	return s.e.walk(s, from, to, visit, (*pebble.Iterator).Last, (*pebble.Iterator).Prev)
 }
 
 // Close implements engine.Snapshot. A second Close does nothing.
