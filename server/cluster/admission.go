@@ -152,13 +152,11 @@ func (a *admission) run(ctx context.Context) error {
 		case again:
 			continue
 		}
-		timer := time.NewTimer(askInterval)
 		select {
 		case <-ctx.Done():
 		case <-a.news:
-		case <-timer.C:
+		case <-time.After(askInterval):
 		}
-		timer.Stop()
 	}
 }
 
@@ -240,9 +238,7 @@ func (a *admission) joinCluster(ctx context.Context) (again bool, err error) {
 			default:
 				if err = a.refusal(r); err == nil {
 					accepted, clusterID = true, callee.GetClusterId()
-					for _, s := range callee.GetStores() {
-						known.learn(knownStore(s))
-					}
+					known.learnOthers(callee.GetStores())
 				}
 			}
 			return err == nil

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -92,12 +93,8 @@ func (c *Config) complete() error {
 	case c.DataDir == "":
 		return errtext.Errorf(ErrConfig, "a store needs a data folder")
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.Listen == "" {
-		c.Listen = c.Peers[c.StoreID]
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Listen = cmp.Or(c.Listen, c.Peers[c.StoreID])
 	if c.Files == (connlimit.Shares{}) {
 		var err error
 		if c.Files, err = connlimit.ShareFiles(1); err != nil {
@@ -111,15 +108,9 @@ func (c *Config) complete() error {
 func (t Timing) Check() error { return t.complete() }
 
 func (t *Timing) complete() error {
-	if t.BaseTick == 0 {
-		t.BaseTick = 100 * time.Millisecond
-	}
-	if t.HeartbeatTicks == 0 {
-		t.HeartbeatTicks = 3
-	}
-	if t.ElectionTicks == 0 {
-		t.ElectionTicks = 15
-	}
+	t.BaseTick = cmp.Or(t.BaseTick, 100*time.Millisecond)
+	t.HeartbeatTicks = cmp.Or(t.HeartbeatTicks, 3)
+	t.ElectionTicks = cmp.Or(t.ElectionTicks, 15)
 	switch {
 	case t.BaseTick < baseTickMin || t.BaseTick > baseTickMax:
 		return errtext.Errorf(ErrConfig, "a tick lasts from %v to %v, not %v", baseTickMin, baseTickMax, t.BaseTick)

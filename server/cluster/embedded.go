@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,10 +51,9 @@ const embeddedStoresMax = 9
 
 // Embedded is a cluster in this process, whose stores can be crashed and whose links can be cut.
 type Embedded struct {
-	cfg       EmbeddedConfig
-	files     connlimit.Shares // of each store
-	peers     StoreAddresses
-	clusterID uint64
+	cfg   EmbeddedConfig
+	files connlimit.Shares // of each store
+	peers StoreAddresses
 
 	mu           sync.Mutex
 	stores       map[uint64]*Store // those that run
@@ -88,27 +88,10 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 	if cfg.Logger != nil {
 		e.cfg.Logger = slog.New(shutdownLogFilter{cfg.Logger.Handler(), &e.shuttingDown})
 	}
-	listeners, err := e.listen()
-	if err != nil {
-		return nil, err
-	}
-	if err := e.checkStoreCount(); err != nil {
-		for _, l := range listeners {
-			_ = l.Close()
-		}
-		return nil, err
+	if err := e.openStores(); err != nil {
+		return nil, errors.Join(err, e.Close())
 	}
 	// The stores of a new cluster need each other to start.
-	for _, id := range e.peers.IDs() {
-		s, err := e.open(id, listeners[id])
-		if err != nil {
-			for later := id + 1; later <= uint64(cfg.Stores); later++ {
-				_ = listeners[later].Close()
-			}
-			return nil, errors.Join(err, e.Close())
-		}
-		e.stores[id], e.clusterID = s, s.ClusterID()
-	}
 	for _, id := range e.peers.IDs() {
 		if err := e.await(id, e.stores[id]); err != nil {
 			return nil, errors.Join(err, e.Close())
@@ -117,28 +100,40 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 	return e, nil
 }
 
-// listen opens every store's port before any store starts, because each needs the addresses of the others.
-func (e *Embedded) listen() (map[uint64]net.Listener, error) {
-	host, first, err := e.cfg.firstPort()
+// openStores opens every store's port before any store starts, because each needs the addresses of the others.
+func (e *Embedded) openStores() error {
+	host, port, err := e.cfg.firstPort()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	listeners := map[uint64]net.Listener{}
-	for id := uint64(1); id <= uint64(e.cfg.Stores); id++ {
-		port := 0
-		if first > 0 {
-			port = first + int(id) - 1
+	listeners := map[uint64]net.Listener{} // that no store has taken over
+	defer func() {
+		for _, l := range listeners {
+			_ = l.Close()
 		}
+	}()
+	for id := uint64(1); id <= uint64(e.cfg.Stores); id++ {
 		listener, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 		if err != nil {
-			for _, l := range listeners {
-				_ = l.Close()
-			}
-			return nil, errtext.Errorf(ErrPortTaken, "store %d cannot listen: %v", id, err)
+			return errtext.Errorf(ErrPortTaken, "store %d cannot listen: %v", id, err)
 		}
 		listeners[id], e.peers[id] = listener, listener.Addr().String()
+		if port > 0 {
+			port++
+		}
 	}
-	return listeners, nil
+	if err := e.checkStoreCount(); err != nil {
+		return err
+	}
+	for _, id := range e.peers.IDs() {
+		s, err := e.open(id, listeners[id])
+		delete(listeners, id)
+		if err != nil {
+			return err
+		}
+		e.stores[id] = s
+	}
+	return nil
 }
 
 // firstPort returns the address of store 1. Port 0 stands for free ports.
@@ -164,12 +159,8 @@ func (c EmbeddedConfig) firstPort() (host string, port int, err error) {
 const portMax = 65535
 
 func (e *Embedded) open(id uint64, listener net.Listener) (*Store, error) {
-	clusterID := e.clusterID
-	if clusterID == 0 {
-		clusterID = embeddedClusterID // the peers' ports may differ at each start
-	}
 	s, err := Open(Config{
-		StoreID: id, ClusterID: clusterID, Peers: e.peers, Listener: listener,
+		StoreID: id, ClusterID: embeddedClusterID, Peers: e.peers, Listener: listener,
 		DataDir: e.storeDir(id), Files: e.files, FS: e.cfg.FS, WithoutSync: e.cfg.WithoutSync, Tokens: e.cfg.Tokens,
 		Timing: e.cfg.Timing, Version: e.cfg.Version, Logger: e.cfg.Logger, Registerer: e.cfg.Registerer,
 	})
@@ -202,6 +193,7 @@ func (e *Embedded) await(id uint64, s *Store) error {
 	return nil
 }
 
+// embeddedClusterID is not derived from the peers, whose ports may differ at each start.
 const embeddedClusterID = 1
 
 // Endpoints returns the addresses of the stores, by id.
@@ -324,10 +316,7 @@ func (e *Embedded) checkStoreCount() error {
 	if e.cfg.DataDir == "" {
 		return errtext.Errorf(ErrConfig, "a cluster needs a data folder")
 	}
-	fsys := e.cfg.FS
-	if fsys == nil {
-		fsys = vfs.Default
-	}
+	fsys := cmp.Or(e.cfg.FS, vfs.Default)
 	if err := fsys.MkdirAll(e.cfg.DataDir, 0o700); err != nil {
 		return errtext.Errorf(ErrConfig, "cannot create the data folder: %v", err)
 	}

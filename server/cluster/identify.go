@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -177,24 +178,13 @@ func (s *Store) displaced() error {
 // problems returns what an operator should see to on this store, each in one sentence. `raftplay ctl status` shows them. A source must not
 // wait for the node's loop, which a slow disk blocks.
 func (s *Store) problems() (all []string) {
-	for _, source := range []func() []string{s.displacedProblem, s.diskProblem, s.tls.Problems, s.cfg.Tokens.Problems} {
-		all = append(all, source()...)
-	}
-	return all
-}
-
-func (s *Store) displacedProblem() []string {
 	if err := s.displaced(); err != nil {
-		return []string{err.Error()}
+		all = append(all, err.Error())
 	}
-	return nil
-}
-
-func (s *Store) diskProblem() []string {
 	if problem := s.node.DiskProblem(); problem != "" {
-		return []string{problem}
+		all = append(all, problem)
 	}
-	return nil
+	return slices.Concat(all, s.tls.Problems(), s.cfg.Tokens.Problems())
 }
 
 // admitStream checks the sender of a stream, and records its disk id and its address.

@@ -100,6 +100,16 @@ func (r *roster) learn(news disk.KnownStore) bool {
 	return true
 }
 
+// learnOthers adds what another store knows about all but this one, and returns whether any of it is new.
+func (r *roster) learnOthers(stores []*rpcpb.KnownStore) (changed bool) {
+	for _, s := range stores {
+		if s.GetStoreId() != r.self.StoreID {
+			changed = r.learn(knownStore(s)) || changed
+		}
+	}
+	return changed
+}
+
 // refusal returns whether and why the caller is not accepted. hasRegion reports whether a region has a peer on the caller's store.
 func (r *roster) refusal(caller *rpcpb.StoreIdentity, hasRegion bool) rpcpb.Refusal {
 	known := r.stores[caller.GetStoreId()]
@@ -176,16 +186,9 @@ func (g *registry) update(change func(*roster) bool) (changed bool, err error) {
 	return changed, nil
 }
 
-// learn adds what another store knows.
+// learn is learnOthers, and makes the result durable.
 func (g *registry) learn(stores []*rpcpb.KnownStore) (changed bool, err error) {
-	return g.update(func(r *roster) (changed bool) {
-		for _, s := range stores {
-			if s.GetStoreId() != r.self.StoreID {
-				changed = r.learn(knownStore(s)) || changed
-			}
-		}
-		return changed
-	})
+	return g.update(func(r *roster) bool { return r.learnOthers(stores) })
 }
 
 func knownStore(s *rpcpb.KnownStore) disk.KnownStore {
@@ -204,12 +207,7 @@ func (g *registry) respond(caller *rpcpb.StoreIdentity, hasRegion bool) (respons
 			return false // another store may still refuse it
 		}
 		changed = r.learn(disk.KnownStore{StoreID: caller.GetStoreId(), DiskID: caller.GetDiskId()})
-		for _, s := range caller.GetStores() {
-			if s.GetStoreId() != r.self.StoreID {
-				changed = r.learn(knownStore(s)) || changed
-			}
-		}
-		return changed
+		return r.learnOthers(caller.GetStores()) || changed
 	})
 	g.view(func(r *roster) { response.Callee = r.identity() })
 	return response, changed, err

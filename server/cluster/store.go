@@ -345,10 +345,7 @@ func (s *Store) AwaitOpen(ctx context.Context, waiting func(reason string)) erro
 		case <-s.opened:
 			return nil
 		case <-s.done:
-			if s.err != nil {
-				return s.err
-			}
-			return node.ErrStopped
+			return cmp.Or(s.err, node.ErrStopped)
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", s.errWaiting(), ctx.Err())
 		case <-changed:
