@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -106,9 +107,7 @@ func (c *Config) complete() error {
 	case c.Store.Incarnation == 0:
 		return errors.New("incarnation must not be 0")
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if name, value := bounds.Negative(c.Limits); name != "" {
 		return fmt.Errorf("limit %s must be positive, not %d", name, value)
 	}

@@ -21,10 +21,10 @@ var ErrWatchersMax = errors.New("the store has too many watchers")
 // Next returns is read only, and shared with other watchers.
 type Watcher struct {
 	n *Node
-	// See Pace.
+	// See LimitRate.
 	perSecond   atomic.Uint32
 	pauseMicros atomic.Int64
-	// stateRequest is the id of the last Show without an answer, or 0.
+	// stateRequest is the id of the last RequestState without an answer, or 0.
 	stateRequest atomic.Uint64
 	closed       atomic.Bool
 	// ready and full each have room for one signal: that something is queued, and that it fills a response.
@@ -109,9 +109,7 @@ func (w *Watcher) waitForBatch(ctx context.Context) error {
 	if pause <= 0 {
 		return nil
 	}
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	for {
+	for due := time.After(pause); ; {
 		w.mu.Lock()
 		full := len(w.queue)-w.head >= responseEventsMax || w.ended
 		w.mu.Unlock()
@@ -119,7 +117,7 @@ func (w *Watcher) waitForBatch(ctx context.Context) error {
 			return nil
 		}
 		select {
-		case <-timer.C:
+		case <-due:
 			return nil
 		case <-w.full:
 		case <-ctx.Done():

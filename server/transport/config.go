@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -126,7 +127,7 @@ func (c *Config) validate() error {
 	if c.dial == nil {
 		c.dial = dialer.Connect
 	}
-	c.Logger = orDiscard(c.Logger)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if name, value := bounds.Negative(c.Limits); name != "" {
 		return fmt.Errorf("limit %s must be at least 1, not %d", name, value)
 	}
@@ -140,11 +141,4 @@ func (c *Config) validate() error {
 		return fmt.Errorf("limit BackoffMin (%v) must not exceed BackoffMax (%v)", l.BackoffMin, l.BackoffMax)
 	}
 	return nil
-}
-
-func orDiscard(logger *slog.Logger) *slog.Logger {
-	if logger == nil {
-		return slog.New(slog.DiscardHandler)
-	}
-	return logger
 }

@@ -46,9 +46,10 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 
 	// The first goroutine that fails ends the others, and its error is the reason for the disconnect.
 	ctx, end := context.WithCancelCause(r.t.ctx)
+	var work sync.WaitGroup
+	defer work.Wait()
 	defer end(nil)
-	stopWatching := c.endOnChange(ctx, end, changed)
-	defer stopWatching()
+	work.Go(func() { end(c.awaitChange(ctx, changed)) })
 	var stream messageStream
 	if err = c.identify(ctx); err == nil {
 		stream, err = c.openStream(ctx, end)
@@ -62,7 +63,6 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 	started := time.Now()
 	r.t.cfg.Logger.Info("connected to a store", "store", r.t.cfg.StoreID, "to", r.storeID, "address", address)
 
-	var work sync.WaitGroup
 	work.Go(func() { end(c.sendMessages(ctx, stream)) })
 	work.Go(func() { end(stream.RecvMsg(&rpcpb.SendResponse{})) }) // receives the error with which the server ends the stream
 	work.Go(func() { c.runSnapshotStream(ctx) })
@@ -75,26 +75,17 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 	return max(time.Since(started), 1), context.Cause(ctx)
 }
 
-// endOnChange ends the connection when the link is cut or the store's address changes.
-func (c *connection) endOnChange(ctx context.Context, end func(error), changed <-chan struct{}) (stop func()) {
-	var work sync.WaitGroup
-	done := make(chan struct{})
-	work.Go(func() {
-		select {
-		case <-ctx.Done():
-		case <-done:
-		case <-changed:
-			if _, cut, _ := c.target(); cut {
-				end(errCut)
-			} else {
-				end(errMoved)
-			}
-		}
-	})
-	return func() {
-		close(done)
-		work.Wait()
+// awaitChange returns when the link is cut or the store's address changes.
+func (c *connection) awaitChange(ctx context.Context, changed <-chan struct{}) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-changed:
 	}
+	if _, cut, _ := c.target(); cut {
+		return errCut
+	}
+	return errMoved
 }
 
 // openStream opens the message stream. The server accepts it by sending its own header after it has checked the sender's.

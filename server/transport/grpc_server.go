@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ var _ rpcpb.PeerServiceServer = (*Server)(nil)
 
 // NewServer returns a server to be registered with a grpc.Server that has ServerOptions.
 func NewServer(cfg ServerConfig) *Server {
-	cfg.Logger = orDiscard(cfg.Logger)
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.Limits = cfg.Limits.withDefaults()
 	return &Server{cfg: cfg, stores: newStoreRegistry(cfg.Limits.StoresMax)}
 }
@@ -90,7 +91,7 @@ func serve[Request, Response any, R interface {
 	if err != nil {
 		return err
 	}
-	from, err := s.checkHeader(R(request).GetHeader(), peerCertificate(stream.Context()))
+	from, err := s.checkHeader(stream.Context(), R(request).GetHeader())
 	if err != nil {
 		return err
 	}
@@ -132,14 +133,12 @@ func receiveFirst[Request any](ctx context.Context, timeout time.Duration, recei
 		request, err := receive()
 		first <- received{request, err}
 	}()
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	select {
 	case r := <-first:
 		return r.request, r.err
 	case <-ctx.Done():
 		return nil, status.FromContextError(ctx.Err()).Err()
-	case <-timer.C:
+	case <-time.After(timeout):
 		return nil, status.Errorf(codes.DeadlineExceeded, "the stream had no header within %v", timeout)
 	}
 }

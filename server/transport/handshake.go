@@ -1,7 +1,7 @@
 package transport
 
 import (
-	"crypto/x509"
+	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -24,7 +24,7 @@ type sender struct {
 
 // checkHeader accepts a stream if its header names this cluster, this store and a sender that its certificate, if any,
 // allows.
-func (s *Server) checkHeader(header *rpcpb.StreamHeader, certificate *x509.Certificate) (*sender, error) {
+func (s *Server) checkHeader(ctx context.Context, header *rpcpb.StreamHeader) (*sender, error) {
 	from := header.GetFromStore()
 	switch {
 	case header == nil:
@@ -42,10 +42,8 @@ func (s *Server) checkHeader(header *rpcpb.StreamHeader, certificate *x509.Certi
 	case len(header.GetFromAddress()) > addressBytesMax:
 		return nil, s.refuse(from, "the address of S%d is longer than %d bytes", from, addressBytesMax)
 	}
-	if certificate != nil {
-		if err := checkStoreCertificate(certificate, from); err != nil {
-			return nil, s.refuse(from, "%s", err)
-		}
+	if err := CheckCaller(ctx, from); err != nil {
+		return nil, s.refuse(from, "%s", err)
 	}
 	if s.cfg.Admit != nil {
 		if err := s.cfg.Admit(header); err != nil {

@@ -20,11 +20,10 @@ import (
 func (c *connection) probe(ctx context.Context) error {
 	limits := &c.t.cfg.Limits
 	for {
-		if silence := c.activity.silence(); silence < limits.PingInterval {
-			if wait.Sleep(ctx, limits.PingInterval-silence); ctx.Err() != nil {
+		for silence := c.activity.silence(); silence < limits.PingInterval; silence = c.activity.silence() {
+			if !wait.Sleep(ctx, limits.PingInterval-silence) {
 				return ctx.Err()
 			}
-			continue
 		}
 		pinged := time.Now()
 		err := c.ping(ctx, limits.PingTimeout)
@@ -38,7 +37,7 @@ func (c *connection) probe(ctx context.Context) error {
 			return fmt.Errorf("S%d has been silent for %v", c.storeID, c.activity.silence().Round(time.Millisecond))
 		}
 		// The store has replied, or something else has arrived since the ping: the link is slow, not dead.
-		if wait.Sleep(ctx, limits.PingInterval); ctx.Err() != nil {
+		if !wait.Sleep(ctx, limits.PingInterval) {
 			return ctx.Err()
 		}
 	}

@@ -139,14 +139,12 @@ func (r *remoteStore) run() {
 
 // pause waits for d, and reports whether it was interrupted.
 func (r *remoteStore) pause(d time.Duration, changed, demand <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-r.t.ctx.Done():
 	case <-changed:
 	case <-r.retryNow:
 	case <-demand:
-	case <-timer.C:
+	case <-time.After(d):
 		return false
 	}
 	return true

@@ -57,19 +57,10 @@ func checkStoreCertificate(certificate *x509.Certificate, storeID uint64) error 
 	return checkStoreURI(certificate, storeID)
 }
 
-// peerCertificate returns the certificate that the client of a stream has presented, or nil.
-func peerCertificate(ctx context.Context) *x509.Certificate {
-	p, _ := grpcpeer.FromContext(ctx)
-	if p == nil {
-		return nil
-	}
-	return leafCertificate(p.AuthInfo)
-}
-
 // CheckCaller returns why the caller of an RPC may not act as the store, or nil.
 func CheckCaller(ctx context.Context, storeID uint64) error {
-	if certificate := peerCertificate(ctx); certificate != nil {
-		return checkStoreCertificate(certificate, storeID)
+	if p, ok := grpcpeer.FromContext(ctx); ok && leafCertificate(p.AuthInfo) != nil {
+		return checkStoreCertificate(leafCertificate(p.AuthInfo), storeID)
 	}
 	return nil
 }
