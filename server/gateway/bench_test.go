@@ -48,7 +48,7 @@ func BenchmarkWindow(b *testing.B) {
 				w.rounds++
 				w.takeKeyframe(w.rounds)
 				for i := range events {
-					w.publish(typicalEvent(i), eventSubject{}, 0)
+					w.log.append(typicalEvent(i), eventSubject{}, 0)
 				}
 				for _, s := range all {
 					s.needsKeyframe, s.afterRound = true, w.rounds-1
@@ -70,7 +70,7 @@ func BenchmarkFrame(b *testing.B) {
 			w := &watch{g: g, log: newEventLog(1<<10, 1<<20), merger: newMerger(&g.limits, &g.ids), hello: &sessionpb.Hello{}, changed: make(chan struct{}), eventsAdded: make(chan struct{})}
 			for i := range 170 {
 				w.merger.addStore(1)
-				w.publish(typicalEvent(i), eventSubject{}, 0)
+				w.log.append(typicalEvent(i), eventSubject{}, 0)
 			}
 			s := newSession(g, w, viewer, nil)
 			s.needsKeyframe, s.helloVersion = false, 1
@@ -93,7 +93,7 @@ func BenchmarkMerge(b *testing.B) {
 	limits := DefaultLimits()
 	g := &Gateway{cfg: Config{Now: time.Now}, limits: limits, opened: time.Now()}
 	w := &watch{g: g, log: newEventLog(limits.LogEventsMax, limits.LogBytesMax), merger: newMerger(&g.limits, &g.ids)}
-	w.merger.onEvent = w.publish
+	w.merger.onEvent = w.log.append
 	for id := range uint64(3) {
 		w.merger.addStore(id + 1)
 		w.merger.connected(id+1, &rpcpb.WatchHello{StoreId: id + 1, Incarnation: 1}, 0)

@@ -343,10 +343,5 @@ func (l *sentMessages) add(id uint64) {
 
 // omitted reports whether the sending of a message was left out of the stream.
 func (l *sentMessages) omitted(id uint64) bool {
-	for _, h := range l.gaps {
-		if h.from <= id && id <= h.to {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.gaps, func(gap idRange) bool { return gap.from <= id && id <= gap.to })
 }

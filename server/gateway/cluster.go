@@ -26,14 +26,14 @@ type Cluster interface {
 	ReplaceStore(ctx context.Context, from, to uint64, report func(client.ReplaceProgress)) (moved int, err error)
 }
 
-// Stream is the event stream of one store. One goroutine calls Recv, another one Show and Pace.
+// Stream is the event stream of one store. One goroutine calls Recv, another one RequestState and LimitRate.
 type Stream interface {
 	// Recv waits for the next response. The caller may keep and change it.
 	Recv() (*rpcpb.WatchResponse, error)
 	// RequestState asks for the state of the whole store. The event that reports it carries n, which must not be 0.
 	RequestState(n uint64) error
 	// LimitRate limits the events to perSecond. Once a second has reached the limit, the store sends nothing until rest has passed
-	// since that second began, or until Show is called.
+	// since that second began, or until RequestState is called.
 	LimitRate(perSecond uint32, rest time.Duration) error
 	// Close ends the stream and makes a waiting Recv fail.
 	Close()

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,49 +69,36 @@ func unsupportedCommandReason(c *sessionpb.Command) string {
 	return "this version of the server does not know the command"
 }
 
-// refuseViewer refuses a command that changes the cluster if the viewer is not an operator.
-func (s *Session) refuseViewer(id uint64) (refused bool) {
-	if s.role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR {
-		return false
-	}
-	s.refuse(id, "only operators can change the cluster: connect with an operator's token")
-	return true
-}
-
-func (s *Session) replaceStore(id uint64, r *sessionpb.ReplaceStore) {
-	s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) {
-		if r.GetWithStoreId() == 0 {
-			return &sessionpb.ActResult{}, s.g.replacer.stop(r.GetStoreId())
-		}
-		return &sessionpb.ActResult{}, s.g.replacer.start(ctx, r.GetStoreId(), r.GetWithStoreId())
-	})
-}
-
 // act carries out an action on the cluster.
 func (s *Session) act(id uint64, a *sessionpb.Action) {
-	p, ok := a.GetAction().(*sessionpb.Action_Propose)
+	p, r := a.GetPropose(), a.GetReplaceStore()
 	// Viewers may read, as the stores allow them.
-	if reads := ok && !raftcmdpb.IsWriteOrAdmin(p.Propose.GetRequest()); !reads && s.refuseViewer(id) {
-		return
-	}
-	if s.onlyWatches {
+	switch reads := p != nil && !raftcmdpb.IsWriteOrAdmin(p.GetRequest()); {
+	case !reads && s.role != sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR:
+		s.refuse(id, "only operators can change the cluster: connect with an operator's token")
+	case s.onlyWatches:
 		s.refuse(id, "you can only watch this cluster")
-		return
+	case p != nil:
+		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) { return s.propose(ctx, p) })
+	case r != nil:
+		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) {
+			if r.GetWithStoreId() == 0 {
+				return &sessionpb.ActResult{}, s.g.replacer.stop(r.GetStoreId())
+			}
+			return &sessionpb.ActResult{}, s.g.replacer.start(ctx, r.GetStoreId(), r.GetWithStoreId())
+		})
+	default:
+		do, err := s.g.operatorAction(s.w, a)
+		if err != nil {
+			s.refuse(id, "%s", err)
+			return
+		}
+		s.runAsync(id, func(context.Context) (*sessionpb.ActResult, error) {
+			s.g.operating.Lock()
+			defer s.g.operating.Unlock()
+			return &sessionpb.ActResult{}, do()
+		})
 	}
-	if ok {
-		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) { return s.propose(ctx, p.Propose) })
-		return
-	}
-	if r, ok := a.GetAction().(*sessionpb.Action_ReplaceStore); ok {
-		s.replaceStore(id, r.ReplaceStore)
-		return
-	}
-	do, err := s.g.operatorAction(s.w, a)
-	if err != nil {
-		s.refuse(id, "%s", err)
-		return
-	}
-	s.runAsync(id, func(context.Context) (*sessionpb.ActResult, error) { return &sessionpb.ActResult{}, do() })
 }
 
 // runAsync runs work in a goroutine and sends the reply when it is done.
@@ -151,9 +139,7 @@ func (s *Session) propose(ctx context.Context, p *sessionpb.Propose) (*sessionpb
 	if p.GetRequest() == nil {
 		return nil, errors.New("the proposal contains no command")
 	}
-	if p.Request.Header == nil {
-		p.Request.Header = &raftcmdpb.RequestHeader{}
-	}
+	p.Request.Header = cmp.Or(p.Request.Header, &raftcmdpb.RequestHeader{})
 	p.Request.Header.Interactive = true
 	response, err := s.g.cfg.Cluster.Do(ctx, p.GetStoreId(), p.GetRequest())
 	if err != nil && !raftcmdpb.IsWriteOrAdmin(p.GetRequest()) {

@@ -78,19 +78,17 @@ func newEventFilter(filter *sessionpb.EventFilter) *eventFilter {
 	if len(filter.GetRegionIds()) == 0 && len(filter.GetStoreIds()) == 0 && len(filter.GetExcludeTypes()) == 0 && !filter.GetExcludeTicks() {
 		return nil
 	}
-	i := &eventFilter{withoutTicks: filter.GetExcludeTicks(), withoutTypes: map[sessionpb.MessageType]bool{}}
-	for _, t := range filter.GetExcludeTypes() {
-		i.withoutTypes[t] = true
+	return &eventFilter{
+		regions: setOf(filter.GetRegionIds()), stores: setOf(filter.GetStoreIds()),
+		withoutTypes: setOf(filter.GetExcludeTypes()), withoutTicks: filter.GetExcludeTicks(),
 	}
-	i.regions, i.stores = setOf(filter.GetRegionIds()), setOf(filter.GetStoreIds())
-	return i
 }
 
-func setOf(ids []uint64) map[uint64]bool {
+func setOf[T comparable](ids []T) map[T]bool {
 	if len(ids) == 0 {
 		return nil
 	}
-	set := make(map[uint64]bool, len(ids))
+	set := make(map[T]bool, len(ids))
 	for _, id := range ids {
 		set[id] = true
 	}

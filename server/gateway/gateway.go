@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -50,9 +51,7 @@ func Open(cfg Config) (*Gateway, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Gateway{
 		cfg: cfg, limits: cfg.Limits.withDefaults(), log: cfg.Logger, opened: cfg.Now(), sessions: map[*Session]struct{}{},
 		replacer: newStoreReplacer(cfg.Cluster, cfg.Now),
@@ -101,7 +100,8 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 		return nil, fmt.Errorf("%d %w", g.limits.ViewersMax, ErrTooManyViewers)
 	}
 	if g.watch == nil {
-		g.startWatch()
+		g.watch = startWatch(g)
+		g.watches.Go(g.watch.run)
 	}
 	s := newSession(g, g.watch, role, newEventFilter(attach.GetEventFilter()))
 	if onlyWatches {
@@ -113,15 +113,6 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 	g.sessions[s] = struct{}{}
 	g.viewers.Store(int64(len(g.sessions)))
 	return s, nil
-}
-
-// startWatch starts watching the stores. The caller holds the mutex.
-func (g *Gateway) startWatch() {
-	w := startWatch(g)
-	g.watch = w
-	g.watches.Go(func() {
-		w.run(func() bool { return g.shouldEnd(w) })
-	})
 }
 
 // shouldEnd ends the sessions of idle viewers, and reports whether the watch has to end.

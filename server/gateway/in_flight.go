@@ -84,13 +84,7 @@ func (f *inFlightMessages) expired(now, afterMicros int64) (*inFlightMessage, st
 
 // list returns the messages in flight in the order of sending.
 func (f *inFlightMessages) list() []*inFlightMessage {
-	list := make([]*inFlightMessage, 0, len(f.byKey))
-	for _, each := range f.inOrder {
-		if !each.ended {
-			list = append(list, each)
-		}
-	}
-	return list
+	return slices.DeleteFunc(slices.Clone(f.inOrder), func(m *inFlightMessage) bool { return m.ended })
 }
 
 // operationsEndedMax is how many finished operations a keyframe holds.
@@ -176,14 +170,7 @@ func (o *operations) expireFrom(storeID uint64, now int64) {
 
 // expired returns an operation whose end will not be reported, and the reason. It returns nil if there is none.
 func (o *operations) expired(now int64) (*pendingOperation, string) {
-	kept := o.inOrder[:0]
-	for _, p := range o.inOrder {
-		if !p.ended {
-			kept = append(kept, p)
-		}
-	}
-	clear(o.inOrder[len(kept):])
-	o.inOrder = kept
+	o.inOrder = slices.DeleteFunc(o.inOrder, func(p *pendingOperation) bool { return p.ended })
 	if len(o.byKey) > o.max {
 		return o.inOrder[0], fmt.Sprintf("more than %d commands are pending, so this one is no longer tracked", o.max)
 	}
@@ -204,24 +191,15 @@ func unknownOutcome(reason string) *raftcmdpb.RaftCommandResponse {
 
 // find returns the ID of the newest operation with the given request ID, or 0.
 func (o *operations) find(client, sequence uint64) uint64 {
-	is := func(op *sessionpb.Operation) bool {
-		h := op.GetRequest().GetHeader()
-		return h.GetClient() == client && h.GetSequence() == sequence
-	}
-	for i := len(o.inOrder) - 1; i >= 0; i-- {
-		if p := o.inOrder[i]; !p.ended && is(p.operation) {
-			return p.operation.GetId()
-		}
-	}
-	for i := len(o.ended) - 1; i >= 0; i-- {
-		if is(o.ended[i]) {
-			return o.ended[i].GetId()
+	for _, op := range slices.Backward(o.list()) {
+		if h := op.GetRequest().GetHeader(); h.GetClient() == client && h.GetSequence() == sequence {
+			return op.GetId()
 		}
 	}
 	return 0
 }
 
-// list returns the operations that belong into a keyframe, in the order of their IDs.
+// list returns the operations that belong into a keyframe: the finished ones by their end, then the pending ones by their start.
 func (o *operations) list() []*sessionpb.Operation {
 	list := append([]*sessionpb.Operation{}, o.ended...)
 	for _, p := range o.inOrder {

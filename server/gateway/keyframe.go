@@ -28,19 +28,8 @@ type keyframe struct {
 	operations []*sessionpb.Operation
 
 	// states is the encoding of the stores as fields of a Keyframe. whole is the encoding of all fields but seq, for viewers
-	// without a filter.
-	states, whole lazyEncoding
-}
-
-// lazyEncoding is computed when it is first needed.
-type lazyEncoding struct {
-	once  sync.Once
-	bytes []byte
-}
-
-func (e *lazyEncoding) of(make func() []byte) []byte {
-	e.once.Do(func() { e.bytes = make() })
-	return e.bytes
+	// without a filter. Each is computed when it is first needed.
+	states, whole func() []byte
 }
 
 // message returns the keyframe as a viewer with the given filter sees it, without the stores.
@@ -62,19 +51,9 @@ func (s *keyframe) message(seq uint64, of *eventFilter) *sessionpb.Keyframe {
 // encoded returns the encoded keyframe in two parts. The second part is shared with other viewers.
 func (s *keyframe) encoded(seq uint64, of *eventFilter) (own, shared []byte) {
 	if of != nil {
-		return appendProto(nil, s.message(seq, of)), s.encodedStores()
+		return appendProto(nil, s.message(seq, of)), s.states()
 	}
-	return appendProto(nil, &sessionpb.Keyframe{Seq: seq}), s.whole.of(func() []byte {
-		k, stores := s.message(0, nil), s.encodedStores()
-		return append(appendProto(make([]byte, 0, proto.Size(k)+len(stores)), k), stores...)
-	})
-}
-
-func (s *keyframe) encodedStores() []byte {
-	return s.states.of(func() []byte {
-		k := &sessionpb.Keyframe{Stores: s.stores}
-		return appendProto(make([]byte, 0, proto.Size(k)), k)
-	})
+	return appendProto(nil, &sessionpb.Keyframe{Seq: seq}), s.whole()
 }
 
 // requestKeyframe requests a new keyframe. It is the first one whose round is later than afterRound. The caller holds the
@@ -107,10 +86,7 @@ func (w *watch) beginRound(now int64) {
 		switch {
 		case c.hello == nil && c.failure == "":
 			w.round.waiting[id] = true // A new stream begins with a state report.
-		case c.hello != nil:
-			if c.stateRequestID != 0 {
-				continue // The last request was not even sent.
-			}
+		case c.hello != nil && c.stateRequestID == 0: // Otherwise, the last request was not even sent.
 			c.stateRequestID = w.rounds
 			c.wake.Notify()
 			w.round.waiting[id] = true
@@ -127,10 +103,13 @@ func (w *watch) endWaitFor(storeID uint64) {
 
 // takeKeyframe builds the keyframe of a round.
 func (w *watch) takeKeyframe(number uint64) {
-	w.latest = &keyframe{
+	k := &keyframe{
 		round: number, position: w.log.next, timeMicros: w.merger.lastMicros,
 		config: w.config(), stores: w.merger.state.CopyStores(), inFlight: w.merger.inFlight.list(), operations: w.merger.operations.list(),
 	}
+	k.states = sync.OnceValue(func() []byte { return appendProto(nil, &sessionpb.Keyframe{Stores: k.stores}) })
+	k.whole = sync.OnceValue(func() []byte { return slices.Concat(appendProto(nil, k.message(0, nil)), k.states()) })
+	w.latest = k
 }
 
 // config describes a live cluster as far as a simulation's configuration can.
@@ -151,11 +130,7 @@ func (s *Session) attachAwaitedKeyframe(d *EncodedFrame) {
 		return
 	}
 	if s.position < latest.position && s.gap != nil {
-		if first := s.w.log.first; s.position < first {
-			s.addToGap(first - s.position)
-			s.position = first
-		}
-		s.addToGap(s.advanceTo(latest.position))
+		s.skipTo(latest.position)
 	}
 	s.position = latest.position
 	s.attachKeyframe(d, latest)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -23,27 +24,18 @@ func (g *Gateway) operatorAction(w *watch, a *sessionpb.Action) (func() error, e
 	}
 	switch b := a.GetAction().(type) {
 	case *sessionpb.Action_CrashStore:
-		return g.exclusively(func() error { return g.cfg.Operator.Crash(b.CrashStore.GetStoreId()) }), nil
+		return func() error { return g.cfg.Operator.Crash(b.CrashStore.GetStoreId()) }, nil
 	case *sessionpb.Action_RestartStore:
-		return g.exclusively(func() error { return g.cfg.Operator.Restart(b.RestartStore.GetStoreId()) }), nil
+		return func() error { return g.cfg.Operator.Restart(b.RestartStore.GetStoreId()) }, nil
 	case *sessionpb.Action_SetLinks:
-		return g.exclusively(func() error { return g.cut(w, b.SetLinks.GetLinks()) }), nil
+		return func() error { return g.cut(w, b.SetLinks.GetLinks()) }, nil
 	case *sessionpb.Action_Partition:
 		links, err := partitionLinks(b.Partition, w.storeIDs())
-		return g.exclusively(func() error { return g.cut(w, links) }), err
+		return func() error { return g.cut(w, links) }, err
 	case *sessionpb.Action_Heal:
-		return g.exclusively(func() error { return g.heal(w, b.Heal.GetStoreIds()) }), nil
+		return func() error { return g.heal(w, b.Heal.GetStoreIds()) }, nil
 	}
 	return nil, errors.New("this version of the server does not know the action")
-}
-
-// exclusively makes sure that only one operator action runs at a time.
-func (g *Gateway) exclusively(do func() error) func() error {
-	return func() error {
-		g.operating.Lock()
-		defer g.operating.Unlock()
-		return do()
-	}
 }
 
 // unsupportedActionReason explains why an action is not available for any live cluster. It returns "" if it may be available.
@@ -123,10 +115,8 @@ func partitionLinks(p *sessionpb.Partition, stores []uint64) (links []*sessionpb
 func linksAfter(before, change []*sessionpb.Link) []*sessionpb.Link {
 	type ends struct{ from, to uint64 }
 	cut := map[ends]bool{}
-	for _, links := range [][]*sessionpb.Link{before, change} {
-		for _, l := range links {
-			cut[ends{l.GetFromStore(), l.GetToStore()}] = l.GetCut()
-		}
+	for _, l := range slices.Concat(before, change) {
+		cut[ends{l.GetFromStore(), l.GetToStore()}] = l.GetCut()
 	}
 	var now []*sessionpb.Link
 	for e, is := range cut {
@@ -157,11 +147,8 @@ func (g *Gateway) heal(w *watch, storeIDs []uint64) error {
 		failure = g.cut(w, links)
 	}
 	for _, s := range down {
-		if !concerns(s.GetStoreId()) {
-			continue
-		}
-		if err := g.cfg.Operator.Restart(s.GetStoreId()); err != nil && failure == nil {
-			failure = err
+		if concerns(s.GetStoreId()) {
+			failure = cmp.Or(failure, g.cfg.Operator.Restart(s.GetStoreId()))
 		}
 	}
 	return failure
@@ -171,10 +158,5 @@ func (g *Gateway) heal(w *watch, storeIDs []uint64) error {
 func (w *watch) storeIDs() []uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	ids := make([]uint64, 0, len(w.connections))
-	for id := range w.connections {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	return ids
+	return slices.Sorted(maps.Keys(w.connections))
 }

@@ -45,10 +45,8 @@ func WriteRecording(out io.Writer, r *sessionpb.Recording) error {
 		return fmt.Errorf("the recording has %d bytes uncompressed, more than the maximum of %d MiB", len(encoded), recordingBytesMax>>20)
 	}
 	packed := gzip.NewWriter(out)
-	if _, err := packed.Write(encoded); err != nil {
-		return fmt.Errorf("cannot write the recording: %w", err)
-	}
-	if err := packed.Close(); err != nil {
+	_, err = packed.Write(encoded)
+	if err = cmp.Or(err, packed.Close()); err != nil {
 		return fmt.Errorf("cannot write the recording: %w", err)
 	}
 	return nil

@@ -23,8 +23,7 @@ type storeReplacer struct {
 	// progress is the replacement in progress, or else the last one, or nil. It is replaced, never changed.
 	progress atomic.Pointer[sessionpb.Replacement]
 	now      func() time.Time
-	opened   time.Time
-	endedAt  atomic.Int64 // of the last replacement, in nanoseconds since opened
+	endedAt  atomic.Pointer[time.Time] // of the last replacement; set before progress says that it has ended
 
 	mu     sync.Mutex
 	cancel context.CancelFunc // of the replacement in progress, or nil
@@ -34,7 +33,7 @@ type storeReplacer struct {
 const successShownFor = time.Minute
 
 func newStoreReplacer(cluster Cluster, now func() time.Time) *storeReplacer {
-	r := &storeReplacer{cluster: cluster, now: now, opened: now()}
+	r := &storeReplacer{cluster: cluster, now: now}
 	r.ctx, r.end = context.WithCancel(context.Background())
 	return r
 }
@@ -49,7 +48,7 @@ func (r *storeReplacer) close() {
 // shown returns what viewers see.
 func (r *storeReplacer) shown() *sessionpb.Replacement {
 	p := r.progress.Load()
-	if p.GetEnded() && p.GetProblem() == "" && r.now().Sub(r.opened)-time.Duration(r.endedAt.Load()) > successShownFor {
+	if p.GetEnded() && p.GetProblem() == "" && r.now().Sub(*r.endedAt.Load()) > successShownFor {
 		return nil
 	}
 	return p
@@ -106,7 +105,7 @@ func (r *storeReplacer) run(from, with uint64, first chan<- error) error {
 		case moved > 0:
 			result = &sessionpb.Replacement{StoreId: from, WithStoreId: with, RegionsMoved: uint32(moved), Regions: uint32(moved), Ended: true}
 		}
-		r.endedAt.Store(int64(r.now().Sub(r.opened)))
+		r.endedAt.Store(new(r.now()))
 		r.progress.Store(result)
 		r.cancel = nil
 		cancel()

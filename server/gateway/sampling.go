@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -56,7 +57,7 @@ func (w *watch) advanceWindow(now int64) {
 	}
 }
 
-// storeRate limits the events of one store; see Stream.Pace.
+// storeRate limits the events of one store; see Stream.LimitRate.
 type storeRate struct {
 	perSecond uint32
 	pause     time.Duration
@@ -130,7 +131,9 @@ func (s *Session) enterWindow(now int64) (tooSlow bool) {
 		if !s.waitsForWindow(now) {
 			return true
 		}
-		s.skipDropped()
+		// The gap makes the viewer continue from a keyframe when the next window begins.
+		s.skipTo(w.log.first)
+		s.gap.Reason = s.limitReason()
 	}
 	if s.budget.window == w.window.number {
 		return false
@@ -154,7 +157,7 @@ func (s *Session) skipToWindowStart() {
 	case begun:
 		until = latest.position
 	}
-	s.addToGap(s.advanceTo(until))
+	s.skipTo(until)
 	s.waitForKeyframe(s.limitReason(), afterRound)
 }
 
@@ -170,21 +173,10 @@ func (s *Session) waitsForWindow(now int64) bool {
 		(s.budget.window == w.number || s.budget.window+1 == w.number && now-w.startedMicros < secondMicros)
 }
 
-// skipDropped skips events that the log has dropped while the viewer was waiting for the next window. The gap makes the
-// viewer continue from a keyframe when that window begins.
-func (s *Session) skipDropped() {
-	lost := s.w.log.first - s.position
-	s.position = s.w.log.first
-	s.addToGap(lost)
-	s.gap.Reason = s.limitReason()
-}
-
 // onLogOverflow handles a viewer that was too slow: it continues from a new keyframe, or is disconnected if this happens too
 // often.
 func (s *Session) onLogOverflow(d *EncodedFrame) {
-	lost := s.w.log.first - s.position
-	s.position = s.w.log.first
-	s.addToGap(lost + s.advanceTo(s.w.log.next))
+	s.skipTo(s.w.log.next)
 	s.waitForKeyframe("the viewer was too slow", s.w.requestKeyframe())
 	s.budget.startWindow(s.w.window.number, s.g.micros())
 	now := s.g.cfg.Now()
@@ -197,32 +189,24 @@ func (s *Session) onLogOverflow(d *EncodedFrame) {
 	}
 }
 
-// advanceTo moves the viewer's position without showing anything, and returns how many events it misses.
-func (s *Session) advanceTo(to uint64) (missed uint64) {
-	for ; s.position < to; s.position++ {
+// skipTo moves the viewer's position without showing anything, and adds the events that it misses to its gap. Those that the log has dropped
+// count whatever the viewer's filter is.
+func (s *Session) skipTo(to uint64) {
+	missed := max(s.w.log.first, s.position) - s.position
+	for s.position += missed; s.position < to; s.position++ {
 		r := s.w.log.at(s.position)
 		if s.filter.wants(r.subject) {
 			missed++
 		}
 		missed += r.leftOut
 	}
-	return missed
-}
-
-// addToGap records events that the viewer is not shown.
-func (s *Session) addToGap(missed uint64) {
 	s.budget.events += missed
-	if s.gap == nil {
-		s.gap = &sessionpb.Gap{}
-	}
+	s.gap = cmp.Or(s.gap, &sessionpb.Gap{})
 	s.gap.Events += missed
 }
 
-// waitForKeyframe stops the viewer's events until there is a keyframe later than afterRound.
+// waitForKeyframe stops the viewer's events until there is a keyframe later than afterRound. It follows skipTo.
 func (s *Session) waitForKeyframe(reason string, afterRound uint64) {
 	s.needsKeyframe, s.afterRound = true, max(s.afterRound, afterRound)
-	if s.gap == nil {
-		s.gap = &sessionpb.Gap{}
-	}
 	s.gap.Reason = reason
 }

@@ -178,7 +178,7 @@ func (s *Session) wait(ctx context.Context) {
 			s.w.mu.Lock()
 			ready := s.ready()
 			changed = s.w.changed
-			if !s.waitsForKeyframeOrWindow() {
+			if !s.needsKeyframe && s.budget.remaining() > 0 { // Otherwise, new events do not concern the viewer at present.
 				eventsAdded = s.w.eventsAdded
 			}
 			s.w.mu.Unlock()
@@ -216,20 +216,12 @@ func (s *Session) staggerFrame(ctx context.Context, interval time.Duration) {
 	if delay <= 0 {
 		return
 	}
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(delay):
 	case <-s.replyQueued:
 	case <-s.ended:
 	case <-ctx.Done():
 	}
-}
-
-// waitsForKeyframeOrWindow reports whether new events do not concern the viewer at present. The caller holds the watch's
-// mutex.
-func (s *Session) waitsForKeyframeOrWindow() bool {
-	return s.needsKeyframe || s.budget.remaining() == 0
 }
 
 // ready reports whether there is something to show. The caller holds the watch's mutex.

@@ -9,7 +9,6 @@ const leaseMicrosMax = 60_000_000
 // unknown is dropped: that began before the watch did, or its beginning was left out.
 func (m *merger) translate(s *storeQueue, h *queuedEvent, now int64) {
 	e, storeMicros := h.observed.Event, h.storeMicros()
-	earliest := m.lastMicros
 	var ends *inFlightMessage
 	if p, arrives := messageEnd(h.observed); arrives {
 		if ends = m.inFlight.end(p); ends == nil {
@@ -20,8 +19,7 @@ func (m *merger) translate(s *storeQueue, h *queuedEvent, now int64) {
 		// forever.
 		s.clockOffset = max(s.clockOffset, ends.sentMicros-storeMicros)
 	}
-	m.lastMicros = max(earliest, storeMicros+s.clockOffset)
-	e.Seq, e.Step, e.StoreId, e.TimeMicros = 0, 0, s.id, m.lastMicros
+	e.Seq, e.Step, e.StoreId, e.TimeMicros = 0, 0, s.id, m.monotonicTime(storeMicros+s.clockOffset)
 	if shown, ok := e.Body.(*sessionpb.Event_StoreStateReported); ok {
 		m.reportState(s, h, shown.StoreStateReported, storeMicros, now)
 		return
@@ -113,7 +111,10 @@ func (m *merger) translateOperation(s *storeQueue, e *sessionpb.Event, op *sessi
 		return eventSubject{}, false
 	}
 	retried := m.operations.byKey[operationKey{s.id, s.sent.incarnation, op.GetRetryOf()}]
-	op.Id, op.ToStore, op.RetryOf = m.ids.nextOperation(), s.id, retried.id()
+	op.Id, op.ToStore, op.RetryOf = m.ids.nextOperation(), s.id, 0
+	if retried != nil {
+		op.RetryOf = retried.operation.GetId()
+	}
 	op.StartedMicros, op.EndedMicros = e.TimeMicros, 0
 	if op.WorkloadClient = 0; !op.GetRequest().GetHeader().GetInteractive() {
 		op.WorkloadClient = m.operations.takeWorkloadClient()
@@ -121,14 +122,6 @@ func (m *merger) translateOperation(s *storeQueue, e *sessionpb.Event, op *sessi
 	p := &pendingOperation{key: of, operation: op, subject: operationSubject(op)}
 	m.operations.start(p)
 	return p.subject, true
-}
-
-// id returns 0 for nil.
-func (p *pendingOperation) id() uint64 {
-	if p == nil {
-		return 0
-	}
-	return p.operation.GetId()
 }
 
 // translateStates translates the states of whole stores and peers within an event.

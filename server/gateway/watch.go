@@ -70,7 +70,7 @@ func startWatch(g *Gateway) *watch {
 		metrics: newClusterMetrics(now), connections: map[uint64]*storeConnection{}, changed: make(chan struct{}), eventsAdded: make(chan struct{}),
 		roundMicros: now - g.limits.RoundInterval.Microseconds(), window: samplingWindow{startedMicros: now},
 	}
-	w.merger.onEvent, w.merger.onStateReported = w.publish, func(of *sessionpb.StoreState, _ uint64) { w.endWaitFor(of.GetId()) }
+	w.merger.onEvent, w.merger.onStateReported = w.log.append, func(of *sessionpb.StoreState, _ uint64) { w.endWaitFor(of.GetId()) }
 	w.merger.lastMicros = now
 	w.merger.state.Links = g.links
 	w.hello = w.buildHello()
@@ -79,10 +79,10 @@ func startWatch(g *Gateway) *watch {
 }
 
 // run drives the watch until shouldEnd reports true, which has then canceled the watch.
-func (w *watch) run(over func() bool) {
+func (w *watch) run() {
 	ticker := time.NewTicker(advanceInterval)
 	defer ticker.Stop()
-	for !over() {
+	for !w.g.shouldEnd(w) {
 		select {
 		case <-ticker.C:
 		case <-w.ctx.Done():
@@ -118,13 +118,9 @@ func (w *watch) notifyAll() {
 	w.changed = make(chan struct{})
 }
 
-func (w *watch) publish(e *sessionpb.Event, subject eventSubject, leftOut uint64) {
-	w.log.append(e, subject, leftOut)
-}
-
 // emitOwnEvent adds an event that the gateway itself has caused.
 func (w *watch) emitOwnEvent(storeID uint64, e *sessionpb.Event) {
-	e.StoreId, e.TimeMicros = storeID, w.merger.monotonicTime(w.merger.lastMicros)
+	e.StoreId, e.TimeMicros = storeID, w.merger.lastMicros
 	w.merger.emit(e, eventSubject{stores: [2]uint64{storeID}}, 0)
 	w.eventsPending = true
 }
