@@ -107,7 +107,7 @@ func Open(cfg Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{cfg: cfg, regions: newRegionCache(), conns: map[string]*storeConn{}}
-	c.sessions = newSessionPool(c, cfg.SessionsMax)
+	c.sessions = &sessionPool{c: c, slots: make(chan struct{}, cfg.SessionsMax)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c, nil
 }

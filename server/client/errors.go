@@ -115,15 +115,8 @@ func isPermanent(err error) bool {
 	if errors.Is(err, errClosed) || errors.As(err, new(*ClusterMismatch)) {
 		return true
 	}
-	var f *rpcError
-	if !errors.As(err, &f) {
-		return false
-	}
-	switch f.code {
-	case codes.Unauthenticated, codes.PermissionDenied, codes.Unimplemented:
-		return true
-	}
-	return false
+	f, is := errors.AsType[*rpcError](err)
+	return is && (f.code == codes.Unauthenticated || f.code == codes.PermissionDenied || f.code == codes.Unimplemented)
 }
 
 // finalError returns the error of a command that is not retried any more.

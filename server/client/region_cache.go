@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -35,9 +36,6 @@ func newRegionCache() *regionCache {
 
 // add adds a region unless a newer one is known. A leader of 0 means unknown.
 func (r *regionCache) add(region *metapb.Region, leader, term uint64) {
-	if region.GetId() == 0 || region.GetRegionEpoch() == nil {
-		return
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.addLocked(region, leader, term)
@@ -46,6 +44,9 @@ func (r *regionCache) add(region *metapb.Region, leader, term uint64) {
 // addLocked replaces the regions that overlap the reported one, unless one of them is newer. An older version of the same region is among
 // them, because a region keeps its start key.
 func (r *regionCache) addLocked(reported *metapb.Region, leader, term uint64) {
+	if reported.GetId() == 0 || reported.GetRegionEpoch() == nil {
+		return
+	}
 	learned := regionRoute{region: reported, leader: leader, term: term}
 	from, _ := slices.BinarySearchFunc(r.routes, reported.GetStartKey(), byStart)
 	if from > 0 && region.Overlap(r.routes[from-1].region, reported) {
@@ -91,9 +92,7 @@ func (r *regionCache) addDescription(address string, d *rpcpb.DescribeResponse) 
 		}
 	}
 	for _, seen := range d.GetRegions() {
-		if region := seen.GetRegion(); region.GetId() != 0 && region.GetRegionEpoch() != nil {
-			r.addLocked(region, seen.GetLeader().GetStoreId(), seen.GetTerm())
-		}
+		r.addLocked(seen.GetRegion(), seen.GetLeader().GetStoreId(), seen.GetTerm())
 	}
 }
 
@@ -160,10 +159,7 @@ func (r *regionCache) remove(regionID uint64) {
 func (r *regionCache) address(storeID uint64) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if address := r.reached[storeID]; address != "" {
-		return address
-	}
-	return r.advertised[storeID]
+	return cmp.Or(r.reached[storeID], r.advertised[storeID])
 }
 
 // forgetAddress is called when no store responds at an address any more. A store that was there may have moved to its
@@ -180,10 +176,7 @@ func (r *regionCache) addresses(endpoints []string) []string {
 	defer r.mu.RUnlock()
 	all := slices.Clone(endpoints)
 	for id, address := range r.advertised {
-		if reached := r.reached[id]; reached != "" {
-			address = reached
-		}
-		all = append(all, address)
+		all = append(all, cmp.Or(r.reached[id], address))
 	}
 	slices.Sort(all)
 	return slices.Compact(all)

@@ -8,24 +8,6 @@ import (
 	"raftplay/core/region"
 )
 
-// handleForgottenSession handles a region that has forgotten the client, or remembers a later request of it. This attempt
-// has then changed nothing. If no earlier one can have, the command is retried under a new request id.
-func (r *requestRunner) handleForgottenSession(e *errorpb.Error) (next retryDecision, handled bool) {
-	var floor uint64
-	switch reason := e.GetReason().(type) {
-	case *errorpb.Error_ClientForgotten:
-		floor = reason.ClientForgotten.GetFloor()
-	case *errorpb.Error_StaleSequence:
-	default:
-		return 0, false
-	}
-	if r.session == nil || r.uncertain {
-		return 0, false
-	}
-	r.session.renew(floor)
-	return retryNow, true
-}
-
 // handleError decides how to go on after a store's error.
 func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorpb.Error) retryDecision {
 	cache := r.c.regions

@@ -2,9 +2,11 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -135,10 +137,7 @@ func (r *requestRunner) header() *raftcmdpb.RequestHeader {
 // withHeader returns the command with the complete header for a region.
 func (r *requestRunner) withHeader(region *metapb.Region) *raftcmdpb.RaftCommandRequest {
 	h := r.header()
-	h.RegionId, h.RegionEpoch = region.GetId(), region.GetRegionEpoch()
-	if given := r.req.GetHeader().GetRegionEpoch(); given != nil {
-		h.RegionEpoch = given
-	}
+	h.RegionId, h.RegionEpoch = region.GetId(), cmp.Or(r.req.GetHeader().GetRegionEpoch(), region.GetRegionEpoch())
 	return &raftcmdpb.RaftCommandRequest{
 		Header: h, Requests: r.req.GetRequests(), Compares: r.req.GetCompares(), Status: r.req.GetStatus(), Admin: r.req.GetAdmin(),
 	}
@@ -195,10 +194,8 @@ func (r *requestRunner) unknownRegionError(stores []storeDescription) error {
 	if id == 0 {
 		return fmt.Errorf("no store that responds knows the region of key %q", raftcmdpb.RoutingKey(r.req))
 	}
-	for _, s := range stores {
-		if s.err != nil {
-			return fmt.Errorf("no store that responds knows region %d", id)
-		}
+	if slices.ContainsFunc(stores, func(s storeDescription) bool { return s.err != nil }) {
+		return fmt.Errorf("no store that responds knows region %d", id)
 	}
 	return &unroutableError{message: fmt.Sprintf("there is no region %d", id)}
 }
@@ -219,10 +216,7 @@ func (r *requestRunner) checkKeys(candidate *metapb.Region) error {
 func (r *requestRunner) chooseStore(route regionRoute) uint64 {
 	members := route.region.GetPeers()
 	stale := r.req.GetHeader().GetReadMode() == raftcmdpb.ReadMode_READ_MODE_STALE && !raftcmdpb.IsWriteOrAdmin(r.req)
-	if route.leader != 0 && route.leader != r.failedStore && !stale {
-		return route.leader
-	}
-	if len(members) == 0 {
+	if route.leader != 0 && route.leader != r.failedStore && !stale || len(members) == 0 {
 		return route.leader
 	}
 	r.guesses++

@@ -42,8 +42,7 @@ func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse
 			continue
 		}
 		immediateRetries = 0
-		if err := r.c.sleep(ctx, backoff.Next(0)); err != nil {
-			r.ctxErr = err
+		if r.ctxErr = r.c.sleep(ctx, backoff.Next(0)); r.ctxErr != nil {
 			return nil, r.finalError()
 		}
 		r.failedStore = 0 // it may have recovered
@@ -51,10 +50,8 @@ func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse
 }
 
 func (c *Client) sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -97,8 +94,11 @@ func (r *requestRunner) handleResponse(route regionRoute, storeID uint64, respon
 		return done
 	}
 	r.lastErr, r.storeErr = &storeError{e}, e
-	if next, handled := r.handleForgottenSession(e); handled {
-		return next
+	// If the region has forgotten the client, or remembers a later request of it, this attempt has changed nothing. If no earlier one can
+	// have, the command is retried under a new request id.
+	if (e.GetClientForgotten() != nil || e.GetStaleSequence() != nil) && r.session != nil && !r.uncertain {
+		r.session.renew(e.GetClientForgotten().GetFloor())
+		return retryNow
 	}
 	if e.GetOutcome() == errorpb.Outcome_OUTCOME_MAY_APPLY && raftcmdpb.IsWriteOrAdmin(r.req) {
 		r.uncertain = true

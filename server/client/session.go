@@ -2,8 +2,7 @@ package client
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -53,10 +52,6 @@ type sessionPool struct {
 	idle  []*Session
 }
 
-func newSessionPool(c *Client, max int) *sessionPool {
-	return &sessionPool{c: c, slots: make(chan struct{}, max)}
-}
-
 func (p *sessionPool) take(ctx context.Context) (*Session, error) {
 	select {
 	case p.slots <- struct{}{}:
@@ -101,9 +96,7 @@ func (i *clientIDs) next(floor uint64) uint64 {
 	moment := uint64(time.Now().UnixNano()) / uint64(clockStep)
 	id := i.last + 1
 	if id <= floor || id>>randomBits < moment {
-		var drawn [8]byte
-		_, _ = rand.Read(drawn[:]) // never fails
-		chance := binary.LittleEndian.Uint64(drawn[:]) >> (64 - randomBits)
+		chance := rand.Uint64N(1 << randomBits)
 		id = max(id, moment<<randomBits|chance)
 		if floor >= moment<<randomBits {
 			id = max(id, floor+1+chance)

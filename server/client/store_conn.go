@@ -50,6 +50,7 @@ const (
 func (c *Client) dial(address string) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(dialer.Connect),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
 		grpc.WithInitialWindowSize(streamWindowBytes),
 		grpc.WithInitialConnWindowSize(connectionWindowBytes),
@@ -65,12 +66,10 @@ func (c *Client) dial(address string) (*grpc.ClientConn, error) {
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 	}
 	if c.cfg.TLS != nil {
-		options = append(options, grpc.WithTransportCredentials(newReloadingCredentials(c.cfg.TLS)))
+		options = append(options, grpc.WithTransportCredentials(reloadingCredentials{credentials.NewTLS(c.cfg.TLS()), c.cfg.TLS}))
 	}
 	if c.cfg.Dial != nil {
 		options = append(options, grpc.WithContextDialer(c.cfg.Dial))
-	} else {
-		options = append(options, grpc.WithContextDialer(dialer.Connect))
 	}
 	if c.cfg.Token != nil {
 		options = append(options, grpc.WithPerRPCCredentials(bearer(c.cfg.Token)))
@@ -84,10 +83,6 @@ func (c *Client) dial(address string) (*grpc.ClientConn, error) {
 type reloadingCredentials struct {
 	credentials.TransportCredentials
 	config func() *tls.Config
-}
-
-func newReloadingCredentials(config func() *tls.Config) reloadingCredentials {
-	return reloadingCredentials{credentials.NewTLS(config()), config}
 }
 
 func (c reloadingCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -165,11 +160,6 @@ func (s *storeConn) open(ctx context.Context) (*commandStream, error) {
 // openStream checks which store this is, and opens a command stream.
 func (s *storeConn) openStream(o *streamAttempt) {
 	streamCtx, cancel := context.WithCancel(s.c.ctx)
-	defer func() {
-		if o.stream == nil {
-			cancel()
-		}
-	}()
 	_, o.err = s.describeFrom(streamCtx, 0)
 	var stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb.StreamResponse]
 	if o.err == nil {
@@ -190,6 +180,8 @@ func (s *storeConn) openStream(o *streamAttempt) {
 			o.stream.fail(errClosed)
 			o.stream, o.err = nil, errClosed
 		}
+	} else {
+		cancel()
 	}
 	s.mu.Lock()
 	s.opening, s.stream = nil, o.stream

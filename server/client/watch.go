@@ -60,28 +60,23 @@ func (c *Client) WatchAddress(ctx context.Context, address string, eventsPerSeco
 // hello; it is an error if the store belongs to another cluster.
 func (w *WatchStream) Recv() (*rpcpb.WatchResponse, error) {
 	response, err := w.stream.Recv()
-	if err != nil {
-		w.Close()
-	}
 	switch {
 	case err == io.EOF:
-		return nil, io.EOF
 	case err != nil && w.c.ctx.Err() != nil:
-		return nil, errClosed
+		err = errClosed
 	case err != nil:
-		return nil, describeRPCError(w.address, err)
+		err = describeRPCError(w.address, err)
+	case w.gotHello:
+	case response.GetHello() == nil:
+		err = fmt.Errorf("%s did not say which store it is", w.address)
+	default:
+		err = w.c.checkCluster(w.address, response.GetHello().GetClusterId())
 	}
-	if !w.gotHello {
-		if response.GetHello() == nil {
-			w.Close()
-			return nil, fmt.Errorf("%s did not say which store it is", w.address)
-		}
-		if err := w.c.checkCluster(w.address, response.GetHello().GetClusterId()); err != nil {
-			w.Close()
-			return nil, err
-		}
-		w.gotHello = true
+	if err != nil {
+		w.Close()
+		return nil, err
 	}
+	w.gotHello = true
 	return response, nil
 }
 

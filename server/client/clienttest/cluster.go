@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -56,12 +57,8 @@ type Cluster struct {
 // Start runs a cluster until the test ends. Store 1 becomes the first leader.
 func Start(t testing.TB, o Options) *Cluster {
 	t.Helper()
-	if o.Stores == 0 {
-		o.Stores = 3
-	}
-	if o.ClusterID == 0 {
-		o.ClusterID = 7
-	}
+	o.Stores = cmp.Or(o.Stores, 3)
+	o.ClusterID = cmp.Or(o.ClusterID, 7)
 	c := &Cluster{t: t, options: o, stopped: make(chan struct{}), cut: map[uint64]bool{}}
 	c.lastID.Store(1000)
 	region := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
@@ -261,13 +258,9 @@ func (c *Cluster) Data(storeID, regionID uint64) map[string]string {
 // Eventually waits until a condition holds, and fails the test if that takes too long.
 func (c *Cluster) Eventually(what string, holds func() bool) {
 	c.t.Helper()
-	for deadline := time.Now().Add(eventuallyTimeout); ; {
-		if holds() {
-			return
-		}
+	for deadline := time.Now().Add(eventuallyTimeout); !holds(); time.Sleep(tick / 2) {
 		if time.Now().After(deadline) {
 			c.t.Fatalf("timed out after %v waiting until %s", eventuallyTimeout, what)
 		}
-		time.Sleep(tick / 2)
 	}
 }

@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"net"
@@ -14,8 +15,8 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"raftplay/core/engine"
-	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/core/region"
 	"raftplay/core/store"
 	"raftplay/server/api"
 	"raftplay/server/internal/wait"
@@ -82,9 +83,7 @@ func (ts *testStore) start() {
 	cfg.Now = func() int64 { return time.Since(began).Microseconds() }
 	cfg.TickMicros, cfg.ElectionTicksMin, cfg.HeartbeatTicks = tick.Microseconds(), electionTicksMin, heartbeatTicks
 	cfg.AllocateID = func(store.IDKind) uint64 { return ts.c.lastID.Add(1) }
-	if n := ts.c.options.ClientSessionsMax; n > 0 {
-		cfg.Limits.ClientSessionsMax = n
-	}
+	cfg.Limits.ClientSessionsMax = cmp.Or(ts.c.options.ClientSessionsMax, cfg.Limits.ClientSessionsMax)
 	s, err := store.Open(cfg)
 	ts.c.must(err)
 	ts.watchers = map[*watcher]bool{}
@@ -270,13 +269,7 @@ func (ts *testStore) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 				d.NextRegionId = id
 				return
 			}
-			seen := &rpcpb.RegionInfo{Region: s.Region(id), Term: view.Term}
-			for _, p := range seen.Region.GetPeers() {
-				if p.GetId() == view.Leader {
-					seen.Leader = &metapb.Peer{Id: p.GetId(), StoreId: p.GetStoreId(), Role: p.GetRole()}
-				}
-			}
-			d.Regions = append(d.Regions, seen)
+			d.Regions = append(d.Regions, &rpcpb.RegionInfo{Region: s.Region(id), Leader: region.Peer(s.Region(id), view.Leader), Term: view.Term})
 		}
 	})
 	return d
