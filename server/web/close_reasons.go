@@ -1,9 +1,6 @@
 package web
 
-import (
-	"fmt"
-	"time"
-)
+import "fmt"
 
 // Close codes of the websocket (RFC 6455, 7.4.1, and its registry). After CloseGoingAway and CloseTryLater the page
 // reconnects by itself.
@@ -44,52 +41,8 @@ var (
 	reasonMalformed      = newCloseReason(CloseInvalid, "a message is not a valid request")
 )
 
-func reasonVersion(ours, theirs uint32) *CloseReason {
-	return newCloseReason(ClosePolicy, "this server uses version %d of the session protocol, the page version %d: reload the page", ours, theirs)
-}
-
-func reasonViewersMax(most int) *CloseReason {
-	return newCloseReason(CloseTryLater, "too many viewers: this server accepts at most %d", most)
-}
-
-func reasonViewersPerAddressMax(most int) *CloseReason {
-	return newCloseReason(CloseTryLater, "too many viewers from this address: this server accepts at most %d", most)
-}
-
 func reasonMessageTooLarge(most int) *CloseReason {
 	return newCloseReason(CloseTooLarge, "a message is too large: at most %d bytes are accepted", most)
-}
-
-func reasonRequestsWaitingMax(most int) *CloseReason {
-	return newCloseReason(ClosePolicy, "too many commands: more than %d requests are waiting", most)
-}
-
-func reasonRequestRate(rate int) *CloseReason {
-	return newCloseReason(ClosePolicy, "too many commands: at most %d requests a second are accepted", rate)
-}
-
-func reasonCommandRate(rate int) *CloseReason {
-	return newCloseReason(ClosePolicy, "too many commands: at most %d a second are accepted", rate)
-}
-
-func reasonSlowFirstRequest(limit time.Duration) *CloseReason {
-	return newCloseReason(ClosePolicy, "too slow: the first request did not arrive within %s", limit)
-}
-
-func reasonSlowMessage(limit time.Duration) *CloseReason {
-	return newCloseReason(ClosePolicy, "too slow: a message was not complete within %s", limit)
-}
-
-func reasonNoPong(limit time.Duration) *CloseReason {
-	return newCloseReason(ClosePolicy, "too slow: no response to pings for %s", limit)
-}
-
-func reasonSlowReader(limit time.Duration) *CloseReason {
-	return newCloseReason(ClosePolicy, "too slow: a frame was not received within %s", limit)
-}
-
-func reasonFrameTooLarge(size, most int) *CloseReason {
-	return newCloseReason(CloseInternal, "a frame of %d bytes exceeds the limit of %d", size, most)
 }
 
 func reasonProtocolError(err error) *CloseReason {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -54,10 +55,7 @@ func NewHandler(files fs.FS, options Options) (*Handler, error) {
 	if err := options.complete(); err != nil {
 		return nil, err
 	}
-	h := &Handler{options: options, limits: options.Limits, log: options.Log}
-	if h.log == nil {
-		h.log = slog.New(slog.DiscardHandler)
-	}
+	h := &Handler{options: options, limits: options.Limits, log: cmp.Or(options.Log, slog.New(slog.DiscardHandler))}
 	var err error
 	if h.origins, err = newOriginPolicy(options.AllowOrigins, options.Hosts); err != nil {
 		return nil, err

@@ -45,11 +45,10 @@ func serveHealth(w http.ResponseWriter, _ *http.Request) {
 
 // serveReady tells only operators why the process is not ready.
 func (h *Handler) serveReady(w http.ResponseWriter, r *http.Request) {
-	if h.options.Ready == nil {
-		writeText(w, http.StatusOK, "ready\n")
-		return
+	var err error
+	if h.options.Ready != nil {
+		err = h.options.Ready()
 	}
-	err := h.options.Ready()
 	switch {
 	case err == nil:
 		writeText(w, http.StatusOK, "ready\n")

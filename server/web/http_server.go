@@ -59,19 +59,21 @@ type Server struct {
 
 // Listen listens on a TCP address. Its error tells the user what to do.
 func Listen(address string) (net.Listener, error) {
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, describeListenError(address, err)
+	switch listener, err := net.Listen("tcp", address); {
+	case err == nil:
+		return listener, nil
+	case oserr.IsAddressInUse(err):
+		return nil, fmt.Errorf("%s is in use by another program: stop that, or choose another port", address)
+	case oserr.IsAddressDenied(err):
+		return nil, fmt.Errorf("this user is not allowed to listen on %s: choose a port above 1023", address)
+	default:
+		return nil, fmt.Errorf("cannot listen on %s: %w", address, err)
 	}
-	return listener, nil
 }
 
 // Serve starts a server that takes over the listener. Closing the server also closes the handler if that is a *Handler.
 func Serve(listener net.Listener, handler http.Handler, options ServerOptions) *Server {
-	log := options.Log
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
+	log := cmp.Or(options.Log, slog.New(slog.DiscardHandler))
 	limited := connlimit.Limit(listener, connlimit.Options{
 		ConnectionsMax: cmp.Or(options.ConnectionsMax, connectionsMax),
 		PerAddressMax:  cmp.Or(options.ConnectionsPerAddressMax, connectionsPerAddressMax),
@@ -114,16 +116,6 @@ func Serve(listener net.Listener, handler http.Handler, options ServerOptions) *
 		}
 	}()
 	return s
-}
-
-func describeListenError(address string, err error) error {
-	switch {
-	case oserr.IsAddressInUse(err):
-		return fmt.Errorf("%s is in use by another program: stop that, or choose another port", address)
-	case oserr.IsAddressDenied(err):
-		return fmt.Errorf("this user is not allowed to listen on %s: choose a port above 1023", address)
-	}
-	return fmt.Errorf("cannot listen on %s: %w", address, err)
 }
 
 // URL returns the address of the page for a browser on this machine.

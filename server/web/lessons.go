@@ -60,10 +60,6 @@ func (f *lessonFolder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (f *lessonFolder) catalog(found map[string]string) string {
-	var course content
-	if index := f.site[lessons.Folder+lessons.Index]; index != nil {
-		course, _ = index.variants[len(index.variants)-1].read() // The teacher's lessons do not depend on it.
-	}
 	texts, problem := map[string]string{}, ""
 	for name, file := range found {
 		// A lesson that cannot be read is listed by its name, and says why when it is opened.
@@ -72,7 +68,7 @@ func (f *lessonFolder) catalog(found map[string]string) string {
 			problem = "\n<!-- problem: " + err.Error() + ". -->\n"
 		}
 	}
-	return lessons.NewCatalog(string(course.body), texts).Text + problem
+	return lessons.NewCatalog(string(f.site.plain(lessons.Folder+lessons.Index)), texts).Text + problem
 }
 
 func (f *lessonFolder) showsImage(found map[string]string, image string) bool {

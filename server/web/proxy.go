@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -31,12 +32,7 @@ func parseTrustedProxies(all []string) (trustedProxies, error) {
 }
 
 func (t trustedProxies) contain(address netip.Addr) bool {
-	for _, prefix := range t {
-		if prefix.Contains(address) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t, func(prefix netip.Prefix) bool { return prefix.Contains(address) })
 }
 
 // clientOf returns the address of a request's client. Each proxy appends the address of its own client to X-Forwarded-For. So the client is
@@ -76,13 +72,6 @@ var forwardedHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwar
 // maybeProxied reports whether a request may have come through a proxy. Not every proxy adds a header, but one that serves the page needs
 // its origin in Options.AllowOrigins.
 func (h *Handler) maybeProxied(r *http.Request) bool {
-	if len(h.proxies)+len(h.options.AllowOrigins) > 0 {
-		return true
-	}
-	for _, name := range forwardedHeaders {
-		if len(r.Header.Values(name)) > 0 {
-			return true
-		}
-	}
-	return false
+	return len(h.proxies)+len(h.options.AllowOrigins) > 0 ||
+		slices.ContainsFunc(forwardedHeaders, func(name string) bool { return len(r.Header.Values(name)) > 0 })
 }

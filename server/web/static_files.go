@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -78,17 +79,21 @@ func loadSite(files fs.FS) (site, error) {
 	return s, nil
 }
 
+// plain returns the content of a file, or nothing if it is missing or cannot be read. Requests for the file itself then say so.
+func (s site) plain(name string) []byte {
+	var c content
+	if f := s[name]; f != nil {
+		c, _ = f.variants[len(f.variants)-1].read()
+	}
+	return c.body
+}
+
 // inlineMeta is where the build lists the hashes of the page's inline script and style; see ui/tools/vite/inlineCode.ts.
 var inlineMeta = regexp.MustCompile(`<meta name="raftplay-inline" content="([^"]*)"`)
 
 // inlineSources returns these hashes for a content security policy, each after a space.
 func (s site) inlineSources() string {
-	index := s[indexFile]
-	if index == nil {
-		return ""
-	}
-	plain, _ := index.variants[len(index.variants)-1].read() // If it fails, requests for the page say so.
-	if match := inlineMeta.FindSubmatch(plain.body); match != nil {
+	if match := inlineMeta.FindSubmatch(s.plain(indexFile)); match != nil {
 		return " " + string(match[1])
 	}
 	return ""
@@ -153,10 +158,7 @@ var contentTypes = map[string]string{
 }
 
 func contentType(name string) string {
-	if t, found := contentTypes[path.Ext(name)]; found {
-		return t
-	}
-	return "application/octet-stream"
+	return cmp.Or(contentTypes[path.Ext(name)], "application/octet-stream")
 }
 
 // ServeHTTP serves one file of the page in the client's preferred encoding.

@@ -64,6 +64,8 @@ type disconnected string
 
 func (g disconnected) Error() string { return string(g) }
 
+const errConnectionLost = disconnected("the connection was lost")
+
 // end makes run close the connection. The reason is a *CloseReason, which is sent to the viewer, or disconnected. A frame
 // that is being written has CloseTimeout left. end is safe for concurrent use. Only the first reason counts.
 func (v *viewer) end(reason error) {
@@ -102,15 +104,14 @@ func (v *viewer) run() {
 
 // handleMessage handles one request.
 func (v *viewer) handleMessage(raw []byte) {
-	r, reason := decode(raw)
-	if reason == nil {
-		reason = v.admit(r)
-	}
-	if reason != nil {
+	r := &sessionpb.Request{}
+	if proto.Unmarshal(raw, r) != nil {
+		v.end(reasonMalformed) // The parser's error would not help the viewer.
+	} else if reason := v.admit(r); reason != nil {
 		v.end(reason)
-		return
+	} else {
+		v.sendFrame(v.session.Handle(v.ctx, r))
 	}
-	v.sendFrame(v.session.Handle(v.ctx, r))
 }
 
 // sendFrame sends a frame of the session, which may be its last.
@@ -133,18 +134,10 @@ func (v *viewer) ended() <-chan struct{} {
 	return v.session.Ended()
 }
 
-func decode(raw []byte) (*sessionpb.Request, *CloseReason) {
-	r := &sessionpb.Request{}
-	if err := proto.Unmarshal(raw, r); err != nil {
-		return nil, reasonMalformed // The parser's error would not help the viewer.
-	}
-	return r, nil
-}
-
 // admit checks a request, and starts the session with the first one.
 func (v *viewer) admit(r *sessionpb.Request) *CloseReason {
 	if !v.commands.AllowN(time.Now(), len(r.GetCommands())) {
-		return reasonCommandRate(v.h.limits.CommandsPerSecond)
+		return newCloseReason(ClosePolicy, "too many commands: at most %d a second are accepted", v.h.limits.CommandsPerSecond)
 	}
 	switch {
 	case v.session != nil && r.GetAttach() != nil:
@@ -165,7 +158,7 @@ func (v *viewer) attach(a *sessionpb.Attach) *CloseReason {
 		return reason
 	}
 	if a.GetProtocolVersion() != v.h.options.ProtocolVersion {
-		return reasonVersion(v.h.options.ProtocolVersion, a.GetProtocolVersion())
+		return newCloseReason(ClosePolicy, "this server uses version %d of the session protocol, the page version %d: reload the page", v.h.options.ProtocolVersion, a.GetProtocolVersion())
 	}
 	session, err := v.h.options.Sessions.Open(role, a)
 	if err != nil {
@@ -180,13 +173,10 @@ func (v *viewer) attach(a *sessionpb.Attach) *CloseReason {
 }
 
 func roleName(role sessionpb.ViewerRole) string {
-	switch role {
-	case sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR:
+	if role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR {
 		return "operator"
-	case sessionpb.ViewerRole_VIEWER_ROLE_VIEWER:
-		return "viewer"
 	}
-	return "none"
+	return "viewer"
 }
 
 // frameBuffers is shared, so that viewers need no buffer while nothing is written. Large buffers are not reused.
@@ -205,7 +195,7 @@ func (v *viewer) writeFrame(f Frame) error {
 	own, shared := f.Append((*buffer)[:0])
 	*buffer = own
 	if n := len(own) + len(shared); n > v.h.limits.FrameBytesMax {
-		return reasonFrameTooLarge(n, v.h.limits.FrameBytesMax)
+		return newCloseReason(CloseInternal, "a frame of %d bytes exceeds the limit of %d", n, v.h.limits.FrameBytesMax)
 	}
 	_ = v.conn.SetWriteDeadline(time.Now().Add(v.h.limits.WriteTimeout)) // It always returns nil.
 	if err := v.writeMessage(own, shared); err != nil {
@@ -235,9 +225,9 @@ func (v *viewer) writeMessage(own, shared []byte) error {
 
 func (v *viewer) writeFailed(err error) error {
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		return reasonSlowReader(v.h.limits.WriteTimeout)
+		return newCloseReason(ClosePolicy, "too slow: a frame was not received within %s", v.h.limits.WriteTimeout)
 	}
-	return disconnected("the connection was lost")
+	return errConnectionLost
 }
 
 // alreadyReported is a reason that the last frame of the session has already told the viewer.
@@ -317,18 +307,17 @@ func (v *viewer) read() {
 	defer r.drain()
 	for v.ctx.Err() == nil {
 		raw, err := r.next()
-		if err != nil {
-			v.end(err)
-			return
+		if err == nil {
+			err = r.takeToken()
 		}
-		if err := r.takeToken(); err != nil {
+		if err != nil {
 			v.end(err)
 			return
 		}
 		select {
 		case v.queue <- raw:
 		default:
-			v.end(reasonRequestsWaitingMax(v.h.limits.RequestsWaitingMax))
+			v.end(newCloseReason(ClosePolicy, "too many commands: more than %d requests are waiting", v.h.limits.RequestsWaitingMax))
 			return
 		}
 	}
@@ -417,7 +406,7 @@ func (r *reader) ping(payload string) error {
 // takeToken returns the reason to end if the viewer sends too many messages.
 func (r *reader) takeToken() error {
 	if !r.draining && !r.requests.Allow() {
-		return reasonRequestRate(r.h.limits.RequestsPerSecond)
+		return newCloseReason(ClosePolicy, "too many commands: at most %d requests a second are accepted", r.h.limits.RequestsPerSecond)
 	}
 	return nil
 }
@@ -429,20 +418,20 @@ func (r *reader) readFailed(err error) error {
 	}
 	if closed, ok := errors.AsType[*websocket.CloseError](err); ok {
 		if closed.Code == websocket.CloseAbnormalClosure {
-			return disconnected("the connection was lost")
+			return errConnectionLost
 		}
 		return disconnected("the viewer left")
 	}
 	if failed, ok := errors.AsType[net.Error](err); ok {
 		switch {
 		case !failed.Timeout():
-			return disconnected("the connection was lost")
+			return errConnectionLost
 		case r.first:
-			return reasonSlowFirstRequest(r.h.limits.FirstTimeout)
+			return newCloseReason(ClosePolicy, "too slow: the first request did not arrive within %s", r.h.limits.FirstTimeout)
 		case r.inMessage:
-			return reasonSlowMessage(r.h.limits.MessageTimeout)
+			return newCloseReason(ClosePolicy, "too slow: a message was not complete within %s", r.h.limits.MessageTimeout)
 		}
-		return reasonNoPong(r.h.limits.PongTimeout)
+		return newCloseReason(ClosePolicy, "too slow: no response to pings for %s", r.h.limits.PongTimeout)
 	}
 	if errors.Is(err, websocket.ErrReadLimit) { // a length that overflows
 		return reasonMessageTooLarge(r.h.limits.RequestBytesMax)
@@ -453,5 +442,5 @@ func (r *reader) readFailed(err error) error {
 	if _, ok := errors.AsType[flate.CorruptInputError](err); ok {
 		return reasonProtocolError(err)
 	}
-	return disconnected("the connection was lost")
+	return errConnectionLost
 }

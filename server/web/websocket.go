@@ -84,9 +84,9 @@ func (v *viewers) add(one *viewer, l Limits) *CloseReason {
 	case v.stopping:
 		return reasonStopping
 	case v.counted >= l.ViewersMax:
-		return reasonViewersMax(l.ViewersMax)
+		return newCloseReason(CloseTryLater, "too many viewers: this server accepts at most %d", l.ViewersMax)
 	case v.addresses[one.addressKey] >= l.ViewersPerAddressMax:
-		return reasonViewersPerAddressMax(l.ViewersPerAddressMax)
+		return newCloseReason(CloseTryLater, "too many viewers from this address: this server accepts at most %d", l.ViewersPerAddressMax)
 	}
 	one.counted = true
 	v.counted++
