@@ -17,13 +17,9 @@ import (
 
 // runStats counts the events of a run.
 type runStats struct {
-	events, sent, delivered, lost uint64
-	crashes, restarts             uint64
-	term                          uint64
-	termsLed                      map[regionTerm]bool
-	writes                        map[uint64]bool
-	acknowledged                  uint64
-	violations                    []string
+	simResult // only its counts and violations
+	termsLed  map[regionTerm]bool
+	writes    map[uint64]bool
 }
 
 // regionTerm is a term of one region. Regions have independent terms.
@@ -36,20 +32,20 @@ func newRunStats() *runStats {
 }
 
 func (t *runStats) Event(e *sessionpb.Event) {
-	t.events++
+	t.Events++
 	switch body := e.GetBody().(type) {
 	case *sessionpb.Event_MessageSent:
-		t.sent++
+		t.MessagesSent++
 	case *sessionpb.Event_MessageDelivered:
-		t.delivered++
+		t.MessagesDelivered++
 	case *sessionpb.Event_MessageLost:
-		t.lost++
+		t.MessagesLost++
 	case *sessionpb.Event_StoreCrashed:
-		t.crashes++
+		t.Crashes++
 	case *sessionpb.Event_StoreStarted:
-		t.restarts++
+		t.Restarts++
 	case *sessionpb.Event_RoleChanged:
-		t.term = max(t.term, body.RoleChanged.GetTerm())
+		t.Term = max(t.Term, body.RoleChanged.GetTerm())
 		if body.RoleChanged.GetRole() == sessionpb.Role_ROLE_LEADER {
 			t.termsLed[regionTerm{body.RoleChanged.GetRegionId(), body.RoleChanged.GetTerm()}] = true
 		}
@@ -60,12 +56,12 @@ func (t *runStats) Event(e *sessionpb.Event) {
 	case *sessionpb.Event_OperationEnded:
 		answer := body.OperationEnded.GetResponse()
 		if t.writes[body.OperationEnded.GetId()] && answer.GetHeader().GetError() == nil && answer.GetCompareFailed() == nil {
-			t.acknowledged++
+			t.WritesAcknowledged++
 		}
 		delete(t.writes, body.OperationEnded.GetId())
 	case *sessionpb.Event_Violation:
 		v := body.Violation
-		t.violations = append(t.violations, fmt.Sprintf("%s, at event %d: %s", v.GetCheck(), e.GetSeq(), v.GetMessage()))
+		t.Violations = append(t.Violations, fmt.Sprintf("%s, at event %d: %s", v.GetCheck(), e.GetSeq(), v.GetMessage()))
 	}
 }
 
@@ -98,34 +94,14 @@ type simResult struct {
 	Hash               string   `json:"hash"`
 }
 
+// result returns the summary of the run so far. Later events do not change it.
 func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *simResult {
-	w := player.World
-	return &simResult{
-		Seed:               run.GetConfig().GetSeed(),
-		Stores:             run.GetConfig().GetStores(),
-		TimeMicros:         w.Now(),
-		Steps:              w.Steps(),
-		Actions:            len(run.GetActions()),
-		ActionsRefused:     len(player.Refused),
-		Events:             t.events,
-		MessagesSent:       t.sent,
-		MessagesDelivered:  t.delivered,
-		MessagesLost:       t.lost,
-		Crashes:            t.crashes,
-		Restarts:           t.restarts,
-		Term:               t.term,
-		TermsLed:           len(t.termsLed),
-		Leader:             w.Leader(),
-		WritesAcknowledged: t.acknowledged,
-		Violations:         append([]string{}, t.violations...),
-		Hash:               hash,
-	}
-}
-
-func (s *simResult) setUntil(u *until) {
-	if u != nil {
-		s.Until, s.UntilEvent = u.text, u.metSeq
-	}
+	s, w := t.simResult, player.World
+	s.Seed, s.Stores, s.Hash = run.GetConfig().GetSeed(), run.GetConfig().GetStores(), hash
+	s.TimeMicros, s.Steps, s.Leader = w.Now(), w.Steps(), w.Leader()
+	s.Actions, s.ActionsRefused = len(run.GetActions()), len(player.Refused)
+	s.TermsLed, s.Violations = len(t.termsLed), append([]string{}, t.Violations...)
+	return &s
 }
 
 // recover heals a random quorum and records which regions do not work again.

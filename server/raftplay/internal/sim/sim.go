@@ -180,18 +180,20 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 		return err
 	}
 	done := func() bool {
-		return run.GetConfig().GetStopAtViolation() && len(t.violations) > 0 || until.isMet(player)
+		return run.GetConfig().GetStopAtViolation() && len(t.Violations) > 0 || until.isMet(player)
 	}
 	if err := runs.Play(ctx, p, player, run, done); err != nil {
 		return errors.Join(err, out.Flush())
 	}
 	s := t.result(run, player, hasher.Sum(player.World))
-	s.setUntil(until)
+	if until != nil {
+		s.Until, s.UntilEvent = until.text, until.metSeq
+	}
 	if o.recover || o.swarm {
 		if err := s.recover(player.World, run.GetConfig().GetSeed()); err != nil {
 			return errors.Join(err, out.Flush())
 		}
-		s.Violations = t.violations
+		s.Violations = t.Violations
 	}
 	if traces != nil {
 		if err := traces.commit(); err != nil {
