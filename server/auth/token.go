@@ -2,6 +2,7 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"errors"
@@ -76,10 +77,7 @@ func (t *Tokens) HasOperator() bool { return len(t.current().operator) > 0 }
 // First returns the token with which a client of these tokens' owner calls others: the first one of an operator, or else of a viewer, or "".
 func (t *Tokens) First() string {
 	valid := t.current()
-	if all := append(valid.operator[:len(valid.operator):len(valid.operator)], valid.viewer...); len(all) > 0 {
-		return all[0]
-	}
-	return ""
+	return cmp.Or(slices.Concat(valid.operator, valid.viewer)...)
 }
 
 // Check returns in one sentence why the tokens cannot be used, or nil.

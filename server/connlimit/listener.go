@@ -3,6 +3,7 @@
 package connlimit
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"math/rand/v2"
@@ -73,9 +74,7 @@ const strangersShare = 8
 
 // Limit returns a listener that takes over another one, which must be for TCP.
 func Limit(l net.Listener, o Options) *Listener {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.AddressKey == nil {
 		o.AddressKey = func(string) string { return "" }
 	}

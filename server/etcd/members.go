@@ -220,11 +220,7 @@ func (c *Cluster) storeAddresses() []*rpcpb.StoreAddress {
 	var list []*rpcpb.StoreAddress
 	for _, p := range c.region.GetPeers() {
 		m := c.members[p.GetStoreId()-1]
-		address := ""
-		if len(m.urls) > 0 {
-			address = m.urls[0]
-		}
-		list = append(list, &rpcpb.StoreAddress{StoreId: p.GetStoreId(), Address: address, Name: m.name})
+		list = append(list, &rpcpb.StoreAddress{StoreId: p.GetStoreId(), Address: cmp.Or(m.urls...), Name: m.name})
 	}
 	return list
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -129,13 +128,11 @@ func (s *stream) Recv() (*rpcpb.WatchResponse, error) {
 		if s.c.logs != nil {
 			pause = min(pause, releaseInterval)
 		}
-		timer := time.NewTimer(pause)
 		select {
-		case <-timer.C:
+		case <-time.After(pause):
 		case <-s.wake:
 		case <-s.ctx.Done():
 		}
-		timer.Stop()
 		if s.ctx.Err() != nil {
 			return nil, context.Cause(s.ctx)
 		}
@@ -365,8 +362,7 @@ func (s *stream) describe(status *raftStatus) {
 	if s.e == nil {
 		s.peer.FirstIndex, s.peer.LastIndex, s.peer.SyncedIndex, s.peer.Entries = 0, 0, 0, nil // The log is not known.
 	}
-	for _, id := range slices.Sorted(maps.Keys(status.progress)) {
-		p := status.progress[id]
+	for id, p := range status.progress {
 		if store := c.storeOf(id); store != 0 {
 			s.peer.Progress = append(s.peer.Progress, &raftcmdpb.PeerProgress{
 				PeerId: store, Match: p.match, Next: p.next, State: progressStates[p.state], RecentActive: true,

@@ -72,8 +72,6 @@ type Watched struct {
 	entries                  record.EntryCache
 	messages, writes         uint64
 	events, applied, elected uint64
-	term                     uint64
-	leader                   uint64
 }
 
 // New makes a node watchable until Close.
@@ -113,9 +111,7 @@ func (w *Watched) Saving(rd raft.Ready) {
 	if w.remembered.status == nil {
 		w.remembered.load(&w.cfg)
 		if len(w.watchers) > 0 {
-			w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{
-				Store: w.rememberedState(w.cfg.Describe), Reason: "raft has started",
-			}}})
+			w.reportState("raft has started")
 		}
 	}
 	if w.missedSaving = len(w.watchers) == 0; w.missedSaving {
@@ -123,7 +119,7 @@ func (w *Watched) Saving(rd raft.Ready) {
 		return
 	}
 	if w.undescribed {
-		w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: w.rememberedState(w.cfg.Describe)}}})
+		w.reportState("")
 	}
 	status := w.cfg.Status()
 	w.followMembers(&status)
@@ -157,7 +153,7 @@ func (w *Watched) Saved(rd raft.Ready) {
 	}
 	if w.missedSaving {
 		w.missedSaving = false
-		w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: w.rememberedState(w.cfg.Describe)}}})
+		w.reportState("")
 	}
 	if len(w.cluster.Stores[0].Writes) > 0 {
 		w.add(&sessionpb.Event{Body: &sessionpb.Event_Synced{Synced: &sessionpb.Synced{WriteId: w.writes}}})
@@ -286,6 +282,12 @@ func describeChange(e *raftpb.Entry) string {
 	return strings.Join(changes, ", ")
 }
 
+// reportState replaces the state by what is remembered. Only the program's loop may call it.
+func (w *Watched) reportState(reason string) {
+	reported := &sessionpb.StoreStateReported{Store: w.rememberedState(w.cfg.Describe), Reason: reason}
+	w.add(&sessionpb.Event{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: reported}})
+}
+
 func (w *Watched) restore(snapshot *raftpb.Snapshot) {
 	index := snapshot.GetMetadata().GetIndex()
 	p := event.ShallowCopy(w.peer())
@@ -345,7 +347,6 @@ var roles = map[raft.StateType]sessionpb.Role{
 
 func (w *Watched) followRole(status *raft.Status) {
 	p, role := w.peer(), roles[status.RaftState]
-	w.term, w.leader = status.GetTerm(), status.Lead
 	if p.Role == role && p.Term == status.GetTerm() && p.Vote == status.GetVote() && p.Leader == status.Lead {
 		return
 	}

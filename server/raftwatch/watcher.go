@@ -159,22 +159,19 @@ func (v *watcher) Next(ctx context.Context) (*rpcpb.WatchResponse, error) {
 		if r := v.take(); r != nil {
 			return r, nil
 		}
-		timer := time.NewTimer(metricsInterval)
 		select {
 		case <-v.ready:
-			timer.Reset(batchInterval)
 			select {
-			case <-timer.C:
+			case <-time.After(batchInterval):
 			case <-ctx.Done():
 			case <-v.closed:
 			}
-		case <-timer.C:
+		case <-time.After(metricsInterval):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-v.closed:
 			return nil, io.EOF
 		}
-		timer.Stop()
 	}
 }
 

@@ -6,6 +6,7 @@
 package device
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -81,12 +82,8 @@ func Open(cfg Config) (*Device, error) {
 	if cfg.Disk == nil {
 		return nil, errors.New("device: no disk")
 	}
-	if cfg.EventsPerSecondMax == 0 {
-		cfg.EventsPerSecondMax = 200
-	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.EventsPerSecondMax = cmp.Or(cfg.EventsPerSecondMax, 200)
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Device{cfg: cfg, closed: make(chan struct{})}, nil
 }
 

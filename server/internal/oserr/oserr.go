@@ -4,6 +4,7 @@ package oserr
 
 import (
 	"errors"
+	"slices"
 	"strings"
 )
 
@@ -15,12 +16,7 @@ func IsAddressDenied(err error) bool { return errors.Is(err, addressDenied) }
 
 // IsDiskFull reports whether the disk or the user's quota is full.
 func IsDiskFull(err error) bool {
-	for _, full := range diskFull {
-		if errors.Is(err, full) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(diskFull, func(full error) bool { return errors.Is(err, full) })
 }
 
 // InUnixWords returns the text of a network error with the words that Unix has for its cause: "connect: connection refused" and

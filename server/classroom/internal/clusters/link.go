@@ -284,12 +284,10 @@ func (s storeService) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 	}()
 	l.offer(&rpcpb.ServerFrame{Frame: &rpcpb.ServerFrame_Describe{Describe: &rpcpb.DeviceDescribe{
 		Id: id, Request: &rpcpb.DescribeRequest{FromRegionId: fromRegion}}}})
-	timeout := time.NewTimer(describeTimeout)
-	defer timeout.Stop()
 	d := &rpcpb.DescribeResponse{}
 	select {
 	case d = <-answer:
-	case <-timeout.C:
+	case <-time.After(describeTimeout):
 	case <-l.ended:
 	}
 	return &rpcpb.DescribeResponse{

@@ -79,12 +79,11 @@ func (o *ctl) getCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if !found && !o.json {
-					return fmt.Errorf("there is no key %q", args[0])
-				}
-				if o.json || o.encoding() != asText || cli.IsTerminal(o.Stdout) {
+				switch {
+				case !found && !o.json:
+				case o.json || o.encoding() != asText || cli.IsTerminal(o.Stdout):
 					err = o.printf(o.keyResult(key, value, found), "%s", o.text(value))
-				} else {
+				default:
 					_, err = o.Stdout.Write(value) // exactly the value's bytes, for a file or another program
 				}
 				if err == nil && !found {

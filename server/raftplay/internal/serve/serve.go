@@ -271,7 +271,7 @@ func (s *server) start(ctx context.Context) error {
 		log.Warn("temporary data of an earlier start cannot be removed", "reason", err)
 	}
 	var shown *classroom.ServerCluster
-	if o.observes() || stores > 0 {
+	if o.hasCluster() {
 		cluster, err := s.openCluster()
 		if err != nil {
 			return err
