@@ -71,16 +71,18 @@ func unsupportedCommandReason(c *sessionpb.Command) string {
 
 // act carries out an action on the cluster.
 func (s *Session) act(id uint64, a *sessionpb.Action) {
+	_, proposes := a.GetAction().(*sessionpb.Action_Propose)
+	_, replaces := a.GetAction().(*sessionpb.Action_ReplaceStore)
 	p, r := a.GetPropose(), a.GetReplaceStore()
 	// Viewers may read, as the stores allow them.
-	switch reads := p != nil && !raftcmdpb.IsWriteOrAdmin(p.GetRequest()); {
+	switch reads := proposes && !raftcmdpb.IsWriteOrAdmin(p.GetRequest()); {
 	case !reads && s.role != sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR:
 		s.refuse(id, "only operators can change the cluster: connect with an operator's token")
 	case s.onlyWatches:
 		s.refuse(id, "you can only watch this cluster")
-	case p != nil:
+	case proposes:
 		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) { return s.propose(ctx, p) })
-	case r != nil:
+	case replaces:
 		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) {
 			if r.GetWithStoreId() == 0 {
 				return &sessionpb.ActResult{}, s.g.replacer.stop(r.GetStoreId())
