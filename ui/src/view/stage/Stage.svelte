@@ -35,11 +35,11 @@
   import { slide } from "../widgets/animateAlone";
   import { pointOnCurve, type Point } from "./layout/geometry";
   import { layoutHeldMessages } from "./messages/heldMessageLayout";
-  import { linkMidpoint } from "./links/linkCurves";
+  import { linkMidpoint } from "./links/linkAppearance";
   import { menuActions } from "./menuActions";
   import { keepTime, type RunningTime } from "./messages/messageMotion";
   import { LaneAssigner, messageProgress } from "./messages/messageShape";
-  import { StageMenu } from "./openMenu.svelte";
+  import { findElement } from "./layout/stageElements";
   import { stageFocus } from "./layout/stageFocus";
   import { stageGeometry, type StageNeeds } from "./stageGeometry";
   import { tooltipContent } from "./tooltip/tooltipContent";
@@ -226,38 +226,43 @@
     return () => clearTimeout(timer);
   });
   const tooltip = $derived.by(() => {
-    if (menu.open) return null;
+    if (menu) return null;
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
-    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positions: placements, positionOf });
+    return quiet ? null : tooltipContent(what, { cluster, regionId, nowMicros, messages, layout, links, positionOf });
   });
 
-  const visibleBoxes = $derived(
-    layout.placements.flatMap((p) => [p.circle, p.values].map((b) => ({
-      x: b.x * zoom,
-      y: b.y * zoom,
-      width: b.width * zoom,
-      height: b.height * zoom,
-    }))),
-  );
+  // The menu of a store, a link or a message.
+  let menu = $state.raw<{ of: Selection; title: string; anchor: DOMRect; opener: HTMLElement | SVGElement | null } | null>(null);
 
-  const menu = new StageMenu({
-    element: () => element,
-    actions: (of) => menuActions(of, cluster, regionId, can, nowMicros, awaitDevices),
-    linkMidpoint: (a, b) => {
-      const at = linkMidpoint(links, placements, a, b, layout.edge + 3);
-      const box = element?.getBoundingClientRect();
-      return at && box ? { x: box.left + at.x * zoom, y: box.top + at.y * zoom } : null;
-    },
-    onselect: (of) => onselect(of),
-    onchoose: (action) => onchoose(action),
-    onclosed: () => (pointed = noSelection),
-  });
+  /** Opens the menu at a point in the window. Opened by a key, the menu appears at the item. */
+  function openMenu(of: Selection, title: string, x: number, y: number): void {
+    const opener = findElement(element, of);
+    const box = opener?.getBoundingClientRect();
+    const { left, top } = element!.getBoundingClientRect();
+    const midpoint = of.kind === "link" ? linkMidpoint(links, of) : null;
+    const middle = midpoint && { x: left + midpoint.x * zoom, y: top + midpoint.y * zoom };
+    const within = box && x >= box.left - 4 && x <= box.right + 4 && y >= box.top - 4 && y <= box.bottom + 4;
+    const here = !box || within || (x >= 0 && middle !== null);
+    const at = here ? { x, y } : (middle ?? { x: box.left + box.width / 2, y: box.top + box.height / 2 });
+    onselect(of);
+    menu = { of, title, anchor: new DOMRect(at.x, at.y), opener };
+  }
+
+  async function closeMenu(chosen: MenuAction | null): Promise<void> {
+    const opener = menu?.opener;
+    menu = null;
+    await tick();
+    if (opener?.isConnected) opener.focus({ preventScroll: true });
+    pointed = noSelection;
+    if (chosen) onchoose(chosen);
+  }
+
   // A message that was delivered no longer has a menu.
   $effect(() => {
-    const of = menu.open?.of;
-    if (of?.kind === "message" && !messages.some((m) => m.id === of.id)) void menu.close(null);
+    const of = menu?.of;
+    if (of?.kind === "message" && !messages.some((m) => m.id === of.id)) void closeMenu(null);
   });
 
   const followCommand = () => client.operation && onselect({ kind: "operation", id: client.operation.id });
@@ -310,18 +315,16 @@
       <LinkLayer
         {links}
         {config}
-        positions={placements}
         {layout}
         {scale}
         {isUp}
         {isMember}
         {isAcross}
-        curveBetween={(from, to) => curves.between(from, to)}
+        {curves}
         {selection}
         highlighted={hoveredMessage ? curveOf(hoveredMessage) : null}
-        {onselect}
         onpoint={pointAt}
-        onmenu={menu.show}
+        onmenu={openMenu}
       />
     </g>
 
@@ -344,7 +347,7 @@
       onpoint={pointAt}
       {onhover}
       {onopen}
-      onmenu={menu.show}
+      onmenu={openMenu}
     />
 
     {#if layout.client}
@@ -378,7 +381,7 @@
       stage={element}
       {onselect}
       onpoint={pointAt}
-      onmenu={menu.show}
+      onmenu={openMenu}
     />
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
@@ -388,16 +391,7 @@
 
   {#if tooltip}
     {#key tooltip.key}
-      <Tooltip
-        title={tooltip.title}
-        lines={tooltip.lines}
-        x={tooltip.x * zoom}
-        y={tooltip.y * zoom}
-        distance={tooltip.distance * zoom}
-        width={width * zoom}
-        height={height * zoom}
-        avoid={visibleBoxes}
-      />
+      <Tooltip content={tooltip} {layout} {width} {height} {zoom} />
     {/key}
   {/if}
   <LazyComponent wanted={partitioning && canPartition} load={() => import("./partition/PartitionTool.svelte")}>
@@ -419,8 +413,8 @@
       {/if}
     {/snippet}
   </LazyComponent>
-  {#if menu.open}
-    <Menu title={menu.open.title} items={[...menu.actions, ...questionsAbout(menu.open.of)]} anchor={menu.open.anchor} onclose={(chosen) => void menu.close(chosen)} />
+  {#if menu}
+    <Menu title={menu.title} items={[...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)]} anchor={menu.anchor} onclose={closeMenu} />
   {/if}
 </div>
 

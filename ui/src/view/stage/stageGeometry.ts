@@ -50,7 +50,7 @@ export function stageGeometry(needs: StageNeeds, { sizeAt, zoomMax, small, botto
     const scale = Math.min(1.5, Math.max(0.9, layout.radius / 56));
     const placements = new Map(storeIds.map((store, i) => [store, layout.placements[i]]));
     const middle = { x: width / 2, y: height / 2 };
-    const links = layoutLinks(placements, layout.edge + 14, middle);
+    const links = layoutLinks(placements, layout.edge + 3, layout.edge + 14, middle);
     const curves = new LinkCurves(placements, links, layout.edge + 3, scale, middle);
     return { ...needs, zoom, width, height, layout, scale, placements, links, curves };
   }

@@ -220,9 +220,6 @@
   .card:focus-visible .pointed {
     stroke: var(--focus);
   }
-  text {
-    fill: var(--text);
-  }
   .title,
   .answer {
     font-weight: 650;

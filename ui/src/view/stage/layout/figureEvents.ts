@@ -1,13 +1,23 @@
-/** What stores, links and messages have in common: they can be selected, pointed at and focused, and have a menu. */
+/** What stores, links and messages have in common: they can be pointed at and focused, and have a menu. */
 import type { Attachment } from "svelte/attachments";
 import { on } from "svelte/events";
 
 export interface FigureHandlers {
-  onselect: () => void;
   onpoint: (inside: boolean) => void;
   onfocuschange: (inside: boolean) => void;
   onmenu: (x: number, y: number) => void;
-  onkey: (event: KeyboardEvent) => void;
+  /** Focuses the next figure of the same kind, or the previous one. */
+  onstep: (by: 1 | -1) => void;
+}
+
+/** ↑ and ↓ move between figures, and Enter opens the menu. ← and → are for time. */
+export function figureKey(event: KeyboardEvent, handlers: FigureHandlers): void {
+  if (event.key === "ArrowDown") handlers.onstep(1);
+  else if (event.key === "ArrowUp") handlers.onstep(-1);
+  else if (event.key === "Enter") handlers.onmenu(-1, -1);
+  else return;
+  event.preventDefault();
+  event.stopPropagation();
 }
 
 const pressMillis = 550;

@@ -87,12 +87,3 @@ export function curvePath(curve: Curve): string {
   const n = (v: number) => v.toFixed(1);
   return `M${n(curve.from.x)} ${n(curve.from.y)}Q${n(curve.bend.x)} ${n(curve.bend.y)} ${n(curve.to.x)} ${n(curve.to.y)}`;
 }
-
-/** The faint line between two stores, bent like the curves of its messages. */
-export function linkPath(a: Point, b: Point, around: number): string {
-  const distance = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const vx = -(b.y - a.y) / distance;
-  const vy = (b.x - a.x) / distance;
-  const bend = { x: (a.x + b.x) / 2 + vx * around * 2, y: (a.y + b.y) / 2 + vy * around * 2 };
-  return curvePath({ from: a, bend, to: b, length: distance });
-}

@@ -15,9 +15,9 @@ export function findElement(element: Element | undefined, of: Selection): HTMLEl
   }
 }
 
-/** 1 for ↓, -1 for ↑, 0 for other keys. ← and → are for time. */
-export function arrowKeyStep(event: KeyboardEvent): number {
-  return event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
+/** The item after or before another one. The first follows the last. */
+export function neighbour<T>(all: readonly T[], item: T, by: 1 | -1): T {
+  return all[(all.indexOf(item) + by + all.length) % all.length];
 }
 
 /** Reports whether a message is related to the selection. */

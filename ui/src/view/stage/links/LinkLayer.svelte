@@ -1,81 +1,132 @@
-<!-- The links between stores. One can be reached with Tab; ↑ and ↓ move to the others. -->
+<!--
+  The links between stores. Each is one faint line, or one per direction when something is wrong. A cut direction has a gap with a cross,
+  a clogged one a bar before its receiver, and one with its own settings a wave. Tab reaches one link; ↑ and ↓ move to the others.
+-->
 <script lang="ts">
   import { t } from "../../../i18n";
+  import type { LinkState } from "../../../model/linkState";
   import type { Selection } from "../../../model/selection";
   import type { Config } from "../../../pb/sessionpb/v1/run_pb";
-  import LinkFigure from "./LinkFigure.svelte";
-  import { curvePath, type Point, type Curve } from "../layout/geometry";
+  import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
+  import { curvePath, pointOnCurve, type Curve } from "../layout/geometry";
+  import { findElement, neighbour } from "../layout/stageElements";
   import type { Layout } from "../layout/stageLayout";
-  import { linkAppearance, linkCentreCurve, type StageLink, type LinkAppearance } from "./linkAppearance";
-  import { findElement, arrowKeyStep } from "../layout/stageElements";
+  import { findMarkPosition, linkAppearance, subcurve, type StageLink } from "./linkAppearance";
+  import type { LinkCurves } from "./linkCurves";
 
   interface Props {
     links: readonly StageLink[];
     config: Config | null;
-    positions: ReadonlyMap<number, Point>;
     layout: Layout;
     scale: number;
     isUp: ReadonlySet<number>;
     isMember: ReadonlySet<number>;
-    /** Reports whether a boundary runs between two stores. It shows what is cut there. */
+    /** Reports whether a boundary runs between two stores. It shows what is cut there, so their link only appears when it is selected or has the focus. */
     isAcross: (a: number, b: number) => boolean;
-    curveBetween: (from: number, to: number) => Curve;
+    curves: LinkCurves;
     selection: Selection;
     /** The path of the message under the pointer. */
     highlighted: Curve | null;
-    onselect: (of: Selection) => void;
     onpoint: (of: Selection, inside: boolean) => void;
+    /** It also selects the link. */
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
-  let { links, config, positions, layout, scale, isUp, isMember, isAcross, curveBetween, selection, highlighted, onselect, onpoint, onmenu }: Props = $props();
+  let { links, config, layout, scale, isUp, isMember, isAcross, curves, selection, highlighted, onpoint, onmenu }: Props = $props();
 
+  /** Where marks must not be placed. */
   const avoid = $derived(layout.placements.flatMap((p) => [p.circle, p.values, ...(p.caption ? [p.caption] : [])]));
   let group: SVGGElement | undefined = $state();
   let current = $state(0);
   const tabbable = $derived(links.some((l) => l.key === current) ? current : (links[0]?.key ?? 0));
-  const middle = (link: StageLink) => linkCentreCurve(positions.get(link.a)!, positions.get(link.b)!, layout.edge + 3, link.around);
+  function handlersOf(link: StageLink): FigureHandlers {
+    const of = { kind: "link", a: link.a, b: link.b } as const;
+    return {
+      onpoint: (inside) => onpoint(of, inside),
+      onfocuschange(inside) {
+        if (inside) current = link.key;
+        onpoint(of, inside);
+      },
+      onmenu: (x, y) => onmenu(of, linkAppearance(config, link.a, link.b).label, x, y),
+      onstep(by) {
+        const { key, a, b } = neighbour(links, link, by);
+        current = key;
+        findElement(group, { kind: "link", a, b })?.focus();
+      },
+    };
+  }
 
-  function onKey(event: KeyboardEvent, link: StageLink, appearance: LinkAppearance): void {
-    const step = arrowKeyStep(event);
-    if (step !== 0) {
-      const next = links[(links.indexOf(link) + step + links.length) % links.length];
-      current = next.key;
-      findElement(group, { kind: "link", a: next.a, b: next.b })?.focus();
-    } else if (event.key === "Enter") {
-      onmenu({ kind: "link", a: link.a, b: link.b }, appearance.label, -1, -1);
-    } else {
-      return;
-    }
-    event.preventDefault();
-    event.stopPropagation();
+  function transformAt(curve: Curve, t: number): string {
+    const { x, y, degrees } = pointOnCurve(curve, t);
+    return `translate(${x.toFixed(1)} ${y.toFixed(1)}) rotate(${degrees.toFixed(1)}) scale(${scale.toFixed(2)})`;
   }
 </script>
 
-<g class="links" class:many={positions.size > 6} role="group" aria-label={t("Links")} bind:this={group}>
+{#snippet way(curve: Curve, link: LinkState, hasHead: boolean)}
+  {@const mark = findMarkPosition(curve, avoid, 9 * scale)}
+  {#if link.cut}
+    {@const halfGap = Math.min(0.2, (11 * scale) / Math.max(40, curve.length))}
+    <path class="line cut" d={curvePath(subcurve(curve, 0, mark - halfGap))} />
+    <path class="line cut" d={curvePath(subcurve(curve, mark + halfGap, 1))} />
+    <g transform={transformAt(curve, mark)}>
+      <path class="end" d="M-9 -5V5M9 -5V5" />
+      <path class="cross" d="M-4 -4L4 4M-4 4L4 -4" />
+    </g>
+  {:else}
+    <path class="line open" d={curvePath(curve)} />
+  {/if}
+  {#if hasHead}
+    <path class="head" class:cut={link.cut} d="M-9 -4L0 0L-9 4" transform={transformAt(curve, 1)} />
+  {/if}
+  {#if link.clogged}
+    <g transform={transformAt(curve, 0.985)}>
+      <path class="bar back" d="M0 -9V9" />
+      <path class="bar" d="M0 -9V9" />
+    </g>
+  {/if}
+  {#if link.network}
+    <g transform={transformAt(curve, link.cut ? Math.max(0.12, mark - 0.2) : mark)}>
+      <path class="wave back" d="M-9 0q4.5 -8 9 0t9 0" />
+      <path class="wave" d="M-9 0q4.5 -8 9 0t9 0" />
+    </g>
+  {/if}
+{/snippet}
+
+<g class="links" class:many={layout.placements.length > 6} role="group" aria-label={t("Links")} bind:this={group}>
   {#each links as link (link.key)}
-    {@const of = { kind: "link", a: link.a, b: link.b } as const}
-    {@const appearance = linkAppearance(config, link.a, link.b)}
-    <LinkFigure
-      {appearance}
-      middle={middle(link)}
-      forward={curveBetween(link.a, link.b)}
-      backward={curveBetween(link.b, link.a)}
-      {scale}
-      {avoid}
-      idle={!isUp.has(link.a) || !isUp.has(link.b)}
-      outside={!isMember.has(link.a) || !isMember.has(link.b)}
-      across={isAcross(link.a, link.b)}
-      selected={selection.kind === "link" && selection.a === link.a && selection.b === link.b}
-      tabbable={link.key === tabbable}
-      onselect={() => onselect(of)}
-      onpoint={(inside) => onpoint(of, inside)}
-      onfocuschange={(inside) => {
-        if (inside) current = link.key;
-        onpoint(of, inside);
-      }}
-      onmenu={(x, y) => onmenu(of, appearance.label, x, y)}
-      onkey={(event) => onKey(event, link, appearance)}
-    />
+    {@const { a, b, centre } = link}
+    {@const appearance = linkAppearance(config, a, b)}
+    {@const selected = selection.kind === "link" && selection.a === a && selection.b === b}
+    {@const handlers = handlersOf(link)}
+    <g
+      class="link"
+      class:idle={!isUp.has(a) || !isUp.has(b)}
+      class:outside={!isMember.has(a) || !isMember.has(b)}
+      class:across={isAcross(a, b)}
+      class:selected
+      role="button"
+      tabindex={link.key === tabbable ? 0 : -1}
+      aria-label={appearance.label}
+      aria-pressed={selected}
+      aria-haspopup="menu"
+      data-link="{a}-{b}"
+      onclick={(event) => handlers.onmenu(event.clientX, event.clientY)}
+      onkeydown={(event) => figureKey(event, handlers)}
+      {@attach figureEvents(handlers)}
+    >
+      <path class="hit" d={curvePath(subcurve(centre, 0.04, 0.96))} />
+      <path class="pointed" d={curvePath(centre)} />
+      {#if appearance.healthy}
+        <path class="line" d={curvePath(centre)} />
+      {:else if appearance.cutBothWays}
+        {@render way(centre, appearance.forward, false)}
+        {#if appearance.backward.clogged}
+          <path class="bar" d="M0 -9V9" transform={transformAt(centre, 0.02)} />
+        {/if}
+      {:else}
+        {@render way(curves.between(a, b), appearance.forward, true)}
+        {@render way(curves.between(b, a), appearance.backward, true)}
+      {/if}
+    </g>
   {/each}
   {#if highlighted}
     <path class="highlighted-path" d={curvePath(highlighted)} />
@@ -87,10 +138,101 @@
     opacity: 0.8;
   }
   .highlighted-path {
-    fill: none;
     stroke: var(--text);
     stroke-width: 1.5;
     opacity: 0.55;
+  }
+
+  .link {
+    cursor: pointer;
+    outline: none;
+    touch-action: manipulation;
+    -webkit-touch-callout: none;
+  }
+  .across:not(.selected, :focus-visible) {
+    opacity: 0;
+  }
+  .across .hit {
     pointer-events: none;
+  }
+  path {
+    fill: none;
+    pointer-events: none;
+  }
+  .hit {
+    stroke: transparent;
+    stroke-width: 15;
+    pointer-events: stroke;
+  }
+  .line {
+    stroke: var(--line);
+    stroke-width: 1.5;
+  }
+  .open {
+    stroke: var(--line-strong);
+  }
+  .idle .line {
+    stroke-dasharray: 2 7;
+    stroke-linecap: round;
+  }
+  .outside .line {
+    opacity: 0.3;
+    stroke-dasharray: 1 6;
+  }
+  .line.cut {
+    stroke: var(--bad);
+    stroke-dasharray: 1.5 6;
+    stroke-linecap: round;
+    opacity: 0.9;
+  }
+  .end,
+  .cross,
+  .head.cut {
+    stroke: var(--bad);
+    stroke-width: 2;
+    stroke-linecap: round;
+  }
+  .end {
+    opacity: 0.9;
+  }
+  .head {
+    stroke: var(--edge);
+    stroke-width: 1.6;
+    stroke-linecap: round;
+    stroke-linejoin: round;
+  }
+  .bar {
+    stroke: var(--leader);
+    stroke-width: 4;
+    stroke-linecap: round;
+  }
+  .wave {
+    stroke: var(--text);
+    stroke-width: 1.8;
+    stroke-linecap: round;
+  }
+  .back {
+    stroke: var(--bg);
+    stroke-width: 8;
+  }
+  .wave.back {
+    stroke-width: 7;
+  }
+  .pointed {
+    stroke: var(--text);
+    stroke-width: 5;
+    stroke-linecap: round;
+    opacity: 0;
+    transition: opacity 120ms;
+  }
+  .link:hover .pointed {
+    opacity: 0.14;
+  }
+  .selected .pointed {
+    opacity: 0.2;
+  }
+  .link:focus-visible .pointed {
+    stroke: var(--focus);
+    opacity: 0.55;
   }
 </style>

@@ -5,18 +5,18 @@ import { formatDuration, joinClauses, joinFacts, withDetail } from "../../../mod
 import { linkKey, linkState, type LinkState } from "../../../model/linkState";
 import type { Config } from "../../../pb/sessionpb/v1/run_pb";
 import { termName } from "../../widgets/termName";
-import { pointOnCurve, detour, linkPath, overlaps, linkCurve, type Box, type Point, type Curve } from "../layout/geometry";
+import { pointOnCurve, detour, overlaps, linkCurve, type Box, type Point, type Curve } from "../layout/geometry";
 
 export interface StageLink {
   readonly key: number;
   readonly a: number;
   readonly b: number;
-  readonly path: string;
+  readonly centre: Curve;
   readonly around: number;
 }
 
-/** Between every two stores. */
-export function layoutLinks(positions: ReadonlyMap<number, Point>, clear: number, middle: Point): readonly StageLink[] {
+/** Between every two stores. edge: how far from a store's centre its links begin; clear: how far others stay from it. */
+export function layoutLinks(positions: ReadonlyMap<number, Point>, edge: number, clear: number, middle: Point): readonly StageLink[] {
   const all: StageLink[] = [];
   const list = [...positions];
   for (const [a, from] of list) {
@@ -24,10 +24,16 @@ export function layoutLinks(positions: ReadonlyMap<number, Point>, clear: number
       if (a >= b) continue;
       const others = list.filter(([other]) => other !== a && other !== b).map(([, position]) => position);
       const around = detour(from, to, others, clear, middle);
-      all.push({ key: linkKey(a, b), a, b, path: linkPath(from, to, around), around });
+      all.push({ key: linkKey(a, b), a, b, centre: linkCentreCurve(from, to, edge, around), around });
     }
   }
   return all;
+}
+
+/** The midpoint of a link on the stage. */
+export function linkMidpoint(links: readonly StageLink[], { a, b }: Pick<StageLink, "a" | "b">): Point | null {
+  const link = links.find((l) => l.a === a && l.b === b);
+  return link ? pointOnCurve(link.centre, 0.5) : null;
 }
 
 /** The centre line of a link, from edge to edge, which both directions share. */

@@ -2,7 +2,7 @@
 import { linkKey } from "../../../model/linkState";
 import type { Message } from "../../../model/state";
 import { pointOnCurve, linkCurve, overlaps, type Box, type Point, type Curve } from "../layout/geometry";
-import { linkCentreCurve, subcurve, type StageLink } from "./linkAppearance";
+import { subcurve, type StageLink } from "./linkAppearance";
 import { pathFraction } from "../messages/messageShape";
 
 export class LinkCurves {
@@ -45,12 +45,4 @@ export class LinkCurves {
     }
     return known;
   }
-}
-
-/** The midpoint of a link on the stage. */
-export function linkMidpoint(links: readonly StageLink[], positions: ReadonlyMap<number, Point>, a: number, b: number, edge: number): Point | null {
-  const link = links.find((l) => l.a === a && l.b === b);
-  const from = positions.get(a);
-  const to = positions.get(b);
-  return link && from && to ? pointOnCurve(linkCentreCurve(from, to, edge, link.around), 0.5) : null;
 }

@@ -9,10 +9,9 @@
     lost: LostMessage;
     curve: Curve;
     scale: number;
-    reducedMotion: boolean;
     onfaded: () => void;
   }
-  let { lost, curve, scale, reducedMotion, onfaded }: Props = $props();
+  let { lost, curve, scale, onfaded }: Props = $props();
 
   const fadeMillis = 1300;
   const shape = $derived(messageShape(lost.message.type));
@@ -26,7 +25,7 @@
   });
 </script>
 
-<g class="lost tint-{shape.colour}" class:still={reducedMotion} transform="translate({point.x.toFixed(2)} {point.y.toFixed(2)})" aria-hidden="true">
+<g class="lost tint-{shape.colour}" transform="translate({point.x.toFixed(2)} {point.y.toFixed(2)})" aria-hidden="true">
   <g class="fade">
     <path class="shape" d={shapePath(shape.shape, size)} />
     <circle class="fading-ring" r={size + 3} />
@@ -36,9 +35,6 @@
 </g>
 
 <style>
-  .lost {
-    pointer-events: none;
-  }
   .fade {
     animation: fade 1300ms ease-in forwards;
   }
@@ -76,10 +72,10 @@
       opacity: 0;
     }
   }
-  .still .fade {
+  :global(.still) .fade {
     animation: none;
   }
-  .still .fading-ring {
+  :global(.still) .fading-ring {
     display: none;
   }
 </style>

@@ -10,7 +10,7 @@
   import { HoldReason } from "../../../pb/sessionpb/v1/event_pb";
   import { animateAlone } from "../../widgets/animateAlone";
   import { pointOnCurve, type Curve } from "../layout/geometry";
-  import { figureEvents, type FigureHandlers } from "../layout/figureEvents";
+  import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
   import { flightAt, type RunningTime } from "./messageMotion";
   import { messageShape, messageLabel, shapePath, messageProgress } from "./messageShape";
 
@@ -29,6 +29,7 @@
     reducedMotion: boolean;
     /** Whether Tab reaches this message; arrow keys move from there. */
     tabbable: boolean;
+    onselect: () => void;
   }
   let {
     message,
@@ -120,7 +121,7 @@
   style:height="{2 * reach}px"
   style:margin="{-reach}px"
   onclick={handlers.onselect}
-  onkeydown={handlers.onkey}
+  onkeydown={(event) => figureKey(event, handlers)}
   {@attach figureEvents(handlers)}
   {@attach travel(position)}
 >
@@ -219,26 +220,22 @@
     font-weight: 650;
     text-anchor: middle;
     font-variant-numeric: tabular-nums;
-    pointer-events: none;
   }
   .rejected {
     fill: none;
     stroke: var(--bad);
     stroke-width: 2.2;
     stroke-linecap: round;
-    pointer-events: none;
   }
   .shadow {
     fill: var(--bg);
     stroke: var(--tint);
     stroke-width: 1.5;
-    pointer-events: none;
   }
   .mark {
     fill: var(--text);
     stroke: var(--bg);
     stroke-width: 1.5;
-    pointer-events: none;
   }
   .mark.dial {
     fill: var(--panel);
@@ -251,7 +248,6 @@
     stroke: var(--bg);
     stroke-width: 1.8;
     stroke-linecap: round;
-    pointer-events: none;
   }
   .hand {
     stroke: var(--text);
@@ -263,7 +259,6 @@
     stroke-width: 1.5;
     opacity: 0;
     transition: opacity 120ms;
-    pointer-events: none;
   }
   .highlighted .halo {
     opacity: 0.75;

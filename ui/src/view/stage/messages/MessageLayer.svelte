@@ -5,7 +5,7 @@
   import { messageTypeName, storeName } from "../../../model/describe";
   import type { Selection } from "../../../model/selection";
   import type { Cluster, LostMessage, Message } from "../../../model/state";
-  import DeliveredMessageFigure from "./DeliveredMessageFigure.svelte";
+  import { animateAlone } from "../../widgets/animateAlone";
   import LostMessageFigure from "./LostMessageFigure.svelte";
   import MessageFigure from "./MessageFigure.svelte";
   import { findEndedMessages, fadingMax, ringMillis, type DeliveredMessage } from "./endedMessages";
@@ -13,7 +13,7 @@
   import type { HeldMessageLayout } from "./heldMessageLayout";
   import type { RunningTime } from "./messageMotion";
   import { messageShape } from "./messageShape";
-  import { isMessageAbout, findElement, arrowKeyStep } from "../layout/stageElements";
+  import { isMessageAbout, findElement, neighbour } from "../layout/stageElements";
   import type { StageFocus } from "../layout/stageFocus";
 
   interface Props {
@@ -95,6 +95,13 @@
     return { id: message.id, x: to.x, y: to.y, size: size * scale, tint: colour, animation: null };
   }
 
+  /** A ring briefly marks where a message was delivered. */
+  function grow(ring: Element, arrival: DeliveredMessage): () => void {
+    const from = { transform: "scale(0.7)", opacity: 0.9, easing: "ease-out" };
+    arrival.animation = animateAlone(ring, [from, { transform: "scale(2.3)", opacity: 0 }], ringMillis);
+    return () => arrival.animation?.cancel();
+  }
+
   const fading = $derived(
     hovered.kind === "message" || hovered.kind === "store" || hovered.kind === "link" ? messages.some((m) => isMessageAbout(m, hovered)) : false,
   );
@@ -126,20 +133,6 @@
     });
   }
 
-  function onKey(event: KeyboardEvent, message: Message): void {
-    const step = arrowKeyStep(event);
-    if (step !== 0) {
-      const next = shown[(shown.indexOf(message) + step + shown.length) % shown.length];
-      if (next) figure(next.id)?.focus();
-    } else if (event.key === "Enter") {
-      onmenu({ kind: "message", id: message.id }, titleOf(message), -1, -1);
-    } else {
-      return;
-    }
-    event.preventDefault();
-    event.stopPropagation();
-  }
-
   // When the focused message is delivered, the next one receives the focus.
   $effect(() => {
     const all = shown;
@@ -157,7 +150,7 @@
 <div role="group" aria-label={t("Messages in flight")} bind:this={group}>
   <svg>
     {#each lostShown as lost (lost.seq)}
-      <LostMessageFigure {lost} {scale} curve={curveOf(lost.message)} {reducedMotion} onfaded={() => (lostShown = lostShown.filter((l) => l !== lost))} />
+      <LostMessageFigure {lost} {scale} curve={curveOf(lost.message)} onfaded={() => (lostShown = lostShown.filter((l) => l !== lost))} />
     {/each}
     {#each heldLayout.more as { behind, count } (behind.id)}
       {@const spot = pointOnCurve(curveOf(behind), Math.max(0.02, (heldLayout.positions.get(behind.id) ?? 0) - 26 / Math.max(40, curveOf(behind).length)))}
@@ -165,7 +158,16 @@
     {/each}
   </svg>
   {#each arrivals as arrival (arrival.id)}
-    <DeliveredMessageFigure delivered={arrival} />
+    {@const { x, y, size, tint } = arrival}
+    <div
+      class="ring tint-{tint}"
+      style:left="{(x - size - 1).toFixed(1)}px"
+      style:top="{(y - size - 1).toFixed(1)}px"
+      style:width="{2 * size + 2}px"
+      style:height="{2 * size + 2}px"
+      aria-hidden="true"
+      {@attach (ring) => grow(ring, arrival)}
+    ></div>
   {/each}
   {#each shown as message (keys.get(message.id))}
     {@const of = { kind: "message", id: message.id } as const}
@@ -189,7 +191,7 @@
         onpoint(of, inside);
       }}
       onmenu={(x, y) => onmenu(of, titleOf(message), x, y)}
-      onkey={(event) => onKey(event, message)}
+      onstep={(by) => figure(neighbour(shown, message, by).id)?.focus()}
     />
   {/each}
 </div>
@@ -200,7 +202,6 @@
     width: 100%;
     height: 100%;
     overflow: visible;
-    pointer-events: none;
   }
   text {
     fill: var(--muted);
@@ -209,6 +210,11 @@
     paint-order: stroke;
     stroke: var(--bg);
     stroke-width: 4px;
-    pointer-events: none;
+  }
+
+  .ring {
+    position: absolute;
+    border: 2px solid var(--tint);
+    border-radius: 50%;
   }
 </style>

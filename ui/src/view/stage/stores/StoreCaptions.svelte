@@ -1,6 +1,6 @@
 <!--
   The text around the stores: below a small circle its role and term, then its values, and above a circle anything unusual. It is
-  in front of links and messages, which would make it unreadable. Screen readers get it from StoreFigure.
+  in front of links and messages, which would make it unreadable. Screen readers get it from StoreLayer.
 -->
 <script lang="ts">
   import { findPeer, findSnapshotTo } from "../../../model/regions";
@@ -69,7 +69,6 @@
     stroke: var(--bg);
     stroke-width: 4px;
     stroke-linejoin: round;
-    pointer-events: none;
   }
   .above {
     fill: var(--text);

@@ -58,19 +58,19 @@
 
 <style>
   .crown {
-    fill: var(--tint);
-    stroke: var(--tint);
+    fill: var(--role);
+    stroke: var(--role);
     stroke-width: 1.5;
     stroke-linejoin: round;
   }
   .pip {
     fill: none;
-    stroke: var(--tint);
+    stroke: var(--role);
     stroke-width: 1.5;
     transition: fill 200ms;
   }
   .pip.got {
-    fill: var(--tint);
+    fill: var(--role);
   }
   text {
     text-anchor: middle;
@@ -81,7 +81,7 @@
     letter-spacing: -0.01em;
   }
   .role-text {
-    fill: var(--tint);
+    fill: var(--role);
     font-weight: 520;
   }
   .term {
@@ -89,9 +89,7 @@
     font-family: var(--mono);
     font-weight: 400;
   }
-  .down .id {
-    fill: var(--muted);
-  }
+  .down .id,
   .none .id,
   .waiting .id {
     fill: var(--muted);

@@ -1,17 +1,28 @@
-<!-- The stores, each with its disk, and a mark if a violation names it. -->
+<!--
+  The stores: each is a circle in its role's colour, with its disk, and the diagram's mark if a violation names it. StoreCaptions draws the
+  text around them.
+-->
 <script lang="ts">
-  import { describeStore } from "../../../model/describe";
+  import { t } from "../../../i18n";
+  import { skewMicros } from "../../../model/clock";
+  import { describeClock, describeStore, shortStoreName, storeName } from "../../../model/describe";
+  import { joinFacts } from "../../../model/format";
   import { findPeer, findSnapshotTo } from "../../../model/regions";
   import { noSelection, type Selection } from "../../../model/selection";
-  import type { Cluster, KeyRecord, Message, Store } from "../../../model/state";
+  import { valueAt } from "../../../model/shownKeys";
+  import type { Cluster, KeyRecord, Message, Peer, Store } from "../../../model/state";
   import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
-  import DiskBadge from "./DiskBadge.svelte";
-  import StoreFigure from "./StoreFigure.svelte";
-  import ViolationMark from "./ViolationMark.svelte";
   import type { Slide } from "../../widgets/animateAlone";
-  import type { Layout } from "../layout/stageLayout";
-  import { findElement, arrowKeyStep } from "../layout/stageElements";
+  import { figureEvents, figureKey, type FigureHandlers } from "../layout/figureEvents";
+  import { findElement, neighbour } from "../layout/stageElements";
   import type { StageFocus } from "../layout/stageFocus";
+  import type { Layout } from "../layout/stageLayout";
+  import { describeStoreFaults } from "../tooltip/tooltipText";
+  import DiskBadge from "./DiskBadge.svelte";
+  import { linesAbove, storeAppearance, type StoreAppearance } from "./storeAppearance";
+  import StoreBadges from "./StoreBadges.svelte";
+  import StoreLabel from "./StoreLabel.svelte";
+  import StoreRing from "./StoreRing.svelte";
 
   interface Props {
     focus: StageFocus;
@@ -60,6 +71,8 @@
   }: Props = $props();
 
   const stores = $derived(cluster.stores);
+  const r = $derived(layout.radius);
+  const badgeScale = $derived(Math.min(1.3, Math.max(0.65, r / 50)));
 
   function isHighlighted(store: number): boolean {
     if (hovered.kind === "store" && hovered.id === store) return true;
@@ -75,19 +88,30 @@
     return store.diskFault !== DiskFault.UNSPECIFIED || store.crashMoment !== CrashMoment.UNSPECIFIED || isSlow(store);
   }
 
-  /** ← and → are for time; ↑ and ↓ move between stores. */
-  function onkey(event: KeyboardEvent, store: Store): void {
-    const step = arrowKeyStep(event);
-    if (step !== 0) {
-      const next = stores[(stores.indexOf(store) + step + stores.length) % stores.length];
-      findElement(stage, { kind: "store", id: next.id })?.focus();
-    } else if (event.key === "Enter") {
-      onmenu({ kind: "store", id: store.id }, describeStore(store, regionId), -1, -1);
-    } else {
-      return;
-    }
-    event.preventDefault();
-    event.stopPropagation();
+  function labelOf(store: Store, peer: Peer | undefined, appearance: StoreAppearance): string {
+    return joinFacts([
+      t("{store} on the stage", { store: storeName(store.id) }),
+      appearance.roleText,
+      ...(appearance.term !== null ? [t("term {term}", { term: appearance.term })] : []),
+      ...linesAbove(store, appearance, nowMicros, owners?.get(store.id)),
+      ...describeStoreFaults(store),
+      ...keys.flatMap((key) => {
+        const value = peer && valueAt(peer, key);
+        return value ? [`${key.key} = ${value}`] : [];
+      }),
+    ]);
+  }
+
+  /** It takes the id, so that the listeners stay while the store changes. */
+  function handlersOf(storeId: number): FigureHandlers {
+    const of = { kind: "store", id: storeId } as const;
+    const store = () => stores.find((s) => s.id === storeId)!;
+    return {
+      onpoint: (inside) => onpoint(of, inside),
+      onfocuschange: (inside) => onhover(inside ? of : noSelection),
+      onmenu: (x, y) => onmenu(of, describeStore(store(), regionId), x, y),
+      onstep: (by) => findElement(stage, { kind: "store", id: neighbour(stores, store(), by).id })?.focus(),
+    };
   }
 </script>
 
@@ -95,31 +119,52 @@
   {@const placement = layout.placements[i]}
   {@const peer = findPeer(store, regionId)}
   {#if placement}
-    {@const of = { kind: "store", id: store.id } as const}
-    <g class:dimmed={focus.dimsStore(store.id)} {@attach slideTo(placement.x, placement.y)}>
-      <StoreFigure
-        {store}
-        {peer}
-        {regionId}
-        snapshot={findSnapshotTo(cluster, regionId, store.id)}
-        {keys}
-        owner={owners?.get(store.id)}
-        {placement}
-        {layout}
-        selected={selection.kind === "store" && selection.id === store.id}
-        highlighted={isHighlighted(store.id)}
-        {nowMicros}
-        glow="{id}-glow"
-        hatch="{id}-cross"
-        onselect={() => onselect(of)}
-        onopen={() => onopen?.(store.id)}
-        onpoint={(inside) => onpoint(of, inside)}
-        onfocuschange={(inside) => onhover(inside ? of : noSelection)}
-        onmenu={(x, y) => onmenu(of, describeStore(store, regionId), x, y)}
-        onkey={(event) => onkey(event, store)}
-      />
+    {@const storeId = store.id}
+    {@const snapshot = findSnapshotTo(cluster, regionId, storeId)}
+    {@const appearance = storeAppearance(store, peer, regionId, snapshot)}
+    {@const role = appearance.role}
+    {@const selected = selection.kind === "store" && selection.id === storeId}
+    {@const clockDirection = Math.sign(store.clock.ratePpm - 1_000_000 || skewMicros(store.clock, nowMicros))}
+    {@const handlers = handlersOf(storeId)}
+    <g class:dimmed={focus.dimsStore(storeId)} {@attach slideTo(placement.x, placement.y)}>
+      <g
+        class="store {role} role-{role}"
+        class:paused={store.paused}
+        class:selected
+        class:highlighted={isHighlighted(storeId)}
+        role="button"
+        tabindex="0"
+        aria-label={labelOf(store, peer, appearance)}
+        aria-pressed={selected}
+        aria-haspopup="menu"
+        data-store-id={storeId}
+        transform="translate({placement.x} {placement.y})"
+        onclick={() => onselect({ kind: "store", id: storeId })}
+        ondblclick={() => onopen?.(storeId)}
+        onkeydown={(event) => figureKey(event, handlers)}
+        {@attach figureEvents(handlers)}
+      >
+        {#if role === "leader"}
+          <circle class="glow" r={r * 1.7} fill="url(#{id}-glow)" />
+        {/if}
+        {#key role}
+          {#if role !== "follower" && role !== "none"}
+            <circle class="ripple" {r} />
+          {/if}
+        {/key}
+        <circle class="pointed" r={r + 9} />
+        <circle class="body" {r} />
+        {#if role === "down" || store.paused}
+          <circle {r} fill="url(#{id}-cross)" />
+        {/if}
+        <StoreRing {appearance} paused={store.paused} radius={r} />
+        <StoreBadges paused={store.paused} clockWrong={describeClock(store.clock, nowMicros) !== ""} {clockDirection} radius={r} scale={badgeScale} />
+        <StoreLabel name={shortStoreName(storeId)} {appearance} {layout} />
+      </g>
     </g>
-    {#if violatingStores.includes(store.id)}<ViolationMark {placement} {layout} />{/if}
+    {#if violatingStores.includes(storeId)}
+      <path class="violation" aria-hidden="true" transform="translate({placement.x - layout.edge - 3} {placement.y})" d="M-9 -8L3 0L-9 8Z" />
+    {/if}
     {#if hasDiskBadge(store)}
       <DiskBadge
         writes={store.up ? store.writes : []}
@@ -127,10 +172,91 @@
         crash={store.crashMoment}
         slow={isSlow(store)}
         {nowMicros}
-        x={placement.x + layout.radius * 0.72}
-        y={placement.y - layout.radius * 0.72}
-        scale={Math.min(1.3, Math.max(0.65, layout.radius / 50))}
+        x={placement.x + r * 0.72}
+        y={placement.y - r * 0.72}
+        scale={badgeScale}
       />
     {/if}
   {/if}
 {/each}
+
+<style>
+  .store {
+    cursor: pointer;
+    outline: none;
+    touch-action: manipulation;
+    -webkit-touch-callout: none;
+    -webkit-user-select: none;
+    user-select: none;
+  }
+  .body {
+    fill: var(--panel);
+    transition: fill 200ms;
+  }
+  .store:hover .body,
+  .highlighted .body {
+    fill: var(--raised);
+  }
+  .none .body,
+  .waiting .body {
+    fill: var(--bg);
+  }
+  /* The process is not running. */
+  .paused .glow {
+    opacity: 0.45;
+  }
+  .pointed {
+    fill: none;
+    stroke: var(--text);
+    stroke-width: 1.5;
+    opacity: 0;
+    transition: opacity 120ms;
+  }
+  .highlighted .pointed {
+    stroke: var(--focus);
+    stroke-width: 2;
+    opacity: 1;
+  }
+  .selected .pointed {
+    opacity: 0.9;
+  }
+  .store:focus-visible .pointed {
+    stroke: var(--focus);
+    stroke-width: 3;
+    opacity: 1;
+  }
+  .glow {
+    pointer-events: none;
+  }
+  .ripple {
+    fill: none;
+    stroke: var(--role);
+    stroke-width: 3;
+    opacity: 0;
+    animation: ripple 1000ms ease-out;
+    pointer-events: none;
+  }
+  @keyframes ripple {
+    from {
+      transform: scale(1);
+      opacity: 0.8;
+    }
+    to {
+      transform: scale(1.6);
+      opacity: 0;
+    }
+  }
+  @media (prefers-reduced-motion: reduce) {
+    .ripple {
+      display: none;
+    }
+  }
+
+  .violation {
+    fill: var(--bad);
+    stroke: var(--bg);
+    stroke-width: 2;
+    paint-order: stroke;
+    pointer-events: none;
+  }
+</style>

@@ -44,17 +44,19 @@
 </g>
 
 <style>
-  .track {
+  circle {
     fill: none;
+  }
+
+  .track {
     stroke: var(--line);
   }
   .candidate .track,
   .pre-candidate .track {
-    stroke: color-mix(in srgb, var(--tint) 38%, var(--bg));
+    stroke: color-mix(in srgb, var(--role) 38%, var(--bg));
   }
   .ring {
-    fill: none;
-    stroke: var(--tint);
+    stroke: var(--role);
     stroke-linecap: round;
     transition:
       stroke-dashoffset 140ms linear,
@@ -68,7 +70,6 @@
     opacity: 0;
   }
   .dashes {
-    fill: none;
     stroke: var(--bg);
     stroke-dasharray: 1.4 4.6;
   }
@@ -76,24 +77,23 @@
     stroke-dasharray: 1.4 1.6;
   }
   .double {
-    fill: none;
-    stroke: var(--tint);
+    stroke: var(--role);
     stroke-width: 1.25;
     opacity: 0.7;
   }
   .down .track {
-    stroke: var(--line-strong, var(--down));
+    stroke: var(--line-strong);
     stroke-dasharray: 2 5;
     stroke-width: 2;
   }
   /* A learner's timer never starts an election, so its ring is dashed and never filled. */
   .learner .track {
-    stroke: var(--tint);
+    stroke: var(--role);
     stroke-width: 3;
     stroke-dasharray: 9 6;
   }
   .waiting .track {
-    stroke: var(--tint);
+    stroke: var(--role);
     stroke-width: 2;
     stroke-dasharray: 2 5;
   }
@@ -103,12 +103,10 @@
     stroke-dasharray: 3 6;
   }
   .arrives {
-    fill: none;
     stroke: var(--line);
     stroke-width: 3;
   }
   .arrived {
-    fill: none;
     stroke: var(--snapshot);
     stroke-width: 3;
     transition: stroke-dashoffset 200ms linear;

@@ -1,4 +1,4 @@
-<!-- A store's values, as it has applied them. Screen readers get them from StoreFigure. -->
+<!-- A store's values, as it has applied them. Screen readers get them from StoreLayer. -->
 <script lang="ts">
   import { t, tn } from "../../../i18n";
   import { joinFacts } from "../../../model/format";

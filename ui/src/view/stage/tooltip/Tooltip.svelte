@@ -1,32 +1,32 @@
 <!-- A short text next to the hovered element, placed where it covers the least. It never receives pointer events. -->
 <script lang="ts">
   import { untrack } from "svelte";
-  import type { Box } from "../layout/geometry";
+  import type { Layout } from "../layout/stageLayout";
+  import type { TooltipContent } from "./tooltipContent";
   import { chooseSide, tooltipBox, type Side } from "./tooltipPlacement";
 
   interface Props {
-    title: string;
-    lines: readonly string[];
-    /** The anchor's position and the distance to keep from it, in pixels of the stage. */
-    x: number;
-    y: number;
-    distance: number;
+    content: TooltipContent;
+    /** The tooltip avoids the stores. */
+    layout: Layout;
+    /** The size of the drawing, and by how much it is enlarged. */
     width: number;
     height: number;
-    /** What the tooltip should not cover. */
-    avoid: readonly Box[];
+    zoom: number;
   }
-  let { title, lines, x, y, distance, width, height, avoid }: Props = $props();
+  let { content, layout, width, height, zoom }: Props = $props();
 
   let ownWidth = $state(0);
   let ownHeight = $state(0);
+  const anchor = $derived({ x: content.x * zoom, y: content.y * zoom, distance: content.distance * zoom, ownWidth, ownHeight, width: width * zoom, height: height * zoom });
+  const avoid = $derived(layout.placements.flatMap((p) => [p.circle, p.values]).map((b) => ({ x: b.x * zoom, y: b.y * zoom, width: b.width * zoom, height: b.height * zoom })));
   // Chosen once, so that the tooltip of a moving message does not jump.
   let side = $state<Side | null>(null);
   $effect(() => {
     if (ownWidth === 0 || side !== null) return;
-    untrack(() => (side = chooseSide({ x, y, distance, ownWidth, ownHeight, width, height }, avoid)));
+    untrack(() => (side = chooseSide(anchor, avoid)));
   });
-  const box = $derived(tooltipBox({ x, y, distance, ownWidth, ownHeight, width, height }, side ?? "right"));
+  const box = $derived(tooltipBox(anchor, side ?? "right"));
 </script>
 
 <div
@@ -38,8 +38,8 @@
   bind:offsetHeight={ownHeight}
   style:transform="translate({box.x.toFixed(1)}px, {box.y.toFixed(1)}px)"
 >
-  <div class="title">{title}</div>
-  {#each lines as line, i (i)}
+  <div class="title">{content.title}</div>
+  {#each content.lines as line, i (i)}
     <div class="line">{line}</div>
   {/each}
 </div>
@@ -53,10 +53,10 @@
     width: max-content;
     max-width: min(19rem, calc(100% - 16px));
     padding: 0.5rem 0.75rem;
-    border: 1px solid var(--line-strong, var(--line));
+    border: 1px solid var(--line-strong);
     border-radius: 9px;
     background: var(--raised);
-    box-shadow: var(--shadow, 0 4px 16px rgb(0 0 0 / 30%));
+    box-shadow: var(--shadow);
     pointer-events: none;
     visibility: hidden;
   }

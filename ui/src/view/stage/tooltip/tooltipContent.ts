@@ -6,11 +6,10 @@ import type { Selection } from "../../../model/selection";
 import type { Cluster, Message } from "../../../model/state";
 import type { Point } from "../layout/geometry";
 import type { Layout } from "../layout/stageLayout";
-import { linkAppearance, type StageLink } from "../links/linkAppearance";
-import { linkMidpoint } from "../links/linkCurves";
+import { linkAppearance, linkMidpoint, type StageLink } from "../links/linkAppearance";
 import { messageLines, storeLines } from "./tooltipText";
 
-interface TooltipContent {
+export interface TooltipContent {
   /** A tooltip with another key is placed anew. */
   readonly key: string;
   readonly title: string;
@@ -28,7 +27,6 @@ interface TooltipContext {
   readonly messages: readonly Message[];
   readonly layout: Layout;
   readonly links: readonly StageLink[];
-  readonly positions: ReadonlyMap<number, Point>;
   positionOf(message: Message): Point;
 }
 
@@ -41,7 +39,7 @@ export function tooltipContent(what: Selection, on: TooltipContext): TooltipCont
         : null;
     }
     case "link": {
-      const at = linkMidpoint(on.links, on.positions, what.a, what.b, on.layout.edge + 3);
+      const at = linkMidpoint(on.links, what);
       const { lines } = linkAppearance(on.cluster.config, what.a, what.b);
       return at && { key: `link ${what.a} ${what.b}`, title: t("Link {link}", { link: `${storeName(what.a)} – ${storeName(what.b)}` }), lines, ...at, distance: 18 };
     }
