@@ -74,7 +74,7 @@
     {#each contributions.withBars as part (part)}<part.bar />{/each}
     <NoticeBar />
     {#key activity}
-      <LazyComponent wanted={shownViolation.violations.length > 0 && contributions.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
+      <LazyComponent stays wanted={shownViolation.violations.length > 0 && contributions.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
         {#snippet children(ViolationBanner)}{#if contributions.shows("checks")}<ViolationBanner />{/if}{/snippet}
       </LazyComponent>
     {/key}
@@ -179,9 +179,7 @@
           {#if detailsOpen}
             <button class="btn icon close" class:wanted={reference.shown !== "none"} type="button" aria-label={t("Close details")} onclick={closeDetails}><X aria-hidden="true" /></button>
           {/if}
-          <LazyComponent wanted={reference.shown !== "none"} load={() => import("./view/inspector/ReferencePanel.svelte")}>
-            {#snippet children(ReferencePanel)}{#if reference.shown !== "none"}<ReferencePanel />{/if}{/snippet}
-          </LazyComponent>
+          <LazyComponent wanted={reference.shown !== "none"} load={() => import("./view/inspector/ReferencePanel.svelte")} />
           {#if reference.shown !== "none"}
             <!-- It takes the place of the details. -->
           {:else if detailsOpen || card}
@@ -202,16 +200,16 @@
 
 <div class="visually-hidden" aria-live="polite" role="status">{announcer.text}</div>
 
-<LazyComponent wanted={dialogs.keys} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")} />
-<LazyComponent wanted={dialogs.share} load={() => import("./view/export/ShareDialog.svelte")}>
+<LazyComponent stays wanted={dialogs.keys} load={() => import("./view/shell/KeyboardShortcutsDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.share} load={() => import("./view/export/ShareDialog.svelte")}>
   {#snippet children(ShareDialog)}<ShareDialog {Stage} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={dialogs.scenes} load={() => import("./view/newRun/ScenesDialog.svelte")} />
-<LazyComponent wanted={dialogs.run} load={() => import("./view/newRun/NewRunDialog.svelte")} />
-<LazyComponent wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")} />
-<LazyComponent wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")} />
-<LazyComponent wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")} />
-<LazyComponent wanted={dialogs.files} load={() => import("./view/recording/OpenRecordingDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.scenes} load={() => import("./view/newRun/ScenesDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.run} load={() => import("./view/newRun/NewRunDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.files} load={() => import("./view/recording/OpenRecordingDialog.svelte")} />
 
 <style>
   .hidden-note {

@@ -126,11 +126,9 @@
 </script>
 
 <LazyComponent wanted={sharedSelection.details === "why"} load={() => import("./Why.svelte")}>
-  {#snippet children(Why)}{#if sharedSelection.details === "why"}<Why about={selected} />{/if}{/snippet}
+  {#snippet children(Why)}<Why about={selected} />{/snippet}
 </LazyComponent>
-<LazyComponent wanted={sharedSelection.details === "quorum"} load={() => import("./Quorum.svelte")}>
-  {#snippet children(Quorum)}{#if sharedSelection.details === "quorum"}<Quorum />{/if}{/snippet}
-</LazyComponent>
+<LazyComponent wanted={sharedSelection.details === "quorum"} load={() => import("./Quorum.svelte")} />
 {#snippet why()}<WhyLink about={selected} />{/snippet}
 <div class="inspector" hidden={sharedSelection.details !== "properties"}>
   {#if selected.kind === "message" && message}

@@ -1,7 +1,7 @@
 <!-- A panel that is a single line until it is used. The browser remembers which panels the user has opened or folded. -->
 <script lang="ts" generics="Part">
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
-  import type { Component, Snippet } from "svelte";
+  import type { Snippet } from "svelte";
   import { preferences, type FoldingPanel } from "../session/preferences.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
 
@@ -18,7 +18,7 @@
     action?: Snippet;
   }
 
-  const { name, title, summary, inUse = false, load, children: body, action }: Props = $props();
+  const { name, title, summary, inUse = false, load, children, action }: Props = $props();
   const id = $props.id();
   const open = $derived(preferences.panels[name] ?? inUse);
 </script>
@@ -33,9 +33,7 @@
     {#if !open}<span class="summary">{summary}</span>{/if}
     {@render action?.()}
   </div>
-  <LazyComponent wanted={open} {load}>
-    {#snippet children(part)}{@const Plain = part as Component}{#if open && body}{@render body(part)}{:else if open}<Plain />{/if}{/snippet}
-  </LazyComponent>
+  <LazyComponent wanted={open} {load} {children} />
 </section>
 
 <style>

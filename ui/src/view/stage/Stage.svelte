@@ -396,21 +396,18 @@
   {/if}
   <LazyComponent wanted={partitioning && canPartition} load={() => import("./partition/PartitionTool.svelte")}>
     {#snippet children(PartitionTool)}
-      {#if partitioning && canPartition}
-        <PartitionTool
-          {storeIds}
-          placements={layout.placements}
-          radius={layout.radius}
-          {width}
-          {height}
-          {zoom}
-          {small}
-          {lineStart}
-          bind:panelHeight={toolHeight}
-          {onaction}
-          onclose={() => void closeTool()}
-        />
-      {/if}
+      <PartitionTool
+        {storeIds}
+        {layout}
+        {width}
+        {height}
+        {zoom}
+        {small}
+        {lineStart}
+        bind:panelHeight={toolHeight}
+        {onaction}
+        onclose={() => void closeTool()}
+      />
     {/snippet}
   </LazyComponent>
   {#if menu}

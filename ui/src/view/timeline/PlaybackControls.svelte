@@ -87,7 +87,7 @@
   </div>
 </div>
 <LazyComponent wanted={branchesOpen} load={() => import("../compare/BranchTree.svelte")}>
-  {#snippet children(BranchTree)}{#if branchesOpen && branchesButton}<BranchTree anchor={branchesButton} onclose={() => (branchesOpen = false)} />{/if}{/snippet}
+  {#snippet children(BranchTree)}<BranchTree anchor={branchesButton!} onclose={() => (branchesOpen = false)} />{/snippet}
 </LazyComponent>
 
 <style>

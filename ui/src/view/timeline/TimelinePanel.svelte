@@ -7,16 +7,12 @@
   import { mergeOperations } from "../../model/history/knownOperations";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
-  import { violatingStores } from "../checks/shownViolation.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
-  import { playback } from "../session/playback";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import { activeTab, showChart, type TimelineTab } from "./activeTab.svelte";
-  import { isChartOpen } from "./chart/isChartOpen";
+  import { activeTab, isChartOpen, showChart, type TimelineTab } from "./activeTab.svelte";
   import { timelineWindow } from "./chart/timeWindow.svelte";
 
   /** logs: the table of logs, for its tab. */
@@ -133,25 +129,7 @@
   <div class="chart" class:logs={shown === "logs"} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open}>
     {#if shown === "messages"}
       <LazyComponent wanted={open} load={() => import("./messages/MessageDiagram.svelte")}>
-        {#snippet children(MessageDiagram)}
-          {#if open}
-            <MessageDiagram
-              history={content.history}
-              run={content.run}
-              cluster={content.cluster}
-              regionId={onScreen.regionId}
-              nowMicros={content.nowMicros}
-              selection={sharedSelection.selected}
-              onselect={(s) => sharedSelection.select(s)}
-              hovered={sharedSelection.hovered}
-              onhover={(s) => sharedSelection.hover(s)}
-              onseek={(seq) => void playback.seek(seq)}
-              onseektime={(micros) => playback.seekTime(micros)}
-              violatingStores={violatingStores()}
-              trace={sharedSelection.trace}
-            />
-          {/if}
-        {/snippet}
+        {#snippet children(MessageDiagram)}<MessageDiagram {...content} />{/snippet}
       </LazyComponent>
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
@@ -163,18 +141,7 @@
       <div class="operations">
         <LazyComponent wanted load={() => import("./operations/OperationsChart.svelte")}>
           {#snippet children(OperationsChart)}
-            <OperationsChart
-              {operations}
-              {clients}
-              nowMicros={content.nowMicros}
-              knownMicros={Math.max(content.run.events?.summary.endMicros ?? 0, content.nowMicros)}
-              violatingOperations={historyCheck.violatingOperations}
-              selection={sharedSelection.selected}
-              onselect={(s) => sharedSelection.select(s)}
-              hovered={sharedSelection.hovered}
-              onhover={(s) => sharedSelection.hover(s)}
-              onseektime={(micros) => playback.seekTime(micros)}
-            />
+            <OperationsChart {operations} {clients} nowMicros={content.nowMicros} knownMicros={Math.max(content.run.events?.summary.endMicros ?? 0, content.nowMicros)} />
           {/snippet}
         </LazyComponent>
       </div>

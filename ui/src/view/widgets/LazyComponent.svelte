@@ -1,4 +1,4 @@
-<!-- Loads a component after the first paint, when the browser is idle or when it is first needed. Once shown, it stays. -->
+<!-- Loads a component after the first paint, when the browser is idle or when it is first needed. It is shown while it is wanted. -->
 <script lang="ts" module>
   /** What the page tells all lazy components in it, as the context with this key. */
   export const loadingKey = Symbol();
@@ -15,12 +15,14 @@
 
   interface Props {
     wanted: boolean;
+    /** Once shown, it stays. A dialog must, to give the focus back when it closes. */
+    stays?: boolean;
     load: () => Promise<{ default: Part }>;
     /** For a component that has properties. */
     children?: Snippet<[Part]>;
   }
 
-  const { wanted, load, children }: Props = $props();
+  const { wanted, stays = false, load, children }: Props = $props();
   const page = getContext<Loading | undefined>(loadingKey);
   let component = $state.raw<Part | null>(null);
   const Plain = $derived(component as Component | null);
@@ -41,4 +43,6 @@
   });
 </script>
 
-{#if component && children}{@render children(component)}{:else if Plain}<Plain />{/if}
+{#if component && (wanted || stays)}
+  {#if children}{@render children(component)}{:else}<Plain />{/if}
+{/if}

@@ -9,14 +9,13 @@
   import { storeName, storeNames } from "../../../model/describe";
   import { PartitionKind } from "../../../pb/sessionpb/v1/fault_pb";
   import type { Point } from "../layout/geometry";
-  import type { StorePlacement } from "../layout/stageLayout";
+  import type { Layout } from "../layout/stageLayout";
   import { splitByLine } from "./partitionSides";
 
   interface Props {
     /** In the order of the placements. */
     storeIds: readonly number[];
-    placements: readonly StorePlacement[];
-    radius: number;
+    layout: Layout;
     width: number;
     height: number;
     zoom: number;
@@ -28,7 +27,8 @@
     /** The height of the tool's panel in pixels. */
     panelHeight?: number;
   }
-  let { storeIds, placements, radius, width, height, zoom, small, lineStart, onaction, onclose, panelHeight = $bindable(0) }: Props = $props();
+  let { storeIds, layout, width, height, zoom, small, lineStart, onaction, onclose, panelHeight = $bindable(0) }: Props = $props();
+  const { placements, radius } = $derived(layout);
 
   type CutKind = "both" | "a" | "b" | "ring";
   const cutKinds: readonly { readonly kind: CutKind; readonly label: string }[] = $derived([

@@ -16,6 +16,19 @@ export interface PaintOptions {
   readonly zoom: number;
 }
 
+export function strokeLine(ctx: Painter, x0: number, y0: number, x1: number, y1: number): void {
+  ctx.beginPath();
+  ctx.moveTo(x0, y0);
+  ctx.lineTo(x1, y1);
+  ctx.stroke();
+}
+
+/** Begins a path with a circle, which the caller fills or strokes. */
+export function traceCircle(ctx: Painter, x: number, y: number, radius: number): void {
+  ctx.beginPath();
+  ctx.arc(x, y, radius, 0, 2 * Math.PI);
+}
+
 export function paintTicks(
   ctx: Painter,
   { frame, ticks }: { readonly frame: ChartFrame; readonly ticks: readonly AxisTick[] },
@@ -32,10 +45,7 @@ export function paintTicks(
     const x = Math.round(tick.x) + 0.5;
     if (x < frame.left) continue;
     ctx.globalAlpha = 0.6;
-    ctx.beginPath();
-    ctx.moveTo(x, frame.top - 4);
-    ctx.lineTo(x, bottom + 4);
-    ctx.stroke();
+    strokeLine(ctx, x, frame.top - 4, x, bottom + 4);
     ctx.globalAlpha = 1;
     if (x + 4 + tick.label.length * 7.3 * zoom <= frame.width - toolsWidth) ctx.fillText(tick.label, x + 4, bottom + 14 * zoom);
   }
@@ -52,21 +62,14 @@ export function paintPlayhead(
     ctx.strokeStyle = palette.muted;
     ctx.lineWidth = 1;
     ctx.setLineDash([2, 3]);
-    ctx.beginPath();
-    ctx.moveTo(Math.round(pointerX) + 0.5, frame.top - 6);
-    ctx.lineTo(Math.round(pointerX) + 0.5, bottom);
-    ctx.stroke();
+    strokeLine(ctx, Math.round(pointerX) + 0.5, frame.top - 6, Math.round(pointerX) + 0.5, bottom);
     ctx.setLineDash([]);
   }
   if (playheadX < frame.left - 1 || playheadX > frame.width - frame.right + 8) return;
   ctx.strokeStyle = palette.text;
   ctx.fillStyle = palette.text;
   ctx.lineWidth = 1.75;
-  ctx.beginPath();
-  ctx.moveTo(playheadX, 6);
-  ctx.lineTo(playheadX, bottom + 4);
-  ctx.stroke();
-  ctx.beginPath();
-  ctx.arc(playheadX, 6, 4 * Math.min(1.3, zoom), 0, 2 * Math.PI);
+  strokeLine(ctx, playheadX, 6, playheadX, bottom + 4);
+  traceCircle(ctx, playheadX, 6, 4 * Math.min(1.3, zoom));
   ctx.fill();
 }

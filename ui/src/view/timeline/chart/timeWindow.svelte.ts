@@ -6,7 +6,7 @@ import type { TimeWindow } from "./timeAxis";
 
 const animationMillis = 260;
 
-export class TimelineWindow {
+class TimelineWindow {
   span = $state(spanMicrosDefault);
   end = $state(clampEnd(0, spanMicrosDefault));
   /** The window keeps the playhead visible until someone drags it away. */

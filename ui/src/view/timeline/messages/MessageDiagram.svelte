@@ -7,9 +7,13 @@
   import { eventAt, HistoryEvent, type History } from "../../../model/history/history";
   import { summarize } from "../../../model/history/runSummary";
   import { resolveSelection } from "../../../model/history/resolveSelection";
-  import { noSelection, isSameSelection, type Selection, type Trace } from "../../../model/selection";
+  import { noSelection, type Selection } from "../../../model/selection";
   import type { Cluster } from "../../../model/state";
   import type { KnownEvents } from "../../../source/source";
+  import { violatingStores } from "../../checks/shownViolation.svelte";
+  import { onScreen } from "../../session/onScreen.svelte";
+  import { playback } from "../../session/playback";
+  import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
   import ZoomControls from "../chart/ZoomControls.svelte";
@@ -29,38 +33,13 @@
     /** All events. */
     run: { readonly events: KnownEvents | null };
     cluster: Cluster;
-    /** The region whose roles, messages and commits are shown. */
-    regionId: number;
     nowMicros: number;
-    selection: Selection;
-    onselect: (selection: Selection) => void;
-    hovered: Selection;
-    onhover: (selection: Selection) => void;
-    onseek: (seq: number) => void;
-    onseektime: (micros: number) => void;
-    /** Stores that a violation names. */
-    violatingStores?: readonly number[];
-    /** What an explanation is about. */
-    trace?: Trace | null;
   }
-  let {
-    history,
-    run,
-    cluster,
-    regionId,
-    nowMicros,
-    selection,
-    onselect,
-    hovered,
-    onhover,
-    onseek,
-    onseektime,
-    violatingStores,
-    trace = null,
-  }: Props = $props();
+
+  const { history, run, cluster, nowMicros }: Props = $props();
+  const { selected: selection, hovered, trace } = $derived(sharedSelection);
 
   const id = $props.id();
-  let element: HTMLDivElement | undefined = $state();
   let canvas: HTMLCanvasElement | undefined = $state();
   let clientWidth = $state(0);
   let clientHeight = $state(0);
@@ -86,7 +65,7 @@
   const summary = $derived.by(() => ({ of: run.events?.summary ?? summarize(history) }));
   /** The events in the window, if they are known. */
   const events = $derived(windowHistory.find(history, summary.of, window));
-  const scene = $derived(buildScene(summary.of, (events ?? history).flights, storeIds, regionId, window, nowMicros, frame, (text) => canvasTheme.widthOf(text)));
+  const scene = $derived(buildScene(summary.of, (events ?? history).flights, storeIds, onScreen.regionId, window, nowMicros, frame, (text) => canvasTheme.widthOf(text)));
 
   // Single messages can be pointed at once their events are loaded.
   const missing = $derived(events || scene.density ? null : window);
@@ -96,10 +75,9 @@
   });
 
   // What is hovered, here or in another view.
-  const panZoom = new PanZoom({ view: timelineWindow, element: () => element, frame: () => frame, click: seekTo, now: () => nowMicros, scrub: (micros) => onseektime(micros) });
-  const pointer = $derived(panZoom.pointer);
-  const dragging = $derived(panZoom.dragging);
-  const hit = $derived(pointer && !dragging ? hitTest(scene, events, pointer.x, pointer.y) : null);
+  const panZoom = new PanZoom({ frame: () => frame, click: seekTo, now: () => nowMicros });
+  const { pointer } = $derived(panZoom);
+  const hit = $derived(pointer && hitTest(scene, events, pointer.x, pointer.y));
   function messagesOf(what: Selection): Set<number> {
     const ids = new Set<number>(trace?.messageIds);
     if (what.kind === "message") ids.add(what.id);
@@ -127,21 +105,19 @@
     selectedMessage: selectedSubject.kind === "message" ? selectedSubject.id : 0,
     storeId: hoveredSubject.kind === "store" ? hoveredSubject.id : selectedSubject.kind === "store" ? selectedSubject.id : 0,
     events: [hovered.kind === "event" ? hovered : selection, ...(trace?.seqs ?? []).map((seq) => ({ kind: "event", seq }) as const)].flatMap((e) => pointOf(e) ?? []),
-    pointerX: pointer && !dragging ? pointer.x : null,
-    violatingStores: violatingStores ?? [],
+    pointerX: pointer?.x ?? null,
+    violatingStores: violatingStores(),
   });
 
   $effect(() => {
     const of = hit;
     const what: Selection =
       of === null || "counts" in of ? noSelection : "seq" in of ? { kind: "event", seq: of.seq } : { kind: "message", id: of.id };
-    untrack(() => {
-      if (!isSameSelection(what, hovered)) onhover(what);
-    });
+    untrack(() => sharedSelection.hover(what));
   });
 
   const tooltip = $derived.by(() => {
-    if (!pointer || dragging) return null;
+    if (!pointer) return null;
     const time = xToTime(frame, window, pointer.x);
     if (pointer.x < frame.left || time < 0) return null;
     if (hit === null) return { time, title: "", detail: "" };
@@ -184,18 +160,16 @@
   function seekTo(at: Point): void {
     const target = hitTest(scene, events, at.x, at.y);
     if (target && "seq" in target) {
-      onselect({ kind: "event", seq: target.seq });
-      onseek(target.seq);
+      sharedSelection.select({ kind: "event", seq: target.seq });
+      void playback.seek(target.seq);
       return;
     }
-    if (target && "flight" in target) onselect({ kind: "message", id: target.id });
-    onseektime(xToTime(frame, window, at.x));
+    if (target && "flight" in target) sharedSelection.select({ kind: "message", id: target.id });
+    playback.seekTime(xToTime(frame, window, at.x));
   }
-
-  $effect(() => (element ? panZoom.listen(element) : undefined));
 </script>
 
-<div class="time-chart" bind:this={element} bind:clientWidth bind:clientHeight>
+<div class="time-chart" bind:clientWidth bind:clientHeight>
   <div
     class="track"
     role="slider"
@@ -207,14 +181,10 @@
     aria-valuenow={Math.round(nowMicros / 1000)}
     aria-valuetext={t("{time}, event {number}", { time: formatSeconds(nowMicros), number: cluster.seq })}
     aria-describedby="{id}-description"
-    class:dragging
+    class:dragging={panZoom.dragging}
     class:grabs={panZoom.grabs}
     onkeydown={(event) => timelineWindow.zoomByKey(event) || movePlayhead(event)}
-    onpointerdown={panZoom.down}
-    onpointermove={panZoom.move}
-    onpointerup={panZoom.up}
-    onpointercancel={panZoom.up}
-    onpointerleave={panZoom.leave}
+    {@attach panZoom.listen}
   >
     <canvas bind:this={canvas} aria-hidden="true"></canvas>
   </div>

@@ -25,11 +25,7 @@ export function isBadEvent(event: HistoryEvent): boolean {
   return draftMark(event)?.tone === "bad";
 }
 
-const drafts = cacheTexts(newDraft);
-
-export function draftMark(event: HistoryEvent): MarkDraft | null {
-  return drafts(event);
-}
+export const draftMark = cacheTexts(newDraft);
 
 function newDraft(event: HistoryEvent): MarkDraft | null {
   const who = storeName(event.storeId);

@@ -2,7 +2,7 @@
 import { shortStoreName } from "../../../model/describe/names";
 import type { MessageColour } from "../../stage/messages/messageShape";
 import type { Palette } from "../../widgets/canvasTheme.svelte";
-import { type Painter, type PaintOptions, paintPlayhead, paintTicks } from "../chart/paintAxis";
+import { type Painter, type PaintOptions, paintPlayhead, paintTicks, strokeLine, traceCircle } from "../chart/paintAxis";
 import { timeToX } from "../chart/timeAxis";
 import type { LaneTone, Line, DiagramScene } from "./diagramScene";
 import type { MarkTone } from "./eventMarks";
@@ -43,7 +43,9 @@ export function paintDiagram(ctx: Painter, scene: DiagramScene, highlight: Highl
     ctx.clip();
     ctx.globalAlpha = alpha;
     if (scene.density) paintDensity(ctx, scene, scene.density, x0, x1, options);
-    paintLanesAndMessages(ctx, scene, highlight, options, alpha);
+    paintMarkLines(ctx, scene, options);
+    paintLanes(ctx, scene, highlight, options);
+    paintMessages(ctx, scene, highlight, options, alpha);
     ctx.restore();
   };
   const now = Math.max(frame.left, Math.min(right, playheadX));
@@ -69,12 +71,6 @@ function paintGrid(ctx: Painter, scene: DiagramScene, options: PaintOptions): vo
     ctx.lineTo(frame.width - frame.right, lane.y);
   }
   ctx.stroke();
-}
-
-function paintLanesAndMessages(ctx: Painter, scene: DiagramScene, highlight: Highlight, options: PaintOptions, alpha: number): void {
-  paintMarkLines(ctx, scene, options);
-  paintLanes(ctx, scene, highlight, options);
-  paintMessages(ctx, scene, highlight, options, alpha);
 }
 
 function laneColour(palette: Palette, tone: LaneTone): string {
@@ -148,15 +144,13 @@ function paintMessages(ctx: Painter, scene: DiagramScene, highlight: Highlight, 
     ctx.fillStyle = ctx.strokeStyle;
     ctx.lineWidth = selected ? 3 : 2.4;
     strokeLines(ctx, [line]);
-    ctx.beginPath();
-    ctx.arc(line.x1, line.y1, selected ? 4.5 : 3.5, 0, 2 * Math.PI);
+    traceCircle(ctx, line.x1, line.y1, selected ? 4.5 : 3.5);
     ctx.fill();
   }
   for (const line of scene.lines) {
     if (line.end !== "flying") continue;
     ctx.fillStyle = messageColour(palette, line.colour);
-    ctx.beginPath();
-    ctx.arc(line.x1, line.y1, line.thin ? 1.8 : 3.2, 0, 2 * Math.PI);
+    traceCircle(ctx, line.x1, line.y1, line.thin ? 1.8 : 3.2);
     ctx.fill();
   }
   ctx.strokeStyle = palette.bad;
@@ -219,10 +213,7 @@ function paintMarkLines(ctx: Painter, scene: DiagramScene, { palette }: PaintOpt
     ctx.setLineDash(mark.dashed ? [4, 4] : []);
     const before = ctx.globalAlpha;
     ctx.globalAlpha = before * (mark.tone === "bad" ? 0.9 : 0.5);
-    ctx.beginPath();
-    ctx.moveTo(x, 5);
-    ctx.lineTo(x, bottom + 2);
-    ctx.stroke();
+    strokeLine(ctx, x, 5, x, bottom + 2);
     ctx.globalAlpha = before;
   }
   ctx.setLineDash([]);
@@ -242,8 +233,7 @@ function paintMarkLabels(ctx: Painter, scene: DiagramScene, highlight: Highlight
       ctx.fillStyle = colour;
       ctx.strokeStyle = palette.panel;
       ctx.lineWidth = 2;
-      ctx.beginPath();
-      ctx.arc(mark.x, mark.y, 5, 0, 2 * Math.PI);
+      traceCircle(ctx, mark.x, mark.y, 5);
       ctx.fill();
       ctx.stroke();
     }
@@ -278,8 +268,7 @@ function paintMarkLabels(ctx: Painter, scene: DiagramScene, highlight: Highlight
     if (at.x < frame.left) continue;
     ctx.strokeStyle = palette.text;
     ctx.lineWidth = 2;
-    ctx.beginPath();
-    ctx.arc(at.x, at.y, 8, 0, 2 * Math.PI);
+    traceCircle(ctx, at.x, at.y, 8);
     ctx.stroke();
   }
 }

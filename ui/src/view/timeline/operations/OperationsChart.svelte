@@ -9,7 +9,9 @@
   import { joinFacts, joinSentences } from "../../../model/format";
   import type { OperationSpan } from "../../../model/history/history";
   import { operationOutcome } from "../../../model/operationOutcome";
-  import { isSameSelection, type Selection } from "../../../model/selection";
+  import type { Selection } from "../../../model/selection";
+  import { historyCheck } from "../../checks/historyCheck.svelte";
+  import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
   import ZoomControls from "../chart/ZoomControls.svelte";
@@ -25,18 +27,13 @@
     clients: number;
     nowMicros: number;
     knownMicros: number;
-    violatingOperations: ReadonlySet<number>;
-    selection: Selection;
-    onselect: (selection: Selection) => void;
-    hovered: Selection;
-    onhover: (selection: Selection) => void;
-    onseektime: (micros: number) => void;
   }
 
-  const { operations, clients, nowMicros, knownMicros, violatingOperations, selection, onselect, hovered, onhover, onseektime }: Props = $props();
+  const { operations, clients, nowMicros, knownMicros }: Props = $props();
+  const { selected: selection, hovered } = $derived(sharedSelection);
+  const { violatingOperations } = $derived(historyCheck);
 
   const id = $props.id();
-  let element: HTMLDivElement | undefined = $state();
   let scroller: HTMLDivElement | undefined = $state();
   let canvas: HTMLCanvasElement | undefined = $state();
   let clientWidth = $state(0);
@@ -67,18 +64,15 @@
   );
   const scrolls = $derived(scene.heightAll > frame.height - frame.top - frame.bottom + 1);
 
-  const panZoom = new PanZoom({ view: timelineWindow, element: () => element, frame: () => frame, click: selectBarAt, now: () => nowMicros, scrub: (micros) => onseektime(micros), scrolls: () => scrolls });
-  const pointer = $derived(panZoom.dragging ? null : panZoom.pointer);
+  const panZoom = new PanZoom({ frame: () => frame, click: selectBarAt, now: () => nowMicros, scrolls: () => scrolls });
+  const { pointer } = $derived(panZoom);
   const barHovered = $derived(pointer ? findBarAt(scene, pointer.x, pointer.y, lineHeight) : null);
   const hoveredId = $derived(hovered.kind === "operation" ? hovered.id : 0);
   const selected = $derived(selectedId > 0 ? operations.find((o) => o.id === selectedId) : undefined);
 
-  $effect(() => (element ? panZoom.listen(element) : undefined));
   $effect(() => {
     const what: Selection = barHovered ? { kind: "operation", id: barHovered.id } : { kind: "none" };
-    untrack(() => {
-      if (!isSameSelection(what, hovered)) onhover(what);
-    });
+    untrack(() => sharedSelection.hover(what));
   });
 
   // An operation selected elsewhere is scrolled into view here.
@@ -107,7 +101,7 @@
 
   function selectBarAt(at: { x: number; y: number }): void {
     const bar = findBarAt(scene, at.x, at.y, lineHeight);
-    onselect(bar && bar.id !== selectedId ? { kind: "operation", id: bar.id } : { kind: "none" });
+    sharedSelection.select(bar && bar.id !== selectedId ? { kind: "operation", id: bar.id } : { kind: "none" });
   }
 
   const steps: Readonly<Record<string, ChartStep>> = {
@@ -126,7 +120,7 @@
     event.preventDefault();
     event.stopPropagation();
     const to = stepToOperation(operations, selectedId, step, nowMicros);
-    if (to) onselect({ kind: "operation", id: to.id });
+    if (to) sharedSelection.select({ kind: "operation", id: to.id });
   }
 
   const tooltip = $derived.by(() => {
@@ -151,7 +145,7 @@
   );
 </script>
 
-<div class="time-chart" bind:this={element} bind:clientWidth bind:clientHeight>
+<div class="time-chart" bind:clientWidth bind:clientHeight>
   <div
     class="track"
     bind:this={scroller}
@@ -163,12 +157,8 @@
     class:dragging={panZoom.dragging}
     class:grabs={panZoom.grabs}
     onscroll={(e) => (scrolled = e.currentTarget.scrollTop)}
-    onpointerdown={panZoom.down}
-    onpointermove={panZoom.move}
-    onpointerup={panZoom.up}
-    onpointercancel={panZoom.up}
-    onpointerleave={panZoom.leave}
     {onkeydown}
+    {@attach panZoom.listen}
   >
     <canvas bind:this={canvas} aria-hidden="true" style:height="{height}px"></canvas>
     <div style:height="{Math.max(0, scene.heightAll + frame.top + frame.bottom - height)}px"></div>

@@ -1,6 +1,6 @@
 /** Paints the operations chart on a canvas. Each outcome has its own shape and its own colour. */
 import type { OperationOutcome } from "../../../model/operationOutcome";
-import { type PaintOptions, paintPlayhead, paintTicks } from "../chart/paintAxis";
+import { type PaintOptions, paintPlayhead, paintTicks, strokeLine } from "../chart/paintAxis";
 import { timeToX } from "../chart/timeAxis";
 import { besideMargin, labelMargin, type Bar, type OperationsScene } from "./operationsScene";
 
@@ -14,18 +14,7 @@ interface ChartHighlight {
 
 export const barHeight = 16;
 
-function outcomeColour({ palette }: PaintOptions, outcome: OperationOutcome): string {
-  switch (outcome) {
-    case "ok":
-      return palette.good;
-    case "refused":
-      return palette.bad;
-    case "unknown":
-      return palette.leader;
-    case "open":
-      return palette.follower;
-  }
-}
+const outcomeColours = { ok: "good", refused: "bad", unknown: "leader", open: "follower" } as const;
 
 export function paintOperations(ctx: CanvasRenderingContext2D, scene: OperationsScene, highlight: ChartHighlight, options: PaintOptions): void {
   const { frame, playheadX } = scene;
@@ -65,10 +54,7 @@ function paintGrid(ctx: CanvasRenderingContext2D, scene: OperationsScene, option
   for (const row of scene.rows) {
     if (row.top > bottom || row.top + row.height < frame.top) continue;
     const y = Math.round(row.top + row.height) - 0.5;
-    ctx.beginPath();
-    ctx.moveTo(frame.left, y);
-    ctx.lineTo(frame.width - frame.right, y);
-    ctx.stroke();
+    strokeLine(ctx, frame.left, y, frame.width - frame.right, y);
     ctx.font = `${row.workloadClient === 0 ? 600 : 400} ${12 * zoom}px ${palette.font}`;
     ctx.fillStyle = row.workloadClient === 0 ? palette.text : palette.muted;
     ctx.fillText(row.name, 12, row.top + row.height / 2);
@@ -88,7 +74,7 @@ function paintSlots(ctx: CanvasRenderingContext2D, { frame, window, slots, total
       if (counts[outcome] === 0) continue;
       const height = Math.max(1.5, ((row.height - 6) * counts[outcome]) / totalMax);
       ctx.globalAlpha = before * (outcome === "ok" ? 0.55 : 1);
-      ctx.fillStyle = outcomeColour(options, outcome);
+      ctx.fillStyle = options.palette[outcomeColours[outcome]];
       ctx.fillRect(x0, bottom - height, width, height);
       bottom -= height;
     }
@@ -119,7 +105,7 @@ function paintBars(ctx: CanvasRenderingContext2D, scene: OperationsScene, highli
 function paintBar(ctx: CanvasRenderingContext2D, scene: OperationsScene, bar: Bar, half: number, highlight: ChartHighlight, options: PaintOptions): void {
   const { palette } = options;
   const { frame } = scene;
-  const colour = outcomeColour(options, bar.outcome);
+  const colour = palette[outcomeColours[bar.outcome]];
   // Clip the bar, which may be far longer than the window.
   const x0 = Math.max(bar.x0, frame.left - 20);
   const x1 = Math.min(bar.x1, frame.width + 20);
@@ -179,9 +165,7 @@ function paintBarEnd(ctx: CanvasRenderingContext2D, bar: Bar, x0: number, x1: nu
       ctx.stroke();
       return;
     case "open":
-      ctx.moveTo(x0, bar.y - half);
-      ctx.lineTo(x0, bar.y + half);
-      ctx.stroke();
+      strokeLine(ctx, x0, bar.y - half, x0, bar.y + half);
   }
 }
 
