@@ -137,7 +137,7 @@
             onhover={(s) => sharedSelection.hover(s)}
             violatingStores={contributions.shows("checks") ? violatingStores() : []}
             reducedMotion={preferences.reducedMotion}
-            can={(capability) => onScreen.can(capability)}
+            can={onScreen.can}
             bind:partitioning={dialogs.partition}
             onchoose={(item) => (item.action ? act(item.action) : choose(item))}
             onaction={act}

@@ -10,14 +10,13 @@
     formatKeys,
     formatRequest,
     sortBySeverity,
+    splitAtOperations,
     verdictTitle,
     verdictTone,
   } from "../../model/describe";
   import { formatSeconds, joinSentences, toSentence } from "../../model/format";
-  import type { Operation } from "../../model/state";
   import { VerdictKind } from "../../pb/sessionpb/v1/session_pb";
   import { sharedSelection } from "../session/sharedSelection.svelte";
-  import OperationText from "./OperationText.svelte";
   import { historyCheck } from "./historyCheck.svelte";
 
   const operationsMax = 12;
@@ -25,11 +24,12 @@
   const check = $derived(historyCheck.state);
   const tones = { good: "good", bad: "bad", unsure: "wait" } as const;
   const symbols = { good: "✓", bad: "✕", unsure: "?" } as const;
-
-  function operation(id: bigint): Operation | undefined {
-    return historyCheck.operations.get(Number(id));
-  }
 </script>
+
+<!-- A sentence in which "operation 354" links to that operation. -->
+{#snippet withLinks(sentence: string)}
+  {#each splitAtOperations(sentence) as { text, operationId }, at (at)}{#if operationId > 0}<button class="as-link" type="button" onclick={() => sharedSelection.select({ kind: "operation", id: operationId })}>{text}</button>{:else}{text}{/if}{/each}
+{/snippet}
 
 <section class="verdict" aria-label={t("Linearizability check")}>
   <div class="head">
@@ -53,7 +53,7 @@
   {:else if check.kind === "done"}
     {@const verdict = check.verdict}
     <!-- A violation's message is shown with its key below. -->
-    {#if !verdict.keyVerdicts.some((f) => f.message === verdict.message && f.kind !== VerdictKind.LINEARIZABLE)}<p><OperationText text={verdict.message} /></p>{/if}
+    {#if !verdict.keyVerdicts.some((f) => f.message === verdict.message && f.kind !== VerdictKind.LINEARIZABLE)}<p>{@render withLinks(verdict.message)}</p>{/if}
     <p class="muted">{joinSentences([describeScope(verdict), t("The check covers the run up to {time}.", { time: formatSeconds(check.nowMicros) })])}</p>
     {@const findings = sortBySeverity(verdict.keyVerdicts)}
     <ul class="findings" aria-label={t("Results by key")}>
@@ -65,11 +65,11 @@
             <b>{formatKeys(finding)}</b>
             <span class="muted">{describeKeyVerdict(finding)}</span>
           </p>
-          {#if finding.kind !== VerdictKind.LINEARIZABLE && finding.message}<p><OperationText text={finding.message} /></p>{/if}
+          {#if finding.kind !== VerdictKind.LINEARIZABLE && finding.message}<p>{@render withLinks(finding.message)}</p>{/if}
           {#if finding.operationIds.length > 0}
             <ul class="operations" aria-label={t("Operations that are not linearizable, {keys}", { keys: formatKeys(finding) })}>
               {#each finding.operationIds.slice(0, operationsMax) as id (id)}
-                {@const o = operation(id)}
+                {@const o = historyCheck.operations.get(Number(id))}
                 <li>
                   <button
                     type="button"

@@ -30,16 +30,6 @@
     if (total === 0) shownViolation.reset();
   });
 
-  function describeEventAt(seq: number): string {
-    const event = eventAt(onScreen.history, seq);
-    return event ? event.description : t("event {number}", { number: formatCount(seq) });
-  }
-
-  function formatTimeAt(seq: number): string {
-    const event = eventAt(onScreen.history, seq);
-    return event ? formatSeconds(event.timeMicros) : "";
-  }
-
   function showEntry(index: number, storeId: number): void {
     if (!violation) return;
     const regionId = violation.regionId || onScreen.regionId;
@@ -77,6 +67,7 @@
       {#if violation.evidenceSeqs.length > 0}
         <ol aria-label={t("Related events")}>
           {#each evidence as seq (seq)}
+            {@const event = eventAt(onScreen.history, seq)}
             <li>
               <button
                 type="button"
@@ -85,8 +76,8 @@
                 title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
                 onclick={() => shownViolation.goTo(violation, seq)}
               >
-                <span class="time mono">{formatTimeAt(seq)}</span>
-                <span>{describeEventAt(seq)}</span>
+                <span class="time mono">{event ? formatSeconds(event.timeMicros) : ""}</span>
+                <span>{event ? event.description : t("event {number}", { number: formatCount(seq) })}</span>
               </button>
             </li>
           {/each}

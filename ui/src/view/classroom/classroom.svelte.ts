@@ -21,8 +21,7 @@ class Classroom {
   code = $state("");
   addresses = $state.raw<readonly string[]>([]);
   connected = $state(false);
-  /** Why this page is not in a class, in a sentence. */
-  /** As the server has said it, in English. */
+  /** Why this page is not in a class, as the server has said it, in English. */
   failure = $state("");
   /** A connection has failed, and no other has opened since. */
   #unreachable = $state(false);
@@ -196,13 +195,12 @@ class Classroom {
   }
 
   #connect(): void {
-    const url = new URL("./api/classroom", document.baseURI);
-    url.protocol = url.protocol.replace("http", "ws");
+    const url = websocketUrl("./api/classroom");
     this.#first = true;
-    this.#stopWatching ??= watchForProblem(url.href, (problem) => (this.#problem = problem));
+    this.#stopWatching ??= watchForProblem(url, (problem) => (this.#problem = problem));
     const { code } = this;
     const first = this.teaches ? { open: { code, secret: this.secret } } : { join: { code, device: this.device } };
-    const socket: WatchedSocket<string> = new WatchedSocket(url.href, {
+    const socket: WatchedSocket<string> = new WatchedSocket(url, {
       opened: () => {
         this.#forgetProblem();
         socket.send(JSON.stringify(first));
@@ -277,12 +275,10 @@ function listStores({ clusters }: Clusters): object {
   return clusters.map(({ id, lastStore, stores }) => ({ id, lastStore, stores: stores.map((s) => ({ id: s.id, server: s.server || undefined, joins: s.joins })) }));
 }
 
+const websocketUrl = (path: string): string => new URL(path, document.baseURI).href.replace(/^http/, "ws");
+
 /** The websocket at which the server shows a cluster to the class. */
-export function clusterUrl(id: string): string {
-  const url = new URL(`./api/classroom/live/${classroom.code}/${id}`, document.baseURI);
-  url.protocol = url.protocol.replace("http", "ws");
-  return url.href;
-}
+export const clusterUrl = (id: string): string => websocketUrl(`./api/classroom/live/${classroom.code}/${id}`);
 
 /** Is another one for each question and each round. Coming back to a question does not change it. */
 function roundOf(question: Question | null): string {

@@ -45,7 +45,6 @@ export interface Question {
   readonly results: readonly (readonly number[])[];
 }
 
-/** What the teacher has decided about all devices. */
 /** What a store is asked, for each device to word. The question's text says the same in English, for earlier pages and servers. */
 export interface VoteRequest {
   readonly candidate: number;
@@ -59,6 +58,7 @@ export interface VoteRequest {
   readonly votedFor: number;
 }
 
+/** What the teacher has decided about all devices. */
 export interface Rules {
   /** They cannot leave what the teacher shows. */
   readonly locked: boolean;

@@ -74,7 +74,7 @@
   /** Where the current line would be sent. An incomplete line counts as a command without a key. */
   const target = $derived.by((): CommandTarget => {
     const parsed = severalRegions && line.trim() !== "" ? parser?.parseCommand(line, limits) : null;
-    const target = parsed?.kind === "propose" ? routeParsed(parsed) : routeToRegion(0);
+    const target = parsed?.kind === "propose" ? routeToRegion(parsed.regionId, parsed.request) : routeToRegion(0);
     return parsed?.kind === "propose" && parsed.storeId > 0 ? { ...target, storeId: parsed.storeId } : target;
   });
   const candidates = $derived(offer ? [] : parser?.completeCommand(line, limits).slice(0, 8) ?? []);
@@ -121,17 +121,17 @@
     return routeCommand(cluster, cluster === onScreen.cluster ? onScreen.regions : listRegions(cluster), request, regionId, onScreen.regionId);
   }
 
-  function routeParsed(parsed: Extract<ParsedCommand, { kind: "propose" }>): CommandTarget {
-    return routeToRegion(parsed.regionId, parsed.request);
+  /** Reports whether the source has a capability, and otherwise says so. */
+  function supports(capability: Capability): boolean {
+    if (onScreen.can(capability)) return true;
+    error = toSentence(unsupportedReason(capability));
+    return false;
   }
 
-  async function sendProposal(parsed: Extract<ParsedCommand, { kind: "propose" }>): Promise<boolean> {
-    if (parsed.request.admin && !onScreen.can(Capability.CHANGE_REGIONS)) {
-      error = toSentence(unsupportedReason(Capability.CHANGE_REGIONS));
-      return false;
-    }
-    for (let i = 0; i < parsed.addStores; i++) if (!(await showOutcome(commands.act(addStore())))) return false;
-    const { regionId } = routeParsed(parsed);
+  async function sendProposal(parsed: Extract<ParsedCommand, { kind: "propose" }>): Promise<void> {
+    if (parsed.request.admin && !supports(Capability.CHANGE_REGIONS)) return;
+    for (let i = 0; i < parsed.addStores; i++) if (!(await showOutcome(commands.act(addStore())))) return;
+    const { regionId } = routeToRegion(parsed.regionId, parsed.request);
     // Show the region that the command is for.
     if (regionId !== onScreen.regionId) {
       showRegion(regionId);
@@ -139,7 +139,7 @@
     }
     // The client finds the region of a key itself, and continues a seek or scan in the next region unless one is named.
     const named = parsed.regionId > 0 || parsed.request.requests.length === 0;
-    return showOutcome(commands.act(propose(parsed.storeId, named ? forRegion(parsed.request, regionId) : parsed.request)));
+    await showOutcome(commands.act(propose(parsed.storeId, named ? forRegion(parsed.request, regionId) : parsed.request)));
   }
 
   const suggestion = $derived(
@@ -182,29 +182,22 @@
         reference.shown = "commands";
         break;
       case "clients":
-        if (!(await setClients(parsed))) return;
+        await setClients(parsed);
         break;
       case "recover":
-        if (!onScreen.can(Capability.CHECK_RECOVERY)) {
-          error = toSentence(unsupportedReason(Capability.CHECK_RECOVERY));
-          return;
-        }
-        dialogs.recovery = true;
+        if (supports(Capability.CHECK_RECOVERY)) dialogs.recovery = true;
         break;
       case "until":
-        if (!onScreen.can(Capability.WATCH)) {
-          error = toSentence(unsupportedReason(Capability.WATCH));
-          return;
-        }
+        if (!supports(Capability.WATCH)) return;
         if (cluster !== onScreen.cluster) {
           error = t("Conditions are only checked in this run, not in the other one.");
           return;
         }
-        if (!(await showOutcome(playback.pauseWhen(parsed.condition, parsed.once)))) return;
+        await showOutcome(playback.pauseWhen(parsed.condition, parsed.once));
         break;
       case "act":
         for (const action of [parsed.action, ...parsed.followUps]) {
-          const refusal = refusalReason(action, (capability) => onScreen.can(capability));
+          const refusal = refusalReason(action, onScreen.can);
           if (refusal) {
             error = t("Nothing was done: {refusal}.", { refusal });
             return;
@@ -214,23 +207,19 @@
         confirmation = toSentence(parsed.description);
         break;
       case "propose":
-        if (!(await sendProposal(parsed))) return;
+        await sendProposal(parsed);
         break;
     }
   }
 
   /** Changes the number of workload clients. */
-  async function setClients(parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<boolean> {
-    if (!onScreen.can(Capability.WORKLOADS)) {
-      error = toSentence(unsupportedReason(Capability.WORKLOADS));
-      return false;
-    }
+  async function setClients(parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<void> {
+    if (!supports(Capability.WORKLOADS)) return;
     const now = onScreen.config?.workloads ?? [];
     const all = parsed.workload === WorkloadKind.UNSPECIFIED;
     const next = all ? [] : withClients(now, parsed.workload, parsed.clients);
-    if (!(await showOutcome(commands.act(setWorkloads(next))))) return false;
+    if (!(await showOutcome(commands.act(setWorkloads(next))))) return;
     confirmation = t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) });
-    return true;
   }
 
   /** The core's reason for a refusal is shown below the command line. */

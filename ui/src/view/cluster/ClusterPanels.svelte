@@ -15,7 +15,7 @@
   const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
   const latency = $derived(onScreen.config?.network?.latencyMicros);
   const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros).length);
-  const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), (capability) => onScreen.can(capability)));
+  const partitionRefusal = $derived(refusalReason(partition(PartitionKind.SYMMETRIC, []), onScreen.can));
 </script>
 
 {#if !onScreen.lacks(Capability.WORKLOADS)}

@@ -7,7 +7,6 @@
   import { findPeer } from "../../model/regions";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
-  import { notices } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
 
@@ -39,13 +38,8 @@
       error = t("Enter a whole number of ticks from 1 to {ticksMax}.", { ticksMax });
       return;
     }
-    const id = storeId;
-    if ((await commands.act(setElectionTimeout(id, ticksWanted, onScreen.regionId))) === null) {
-      error = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
-      notices.current = null;
-      return;
-    }
-    dialogs.timeoutStoreId = 0;
+    error = await commands.actQuietly(setElectionTimeout(storeId, ticksWanted, onScreen.regionId));
+    if (!error) dialogs.timeoutStoreId = 0;
   }
 </script>
 

@@ -1,5 +1,6 @@
 <!-- The active faults, each with a button that repairs it, and one that repairs all of them. -->
 <script lang="ts">
+  import { MediaQuery } from "svelte/reactivity";
   import { t, tn } from "../../i18n";
   import { listActiveFaults, type Fault } from "../../model/actions/activeFaults";
   import { heal } from "../../model/actions/builders";
@@ -12,13 +13,8 @@
 
   const shownMax = 20;
   /** Touch screens need other instructions than a mouse. */
-  const touchScreen = matchMedia("(pointer: coarse)");
-  let touch = $state(touchScreen.matches);
-  $effect(() => {
-    const read = () => (touch = touchScreen.matches);
-    touchScreen.addEventListener("change", read);
-    return () => touchScreen.removeEventListener("change", read);
-  });
+  const touchScreen = new MediaQuery("(pointer: coarse)");
+  const touch = $derived(touchScreen.current);
   /** Instructions for the faults that this source supports. */
   const instructions = $derived.by(() => {
     const links = !onScreen.lacks(Capability.CHANGE_LINKS);
@@ -29,14 +25,13 @@
     if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
     return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
-  const can = (capability: Capability) => onScreen.can(capability);
   const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros));
-  const healRefusal = $derived(refusalReason(heal(), can));
+  const healRefusal = $derived(refusalReason(heal(), onScreen.can));
 
   const canRepair = (fault: Fault) => !contributions.of("awaitDevices")?.includes(fault.storeId);
 
   function repairRefusal(fault: Fault): string {
-    return fault.actions.map((action) => refusalReason(action, can)).find((refusal) => refusal !== "") ?? "";
+    return fault.actions.map((action) => refusalReason(action, onScreen.can)).find((refusal) => refusal !== "") ?? "";
   }
 
   async function repair(fault: Fault): Promise<void> {

@@ -13,7 +13,6 @@
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
-  import { notices } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Dialog from "../widgets/Dialog.svelte";
 
@@ -73,12 +72,8 @@
     const config = onScreen.config ?? null;
     const directions = bothDirections ? [direction, { from: direction.to, to: direction.from }] : [direction];
     const links = directions.map((w) => linkToProto({ ...linkState(config, w.from, w.to), network }));
-    if ((await commands.act(setLinks(links))) === null) {
-      error = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
-      notices.current = null;
-      return;
-    }
-    dialogs.link = null;
+    error = await commands.actQuietly(setLinks(links));
+    if (!error) dialogs.link = null;
   }
 
   async function submit(event: SubmitEvent): Promise<void> {

@@ -1,27 +1,23 @@
 <script lang="ts">
-  import { clone } from "@bufbuild/protobuf";
   import { t } from "../../i18n";
-  import { setDisk, setNetwork } from "../../model/actions/builders";
+  import { setDisk, setNetwork, type Action } from "../../model/actions/builders";
   import { formatPercent } from "../../model/describe";
   import { formatDuration } from "../../model/format";
-  import { DiskSchema, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
+  import type { Network } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import type { GlossaryKey } from "../widgets/glossary";
   import { termName } from "../widgets/termName";
-  import { sliderStops, nearestStop } from "./sliderStops";
-
-  type Name = "latency" | "jitter" | "loss" | "write" | "fsync";
 
   interface SliderSetting {
-    readonly name: Name;
     readonly term: GlossaryKey;
     readonly value: number;
     readonly stops: readonly number[];
     readonly enabled: boolean;
     readonly format: (value: number) => string;
+    readonly set: (value: number) => Action;
   }
 
   const network = $derived(onScreen.config?.network);
@@ -32,77 +28,77 @@
 
   const sliders = $derived.by((): SliderSetting[] => {
     if (!network || !disk || !limits) return [];
-    const latency = Number(network.latencyMicros);
+    const [latency, jitter, latencyMin] = [network.latencyMicros, network.jitterMicros, limits.latencyMicrosMin].map(Number);
+    // A message cannot arrive before it was sent.
+    const jitterMax = (latency: number) => Math.max(0, latency - latencyMin);
+    // Keep the settings that have no slider.
+    const changeNetwork = (changed: Partial<Network>) => setNetwork({ ...network, ...changed });
+    const diskSlider = (term: GlossaryKey, field: "writeMicros" | "fsyncMicros"): SliderSetting => ({
+      term,
+      value: Number(disk[field]),
+      stops: sliderStops(0, Number(limits.diskMicrosMax)),
+      enabled: canDisk,
+      format: formatDuration,
+      set: (v) => setDisk({ ...disk, [field]: BigInt(v) }),
+    });
     return [
       {
-        name: "latency",
         term: "latency",
         value: latency,
-        stops: sliderStops(Number(limits.latencyMicrosMin), Number(limits.latencyMicrosMax)),
+        stops: sliderStops(latencyMin, Number(limits.latencyMicrosMax)),
         enabled: canNetwork,
         format: formatDuration,
+        set: (v) => changeNetwork({ latencyMicros: BigInt(v), jitterMicros: BigInt(Math.min(jitter, jitterMax(v))) }),
       },
       {
-        name: "jitter",
         term: "jitter",
-        value: Number(network.jitterMicros),
-        // A message cannot arrive before it was sent.
-        stops: sliderStops(0, Math.max(0, latency - Number(limits.latencyMicrosMin))),
+        value: jitter,
+        stops: sliderStops(0, jitterMax(latency)),
         enabled: canNetwork,
         format: (v) => `±${formatDuration(v)}`,
+        set: (v) => changeNetwork({ jitterMicros: BigInt(v) }),
       },
       {
-        name: "loss",
         term: "loss",
         value: network.lossPpm,
         stops: [0, 5e3, 1e4, 2e4, 5e4, 1e5, 1.5e5, 2e5, 3e5, 4e5, 5e5, 6e5, 8e5, 1e6].filter((v) => v <= limits.lossPpmMax),
         enabled: canNetwork,
         format: formatPercent,
+        set: (lossPpm) => changeNetwork({ lossPpm }),
       },
-      {
-        name: "write",
-        term: "write",
-        value: Number(disk.writeMicros),
-        stops: sliderStops(0, Number(limits.diskMicrosMax)),
-        enabled: canDisk,
-        format: formatDuration,
-      },
-      {
-        name: "fsync",
-        term: "fsync",
-        value: Number(disk.fsyncMicros),
-        stops: sliderStops(0, Number(limits.diskMicrosMax)),
-        enabled: canDisk,
-        format: formatDuration,
-      },
+      diskSlider("write", "writeMicros"),
+      diskSlider("fsync", "fsyncMicros"),
     ];
   });
 
+  /** The stops of a slider that covers several orders of magnitude: 1, 2, 3, 5 and 7.5 times each power of ten. */
+  function sliderStops(min: number, max: number): number[] {
+    const stops = [min];
+    for (let power = 100; power <= max; power *= 10) {
+      for (const factor of [1, 2, 3, 5, 7.5]) {
+        const stop = power * factor;
+        if (stop > min && stop < max) stops.push(stop);
+      }
+    }
+    if (max > min) stops.push(max);
+    return stops;
+  }
+
+  /** The index of the stop nearest to a value. */
+  function nearestStop(stops: readonly number[], value: number): number {
+    const distances = stops.map((stop) => Math.abs(stop - value));
+    return distances.indexOf(Math.min(...distances));
+  }
+
   /** The value shown while the user drags, before the cluster has applied it. */
-  let dragged = $state.raw<{ name: Name; value: number } | null>(null);
+  let dragged = $state.raw<{ term: GlossaryKey; value: number } | null>(null);
 
   function shown(slider: SliderSetting): number {
-    return dragged?.name === slider.name ? dragged.value : slider.value;
+    return dragged?.term === slider.term ? dragged.value : slider.value;
   }
 
   async function change(slider: SliderSetting, at: number): Promise<void> {
-    const value = BigInt(slider.stops[at]);
-    if (slider.name === "write" || slider.name === "fsync") {
-      const next = clone(DiskSchema, disk!);
-      if (slider.name === "write") next.writeMicros = value;
-      else next.fsyncMicros = value;
-      await commands.act(setDisk(next));
-    } else {
-      // Keep the settings that have no slider.
-      const next = clone(NetworkSchema, network!);
-      if (slider.name === "latency") {
-        next.latencyMicros = value;
-        const jitterMax = value - limits!.latencyMicrosMin;
-        if (next.jitterMicros > jitterMax) next.jitterMicros = jitterMax;
-      } else if (slider.name === "jitter") next.jitterMicros = value;
-      else next.lossPpm = Number(value);
-      await commands.act(setNetwork(next));
-    }
+    await commands.act(slider.set(slider.stops[at]));
     dragged = null;
   }
 </script>
@@ -111,7 +107,7 @@
   <p class="muted">{t("The settings will appear when the cluster starts.")}</p>
 {/if}
 <div class="sliders">
-  {#each sliders as slider (slider.name)}
+  {#each sliders as slider (slider.term)}
     <div class="slider">
       <span class="muted"><GlossaryTerm of={slider.term} /></span>
       <input
@@ -123,7 +119,7 @@
         step="1"
         value={nearestStop(slider.stops, shown(slider))}
         disabled={!slider.enabled || slider.stops.length < 2}
-        oninput={(e) => (dragged = { name: slider.name, value: slider.stops[e.currentTarget.valueAsNumber] })}
+        oninput={(e) => (dragged = { term: slider.term, value: slider.stops[e.currentTarget.valueAsNumber] })}
         onchange={(e) => void change(slider, e.currentTarget.valueAsNumber)}
       />
       <span class="mono value" aria-hidden="true">{slider.format(shown(slider))}</span>

@@ -36,7 +36,7 @@
   }
 
   function menuItems(store: Store): readonly MenuItem[] {
-    const actions = storeActions(onScreen.cluster, store, onScreen.regionId, (capability) => onScreen.can(capability), onScreen.nowMicros, contributions.of("awaitDevices"));
+    const actions = storeActions(onScreen.cluster, store, onScreen.regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices"));
     const why = whyItem(() => sharedSelection.askWhy({ kind: "store", id: store.id }));
     if (!onScreen.can(Capability.STEP)) return [...actions, why];
     const refusal = store.up ? "" : t("it is down");

@@ -8,9 +8,9 @@ import { partNames } from "../../model/inside/parts";
 import type { Cluster } from "../../model/state";
 import { insideAt } from "../stageArea/insideAt";
 import InsideFigure from "../inside/InsideFigure.svelte";
-import { layoutInside } from "../inside/insideLayout";
-import { newMeasure } from "../inside/measureText";
+import { layoutInside, type Measure } from "../inside/insideLayout";
 import type { Theme } from "../session/preferences.svelte";
+import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { readTheme } from "./logsFigure";
 import type { Figure } from "./picture";
 import { copyElements, newElement, portableFonts } from "./standaloneSvg";
@@ -27,7 +27,7 @@ export async function prepareInsideFigures(
   theme: Theme,
   signal?: AbortSignal,
 ): Promise<(at: number) => Figure> {
-  const measure = newMeasure();
+  const measure: Measure = (text, isMono) => canvasTheme.measure(text, 12, isMono ? "mono" : "plain");
   const models = [];
   let needed: readonly number[] = [];
   for (const cluster of clusters) {

@@ -11,6 +11,7 @@ import { buildScene } from "../timeline/messages/diagramScene";
 import { describeScene } from "../timeline/messages/hitTest";
 import { paintDiagram } from "../timeline/messages/paintDiagram";
 import { canvasTheme, readPalette } from "../widgets/canvasTheme.svelte";
+import { readTheme } from "./logsFigure";
 import type { Figure } from "./picture";
 import { SvgCanvas } from "./svgCanvas";
 
@@ -28,11 +29,7 @@ interface Shown {
 }
 
 export function drawTimeline({ summary, history, cluster, regionId, nowMicros, selection, trace }: Shown, theme: Theme): Figure {
-  const themed = document.createElement("div");
-  themed.dataset.theme = theme;
-  document.body.append(themed);
-  const palette = readPalette(themed);
-  themed.remove();
+  const palette = readPalette(readTheme(theme));
   const height = 50 + laneHeight * cluster.stores.length;
   const frame = { width, height, left: 44, right: 14, top: 22, bottom: 28 };
   const stores = cluster.stores.map((s) => s.id);

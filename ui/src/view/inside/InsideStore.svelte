@@ -12,8 +12,7 @@
   import type { Cluster } from "../../model/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import InsideFigure from "./InsideFigure.svelte";
-  import { layoutInside } from "./insideLayout";
-  import { newMeasure } from "./measureText";
+  import { layoutInside, type Measure } from "./insideLayout";
   import PartExplanation from "./PartExplanation.svelte";
   import { ShownInside, type InsideAt } from "./shownInside.svelte";
 
@@ -38,7 +37,7 @@
 
   const id = $props.id();
   const idOf = (part: PartName): string => `${id}-${part}`;
-  const measure = newMeasure();
+  const measure: Measure = (text, isMono) => canvasTheme.measure(text, 12, isMono ? "mono" : "plain");
   const shown = new ShownInside();
   const { model } = $derived(shown);
 

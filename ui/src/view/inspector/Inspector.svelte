@@ -1,6 +1,6 @@
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { messageActions } from "../../model/actions/faultActions";
+  import { linkActions, messageActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
   import { describeMissingEntry, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/describe";
   import { formatCount, formatDuration, formatSeconds, formatSeries, formatSize } from "../../model/format";
@@ -21,18 +21,12 @@
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import StoreDetails from "./StoreDetails.svelte";
   import WhyLink from "./WhyLink.svelte";
-  import { reference } from "../session/reference.svelte";
 
   interface Props {
     onchoose: (action: MenuAction) => void;
   }
 
   const { onchoose }: Props = $props();
-
-  // A selection takes the place of the legend or the list of commands.
-  $effect(() => {
-    if (sharedSelection.selected.kind !== "none") reference.shown = "none";
-  });
 
   const cluster = $derived(onScreen.cluster);
   const selected = $derived(sharedSelection.selected);
@@ -42,18 +36,11 @@
     const id = selected.kind === "store" ? selected.id : (findLeader(cluster, regionId)?.storeId ?? cluster.stores[0]?.id);
     return cluster.stores.find((s) => s.id === id);
   });
-  const messageInFlight = $derived.by(() => {
-    if (selected.kind !== "message") return undefined;
-    return cluster.messages.find((m) => m.id === selected.id);
-  });
-  const message = $derived.by(() => {
-    if (selected.kind !== "message") return undefined;
-    return messageInFlight ?? onScreen.history.flights.find((f) => f.id === selected.id)?.message;
-  });
-  const flight = $derived.by(() => {
-    if (selected.kind !== "message") return undefined;
-    return onScreen.history.flights.find((f) => f.id === selected.id);
-  });
+  const messageInFlight = $derived(selected.kind === "message" ? cluster.messages.find((m) => m.id === selected.id) : undefined);
+  const flight = $derived(selected.kind === "message" ? onScreen.history.flights.find((f) => f.id === selected.id) : undefined);
+  const message = $derived(messageInFlight ?? flight?.message);
+  /** The peer that the selected entry belongs to. */
+  const peer = $derived(selected.kind === "entry" ? findPeer(cluster.stores.find((s) => s.id === selected.storeId), selected.regionId) : undefined);
   const operations = $derived(selected.kind === "operation" ? mergeOperations(onScreen.history.operations, historyCheck.operations) : []);
   const operation = $derived(selected.kind === "operation" ? operations.find((o) => o.id === selected.id) : undefined);
   const event = $derived(selected.kind === "event" ? eventAt(onScreen.history, selected.seq) : undefined);
@@ -98,10 +85,6 @@
 
   const entryRows = $derived.by((): Row[] => {
     if (selected.kind !== "entry") return [];
-    const peer = findPeer(
-      cluster.stores.find((s) => s.id === selected.storeId),
-      selected.regionId,
-    );
     const entry = findEntry(peer, selected.index);
     if (!peer || !entry) return [];
     return [
@@ -114,15 +97,6 @@
       [t("held by"), formatSeries(storesWithEntry(cluster, selected.regionId, entry).map((s) => storeName(s.id)))],
     ];
   });
-
-  const missingDescription = $derived.by(() => {
-    if (selected.kind !== "entry") return "";
-    const peer = findPeer(
-      cluster.stores.find((s) => s.id === selected.storeId),
-      selected.regionId,
-    );
-    return describeMissingEntry(selected.storeId, peer, selected.index);
-  });
 </script>
 
 <LazyComponent wanted={sharedSelection.details === "why"} load={() => import("./Why.svelte")}>
@@ -130,28 +104,30 @@
 </LazyComponent>
 <LazyComponent wanted={sharedSelection.details === "quorum"} load={() => import("./Quorum.svelte")} />
 {#snippet why()}<WhyLink about={selected} />{/snippet}
+
+{#snippet buttons(actions: readonly MenuAction[])}
+  <div class="button-row">
+    {#each actions as action, at (at)}
+      <button
+        class="btn"
+        type="button"
+        disabled={action.refusal !== ""}
+        title={action.refusal || action.detail}
+        onclick={() => onchoose(action)}>{action.name}</button
+      >
+    {/each}
+  </div>
+{/snippet}
 <div class="inspector" hidden={sharedSelection.details !== "properties"}>
   {#if selected.kind === "message" && message}
     <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)} />
-    {#if messageInFlight}
-      <div class="button-row">
-        {#each messageActions(messageInFlight, (capability) => onScreen.can(capability), onScreen.nowMicros) as action, at (at)}
-          <button
-            class="btn"
-            type="button"
-            disabled={action.refusal !== ""}
-            title={action.refusal || action.detail}
-            onclick={() => onchoose(action)}>{action.name}</button
-          >
-        {/each}
-      </div>
-    {/if}
+    {#if messageInFlight}{@render buttons(messageActions(messageInFlight, onScreen.can, onScreen.nowMicros))}{/if}
   {:else if selected.kind === "entry"}
     {#if entryRows.length > 0}
       <PropertyList title={t("Entry {index} on {store}", { index: selected.index, store: storeName(selected.storeId) })} more={why} rows={entryRows} />
       <CommitBlockerList regionId={selected.regionId} storeId={selected.storeId} index={selected.index} />
     {:else}
-      <p class="muted">{missingDescription}</p>
+      <p class="muted">{describeMissingEntry(selected.storeId, peer, selected.index)}</p>
     {/if}
   {:else if selected.kind === "event" && event}
     <PropertyList
@@ -177,7 +153,10 @@
   {/if}
   <LazyComponent wanted={selected.kind === "link"} load={() => import("./LinkDetails.svelte")}>
     {#snippet children(LinkDetails)}
-      {#if selected.kind === "link"}<LinkDetails a={selected.a} b={selected.b} {onchoose} />{/if}
+      {#if selected.kind === "link"}
+        <LinkDetails a={selected.a} b={selected.b} />
+        {@render buttons(linkActions(cluster, selected.a, selected.b, onScreen.can))}
+      {/if}
     {/snippet}
   </LazyComponent>
   <LazyComponent wanted={operation !== undefined} load={() => import("./OperationDetails.svelte")}>

@@ -1,14 +1,14 @@
 <!-- The symbols that the stage shows, each with its meaning; on request, all symbols and terms. -->
 <script lang="ts">
   import { say, t } from "../../i18n";
-  import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+  import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
   import type { DisplayRole } from "../../model/members";
   import { onScreen } from "../session/onScreen.svelte";
   import { termName } from "../widgets/termName";
   import RoleMark from "../stage/stores/RoleMark.svelte";
   import { glossary, type GlossaryKey } from "../widgets/glossary";
   import { messageShape, shapePath } from "../stage/messages/messageShape";
-  import { seenSymbols } from "./seenSymbols";
+  import { messageTerms, seenSymbols } from "./seenSymbols";
 
   /** Paths drawn on top of each other, each with its own class. */
   type Symbol = readonly (readonly [className: string, path: string])[];
@@ -52,12 +52,7 @@
     {
       title: t("Messages"),
       items: [
-        messageItem("append", MessageType.APPEND),
-        messageItem("append response", MessageType.APPEND_RESPONSE),
-        messageItem("heartbeat", MessageType.HEARTBEAT),
-        messageItem("pre-vote", MessageType.PRE_VOTE),
-        messageItem("vote", MessageType.VOTE),
-        messageItem("snapshot", MessageType.SNAPSHOT),
+        ...[...messageTerms].map(([type, term]) => messageItem(term, type)),
         { term: "refused", symbol: [["bad", `${circle(5)}M-3.2 3.2L3.2 -3.2`]] },
         { term: "lost", symbol: [["bad", "M-4.5 -4.5L4.5 4.5M-4.5 4.5L4.5 -4.5"]] },
         { term: "held", symbol: [["held", circle(6.5)], ["bars", "M-2 -3V3M2 -3V3"]] },

@@ -1,13 +1,10 @@
-<!-- A link in the inspector: the state of both directions, its messages in flight and its actions. -->
+<!-- A link in the inspector: the state of both directions, and its messages in flight. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
-  import { linkActions } from "../../model/actions/faultActions";
-  import type { MenuAction } from "../../model/actions/membershipActions";
   import { describeRareSettings, formatPercent, storeName, linkLabel } from "../../model/describe";
   import { formatDuration, joinFacts } from "../../model/format";
   import { linkState, type LinkState } from "../../model/linkState";
   import { type Network } from "../../pb/sessionpb/v1/fault_pb";
-  import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { onScreen } from "../session/onScreen.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
   import { termName } from "../widgets/termName";
@@ -16,13 +13,11 @@
   interface Props {
     a: number;
     b: number;
-    onchoose: (action: MenuAction) => void;
   }
 
-  const { a, b, onchoose }: Props = $props();
+  const { a, b }: Props = $props();
   const config = $derived(onScreen.config ?? null);
   const directions = $derived([linkState(config, a, b), linkState(config, b, a)]);
-  const actions = $derived(linkActions(onScreen.cluster, a, b, (capability: Capability) => onScreen.can(capability)));
 
   function stateRow({ from, to, cut, clogged }: LinkState): Row {
     const state = joinFacts([cut && termName("cut"), clogged && termName("clogged")]) || tc("a link", "open");
@@ -52,14 +47,3 @@
 {#snippet why()}{#if directions.some((d) => d.cut || d.clogged)}<WhyLink about={{ kind: "link", a, b }} />{/if}{/snippet}
 <PropertyList title={t("Link {link}", { link: `${storeName(a)} – ${storeName(b)}` })} more={why} rows={rows(directions[0])} />
 <PropertyList title={t("Opposite direction")} rows={rows(directions[1])} />
-<div class="button-row">
-  {#each actions as action, at (at)}
-    <button
-      class="btn"
-      type="button"
-      disabled={action.refusal !== ""}
-      title={action.refusal || action.detail}
-      onclick={() => onchoose(action)}>{action.name}</button
-    >
-  {/each}
-</div>

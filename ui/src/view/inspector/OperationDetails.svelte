@@ -48,20 +48,16 @@
     if (historyCheck.violatingOperations.has(operation.id)) list.push([tc("noun", "check"), t("not linearizable")]);
     return list;
   });
-
-  function go(seq: number): void {
-    void playback.seek(seq);
-  }
 </script>
 
 <Why {about} until={span.endedSeq > 0 ? Infinity : eventList.seq} />
 <PropertyList title={t("Operation {number}", { number: formatCount(operation.id) })} {rows} />
 <div class="button-row">
   {#if span.startedSeq > 0 && canGo}
-    <button class="btn" type="button" disabled={onScreen.seq === span.startedSeq} onclick={() => go(span.startedSeq)}>{tc("of an operation", "Go to start")}</button>
+    <button class="btn" type="button" disabled={onScreen.seq === span.startedSeq} onclick={() => void playback.seek(span.startedSeq)}>{tc("of an operation", "Go to start")}</button>
   {/if}
   {#if span.endedSeq > 0 && canGo}
-    <button class="btn" type="button" disabled={onScreen.seq === span.endedSeq} onclick={() => go(span.endedSeq)}>{t("Go to response")}</button>
+    <button class="btn" type="button" disabled={onScreen.seq === span.endedSeq} onclick={() => void playback.seek(span.endedSeq)}>{t("Go to response")}</button>
   {/if}
   {#each attempts as other, at (other.id)}
     {#if other.id !== operation.id}

@@ -19,7 +19,6 @@
   import { termName } from "../widgets/termName";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
-  import SnapshotProgress from "./SnapshotProgress.svelte";
   import WhyLink from "./WhyLink.svelte";
 
   interface Props {
@@ -144,7 +143,15 @@
 {#if transfers.length > 0}
   <section aria-label={t("Snapshots in progress")}>
     <h2><GlossaryTerm of="snapshot" label={t("Snapshots in progress")} /></h2>
-    <SnapshotProgress {transfers} storeId={store.id} />
+    {#each transfers as { id, from, to, index, bytesDone, bytesTotal } (`${from}/${id}`)}
+      <div class="transfer">
+        <label for="snapshot-{from}-{id}">
+          {from === store.id ? t("To {store}: state at entry {index}", { store: storeName(to), index }) : t("From {store}: state at entry {index}", { store: storeName(from), index })}
+        </label>
+        <progress id="snapshot-{from}-{id}" max={Math.max(1, bytesTotal)} value={bytesDone}></progress>
+        <span class="mono muted">{t("{size} of {total} received", { size: formatSize(bytesDone), total: formatSize(bytesTotal) })}</span>
+      </div>
+    {/each}
   </section>
 {/if}
 
@@ -257,5 +264,33 @@
   p :global(code) {
     font: 0.925rem/1.4 var(--mono);
     color: var(--text);
+  }
+
+  .transfer {
+    display: flex;
+    flex-direction: column;
+    gap: 0.25rem;
+  }
+
+  progress {
+    appearance: none;
+    width: 100%;
+    height: 8px;
+    border: 0;
+    border-radius: 4px;
+    overflow: hidden;
+    background: var(--line);
+  }
+
+  progress::-webkit-progress-bar {
+    background: var(--line);
+  }
+
+  progress::-webkit-progress-value {
+    background: var(--snapshot);
+  }
+
+  progress::-moz-progress-bar {
+    background: var(--snapshot);
   }
 </style>

@@ -6,14 +6,15 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { GlossaryKey } from "../widgets/glossary";
 
-const messageTerms: Partial<Record<MessageType, GlossaryKey>> = {
-  [MessageType.APPEND]: "append",
-  [MessageType.APPEND_RESPONSE]: "append response",
-  [MessageType.HEARTBEAT]: "heartbeat",
-  [MessageType.PRE_VOTE]: "pre-vote",
-  [MessageType.VOTE]: "vote",
-  [MessageType.SNAPSHOT]: "snapshot",
-};
+/** In the order of the legend. */
+export const messageTerms = new Map<MessageType, GlossaryKey>([
+  [MessageType.APPEND, "append"],
+  [MessageType.APPEND_RESPONSE, "append response"],
+  [MessageType.HEARTBEAT, "heartbeat"],
+  [MessageType.PRE_VOTE, "pre-vote"],
+  [MessageType.VOTE, "vote"],
+  [MessageType.SNAPSHOT, "snapshot"],
+]);
 
 const roleTerms: Partial<Record<Role, GlossaryKey>> = {
   [Role.LEADER]: "leader",
@@ -35,7 +36,7 @@ export function seenSymbols(cluster: Cluster, history: History): ReadonlySet<Glo
     addIf(peer.firstIndex > 1, "compacted");
   }
   for (const { type, message, outcome, pathSegments } of history.flights) {
-    const term = messageTerms[type];
+    const term = messageTerms.get(type);
     if (term) seen.add(term);
     addIf(message.reject, "refused");
     addIf(outcome === "lost", "lost");

@@ -8,6 +8,7 @@
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
@@ -125,7 +126,7 @@
               <p class="muted">{t("Type a command below the store.")}</p>
             {:else if learn.player.actions === 0}<p class="muted">{touch ? t("Type a command below the stage, or press and hold a store.") : t("Type a command below the stage, or right-click a store.")}</p>{/if}
             <div class="help">
-              <button class="btn icon" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} onclick={() => learn.togglePlay()}>
+              <button class="btn icon" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} onclick={() => playback.toggle()}>
                 {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
               </button>
               {#if learn.player.hints < step.task.hints.length}

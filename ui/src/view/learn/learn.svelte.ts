@@ -153,11 +153,6 @@ class Learn {
     if (!this.classVote?.follows && !this.starting) await this.current?.player.back();
   }
 
-  togglePlay(): void {
-    if (onScreen.playing) playback.pause();
-    else playback.play();
-  }
-
   /** Resolves with a sentence if there is no list of lessons. */
   async loadCatalog(): Promise<string> {
     if (this.catalog) return "";

@@ -76,8 +76,8 @@
     <p class="muted">
       {t("The role, term, log and keys of every store are always shown. Choose for which regions, stores and message types you also want to see each event. Your choice applies from now on, also after a reconnect.")}
     </p>
-    <FilterFields legend={t("Regions")} all={t("All, including new ones")} some={t("Only some")} items={regions} first={onScreen.regionId} bind:chosen={() => draft.regions, (regions) => (draft = { ...draft, regions })} />
-    <FilterFields legend={t("Stores")} all={t("All, including new ones")} some={t("Only some")} items={stores} first={storeFirst} bind:chosen={() => draft.stores, (stores) => (draft = { ...draft, stores })} />
+    <FilterFields legend={t("Regions")} items={regions} first={onScreen.regionId} bind:chosen={() => draft.regions, (regions) => (draft = { ...draft, regions })} />
+    <FilterFields legend={t("Stores")} items={stores} first={storeFirst} bind:chosen={() => draft.stores, (stores) => (draft = { ...draft, stores })} />
     <fieldset>
       <legend>{t("Messages")}</legend>
       <div class="quick">

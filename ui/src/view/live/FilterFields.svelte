@@ -1,5 +1,7 @@
 <!-- Chooses all items of a kind, or only some of the known ones. The surrounding dialog styles the fields. -->
 <script lang="ts">
+  import { t } from "../../i18n";
+
   interface Item {
     readonly id: number;
     readonly name: string;
@@ -8,10 +10,6 @@
 
   interface Props {
     legend: string;
-    /** For example "all regions, including new ones". */
-    all: string;
-    /** For example "only these". */
-    some: string;
     items: readonly Item[];
     /** null: all. Ascending. */
     chosen: readonly number[] | null;
@@ -19,7 +17,7 @@
     first: number;
   }
 
-  let { legend, all, some, items, chosen = $bindable(), first }: Props = $props();
+  let { legend, items, chosen = $bindable(), first }: Props = $props();
   const id = $props.id();
 
   function toggle(item: number): void {
@@ -32,8 +30,8 @@
 <fieldset>
   <legend>{legend}</legend>
   <div class="row">
-    <label><input type="radio" name="{id}-which" checked={chosen === null} onchange={() => (chosen = null)} />{all}</label>
-    <label><input type="radio" name="{id}-which" checked={chosen !== null} onchange={() => (chosen = items.some((i) => i.id === first) ? [first] : [])} />{some}</label>
+    <label><input type="radio" name="{id}-which" checked={chosen === null} onchange={() => (chosen = null)} />{t("All, including new ones")}</label>
+    <label><input type="radio" name="{id}-which" checked={chosen !== null} onchange={() => (chosen = items.some((i) => i.id === first) ? [first] : [])} />{t("Only some")}</label>
   </div>
   {#if chosen}
     <div class="items">

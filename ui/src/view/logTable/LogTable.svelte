@@ -22,6 +22,7 @@
     width: number;
     /** The table has the height of this many rows, for as long as its rows fit into that. */
     rowsReserved: number;
+    /** The logs are known only as far as real stores have reported them. */
     isReported?: boolean;
     selection: Selection;
     hovered: Selection;

@@ -1,31 +1,22 @@
 <!-- The logs of the run on the stage, and those of a run that it is compared with. -->
 <script lang="ts">
+  import type { ComponentProps } from "svelte";
   import { t } from "../../i18n";
-  import type { Named, Part } from "../../lesson/lesson";
   import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
   import { noSelection, type Selection } from "../../model/selection";
   import { noCluster, type Cluster } from "../../model/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import LogTable from "./LogTable.svelte";
 
-  interface Props {
+  interface Props extends Omit<ComponentProps<typeof LogTable>, "logs" | "name" | "width" | "rowsReserved"> {
     cluster: Cluster;
-    regionId: number;
     /** The other run, and the titles of both. */
     compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
     /** It is directly below the stage of a lesson. */
     guided?: boolean;
-    /** The logs are known only as far as real stores have reported them. */
-    isReported?: boolean;
-    selection: Selection;
-    hovered: Selection;
-    pointsAt?: readonly Part[];
-    named?: readonly Named[];
-    onselect: (selection: Selection) => void;
-    onhover: (selection: Selection) => void;
   }
 
-  const { cluster, regionId, compared, guided = false, isReported = false, selection, onselect, ...forTables }: Props = $props();
+  const { cluster, regionId, compared, guided = false, selection, onselect, ...forTables }: Props = $props();
   const isComparing = $derived(compared !== undefined);
   const title = $derived(compared?.title);
   const ownTitle = $derived(compared?.ownTitle);
@@ -64,7 +55,6 @@
         name={heading && t("Logs: {run}", { run: heading })}
         width={(widths[at] || 360) / canvasTheme.zoom}
         {rowsReserved}
-        {isReported}
         selection={isSelectable(selection) ? selection : noSelection}
         onselect={(chosen) => isSelectable(chosen) && onselect(chosen)}
         {...forTables}

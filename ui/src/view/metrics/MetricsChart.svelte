@@ -1,6 +1,6 @@
 <!-- One chart, drawn by uPlot in the theme's colours. -->
 <script lang="ts">
-  import { onMount, untrack } from "svelte";
+  import { untrack } from "svelte";
   import uPlot from "uplot";
   import "uplot/dist/uPlot.min.css";
   import { preferences } from "../session/preferences.svelte";
@@ -19,14 +19,7 @@
 
   const data = $derived<uPlot.AlignedData>([[...chart.seconds], ...chart.series.map((s) => [...s.values])]);
 
-  onMount(() => {
-    const observer = new ResizeObserver(([entry]) => {
-      width = Math.floor(entry.contentRect.width);
-      height = Math.floor(entry.contentRect.height);
-    });
-    observer.observe(box);
-    return () => observer.disconnect();
-  });
+  const resize = (room: DOMRectReadOnly) => ([width, height] = [Math.floor(room.width), Math.floor(room.height)]);
 
   // Redraw when the theme changes, because the chart uses its colours.
   $effect(() => {
@@ -34,10 +27,7 @@
     void preferences.textSize;
     const size = { width, height };
     if (width < 40 || height < 40) return;
-    untrack(() => {
-      plot?.destroy();
-      plot = new uPlot({ ...chartOptions(chart), ...size }, data, box);
-    });
+    plot = untrack(() => new uPlot({ ...chartOptions(chart), ...size }, data, box));
     return () => {
       plot?.destroy();
       plot = null;
@@ -99,7 +89,7 @@
       {#each chart.series as s (s.name)}<span class="key" style:--tint="var({s.tint})" class:dashed={s.dashed}>{s.name}</span>{/each}
     </span>
   </figcaption>
-  <div class="plot" bind:this={box} aria-hidden="true"></div>
+  <div class="plot" bind:this={box} bind:contentRect={null, resize} aria-hidden="true"></div>
 </figure>
 
 <style>

@@ -1,4 +1,5 @@
 /** Acts on the cluster. It is for the controls with which the user crashes a store, changes the network or sends a command. */
+import { t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
@@ -28,6 +29,14 @@ class Commands {
     // In a lesson, the reader sees at once what comes of it.
     if (activity.guided && !onScreen.playing) playback.play();
     return reply.result.case === "act" ? Number(reply.result.value.operationId) : 0;
+  }
+
+  /** For a dialog, which would cover a notice. Resolves with a sentence if the action was refused, and otherwise with "". */
+  async actQuietly(action: Action): Promise<string> {
+    if ((await this.act(action)) !== null) return "";
+    const refusal = notices.current?.sentence ?? t("The simulation refused the change. Nothing has changed.");
+    notices.current = null;
+    return refusal;
   }
 
   /** Sends a command; resolves with null if the source was gone before. The caller reports failures. */

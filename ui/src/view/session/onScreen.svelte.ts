@@ -66,9 +66,7 @@ class OnScreen {
     return new Set(announced.includes(Capability.PROPOSE) ? [...announced, Capability.READ] : announced);
   });
 
-  can(capability: Capability): boolean {
-    return this.condition.kind === "running" && this.capabilities.has(capability);
-  }
+  readonly can = (capability: Capability): boolean => this.condition.kind === "running" && this.capabilities.has(capability);
 
   /** Reports whether the source lacks a capability, so that its controls can be hidden. While a simulation loads, it lacks none. */
   lacks(capability: Capability): boolean {

@@ -27,6 +27,11 @@ class Playback {
     void current.send(pause);
   }
 
+  toggle(): void {
+    if (onScreen.playing) this.pause();
+    else this.play();
+  }
+
   /** Plays until a condition is true, or pauses whenever it becomes true. Resolves with null if it was refused. */
   async pauseWhen(text: string, once: boolean): Promise<number | null> {
     const { pauseConditions } = current.activity;

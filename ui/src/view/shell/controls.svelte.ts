@@ -84,7 +84,7 @@ export function onkeydown(event: KeyboardEvent): void {
   const store = onScreen.cluster.stores.find((s) => s.id === storeId);
   const steps = onScreen.can(Capability.STEP);
   const actions: Record<typeof action.kind, () => unknown> = {
-    play: () => onScreen.can(Capability.PLAY) && (onScreen.playing ? playback.pause() : playback.play()),
+    play: () => onScreen.can(Capability.PLAY) && playback.toggle(),
     next: () => steps && playback.nextEvent(),
     previous: () => onScreen.can(Capability.GO_BACK) && playback.previousEvent(),
     interesting: () => steps && playback.nextInteresting(),

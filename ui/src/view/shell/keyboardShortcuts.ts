@@ -1,21 +1,24 @@
 import { t, tc } from "../../i18n";
+import { playback } from "../session/playback";
 
 /** The page's keyboard shortcuts, and when they do not apply. */
 type KeyAction =
-  | { readonly kind: "play" }
-  | { readonly kind: "next" }
-  | { readonly kind: "previous" }
-  | { readonly kind: "interesting" }
-  | { readonly kind: "tick" }
-  | { readonly kind: "message" }
-  | { readonly kind: "store"; readonly id: number }
-  | { readonly kind: "region" }
-  | { readonly kind: "logs" }
-  | { readonly kind: "inside" }
-  | { readonly kind: "command" }
-  | { readonly kind: "crash" }
-  | { readonly kind: "partition" }
-  | { readonly kind: "help" };
+  | { readonly kind: "play" | "next" | "previous" | "interesting" | LetterAction }
+  | { readonly kind: "store"; readonly id: number };
+
+type LetterAction = "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "help";
+
+const letters: Partial<Record<string, LetterAction>> = {
+  t: "tick",
+  m: "message",
+  l: "logs",
+  i: "inside",
+  r: "region",
+  c: "command",
+  k: "crash",
+  p: "partition",
+  "?": "help",
+};
 
 export const shortcutHelp = (): readonly { readonly keys: readonly string[]; readonly does: string }[] => [
   { keys: [tc("key", "Space")], does: t("Play or pause") },
@@ -57,46 +60,25 @@ export function keyAction(event: KeyboardEvent, keysOff: boolean): KeyAction | n
     return target?.closest("button, a, summary, input:not([type=range]), [role=button]") ? null : { kind: "play" };
   }
   if (/^[1-9]$/.test(key)) return { kind: "store", id: Number(key) };
-  switch (key.toLowerCase()) {
-    case "t":
-      return { kind: "tick" };
-    case "m":
-      return { kind: "message" };
-    case "l":
-      return { kind: "logs" };
-    case "i":
-      return { kind: "inside" };
-    case "r":
-      return { kind: "region" };
-    case "c":
-      return { kind: "command" };
-    case "k":
-      return { kind: "crash" };
-    case "p":
-      return { kind: "partition" };
-    case "?":
-      return { kind: "help" };
-    default:
-      return null;
-  }
+  const kind = letters[key.toLowerCase()];
+  return kind ? { kind } : null;
 }
 
 /** What a lesson does for a key: presenter remotes send Page Up, Page Down and the dot key. */
 interface LessonControls {
   next(): Promise<void>;
   back(): Promise<void>;
-  togglePlay(): void;
 }
 
 /** Carries out a key that belongs to the open lesson, and reports whether it does. */
-export function lessonKey(event: KeyboardEvent, keysOff: boolean, lesson: LessonControls | null): boolean {
-  const action = lesson ? keyAction(event, keysOff) : null;
+export function lessonKey(event: KeyboardEvent, keysOff: boolean, lesson: LessonControls): boolean {
+  const action = keyAction(event, keysOff);
   const elsewhere = event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || (event.target instanceof Element && event.target.closest(`${textFieldSelector}, dialog`) !== null);
-  if (!lesson || elsewhere) return false;
+  if (elsewhere) return false;
   const free = event.target === document.body;
   if (event.key === "PageDown" || action?.kind === "next" || (event.key === "Enter" && free)) void lesson.next();
   else if (event.key === "PageUp" || action?.kind === "previous") void lesson.back();
-  else if (event.key === "." || action?.kind === "play") lesson.togglePlay();
+  else if (event.key === "." || action?.kind === "play") playback.toggle();
   else return false;
   return true;
 }

@@ -31,11 +31,6 @@
   /** A press outside the panel closes it before the button is clicked. */
   let wasOpen = false;
   let branchesButton: HTMLButtonElement | undefined = $state();
-
-  function toggle(): void {
-    if (onScreen.playing) playback.pause();
-    else playback.play();
-  }
 </script>
 
 <div class="overview">
@@ -45,7 +40,7 @@
   <div class="keys">
     <button class="btn icon" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>
     <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
-    <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={toggle}>
+    <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
       {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
     </button>
     <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>

@@ -1,8 +1,22 @@
 <!-- A term with its explanation, shown on hover, focus and press. -->
+<script lang="ts" module>
+  import { whenIdle } from "./whenIdle";
+
+  /** It is loaded after the first paint, or when it is first needed. */
+  let glossary = $state.raw<typeof import("./glossary").glossary>();
+
+  async function loadGlossary(): Promise<void> {
+    // Without the server, the page works without explanations. The next use tries again.
+    const part = await import("./glossary").catch(() => null);
+    glossary ??= part?.glossary;
+  }
+
+  whenIdle(() => void loadGlossary());
+</script>
+
 <script lang="ts">
   import { tick } from "svelte";
   import { say } from "../../i18n";
-  import { definitions } from "./definitions.svelte";
   import type { GlossaryKey } from "./glossary";
   import { termName } from "./termName";
 
@@ -22,12 +36,12 @@
   let left = $state(0);
   let top = $state(0);
   let wanted = false;
-  const explanation = $derived(ownNote ?? (of && definitions.all && say(definitions.all[of])));
+  const explanation = $derived(ownNote ?? (of && glossary && say(glossary[of])));
 
   async function show(): Promise<void> {
     wanted = true;
-    if (of && !definitions.all) {
-      await definitions.load();
+    if (of && !glossary) {
+      await loadGlossary();
       await tick();
     }
     if (!wanted || !explanation) return;

@@ -40,9 +40,9 @@ const names = [
   "mono",
 ] as const;
 
-export function readPalette(element: Element): Palette {
-  const style = getComputedStyle(element);
-  return Object.fromEntries(names.map((n) => [n, style.getPropertyValue(`--${n}`).trim()])) as Palette;
+/** valueOf: the value of a custom property, such as "--text". */
+export function readPalette(valueOf: (name: string) => string): Palette {
+  return Object.fromEntries(names.map((n) => [n, valueOf(`--${n}`)])) as Palette;
 }
 
 class CanvasTheme {
@@ -58,18 +58,14 @@ class CanvasTheme {
   watch(): () => void {
     const root = document.documentElement;
     const read = () => {
-      this.palette = readPalette(root);
-      this.zoom = Math.max(1, Number.parseFloat(getComputedStyle(root).getPropertyValue("--zoom")) || 1);
+      const style = getComputedStyle(root);
+      this.palette = readPalette((name) => style.getPropertyValue(name).trim());
+      this.zoom = Math.max(1, Number.parseFloat(style.getPropertyValue("--zoom")) || 1);
     };
     read();
     const observer = new MutationObserver(read);
     observer.observe(root, { attributes: true });
-    const dark = matchMedia("(prefers-color-scheme: dark)");
-    dark.addEventListener("change", read);
-    return () => {
-      observer.disconnect();
-      dark.removeEventListener("change", read);
-    };
+    return () => observer.disconnect();
   }
 
   /** The width of a text in the page's font. */
