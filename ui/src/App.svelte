@@ -382,10 +382,6 @@
     background: var(--panel);
   }
 
-  .inspector:not(:has(.events)) {
-    grid-template-rows: minmax(0, 1fr);
-  }
-
   .inspector.folded {
     grid-template-rows: auto minmax(0, 1fr);
   }
@@ -450,15 +446,13 @@
     }
   }
 
-  /* The answer about logs is what the user has come for. */
   @media (min-width: 861px) and (max-width: 1180px) {
+    /* The answer about logs is what the user has come for. */
     .app:has(> .explained :global(#answer-title)) {
       grid-template-columns: 35vw minmax(0, 1fr) 250px;
     }
-  }
 
-  /* Two stages need the room of the panels on the left, whose actions are also in the stores' menus. */
-  @media (min-width: 861px) and (max-width: 1180px) {
+    /* Two stages need the room of the panels on the left, whose actions are also in the stores' menus. */
     .comparing .cluster {
       display: none;
     }

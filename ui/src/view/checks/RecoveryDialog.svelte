@@ -59,7 +59,7 @@
   <p class="muted">
     {t("The cluster recovers if every region becomes available again. This is checked in a copy of the run. Your run does not change.")}
   </p>
-  <div class="result" aria-live="polite">
+  <div class="result column" aria-live="polite">
     {#each results as result (result)}
       <p class="title {result.recovers ? 'good' : 'bad'}">{recoveryTitle(result, onScreen.cluster)}</p>
       {#if result.regions.length === 0}
@@ -98,9 +98,6 @@
 
 <style>
   .result {
-    display: flex;
-    flex-direction: column;
-    gap: 0.6rem;
     min-height: 5rem;
   }
 
@@ -110,7 +107,6 @@
   }
 
   progress {
-    width: 100%;
     accent-color: var(--focus);
   }
 </style>

@@ -110,19 +110,10 @@
   h2 {
     margin: 0;
     font-size: 1.05rem;
+  }
+
+  h2:not(.good, .bad, .wait) {
     color: var(--text);
-  }
-
-  h2.good {
-    color: var(--good);
-  }
-
-  h2.bad {
-    color: var(--bad);
-  }
-
-  h2.wait {
-    color: var(--leader);
   }
 
   .small {
@@ -191,7 +182,6 @@
   @media (max-width: 860px) {
     .verdict {
       width: auto;
-      max-height: none;
       border-top: 1px solid var(--line);
       border-left: 0;
     }

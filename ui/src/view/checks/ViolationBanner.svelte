@@ -76,7 +76,7 @@
                 title={canGo ? t("Go to event {number}", { number: seq }) : t("Going back is not possible here")}
                 onclick={() => shownViolation.goTo(violation, seq)}
               >
-                <span class="time mono">{event ? formatSeconds(event.timeMicros) : ""}</span>
+                <span class="mono muted nowrap">{event ? formatSeconds(event.timeMicros) : ""}</span>
                 <span>{event ? event.description : t("event {number}", { number: formatCount(seq) })}</span>
               </button>
             </li>
@@ -88,13 +88,13 @@
     <div class="button-row">
       {#if total > 1}
         <span class="which">
-          <button class="btn icon" type="button" aria-label={t("Previous violation")} onclick={() => shownViolation.next(-1)}><ChevronLeft aria-hidden="true" /></button>
+          <button class="btn icon compact" type="button" aria-label={t("Previous violation")} onclick={() => shownViolation.next(-1)}><ChevronLeft aria-hidden="true" /></button>
           <span class="mono">{t("{number} of {total}", { number: Math.min(shownViolation.index, total - 1) + 1, total })}</span>
-          <button class="btn icon" type="button" aria-label={t("Next violation")} onclick={() => shownViolation.next(1)}><ChevronRight aria-hidden="true" /></button>
+          <button class="btn icon compact" type="button" aria-label={t("Next violation")} onclick={() => shownViolation.next(1)}><ChevronRight aria-hidden="true" /></button>
         </span>
       {/if}
       <button class="btn" type="button" disabled={!canGo || onScreen.seq === violation.seq} onclick={() => shownViolation.goTo(violation, violation.seq)}>{t("Go to violation")}</button>
-      <button class="btn icon" type="button" aria-label={t("Hide the violation")} title={t("Hide the violation; the button above shows it again")} onclick={() => shownViolation.dismiss()}><X aria-hidden="true" /></button>
+      <button class="btn icon compact" type="button" aria-label={t("Hide the violation")} title={t("Hide the violation; the button above shows it again")} onclick={() => shownViolation.dismiss()}><X aria-hidden="true" /></button>
     </div>
   </section>
 {/if}
@@ -172,23 +172,12 @@
     border-color: var(--focus);
   }
 
-  .time {
-    color: var(--muted);
-    white-space: nowrap;
-  }
-
   .button-row,
   .which {
     display: flex;
     align-items: center;
     gap: 0.4rem;
     white-space: nowrap;
-  }
-
-  .btn.icon {
-    min-width: 2rem;
-    min-height: 2rem;
-    padding: 0.2rem;
   }
 
   @media (max-width: 860px) {

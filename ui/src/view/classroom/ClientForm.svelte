@@ -76,9 +76,6 @@
 <style>
   h2 {
     margin: 0;
-  }
-
-  h2 {
     color: var(--text);
     font-size: 1.6rem;
     line-height: 1.2;

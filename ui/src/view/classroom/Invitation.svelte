@@ -24,9 +24,9 @@
     <path d={toSvgPath(qr)} />
   </svg>
   <dl>
-    <dt>{t("Address")}</dt>
+    <dt class="muted">{t("Address")}</dt>
     <dd class="address" translate="no">{typed}</dd>
-    <dt>{tc("of a class", "Code")}</dt>
+    <dt class="muted">{tc("of a class", "Code")}</dt>
     <dd class="code" translate="no">{code}</dd>
   </dl>
 </div>
@@ -56,10 +56,6 @@
 
   path {
     fill: #000;
-  }
-
-  dt {
-    color: var(--muted);
   }
 
   dd {

@@ -62,8 +62,7 @@
 {/if}
 
 <style>
-  section,
-  table {
+  section {
     width: 100%;
   }
 

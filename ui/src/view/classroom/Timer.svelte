@@ -27,7 +27,6 @@
 
 <style>
   .timer {
-    color: var(--text);
     font-size: 1.25rem;
     font-weight: 650;
     font-variant-numeric: tabular-nums;

@@ -104,7 +104,7 @@
         <span id="link-hint-{name}" class="muted">{fields[name].hint}</span>
       {/each}
     </div>
-    <label class="both"><input type="checkbox" bind:checked={bothDirections} />{t("Also for {link}", { link: linkLabel(direction.to, direction.from) })}</label>
+    <label class="option"><input type="checkbox" bind:checked={bothDirections} />{t("Also for {link}", { link: linkLabel(direction.to, direction.from) })}</label>
     {#if error}<p id="link-wrong" class="bad" role="alert">{error}</p>{/if}
     <p class="muted">{t("This applies to new messages on this link. Other links do not change.")}</p>
     <div class="button-row end">
@@ -121,18 +121,5 @@
     grid-template-columns: max-content minmax(5rem, 9rem) 1fr;
     align-items: center;
     gap: 0.45rem 0.8rem;
-  }
-
-  .both {
-    display: flex;
-    align-items: center;
-    gap: 0.5rem;
-  }
-
-  .both input {
-    width: 1.1rem;
-    height: 1.1rem;
-    margin: 0;
-    accent-color: var(--focus);
   }
 </style>

@@ -80,7 +80,7 @@
         >
           <RoleMark role={roleInRegion(store)} />
           <b>{storeName(store.id)}</b>
-          <span class="role muted">{describeRole(store, onScreen.regionId)}</span>
+          <span class="role muted ellipsis">{describeRole(store, onScreen.regionId)}</span>
         </button>
         <MenuButton label={t("Actions for {store}", { store: storeName(store.id) })} items={menuItems(store)} {onchoose} />
       </li>
@@ -100,8 +100,6 @@
 
 <style>
   ul {
-    display: flex;
-    flex-direction: column;
     margin: 0 -0.45rem;
   }
 
@@ -136,14 +134,10 @@
   }
 
   .role {
-    overflow: hidden;
     font-size: 0.925rem;
-    white-space: nowrap;
-    text-overflow: ellipsis;
   }
 
   .button-row {
-    display: flex;
     align-items: center;
     gap: 0.6rem;
     margin-top: 0.6rem;

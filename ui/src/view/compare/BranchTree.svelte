@@ -126,18 +126,10 @@
 
 <style>
   .panel {
-    position: fixed;
-    inset: auto;
     width: min(27rem, calc(100vw - 16px));
     max-height: min(32rem, 70dvh);
-    margin: 0;
     padding: 0.9rem 1rem;
-    overflow: auto;
-    border: 1px solid var(--line-strong);
     border-radius: 0.7rem;
-    background: var(--panel);
-    color: var(--text);
-    box-shadow: var(--shadow);
   }
 
   p {

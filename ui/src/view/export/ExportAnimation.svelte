@@ -90,9 +90,3 @@
     <button class="btn primary" type="button" disabled={problem !== ""} onclick={() => void save()}>{t("Download animation")}</button>
   {/if}
 </div>
-
-<style>
-  progress {
-    width: 100%;
-  }
-</style>

@@ -123,9 +123,9 @@
     {#if confirmation}<p role="status">{confirmation}</p>{/if}
     {#if error}<p class="bad" role="alert">{error}</p>{/if}
     <dl>
-      <dt>{t("Hash of the run")}</dt>
+      <dt class="muted">{t("Hash of the run")}</dt>
       <dd class="mono" data-testid="run-hash">{hash || "…"}</dd>
-      <dt>{t("Actions")}</dt>
+      <dt class="muted">{t("Actions")}</dt>
       <dd class="mono">{run?.actions.length ?? 0}</dd>
     </dl>
     <div class="row">
@@ -148,9 +148,6 @@
     display: grid;
     grid-template-columns: repeat(6, 1fr);
     gap: 0.8rem;
-    margin: 0;
-    padding: 0;
-    border: 0;
   }
 
   .part :global(.fields > *) {
@@ -174,9 +171,6 @@
     grid-auto-columns: 1fr;
     grid-auto-flow: column;
     gap: 0.3rem;
-    margin: 0;
-    padding: 0;
-    border: 0;
   }
 
   .parts label {
@@ -189,11 +183,6 @@
     background: var(--hover);
   }
 
-  .parts label:has(:focus-visible) {
-    outline: 2px solid var(--focus);
-    outline-offset: 2px;
-  }
-
   .row {
     display: flex;
     gap: 0.6rem;
@@ -203,10 +192,6 @@
     display: grid;
     grid-template-columns: 8.5rem 1fr;
     row-gap: 0.3rem;
-  }
-
-  dt {
-    color: var(--muted);
   }
 
   dd {
@@ -228,9 +213,5 @@
     inset: 0;
     opacity: 0;
     cursor: pointer;
-  }
-
-  p :global(code) {
-    font: 0.925rem/1.4 var(--mono);
   }
 </style>

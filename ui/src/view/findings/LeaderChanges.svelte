@@ -51,7 +51,7 @@
   }
 </script>
 
-<section aria-labelledby={inAnswer ? undefined : "changes-title"}>
+<section class="column" aria-labelledby={inAnswer ? undefined : "changes-title"}>
   {#if !inAnswer}<h2 id="changes-title">{t("Why the leader changed")}</h2>{/if}
   {#if changes.length > 1}
     <ol class="changes choice-list" aria-label={t("Changes of leader")}>
@@ -80,12 +80,6 @@
 </section>
 
 <style>
-  section {
-    display: flex;
-    flex-direction: column;
-    gap: 0.6rem;
-  }
-
   h2 {
     margin: 0;
   }

@@ -73,7 +73,7 @@
   />
 {/snippet}
 
-<section class:alone={!hasEvents} aria-labelledby="answer-title">
+<section class="column" class:alone={!hasEvents} aria-labelledby="answer-title">
   <header>
     <h2 id="answer-title">{t("What the logs show")}</h2>
     <CopyAnswer />
@@ -90,7 +90,7 @@
         <summary use:follow={at} onclick={(event) => toggle(event, at)}>
           <ChevronRight aria-hidden="true" /><span class:sentence={open === at}>{finding.text}</span>
         </summary>
-        {#if open === at}<div class="body">{@render details(finding, at)}</div>{/if}
+        {#if open === at}<div class="body column">{@render details(finding, at)}</div>{/if}
       </details>
     {/if}
   {/each}
@@ -104,7 +104,7 @@
             : t("All changes of leader ({count})", { count: formatCount(changes.length) })}
         </span>
       </summary>
-      {#if open === allChanges}<div class="body"><LeaderChanges inAnswer /></div>{/if}
+      {#if open === allChanges}<div class="body column"><LeaderChanges inAnswer /></div>{/if}
     </details>
   {/if}
   {#each notes as text, at (at)}<p class="muted"><AdviceText {text} /></p>{/each}
@@ -112,13 +112,6 @@
 </section>
 
 <style>
-  section,
-  .body {
-    display: flex;
-    flex-direction: column;
-    gap: 0.6rem;
-  }
-
   /* A column in the middle, with the scroll bar at the edge of the page. */
   .alone {
     height: 100%;

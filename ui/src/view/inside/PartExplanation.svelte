@@ -67,9 +67,6 @@
   }
 
   code {
-    padding: 0;
-    border: 0;
-    background: none;
     font: inherit;
     font-family: var(--mono);
     overflow-wrap: anywhere;

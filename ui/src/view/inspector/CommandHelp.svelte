@@ -42,6 +42,10 @@
 </div>
 
 <style>
+  dl {
+    overflow-wrap: anywhere;
+  }
+
   h3 {
     margin: 0.5rem 0 0.25rem;
     font-size: 1rem;
@@ -52,12 +56,7 @@
     margin-top: 0;
   }
 
-  dt {
-    overflow-wrap: anywhere;
-  }
-
   dd {
     margin: 0 0 0.35rem;
-    overflow-wrap: anywhere;
   }
 </style>

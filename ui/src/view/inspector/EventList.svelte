@@ -86,7 +86,7 @@
 <section aria-labelledby="events-title">
   <div class="head">
     <h2 id="events-title">{t("Events")}</h2>
-    <div class="chips" role="group" aria-label={t("Events shown")}>
+    <div class="button-row chips" role="group" aria-label={t("Events shown")}>
       {@render toggle("radio", t("What matters"), groups === null, () => preferences.setEventGroups(null))}
       {@render toggle("radio", t("In detail"), isDetailed, () => preferences.setEventGroups(groupsInDetail))}
       <button class="toggle" type="button" aria-expanded={choosing} onclick={() => (choosing = !choosing)}>{tc("the list of events", "Filter")}</button>
@@ -104,7 +104,7 @@
   {/if}
   {#if choosing}
     <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={text} />
-    <div class="chips types" role="group" aria-label={t("Types of events")}>
+    <div class="button-row chips types" role="group" aria-label={t("Types of events")}>
       {#each eventGroups as group (group)}
         {@render toggle("checkbox", groupLabels[group], groups?.has(group) ?? false, () => toggleGroup(group))}
       {/each}
@@ -143,7 +143,7 @@
           }}
           ondblclick={() => void playback.seek(event.seq)}
         >
-          <span class="time mono">{formatSeconds(event.timeMicros).replace(" s", "")}</span>
+          <span class="time mono muted nowrap">{formatSeconds(event.timeMicros).replace(" s", "")}</span>
           <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
             {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
               <span class="region">{t("region {region}", { region: event.regionId })}</span>
@@ -181,8 +181,6 @@
   }
 
   .chips {
-    display: flex;
-    flex-wrap: wrap;
     gap: 0.3rem;
   }
 
@@ -196,7 +194,6 @@
     padding: 0.1rem 0.55rem;
     border: 1px solid var(--line-strong);
     border-radius: 999px;
-    background: transparent;
     color: var(--muted);
     font-size: 0.925rem;
     white-space: nowrap;
@@ -205,11 +202,6 @@
 
   .toggle:hover {
     border-color: var(--edge);
-  }
-
-  .toggle:has(:focus-visible) {
-    outline: 2px solid var(--focus);
-    outline-offset: 2px;
   }
 
   .toggle:has(:checked),
@@ -274,8 +266,6 @@
   }
 
   .time {
-    color: var(--muted);
-    white-space: nowrap;
     font-variant-numeric: tabular-nums;
   }
 

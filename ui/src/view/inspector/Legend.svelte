@@ -153,7 +153,7 @@
   }
   .track {
     fill: none;
-    stroke: var(--line-strong, var(--line));
+    stroke: var(--line-strong);
     stroke-width: 2.5;
   }
   .ring {
@@ -161,12 +161,6 @@
     stroke: var(--follower);
     stroke-width: 2.5;
     stroke-linecap: round;
-  }
-  .learner {
-    fill: none;
-    stroke: var(--learner);
-    stroke-width: 2.2;
-    stroke-dasharray: 3.4 2.6;
   }
   .compacted {
     fill: var(--panel);

@@ -92,11 +92,6 @@
     margin: 0 0 0.3rem;
   }
 
-  h2 button {
-    margin-left: 0.4rem;
-    font-weight: 400;
-  }
-
   tr:has(+ .more) td {
     border-bottom: 0;
     padding-bottom: 0;

@@ -262,7 +262,6 @@
   }
 
   p :global(code) {
-    font: 0.925rem/1.4 var(--mono);
     color: var(--text);
   }
 
@@ -274,7 +273,6 @@
 
   progress {
     appearance: none;
-    width: 100%;
     height: 8px;
     border: 0;
     border-radius: 4px;

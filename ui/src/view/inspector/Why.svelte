@@ -77,7 +77,7 @@
   {#if answer?.isCut}<p class="muted">{t("It began before the events that this page remembers.")}</p>{/if}
   {#if !answer || (answer.steps.length === 1 && !answer.isCut)}<p class="muted">{t("Nothing that this page shows has led to it.")}</p>{/if}
   {#if answer}
-    <ol aria-label={t("What led to it")}>
+    <ol class="choice-list" aria-label={t("What led to it")}>
       {#each answer.steps as { seq, sentence }, at (seq)}
         <li>
           <button
@@ -89,7 +89,7 @@
             onpointerenter={() => sharedSelection.hover({ kind: "event", seq })}
             onpointerleave={() => sharedSelection.hover({ kind: "none" })}
           >
-            <span class="time mono">{timeAt(answer, at)}</span>
+            <span class="mono muted nowrap">{timeAt(answer, at)}</span>
             <span>{sentence}</span>
           </button>
         </li>
@@ -116,35 +116,21 @@
   }
 
   ol {
-    margin: 0.4rem -0.45rem 0;
+    margin-top: 0.4rem;
   }
 
   li button {
     display: grid;
     grid-template-columns: minmax(4.1rem, max-content) minmax(0, 1fr);
     gap: 0.5rem;
-    width: 100%;
     padding: 0.3rem 0.45rem;
-    border-radius: 0.4rem;
-    text-align: left;
-    overflow-wrap: anywhere;
-  }
-
-  li button:hover:not(:disabled) {
-    background: var(--hover);
   }
 
   li button:disabled {
     color: inherit;
-    cursor: default;
   }
 
-  li button[aria-current] {
+  li button[aria-current]:not(:enabled:hover) {
     background: var(--raised);
-  }
-
-  .time {
-    color: var(--muted);
-    white-space: nowrap;
   }
 </style>

@@ -12,10 +12,3 @@
 </script>
 
 <button class="as-link" type="button" onclick={() => sharedSelection.askWhy(about)}>{t("Why?")}</button>
-
-<style>
-  button {
-    margin-left: 0.4rem;
-    font-weight: 400;
-  }
-</style>

@@ -33,7 +33,7 @@
   {#each answers as { index, text }, at (index)}
     {@const wrong = right >= 0 && index !== right && index === chosen}
     <button class="answer" class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
-      {#if !brief}<span class="letter" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
+      {#if !brief}<span class="muted" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
       {#if index === right}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
       {#each results as votes, round}
         {@const total = votes.reduce((sum, n) => sum + n, 0)}
@@ -107,10 +107,6 @@
 
   .brief .votes {
     display: block;
-  }
-
-  .letter {
-    color: var(--muted);
   }
 
   .votes {

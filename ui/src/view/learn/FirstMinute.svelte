@@ -38,9 +38,9 @@
   const openPlayground = () => void router.navigate(router.playground);
 </script>
 
-<div class="opening step-card">
+<div class="opening step-card column">
   <h1 aria-live="polite"><LessonText text={headline} linked /></h1>
-  <p role="status">
+  <p class="muted" role="status">
     {#if guessing && !learn.player?.running}
       {touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}
     {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
@@ -48,7 +48,7 @@
     {/if}
   </p>
   {#if learn.player?.atEnd}
-    <div class="doors">
+    <div class="button-row doors">
       <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>{t("Why does that work?")}</button>
       <button class="btn" type="button" onclick={openPlayground}>{t("Let me try things")}</button>
       <button class="btn" type="button" onclick={() => void learn.open()}>{t("I know Raft")}</button>
@@ -63,10 +63,7 @@
 <style>
   .opening {
     position: relative;
-    display: flex;
-    flex-direction: column;
     align-items: center;
-    gap: 0.6rem;
     min-height: 12.3rem;
     padding: 3rem 5rem 0.5rem;
     font-size: 1.3rem;
@@ -74,16 +71,11 @@
   }
 
   h1 {
-    color: var(--text);
     margin: 0;
     font-size: clamp(1.5rem, 3.2vw, 2.3rem);
     line-height: 1.2;
     letter-spacing: -0.01em;
     text-wrap: balance;
-  }
-
-  p {
-    color: var(--muted);
   }
 
   p :global(> span) {
@@ -98,8 +90,6 @@
   }
 
   .doors {
-    display: flex;
-    flex-wrap: wrap;
     justify-content: center;
     gap: 0.7rem;
   }

@@ -89,7 +89,7 @@
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
     {:else}
-      {#if learn.player.stepIndex === 0}<p class="promise"><LessonText text={learn.lesson!.promise} /></p>{/if}
+      {#if learn.player.stepIndex === 0}<p class="muted"><LessonText text={learn.lesson!.promise} /></p>{/if}
       <p class="text"><LessonText text={step.text} linked /></p>
 
       {#if step.question}
@@ -125,7 +125,7 @@
             {#if learn.player.actions === 0 && sharedSelection.opened > 0}
               <p class="muted">{t("Type a command below the store.")}</p>
             {:else if learn.player.actions === 0}<p class="muted">{touch ? t("Type a command below the stage, or press and hold a store.") : t("Type a command below the stage, or right-click a store.")}</p>{/if}
-            <div class="help">
+            <div class="button-row help">
               <button class="btn icon" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} onclick={() => playback.toggle()}>
                 {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
               </button>
@@ -212,10 +212,6 @@
     margin: 0 0 0.8rem;
   }
 
-  .promise {
-    color: var(--muted);
-  }
-
   .question {
     margin-top: 1.1rem;
     padding: 0.9rem;
@@ -247,8 +243,6 @@
   }
 
   .help {
-    display: flex;
-    flex-wrap: wrap;
     gap: 0.6rem;
     font-size: 1.1rem;
   }

@@ -81,13 +81,13 @@
     <fieldset>
       <legend>{t("Messages")}</legend>
       <div class="quick">
-        <label><input type="checkbox" checked={heartbeatsHidden} onchange={(e) => hideHeartbeats(e.currentTarget.checked)} />{t("Hide heartbeats")}</label>
+        <label class="option"><input type="checkbox" checked={heartbeatsHidden} onchange={(e) => hideHeartbeats(e.currentTarget.checked)} />{t("Hide heartbeats")}</label>
         <button class="as-link" type="button" onclick={() => (draft = withHiddenTypes(draft, []))}>{t("Select all")}</button>
         <button class="as-link" type="button" onclick={() => (draft = withHiddenTypes(draft, messageTypes))}>{t("Select none")}</button>
       </div>
       <div class="types">
         {#each messageTypes as type (type)}
-          <label title={messageTypeName(type)}>
+          <label class="option" title={messageTypeName(type)}>
             <input type="checkbox" checked={!draft.hiddenTypes.includes(type)} onchange={() => toggle(type)} />
             {type === MessageType.OTHER ? tc("message type", "other") : messageTypeLabel(type)}
           </label>
@@ -96,10 +96,10 @@
     </fieldset>
     <fieldset>
       <legend>{t("Ticks")}</legend>
-      <label><input type="checkbox" checked={draft.ticks} onchange={(e) => (draft = { ...draft, ticks: e.currentTarget.checked })} />{t("Show ticks; without them, the timer rings do not move")}</label>
+      <label class="option"><input type="checkbox" checked={draft.ticks} onchange={(e) => (draft = { ...draft, ticks: e.currentTarget.checked })} />{t("Show ticks; without them, the timer rings do not move")}</label>
     </fieldset>
     {#if error}<p class="bad" role="alert">{error}</p>{/if}
-    <div class="end">
+    <div class="button-row end sticky">
       <p class="muted" aria-live="polite">{applying ? t("Waiting for the server…") : t("Shows {events}.", { events: describeLiveFilter(draft) })}</p>
       {#if !isUnfiltered(draft) || !isUnfiltered(liveConnection.eventFilter)}
         <button class="btn" type="button" disabled={applying} onclick={() => void applyFilter(showEverything)}>{t("Show everything")}</button>
@@ -117,9 +117,6 @@
   /* Also applies to the fieldsets of FilterFields. */
   form :global(fieldset) {
     min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
   }
 
   form :global(legend) {
@@ -148,8 +145,6 @@
   }
 
   form :global(label) {
-    display: flex;
-    align-items: center;
     gap: 0.45rem;
     min-height: 1.7rem;
     cursor: pointer;
@@ -157,25 +152,10 @@
 
   form :global(input) {
     flex: none;
-    width: 1.1rem;
-    height: 1.1rem;
-    margin: 0;
-    accent-color: var(--focus);
   }
 
-  /* Stays reachable however much is expanded above it. */
   .end {
-    position: sticky;
-    bottom: 0;
-    display: flex;
-    flex-wrap: wrap;
     align-items: center;
-    justify-content: flex-end;
-    gap: 0.5rem;
-    margin: 0 -1.25rem -1.35rem;
-    padding: 0.8rem 1.25rem 1.1rem;
-    border-top: 1px solid var(--line);
-    background: var(--panel);
   }
 
   .end p {

@@ -30,13 +30,13 @@
 <fieldset>
   <legend>{legend}</legend>
   <div class="row">
-    <label><input type="radio" name="{id}-which" checked={chosen === null} onchange={() => (chosen = null)} />{t("All, including new ones")}</label>
-    <label><input type="radio" name="{id}-which" checked={chosen !== null} onchange={() => (chosen = items.some((i) => i.id === first) ? [first] : [])} />{t("Only some")}</label>
+    <label class="option"><input type="radio" name="{id}-which" checked={chosen === null} onchange={() => (chosen = null)} />{t("All, including new ones")}</label>
+    <label class="option"><input type="radio" name="{id}-which" checked={chosen !== null} onchange={() => (chosen = items.some((i) => i.id === first) ? [first] : [])} />{t("Only some")}</label>
   </div>
   {#if chosen}
     <div class="items">
       {#each items as item (item.id)}
-        <label class="toggle">
+        <label class="option toggle">
           <input type="checkbox" checked={chosen.includes(item.id)} onchange={() => toggle(item.id)} />
           {item.name}
           {#if item.detail}<span class="muted">{item.detail}</span>{/if}

@@ -313,7 +313,6 @@
   }
 
   table {
-    width: 100%;
     border-collapse: separate;
     border-spacing: 0;
     font-size: inherit;
@@ -328,7 +327,6 @@
     border: 0;
     color: var(--muted);
     font-size: inherit;
-    font-weight: 400;
     text-align: center;
     vertical-align: middle;
   }

@@ -47,7 +47,7 @@
   <!-- The details of an entry are those of the first run. -->
   {@const isSelectable = (selection: Selection) => at === 0 || selection.kind === "store"}
   <div class="run">
-    {#if heading}<p class="heading" aria-hidden="true">{heading}</p>{/if}
+    {#if heading}<p class="heading ellipsis" aria-hidden="true">{heading}</p>{/if}
     <div bind:clientWidth={widths[at]}>
       <LogTable
         {logs}
@@ -92,10 +92,7 @@
 
   .heading {
     margin: 0 3px;
-    overflow: hidden;
     font-weight: 600;
-    text-overflow: ellipsis;
-    white-space: nowrap;
   }
 
   /* Each table is below its own stage, which has the title. */

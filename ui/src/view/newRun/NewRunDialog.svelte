@@ -197,7 +197,7 @@
     <PlantedBugFields bind:bugs />
     <label class="check"><input type="checkbox" bind:checked={stopAtViolation} /> {t("Stop at a violation: pause the run when a check finds an error")}</label>
     <p class="muted">{t("The new run starts without faults, and with the default network and disks. You can restore the previous run afterwards.")}</p>
-    <div class="button-row end">
+    <div class="button-row end sticky">
       <button class="btn" type="button" onclick={() => (dialogs.run = false)}>{t("Cancel")}</button>
       {#if onScreen.isSimulated}<button class="btn" type="button" onclick={() => void compare()}>{t("Compare with this run")}</button>{/if}
       <button class="btn primary" type="submit">{t("Start run")}</button>
@@ -211,27 +211,18 @@
     gap: 0.6rem;
   }
 
-  /* Stays reachable however much is expanded above it. */
-  .end {
-    position: sticky;
-    bottom: 0;
-    margin: 0 -1.25rem -1.35rem;
-    padding: 0.8rem 1.25rem 1.1rem;
-    border-top: 1px solid var(--line);
-    background: var(--panel);
-  }
-
   .check {
     display: flex;
     align-items: baseline;
     gap: 0.55rem;
   }
 
-  summary {
+  /* These also apply to the section of PlantedBugFields. */
+  form > :global(details > summary) {
     cursor: pointer;
   }
 
-  details[open] {
+  form > :global(details[open]) {
     padding: 0.6rem 0.75rem;
     border: 1px solid var(--line);
     border-radius: 0.55rem;
@@ -255,10 +246,6 @@
     @media (max-width: 520px) {
       grid-template-columns: minmax(0, 1fr);
     }
-  }
-
-  form :global(code) {
-    font: 0.925rem/1.4 var(--mono);
   }
 
   .check input {

@@ -40,24 +40,12 @@
 </details>
 
 <style>
-  details[open] {
-    padding: 0.6rem 0.75rem;
-    border: 1px solid var(--line);
-    border-radius: 0.55rem;
-  }
-
-  summary {
-    cursor: pointer;
-  }
-
   p {
     margin: 0.6rem 0 0;
   }
 
   fieldset {
     margin: 0.7rem 0;
-    padding: 0;
-    border: 0;
   }
 
   legend {

@@ -36,7 +36,7 @@
       {/each}
     </tbody>
   </table>
-  <label>
+  <label class="option">
     <input type="checkbox" checked={!preferences.keysOff} onchange={(e) => preferences.setKeysOff(!e.currentTarget.checked)} />
     {t("Enable single-key shortcuts")}
   </label>
@@ -56,20 +56,7 @@
     font-size: 1rem;
   }
 
-  p :global(code) {
-    font: 0.925rem/1.4 var(--mono);
-  }
-
   label {
-    display: flex;
-    align-items: center;
     gap: 0.55rem;
-  }
-
-  input {
-    width: 1.1rem;
-    height: 1.1rem;
-    margin: 0;
-    accent-color: var(--focus);
   }
 </style>

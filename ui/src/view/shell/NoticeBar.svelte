@@ -39,7 +39,7 @@
     {#if notice.action}
       <button class="btn" type="button" onclick={takeAction}>{notice.action.label}</button>
     {/if}
-    <button class="btn icon" type="button" aria-label={t("Dismiss")} onclick={() => (notices.current = null)}><X aria-hidden="true" /></button>
+    <button class="btn icon compact" type="button" aria-label={t("Dismiss")} onclick={() => (notices.current = null)}><X aria-hidden="true" /></button>
   </div>
 {/if}
 
@@ -47,11 +47,5 @@
   span {
     flex: 1 1 16rem;
     min-width: 0;
-  }
-
-  .btn.icon {
-    min-width: 2rem;
-    min-height: 2rem;
-    padding: 0.2rem;
   }
 </style>

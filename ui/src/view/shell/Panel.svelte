@@ -30,7 +30,7 @@
         <ChevronRight aria-hidden="true" />{title}
       </button>
     </h2>
-    {#if !open}<span class="summary">{summary}</span>{/if}
+    {#if !open}<span class="summary ellipsis">{summary}</span>{/if}
     {@render action?.()}
   </div>
   <LazyComponent wanted={open} {load} {children} />
@@ -60,8 +60,6 @@
     width: 100%;
     min-height: 1.9rem;
     padding: 0;
-    color: inherit;
-    font: inherit;
     letter-spacing: inherit;
     text-align: left;
   }
@@ -82,10 +80,7 @@
   }
 
   .summary {
-    overflow: hidden;
     color: var(--faint);
     font-size: 0.925rem;
-    white-space: nowrap;
-    text-overflow: ellipsis;
   }
 </style>

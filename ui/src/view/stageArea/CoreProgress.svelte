@@ -71,7 +71,6 @@
   }
 
   progress {
-    width: 100%;
     accent-color: var(--link);
   }
 

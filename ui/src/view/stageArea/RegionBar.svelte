@@ -49,8 +49,8 @@
               onclick={() => showRegion(view.id)}
             >
               <span class="band" class:leaderless={!view.leader} style:background-color={view.leader ? `var(--store-${((view.leader.storeId - 1) % 9) + 1})` : null}></span>
-              <span class="from mono">{view.region.start.length > 0 ? formatBytes(view.region.start, 12) : t("first key")}</span>
-              <span class="name"><b>{t("region {region}", { region: view.id })}</b> · {view.leader ? storeName(view.leader.storeId) : t("no leader")}</span>
+              <span class="mono muted ellipsis">{view.region.start.length > 0 ? formatBytes(view.region.start, 12) : t("first key")}</span>
+              <span class="name ellipsis"><b>{t("region {region}", { region: view.id })}</b> · {view.leader ? storeName(view.leader.storeId) : t("no leader")}</span>
             </button>
           </li>
         {/each}
@@ -63,7 +63,7 @@
         {/if}
         {#if severalRegions}<span class="on-stage"><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
         {#if joint}
-          <span class="joint"><GlossaryTerm of="joint" /></span>
+          <span class="wait"><GlossaryTerm of="joint" /></span>
           {#if leave}
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>
           {/if}
@@ -147,17 +147,6 @@
     background: repeating-linear-gradient(90deg, var(--down) 0 5px, transparent 5px 9px);
   }
 
-  .from {
-    overflow: hidden;
-    color: var(--muted);
-    text-overflow: ellipsis;
-  }
-
-  .name {
-    overflow: hidden;
-    text-overflow: ellipsis;
-  }
-
   .name b {
     font-weight: 600;
   }
@@ -208,10 +197,6 @@
 
   .legend:hover {
     background: var(--hover);
-  }
-
-  .joint {
-    color: var(--leader);
   }
 
   .learner {

@@ -37,7 +37,7 @@
   <LazyComponent wanted load={() => import("./overview/RunOverview.svelte")} />
 </div>
 <div class="playback" role="group" aria-label={t("Time")}>
-  <div class="keys">
+  <div class="button-row keys">
     <button class="btn icon" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>
     <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
     <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
@@ -103,8 +103,6 @@
   }
 
   .keys {
-    display: flex;
-    flex-wrap: wrap;
     gap: 0.4rem;
   }
 
@@ -185,7 +183,6 @@
     }
 
     .speed input {
-      flex: 1;
       width: 4rem;
     }
   }

@@ -27,7 +27,7 @@
   <div>
     <span class="now">t = {formatSeconds(onScreen.nowMicros)}</span>
     <span class="muted">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
-    <span class="note" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
+    <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>
 </div>
 
@@ -60,9 +60,6 @@
     min-height: 1.45em;
     color: var(--muted);
     font-family: var(--font);
-    white-space: nowrap;
-    overflow: hidden;
-    text-overflow: ellipsis;
   }
 
   .note.past {

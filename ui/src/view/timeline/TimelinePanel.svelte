@@ -162,7 +162,6 @@
   .head {
     display: flex;
     flex-wrap: wrap;
-    align-items: stretch;
     gap: 0 0.9rem;
     padding: 0 1rem;
   }
@@ -284,10 +283,6 @@
       flex-basis: 100%;
       order: 1;
       padding: 0.3rem 0.5rem;
-    }
-
-    .chart {
-      height: 200px;
     }
 
     .with-verdict .chart {

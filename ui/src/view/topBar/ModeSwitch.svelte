@@ -38,7 +38,6 @@
     padding: 0.25rem 0.7rem;
     border-radius: 0.5rem;
     color: var(--muted);
-    font: inherit;
     white-space: nowrap;
   }
 

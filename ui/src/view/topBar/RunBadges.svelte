@@ -15,7 +15,7 @@
 </script>
 
 {#if bugs.length > 0}
-  <button class="chip planted-bug" type="button" popovertarget="{id}-bugs" aria-haspopup="dialog">{plantedBugsLabel(bugs)}</button>
+  <button class="chip ellipsis planted-bug" type="button" popovertarget="{id}-bugs" aria-haspopup="dialog">{plantedBugsLabel(bugs)}</button>
   <div id="{id}-bugs" class="explanation" popover="auto" role="dialog" aria-label={t("Broken Raft")}>
     <h2>{t("Planted bugs")}</h2>
     <dl>
@@ -28,7 +28,7 @@
   </div>
 {/if}
 {#if assumptionsViolated.length > 0}
-  <button class="chip" type="button" popovertarget="{id}-left" aria-haspopup="dialog"
+  <button class="chip ellipsis" type="button" popovertarget="{id}-left" aria-haspopup="dialog"
     ><Rich message={msg("assumption violated<detail>: {reason}</detail>", { reason: fromCore(assumptionsViolated[0].reason) })}>{#snippet detail(words)}<span class="reason">{words}</span>{/snippet}</Rich></button
   >
   <div id="{id}-left" class="explanation" popover="auto" role="dialog" aria-label={t("Assumption violated")}>
@@ -45,7 +45,7 @@
   </div>
 {/if}
 {#if total > 0 && !shownViolation.open}
-  <button class="chip planted-bug" type="button" onclick={() => shownViolation.showAgain()}>{tn(total, "{count} violation", "{count} violations")}</button>
+  <button class="chip ellipsis planted-bug" type="button" onclick={() => shownViolation.showAgain()}>{tn(total, "{count} violation", "{count} violations")}</button>
 {/if}
 
 <style>
@@ -53,8 +53,6 @@
   .chip {
     display: inline-block;
     max-width: min(24rem, 100%);
-    overflow: hidden;
-    text-overflow: ellipsis;
   }
 
   .planted-bug {
@@ -68,19 +66,12 @@
   }
 
   .explanation {
-    position: fixed;
     inset: 3.4rem auto auto 50%;
     translate: -50% 0;
     width: min(32rem, calc(100vw - 1.5rem));
     max-height: calc(100dvh - 5rem);
-    margin: 0;
     padding: 0.9rem 1.1rem 1.1rem;
-    overflow: auto;
-    border: 1px solid var(--line-strong);
     border-radius: 0.7rem;
-    background: var(--panel);
-    color: var(--text);
-    box-shadow: var(--shadow);
   }
 
   h2 {

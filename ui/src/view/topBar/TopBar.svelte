@@ -37,7 +37,7 @@
   </div>
   {#if seed !== undefined && contributions.activity.ownsRun}
     <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
-    <button class="chip seed" type="button" title={t("Start a new run with another seed or other options")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("seed {seed}", { seed })}</button>
+    <button class="chip seed ellipsis" type="button" title={t("Start a new run with another seed or other options")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("seed {seed}", { seed })}</button>
   {/if}
   {#if onScreen.capabilities.size > 0 && !contributions.activity.guided}
     <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
@@ -85,8 +85,6 @@
 
   .seed {
     max-width: 14rem;
-    overflow: hidden;
-    text-overflow: ellipsis;
   }
 
   header > :global(*) {
@@ -95,7 +93,6 @@
 
   @media (max-width: 640px) {
     header {
-      flex-wrap: wrap;
       padding-inline: 0.7rem;
       gap: 0.4rem;
     }

@@ -83,8 +83,6 @@
 <style>
   .term {
     padding: 0;
-    color: inherit;
-    font: inherit;
     text-align: left;
     /* WebKit does not know the shorthand for these. */
     text-decoration-line: underline;
@@ -95,18 +93,12 @@
   }
 
   .note {
-    position: fixed;
-    inset: auto;
-    margin: 0;
     max-width: min(20rem, calc(100vw - 1rem));
     padding: 0.5rem 0.7rem;
-    border: 1px solid var(--line-strong);
     border-radius: 0.55rem;
     background: var(--raised);
-    color: var(--text);
     font: 1rem/1.4 var(--font);
     white-space: normal;
     overflow-wrap: normal;
-    box-shadow: var(--shadow);
   }
 </style>

@@ -158,19 +158,11 @@
 
 <style>
   .menu {
-    position: fixed;
-    inset: auto;
-    margin: 0;
     min-width: 13rem;
     max-width: min(22rem, calc(100vw - 16px));
     max-height: calc(100dvh - 16px);
-    overflow: auto;
     padding: 0.3rem;
-    border: 1px solid var(--line-strong);
     border-radius: 0.6rem;
-    background: var(--panel);
-    color: var(--text);
-    box-shadow: var(--shadow);
     outline: none;
   }
 

@@ -39,3 +39,9 @@
     {words}
   {/if}
 {/each}
+
+<style>
+  code {
+    font: 0.925rem/1.4 var(--mono);
+  }
+</style>

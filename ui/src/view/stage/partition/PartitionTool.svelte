@@ -228,9 +228,6 @@
     align-items: center;
     gap: 0 0.6rem;
     min-width: 0;
-    margin: 0;
-    padding: 0;
-    border: 0;
   }
   fieldset label {
     display: inline-flex;

@@ -41,7 +41,6 @@
     border: 1px solid var(--line);
     border-radius: 6px;
     background: var(--raised);
-    color: var(--text);
     font-size: max(12px, 0.93rem);
     line-height: 1;
   }

@@ -166,7 +166,6 @@
   }
 
   .track:focus-visible {
-    outline: 2px solid var(--focus);
     outline-offset: 1px;
   }
 
@@ -179,7 +178,6 @@
   }
 
   text {
-    fill: var(--text);
     dominant-baseline: central;
   }
 
