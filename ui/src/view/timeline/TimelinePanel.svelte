@@ -12,7 +12,8 @@
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import { activeTab, isChartOpen, showChart, type TimelineTab } from "./activeTab.svelte";
+  import { activeTab, showChart, type TimelineTab } from "./activeTab.svelte";
+  import { isChartOpen } from "./chart/isChartOpen";
   import { timelineWindow } from "./chart/timeWindow.svelte";
 
   /** logs: the table of logs, for its tab. */

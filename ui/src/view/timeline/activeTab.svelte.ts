@@ -1,4 +1,3 @@
-import { contributions } from "../session/contributions.svelte";
 import { preferences } from "../session/preferences.svelte";
 
 export type TimelineTab = "logs" | "messages" | "clients" | "metrics";
@@ -10,11 +9,6 @@ export const activeTab = $state<{ shown: TimelineTab }>({ shown: "messages" });
 export function showChart(tab: TimelineTab): void {
   activeTab.shown = tab;
   preferences.setPanel("charts", true);
-}
-
-/** A lesson shows the charts that it is about. */
-export function isChartOpen(): boolean {
-  return contributions.activity.guided || preferences.panels.charts === true;
 }
 
 export function areLogsOpen(): boolean {

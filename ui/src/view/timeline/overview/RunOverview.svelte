@@ -12,8 +12,8 @@
   import { animateAlone } from "../../widgets/animateAlone";
   import { keepTime, microsAt, type RunningTime } from "../../stage/messages/messageMotion";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
-  import { isChartOpen } from "../activeTab.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
+  import { isChartOpen } from "../chart/isChartOpen";
   import { movePlayhead } from "../chart/movePlayhead";
   import { timeToX, xToTime, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
