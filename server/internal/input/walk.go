@@ -243,7 +243,8 @@ func entryName(entry string) string {
 	return string(name[max(0, len(name)-entryNameMax):])
 }
 
-// Printable replaces the characters that a terminal would obey or hide.
+// Printable replaces the characters of a name that a terminal would obey or hide. The text of a log has a milder rule in core/etcdlog,
+// which keeps joiners, and turns tabs and line ends into spaces.
 func Printable(name string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsGraphic(r) {
