@@ -4,16 +4,17 @@ import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import {
   CrashDurability,
   CrashMoment,
+  DiskSchema,
   type ClockSchema,
+  type Disk,
   type DiskFault,
-  type DiskSchema,
   type FilterSchema,
   type LinkSchema,
   type Network,
   type PartitionKind,
   type Workload,
 } from "../../pb/sessionpb/v1/fault_pb";
-import { ActionSchema, type Action } from "../../pb/sessionpb/v1/run_pb";
+import { ActionSchema, type Action, type Config } from "../../pb/sessionpb/v1/run_pb";
 
 export type { Action };
 
@@ -67,6 +68,15 @@ export function setNetwork(network: Network): Action {
 /** Changes one store's disk, or with store 0 all disks. Without a disk, the store uses the common settings again. */
 export function setDisk(disk: MessageInitShape<typeof DiskSchema> | undefined, storeId = 0): Action {
   return create(ActionSchema, { action: { case: "setDisk", value: { disk, storeId: BigInt(storeId) } } });
+}
+
+/** The settings of a slow disk. Without fsyncMicros, syncs take 50 times as long as usual. Writes slow down in proportion. */
+export function slowDisk(config: Config | null, fsyncMicros = 0): Disk {
+  const usual = config?.disk;
+  const usualFsync = Number(usual?.fsyncMicros ?? 0n) || 4000;
+  const fsync = fsyncMicros || usualFsync * 50;
+  const write = Math.round((Number(usual?.writeMicros ?? 0n) || 1000) * Math.max(1, fsync / usualFsync / 5));
+  return create(DiskSchema, { writeMicros: BigInt(write), fsyncMicros: BigInt(fsync), jitterMicros: usual?.jitterMicros ?? 0n });
 }
 
 export function addStore(): Action {

@@ -28,11 +28,11 @@ import {
   setClock,
   setDisk,
   setLinks,
+  slowDisk,
   type Action,
 } from "./builders";
 import { unsupportedReason, refusalReason, type HasCapability } from "./capabilities";
 import type { MenuAction } from "./membershipActions";
-import { slowDisk } from "./slowDisk";
 
 class MenuActionBuilder {
   readonly #can: HasCapability;

@@ -5,9 +5,8 @@ import { RaftCommandRequestSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, RunSchema, type Config, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { encodeText } from "../format";
-import { crashStore, heal, partition, pauseStore, propose, resumeStore, setDisk, timeOutStore, type Action } from "./builders";
+import { crashStore, heal, partition, pauseStore, propose, resumeStore, setDisk, slowDisk, timeOutStore, type Action } from "./builders";
 import { changePeers, removePeer, transferLeader } from "./regionRequests";
-import { slowDisk } from "./slowDisk";
 
 const second = 1_000_000;
 /** When the leader gets into trouble. The run is opened shortly before. */

@@ -18,9 +18,9 @@ import {
   resumeStore,
   setClock,
   setDisk,
+  slowDisk,
   type Action,
 } from "../actions/builders";
-import { slowDisk } from "../actions/slowDisk";
 import { formatClockRate } from "../clock";
 import { describeScheduledCrash, describeDiskFault, describeDisk } from "../describe/faults";
 import { storeName, storeNames } from "../describe/names";

@@ -5,7 +5,6 @@ export * from "./faults";
 export * from "./messages";
 export * from "./names";
 export * from "./operations";
-export * from "./regionChanges";
 export * from "./requests";
 export * from "./stores";
 export * from "./verdicts";

@@ -4,7 +4,8 @@ import { RaftCommandRequestSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { EntryType, Role, RoleChangedSchema, type LogEntry, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { EventKind, HistoryEvent } from "../history/historyEvent";
-import type { Message, Operation } from "../state";
+import { findEntry } from "../regions";
+import type { Entry, Message, Operation } from "../state";
 import { bodyOf, delivered, type Past } from "./past";
 
 interface Subject {
@@ -141,4 +142,13 @@ export function requestId(entry: LogEntry): string {
 export function requestIdOf(operation: Operation | null): string {
   const header = operation?.request.header;
   return header && header.client > 0n ? `${header.client}/${header.sequence}` : "";
+}
+
+/** The entries of other terms that a store's write replaces. */
+export function replacedEntries(past: Past, event: HistoryEvent, regionId: number): readonly Entry[] {
+  const part = bodyOf(event, "writeStarted")?.peers.find((p) => Number(p.regionId) === regionId && p.entries.length > 0);
+  if (!part) return [];
+  const peer = past.peerBefore(event.seq, event.storeId, regionId);
+  const first = findEntry(peer, Number(part.firstIndex));
+  return peer && first && first.term !== Number(part.entries[0].term) ? peer.entries.slice(peer.entries.indexOf(first)) : [];
 }

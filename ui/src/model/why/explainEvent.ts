@@ -1,15 +1,16 @@
 /** Explains any event: those that a rule of Raft decides with the reason, all others by what has caused them. */
+import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { storeName } from "../describe";
 import type { HistoryEvent } from "../history/historyEvent";
+import type { Entry } from "../state";
 import type { Explanation } from "./answer";
-import { causeOf } from "./causes";
+import { causeOf, replacedEntries, writtenEntry } from "./causes";
 import { explainFailedMessage, explainStop } from "./contact";
-import { becomes, explainCampaign, explainLeader, explainStepDown } from "./elections";
-import { explainReplacement, replacedEntries } from "./entries";
+import { becomes, explainCampaign, explainLeader, explainRefusal, explainStepDown, roleChange } from "./elections";
 import { explainResponse, operationEvent } from "./operations";
-import { bodyOf } from "./past";
-import { explainRefusal } from "./votes";
+import { bodyOf, delivered } from "./past";
 
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
   // The disk of a store works for all of its regions.
@@ -63,4 +64,24 @@ function explainCause(x: Explanation, event: HistoryEvent): void {
   x.index ||= Number((bodyOf(event, "committed") ?? bodyOf(event, "applied"))?.index ?? 0n);
   const cause = causeOf(x.past, event, x);
   if (cause !== null) x.because(cause);
+}
+
+/** event: a store replaces the end of its log with what another leader has sent. */
+function explainReplacement(x: Explanation, event: HistoryEvent, replaced: readonly Entry[]): void {
+  const { past, regionId } = x;
+  const [{ index, term }] = replaced;
+  const message = delivered(causeOf(past, event, x) ?? undefined);
+  if (!message) {
+    x.add(event);
+    return x.because(undefined);
+  }
+  const values = { store: storeName(event.storeId), index, term, last: index + replaced.length - 1, leader: storeName(message.from), newTerm: message.term };
+  const sentence =
+    replaced.length > 1
+      ? t("{store} replaces entries {index} to {last} with what {leader}, the leader of term {newTerm}, has sent.", values)
+      : t("{store} replaces entry {index} of term {term} with what {leader}, the leader of term {newTerm}, has sent.", values);
+  x.add(event, sentence, [message]);
+  // Who had appended the old entry, and who leads instead.
+  x.because(past.findLast(event.seq, (e) => writtenEntry(e, regionId, index, term) !== undefined && past.peerBefore(e.seq, e.storeId, regionId)?.role === Role.LEADER));
+  x.because(past.findLast(event.seq, (e) => becomes(e, Role.LEADER, regionId, message.from) && Number(roleChange(e, regionId)!.term) === message.term));
 }
