@@ -36,6 +36,7 @@ export interface Message {
 
 type Names<Text> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Names<Rest> : never;
 type Needed<Name extends string> = [Name] extends [never] ? [values?: Values] : [values: Readonly<Record<Name, Value>>];
+type Read<Field> = Field extends () => infer Text ? Text : Field;
 
 export const english: Catalog = { tag: "en", page: {}, core: {}, lessons: {}, list: {} };
 
@@ -116,6 +117,13 @@ export function msgn(count: number, one: string, other: string, values?: Values)
 /** A string is taken to be in the user's language already, or to be the user's own. */
 export function say(message: Message | string): string {
   return typeof message === "string" ? message : fill(...translateMessage(message));
+}
+
+/** Makes a getter of each field that is a function, so that a table is built once and its texts still follow the language. */
+export function lazyTexts<Fields extends object>(fields: Fields): { readonly [Name in keyof Fields]: Read<Fields[Name]> } {
+  const table = { ...fields };
+  for (const [name, get] of Object.entries(fields)) if (typeof get === "function") Object.defineProperty(table, name, { get });
+  return table as never;
 }
 
 /** The translation with its placeholders, and their values. */

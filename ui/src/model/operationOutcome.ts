@@ -1,5 +1,5 @@
 /** The outcome of an operation, as its client knows it. */
-import { t, tc } from "../i18n";
+import { lazyTexts, t, tc } from "../i18n";
 import { Outcome } from "../pb/errorpb/v1/errorpb_pb";
 import type { Operation } from "./state";
 
@@ -15,17 +15,9 @@ export function operationOutcome(operation: Operation): OperationOutcome {
   return error.outcome === Outcome.MAY_APPLY ? "unknown" : "refused";
 }
 
-export const outcomeLabels: Readonly<Record<OperationOutcome, string>> = {
-  get open() {
-    return tc("outcome", "pending");
-  },
-  get ok() {
-    return tc("outcome", "completed");
-  },
-  get refused() {
-    return t("failed, not applied");
-  },
-  get unknown() {
-    return t("unknown: applied or not, the client cannot tell");
-  },
-};
+export const outcomeLabels: Readonly<Record<OperationOutcome, string>> = lazyTexts({
+  open: () => tc("outcome", "pending"),
+  ok: () => tc("outcome", "completed"),
+  refused: () => t("failed, not applied"),
+  unknown: () => t("unknown: applied or not, the client cannot tell"),
+});

@@ -1,22 +1,17 @@
 /** Help and completions for conditions, such as "two stores lead". The simulation parses and evaluates them. */
 import text from "../../../../core/condition/phrases.txt?raw";
-import { say } from "../../i18n";
+import { lazyTexts, say } from "../../i18n";
 import { parsePhrases, type ConditionGroup } from "./conditionPhrases";
 
 const groups = parsePhrases(text);
 
 /** In the page's language: tools/gettext collects the titles and meanings from the same file. */
-export const conditionGroups: readonly ConditionGroup[] = groups.map(({ title, conditions }) => ({
-  get title() {
-    return say({ text: title });
-  },
-  conditions: conditions.map(({ examples, means }) => ({
-    examples,
-    get means() {
-      return say({ text: means });
-    },
-  })),
-}));
+export const conditionGroups: readonly ConditionGroup[] = groups.map(({ title, conditions }) =>
+  lazyTexts({
+    title: () => say({ text: title }),
+    conditions: conditions.map(({ examples, means }) => lazyTexts({ examples, means: () => say({ text: means }) })),
+  }),
+);
 
 const examples = groups.flatMap((g) => g.conditions.flatMap((c) => c.examples.map((e) => e.split(" "))));
 

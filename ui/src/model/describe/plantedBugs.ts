@@ -1,5 +1,5 @@
 /** The bugs that can be planted in a store, with their names and effects. */
-import { msg, say, t, tn, type Message } from "../../i18n";
+import { lazyTexts, msg, say, t, tn, type Message } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 
 export interface BugDescription {
@@ -10,15 +10,7 @@ export interface BugDescription {
 }
 
 function bug(name: Message, effect: Message): BugDescription {
-  return {
-    englishName: name.text,
-    get name() {
-      return say(name);
-    },
-    get effect() {
-      return say(effect);
-    },
-  };
+  return lazyTexts({ englishName: name.text, name: () => say(name), effect: () => say(effect) });
 }
 
 export const bugDescriptions: Readonly<Record<Bug, BugDescription>> = {
@@ -62,12 +54,7 @@ export interface BugGroup {
 }
 
 function group(title: Message, bugs: readonly Bug[]): BugGroup {
-  return {
-    get title() {
-      return say(title);
-    },
-    bugs,
-  };
+  return lazyTexts({ title: () => say(title), bugs });
 }
 
 export const bugGroups: readonly BugGroup[] = [

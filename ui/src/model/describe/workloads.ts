@@ -1,5 +1,5 @@
 /** Describes workloads. */
-import { t, tc } from "../../i18n";
+import { lazyTexts, t, tc } from "../../i18n";
 import { WorkloadKind, type Workload } from "../../pb/sessionpb/v1/fault_pb";
 import { formatList } from "../format";
 
@@ -10,21 +10,12 @@ export interface WorkloadDescription {
   readonly does: string;
 }
 
-function workload(name: string, does: () => string): WorkloadDescription {
-  return {
-    name,
-    get does() {
-      return does();
-    },
-  };
-}
-
 export const workloadDescriptions: Readonly<Record<WorkloadKind, WorkloadDescription>> = {
   [WorkloadKind.UNSPECIFIED]: { name: "clients", does: "" },
-  [WorkloadKind.REGISTERS]: workload("registers", () => t("These clients read, write, compare and delete single keys.")),
-  [WorkloadKind.SETS]: workload("sets", () => t("These clients add elements to a set and read the whole set.")),
-  [WorkloadKind.COUNTERS]: workload("counters", () => t("These clients increment a counter if it has not changed since the last read.")),
-  [WorkloadKind.BANK]: workload("bank", () => t("These clients transfer money between accounts and read all balances at once.")),
+  [WorkloadKind.REGISTERS]: lazyTexts({ name: "registers", does: () => t("These clients read, write, compare and delete single keys.") }),
+  [WorkloadKind.SETS]: lazyTexts({ name: "sets", does: () => t("These clients add elements to a set and read the whole set.") }),
+  [WorkloadKind.COUNTERS]: lazyTexts({ name: "counters", does: () => t("These clients increment a counter if it has not changed since the last read.") }),
+  [WorkloadKind.BANK]: lazyTexts({ name: "bank", does: () => t("These clients transfer money between accounts and read all balances at once.") }),
 };
 
 /** "4 on registers and 3 on bank"; "none". */
