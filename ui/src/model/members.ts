@@ -64,20 +64,18 @@ export function hasQuorum(all: readonly Majority[]): boolean {
 /** A store's role in a region, as the page shows it. */
 export type DisplayRole = "leader" | "candidate" | "pre-candidate" | "follower" | "learner" | "waiting" | "none" | "down";
 
+/** The roles that only a voter can have. */
+export const voterRoles: Readonly<Partial<Record<Role, DisplayRole>>> = {
+  [Role.LEADER]: "leader",
+  [Role.CANDIDATE]: "candidate",
+  [Role.PRE_CANDIDATE]: "pre-candidate",
+};
+
 export function displayRole(store: Store, peer: Peer | undefined): DisplayRole {
   if (!store.up) return "down";
   if (!peer) return "none";
   if (peer.uninitialized) return "waiting";
-  switch (peer.role) {
-    case Role.LEADER:
-      return "leader";
-    case Role.CANDIDATE:
-      return "candidate";
-    case Role.PRE_CANDIDATE:
-      return "pre-candidate";
-    default:
-      return isLearner(peer) ? "learner" : "follower";
-  }
+  return voterRoles[peer.role] ?? (isLearner(peer) ? "learner" : "follower");
 }
 
 export function isLearner(peer: Peer): boolean {

@@ -134,14 +134,40 @@ export function describeEvent(event: Event, context: EventContext): string {
       return describeStoreReport(who, body.value);
     case "storeAdded":
       return body.value.store?.peers.length ? t("{store} joins the cluster", { store: who }) : t("{store} joins the cluster without any peers", { store: who });
-    case "peerCreated":
+    case "peerCreated": {
+      const { peer, origin, parentRegionId } = body.value;
+      const region = regionFromProto(peer?.region);
+      return origin === PeerOrigin.SPLIT
+        ? t("{store} creates a peer of the new region {region} ({range}), which was split from region {parent}", { store: who, region: region.id, range: describeKeyRange(region), parent: parentRegionId })
+        : t("{store} creates a peer of region {region}, which waits for a snapshot", { store: who, region: region.id });
+    }
     case "peerDestroyed":
-    case "regionChanged":
-    case "logCompacted":
+      return withDetail(t("{store} deletes its peer of region {region} with its log and keys", { store: who, region: body.value.regionId }), fromCore(body.value.reason));
+    case "regionChanged": {
+      const { region, regionBefore, reason, index } = body.value;
+      const now = regionFromProto(region);
+      const values = { store: who, region: now.id, index };
+      if (reason === RegionChangeReason.SPLIT) {
+        return t("{store} splits region {region} at {key} (entry {index}): it keeps the keys {range}", { ...values, key: formatBytes(now.end, 40), range: describeKeyRange(now) });
+      }
+      return t("{store} changes the members of region {region} (entry {index}): {change}", { ...values, change: describeMemberChange(regionFromProto(regionBefore), now) });
+    }
+    case "logCompacted": {
+      const { firstIndex: next, firstIndexBefore: first } = body.value;
+      const last = next - 1n;
+      return last > first
+        ? t("{store} compacts its log: entries {first} to {last} are dropped, and the log begins at entry {next}", { store: who, first, last, next })
+        : t("{store} compacts its log: entry {index} is dropped, and the log begins at entry {next}", { store: who, index: last, next });
+    }
     case "snapshotProgress":
-    case "snapshotRestored":
+      return describeSnapshotProgress(who, body.value);
+    case "snapshotRestored": {
+      const peer = body.value.peer;
+      const values = { store: who, region: peer?.region?.id ?? 0n, index: peer?.applied ?? 0n };
+      return tn(peer?.keysTotal ?? 0n, "{store} applies the snapshot of region {region} at entry {index}: {count} key", "{store} applies the snapshot of region {region} at entry {index}: {count} keys", values);
+    }
     case "transferStarted":
-      return describeRegionEvent(who, body);
+      return t("{store} starts to transfer leadership to {successor} and accepts no commands meanwhile", { store: who, successor: storeName(Number(body.value.toStore)) });
     default:
       return t("An event of a type that this page does not know");
   }
@@ -281,63 +307,8 @@ function describeProgress(p: PeerProgress, leader: number, peers: ReadonlyMap<nu
   return p.learner ? t("{store}, a learner, matches up to {match}, next {next}, {state}", values) : t("{store} matches up to {match}, next {next}, {state}", values);
 }
 
-let describeLeaderChange = (found: FoundInLog): string => found.text;
-
-/** The parts of the page that show logs bring their schema and their wording, which the first load does without. */
-export function describeLeaderChangesWith(describe: (found: FoundInLog) => string): void {
-  describeLeaderChange = describe;
-}
-
-type RegionEventKind =
-  | "peerCreated"
-  | "peerDestroyed"
-  | "regionChanged"
-  | "logCompacted"
-  | "snapshotProgress"
-  | "snapshotRestored"
-  | "transferStarted";
-
-export function describeRegionEvent(store: string, body: Extract<Event["body"], { case: RegionEventKind }>): string {
-  switch (body.case) {
-    case "peerCreated": {
-      const { peer, origin, parentRegionId } = body.value;
-      const region = regionFromProto(peer?.region);
-      return origin === PeerOrigin.SPLIT
-        ? t("{store} creates a peer of the new region {region} ({range}), which was split from region {parent}", { store, region: region.id, range: describeKeyRange(region), parent: parentRegionId })
-        : t("{store} creates a peer of region {region}, which waits for a snapshot", { store, region: region.id });
-    }
-    case "peerDestroyed":
-      return withDetail(t("{store} deletes its peer of region {region} with its log and keys", { store, region: body.value.regionId }), fromCore(body.value.reason));
-    case "regionChanged": {
-      const { region, regionBefore, reason, index } = body.value;
-      const now = regionFromProto(region);
-      const values = { store, region: now.id, index };
-      if (reason === RegionChangeReason.SPLIT) {
-        return t("{store} splits region {region} at {key} (entry {index}): it keeps the keys {range}", { ...values, key: formatBytes(now.end, 40), range: describeKeyRange(now) });
-      }
-      return t("{store} changes the members of region {region} (entry {index}): {change}", { ...values, change: describeMemberChange(regionFromProto(regionBefore), now) });
-    }
-    case "logCompacted": {
-      const { firstIndex: next, firstIndexBefore: first } = body.value;
-      const last = next - 1n;
-      return last > first
-        ? t("{store} compacts its log: entries {first} to {last} are dropped, and the log begins at entry {next}", { store, first, last, next })
-        : t("{store} compacts its log: entry {index} is dropped, and the log begins at entry {next}", { store, index: last, next });
-    }
-    case "snapshotProgress":
-      return describeSnapshotProgress(store, body.value);
-    case "snapshotRestored": {
-      const peer = body.value.peer;
-      const values = { store, region: peer?.region?.id ?? 0n, index: peer?.applied ?? 0n };
-      return tn(peer?.keysTotal ?? 0n, "{store} applies the snapshot of region {region} at entry {index}: {count} key", "{store} applies the snapshot of region {region} at entry {index}: {count} keys", values);
-    }
-    case "transferStarted":
-      return t("{store} starts to transfer leadership to {successor} and accepts no commands meanwhile", { store, successor: storeName(Number(body.value.toStore)) });
-  }
-}
-
 /** "S6 joins as a learner"; for a joint configuration, its two halves. */
-export function describeMemberChange(before: Region, now: Region): string {
+function describeMemberChange(before: Region, now: Region): string {
   if (isJoint(now) && !isJoint(before)) return t("the configuration is now joint: {members}", { members: listMembers(now) });
   if (isJoint(before) && !isJoint(now)) return t("the configuration is no longer joint: {members}", { members: listMembers(now) });
   const ids = [...new Set([...before.members, ...now.members].map((m) => m.storeId))].sort((a, b) => a - b);
@@ -365,4 +336,11 @@ function describeSnapshotProgress(store: string, event: SnapshotProgress): strin
     default:
       return t("{store} learns that {receiver} has received {size} of {total} of the snapshot", values);
   }
+}
+
+let describeLeaderChange = (found: FoundInLog): string => found.text;
+
+/** The parts of the page that show logs bring their schema and their wording, which the first load does without. */
+export function describeLeaderChangesWith(describe: (found: FoundInLog) => string): void {
+  describeLeaderChange = describe;
 }

@@ -1,6 +1,6 @@
 /** Describes faults of links, messages, disks, clocks and processes. */
 import { t, tc, tn } from "../../i18n";
-import { HoldReason, type Event } from "../../pb/sessionpb/v1/event_pb";
+import { HoldReason, type DiskCorrupted, type FaultScheduled, type MessageHeld, type StoreCrashed } from "../../pb/sessionpb/v1/event_pb";
 import {
   CrashDurability,
   CrashMoment,
@@ -19,15 +19,13 @@ import type { Message, Store, StoreClock } from "../state";
 import { messageSubject, messagesLabel } from "./messages";
 import { formatPercent, storeName, storeNames } from "./names";
 
-type Body<K> = Extract<Event["body"], { case: K }>["value"];
-
 export function linkLabel(from: number, to: number): string {
   return `${storeName(from)} → ${storeName(to)}`;
 }
 
 // Messages.
 
-export function describeHold(m: Message | null, held: Body<"messageHeld">): string {
+export function describeHold(m: Message | null, held: MessageHeld): string {
   const message = messageSubject(m, held.id);
   switch (held.reason) {
     case HoldReason.CLOGGED:
@@ -48,19 +46,19 @@ export function describeReschedule(m: Message | null, id: bigint, dueMicros: num
 
 // Stores.
 
-export function describeCrash(store: string, crash: Body<"storeCrashed">): string {
+export function describeCrash(store: string, crash: StoreCrashed): string {
   const kept = crash.batchesKept > 0 && tn(crash.batchesKept, "{count} unsynced batch survives", "{count} unsynced batches survive");
   return joinClauses([t("{store} crashes", { store }), describeLostBatches(crash), kept]);
 }
 
-function describeLostBatches({ batchesLost, bytesLost, durability }: Body<"storeCrashed">): string {
+function describeLostBatches({ batchesLost, bytesLost, durability }: StoreCrashed): string {
   if (batchesLost === 0) return t("no writes are lost");
   const size = formatSize(bytesLost);
   if (durability !== CrashDurability.ALL_BUT_TORN) return tn(batchesLost, "{count} unsynced batch ({size}) is lost", "{count} unsynced batches ({size}) are lost", { size });
   return tn(batchesLost, "{count} unsynced batch ({size}) is lost, having been written only in part", "{count} unsynced batches ({size}) are lost, having been written only in part", { size });
 }
 
-export function describeScheduledFault(store: string, fault: Body<"faultScheduled">, before: Store | null): string {
+export function describeScheduledFault(store: string, fault: FaultScheduled, before: Store | null): string {
   const parts: string[] = [];
   if (!before || fault.diskFault !== before.diskFault) {
     if (fault.diskFault !== DiskFault.UNSPECIFIED) parts.push(describeDiskFault(store, fault.diskFault));
@@ -226,6 +224,6 @@ function filteredMessages({ type, regionId, fromStore, toStore }: Filter): strin
   return regionId === 0n && type === MessageType.UNSPECIFIED ? t("all messages") : messages;
 }
 
-export function describeCorruption(store: string, corrupted: Body<"diskCorrupted">): string {
+export function describeCorruption(store: string, corrupted: DiskCorrupted): string {
   return t("A byte of {key}'s value on {store}'s disk changes without an error", { key: formatBytes(corrupted.key, 60), store });
 }

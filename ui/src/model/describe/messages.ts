@@ -7,96 +7,53 @@ import { messageFate } from "../messageFate";
 import type { Cluster, Message } from "../state";
 import { storeName } from "./names";
 
-/** The name of a type, one message of it, and several. */
-const typeLabels: Partial<Record<MessageType, () => readonly [string, string, string]>> = {
-  [MessageType.APPEND]: () => [tc("message", "append"), t("an append"), tc("message", "appends")],
-  [MessageType.APPEND_RESPONSE]: () => [t("append response"), t("an append response"), t("append responses")],
-  [MessageType.VOTE]: () => [t("vote request"), t("a vote request"), t("vote requests")],
-  [MessageType.VOTE_RESPONSE]: () => [t("vote response"), t("a vote response"), t("vote responses")],
-  [MessageType.PRE_VOTE]: () => [t("pre-vote request"), t("a pre-vote request"), t("pre-vote requests")],
-  [MessageType.PRE_VOTE_RESPONSE]: () => [t("pre-vote response"), t("a pre-vote response"), t("pre-vote responses")],
-  [MessageType.SNAPSHOT]: () => [t("snapshot"), t("a snapshot"), t("snapshots")],
-  [MessageType.HEARTBEAT]: () => [t("heartbeat"), t("a heartbeat"), t("heartbeats")],
-  [MessageType.HEARTBEAT_RESPONSE]: () => [t("heartbeat response"), t("a heartbeat response"), t("heartbeat responses")],
-  [MessageType.TIMEOUT_NOW]: () => [t("timeout-now request"), t("a timeout-now request"), t("timeout-now requests")],
-  [MessageType.READ_INDEX]: () => [t("read index request"), t("a read index request"), t("read index requests")],
-  [MessageType.READ_INDEX_RESPONSE]: () => [t("read index response"), t("a read index response"), t("read index responses")],
-  [MessageType.SNAPSHOT_ACK]: () => [t("snapshot acknowledgement"), t("a snapshot acknowledgement"), t("snapshot acknowledgements")],
-  [MessageType.PEER_GONE]: () => [t("removal notice"), t("a removal notice"), t("removal notices")],
-  [MessageType.PEER_REMOVED]: () => [t("removal confirmation"), t("a removal confirmation"), t("removal confirmations")],
-  [MessageType.CHECK_PEER]: () => [t("membership check"), t("a membership check"), t("membership checks")],
-  [MessageType.HIBERNATE]: () => [t("hibernation notice"), t("a hibernation notice"), t("hibernation notices")],
-  [MessageType.STORE_HEARTBEAT]: () => [t("store heartbeat"), t("a store heartbeat"), t("store heartbeats")],
+/**
+ * name: as in raft and in etcd's logs; the stores' own messages are named in the same style. labels: for the type, one message of it, and
+ * several.
+ */
+const types: Partial<Record<MessageType, { name: string; labels: () => readonly [string, string, string] }>> = {
+  [MessageType.APPEND]: { name: "MsgApp", labels: () => [tc("message", "append"), t("an append"), tc("message", "appends")] },
+  [MessageType.APPEND_RESPONSE]: { name: "MsgAppResp", labels: () => [t("append response"), t("an append response"), t("append responses")] },
+  [MessageType.VOTE]: { name: "MsgVote", labels: () => [t("vote request"), t("a vote request"), t("vote requests")] },
+  [MessageType.VOTE_RESPONSE]: { name: "MsgVoteResp", labels: () => [t("vote response"), t("a vote response"), t("vote responses")] },
+  [MessageType.PRE_VOTE]: { name: "MsgPreVote", labels: () => [t("pre-vote request"), t("a pre-vote request"), t("pre-vote requests")] },
+  [MessageType.PRE_VOTE_RESPONSE]: { name: "MsgPreVoteResp", labels: () => [t("pre-vote response"), t("a pre-vote response"), t("pre-vote responses")] },
+  [MessageType.SNAPSHOT]: { name: "MsgSnap", labels: () => [t("snapshot"), t("a snapshot"), t("snapshots")] },
+  [MessageType.HEARTBEAT]: { name: "MsgHeartbeat", labels: () => [t("heartbeat"), t("a heartbeat"), t("heartbeats")] },
+  [MessageType.HEARTBEAT_RESPONSE]: { name: "MsgHeartbeatResp", labels: () => [t("heartbeat response"), t("a heartbeat response"), t("heartbeat responses")] },
+  [MessageType.TIMEOUT_NOW]: { name: "MsgTimeoutNow", labels: () => [t("timeout-now request"), t("a timeout-now request"), t("timeout-now requests")] },
+  [MessageType.READ_INDEX]: { name: "MsgReadIndex", labels: () => [t("read index request"), t("a read index request"), t("read index requests")] },
+  [MessageType.READ_INDEX_RESPONSE]: { name: "MsgReadIndexResp", labels: () => [t("read index response"), t("a read index response"), t("read index responses")] },
+  [MessageType.SNAPSHOT_ACK]: { name: "SnapshotAck", labels: () => [t("snapshot acknowledgement"), t("a snapshot acknowledgement"), t("snapshot acknowledgements")] },
+  [MessageType.PEER_GONE]: { name: "PeerGone", labels: () => [t("removal notice"), t("a removal notice"), t("removal notices")] },
+  [MessageType.PEER_REMOVED]: { name: "PeerRemoved", labels: () => [t("removal confirmation"), t("a removal confirmation"), t("removal confirmations")] },
+  [MessageType.CHECK_PEER]: { name: "CheckPeer", labels: () => [t("membership check"), t("a membership check"), t("membership checks")] },
+  [MessageType.HIBERNATE]: { name: "Hibernate", labels: () => [t("hibernation notice"), t("a hibernation notice"), t("hibernation notices")] },
+  [MessageType.STORE_HEARTBEAT]: { name: "StoreHeartbeat", labels: () => [t("store heartbeat"), t("a store heartbeat"), t("store heartbeats")] },
 };
 
 /** "append". */
 export function messageTypeLabel(type: MessageType): string {
-  return typeLabels[type]?.()[0] ?? t("message");
+  return types[type]?.labels()[0] ?? t("message");
 }
 
 /** "an append". */
 export function oneMessageLabel(type: MessageType): string {
-  return typeLabels[type]?.()[1] ?? t("a message");
+  return types[type]?.labels()[1] ?? t("a message");
 }
 
 /** "appends". */
 export function messagesLabel(type: MessageType): string {
-  return typeLabels[type]?.()[2] ?? t("messages");
+  return types[type]?.labels()[2] ?? t("messages");
 }
 
-/** The name of the type in raft, as in etcd's logs. The stores' own messages are named in the same style. */
+/** "MsgApp". */
 export function messageTypeName(type: MessageType): string {
-  switch (type) {
-    case MessageType.APPEND:
-      return "MsgApp";
-    case MessageType.APPEND_RESPONSE:
-      return "MsgAppResp";
-    case MessageType.VOTE:
-      return "MsgVote";
-    case MessageType.VOTE_RESPONSE:
-      return "MsgVoteResp";
-    case MessageType.PRE_VOTE:
-      return "MsgPreVote";
-    case MessageType.PRE_VOTE_RESPONSE:
-      return "MsgPreVoteResp";
-    case MessageType.SNAPSHOT:
-      return "MsgSnap";
-    case MessageType.HEARTBEAT:
-      return "MsgHeartbeat";
-    case MessageType.HEARTBEAT_RESPONSE:
-      return "MsgHeartbeatResp";
-    case MessageType.TIMEOUT_NOW:
-      return "MsgTimeoutNow";
-    case MessageType.READ_INDEX:
-      return "MsgReadIndex";
-    case MessageType.READ_INDEX_RESPONSE:
-      return "MsgReadIndexResp";
-    case MessageType.SNAPSHOT_ACK:
-      return "SnapshotAck";
-    case MessageType.PEER_GONE:
-      return "PeerGone";
-    case MessageType.PEER_REMOVED:
-      return "PeerRemoved";
-    case MessageType.CHECK_PEER:
-      return "CheckPeer";
-    case MessageType.HIBERNATE:
-      return "Hibernate";
-    case MessageType.STORE_HEARTBEAT:
-      return "StoreHeartbeat";
-    default:
-      return "Msg";
-  }
+  return types[type]?.name ?? "Msg";
 }
 
 export function isHeartbeat(type: MessageType): boolean {
-  switch (type) {
-    case MessageType.HEARTBEAT:
-    case MessageType.HEARTBEAT_RESPONSE:
-    case MessageType.STORE_HEARTBEAT:
-      return true;
-    default:
-      return false;
-  }
+  return type === MessageType.HEARTBEAT || type === MessageType.HEARTBEAT_RESPONSE || type === MessageType.STORE_HEARTBEAT;
 }
 
 /** "append S3 → S1": short, but enough to tell two messages apart. */

@@ -2,9 +2,9 @@
 import { formatNumber, fromCore, t, tc, tn } from "../../i18n";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { Role } from "../../pb/sessionpb/v1/event_pb";
+import type { Role } from "../../pb/sessionpb/v1/event_pb";
 import { formatList, formatSeries, joinFacts } from "../format";
-import { isJoint, learners, displayRole, voters, votersOld, type DisplayRole } from "../members";
+import { displayRole, isJoint, learners, voterRoles, voters, votersOld, type DisplayRole } from "../members";
 import { findPeer } from "../regions";
 import type { Region, Store } from "../state";
 
@@ -50,16 +50,7 @@ export function listStores(ids: readonly number[]): string {
 
 /** "leader", "pre-candidate" and so on, as shown in the list of stores. */
 export function roleLabel(role: Role): string {
-  switch (role) {
-    case Role.LEADER:
-      return t("leader");
-    case Role.CANDIDATE:
-      return t("candidate");
-    case Role.PRE_CANDIDATE:
-      return t("pre-candidate");
-    default:
-      return t("follower");
-  }
+  return displayRoleLabel(voterRoles[role] ?? "follower", 0);
 }
 
 /** A store's role in a region: "leader", "learner", "waits for a snapshot", "no peer of region 2", "down". */

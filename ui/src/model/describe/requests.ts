@@ -38,10 +38,6 @@ function unreadCommand(sizeBytes: number): EntryContent {
   return { description: () => t("command of {size}", { size: formatSize(sizeBytes) }) };
 }
 
-function contentFromCore(text: string): EntryContent {
-  return { description: () => fromCore(text) };
-}
-
 const newTerm: EntryContent = { description: () => t("new term") };
 const unknownContent: EntryContent = { description: () => t("content unknown") };
 const unreadChange: EntryContent = { description: () => t("membership change") };
@@ -49,7 +45,8 @@ const leaveJoint: EntryContent = { description: () => t("leave the joint configu
 
 /** Equal digests mean equal entries, so each command is decoded once for all stores. */
 export function entryContent(entry: LogEntry): EntryContent {
-  if (entry.text) return contentFromCore(entry.text);
+  const { text } = entry;
+  if (text) return { description: () => fromCore(text) };
   if (entry.type === EntryType.EMPTY) return newTerm;
   if (entry.type === EntryType.UNSPECIFIED) return unknownContent;
   // An entry without a command leaves a joint configuration, unless the command was too long to include.

@@ -150,39 +150,28 @@ function describeStoreStats({ regions, leaders, hibernating, uninitialized, snap
 
 function describeError(error: PbError, peers: ReadonlyMap<number, number>): ResponseDescription {
   const may = error.outcome === Outcome.MAY_APPLY;
-  const tone = may ? "unsure" : "bad";
-  switch (error.reason.case) {
+  const result = (text: string, more?: Partial<ResponseDescription>) => newDescription(may ? "unsure" : "bad", text, more);
+  const r = error.reason;
+  switch (r.case) {
     case "notLeader": {
-      const leader = storeIdOfPeer(error.reason.value.leader, peers);
+      const leader = storeIdOfPeer(r.value.leader, peers);
       const refusal = leader > 0 ? t("not leader → {leader}", { leader: storeName(leader) }) : t("not leader, and no leader is known");
-      return newDescription(tone, joinClauses([refusal, may && t("it may still be applied")]), { leader });
+      return result(joinClauses([refusal, may && t("it may still be applied")]), { leader });
     }
     case "timeout":
-      if (!may) return newDescription(tone, fromCore(error.message));
-      return newDescription(tone, t("no response after {duration}: the outcome is unknown", { duration: formatDuration(Number(error.reason.value.waitedMicros)) }));
+      if (!may) return result(fromCore(error.message));
+      return result(t("no response after {duration}: the outcome is unknown", { duration: formatDuration(Number(r.value.waitedMicros)) }));
     case "staleCommand":
-      return newDescription(tone, t("not applied: a new leader replaced the entry"));
+      return result(t("not applied: a new leader replaced the entry"));
     case "storeStopped":
-      return newDescription(tone, may ? t("the store went down; it may still be applied") : t("the store is down; nothing changed"));
-    default: {
-      const refused = describeRegionError(error, peers);
-      return refused ? newDescription(tone, refused.words, { region: refused.region }) : newDescription(tone, fromCore(error.message) || t("refused"));
-    }
-  }
-}
-
-/** Describes errors about a region's epoch, range or members. */
-function describeRegionError(error: PbError, peers: ReadonlyMap<number, number>): { words: string; region: number } | null {
-  const r = error.reason;
-  const result = (words: string, region = 0) => ({ words, region });
-  switch (r.case) {
+      return result(may ? t("the store went down; it may still be applied") : t("the store is down; nothing changed"));
     case "regionNotFound":
       return result(t("this store has no peer of region {region}", { region: r.value.regionId }));
     case "keyNotInRegion": {
       const range = describeKeyRange({ start: r.value.startKey, end: r.value.endKey });
       const right = Number(r.value.rightRegion?.id ?? 0n);
       const refusal = t("{key} is not in region {region} ({range})", { key: quoteBytes(r.value.key), region: r.value.regionId, range });
-      return result(joinClauses([refusal, right > 0 && t("region {region} has it", { region: right })]), right);
+      return result(joinClauses([refusal, right > 0 && t("region {region} has it", { region: right })]), { region: right });
     }
     case "staleEpoch": {
       const regions = joinClauses(r.value.currentRegions.map(regionFromProto).map((region) => joinFacts([regionWithRange(region), describeMembers(region)])));
@@ -206,7 +195,7 @@ function describeRegionError(error: PbError, peers: ReadonlyMap<number, number>)
     case "leaseNotOffered":
       return result(t("lease reads are off: they need the options “lease reads” and “check quorum”"));
     default:
-      return null;
+      return result(fromCore(error.message) || t("refused"));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Describes which settings have changed. */
 import { equals } from "@bufbuild/protobuf";
 import { t, tn } from "../../i18n";
-import type { Event } from "../../pb/sessionpb/v1/event_pb";
+import type { SettingsChanged } from "../../pb/sessionpb/v1/event_pb";
 import { DiskSchema, FilterSchema, LinkSchema, NetworkSchema, StoreDiskSchema, WorkloadSchema } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { formatList, joinClauses } from "../format";
@@ -10,23 +10,21 @@ import { describeDisk, describeFilter, describeLink, describeNetwork, describePa
 import { storeName } from "./names";
 import { describeWorkloads } from "./workloads";
 
-type Settings = Extract<Event["body"], { case: "settingsChanged" }>["value"];
-
 /** Up to this many links are described one by one. */
 const linksMax = 3;
 
-export function describeSettingsChange(now: Settings, before: Config | null, storeIds: readonly number[]): string {
+export function describeSettingsChange(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): string {
   const parts = [...networkChanges(now, before), ...linkChanges(now, before, storeIds), ...filterChanges(now, before), ...diskChanges(now, before), ...workloadChanges(now, before)];
   return parts.length > 0 ? t("Settings change: {changes}", { changes: joinClauses(parts) }) : t("Settings are set again without a change");
 }
 
-function networkChanges(now: Settings, before: Config | null): string[] {
+function networkChanges(now: SettingsChanged, before: Config | null): string[] {
   const { network } = now;
   if (!network || (before?.network && equals(NetworkSchema, network, before.network))) return [];
   return [describeNetwork(network)];
 }
 
-function diskChanges(now: Settings, before: Config | null): string[] {
+function diskChanges(now: SettingsChanged, before: Config | null): string[] {
   const { disk } = now;
   const parts = disk && !(before?.disk && equals(DiskSchema, disk, before.disk)) ? [describeDisk(disk)] : [];
   const known = before?.disks ?? [];
@@ -39,7 +37,7 @@ function diskChanges(now: Settings, before: Config | null): string[] {
   return parts;
 }
 
-function linkChanges(now: Settings, before: Config | null, storeIds: readonly number[]): string[] {
+function linkChanges(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): string[] {
   const known = before?.links ?? [];
   const changed = changedLinks(now.links.filter((l) => !known.some((k) => equals(LinkSchema, k, l))));
   const current = changedLinks(now.links);
@@ -66,7 +64,7 @@ function describeLinkPairs(links: readonly LinkState[]): string[] {
   return parts;
 }
 
-function filterChanges(now: Settings, before: Config | null): string[] {
+function filterChanges(now: SettingsChanged, before: Config | null): string[] {
   const known = before?.filters ?? [];
   if (now.filters.length === 0) return known.length > 0 ? [t("all filters are removed")] : [];
   const added = now.filters.filter((f) => !known.some((k) => equals(FilterSchema, k, f)));
@@ -74,7 +72,7 @@ function filterChanges(now: Settings, before: Config | null): string[] {
   return [...added.map(describeFilter), ...gone.map((f) => t("removed: {filter}", { filter: describeFilter(f) }))];
 }
 
-function workloadChanges(now: Settings, before: Config | null): string[] {
+function workloadChanges(now: SettingsChanged, before: Config | null): string[] {
   const known = before?.workloads ?? [];
   const same = known.length === now.workloads.length && known.every((w, i) => equals(WorkloadSchema, w, now.workloads[i]));
   return same ? [] : [t("workload clients: {workloads}", { workloads: describeWorkloads(now.workloads) })];

@@ -6,32 +6,19 @@ import { quoteBytes } from "./requests";
 
 export type VerdictTone = "good" | "bad" | "unsure";
 
-export function verdictTone(kind: VerdictKind): VerdictTone {
-  switch (kind) {
-    case VerdictKind.LINEARIZABLE:
-      return "good";
-    case VerdictKind.VIOLATED:
-      return "bad";
-    default:
-      return "unsure";
-  }
+/** A title stands alone, and a label among other facts. */
+function wordsOf(kind: VerdictKind): { tone: VerdictTone; title: string; label: string } {
+  if (kind === VerdictKind.LINEARIZABLE) return { tone: "good", title: t("Linearizable"), label: t("linearizable") };
+  if (kind === VerdictKind.VIOLATED) return { tone: "bad", title: t("Not linearizable"), label: t("not linearizable") };
+  return { tone: "unsure", title: t("Undecided"), label: t("undecided") };
 }
 
-export function verdictTitle(kind: VerdictKind): string {
-  switch (kind) {
-    case VerdictKind.LINEARIZABLE:
-      return t("Linearizable");
-    case VerdictKind.VIOLATED:
-      return t("Not linearizable");
-    default:
-      return t("Undecided");
-  }
-}
+export const verdictTone = (kind: VerdictKind): VerdictTone => wordsOf(kind).tone;
+export const verdictTitle = (kind: VerdictKind): string => wordsOf(kind).title;
 
 /** "linearizable, 12 checked". */
 export function describeKeyVerdict({ kind, checked }: KeyVerdict): string {
-  const verdict = kind === VerdictKind.LINEARIZABLE ? t("linearizable") : kind === VerdictKind.VIOLATED ? t("not linearizable") : t("undecided");
-  return joinFacts([verdict, t("{operations} checked", { operations: formatCount(checked) })]);
+  return joinFacts([wordsOf(kind).label, t("{operations} checked", { operations: formatCount(checked) })]);
 }
 
 /** States how many operations were checked and how many were left out. */
