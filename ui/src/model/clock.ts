@@ -1,6 +1,6 @@
 /** A store's own clock compared to true time. */
 import type { ClockSet, StoreState } from "../pb/sessionpb/v1/event_pb";
-import type { StoreClock as PbStoreClock } from "../pb/sessionpb/v1/fault_pb";
+import type { Clock, StoreClock as PbStoreClock } from "../pb/sessionpb/v1/fault_pb";
 import type { StoreClock } from "./state";
 
 const trueRate = 1_000_000;
@@ -27,23 +27,16 @@ export const trueTime: StoreClock = { ratePpm: 1_000_000, tickJitterMicros: 0, a
 
 /** A store's clock from a keyframe: the time from the store's state, the rate from the configuration. */
 export function clockFromProto(s: StoreState, clocks: readonly PbStoreClock[], timeMicros: number): StoreClock {
-  const clock = clocks.find((c) => c.storeId === s.id)?.clock;
-  return {
-    // 0 also means true time.
-    ratePpm: clock?.ratePpm || trueTime.ratePpm,
-    tickJitterMicros: Number(clock?.tickJitterMicros ?? 0n),
-    atMicros: timeMicros,
-    // Sources that do not know about clocks send 0.
-    localMicros: Number(s.localMicros) || timeMicros,
-  };
+  // Sources that do not know about clocks send 0.
+  return storeClock(clocks.find((c) => c.storeId === s.id)?.clock, timeMicros, Number(s.localMicros) || timeMicros);
 }
 
 /** A store's clock after it was set. */
 export function clockAfterSet(set: ClockSet, timeMicros: number): StoreClock {
-  return {
-    ratePpm: set.clock?.ratePpm || trueTime.ratePpm,
-    tickJitterMicros: Number(set.clock?.tickJitterMicros ?? 0n),
-    atMicros: timeMicros,
-    localMicros: Number(set.localMicros),
-  };
+  return storeClock(set.clock, timeMicros, Number(set.localMicros));
+}
+
+function storeClock(clock: Clock | undefined, atMicros: number, localMicros: number): StoreClock {
+  // 0 also means true time.
+  return { ratePpm: clock?.ratePpm || trueRate, tickJitterMicros: Number(clock?.tickJitterMicros ?? 0n), atMicros, localMicros };
 }

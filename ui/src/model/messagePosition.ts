@@ -33,17 +33,10 @@ export function withDueTime(message: Message, dueMicros: number, nowMicros: numb
   return { ...message, holdReason: HoldReason.UNSPECIFIED, delayed, dueMicros, segmentStartPosition: positionOnLink(message, nowMicros), segmentStartMicros: nowMicros };
 }
 
-/** The position of a held message whose path is unknown: at the sender, at the receiver or halfway. */
-export function heldPosition(reason: HoldReason): number {
-  switch (reason) {
-    case HoldReason.FILTER:
-      return 0;
-    case HoldReason.CLOGGED:
-    case HoldReason.PAUSED:
-      return 1;
-    default:
-      return 0.5;
-  }
+/** Where a message is whose path is unknown: at the sender, unless it was held at the receiver or on its way. */
+export function firstPosition(reason: HoldReason): number {
+  if (reason === HoldReason.UNSPECIFIED || reason === HoldReason.FILTER) return 0;
+  return reason === HoldReason.CLOGGED || reason === HoldReason.PAUSED ? 1 : 0.5;
 }
 
 export function currentSegment(message: Message, seq: number): PathSegment {

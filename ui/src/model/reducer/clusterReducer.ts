@@ -8,8 +8,8 @@ import { withHold, withDueTime } from "../messagePosition";
 import type { Cluster, LostMessage, Message, Operation, Peer, Store, Timer } from "../state";
 import { mergeProgress, messageFromProto, operationFromProto, storeFromProto, timerFromProto, violationFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
-import { withSynced, applyKeyChanges, withCorruptedValue, withWriteStarted, withWritten } from "./logEvents";
-import { applyRegionEvent, mapPeerStores } from "./regionEvents";
+import { applyKeyChanges, withCompactedLog, withCorruptedValue, withSynced, withWriteStarted, withWritten } from "./logEvents";
+import { mapPeerStores, withChangedRegion, withCreatedPeer, withPeerState, withSnapshotProgress } from "./regionEvents";
 
 export const lostMessagesMax = 32;
 export const operationsMax = 200;
@@ -106,24 +106,13 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       return body.value.operation
         ? {
             ...cluster,
-            operations: withOperation(cluster.operations, operationFromProto(body.value.operation)),
+            operations: addOperation(cluster.operations, operationFromProto(body.value.operation)),
           }
         : cluster;
-    case "operationSent": {
-      const id = Number(body.value.id);
-      const at = cluster.operations.findLastIndex((o) => o.id === id);
-      if (at < 0) return cluster;
-      const before = cluster.operations[at];
-      const sent = { ...before, toStore: Number(body.value.toStore), triedStore: before.toStore || before.triedStore };
-      return { ...cluster, operations: replaceAt(cluster.operations, at, sent) };
-    }
-    case "operationEnded": {
-      const id = Number(body.value.id);
-      const at = cluster.operations.findLastIndex((o) => o.id === id);
-      if (at < 0) return cluster;
-      const ended = { ...cluster.operations[at], response: body.value.response ?? null, endedMicros: timeMicros };
-      return { ...cluster, operations: replaceAt(cluster.operations, at, ended) };
-    }
+    case "operationSent":
+      return withOperation(cluster, Number(body.value.id), (o) => ({ ...o, toStore: Number(body.value.toStore), triedStore: o.toStore || o.triedStore }));
+    case "operationEnded":
+      return withOperation(cluster, Number(body.value.id), (o) => ({ ...o, response: body.value.response ?? null, endedMicros: timeMicros }));
     case "storeStopped":
     case "storeCrashed": {
       // The event has the state that the disk preserves.
@@ -132,31 +121,72 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
     }
     case "storeStarted":
       return body.value.store ? withStoreState(cluster, body.value.store) : cluster;
-    case "storeStateReported":
-      if (!body.value.store) return cluster;
-      return withReportedStore(body.value.eventsLeftOut > 0n ? dropMessagesTo(cluster, storeId) : cluster, body.value.store, timeMicros);
+    case "storeStateReported": {
+      const { store, eventsLeftOut } = body.value;
+      if (!store) return cluster;
+      // Messages to the store ended in the events that were left out.
+      const next = eventsLeftOut > 0n ? { ...cluster, messages: cluster.messages.filter((m) => m.to !== storeId) } : cluster;
+      return next.stores.some((s) => s.id === Number(store.id)) ? withStoreState(next, store) : withAddedStore(next, store, timeMicros);
+    }
     case "electionTimeoutSet": {
       const timer = body.value.timer;
       return timer ? withStore(cluster, storeId, (store) => withTimers(store, [timer])) : cluster;
     }
-    case "settingsChanged":
     case "messageHeld":
+      return withMessage(cluster, Number(body.value.id), (m) => withHold(m, body.value.reason, timeMicros));
     case "messageRescheduled":
+      return withMessage(cluster, Number(body.value.id), (m) => withDueTime(m, Number(body.value.dueMicros), timeMicros));
     case "storePaused":
+      return withStore(cluster, storeId, (store) => ({ ...store, paused: true }));
     case "storeResumed":
-    case "faultScheduled":
+      return withStore(cluster, storeId, (store) => ({ ...store, paused: false }));
+    case "faultScheduled": {
+      const { diskFault, crashMoment, crashDurability } = body.value;
+      return withStore(cluster, storeId, (store) => ({ ...store, diskFault, crashMoment, crashDurability }));
+    }
     case "clockSet":
-      return applyFaultEvent(cluster, storeId, body, timeMicros);
+      return withStore(cluster, storeId, (store) => ({ ...store, clock: clockAfterSet(body.value, timeMicros) }));
+    case "settingsChanged": {
+      if (!cluster.config) return cluster;
+      const { network, disk, links, filters, disks, workloads } = body.value;
+      const config: Config = {
+        ...cluster.config,
+        network: network ?? cluster.config.network,
+        disk: disk ?? cluster.config.disk,
+        links,
+        filters,
+        disks,
+        workloads,
+      };
+      return { ...cluster, config };
+    }
     case "storeAdded":
       return body.value.store ? withAddedStore(cluster, body.value.store, timeMicros) : cluster;
     case "peerCreated":
-    case "peerDestroyed":
+      return withCreatedPeer(cluster, storeId, body.value);
+    case "peerDestroyed": {
+      const regionId = Number(body.value.regionId);
+      return withStore(cluster, storeId, (store) => ({
+        ...store,
+        peers: store.peers.filter((p) => p.regionId !== regionId),
+        snapshots: store.snapshots.filter((s) => s.regionId !== regionId),
+      }));
+    }
     case "regionChanged":
+      return withChangedRegion(cluster, storeId, body.value);
     case "logCompacted":
+      return withPeer(cluster, storeId, body.value.regionId, (peer) => withCompactedLog(peer, Number(body.value.firstIndex)));
     case "snapshotProgress":
+      return withStore(cluster, storeId, (store) => withSnapshotProgress(store, body.value));
     case "snapshotRestored":
+      return body.value.peer ? withPeerState(cluster, storeId, body.value.peer) : cluster;
     case "transferStarted":
-      return applyRegionEvent(cluster, storeId, body);
+      // The timer restarts: the transfer must finish within one election timeout.
+      return withPeer(cluster, storeId, body.value.regionId, (peer) => ({
+        ...peer,
+        transferTo: Number(body.value.toStore),
+        timer: { ...peer.timer, elapsedTicks: 0 },
+      }));
     case "diskCorrupted":
       return withPeer(cluster, storeId, body.value.regionId, (peer) => withCorruptedValue(peer, body.value));
     case "violation":
@@ -171,8 +201,20 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
 
 // Parts of applyEvent.
 
+function withMessage(cluster: Cluster, id: number, change: (message: Message) => Message): Cluster {
+  const at = cluster.messages.findIndex((m) => m.id === id);
+  if (at < 0) return cluster;
+  return { ...cluster, messages: replaceAt(cluster.messages, at, change(cluster.messages[at])) };
+}
+
+function withOperation(cluster: Cluster, id: number, change: (operation: Operation) => Operation): Cluster {
+  const at = cluster.operations.findLastIndex((o) => o.id === id);
+  if (at < 0) return cluster;
+  return { ...cluster, operations: replaceAt(cluster.operations, at, change(cluster.operations[at])) };
+}
+
 /** Workload clients send many operations, so the user's own are limited separately. */
-function withOperation(operations: readonly Operation[], started: Operation): readonly Operation[] {
+function addOperation(operations: readonly Operation[], started: Operation): readonly Operation[] {
   const person = started.workloadClient === 0;
   const next = [...operations, started];
   let total = 0;
@@ -252,18 +294,6 @@ function withStores(cluster: Cluster, states: readonly StoreState[]): Cluster {
   return { ...cluster, stores, peerStores };
 }
 
-/** Messages to the store ended in the events that were left out. */
-export function dropMessagesTo(cluster: Cluster, storeId: number): Cluster {
-  return { ...cluster, messages: cluster.messages.filter((m) => m.to !== storeId) };
-}
-
-/** Replaces or adds a store with its reported state. */
-function withReportedStore(cluster: Cluster, state: StoreState, timeMicros: number): Cluster {
-  const id = Number(state.id);
-  if (!cluster.stores.some((s) => s.id === id)) return withAddedStore(cluster, state, timeMicros);
-  return withStoreState(cluster, state);
-}
-
 /** Replaces a store's state. Its machine's clock continues, even while the process is down. */
 function withStoreState(cluster: Cluster, state: StoreState): Cluster {
   // The disk may hold a peer that was since replaced by another.
@@ -277,47 +307,4 @@ function withAddedStore(cluster: Cluster, state: StoreState, timeMicros: number)
   const clock = clockFromProto(state, [], timeMicros);
   const stores = [...others, storeFromProto(state, peerStores, clock)].sort((a, b) => a.id - b.id);
   return { ...cluster, stores, peerStores };
-}
-
-type Body = Event["body"];
-
-export function applyFaultEvent(cluster: Cluster, storeId: number, body: Body, timeMicros: number): Cluster {
-  switch (body.case) {
-    case "messageHeld":
-      return withMessage(cluster, Number(body.value.id), (m) => withHold(m, body.value.reason, timeMicros));
-    case "messageRescheduled":
-      return withMessage(cluster, Number(body.value.id), (m) => withDueTime(m, Number(body.value.dueMicros), timeMicros));
-    case "storePaused":
-      return withStore(cluster, storeId, (store) => ({ ...store, paused: true }));
-    case "storeResumed":
-      return withStore(cluster, storeId, (store) => ({ ...store, paused: false }));
-    case "faultScheduled": {
-      const { diskFault, crashMoment, crashDurability } = body.value;
-      return withStore(cluster, storeId, (store) => ({ ...store, diskFault, crashMoment, crashDurability }));
-    }
-    case "clockSet":
-      return withStore(cluster, storeId, (store) => ({ ...store, clock: clockAfterSet(body.value, timeMicros) }));
-    case "settingsChanged": {
-      if (!cluster.config) return cluster;
-      const { network, disk, links, filters, disks, workloads } = body.value;
-      const config: Config = {
-        ...cluster.config,
-        network: network ?? cluster.config.network,
-        disk: disk ?? cluster.config.disk,
-        links,
-        filters,
-        disks,
-        workloads,
-      };
-      return { ...cluster, config };
-    }
-    default:
-      return cluster;
-  }
-}
-
-function withMessage(cluster: Cluster, id: number, change: (message: Message) => Message): Cluster {
-  const at = cluster.messages.findIndex((m) => m.id === id);
-  if (at < 0) return cluster;
-  return { ...cluster, messages: replaceAt(cluster.messages, at, change(cluster.messages[at])) };
 }

@@ -14,10 +14,9 @@ import type {
   WriteStarted,
 } from "../../pb/sessionpb/v1/event_pb";
 import { HoldReason, Role } from "../../pb/sessionpb/v1/event_pb";
-import { trueTime } from "../clock";
 import { entryContent } from "../describe/requests";
 import { formatBytes, compareBytes } from "../format";
-import { heldPosition } from "../messagePosition";
+import { firstPosition } from "../messagePosition";
 import { regionFromProto } from "../regions";
 import type {
   Entry,
@@ -63,7 +62,7 @@ export function messageFromProto(m: PbMessage): Message {
     ...(m.held === HoldReason.PAUSED ? { queuedAtStore: true } : {}),
     delayed: false,
     segmentStartMicros: Number(m.sentMicros),
-    segmentStartPosition: m.held === HoldReason.UNSPECIFIED ? 0 : heldPosition(m.held),
+    segmentStartPosition: firstPosition(m.held),
   };
 }
 
@@ -158,8 +157,7 @@ export function progressFromProto(p: PeerProgress, peerStores: ReadonlyMap<numbe
   };
 }
 
-/** clock: the store's clock, if it is known. */
-export function storeFromProto(s: StoreState, peerStores: ReadonlyMap<number, number>, clock: StoreClock = trueTime): Store {
+export function storeFromProto(s: StoreState, peerStores: ReadonlyMap<number, number>, clock: StoreClock): Store {
   const id = Number(s.id);
   const writtenIds = new Set(s.writtenIds.map(Number));
   return {

@@ -1,5 +1,6 @@
 /** Applies disk writes to logs, and log entries to keys. */
 import type { DiskCorrupted, KeyChange, LogEntry, WriteStarted } from "../../pb/sessionpb/v1/event_pb";
+import { firstIndexWhere } from "../binarySearch";
 import { compareBytes, formatBytes } from "../format";
 import type { Entry, KeyRecord, Peer, Store } from "../state";
 import { entryFromProto, keyRecordFromProto, writeFromProto } from "./fromProto";
@@ -91,14 +92,7 @@ export function withCorruptedValue(peer: Peer, { key, value }: DiskCorrupted): P
 
 /** The index of a key, or where it would be inserted. */
 function keyIndex(keys: readonly KeyRecord[], key: Uint8Array): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (compareBytes(keys[middle].keyBytes, key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstIndexWhere(keys, (known) => compareBytes(known.keyBytes, key) >= 0);
 }
 
 /** The keys that remain when the peer's region now ends at `end`. Later keys belong to another region. */

@@ -1,10 +1,9 @@
-/** Applies region events: peers created and destroyed, changed members and ranges, compacted logs and snapshots. */
+/** Applies changes of regions: new peers, changed members and ranges, and snapshots. */
 import type { Region as PbRegion } from "../../pb/metapb/v1/metapb_pb";
 import {
   PeerOrigin,
   RegionChangeReason,
   SnapshotStage,
-  type Event,
   type PeerCreated,
   type PeerState,
   type RegionChanged,
@@ -15,48 +14,9 @@ import { regionFromProto } from "../regions";
 import type { Cluster, Store } from "../state";
 import { peerFromProto, snapshotTransferFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
-import { withCompactedLog, keysBefore } from "./logEvents";
+import { keysBefore } from "./logEvents";
 
-type RegionEventKind =
-  | "peerCreated"
-  | "peerDestroyed"
-  | "regionChanged"
-  | "logCompacted"
-  | "snapshotProgress"
-  | "snapshotRestored"
-  | "transferStarted";
-
-export function applyRegionEvent(cluster: Cluster, storeId: number, body: Extract<Event["body"], { case: RegionEventKind }>): Cluster {
-  switch (body.case) {
-    case "peerCreated":
-      return withCreatedPeer(cluster, storeId, body.value);
-    case "peerDestroyed": {
-      const regionId = Number(body.value.regionId);
-      return withStore(cluster, storeId, (store) => ({
-        ...store,
-        peers: store.peers.filter((p) => p.regionId !== regionId),
-        snapshots: store.snapshots.filter((s) => s.regionId !== regionId),
-      }));
-    }
-    case "regionChanged":
-      return withChangedRegion(cluster, storeId, body.value);
-    case "logCompacted":
-      return withPeer(cluster, storeId, body.value.regionId, (peer) => withCompactedLog(peer, Number(body.value.firstIndex)));
-    case "snapshotProgress":
-      return withStore(cluster, storeId, (store) => withSnapshotProgress(store, body.value));
-    case "snapshotRestored":
-      return body.value.peer ? withPeerState(cluster, storeId, body.value.peer) : cluster;
-    case "transferStarted":
-      // The timer restarts: the transfer must finish within one election timeout.
-      return withPeer(cluster, storeId, body.value.regionId, (peer) => ({
-        ...peer,
-        transferTo: Number(body.value.toStore),
-        timer: { ...peer.timer, elapsedTicks: 0 },
-      }));
-  }
-}
-
-function withCreatedPeer(cluster: Cluster, storeId: number, event: PeerCreated): Cluster {
+export function withCreatedPeer(cluster: Cluster, storeId: number, event: PeerCreated): Cluster {
   if (!event.peer) return cluster;
   const next = withPeerState(cluster, storeId, event.peer);
   if (event.origin !== PeerOrigin.SPLIT) return next;
@@ -68,7 +28,7 @@ function withCreatedPeer(cluster: Cluster, storeId: number, event: PeerCreated):
   );
 }
 
-function withChangedRegion(cluster: Cluster, storeId: number, event: RegionChanged): Cluster {
+export function withChangedRegion(cluster: Cluster, storeId: number, event: RegionChanged): Cluster {
   if (!event.region) return cluster;
   const region = regionFromProto(event.region);
   const peerStores = addPeerStores(cluster.peerStores, [event.region]);
@@ -83,7 +43,7 @@ function withChangedRegion(cluster: Cluster, storeId: number, event: RegionChang
   }));
 }
 
-function withSnapshotProgress(store: Store, event: SnapshotProgress): Store {
+export function withSnapshotProgress(store: Store, event: SnapshotProgress): Store {
   const transfer = snapshotTransferFromProto(event, store.id);
   const others = store.snapshots.filter((s) => s.id !== transfer.id);
   if (event.stage === SnapshotStage.DONE || event.stage === SnapshotStage.FAILED) return { ...store, snapshots: others };
@@ -91,7 +51,7 @@ function withSnapshotProgress(store: Store, event: SnapshotProgress): Store {
   return { ...store, snapshots: at < 0 ? [...others, transfer] : replaceAt(store.snapshots, at, transfer) };
 }
 
-function withPeerState(cluster: Cluster, storeId: number, state: PeerState): Cluster {
+export function withPeerState(cluster: Cluster, storeId: number, state: PeerState): Cluster {
   const peerStores = addPeerStores(cluster.peerStores, state.region ? [state.region] : [], [[state.peerId, storeId]]);
   const peer = peerFromProto(state, storeId, peerStores);
   return withStore({ ...cluster, peerStores }, storeId, (store) => ({
