@@ -6,12 +6,13 @@
  */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
+import { replaceById } from "../binarySearch";
 import { applyEvent } from "../reducer/clusterReducer";
 import type { Cluster } from "../state";
 import { eventContext, HistoryEvent, type EventKind } from "./historyEvent";
-import { FlightDraft, flightsAt, newFlight, type Flight } from "./messageFlights";
-import { OperationDraft, operationsAt, newOperationSpan, type OperationSpan } from "./operationSpans";
-import { RoleDraft, roleSpansAt, startRoleSpans, type RoleSpans } from "./roleSpans";
+import { flightsAt, newFlight, withNewPath, type Flight } from "./messageFlights";
+import { newOperationSpan, operationsAt, withoutAbandoned, type OperationSpan } from "./operationSpans";
+import { roleSpansAfter, roleSpansAt, startRoleSpans, updateRoleSpans, type RoleSpan, type RoleSpans } from "./roleSpans";
 
 export { eventGroups, HistoryEvent, type EventGroup } from "./historyEvent";
 export type { Flight } from "./messageFlights";
@@ -103,9 +104,17 @@ export function extendHistory(history: History, events: readonly Event[], events
   const last = lastSeq(history);
   const fresh = events.length > 0 && Number(events[0].seq) > last ? events : events.filter((e) => Number(e.seq) > last);
   if (fresh.length === 0) return history;
-  const draft = new HistoryDraft(history);
-  for (const event of fresh) draft.add(event);
-  return draft.finish(eventsMax);
+  const draft: Draft = {
+    ...history,
+    flights: history.flights.slice(),
+    operations: history.operations.slice(),
+    roleSpans: new Map(history.roleSpans),
+    marks: history.marks.slice(),
+    elections: history.elections.slice(),
+  };
+  // They are appended all at once, because there are thousands before them.
+  draft.events = history.events.concat(fresh.map((event) => addEvent(draft, event)));
+  return draft.events.length > 1.25 * eventsMax ? dropOldest(draft, eventsMax) : draft;
 }
 
 /** Drops everything after an event, because a branch begins there. `at` is the state just after that event. */
@@ -125,129 +134,107 @@ export function truncateHistory(history: History, at: Cluster): History {
   };
 }
 
-class HistoryDraft {
-  #events: readonly HistoryEvent[];
-  /** They are appended all at once, because there are thousands before them. */
-  readonly #added: HistoryEvent[] = [];
-  #flights: FlightDraft;
-  #operations: OperationDraft;
-  #roles: RoleDraft;
-  #marks: HistoryEvent[];
-  #elections: HistoryEvent[];
-  #states: readonly Cluster[];
-  #end: Cluster;
+/** A history that nobody else has seen yet, so it can be changed. */
+interface Draft extends History {
+  events: readonly HistoryEvent[];
+  readonly flights: Flight[];
+  readonly operations: OperationSpan[];
+  readonly roleSpans: Map<string, readonly RoleSpan[]>;
+  readonly marks: HistoryEvent[];
+  readonly elections: HistoryEvent[];
+  states: readonly Cluster[];
+  end: Cluster;
+}
 
-  constructor(history: History) {
-    this.#events = history.events;
-    this.#flights = new FlightDraft(history.flights);
-    this.#operations = new OperationDraft(history.operations);
-    this.#roles = new RoleDraft(history.roleSpans);
-    this.#marks = history.marks.slice();
-    this.#elections = history.elections.slice();
-    this.#states = history.states;
-    this.#end = history.end;
-  }
-
-  add(event: Event): void {
-    const before = this.#end;
-    if (before.seq >= this.#states[this.#states.length - 1].seq + eventsBetweenStates) this.#states = [...this.#states, before];
-    const after = applyEvent(before, event);
-    this.#end = after;
-    const historyEvent = new HistoryEvent(event, eventContext(before, event, after));
-    const { seq, timeMicros } = historyEvent;
-    this.#added.push(historyEvent);
-    switch (event.body.case) {
-      case "messageSent": {
-        const message = after.messages[after.messages.length - 1];
-        if (message) this.#flights.send(message, seq);
-        break;
-      }
-      case "messageHeld":
-      case "messageRescheduled": {
-        const id = Number(event.body.value.id);
-        const message = after.messages.find((m) => m.id === id);
-        if (message) this.#flights.changePath(message, seq);
-        break;
-      }
-      case "messageDelivered":
-      case "messageLost":
-        this.#flights.end(Number(event.body.value.id), timeMicros, seq, event.body.case === "messageLost" ? "lost" : "delivered");
-        break;
-      case "operationStarted": {
-        const operation = after.operations[after.operations.length - 1];
-        if (operation) this.#operations.start(operation, seq);
-        break;
-      }
-      case "operationSent":
-        this.#operations.sendTo(Number(event.body.value.id), Number(event.body.value.toStore));
-        break;
-      case "operationEnded":
-        this.#operations.end(Number(event.body.value.id), event.body.value.response ?? null, timeMicros, seq);
-        break;
-      case "roleChanged":
-        if (event.body.value.role === Role.LEADER && event.body.value.roleBefore !== Role.LEADER) this.#elections.push(historyEvent);
-        this.#updateRoles(after, historyEvent);
-        break;
-      case "storeStateReported":
-        if (event.body.value.eventsLeftOut > 0n) this.#endFlightsTo(before, historyEvent);
-        // A store of a live cluster cannot report its own crash: the page is only told that it is down.
-        if (event.body.value.store?.up === false && before.stores.some((s) => s.id === historyEvent.storeId && s.up)) this.#marks.push(historyEvent);
-        this.#updateRoles(after, historyEvent);
-        break;
-      case "runStarted":
-        for (const store of after.stores) this.#roles.update(store, timeMicros, seq);
-        break;
-      case "storeCrashed":
-      case "storeStarted":
-      case "storeStopped":
-      case "storePaused":
-      case "storeResumed":
-      case "peerCreated":
-      case "peerDestroyed":
-      case "regionChanged":
-      case "snapshotRestored":
-        this.#updateRoles(after, historyEvent);
-        break;
+/** Applies an event to all parts of a draft but its list of events, and returns it for that list. */
+function addEvent(draft: Draft, event: Event): HistoryEvent {
+  const { flights, operations, states, end: before } = draft;
+  if (before.seq >= states[states.length - 1].seq + eventsBetweenStates) draft.states = [...states, before];
+  const after = (draft.end = applyEvent(before, event));
+  const added = new HistoryEvent(event, eventContext(before, event, after));
+  const { seq, timeMicros, storeId } = added;
+  const { body } = event;
+  switch (body.case) {
+    case "messageSent":
+      if (added.message) flights.push(newFlight(added.message, seq));
+      break;
+    case "messageHeld":
+    case "messageRescheduled": {
+      const message = after.messages.find((m) => m.id === added.messageId);
+      if (message) replaceById(flights, message.id, (flight) => withNewPath(flight, message, seq));
+      break;
     }
-    if (markKinds.has(historyEvent.kind)) this.#marks.push(historyEvent);
+    case "messageDelivered":
+    case "messageLost":
+      endFlight(flights, Number(body.value.id), added);
+      break;
+    case "operationStarted": {
+      const { operation } = added.context;
+      if (operation) operations.push({ id: operation.id, operation, startedSeq: seq, endedSeq: 0 });
+      break;
+    }
+    case "operationSent":
+      replaceById(operations, Number(body.value.id), (span) => ({ ...span, operation: { ...span.operation, toStore: Number(body.value.toStore) } }));
+      break;
+    case "operationEnded": {
+      const response = body.value.response ?? null;
+      replaceById(operations, Number(body.value.id), (span) => ({ ...span, operation: { ...span.operation, response, endedMicros: timeMicros }, endedSeq: seq }));
+      break;
+    }
+    case "roleChanged":
+      if (body.value.role === Role.LEADER && body.value.roleBefore !== Role.LEADER) draft.elections.push(added);
+      updateRoles(draft, added);
+      break;
+    case "storeStateReported":
+      // Messages to the store ended in the events that were left out.
+      if (body.value.eventsLeftOut > 0n) for (const { id, to } of before.messages) if (to === storeId) endFlight(flights, id, added);
+      // A store of a live cluster cannot report its own crash: the page is only told that it is down.
+      if (body.value.store?.up === false && before.stores.some((s) => s.id === storeId && s.up)) draft.marks.push(added);
+      updateRoles(draft, added);
+      break;
+    case "runStarted":
+      for (const store of after.stores) updateRoleSpans(draft.roleSpans, store, timeMicros, seq);
+      break;
+    case "storeCrashed":
+    case "storeStarted":
+    case "storeStopped":
+    case "storePaused":
+    case "storeResumed":
+    case "peerCreated":
+    case "peerDestroyed":
+    case "regionChanged":
+    case "snapshotRestored":
+      updateRoles(draft, added);
+      break;
   }
+  if (markKinds.has(added.kind)) draft.marks.push(added);
+  return added;
+}
 
-  /** Ends messages to a store whose events were left out. */
-  #endFlightsTo(before: Cluster, { storeId, timeMicros, seq }: HistoryEvent): void {
-    for (const message of before.messages) if (message.to === storeId) this.#flights.end(message.id, timeMicros, seq, "delivered");
-  }
+function endFlight(flights: Flight[], id: number, { kind, timeMicros, seq }: HistoryEvent): void {
+  replaceById(flights, id, (flight): Flight => ({ ...flight, endMicros: timeMicros, endSeq: seq, outcome: kind === "messageLost" ? "lost" : "delivered" }));
+}
 
-  #updateRoles(after: Cluster, { storeId, timeMicros, seq }: HistoryEvent): void {
-    const store = after.stores.find((s) => s.id === storeId);
-    if (store) this.#roles.update(store, timeMicros, seq);
-  }
+function updateRoles({ end, roleSpans }: Draft, { storeId, timeMicros, seq }: HistoryEvent): void {
+  const store = end.stores.find((s) => s.id === storeId);
+  if (store) updateRoleSpans(roleSpans, store, timeMicros, seq);
+}
 
-  finish(eventsMax: number): History {
-    this.#events = this.#events.concat(this.#added);
-    if (this.#events.length > 1.25 * eventsMax) this.#dropOldest(eventsMax);
-    return {
-      events: this.#events,
-      flights: this.#flights.flights,
-      operations: this.#operations.operations,
-      roleSpans: this.#roles.spans,
-      marks: this.#marks,
-      elections: this.#elections,
-      states: this.#states,
-      end: this.#end,
-    };
-  }
-
-  #dropOldest(eventsMax: number): void {
-    const oldest = this.#events[this.#events.length - eventsMax].seq;
-    this.#states = this.#states.slice(this.#states.findLastIndex((s) => s.seq < oldest));
-    const from = this.#states[0].seq + 1;
-    if (this.#events.some((e) => e.kind === "storeStateReported")) this.#operations.dropAbandoned(this.#states[0]);
-    this.#events = this.#events.slice(from - this.#events[0].seq);
-    const keep = (e: HistoryEvent) => e.seq >= from;
-    this.#flights.dropBefore(from);
-    this.#operations.dropBefore(from);
-    this.#roles.dropBefore(from);
-    this.#marks = this.#marks.filter(keep);
-    this.#elections = this.#elections.filter(keep);
-  }
+/** Keeps the newest events, and those before them back to a state. What had not ended at that state stays, too. */
+function dropOldest({ events, flights, operations, roleSpans, marks, elections, states, end }: History, eventsMax: number): History {
+  const oldest = events[events.length - eventsMax].seq;
+  const keptStates = states.slice(states.findLastIndex((s) => s.seq < oldest));
+  const [start] = keptStates;
+  const awaited = events.some((e) => e.kind === "storeStateReported") ? withoutAbandoned(operations, start) : operations;
+  const keep = (e: HistoryEvent) => e.seq > start.seq;
+  return {
+    events: events.slice(start.seq + 1 - events[0].seq),
+    flights: flights.filter((f) => f.outcome === "flying" || f.endSeq > start.seq),
+    operations: awaited.filter((o) => o.endedSeq === 0 || o.endedSeq > start.seq),
+    roleSpans: roleSpansAfter(roleSpans, start.seq),
+    marks: marks.filter(keep),
+    elections: elections.filter(keep),
+    states: keptStates,
+    end,
+  };
 }

@@ -9,20 +9,7 @@ import type { Cluster, Entry, Message, Store } from "../state";
 export type EventKind = NonNullable<Event["body"]["case"]>;
 
 /** The groups that the filter buttons above the list of events turn on and off. */
-export type EventGroup =
-  | "ticks"
-  | "heartbeats"
-  | "messages"
-  | "roles"
-  | "regions"
-  | "snapshots"
-  | "disk"
-  | "log"
-  | "client"
-  | "workloads"
-  | "faults";
-
-export const eventGroups: readonly EventGroup[] = [
+export const eventGroups = [
   "roles",
   "regions",
   "messages",
@@ -34,7 +21,8 @@ export const eventGroups: readonly EventGroup[] = [
   "workloads",
   "faults",
   "ticks",
-];
+] as const;
+export type EventGroup = (typeof eventGroups)[number];
 
 export class HistoryEvent {
   readonly seq: number;
@@ -145,14 +133,9 @@ function findAppliedEntry(before: Cluster, storeId: number, applied: Applied): E
 
 /** 0 for events about a store or about nothing in particular. */
 function eventRegionId(event: Event, context: EventContext): number {
+  if (context.message) return context.message.regionId;
   const body = event.body;
   switch (body.case) {
-    case "messageSent":
-    case "messageDelivered":
-    case "messageLost":
-    case "messageHeld":
-    case "messageRescheduled":
-      return context.message?.regionId ?? 0;
     case "regionChanged":
       return Number(body.value.region?.id ?? 0n);
     case "peerCreated":

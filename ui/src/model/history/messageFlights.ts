@@ -1,6 +1,6 @@
 /** Messages as the diagram draws them, from sending to delivery or loss. */
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
-import { firstIndexWhere } from "../binarySearch";
+import { findById } from "../binarySearch";
 import { currentSegment, withSegment, type PathSegment } from "../messagePosition";
 import type { Cluster, Message } from "../state";
 
@@ -54,7 +54,7 @@ function reopened(flight: Flight, seq: number): Flight {
 export function withPathSegments(cluster: Cluster, flights: readonly Flight[]): Cluster {
   let changed = false;
   const messages = cluster.messages.map((message) => {
-    const segment = findFlight(flights, message.id)?.pathSegments.findLast((l) => l.seq <= cluster.seq);
+    const segment = findById(flights, message.id)?.pathSegments.findLast((l) => l.seq <= cluster.seq);
     if (!segment) return message;
     changed = true;
     return withSegment(message, segment);
@@ -62,43 +62,7 @@ export function withPathSegments(cluster: Cluster, flights: readonly Flight[]): 
   return changed ? { ...cluster, messages } : cluster;
 }
 
-function findFlight(flights: readonly Flight[], id: number): Flight | undefined {
-  const flight = flights[firstIndexWhere(flights, (f) => f.id >= id)];
-  return flight?.id === id ? flight : undefined;
-}
-
-/** Collects changes to flights while events are added. */
-export class FlightDraft {
-  #flights: Flight[];
-
-  constructor(flights: readonly Flight[]) {
-    this.#flights = flights.slice();
-  }
-
-  get flights(): readonly Flight[] {
-    return this.#flights;
-  }
-
-  send(message: Message, seq: number): void {
-    this.#flights.push(newFlight(message, seq));
-  }
-
-  end(id: number, endMicros: number, endSeq: number, outcome: "delivered" | "lost"): void {
-    this.#change(id, (flight) => ({ ...flight, endMicros, endSeq, outcome }));
-  }
-
-  /** The message was held, released or delayed. */
-  changePath(message: Message, seq: number): void {
-    this.#change(message.id, (flight) => ({ ...flight, endMicros: message.dueMicros, pathSegments: [...flight.pathSegments, currentSegment(message, seq)] }));
-  }
-
-  /** Drops flights that ended before an event. */
-  dropBefore(seq: number): void {
-    this.#flights = this.#flights.filter((f) => f.outcome === "flying" || f.endSeq >= seq);
-  }
-
-  #change(id: number, change: (flight: Flight) => Flight): void {
-    const at = firstIndexWhere(this.#flights, (f) => f.id >= id);
-    if (this.#flights[at]?.id === id) this.#flights[at] = change(this.#flights[at]);
-  }
+/** The flight after its message was held, released or delayed. */
+export function withNewPath(flight: Flight, message: Message, seq: number): Flight {
+  return { ...flight, endMicros: message.dueMicros, pathSegments: [...flight.pathSegments, currentSegment(message, seq)] };
 }

@@ -1,6 +1,4 @@
 /** Client operations, each from start to response. */
-import type { RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { firstIndexWhere } from "../binarySearch";
 import type { Cluster, Operation } from "../state";
 
 /** An operation as an interval from start to response. */
@@ -34,43 +32,4 @@ function withoutResponse(span: OperationSpan): OperationSpan {
 export function withoutAbandoned(operations: readonly OperationSpan[], start: Cluster): OperationSpan[] {
   const waiting = new Set(start.operations.map((o) => o.id));
   return operations.filter((o) => o.endedSeq > 0 || o.startedSeq > start.seq || waiting.has(o.id));
-}
-
-/** Collects changes to operations while events are added. */
-export class OperationDraft {
-  #operations: OperationSpan[];
-
-  constructor(operations: readonly OperationSpan[]) {
-    this.#operations = operations.slice();
-  }
-
-  get operations(): readonly OperationSpan[] {
-    return this.#operations;
-  }
-
-  start(operation: Operation, seq: number): void {
-    this.#operations.push({ id: operation.id, operation, startedSeq: seq, endedSeq: 0 });
-  }
-
-  sendTo(id: number, toStore: number): void {
-    this.#change(id, (span) => ({ ...span, operation: { ...span.operation, toStore } }));
-  }
-
-  end(id: number, response: RaftCommandResponse | null, endedMicros: number, endedSeq: number): void {
-    this.#change(id, (span) => ({ ...span, operation: { ...span.operation, response, endedMicros }, endedSeq }));
-  }
-
-  #change(id: number, change: (span: OperationSpan) => OperationSpan): void {
-    const at = firstIndexWhere(this.#operations, (o) => o.id >= id);
-    if (this.#operations[at]?.id === id) this.#operations[at] = change(this.#operations[at]);
-  }
-
-  dropAbandoned(start: Cluster): void {
-    this.#operations = withoutAbandoned(this.#operations, start);
-  }
-
-  /** Drops operations that ended before an event. */
-  dropBefore(seq: number): void {
-    this.#operations = this.#operations.filter((o) => o.endedSeq === 0 || o.endedSeq >= seq);
-  }
 }

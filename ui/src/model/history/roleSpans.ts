@@ -1,6 +1,7 @@
 /** The roles of peers over time. A span ends when any part of the role changes. */
 import type { Role } from "../../pb/sessionpb/v1/event_pb";
 import { isLearner } from "../members";
+import { findPeer } from "../regions";
 import type { Peer, Store } from "../state";
 
 export interface RoleSpan {
@@ -66,55 +67,22 @@ function sameState(a: RoleSpan, b: RoleSpan): boolean {
   return a.role === b.role && a.term === b.term && a.up === b.up && a.learner === b.learner && a.waiting === b.waiting && a.paused === b.paused && a.logMissing === b.logMissing;
 }
 
-/** Collects changes of roles while events are added. */
-export class RoleDraft {
-  #spans: Map<string, readonly RoleSpan[]>;
-
-  constructor(spans: RoleSpans) {
-    this.#spans = new Map(spans);
+/** Ends the spans of a store's peers that have another role or no longer exist, and opens one for each peer that then has none. */
+export function updateRoleSpans(spans: Map<string, readonly RoleSpan[]>, store: Store, micros: number, seq: number): void {
+  for (const [key, list] of spans) {
+    const last = list.at(-1);
+    if (last?.storeId !== store.id || last.toSeq !== null) continue;
+    const peer = findPeer(store, last.regionId);
+    if (!peer || !sameState(last, openSpan(peer, store, micros, seq))) spans.set(key, [...list.slice(0, -1), { ...last, toMicros: micros, toSeq: seq }]);
   }
-
-  get spans(): RoleSpans {
-    return this.#spans;
+  for (const peer of store.peers) {
+    const key = roleSpanKey(store.id, peer.regionId);
+    const list = spans.get(key) ?? [];
+    if (list.at(-1)?.toSeq !== null) spans.set(key, [...list, openSpan(peer, store, micros, seq)]);
   }
+}
 
-  /** Starts a new span for each peer whose role has changed. */
-  update(store: Store, micros: number, seq: number): void {
-    for (const peer of store.peers) {
-      const key = roleSpanKey(store.id, peer.regionId);
-      const next = openSpan(peer, store, micros, seq);
-      const open = this.#open(key);
-      if (open && sameState(open, next)) continue;
-      this.#close(key, micros, seq);
-      this.#spans.set(key, [...(this.#spans.get(key) ?? []), next]);
-    }
-    // Close the spans of peers that no longer exist.
-    for (const [key, spans] of this.#spans) {
-      const last = spans[spans.length - 1];
-      if (last?.storeId !== store.id || last.toSeq !== null) continue;
-      if (!store.peers.some((p) => p.regionId === last.regionId)) this.#close(key, micros, seq);
-    }
-  }
-
-  /** Drops spans that ended before an event. */
-  dropBefore(seq: number): void {
-    for (const [key, spans] of this.#spans) {
-      this.#spans.set(
-        key,
-        spans.filter((s) => s.toSeq === null || s.toSeq >= seq),
-      );
-    }
-  }
-
-  #open(key: string): RoleSpan | undefined {
-    const last = this.#spans.get(key)?.at(-1);
-    return last?.toSeq === null ? last : undefined;
-  }
-
-  #close(key: string, toMicros: number, toSeq: number): void {
-    const open = this.#open(key);
-    if (!open) return;
-    const spans = this.#spans.get(key)!.slice(0, -1);
-    this.#spans.set(key, [...spans, { ...open, toMicros, toSeq }]);
-  }
+/** Leaves out the spans that had ended at an event. */
+export function roleSpansAfter(spans: RoleSpans, seq: number): RoleSpans {
+  return new Map([...spans].map(([key, list]) => [key, list.filter((s) => s.toSeq === null || s.toSeq > seq)]));
 }

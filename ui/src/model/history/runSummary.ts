@@ -3,11 +3,11 @@
  * History, it never drops anything that its source still has.
  */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
-import { firstIndexWhere } from "../binarySearch";
+import { findById, firstIndexWhere } from "../binarySearch";
 import type { Message } from "../state";
 import { firstSeq, lastSeq, type History, type HistoryEvent } from "./history";
 import { operationsAt, type OperationSpan } from "./operationSpans";
-import { roleSpansAt, type RoleSpan, type RoleSpans } from "./roleSpans";
+import { roleSpansAfter, roleSpansAt, type RoleSpan, type RoleSpans } from "./roleSpans";
 
 /** Messages in the order in which they were sent, one array for each property: a busy run has hundreds of thousands. */
 export class SentMessages {
@@ -127,7 +127,7 @@ export class RunSummary {
     if (firstSeq(history) - 1 > after) return false;
     if (after === this.startSeq && firstSeq(history) - 1 === after) {
       for (const message of history.states[0].messages) this.messages.add(message, after);
-      this.operations = history.states[0].operations.flatMap((o) => findOperation(history.operations, o.id) ?? []);
+      this.operations = history.states[0].operations.flatMap((o) => findById(history.operations, o.id) ?? []);
     }
     const operations = new Map<number, OperationSpan>();
     const commits: CommitMark[] = [];
@@ -135,7 +135,7 @@ export class RunSummary {
       const event = history.events[at];
       this.#addMessageEvent(event);
       const id = operationId(event.event);
-      const span = id > 0 ? findOperation(history.operations, id) : undefined;
+      const span = id > 0 ? findById(history.operations, id) : undefined;
       if (span) operations.set(id, span);
       const commit = this.#commitOf(event);
       if (commit) commits.push(commit);
@@ -163,7 +163,7 @@ export class RunSummary {
     part.marks = this.marks.filter(isIn);
     part.elections = this.elections.filter(isIn);
     part.commits = this.commits.filter(isIn);
-    part.roleSpans = new Map([...roleSpansAt(this.roleSpans, through)].map(([key, spans]) => [key, spans.filter((s) => s.toSeq === null || s.toSeq > after.seq)]));
+    part.roleSpans = roleSpansAfter(roleSpansAt(this.roleSpans, through), after.seq);
     for (const { regionId, index } of part.commits) part.#committed.set(regionId, index);
     return part;
   }
@@ -237,9 +237,4 @@ function operationId({ body }: Event): number {
     default:
       return 0;
   }
-}
-
-function findOperation(operations: readonly OperationSpan[], id: number): OperationSpan | undefined {
-  const span = operations[firstIndexWhere(operations, (o) => o.id >= id)];
-  return span?.id === id ? span : undefined;
 }

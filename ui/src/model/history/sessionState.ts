@@ -87,13 +87,7 @@ function continueHistory(history: History, at: Cluster, sharedSeq: number): Hist
 /** The last event that two branches share. */
 export function lastSharedSeq(branches: readonly Branch[], a: number, b: number): number {
   const ofA = ancestry(branches, a);
-  let seq = Infinity;
-  for (let branch = branches.find((x) => x.id === b); branch; branch = branches.find((x) => x.id === branch!.parentId)) {
-    const met = ofA.get(branch.id);
-    if (met !== undefined) return Math.min(seq, met);
-    seq = Math.min(seq, Number(branch.forkSeq));
-    if (branch.parentId === branch.id) break;
-  }
+  for (const [id, seq] of ancestry(branches, b)) if (ofA.has(id)) return Math.min(seq, ofA.get(id)!);
   return 0;
 }
 
