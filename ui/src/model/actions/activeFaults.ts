@@ -120,7 +120,7 @@ function heldMessageFaults(cluster: Cluster): Fault[] {
   return [{ key: "held", description, repairLabel: t("Release"), actions: held.map((m) => releaseMessage(m.id)), storeId: 0 }];
 }
 
-function storeFaults(cluster: Cluster, store: Store, nowMicros: number): Fault[] {
+export function storeFaults(cluster: Cluster, store: Store, nowMicros: number): Fault[] {
   const who = storeName(store.id);
   const fault = (key: string, description: string, repairLabel: string, ...actions: Action[]): Fault => ({
     key: `${key} ${store.id}`,

@@ -9,7 +9,7 @@ import { storeName } from "../describe/names";
 import { formatDuration } from "../format";
 import { linkState, type LinkState } from "../linkState";
 import type { Cluster, Message, Store } from "../state";
-import { linkToProto } from "./activeFaults";
+import { linkToProto, storeFaults } from "./activeFaults";
 import {
   corruptDisk,
   crashStore,
@@ -83,23 +83,8 @@ export function storeFaultActions(cluster: Cluster, store: Store, can: HasCapabi
     actions.push(menu.action(t("Restart with an empty disk"), t("it has lost every vote and entry, which Raft does not tolerate"), restartStore(store.id, true), "", true));
   }
   actions.push(diskActions(menu, cluster, store, down), clockActions(menu, store, nowMicros));
-  if (hasFault(cluster, store, nowMicros)) actions.push(menu.action(t("Repair {store}", { store: storeName(store.id) }), t("repairs all its faults"), heal([store.id])));
+  if (storeFaults(cluster, store, nowMicros).length > 0) actions.push(menu.action(t("Repair {store}", { store: storeName(store.id) }), t("repairs all its faults"), heal([store.id])));
   return actions;
-}
-
-function hasFault(cluster: Cluster, store: Store, nowMicros: number): boolean {
-  return (
-    !store.up ||
-    store.paused ||
-    store.diskFault !== DiskFault.UNSPECIFIED ||
-    store.crashMoment !== CrashMoment.UNSPECIFIED ||
-    hasOwnDiskSettings(cluster, store) ||
-    describeClock(store.clock, nowMicros) !== ""
-  );
-}
-
-function hasOwnDiskSettings(cluster: Cluster, store: Store): boolean {
-  return cluster.config?.disks.some((d) => Number(d.storeId) === store.id) ?? false;
 }
 
 function diskActions(menu: MenuActionBuilder, cluster: Cluster, store: Store, down: string): MenuAction {
@@ -107,7 +92,7 @@ function diskActions(menu: MenuActionBuilder, cluster: Cluster, store: Store, do
   const arm = (name: string, detail: string, fault: DiskFault) =>
     menu.action(name, detail, failDisk(store.id, fault), has === fault ? t("this fault is already active") : "", true);
   const slow = slowDisk(cluster.config);
-  const own = hasOwnDiskSettings(cluster, store);
+  const own = cluster.config?.disks.some((d) => Number(d.storeId) === store.id);
   const nothingToRepair = has === DiskFault.UNSPECIFIED && !own ? t("it has no faults") : "";
   const repair = has === DiskFault.UNSPECIFIED ? setDisk(undefined, store.id) : failDisk(store.id, DiskFault.UNSPECIFIED);
   return menu.group(t("Disk"), t("slow, full or failing"), [

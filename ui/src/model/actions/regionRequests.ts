@@ -1,5 +1,5 @@
 /** Requests that change a region. The caller sets the region in the header, see forRegion. */
-import { clone, create } from "@bufbuild/protobuf";
+import { clone, create, type MessageInitShape } from "@bufbuild/protobuf";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import {
   ConfTransition,
@@ -7,56 +7,38 @@ import {
   PeerChangeType,
   RaftCommandRequestSchema,
   RequestHeaderSchema,
+  type AdminRequestSchema,
   type PeerChange,
   type RaftCommandRequest,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 
 export type { PeerChange };
 
+function adminRequest(request: MessageInitShape<typeof AdminRequestSchema>["request"]): RaftCommandRequest {
+  return create(RaftCommandRequestSchema, { header: {}, admin: { request } });
+}
+
 /** [start, key) keeps the id; [key, end) is a new region. */
 export function splitRegion(splitKey: Uint8Array): RaftCommandRequest {
-  return create(RaftCommandRequestSchema, { header: {}, admin: { request: { case: "split", value: { splitKey } } } });
+  return adminRequest({ case: "split", value: { splitKey } });
 }
 
 /** 0: compact everything that is applied. */
 export function compactLog(index = 0): RaftCommandRequest {
-  return create(RaftCommandRequestSchema, {
-    header: {},
-    admin: { request: { case: "compactLog", value: { compactIndex: BigInt(index) } } },
-  });
+  return adminRequest({ case: "compactLog", value: { compactIndex: BigInt(index) } });
 }
 
 export function transferLeader(storeId: number): RaftCommandRequest {
-  return create(RaftCommandRequestSchema, {
-    header: {},
-    admin: { request: { case: "transferLeader", value: { peer: { storeId: BigInt(storeId) } } } },
-  });
+  return adminRequest({ case: "transferLeader", value: { peer: { storeId: BigInt(storeId) } } });
 }
 
-export function changePeers(
-  changes: readonly PeerChange[],
-  options: { readonly explicit?: boolean; readonly force?: boolean } = {},
-): RaftCommandRequest {
-  return create(RaftCommandRequestSchema, {
-    header: {},
-    admin: {
-      request: {
-        case: "changePeers",
-        value: {
-          changes: [...changes],
-          transition: options.explicit ? ConfTransition.EXPLICIT : ConfTransition.UNSPECIFIED,
-          force: options.force ?? false,
-        },
-      },
-    },
-  });
+export function changePeers(changes: readonly PeerChange[], { explicit = false, force = false } = {}): RaftCommandRequest {
+  const transition = explicit ? ConfTransition.EXPLICIT : ConfTransition.UNSPECIFIED;
+  return adminRequest({ case: "changePeers", value: { changes: [...changes], transition, force } });
 }
 
 export function leaveJoint(force = false): RaftCommandRequest {
-  return create(RaftCommandRequestSchema, {
-    header: {},
-    admin: { request: { case: "changePeers", value: { leaveJoint: true, force } } },
-  });
+  return adminRequest({ case: "changePeers", value: { leaveJoint: true, force } });
 }
 
 export function addVoter(storeId: number): PeerChange {

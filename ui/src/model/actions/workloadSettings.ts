@@ -1,5 +1,5 @@
 /** The workload clients: how many of each kind, and their timing. */
-import { clone, create } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
 import { WorkloadKind, WorkloadSchema, type Workload } from "../../pb/sessionpb/v1/fault_pb";
 
 export const workloadKinds = [
@@ -28,15 +28,11 @@ const objectsDefault: Readonly<Record<WorkloadKind, number>> = {
 };
 
 export function countClients(workloads: readonly Workload[], kind: WorkloadKind): number {
-  let total = 0;
-  for (const w of workloads) if (w.kind === kind) total += w.clients;
-  return total;
+  return countAllClients(workloads.filter((w) => w.kind === kind));
 }
 
 export function countAllClients(workloads: readonly Workload[]): number {
-  let total = 0;
-  for (const w of workloads) total += w.clients;
-  return total;
+  return workloads.reduce((sum, w) => sum + w.clients, 0);
 }
 
 export function workloadTiming(workloads: readonly Workload[]): WorkloadTiming {
@@ -51,32 +47,15 @@ export function workloadTiming(workloads: readonly Workload[]): WorkloadTiming {
 
 /** Changes the number of clients of one kind and leaves the others unchanged. */
 export function withClients(workloads: readonly Workload[], kind: WorkloadKind, clients: number): readonly Workload[] {
-  const same = workloads.find((w) => w.kind === kind);
-  const timing = workloadTiming(workloads);
-  const changed = same ? clone(WorkloadSchema, same) : workload(kind, timing);
-  changed.clients = clients;
-  const byKind = workloadKinds.flatMap((k) => {
-    if (k === kind) return clients > 0 ? [changed] : [];
-    return workloads.filter((w) => w.kind === k);
-  });
-  return byKind;
+  const same = workloads.find((w) => w.kind === kind) ?? timed(create(WorkloadSchema, { kind, objects: objectsDefault[kind] }), workloadTiming(workloads));
+  const changed = clients > 0 ? [{ ...same, clients }] : [];
+  return workloadKinds.flatMap((k) => (k === kind ? changed : workloads.filter((w) => w.kind === k)));
 }
 
 export function withTiming(workloads: readonly Workload[], timing: WorkloadTiming): readonly Workload[] {
-  return workloads.map((w) => ({
-    ...clone(WorkloadSchema, w),
-    thinkMicros: BigInt(timing.thinkMicros),
-    timeoutMicros: BigInt(timing.timeoutMicros),
-    attemptsMax: timing.attemptsMax,
-  }));
+  return workloads.map((w) => timed(w, timing));
 }
 
-function workload(kind: WorkloadKind, timing: WorkloadTiming): Workload {
-  return create(WorkloadSchema, {
-    kind,
-    objects: objectsDefault[kind],
-    thinkMicros: BigInt(timing.thinkMicros),
-    timeoutMicros: BigInt(timing.timeoutMicros),
-    attemptsMax: timing.attemptsMax,
-  });
+function timed(workload: Workload, { thinkMicros, timeoutMicros, attemptsMax }: WorkloadTiming): Workload {
+  return { ...workload, thinkMicros: BigInt(thinkMicros), timeoutMicros: BigInt(timeoutMicros), attemptsMax };
 }
