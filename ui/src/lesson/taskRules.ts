@@ -1,7 +1,7 @@
 /** The rules of a task: which commands it allows, and how many. */
 import { t, tn } from "../i18n";
+import { readModeFlags } from "../model/describe/requests";
 import { formatSeries } from "../model/format";
-import { ReadMode } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
 import type { Action } from "../pb/sessionpb/v1/run_pb";
 import type { TaskRules } from "./lesson";
 
@@ -34,15 +34,13 @@ const commandNames: Readonly<Partial<Record<ActionCase, readonly string[]>>> = {
   deliverMessage: ["deliver"],
 };
 
-const readFlags: Readonly<Partial<Record<ReadMode, string>>> = { [ReadMode.STALE]: "--stale", [ReadMode.LEASE]: "--lease", [ReadMode.LOG]: "--log" };
-
 /** The flags that a rule can name, such as "without --stale". */
 function flagsOf({ action }: Action): readonly string[] {
   if (action.case === "restartStore") return action.value.wiped ? ["--wiped"] : [];
   if (action.case !== "propose") return [];
   const { admin, header } = action.value.request ?? {};
   if (admin?.request.case === "changePeers") return admin.request.value.force ? ["--force"] : [];
-  const flag = readFlags[header?.readMode ?? ReadMode.UNSPECIFIED];
+  const flag = readModeFlags.get(header?.readMode);
   return flag ? [flag] : [];
 }
 

@@ -4,32 +4,28 @@ import { t } from "../../i18n";
 import {
   CompareSchema,
   RaftCommandRequestSchema,
-  ReadMode,
   RequestSchema,
   type Compare,
   type RaftCommandRequest,
   type Request,
 } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { readModeFlags } from "../describe/requests";
 import { formatList } from "../format";
 import { encodeWithin, parseKey, parseValue, type CommandLimits } from "./limits";
-import { takeFlags, CommandSyntaxError, type Token } from "./tokenizer";
+import { CommandSyntaxError, isWord, splitAt, takeFlags, type Token } from "./tokenizer";
 
-const readModes: ReadonlyMap<string, ReadMode> = new Map([
-  ["--log", ReadMode.LOG],
-  ["--lease", ReadMode.LEASE],
-  ["--stale", ReadMode.STALE],
-]);
+const readModes = new Map([...readModeFlags].map(([mode, flag]) => [flag, mode]));
 
-export const readFlags = ["--log", "--lease", "--stale", "--reverse"] as const;
+export const readFlags = [...readModes.keys(), "--reverse"];
 
 export function parseKeyCommand(given: readonly Token[], limits: CommandLimits): RaftCommandRequest {
   const { rest: words, flags } = takeFlags(given, readFlags);
   const modes = [...flags].filter((f) => readModes.has(f));
   if (modes.length > 1) throw new CommandSyntaxError(t("A read takes only one of {flags}", { flags: formatList(modes) }));
-  const readMode = readModes.get(modes[0]) ?? ReadMode.UNSPECIFIED;
-  const at = words.findIndex((w) => !w.quoted && w.text.toLowerCase() === "if");
+  const readMode = readModes.get(modes[0]);
+  const at = words.findIndex((w) => isWord(w, "if"));
   const compares = at >= 0 ? parseConditions(words.slice(at + 1), limits) : [];
-  const parts = splitTokens(at >= 0 ? words.slice(0, at) : words, (w) => w.text === ";");
+  const parts = splitAt(at >= 0 ? words.slice(0, at) : words, (w) => isWord(w, ";"));
   const requests = parts.filter((p) => p.length > 0).map((p) => parseRequest(p, limits, flags.has("--reverse"), parts.length > 1));
   if (requests.length === 0) throw new CommandSyntaxError(t("Type a command before “if”, for example: put city Oslo if city = Kyoto"));
   if (requests.length > limits.requestsMax) {
@@ -50,9 +46,6 @@ export function parseKeyCommand(given: readonly Token[], limits: CommandLimits):
 function parseRequest(words: readonly Token[], limits: CommandLimits, reverse: boolean, ofSeveral: boolean): Request {
   const name = words[0].text.toLowerCase();
   const args = words.slice(1);
-  const takesKey = (example: string) => {
-    if (args.length !== 1) throw new CommandSyntaxError(t("{command} takes one key, for example: {example}", { command: name, example }));
-  };
   switch (name) {
     case "put":
       if (args.length !== 2) throw new CommandSyntaxError(t('put takes a key and a value (use quotes if they contain spaces), for example: put city "New York"'));
@@ -60,14 +53,12 @@ function parseRequest(words: readonly Token[], limits: CommandLimits, reverse: b
         request: { case: "put", value: { key: parseKey(args[0], limits), value: parseValue(args[1], limits) } },
       });
     case "get":
-      takesKey("get city");
-      return create(RequestSchema, { request: { case: "get", value: { key: parseKey(args[0], limits) } } });
     case "seek":
-      takesKey("seek c");
-      return create(RequestSchema, { request: { case: "seek", value: { key: parseKey(args[0], limits) } } });
-    case "delete":
-      takesKey("delete city");
-      return create(RequestSchema, { request: { case: "delete", value: { key: parseKey(args[0], limits) } } });
+    case "delete": {
+      const example = name === "seek" ? "seek c" : `${name} city`;
+      if (args.length !== 1) throw new CommandSyntaxError(t("{command} takes one key, for example: {example}", { command: name, example }));
+      return create(RequestSchema, { request: { case: name, value: { key: parseKey(args[0], limits) } } });
+    }
     case "scan":
       return parseScan(args, limits, reverse, /^[ -~]+$/.test(words[0].typed ?? ""));
     default:
@@ -100,8 +91,8 @@ function parseScan(args: readonly Token[], limits: CommandLimits, reverse: boole
 }
 
 function parseConditions(words: readonly Token[], limits: CommandLimits): Compare[] {
-  return splitTokens(words, (w) => w.text.toLowerCase() === "and").map((part) => {
-    if (part.length === 2 && !part[0].quoted && part[0].text.toLowerCase() === "absent") {
+  return splitAt(words, (w) => isWord(w, "and")).map((part) => {
+    if (part.length === 2 && isWord(part[0], "absent")) {
       return create(CompareSchema, { key: parseKey(part[1], limits), expect: { case: "absent", value: true } });
     }
     if (part.length === 3 && part[1].text === "=") {
@@ -112,13 +103,4 @@ function parseConditions(words: readonly Token[], limits: CommandLimits): Compar
     }
     throw new CommandSyntaxError(t("A condition looks like this: if city = Kyoto, or: if absent city"));
   });
-}
-
-function splitTokens(words: readonly Token[], separates: (word: Token) => boolean): Token[][] {
-  const parts: Token[][] = [[]];
-  for (const word of words) {
-    if (!word.quoted && separates(word)) parts.push([]);
-    else parts[parts.length - 1].push(word);
-  }
-  return parts;
 }

@@ -49,6 +49,12 @@ export function parseStoreId(text: string, limits: CommandLimits): number {
   return id;
 }
 
+/** Parses the words after a command that takes one store. */
+export function parseSingleStore(name: string, words: readonly Token[], limits: CommandLimits): number {
+  if (words.length !== 1) throw new CommandSyntaxError(t("{command} takes one store, for example: {command} {store}", { command: name, store: exampleStore(limits) }));
+  return parseStoreId(words[0].text, limits);
+}
+
 /** Parses "S6", "s6" or "6"; 0 for anything else. */
 export function parseStoreNumber(text: string): number {
   const match = /^s?(\d{1,4})$/i.exec(text);

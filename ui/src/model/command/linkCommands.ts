@@ -18,7 +18,7 @@ import { linkState, changedLinks, type LinkState } from "../linkState";
 import { noCluster } from "../state";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseRegionId, parseStoreId, type CommandLimits } from "./limits";
-import { CommandSyntaxError, type Token } from "./tokenizer";
+import { CommandSyntaxError, splitAt, type Token } from "./tokenizer";
 import { parseBandwidth, parseDuration, parsePercent } from "./units";
 
 /** One direction of a link. */
@@ -62,9 +62,11 @@ function parseSides(words: readonly string[], at: number, limits: CommandLimits,
   return { left, right };
 }
 
+const findRepeated = (ids: readonly number[]) => ids.find((id, at) => ids.indexOf(id) !== at);
+
 function parseStores(words: readonly string[], limits: CommandLimits): number[] {
   const ids = words.map((w) => parseStoreId(w, limits));
-  const twice = ids.find((id, at) => ids.indexOf(id) !== at);
+  const twice = findRepeated(ids);
   if (twice !== undefined) throw new CommandSyntaxError(t("{store} is named twice", { store: storeName(twice) }));
   return ids;
 }
@@ -103,25 +105,17 @@ export function parseLinkCommand(name: string, given: readonly Token[], limits: 
       const healed = (l: LinkState): LinkState => ({ ...l, cut: false, clogged: false, network: null });
       return changeLinks(links, limits, healed, words.length === 0 ? t("All links are repaired") : tn(countOf(links), "{links} is repaired", "{links} are repaired", { links: formatLinks(links) }));
     }
-    case "loss":
-    case "latency":
-    case "jitter":
-    case "duplicates":
-    case "reorder":
-    case "tail":
-    case "bandwidth":
-      return parseLinkQuality(name, words, limits);
     case "partition":
     case "ring":
     case "bridge":
       return parsePartition(name, words, limits);
     case "lose":
-      return parseFilter(FilterAction.DROP, words, limits);
+      return parseFilter(name, FilterAction.DROP, words, limits);
     case "filters":
       if (words.length !== 1 || words[0].toLowerCase() !== "off") throw new CommandSyntaxError(t("To remove all filters, type: filters off"));
       return newFaultCommand(setFilters([]), t("All filters are removed"));
     default:
-      return null;
+      return Object.hasOwn(qualityUsages, name) ? parseLinkQuality(name, words, limits) : null;
   }
 }
 
@@ -199,14 +193,13 @@ function parsePartition(name: string, words: readonly string[], limits: CommandL
     const order = words.length > 0 ? parseStores(words, limits) : all;
     return cut(PartitionKind.RING, [[...order, ...all.filter((id) => !order.includes(id))]]);
   }
-  const sides = splitAt(words, "|").map((side) => (side.some((w) => arrow.test(w)) ? [] : parseStores(side, limits)));
+  const sides = splitAt(words, (w) => w === "|").map((side) => (side.some((w) => arrow.test(w)) ? [] : parseStores(side, limits)));
   if (name === "bridge") {
-    const middle = sides[0] ?? [];
+    const [middle, ...named] = sides;
     const rest = all.filter((id) => !middle.includes(id));
     if (middle.length === 0 || rest.length < 2) throw new CommandSyntaxError(t("bridge takes the store that can still reach all others, for example: bridge S3"));
     const half = Math.ceil(rest.length / 2);
-    const named = sides.slice(1);
-    return cut(PartitionKind.BRIDGE, named.length > 1 ? checkDisjoint([middle, ...named]) : [middle, rest.slice(0, half), rest.slice(half)]);
+    return cut(PartitionKind.BRIDGE, named.length > 1 ? checkDisjoint(sides) : [middle, rest.slice(0, half), rest.slice(half)]);
   }
   const at = words.findIndex((w) => arrow.test(w));
   if (at >= 0) {
@@ -216,7 +209,7 @@ function parsePartition(name: string, words: readonly string[], limits: CommandL
     }
     return cut(PartitionKind.ONE_WAY, [left, right]);
   }
-  if (sides.length === 0 || sides.some((side) => side.length === 0)) {
+  if (sides.some((side) => side.length === 0)) {
     throw new CommandSyntaxError(t("Name the sides, for example: partition S1 S2 | S3 S4 S5, or for one direction: partition S1 > others"));
   }
   // The stores that are not named form the other side.
@@ -228,21 +221,9 @@ function parsePartition(name: string, words: readonly string[], limits: CommandL
 }
 
 function checkDisjoint(sides: readonly (readonly number[])[]): readonly (readonly number[])[] {
-  const seen = new Set<number>();
-  for (const id of sides.flat()) {
-    if (seen.has(id)) throw new CommandSyntaxError(t("{store} is on two sides", { store: storeName(id) }));
-    seen.add(id);
-  }
+  const twice = findRepeated(sides.flat());
+  if (twice !== undefined) throw new CommandSyntaxError(t("{store} is on two sides", { store: storeName(twice) }));
   return sides;
-}
-
-function splitAt(words: readonly string[], bar: string): string[][] {
-  const out: string[][] = [[]];
-  for (const word of words) {
-    if (word === bar) out.push([]);
-    else out[out.length - 1].push(word);
-  }
-  return out.length === 1 && out[0].length === 0 ? [] : out;
 }
 
 /** Message types as users type them. */
@@ -263,16 +244,8 @@ export const messageTypes: ReadonlyMap<string, MessageType> = new Map([
   ["messages", MessageType.UNSPECIFIED],
 ]);
 
-const filterActionNames: Partial<Record<FilterAction, string>> = {
-  [FilterAction.DROP]: "lose",
-  [FilterAction.HOLD]: "hold",
-  [FilterAction.DELAY]: "delay",
-  [FilterAction.DUPLICATE]: "duplicate",
-};
-
 /** Parses "append-response from S2 to S1 #2" and adds it before the other filters. */
-export function parseFilter(action: FilterAction, words: readonly string[], limits: CommandLimits): FaultCommand {
-  const name = filterActionNames[action] ?? "";
+export function parseFilter(name: string, action: FilterAction, words: readonly string[], limits: CommandLimits): FaultCommand {
   const made = create(FilterSchema, { action: action });
   let typed = false;
   for (let at = 0; at < words.length; at++) {
@@ -302,4 +275,3 @@ export function parseFilter(action: FilterAction, words: readonly string[], limi
   }
   return newFaultCommand(setFilters([made, ...(currentConfig(limits)?.filters ?? [])]), capitalize(describeFilter(made)));
 }
-

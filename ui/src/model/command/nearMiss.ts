@@ -2,6 +2,7 @@
 import { encodeText, formatBytes } from "../format";
 import { findLeader } from "../regions";
 import { commandNames, completeCommand } from "./autocomplete";
+import { readFlags } from "./keyCommands";
 import type { CommandLimits } from "./limits";
 import { parseCommand } from "./parseCommand";
 import { plainCondition } from "./plainCondition";
@@ -111,7 +112,6 @@ function scanOfPrefix(typed: string): string {
 }
 
 function keyArguments(name: string, typed: string): string[] {
-  const flags = ["--log", "--lease", "--stale", "--reverse"];
   const mended = typed
     .replace(/\s*(?:,|，|&&|\sand|\sthen)?\s(put|get|delete)\s/gi, (all, next: string, at: number) =>
       /[;；]/.test(typed[at - 1]) ? all : `; ${next} `,
@@ -120,7 +120,7 @@ function keyArguments(name: string, typed: string): string[] {
     .replace(/--consistency[= ]"?s"?/, "--stale")
     .replace(/(?<=\s)\S+$/, (last) => {
       const flag = plainText(last).toLowerCase().replace(/^-*/, "--");
-      return (name !== "put" && flags.find((known) => known === flag || isTypo(flag, known))) || last;
+      return (name !== "put" && readFlags.find((known) => known === flag || isTypo(flag, known))) || last;
     })
     .replace(/\s+[.。]$/, "");
   // What follows the key and the value stays as it is.

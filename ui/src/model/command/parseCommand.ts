@@ -23,7 +23,7 @@ import { t } from "../../i18n";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { addStore, timeOutStore, type Action } from "../actions/builders";
 import { parseKeyCommand } from "./keyCommands";
-import { exampleStore, nextStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
+import { nextStoreId, parseRegionId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
 import { parseLinkCommand } from "./linkCommands";
 import { plainCondition } from "./plainCondition";
 import { parseRegionCommand } from "./regionCommands";
@@ -93,8 +93,11 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
     case "recover":
       if (words.length > 1) throw new CommandSyntaxError(t("recover takes no arguments"));
       return { kind: "recover" };
-    case "timeout":
-      return parseTimeout(words, regionId || limits.regionSelected, limits);
+    case "timeout": {
+      const id = parseSingleStore(name, words.slice(1), limits);
+      const action = timeOutStore(id, regionId || limits.regionSelected);
+      return { kind: "act", action, followUps: [], description: t("{store} times out", { store: `S${id}` }) };
+    }
     case "status": {
       if (words.length > 2) throw new CommandSyntaxError(t("status takes at most one store, for example: status S2"));
       const of = words.length === 2 ? parseStoreId(words[1].text, limits) : storeId;
@@ -140,10 +143,4 @@ function parseAddStore(limits: CommandLimits): ParsedCommand {
     throw new CommandSyntaxError(limits.storesMax > 0 ? t("There can be at most {limit} stores", { limit: limits.storesMax }) : t("Stores cannot be added here"));
   }
   return { kind: "act", action: addStore(), followUps: [], description: t("{store} joins the cluster", { store: `S${next}` }) };
-}
-
-function parseTimeout(words: readonly Token[], regionId: number, limits: CommandLimits): ParsedCommand {
-  if (words.length !== 2) throw new CommandSyntaxError(t("{command} takes one store, for example: {command} {store}", { command: "timeout", store: exampleStore(limits) }));
-  const id = parseStoreId(words[1].text, limits);
-  return { kind: "act", action: timeOutStore(id, regionId), followUps: [], description: t("{store} times out", { store: `S${id}` }) };
 }

@@ -14,8 +14,8 @@ import {
   transferLeader,
   type PeerChange,
 } from "../actions/regionRequests";
-import { exampleStore, parseKey, parseNewStoreId, parseRegionId, parseStoreId, type CommandLimits } from "./limits";
-import { takeFlags, CommandSyntaxError, type Token } from "./tokenizer";
+import { exampleStore, parseKey, parseNewStoreId, parseRegionId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
+import { CommandSyntaxError, isWord, takeFlags, type Token } from "./tokenizer";
 
 export interface RegionCommand {
   readonly request: RaftCommandRequest;
@@ -27,25 +27,12 @@ export interface RegionCommand {
 
 export const changeFlags = ["--explicit", "--force"] as const;
 
-const verbs = ["add", "promote", "demote", "remove"];
+const verbs: Record<string, (storeId: number) => PeerChange> = { add: addVoter, promote: promotePeer, demote: demotePeer, remove: removePeer };
 
 /** Returns null if the line is not a region command. */
 export function parseRegionCommand(name: string, args: readonly Token[], limits: CommandLimits): RegionCommand | null {
-  switch (name) {
-    case "split":
-    case "compact":
-    case "transfer":
-      return { ...parseSimpleCommand(name, args, limits), addStores: 0 };
-    case "leave":
-    case "change":
-    case "add":
-    case "promote":
-    case "demote":
-    case "remove":
-      return parseMembershipChange(name, args, limits);
-    default:
-      return null;
-  }
+  if (name === "split" || name === "compact" || name === "transfer") return { ...parseSimpleCommand(name, args, limits), addStores: 0 };
+  return name === "leave" || name === "change" || Object.hasOwn(verbs, name) ? parseMembershipChange(name, args, limits) : null;
 }
 
 function parseSimpleCommand(name: string, given: readonly Token[], limits: CommandLimits): Omit<RegionCommand, "addStores"> {
@@ -55,8 +42,7 @@ function parseSimpleCommand(name: string, given: readonly Token[], limits: Comma
       if (rest.length !== 1) throw new CommandSyntaxError(t("split takes the first key of the new region, for example: split m"));
       return { regionId, request: splitRegion(parseKey(rest[0], limits)) };
     case "transfer":
-      if (rest.length !== 1) throw new CommandSyntaxError(t("{command} takes one store, for example: {command} {store}", { command: name, store: exampleStore(limits) }));
-      return { regionId, request: transferLeader(parseStoreId(rest[0].text, limits)) };
+      return { regionId, request: transferLeader(parseSingleStore(name, rest, limits)) };
     default: {
       const index = rest[0]?.text ?? "0";
       if (rest.length > 1 || !/^\d{1,15}$/.test(index)) {
@@ -88,7 +74,7 @@ function parseChanges(words: readonly Token[], limits: CommandLimits, newest: { 
   const named = new Set<number>();
   for (let at = 0; at < words.length; ) {
     const verb = words[at++].text.toLowerCase();
-    if (!verbs.includes(verb)) throw new CommandSyntaxError(t("A change looks like this: add S6, add learner S6, promote S6, demote S3 or remove S2"));
+    if (!Object.hasOwn(verbs, verb)) throw new CommandSyntaxError(t("A change looks like this: add S6, add learner S6, promote S6, demote S3 or remove S2"));
     const learner = verb === "add" && words[at]?.text.toLowerCase() === "learner";
     if (learner) at++;
     const word = words[at++]?.text;
@@ -96,11 +82,7 @@ function parseChanges(words: readonly Token[], limits: CommandLimits, newest: { 
     const id = verb === "add" ? parseNewStoreId(word, limits, newest) : parseStoreId(word, limits);
     if (named.has(id)) throw new CommandSyntaxError(t("S{id} is named twice; each store can change only once", { id }));
     named.add(id);
-    if (verb === "remove") changes.push(removePeer(id));
-    else if (verb === "promote") changes.push(promotePeer(id));
-    else if (verb === "demote") changes.push(demotePeer(id));
-    else if (learner) changes.push(addLearner(id));
-    else changes.push(addVoter(id));
+    changes.push(learner ? addLearner(id) : verbs[verb](id));
   }
   if (changes.length === 0) throw new CommandSyntaxError(t("change takes one or more changes, for example: change add S6 remove S2"));
   return changes;
@@ -112,7 +94,7 @@ function takeRegion(words: readonly Token[], limits: CommandLimits): { regionId:
   if (hash >= 0) {
     return { regionId: parseRegionId(words[hash].text.slice(1), limits), rest: words.filter((_, at) => at !== hash) };
   }
-  const at = words.findIndex((w, i) => !w.quoted && w.text.toLowerCase() === "region" && /^\d+$/.test(words[i + 1]?.text ?? ""));
+  const at = words.findIndex((w, i) => isWord(w, "region") && /^\d+$/.test(words[i + 1]?.text ?? ""));
   if (at < 0) return { regionId: 0, rest: words };
   return { regionId: parseRegionId(words[at + 1].text, limits), rest: [...words.slice(0, at), ...words.slice(at + 2)] };
 }

@@ -27,9 +27,9 @@ import { storeName, storeNames } from "../describe/names";
 import { formatAlternatives, formatDuration, joinClauses } from "../format";
 import { noCluster } from "../state";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
-import { exampleStore, parseNewStoreId, parseStoreId, type CommandLimits } from "./limits";
+import { exampleStore, parseNewStoreId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
 import { splitAtArrows, parseFilter } from "./linkCommands";
-import { takeFlags, CommandSyntaxError, type Token } from "./tokenizer";
+import { CommandSyntaxError, isWord, takeFlags, type Token } from "./tokenizer";
 import { parseDuration } from "./units";
 
 const crashDurabilities: Record<string, CrashDurability> = {
@@ -84,11 +84,6 @@ export function parseStoreCommand(name: string, given: readonly Token[], limits:
   }
 }
 
-function parseSingleStore(name: string, words: readonly Token[], limits: CommandLimits): number {
-  if (words.length !== 1) throw new CommandSyntaxError(t("{command} takes one store, for example: {command} {store}", { command: name, store: exampleStore(limits) }));
-  return parseStoreId(words[0].text, limits);
-}
-
 /** "replace S3 --with S6", which may have to be added first; "replace S3 off". */
 function parseReplace(given: readonly Token[], limits: CommandLimits): FaultCommand {
   const [store, option, other] = given.map((w) => w.text);
@@ -105,7 +100,7 @@ function parseReplace(given: readonly Token[], limits: CommandLimits): FaultComm
 
 /** "crash S2", "crash S2 before sync", with --keep some or --keep torn. */
 function parseCrash(given: readonly Token[], limits: CommandLimits): FaultCommand {
-  const at = given.findIndex((w) => !w.quoted && w.text.toLowerCase() === "--keep");
+  const at = given.findIndex((w) => isWord(w, "--keep"));
   const keeps = at < 0 ? CrashDurability.UNSPECIFIED : crashDurabilities[given[at + 1]?.text.toLowerCase() ?? ""];
   if (keeps === undefined) throw new CommandSyntaxError(t("--keep takes some or torn, for example: crash S2 --keep some"));
   const words = takeFlags(at < 0 ? given : [...given.slice(0, at), ...given.slice(at + 2)], ["--keep"]).rest;
@@ -201,7 +196,7 @@ function parseMessageCommand(name: string, words: readonly string[], limits: Com
   const [first = ""] = words;
   const filterAction = messageFilterActions[name];
   // "hold append from S1" is a filter for future messages, "hold 123" acts on a message in flight.
-  if (filterAction !== null && words.length > 0 && !/^\d+$/.test(first)) return parseFilter(filterAction, words, limits);
+  if (filterAction !== null && words.length > 0 && !/^\d+$/.test(first)) return parseFilter(name, filterAction, words, limits);
   const takesTime = name === "delay";
   if (!/^\d{1,15}$/.test(first) || words.length !== (takesTime ? 2 : 1)) {
     const example = { command: name, id: limits.cluster?.messages[0]?.id ?? 123 };

@@ -109,3 +109,16 @@ export function takeFlags(words: readonly Token[], known: readonly string[]): { 
   });
   return { rest, flags };
 }
+
+/** Reports whether a token is a word of the language, in any case. Quotes make it a key or value instead. */
+export const isWord = ({ text, quoted }: Token, word: string): boolean => !quoted && text.toLowerCase() === word;
+
+/** The words between the separators. There is always one part more than there are separators. */
+export function splitAt<Word>(words: readonly Word[], separates: (word: Word) => boolean): Word[][] {
+  const parts: Word[][] = [[]];
+  for (const word of words) {
+    if (separates(word)) parts.push([]);
+    else parts[parts.length - 1].push(word);
+  }
+  return parts;
+}

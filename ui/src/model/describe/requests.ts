@@ -18,6 +18,13 @@ import { EntryType, type LogEntry } from "../../pb/sessionpb/v1/event_pb";
 import { formatBytes, formatSize } from "../format";
 import type { Entry, Put } from "../state";
 
+/** A read without a flag asks for a read index. */
+export const readModeFlags: ReadonlyMap<ReadMode | undefined, string> = new Map([
+  [ReadMode.LOG, "--log"],
+  [ReadMode.LEASE, "--lease"],
+  [ReadMode.STALE, "--stale"],
+]);
+
 /** Events leave out the commands of entries longer than this. */
 const commandBytesMax = 1024;
 
@@ -78,20 +85,8 @@ export function formatRequest(request: RaftCommandRequest, inLog = false): strin
   const parts = request.requests.map(formatSingleRequest);
   const compares = request.compares.map(formatCompare);
   const what = parts.join("; ") || "nothing";
-  return what + readModeFlag(request.header?.readMode) + (compares.length > 0 ? ` if ${compares.join(" and ")}` : "");
-}
-
-function readModeFlag(mode: ReadMode | undefined): string {
-  switch (mode) {
-    case ReadMode.LOG:
-      return " --log";
-    case ReadMode.LEASE:
-      return " --lease";
-    case ReadMode.STALE:
-      return " --stale";
-    default:
-      return "";
-  }
+  const flag = readModeFlags.get(request.header?.readMode);
+  return what + (flag ? ` ${flag}` : "") + (compares.length > 0 ? ` if ${compares.join(" and ")}` : "");
 }
 
 /** Formats a request as it would be typed: "split m", "add learner S6", "change add S6 remove S2 --explicit". */
