@@ -1,12 +1,12 @@
 /** What made an event happen, as messages, disks and clients show it. */
-import { create, fromBinary } from "@bufbuild/protobuf";
-import { RaftCommandRequestSchema } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { EntryType, Role, RoleChangedSchema, type LogEntry, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
+import { fromBinary } from "@bufbuild/protobuf";
+import { RaftCommandRequestSchema, type RequestHeader } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { EntryType, Role, type LogEntry } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { EventKind, HistoryEvent } from "../history/historyEvent";
 import { findEntry } from "../regions";
 import type { Entry, Message, Operation } from "../state";
-import { bodyOf, delivered, type Past } from "./past";
+import { becomes, bodyOf, delivered, type Past } from "./past";
 
 interface Subject {
   readonly regionId: number;
@@ -71,9 +71,8 @@ function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): Histo
     // A leader sends an entry just before it writes it.
     return past.findFirst(event.seq, writes, event.seq + eventsPerStep) ?? past.findLast(event.seq, writes);
   }
-  const sender = (holds: (change: RoleChanged) => boolean) => past.findLast(event.seq, (e) => e.storeId === from && e.regionId === regionId && holds(bodyOf(e, "roleChanged") ?? noChange));
-  if (type === MessageType.VOTE) return sender((c) => c.role === Role.CANDIDATE && c.roleBefore !== c.role);
-  if (type === MessageType.PRE_VOTE) return sender((c) => c.role === Role.PRE_CANDIDATE && c.roleBefore !== c.role);
+  if (type === MessageType.VOTE) return past.findLast(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, from));
+  if (type === MessageType.PRE_VOTE) return past.findLast(event.seq, (e) => becomes(e, Role.PRE_CANDIDATE, regionId, from));
   if (type === MessageType.TIMEOUT_NOW) return past.findLast(event.seq, (e) => e.kind === "transferStarted" && e.storeId === from && e.regionId === regionId);
   const request = requestOf[type];
   if (!request || trigger?.kind === "messageDelivered") return trigger;
@@ -87,8 +86,6 @@ function causeOfMessage(past: Past, event: HistoryEvent, wanted: Subject): Histo
     corrects ? m.term < term && (m.type === request || m.type === MessageType.HEARTBEAT) : m.type === request || (type === MessageType.APPEND_RESPONSE && m.type === MessageType.SNAPSHOT);
   return past.findLast(event.seq, (e) => e.message !== null && isRequest(e.message) && delivered(e)?.from === to && e.message.to === from && e.regionId === regionId);
 }
-
-const noChange = create(RoleChangedSchema);
 
 /** The most events that usually follow from one. */
 const eventsPerStep = 60;
@@ -133,16 +130,13 @@ export function writtenEntry(event: HistoryEvent, regionId: number, index: numbe
 }
 
 /** The client and the sequence of a command, which stay the same when it is retried; "" if it has none. */
-export function requestId(entry: LogEntry): string {
-  if (entry.command.length === 0) return "";
-  const header = fromBinary(RaftCommandRequestSchema, entry.command).header;
-  return header && header.client > 0n ? `${header.client}/${header.sequence}` : "";
+export function requestId({ command }: LogEntry): string {
+  return idOf(fromBinary(RaftCommandRequestSchema, command).header);
 }
 
-export function requestIdOf(operation: Operation | null): string {
-  const header = operation?.request.header;
-  return header && header.client > 0n ? `${header.client}/${header.sequence}` : "";
-}
+export const requestIdOf = (operation: Operation | null): string => idOf(operation?.request.header);
+
+const idOf = (header: RequestHeader | undefined): string => (header && header.client > 0n ? `${header.client}/${header.sequence}` : "");
 
 /** The entries of other terms that a store's write replaces. */
 export function replacedEntries(past: Past, event: HistoryEvent, regionId: number): readonly Entry[] {

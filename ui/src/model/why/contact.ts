@@ -7,7 +7,7 @@ import type { HistoryEvent } from "../history/historyEvent";
 import { linkState } from "../linkState";
 import { findBlockingFilter } from "../messageFate";
 import type { Explanation } from "./answer";
-import { bodyOf, type Past } from "./past";
+import { bodyOf, stepsDown, type Past } from "./past";
 import { withFullStop } from "../format";
 
 /** Adds what ended the contact between two events: the sender stopped, or its messages did not arrive. Reports whether it was found. */
@@ -15,8 +15,7 @@ export function explainLostContact(x: Explanation, from: number, to: number, aft
   const { past, regionId } = x;
   const stop = past.findFirst(after, (e) => stops(e, from, regionId), before) ?? stoppedBefore(past, from, after);
   const isOnTheWay = (e: HistoryEvent) => e.message?.from === from && e.message.to === to && (e.regionId === regionId || e.regionId === 0);
-  const failures: HistoryEvent[] = [];
-  past.findFirst(after, (e) => (e.kind === "messageLost" || e.kind === "messageHeld") && isOnTheWay(e) && failures.push(e) < 0, stop?.seq ?? before);
+  const failures = past.findAll(after, (e) => (e.kind === "messageLost" || e.kind === "messageHeld") && isOnTheWay(e), stop?.seq ?? before);
   // Now and then, the network loses a message without consequences.
   const decisive = failures.find((e) => bodyOf(e, "messageLost")?.reason !== LossReason.NETWORK);
   const cause = decisive ?? stop ?? (failures.length === 1 ? failures[0] : undefined);
@@ -39,8 +38,7 @@ function stoppedBefore(past: Past, storeId: number, seq: number): HistoryEvent |
 /** A store goes down, is paused, loses its peer, or stops leading. Region 0: only what stops the whole store. */
 export function stops(event: HistoryEvent, storeId: number, regionId: number): boolean {
   if (event.storeId !== storeId) return false;
-  const change = event.regionId === regionId ? bodyOf(event, "roleChanged") : undefined;
-  if (change) return change.roleBefore === Role.LEADER && change.role !== Role.LEADER;
+  if (stepsDown(event, regionId)) return true;
   return event.kind === "storeCrashed" || event.kind === "storeStopped" || event.kind === "storePaused" || (event.kind === "peerDestroyed" && event.regionId === regionId);
 }
 

@@ -1,6 +1,6 @@
 /** Why a store became leader, stepped down or refused its vote: back from the votes to what silenced the leader before it. */
 import { t } from "../../i18n";
-import { Role, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
+import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { listStores, messageTypeLabel, storeName } from "../describe";
 import { formatDuration, joinSentences, withDetail, withFullStop } from "../format";
@@ -10,23 +10,7 @@ import { findEntry } from "../regions";
 import type { Message, Peer, Region } from "../state";
 import type { Explanation } from "./answer";
 import { explainLostContact, stops } from "./contact";
-import { bodyOf, delivered, type Past } from "./past";
-
-/** A change of a store's role in a region. */
-export function roleChange(event: HistoryEvent | undefined, regionId: number, storeId = 0): RoleChanged | undefined {
-  const change = bodyOf(event, "roleChanged");
-  return change && event!.regionId === regionId && (storeId === 0 || event!.storeId === storeId) ? change : undefined;
-}
-
-export function becomes(event: HistoryEvent, role: Role, regionId: number, storeId = 0): boolean {
-  const change = roleChange(event, regionId, storeId);
-  return change !== undefined && change.role === role && change.roleBefore !== role;
-}
-
-export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): boolean {
-  const change = roleChange(event, regionId, storeId);
-  return change !== undefined && change.roleBefore === Role.LEADER && change.role !== Role.LEADER;
-}
+import { becomes, bodyOf, delivered, roleChange, type Past } from "./past";
 
 /** event: a store becomes leader. */
 export function explainLeader(x: Explanation, event: HistoryEvent): void {
@@ -190,15 +174,9 @@ function storesOf(past: Past, seq: number, peerIds: readonly bigint[]): readonly
 
 /** The requests of a (pre-)candidate, and the (pre-)votes that it received until it had enough. */
 function ballots(past: Past, start: HistoryEvent | undefined, end: HistoryEvent, request: MessageType, response: MessageType): readonly Message[] {
-  const messages: Message[] = [];
-  past.findFirst(start?.seq ?? end.seq, (e) => {
-    const m = e.regionId === end.regionId ? e.message : null;
-    const asks = e.kind === "messageSent" && m?.from === end.storeId && m.type === request;
-    const grants = e.kind === "messageDelivered" && m?.to === end.storeId && m.type === response && !m.reject;
-    if (m && (asks || grants)) messages.push(m);
-    return false;
-  }, end.seq);
-  return messages;
+  const asks = ({ kind, message: m }: HistoryEvent) => kind === "messageSent" && m?.from === end.storeId && m.type === request;
+  const grants = ({ kind, message: m }: HistoryEvent) => kind === "messageDelivered" && m?.to === end.storeId && m.type === response && !m.reject;
+  return past.findAll(start?.seq ?? end.seq, (e) => e.regionId === end.regionId && (asks(e) || grants(e)), end.seq).map((e) => e.message!);
 }
 
 // Why a store refuses its vote.

@@ -1,16 +1,15 @@
 /** Explains any event: those that a rule of Raft decides with the reason, all others by what has caused them. */
 import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { storeName } from "../describe";
 import type { HistoryEvent } from "../history/historyEvent";
 import type { Entry } from "../state";
 import type { Explanation } from "./answer";
 import { causeOf, replacedEntries, writtenEntry } from "./causes";
 import { explainFailedMessage, explainStop } from "./contact";
-import { becomes, explainCampaign, explainLeader, explainRefusal, explainStepDown, roleChange } from "./elections";
+import { explainCampaign, explainLeader, explainRefusal, explainStepDown } from "./elections";
 import { explainResponse, operationEvent } from "./operations";
-import { bodyOf, delivered } from "./past";
+import { becomes, bodyOf, delivered, isRefusal, roleChange } from "./past";
 
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
   // The disk of a store works for all of its regions.
@@ -39,13 +38,9 @@ export function explainEvent(x: Explanation, event: HistoryEvent): void {
       if (replaced.length > 0) return explainReplacement(x, event, replaced);
       break;
     }
-    case "messageSent": {
-      const { type, reject } = event.message!;
-      if (reject && (type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE)) return explainRefusal(x, event);
-      break;
-    }
   }
-  explainCause(x, event);
+  if (isRefusal(event)) explainRefusal(x, event);
+  else explainCause(x, event);
 }
 
 /** A client that waited for a leader has found one. */

@@ -12,8 +12,8 @@ import type { Message, Operation } from "../state";
 import type { Explanation } from "./answer";
 import { carries, causeOf, replacedEntries, requestId, requestIdOf } from "./causes";
 import { explainLostContact } from "./contact";
-import { becomes, explainLostQuorum, explainNoLeader } from "./elections";
-import { bodyOf, type Past } from "./past";
+import { explainLostQuorum, explainNoLeader } from "./elections";
+import { becomes, bodyOf, type Past } from "./past";
 
 /** The event with which an operation began or ended. */
 export function operationEvent(past: Past, kind: "operationStarted" | "operationEnded", id: number): HistoryEvent | undefined {
@@ -154,9 +154,8 @@ function requestMessages(past: Past, leader: number, regionId: number, after: nu
   const found = new Map<number, Message>();
   const asked = new Set<number>();
   const reached = new Set<number>();
-  past.findFirst(after, (e) => {
-    const m = e.regionId === regionId ? e.message : null;
-    if (!m) return false;
+  for (const e of past.findAll(after, (e) => e.regionId === regionId && e.message !== null)) {
+    const m = e.message!;
     const sent = e.kind === "messageSent";
     if (sent && m.from === leader && (proposal ? carries(m, m.to, regionId, proposal.index, proposal.term) : m.type === MessageType.HEARTBEAT && m.readContext && !asked.has(m.to))) {
       found.set(m.id, m);
@@ -167,7 +166,6 @@ function requestMessages(past: Past, leader: number, regionId: number, after: nu
     } else if (e.kind === "messageDelivered" && found.has(m.id) && m.from === leader) {
       reached.add(m.to);
     }
-    return false;
-  });
+  }
   return [...found.values()];
 }

@@ -1,5 +1,6 @@
 /** What the page knows of a run up to the event that it shows, to find the causes of what happened. */
-import type { Event } from "../../pb/sessionpb/v1/event_pb";
+import { Role, type Event, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../history/history";
 import type { EventKind, HistoryEvent } from "../history/historyEvent";
 import { findPeer } from "../regions";
@@ -67,6 +68,13 @@ export class Past {
     return undefined;
   }
 
+  /** All matching events after one event and before another, oldest first. */
+  findAll(after: number, matches: (event: HistoryEvent) => boolean, before?: number): HistoryEvent[] {
+    const found: HistoryEvent[] = [];
+    for (let event = this.findFirst(after, matches, before); event; event = this.findFirst(event.seq, matches, before)) found.push(event);
+    return found;
+  }
+
   /** The state just before an event. */
   stateBefore(seq: number): Cluster {
     let state = this.#states.get(seq);
@@ -108,4 +116,26 @@ const inputKinds: ReadonlySet<EventKind> = new Set<EventKind>([
 /** The message that an event delivers, if it does. */
 export function delivered(event: HistoryEvent | undefined): Message | undefined {
   return event?.kind === "messageDelivered" ? (event.message ?? undefined) : undefined;
+}
+
+/** A change of a store's role in a region. */
+export function roleChange(event: HistoryEvent | undefined, regionId: number, storeId = 0): RoleChanged | undefined {
+  const change = bodyOf(event, "roleChanged");
+  return change && event!.regionId === regionId && (storeId === 0 || event!.storeId === storeId) ? change : undefined;
+}
+
+export function becomes(event: HistoryEvent, role: Role, regionId: number, storeId = 0): boolean {
+  const change = roleChange(event, regionId, storeId);
+  return change !== undefined && change.role === role && change.roleBefore !== role;
+}
+
+export function stepsDown(event: HistoryEvent, regionId: number, storeId = 0): boolean {
+  const change = roleChange(event, regionId, storeId);
+  return change !== undefined && change.roleBefore === Role.LEADER && change.role !== Role.LEADER;
+}
+
+/** A store sends a refusal of its vote or pre-vote. */
+export function isRefusal({ kind, message }: HistoryEvent): boolean {
+  const type = kind === "messageSent" && message?.reject ? message.type : undefined;
+  return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
 }

@@ -1,7 +1,6 @@
 /** The questions that can be asked about what is selected, with their answers. */
 import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { linkLabel, messageTypeLabel, storeName } from "../describe";
 import { formatDuration } from "../format";
 import type { HistoryEvent } from "../history/historyEvent";
@@ -13,10 +12,10 @@ import type { Selection } from "../selection";
 import { Explanation, type Question } from "./answer";
 import { replacedEntries } from "./causes";
 import { settingSince, stops } from "./contact";
-import { becomes, explainNoLeader, stepsDown } from "./elections";
+import { explainNoLeader } from "./elections";
 import { explainEvent } from "./explainEvent";
 import { explainWaiting, operationEvent } from "./operations";
-import { bodyOf, type Past } from "./past";
+import { becomes, bodyOf, isRefusal, stepsDown, type Past } from "./past";
 
 /** The most likely question comes first. */
 export function questionsAbout(past: Past, selection: Selection, regionId: number): readonly Question[] {
@@ -95,11 +94,6 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
 function regionOf({ regionId, context, event }: HistoryEvent): number {
   const response = event.body.case === "operationEnded" ? event.body.value.response : undefined;
   return regionId || Number(response?.header?.regionId || context.operation?.request.header?.regionId || 0n);
-}
-
-function isRefusal(event: HistoryEvent): boolean {
-  const type = event.kind === "messageSent" && event.message?.reject ? event.message.type : undefined;
-  return type === MessageType.VOTE_RESPONSE || type === MessageType.PRE_VOTE_RESPONSE;
 }
 
 /** "Why did S1 become leader?" */
