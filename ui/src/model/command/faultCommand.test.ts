@@ -133,6 +133,7 @@ describe("fault commands", () => {
     ["pause", "pause takes one store, for example: pause S1"],
     ["crash S2 soon", "A store crashes now or before its next sync, for example: crash S1 before sync"],
     ["crash S2 --keep all", "--keep takes some or torn, for example: crash S2 --keep some"],
+    ["crash S2 --keep constructor", "--keep takes some or torn, for example: crash S2 --keep some"],
     ["restart S2 --keep", "This command has no option --keep; possible here: --wiped"],
     ["disk S2", "A disk can be full, write-error, sync-error, slow or ok, for example: disk S2 full"],
     ["disk S2 wet", "A disk can be full, write-error, sync-error, slow or ok, not wet, for example: disk S2 full"],

@@ -32,11 +32,11 @@ import { splitAtArrows, parseFilter } from "./linkCommands";
 import { CommandSyntaxError, isWord, takeFlags, type Token } from "./tokenizer";
 import { parseDuration } from "./units";
 
-const crashDurabilities: Record<string, CrashDurability> = {
-  nothing: CrashDurability.UNSPECIFIED,
-  some: CrashDurability.SOME,
-  torn: CrashDurability.ALL_BUT_TORN,
-};
+const crashDurabilities: ReadonlyMap<string, CrashDurability> = new Map([
+  ["nothing", CrashDurability.UNSPECIFIED],
+  ["some", CrashDurability.SOME],
+  ["torn", CrashDurability.ALL_BUT_TORN],
+]);
 
 export const diskStates: readonly string[] = ["full", "write-error", "sync-error", "slow", "ok"];
 export const clockStates: readonly string[] = ["2x", "0.5x", "+5s", "-5s", "late", "ok"];
@@ -101,7 +101,7 @@ function parseReplace(given: readonly Token[], limits: CommandLimits): FaultComm
 /** "crash S2", "crash S2 before sync", with --keep some or --keep torn. */
 function parseCrash(given: readonly Token[], limits: CommandLimits): FaultCommand {
   const at = given.findIndex((w) => isWord(w, "--keep"));
-  const keeps = at < 0 ? CrashDurability.UNSPECIFIED : crashDurabilities[given[at + 1]?.text.toLowerCase() ?? ""];
+  const keeps = at < 0 ? CrashDurability.UNSPECIFIED : crashDurabilities.get(given[at + 1]?.text.toLowerCase() ?? "");
   if (keeps === undefined) throw new CommandSyntaxError(t("--keep takes some or torn, for example: crash S2 --keep some"));
   const words = takeFlags(at < 0 ? given : [...given.slice(0, at), ...given.slice(at + 2)], ["--keep"]).rest;
   const when = words.slice(1).map((w) => w.text.toLowerCase()).join(" ");
