@@ -23,6 +23,8 @@ export function changedLinks(links: readonly Link[]): readonly LinkState[] {
     .filter((l) => l.cut || l.clogged || l.network !== null);
 }
 
+const cutsOf = (links: readonly LinkState[]) => new Set(links.filter((l) => l.cut).map((l) => linkKey(l.from, l.to)));
+
 export interface NetworkPartition {
   readonly kind: PartitionKind;
   /** One-way: first the side that cannot send. Ring: one side, in order. Bridge: first the bridge. */
@@ -34,7 +36,7 @@ export interface NetworkPartition {
  * easier to understand.
  */
 export function findPartition(links: readonly LinkState[], storeIds: readonly number[]): NetworkPartition | null {
-  const cuts = new Set(links.filter((l) => l.cut).map((l) => linkKey(l.from, l.to)));
+  const cuts = cutsOf(links);
   if (cuts.size === 0 || storeIds.length < 2) return null;
   const isCutBothWays = (a: number, b: number) => cuts.has(linkKey(a, b)) && cuts.has(linkKey(b, a));
   const isOpenBothWays = (a: number, b: number) => !cuts.has(linkKey(a, b)) && !cuts.has(linkKey(b, a));
@@ -49,7 +51,7 @@ export interface Sides {
 
 /** The groups of stores between which no message passes, whatever else is cut within them; null if there is only one. */
 export function findSides(links: readonly LinkState[], storeIds: readonly number[]): Sides | null {
-  const cuts = new Set(links.filter((l) => l.cut).map((l) => linkKey(l.from, l.to)));
+  const cuts = cutsOf(links);
   let sides: number[][] = [];
   for (const id of storeIds) {
     const isLinked = (side: readonly number[]): boolean => side.some((other) => !cuts.has(linkKey(id, other)) || !cuts.has(linkKey(other, id)));
@@ -62,7 +64,6 @@ export function findSides(links: readonly LinkState[], storeIds: readonly number
 
 /** The partition that a change of the links has created; null if it has only added some cuts to others, or repaired some. */
 export function findNewPartition(before: readonly LinkState[], now: readonly LinkState[], storeIds: readonly number[]): NetworkPartition | null {
-  const cutsOf = (links: readonly LinkState[]) => new Set(links.filter((l) => l.cut).map((l) => linkKey(l.from, l.to)));
   const [old, current] = [cutsOf(before), cutsOf(now)];
   const added = [...current].filter((key) => !old.has(key)).length;
   const replaced = [...old].some((key) => !current.has(key));

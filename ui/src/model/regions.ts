@@ -16,6 +16,15 @@ export function findPeer(store: Store | null | undefined, regionId: number): Pee
   return store?.peers.find((p) => p.regionId === regionId);
 }
 
+export function findPeerOn(cluster: Cluster, storeId: number, regionId: number): Peer | undefined {
+  return findPeer(cluster.stores.find((s) => s.id === storeId), regionId);
+}
+
+/** The peers of a region on all stores, up or down. */
+export function listPeers(cluster: Cluster, regionId: number): Peer[] {
+  return cluster.stores.flatMap((store) => findPeer(store, regionId) ?? []);
+}
+
 export function findEntry(peer: Peer | undefined, index: number): Entry | undefined {
   return peer?.entries[peer.entries.length - 1 - (peer.lastIndex - index)];
 }

@@ -1,6 +1,6 @@
 /** Why an entry is committed or not (model/describe/commitBlockers.ts). */
 import { hasQuorum, learners, majorities, quorum, voters, votersAll, votersOld } from "../../src/model/members";
-import { findEntry, findLeader, findPeer, findSnapshotTo } from "../../src/model/regions";
+import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo } from "../../src/model/regions";
 import type { Entry, Message, Peer, Store } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -43,7 +43,7 @@ function staysUncommitted(c: EntryContext): string | null {
   const later = findLeader(c.truth.later, c.regionId);
   if (isCommitted(c)) {
     // The obstacle keeps the store from learning it.
-    const peer = findPeer(c.truth.later.stores.find((s) => s.id === c.store.id), c.regionId);
+    const peer = findPeerOn(c.truth.later, c.store.id, c.regionId);
     return wrong(!peer || peer.commit < c.entry.index || later?.storeId !== leader?.storeId, `S${c.store.id} learns it soon, although nobody intervenes`);
   }
   if (!leader || later?.storeId !== leader.storeId || later.term !== leader.term) return null;
@@ -95,7 +95,7 @@ function firstSync(c: EntryContext, shown: string, stores: string): string | nul
 /** The leader sends the goal to these stores, if it goes on to lead the same members. */
 function isSent(c: EntryContext, stores: string): string | null {
   const leader = leaderOf(c)!;
-  const later = findPeer(c.truth.later.stores.find((s) => s.id === leader.storeId), c.regionId);
+  const later = findPeerOn(c.truth.later, leader.storeId, c.regionId);
   const goal = goalOf(c);
   const unsent = parseStores(stores).filter((id) => {
     const sends = c.truth.future.some((e) => {
@@ -236,7 +236,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
         wrong(isCommitted(c), "it is not committed"),
         wrong(sent.some((t) => sameDelay(time, t, c.truth.now.timeMicros, "") === null), "no such message arrives then"),
         // In a newer term, the message would be ignored.
-        wrong(due !== undefined || findPeer(c.truth.later.stores.find((s) => s.id === id), c.regionId)?.term !== c.peer.term, `${store} does not learn it`),
+        wrong(due !== undefined || findPeerOn(c.truth.later, id, c.regionId)?.term !== c.peer.term, `${store} does not learn it`),
       );
     },
   },
@@ -282,7 +282,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
       // The commit index must jump over the entry to this one, or further.
       const commit = c.truth.future.find((e) => e.body.case === "committed" && Number(e.storeId) === leader.storeId && Number(e.body.value.regionId) === c.regionId && Number(e.body.value.index) >= c.entry.index);
       const reached = commit?.body.case === "committed" ? Number(commit.body.value.index) : Infinity;
-      const later = findPeer(c.truth.later.stores.find((s) => s.id === leader.storeId), c.regionId);
+      const later = findPeerOn(c.truth.later, leader.storeId, c.regionId);
       return firstWrong(
         isLeader(c, store),
         wrong(c.entry.term === Number(term) && leader.term === Number(leads) && leader.term > c.entry.term, "the terms differ"),

@@ -6,9 +6,9 @@ import { describeClient } from "../../src/model/describe/client";
 import type { InsideModel } from "../../src/model/inside/insideModel";
 import { partNames } from "../../src/model/inside/parts";
 import { readLogs } from "../../src/model/logTable/storeLogs";
-import { findPeer, listRegions, messagesOfRegion } from "../../src/model/regions";
+import { findPeerOn, listPeers, listRegions, messagesOfRegion } from "../../src/model/regions";
 import { chooseKeys, isValue, valueAt } from "../../src/model/shownKeys";
-import type { Cluster } from "../../src/model/state";
+import type { Cluster, Peer } from "../../src/model/state";
 import { indexesOfLesson, labelCell, layoutTable } from "../../src/view/logTable/tableLayout";
 import { stageFocus } from "../../src/view/stage/layout/stageFocus";
 
@@ -63,7 +63,7 @@ const value = (text: string | null | undefined): Named[] => (text ? [{ kind: "va
 
 function shownOnStage({ cluster, nowMicros }: Picture, { panels, pointsAt, named }: Focus): Named[] {
   const focus = stageFocus(pointsAt, named, null);
-  const peers = cluster.stores.flatMap((s) => findPeer(s, shownRegion(cluster)) ?? []);
+  const peers = listPeers(cluster, shownRegion(cluster));
   const own = cluster.operations.filter((o) => o.workloadClient === 0);
   const values = named.flatMap((thing) => (thing.kind === "value" ? thing.text : []));
   // A high stage has room for a second key, but a lesson cannot count on that.
@@ -114,10 +114,7 @@ export function exists(thing: Named, cluster: Cluster): boolean {
 /** Reports whether a step has something to point at. isMoving: the reader has seen time pass, and with it messages. */
 export function hasPart(part: Part, picture: Picture, { panels }: Focus, shown: readonly Named[], isMoving: boolean): boolean {
   const { cluster, inside } = picture;
-  const peerOn = (id: number): ReturnType<typeof findPeer> => {
-    const found = cluster.stores.find((s) => s.id === id);
-    return found && findPeer(found, shownRegion(cluster));
-  };
+  const peerOn = (id: number): Peer | undefined => findPeerOn(cluster, id, shownRegion(cluster));
   const hasKeys = (id: number): boolean => !inside && (peerOn(id)?.keysTotal ?? 0) > 0;
   switch (part.kind) {
     case "entry":

@@ -1,5 +1,5 @@
 /** What a message says and what becomes of it (messageDetail and messageStatus in model/describe/messages.ts). */
-import { findEntry, findPeer } from "../../src/model/regions";
+import { findEntry, findPeerOn } from "../../src/model/regions";
 import type { Message } from "../../src/model/state";
 import { HoldReason } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -20,7 +20,7 @@ function isAppend(m: Message, first: string, last: string, terms: readonly strin
 
 /** The sender's disk has kept what it has acknowledged, unless it has lost it or replaced it since. */
 function keepsEntries({ truth, message: m }: MessageContext, index: string): string | null {
-  const disk = findPeer(truth.durable.stores.find((s) => s.id === m.from), m.regionId);
+  const disk = findPeerOn(truth.durable, m.from, m.regionId);
   const isOld = !disk || truth.isUnsafe || disk.term > m.term || disk.uninitialized;
   return firstWrong(equal(index, m.index, "the index"), wrong(isOld || disk.lastIndex >= m.index, `S${m.from}'s disk has entries up to ${disk?.lastIndex}`));
 }

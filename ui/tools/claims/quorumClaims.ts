@@ -1,6 +1,6 @@
 /** What the voters of a region can do, and what would survive the loss of some (model/describe/quorum.ts). */
 import { hasQuorum, isJoint, majorities, votersAll } from "../../src/model/members";
-import { findEntry, findLeader, findPeer, listRegions } from "../../src/model/regions";
+import { findEntry, findLeader, findPeer, listPeers, listRegions } from "../../src/model/regions";
 import type { Cluster, Peer } from "../../src/model/state";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, parseStores, wrong, type Form } from "./forms";
@@ -68,7 +68,7 @@ export const voterForms: readonly Form<VoterContext>[] = [
     form: "{store}: could not lead: its log is behind",
     check([store], c) {
       const peer = peerOf(c, store)!;
-      const ahead = c.truth.now.stores.flatMap((s) => findPeer(s, c.regionId) ?? []).filter((p) => [p.entries.at(-1)?.term ?? 0, p.lastIndex].join() !== [peer.entries.at(-1)?.term ?? 0, peer.lastIndex].join());
+      const ahead = listPeers(c.truth.now, c.regionId).filter((p) => [p.entries.at(-1)?.term ?? 0, p.lastIndex].join() !== [peer.entries.at(-1)?.term ?? 0, peer.lastIndex].join());
       return firstWrong(wrong(ahead.length > 0, "all logs are the same"), wrong(elected(c)?.storeId !== peer.storeId || elected(c)!.lastIndex > peer.lastIndex, "it is elected soon"));
     },
   },
@@ -84,7 +84,7 @@ const regionOf = (c: LossContext) => listRegions(c.truth.now).find((r) => r.id =
 
 /** Whether the leader after the loss has the entry that the newest log has now. */
 function survives(c: LossContext, index: number): boolean {
-  const peers = c.truth.now.stores.flatMap((s) => findPeer(s, c.regionId) ?? []);
+  const peers = listPeers(c.truth.now, c.regionId);
   const newest = findLeader(c.truth.now, c.regionId) ?? peers.reduce((a, b) => ((b.entries.at(-1)?.term ?? 0) - (a.entries.at(-1)?.term ?? 0) || b.lastIndex - a.lastIndex) > 0 ? b : a);
   const entry = findEntry(newest, index);
   return !entry || hasEntry(leaderAfter(c), entry);
@@ -136,7 +136,7 @@ export const lossForms: readonly Form<LossContext>[] = [
 ];
 
 function isUnsettled(c: LossContext): boolean {
-  const peers = c.truth.now.stores.flatMap((s) => findPeer(s, c.regionId) ?? []);
+  const peers = listPeers(c.truth.now, c.regionId);
   const versions = new Set(peers.map((p) => (p.uninitialized ? -1 : p.region.confVer)));
   return isJoint(regionOf(c)) || versions.size > 1 || peers.some((p) => p.entries.some((e) => e.index > p.applied));
 }

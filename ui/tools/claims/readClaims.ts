@@ -1,6 +1,6 @@
 /** How a read was served (readDetail in model/describe/responses.ts). */
 import { hasQuorum, majorities, votersAll } from "../../src/model/members";
-import { findPeer } from "../../src/model/regions";
+import { findPeerOn } from "../../src/model/regions";
 import type { Cluster, Operation } from "../../src/model/state";
 import { ReadMode, type RaftCommandResponse } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role, type Event } from "../../src/pb/sessionpb/v1/event_pb";
@@ -36,7 +36,7 @@ export function confirmationOf(before: Cluster, event: Event): Confirmation | nu
 
 function isConfirmed({ cluster, operation, response, confirmations }: ReadContext): boolean {
   const regionId = Number(response.header!.regionId);
-  const peer = findPeer(cluster.stores.find((s) => s.id === operation.toStore), regionId);
+  const peer = findPeerOn(cluster, operation.toStore, regionId);
   if (!peer) return true;
   const by = confirmations.filter((c) => c.regionId === regionId && c.leader === operation.toStore && c.micros >= operation.startedMicros).map((c) => c.by);
   return hasQuorum(majorities(peer.region, [operation.toStore, ...by]));
@@ -45,7 +45,7 @@ function isConfirmed({ cluster, operation, response, confirmations }: ReadContex
 /** Whether the region had other voters, or none, when the operation began or ended. The members may have changed in between. */
 function hadOthers({ cluster, began, operation, response }: ReadContext, others: boolean): boolean {
   return [began, cluster].some((state) => {
-    const region = findPeer(state.stores.find((s) => s.id === operation.toStore), Number(response.header!.regionId))?.region;
+    const region = findPeerOn(state, operation.toStore, Number(response.header!.regionId))?.region;
     return !region || votersAll(region).length > 1 === others;
   });
 }
@@ -66,7 +66,7 @@ export const readForms: readonly Form<ReadContext>[] = [
   {
     form: "read at entry {n}, within the lease",
     check([index], c) {
-      const peer = findPeer(c.cluster.stores.find((s) => s.id === c.operation.toStore), Number(c.response.header!.regionId));
+      const peer = findPeerOn(c.cluster, c.operation.toStore, Number(c.response.header!.regionId));
       return firstWrong(at(index, c), mode(ReadMode.LEASE, c), wrong(peer?.role === Role.LEADER && c.cluster.config?.raft?.leaseReads === true, "it has no lease"));
     },
   },

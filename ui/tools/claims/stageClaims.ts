@@ -1,6 +1,6 @@
 /** What the stage shows of the data: the values at the stores, and the client's answers that it calls stale. */
 import { formatBytes } from "../../src/model/format";
-import { findPeer, listRegions } from "../../src/model/regions";
+import { listPeers, listRegions } from "../../src/model/regions";
 import { chooseKeys, valueAt } from "../../src/model/shownKeys";
 import { findMissedWrite } from "../../src/model/staleRead";
 import type { Cluster, Operation } from "../../src/model/state";
@@ -11,7 +11,7 @@ import type { Moment } from "./whyClaims";
 
 export function compareValues(page: Cluster, truth: Truth, note: Note): void {
   for (const { id: regionId } of listRegions(page)) {
-    const peers = page.stores.flatMap((store) => findPeer(store, regionId) ?? []);
+    const peers = listPeers(page, regionId);
     for (const key of chooseKeys(peers, page.operations, [], 2)) {
       for (const peer of peers) {
         const shown = valueAt(peer, key);

@@ -1,7 +1,7 @@
 /** A store's tooltip (view/stage/tooltip/tooltipText.ts), its description, and whether the regions have all their replicas. */
 import { isLearner, majorities, voters } from "../../src/model/members";
 import { describeMembers } from "../../src/model/describe";
-import { describeKeyRange, findEntry, findPeer, listRegions } from "../../src/model/regions";
+import { describeKeyRange, findEntry, findPeer, findPeerOn, listRegions } from "../../src/model/regions";
 import type { Peer, Store } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -101,7 +101,7 @@ export const titleForms: readonly Form<StoreContext>[] = [
   })),
 ];
 
-const onDisk = ({ truth, store }: StoreContext, regionId: number) => findPeer(truth.durable.stores.find((s) => s.id === store.id), regionId);
+const onDisk = ({ truth, store }: StoreContext, regionId: number) => findPeerOn(truth.durable, store.id, regionId);
 
 /** How many entries a crash would lose. */
 const countUnsynced = (c: StoreContext, peer: Peer) => peer.entries.filter((e) => !hasEntry(onDisk(c, peer.regionId), e)).length;

@@ -2,7 +2,7 @@
 import { turnPage } from "../../src/model/logTable/logColumns";
 import type { Cell, LogTable, Row } from "../../src/model/logTable/logTable";
 import { readLogs } from "../../src/model/logTable/storeLogs";
-import { findEntry, findPeer, listRegions } from "../../src/model/regions";
+import { findEntry, findPeerOn, listPeers, listRegions } from "../../src/model/regions";
 import type { Cluster, Peer } from "../../src/model/state";
 import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
@@ -58,7 +58,7 @@ export function compareTables(page: Cluster, truth: Truth, note: Note, checkSent
 }
 
 function truePeers(truth: Truth, regionId: number): Peer[] {
-  return truth.now.stores.flatMap((store) => findPeer(store, regionId) ?? []).filter((peer) => !peer.uninitialized);
+  return listPeers(truth.now, regionId).filter((peer) => !peer.uninitialized);
 }
 
 function trueLeaders(truth: Truth, regionId: number): Peer[] {
@@ -152,8 +152,7 @@ function compareCell(cell: Cell, context: Context, check: (form: string, holds: 
 
 function survivesCrash({ truth, regionId, storeId, peer, index }: Context): boolean {
   const entry = findEntry(peer, index);
-  const disk = truth.durable.stores.find((store) => store.id === storeId);
-  return entry !== undefined && hasEntry(findPeer(disk, regionId), entry);
+  return entry !== undefined && hasEntry(findPeerOn(truth.durable, storeId, regionId), entry);
 }
 
 /** A command may contain any character, and the states after it contain no semicolon. */

@@ -3,7 +3,7 @@ import { bodyOf, delivered, type Body } from "../../src/model/why/past";
 import type { Step } from "../../src/model/why/answer";
 import type { EventKind, HistoryEvent } from "../../src/model/history/historyEvent";
 import { hasQuorum, majorities, votersAll } from "../../src/model/members";
-import { findPeer } from "../../src/model/regions";
+import { findPeer, findPeerOn } from "../../src/model/regions";
 import type { Cluster, Message, Peer } from "../../src/model/state";
 import { ReadMode } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
@@ -30,7 +30,7 @@ export interface WhyContext {
 const momentOf = ({ log, step }: WhyContext): Moment => log[step.seq - log[0].event.seq];
 const earlier = (c: WhyContext): readonly Moment[] => c.log.slice(0, c.step.seq - c.log[0].event.seq);
 const number = (store: string) => parseStores(store)[0];
-const peerOf = (c: WhyContext, store: string): Peer | undefined => findPeer(momentOf(c).before.stores.find((s) => s.id === number(store)), c.regionId);
+const peerOf = (c: WhyContext, store: string): Peer | undefined => findPeerOn(momentOf(c).before, number(store), c.regionId);
 
 /** The event of the step is of this kind, and of this store. */
 function is<K extends EventKind>(c: WhyContext, kind: K, store: string, holds: (body: Body<K>) => boolean = () => true): string | null {
@@ -171,7 +171,7 @@ export const whyForms: readonly Form<WhyContext>[] = [
     const asked = (c: WhyContext, store: string, candidate: string) =>
       earlier(c).findLast(({ event: e, before }) => {
         if (delivered(e)?.type !== request || e.message!.from !== number(candidate) || e.message!.to !== number(store) || e.regionId !== c.regionId) return false;
-        const term = request === MessageType.VOTE ? e.message!.term : findPeer(before.stores.find((s) => s.id === number(store)), c.regionId)?.term;
+        const term = request === MessageType.VOTE ? e.message!.term : findPeerOn(before, number(store), c.regionId)?.term;
         return term === momentOf(c).event.message!.term;
       });
     const refuses = (c: WhyContext, store: string, candidate: string) => is(c, "messageSent", store, (b) => b.message!.reject && Number(b.message!.toStore) === number(candidate));

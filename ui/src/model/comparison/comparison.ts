@@ -4,7 +4,7 @@ import type { HistoryEvent } from "../history/historyEvent";
 import { countAllClients } from "../actions/workloadSettings";
 import { formatCount, formatDuration, formatList, formatSeconds, formatSize } from "../format";
 import { operationOutcome } from "../operationOutcome";
-import { findPeer, listRegions } from "../regions";
+import { listPeers, listRegions } from "../regions";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import type { Cluster, Operation, Peer } from "../state";
 import { storeName } from "../describe/names";
@@ -24,7 +24,7 @@ export interface Outcome {
 
 /** operations: those of the run that have started since both runs are known, as they are now. */
 export function outcomeOf(cluster: Cluster, regionId: number, operations: readonly Operation[]): Outcome {
-  const peers = cluster.stores.flatMap((s) => findPeer(s, regionId) ?? []);
+  const peers = listPeers(cluster, regionId);
   return {
     leader: listRegions(cluster).find((r) => r.id === regionId)?.leader,
     term: Math.max(0, ...peers.map((p) => p.term)),

@@ -6,7 +6,7 @@ import { formatDuration, joinSentences } from "../format";
 import { linkState } from "../linkState";
 import { hasQuorum, learners, majorities, votersAll, type Majority } from "../members";
 import { findBlockingFilter, messageFate } from "../messageFate";
-import { findEntry, findLeader, findPeer, findSnapshotTo } from "../regions";
+import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo, listPeers } from "../regions";
 import type { Cluster, Entry, Message, Peer, Store, Write } from "../state";
 
 export interface CommitBlockers {
@@ -21,10 +21,7 @@ export interface CommitBlockers {
 
 /** The first uncommitted entry of the chosen store, or else of the leader; null if all are committed. */
 export function firstUncommitted(cluster: Cluster, regionId: number, storeId = 0): { storeId: number; index: number } | null {
-  const chosen = findPeer(
-    cluster.stores.find((s) => s.id === storeId),
-    regionId,
-  );
+  const chosen = findPeerOn(cluster, storeId, regionId);
   const peer = chosen && chosen.lastIndex > chosen.commit ? chosen : findLeader(cluster, regionId);
   if (!peer || peer.lastIndex <= peer.commit) return null;
   return { storeId: peer.storeId, index: peer.commit + 1 };
@@ -56,7 +53,7 @@ export function findCommitBlockers(cluster: Cluster, nowMicros: number, regionId
 /** A peer that knows that the entry with this index is committed; the leader, if it does. */
 function findCommittedPeer(cluster: Cluster, regionId: number, index: number, leader: Peer | undefined): Peer | undefined {
   if (leader && leader.commit >= index) return leader;
-  const peers = cluster.stores.flatMap((s) => findPeer(s, regionId) ?? []);
+  const peers = listPeers(cluster, regionId);
   return peers.find((p) => p.commit >= index && findEntry(p, index)) ?? peers.find((p) => p.commit >= index);
 }
 

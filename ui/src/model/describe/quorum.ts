@@ -6,7 +6,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { linkState } from "../linkState";
 import { hasQuorum, isJoint, majorities, quorum, votersAll } from "../members";
 import { findBlockingFilter, messageFate } from "../messageFate";
-import { findEntry, findLeader, findPeer, listRegions } from "../regions";
+import { findEntry, findLeader, findPeer, findPeerOn, listRegions } from "../regions";
 import type { Cluster, Entry, Peer, Region } from "../state";
 import { failsBeforeSync, lacksAcknowledged } from "./commitBlockers";
 import { listStores } from "./names";
@@ -67,7 +67,7 @@ function mayHaveVote(cluster: Cluster, { role, storeId, regionId, term, votes }:
 /** Whether enough of some stores would vote for a peer: those whose log is not newer. */
 function canWin(cluster: Cluster, peer: Peer, stores: readonly number[]): boolean {
   const votes = stores.filter((id) => {
-    const other = findPeer(cluster.stores.find((s) => s.id === id), peer.regionId);
+    const other = findPeerOn(cluster, id, peer.regionId);
     return id === peer.storeId || !other || compareLogs(peer, other) >= 0;
   });
   return hasQuorum(majorities(peer.region, votes));
@@ -85,7 +85,7 @@ export function describeLoss(cluster: Cluster, regionId: number, lost: readonly 
   if (!region) return [];
   const voters = votersAll(region);
   const left = voters.filter((id) => !lost.includes(id));
-  const empty = left.filter((id) => findPeer(cluster.stores.find((s) => s.id === id), regionId)?.uninitialized !== false);
+  const empty = left.filter((id) => findPeerOn(cluster, id, regionId)?.uninitialized !== false);
   if (empty.length > 0) {
     return [tn(empty.length, "It depends on {stores}, which has no data of the region yet.", "It depends on {stores}, which have no data of the region yet.", { stores: listStores(empty) })];
   }
@@ -103,12 +103,12 @@ export function describeLoss(cluster: Cluster, regionId: number, lost: readonly 
 
 /** Whether some stores know different members, or have an entry that will change them. */
 function isChanging(cluster: Cluster, region: Region, storeIds: readonly number[]): boolean {
-  const peers = storeIds.flatMap((id) => findPeer(cluster.stores.find((s) => s.id === id), region.id) ?? []);
+  const peers = storeIds.flatMap((id) => findPeerOn(cluster, id, region.id) ?? []);
   return isJoint(region) || peers.some((p) => p.region.confVer !== region.confVer || p.entries.some((e) => e.index > p.applied && e.type === EntryType.CONF_CHANGE));
 }
 
 function describeSurvivors(cluster: Cluster, regionId: number, left: readonly number[], gone: readonly number[]): readonly string[] {
-  const peerOn = (id: number) => findPeer(cluster.stores.find((s) => s.id === id), regionId)!;
+  const peerOn = (id: number) => findPeerOn(cluster, id, regionId)!;
   const peers = left.map(peerOn);
   const electable = peers.filter((p) => canWin(cluster, p, left));
   const all = [...peers, ...gone.map(peerOn).filter((p) => p && !p.uninitialized)];

@@ -4,7 +4,7 @@ import { describeClient } from "./client";
 import { formatCount, formatList, joinSentences, withDetail, withFullStop, withRemark } from "../format";
 import { changedLinks, findSides } from "../linkState";
 import { displayRole, type DisplayRole } from "../members";
-import { findLeader, findPeer, messagesOfRegion } from "../regions";
+import { findLeader, findPeer, listPeers, messagesOfRegion } from "../regions";
 import { chooseKeys, valueAt } from "../shownKeys";
 import type { Cluster } from "../state";
 import { formatSides } from "./faults";
@@ -28,7 +28,7 @@ export function describeLeadership(cluster: Cluster, region: number): string {
 
 /** "city = Kyoto at S1, S2", for each value that the stage shows. */
 function describeValues(cluster: Cluster, regionId: number): string[] {
-  const peers = cluster.stores.flatMap((store) => findPeer(store, regionId) ?? []);
+  const peers = listPeers(cluster, regionId);
   return chooseKeys(peers, cluster.operations.filter((o) => o.workloadClient === 0), [], 2).flatMap((key) => {
     const holders = (value: string) => storeNames(peers.filter((peer) => valueAt(peer, key) === value).map((peer) => peer.storeId));
     return [...new Set(peers.map((peer) => valueAt(peer, key)))].flatMap((value) => (value ? t("{key} = {value} at {stores}", { key: key.key, value, stores: holders(value) }) : []));
