@@ -2,6 +2,7 @@
 import { t } from "../../i18n";
 import wasmUrl from "../../../build/tools.wasm?url";
 import { compileModule } from "../simulation/loadWasm";
+import { resultOf } from "../workerJob";
 
 /** The names are those of `raftplay trace --format`. */
 export type DataFormat = "json" | "mermaid" | "shiviz" | "perfetto" | "porcupine" | "jepsen" | "elle" | "knossos";
@@ -23,17 +24,6 @@ export async function exportData(request: Omit<ExportRequest, "module">, signal:
   const module = await compileModule(wasmUrl);
   signal.throwIfAborted();
   const worker = new Worker(new URL("./exportWorker.ts", import.meta.url), { type: "module", name: "raftplay export" });
-  try {
-    return await new Promise<ExportResult>((resolve, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-      worker.onmessage = ({ data }: MessageEvent<ExportResult>) => resolve(data);
-      worker.onerror = (event) => {
-        event.preventDefault();
-        reject(new Error(event.message || t("the script of the exporters could not run")));
-      };
-      worker.postMessage({ ...request, module } satisfies ExportRequest);
-    });
-  } finally {
-    worker.terminate();
-  }
+  worker.postMessage({ ...request, module } satisfies ExportRequest);
+  return resultOf(worker, signal, t("the script of the exporters could not run"), (result: ExportResult) => result);
 }

@@ -5,6 +5,7 @@ import { RecordingSchema, type Recording } from "../../pb/sessionpb/v1/session_p
 import { compileModule } from "../simulation/loadWasm";
 import { withReason, type UnusedFiles } from "./unusedFiles";
 import { say, t, type Message } from "../../i18n";
+import { resultOf } from "../workerJob";
 
 /** For the recordings, or for a range of bytes of one text. */
 export type LogsRequest = { readonly files: readonly File[] } & (
@@ -48,22 +49,12 @@ export async function readRange(files: readonly File[], plain: readonly string[]
 async function ask<Kind>(request: LogsRequest, signal: AbortSignal, onprogress?: (bytesRead: number) => void): Promise<LogsResponse & { kind: Kind }> {
   signal.throwIfAborted();
   const worker = new Worker(new URL("./logWorker.ts", import.meta.url), { type: "module", name: "raftplay logs" });
-  try {
-    return await new Promise((resolve, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-      worker.onmessage = ({ data }: MessageEvent<LogsResponse>) => {
-        if (data.kind === "progress") onprogress?.(data.bytesRead);
-        else if (data.kind === "tooLarge") reject(new RangeError(say(withReason(data.sentence))));
-        else if (data.kind === "failed") reject(new Error(data.reason));
-        else resolve(data as LogsResponse & { kind: Kind });
-      };
-      worker.onerror = (event) => {
-        event.preventDefault();
-        reject(new Error(event.message || t("the script that reads logs could not run")));
-      };
-      worker.postMessage(request);
-    });
-  } finally {
-    worker.terminate();
-  }
+  worker.postMessage(request);
+  return resultOf(worker, signal, t("the script that reads logs could not run"), (response: LogsResponse) => {
+    if (response.kind === "tooLarge") throw new RangeError(say(withReason(response.sentence)));
+    if (response.kind === "failed") throw new Error(response.reason);
+    if (response.kind !== "progress") return response as LogsResponse & { kind: Kind };
+    onprogress?.(response.bytesRead);
+    return undefined;
+  });
 }

@@ -2,6 +2,7 @@
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { fromCore, t } from "../../i18n";
 import { HistorySchema, VerdictSchema, type History, type Verdict } from "../../pb/sessionpb/v1/session_pb";
+import { resultOf } from "../workerJob";
 import { loadWasm } from "./loadWasm";
 import type { FromWorker, ToWorker } from "./workerMessages";
 
@@ -16,36 +17,15 @@ export function checkHistory(history: History): CheckRun {
   const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "raftplay linearizability check" });
   const bytes = toBinary(HistorySchema, history);
   const post = (message: ToWorker, transfer: Transferable[] = []) => worker.postMessage(message, transfer);
-  let cancel = () => {};
-  const verdict = new Promise<Verdict | null>((resolve, reject) => {
-    const close = () => worker.terminate();
-    const fail = (reason: string) => {
-      close();
-      reject(new Error(t("The operations could not be checked: {reason}.", { reason: fromCore(reason) })));
-    };
-    cancel = () => {
-      close();
-      resolve(null);
-    };
-    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
-      switch (data.kind) {
-        case "ready":
-          post({ kind: "checkHistory", bytes }, [bytes.buffer as ArrayBuffer]);
-          break;
-        case "verdict":
-          close();
-          resolve(fromBinary(VerdictSchema, data.bytes));
-          break;
-        case "died":
-          fail(data.reason);
-          break;
-      }
-    };
-    worker.onerror = (event) => {
-      event.preventDefault();
-      fail(event.message || t("its script could not run"));
-    };
-    void loadWasm().then((module) => post({ kind: "start", module }));
+  const cancelled = new AbortController();
+  const verdict = resultOf(worker, cancelled.signal, t("its script could not run"), (message: FromWorker) => {
+    if (message.kind === "ready") post({ kind: "checkHistory", bytes }, [bytes.buffer as ArrayBuffer]);
+    if (message.kind === "died") throw new Error(message.reason);
+    return message.kind === "verdict" ? fromBinary(VerdictSchema, message.bytes) : undefined;
+  }).catch((error: Error) => {
+    if (cancelled.signal.aborted) return null;
+    throw new Error(t("The operations could not be checked: {reason}.", { reason: fromCore(error.message) }));
   });
-  return { verdict, cancel };
+  void loadWasm().then((module) => post({ kind: "start", module }));
+  return { verdict, cancel: () => cancelled.abort() };
 }
