@@ -86,7 +86,7 @@ export class EventBuffer implements KnownEvents {
   }
 
   get eventsSinceKeyframe(): number {
-    return this.lastSeq - (this.#keyframes.at(-1)?.seq ?? 0);
+    return this.lastSeq - this.keyframeSeq;
   }
 
   /** The event just before the last keyframe. */
@@ -347,8 +347,6 @@ function isLostAtReceiver(reason: LossReason): boolean {
 
 // Creates the events that lead from one state to a later one when nothing in between was received.
 
-type Body = MessageInitShape<typeof EventSchema>["body"];
-
 const reasonDefault = msg("the page reconnected").text;
 
 /**
@@ -357,7 +355,7 @@ const reasonDefault = msg("the page reconnected").text;
  */
 function createGapEvents(before: Cluster, keyframe: Keyframe, gap: Gap | null): Event[] {
   const events: Event[] = [];
-  const add = (storeId: bigint, body: Body) =>
+  const add = (storeId: bigint, body: MessageInitShape<typeof EventSchema>["body"]) =>
     events.push(create(EventSchema, { storeId, timeMicros: keyframe.timeMicros, body }));
   const known = new Set(before.messages.map((m) => BigInt(m.id)));
   const inFlight = new Set(keyframe.messages.map((m) => m.id));
@@ -376,23 +374,18 @@ function createGapEvents(before: Cluster, keyframe: Keyframe, gap: Gap | null): 
   for (const message of keyframe.messages) {
     if (!known.has(message.id)) add(message.fromStore, { case: "messageSent", value: { message } });
   }
-  addOperationEvents(before, keyframe, add);
-  return events;
-}
-
-function settingsFromConfig({ network, disk, links, filters, disks, workloads }: Partial<Config>): SettingsChanged {
-  return create(SettingsChangedSchema, { network, disk, links, filters, disks, workloads });
-}
-
-function addOperationEvents(before: Cluster, keyframe: Keyframe, add: (storeId: bigint, body: Body) => void): void {
-  const known = new Map(before.operations.map((o) => [BigInt(o.id), o]));
+  const operations = new Map(before.operations.map((o) => [BigInt(o.id), o]));
   for (const operation of keyframe.operations) {
-    const here = known.get(operation.id);
-    known.delete(operation.id);
+    const here = operations.get(operation.id);
     if (!here && !operation.response) {
       add(operation.toStore, { case: "operationStarted", value: { operation } });
     } else if (here && !here.response && operation.response) {
       add(operation.toStore, { case: "operationEnded", value: { id: operation.id, response: operation.response } });
     }
   }
+  return events;
+}
+
+function settingsFromConfig({ network, disk, links, filters, disks, workloads }: Partial<Config>): SettingsChanged {
+  return create(SettingsChangedSchema, { network, disk, links, filters, disks, workloads });
 }

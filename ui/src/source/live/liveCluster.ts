@@ -2,7 +2,6 @@
 import { clone, create } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
 import {
-  Capability,
   CommandSchema,
   GapSchema,
   HelloSchema,
@@ -13,7 +12,7 @@ import {
   type Recording,
   type Reply,
 } from "../../pb/sessionpb/v1/session_pb";
-import { Playback, type PlaybackPosition } from "../playback/playback";
+import { Playback, playbackCapabilities, type PlaybackPosition } from "../playback/playback";
 import { encodeRecording } from "../recording/recording";
 import { ServerConnection, type EventFilterInit, type ConnectionState } from "./serverConnection";
 import type { CommandInit, KnownEvents, Source, Viewer } from "../source";
@@ -48,9 +47,6 @@ export interface LiveClusterListener {
   reconnected(gapEvents: number | null): void;
 }
 
-/** Capabilities that the page provides itself for any server. */
-const ownCapabilities = [Capability.PLAY, Capability.STEP, Capability.GO_BACK];
-
 export class LiveCluster implements Source {
   readonly #viewer: Viewer;
   readonly #listener: LiveClusterListener;
@@ -61,7 +57,7 @@ export class LiveCluster implements Source {
   #commandId = 0n;
   #hello: Hello | null = null;
   #metrics: MetricsPoint[] = [];
-  #keyframesRequested = 0n;
+  #awaitsKeyframe = false;
   /** Commands that change the event filter. The keyframe that comes with the reply replaces the buffer's state. */
   #filterCommands = new Set<bigint>();
   #connections = 0;
@@ -141,7 +137,8 @@ export class LiveCluster implements Source {
   saveRecording(from: RecordingStart | null = null): Promise<Blob> {
     const segments = this.playback.buffer.segmentsFrom(from?.seq);
     const metrics = from?.point ? this.#metrics.slice(this.#metrics.indexOf(from.point) + 1) : this.#metrics;
-    return encodeRecording({ version: this.#hello?.version ?? "", hello: this.#hello!, wallMicros: this.#wallMicrosAtStart(), segments: segments, metrics });
+    const wallMicros = BigInt(Math.round(Date.now() * 1000 - this.playback.liveMicros));
+    return encodeRecording({ version: this.#hello?.version ?? "", hello: this.#hello!, wallMicros, segments, metrics });
   }
 
   async excerptAround(seq: number): Promise<Excerpt> {
@@ -149,10 +146,6 @@ export class LiveCluster implements Source {
     const fromSeq = Number(buffer.segmentsFrom(seq - 1)[0]?.keyframe.seq ?? seq);
     const throughSeq = buffer.lastSeq;
     return { fromSeq, throughSeq, file: await this.saveRecording({ seq: seq - 1, point: this.#metrics.at(-1) }) };
-  }
-
-  #wallMicrosAtStart(): bigint {
-    return BigInt(Math.round(Date.now() * 1000 - this.playback.liveMicros));
   }
 
   #sendCommand(command: CommandInit): Promise<Reply | null> {
@@ -170,7 +163,7 @@ export class LiveCluster implements Source {
   #onConnectionChange(link: ConnectionState): void {
     if (link.kind === "waiting" || link.kind === "closed") {
       this.playback.disconnected();
-      this.#keyframesRequested = 0n;
+      this.#awaitsKeyframe = false;
       this.#abandonCommands();
     }
     this.#listener.connectionChanged(link);
@@ -185,7 +178,7 @@ export class LiveCluster implements Source {
     if (frame.hello) {
       this.#hello = clone(HelloSchema, frame.hello);
       const hello = clone(HelloSchema, frame.hello);
-      hello.capabilities.push(...ownCapabilities);
+      hello.capabilities.push(...playbackCapabilities);
       this.playback.hello(hello);
       if (this.#connections === 1) this.#viewer.condition({ kind: "running" });
     }
@@ -203,13 +196,13 @@ export class LiveCluster implements Source {
       this.#listener.metricsReceived(this.#metrics);
     }
     for (const reply of frame.replies) this.#onReply(reply);
-    if (this.playback.buffer.eventsSinceKeyframe > keyframeEvents && this.#keyframesRequested === 0n) void this.#requestKeyframe();
+    if (this.playback.buffer.eventsSinceKeyframe > keyframeEvents && !this.#awaitsKeyframe) void this.#requestKeyframe();
   }
 
   async #requestKeyframe(): Promise<void> {
-    this.#keyframesRequested = 1n;
+    this.#awaitsKeyframe = true;
     await this.#sendCommand({ case: "getKeyframe", value: {} });
-    this.#keyframesRequested = 0n;
+    this.#awaitsKeyframe = false;
   }
 
   #onReply(reply: Reply): void {

@@ -109,13 +109,11 @@ export class ServerConnection {
     this.#opened = true;
     this.#problem = "";
     this.#filterSent = this.eventFilter;
-    this.#request(toBinary(RequestSchema, create(RequestSchema, {
-      attach: { protocolVersion, token: this.#token, eventFilter: this.eventFilter },
-    })));
+    this.#request({ attach: { protocolVersion, token: this.#token, eventFilter: this.eventFilter } });
   }
 
-  #request(bytes: Uint8Array): void {
-    this.#socket?.send(bytes as Uint8Array<ArrayBuffer>);
+  #request(request: MessageInitShape<typeof RequestSchema>): void {
+    this.#socket?.send(toBinary(RequestSchema, create(RequestSchema, request)) as Uint8Array<ArrayBuffer>);
   }
 
   #receive(data: ArrayBuffer): void {
@@ -145,8 +143,7 @@ export class ServerConnection {
       this.#listener.stateChanged({ kind: "attached" });
     }
     this.#listener.frameReceived(frame, first);
-    if (!this.#socket) return;
-    this.#request(toBinary(RequestSchema, create(RequestSchema, { commands: this.#queued.splice(0) })));
+    if (this.#socket) this.#request({ commands: this.#queued.splice(0) });
   }
 
   #onDisconnect(code: number): void {

@@ -236,9 +236,9 @@ describe("playback of a recording", () => {
     page.playback.begin();
     page.clock.pass(2000);
     expect(page.seq).toBe(3);
-    expect(page.playback.playing).toBe(false);
+    expect(page.timeline.status?.playing).toBe(false);
     page.ask({ case: "play", value: { pace: Pace.STORY } });
     expect(page.seq).toBe(1);
-    expect(page.playback.playing).toBe(true);
+    expect(page.timeline.status?.playing).toBe(true);
   });
 });

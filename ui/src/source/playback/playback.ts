@@ -6,8 +6,10 @@
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { isInteresting } from "../../model/history/interestingEvents";
+import type { Cluster } from "../../model/state";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import {
+  Capability,
   FrameSchema,
   Pace,
   ReplySchema,
@@ -38,6 +40,9 @@ export const pageClock: Clock = {
   millis: () => performance.now(),
   schedule: (call) => whenVisible(() => showUpdate(call), millisPerUpdate()),
 };
+
+/** What playback provides for any source. */
+export const playbackCapabilities = [Capability.PLAY, Capability.STEP, Capability.GO_BACK];
 
 /** Playback's delay behind the cluster, so that events of other stores and deliveries can arrive. */
 export const delayMicros = 300_000;
@@ -99,18 +104,6 @@ export class Playback {
     this.#clock = clock;
   }
 
-  get playing(): boolean {
-    return this.#playing;
-  }
-
-  get seq(): number {
-    return this.#seq;
-  }
-
-  get nowMicros(): number {
-    return this.#nowMicros;
-  }
-
   /** The cluster's current time, as far as it is known. */
   get liveMicros(): number {
     if (!this.#live) return this.buffer.lastMicros;
@@ -118,7 +111,7 @@ export class Playback {
     return Math.max(this.buffer.lastMicros, this.#receivedMicros + Math.min(since, 1_000_000));
   }
 
-  get behindMicros(): number {
+  get #behindMicros(): number {
     return Math.max(0, this.liveMicros - this.#nowMicros);
   }
 
@@ -134,7 +127,7 @@ export class Playback {
       this.#receivedMillis = this.#clock.millis();
       this.#connected = true;
     }
-    if (fresh && !this.buffer.empty) this.#begin();
+    if (fresh && !this.buffer.empty) this.begin();
     else this.#schedule();
   }
 
@@ -144,9 +137,15 @@ export class Playback {
     this.buffer.beginConnection();
   }
 
-  /** Starts to play a recording. */
+  /** Starts to play at the buffer's first event. */
   begin(): void {
-    this.#begin();
+    this.#begun = true;
+    this.#seq = this.buffer.firstSeq - 1;
+    const at = this.buffer.clusterAt(this.#seq);
+    this.#nowMicros = at.timeMicros;
+    this.#lastMillis = this.#clock.millis();
+    this.#show([], {}, at, true);
+    this.#schedule();
   }
 
   hello(hello: Hello): void {
@@ -191,16 +190,6 @@ export class Playback {
 
   // Time.
 
-  #begin(): void {
-    this.#begun = true;
-    this.#seq = this.buffer.firstSeq - 1;
-    const at = this.buffer.clusterAt(this.#seq);
-    this.#nowMicros = at.timeMicros;
-    this.#lastMillis = this.#clock.millis();
-    this.#show([], {}, at, true);
-    this.#schedule();
-  }
-
   #play(play: Play): void {
     const story = play.pace !== Pace.FIXED;
     const flightMicros = Number(play.flightMicros ?? 0n) || flightMicrosDefault;
@@ -208,7 +197,7 @@ export class Playback {
     if (!this.#live && this.#seq >= this.buffer.lastSeq && !this.buffer.empty) this.#seek(this.buffer.firstSeq);
     if (!this.#playing) this.#lastMillis = this.#clock.millis();
     this.#playing = true;
-    this.#byHand = this.#live && this.behindMicros > lagMicrosMax / 2;
+    this.#byHand = this.#live && this.#behindMicros > lagMicrosMax / 2;
     this.#show([]);
     this.#schedule();
   }
@@ -231,12 +220,12 @@ export class Playback {
       return;
     }
     this.#skipDroppedEvents();
-    if (this.#live && !this.#byHand && this.behindMicros - delayMicros > lagMicrosMax) {
+    if (this.#live && !this.#byHand && this.#behindMicros - delayMicros > lagMicrosMax) {
       this.#skipAhead();
       return;
     }
     const events = this.#advance(elapsed);
-    if (this.#byHand && this.behindMicros < 2 * delayMicros) this.#byHand = false;
+    if (this.#byHand && this.#behindMicros < 2 * delayMicros) this.#byHand = false;
     if (!this.#live && this.#seq >= this.buffer.lastSeq) this.#playing = false;
     this.#show(events);
   }
@@ -286,6 +275,13 @@ export class Playback {
     return 1_000_000;
   }
 
+  /** Goes forward to an event, and returns those on the way. */
+  #passThrough(seq: number): Event[] {
+    const events = this.buffer.eventsBetween(this.#seq, seq);
+    for (const event of events) this.#recordShown(event);
+    return events;
+  }
+
   #recordShown(event: Event): void {
     this.#seq = Number(event.seq);
     const body = event.body;
@@ -309,12 +305,7 @@ export class Playback {
   #skipAhead(): void {
     this.#skipDroppedEvents();
     const edge = this.#nowMicrosMax;
-    const from = this.#seq;
-    const events: Event[] = [];
-    for (let next = this.buffer.eventAt(from + 1); next && Number(next.timeMicros) <= edge; next = this.buffer.eventAt(this.#seq + 1)) {
-      this.#recordShown(next);
-      events.push(next);
-    }
+    const events = this.#passThrough(this.buffer.seqAt(edge));
     this.#nowMicros = Math.max(this.#nowMicros, edge);
     this.#show(events);
     if (events.length > 0) this.#listener.eventsSkipped(events.length);
@@ -326,8 +317,7 @@ export class Playback {
       this.#playing = false;
       this.#byHand = true;
       this.#skipDroppedEvents();
-      const rest = this.buffer.eventsBetween(this.#seq, this.buffer.lastSeq);
-      for (const event of rest) this.#recordShown(event);
+      const rest = this.#passThrough(this.buffer.lastSeq);
       this.#nowMicros = Math.max(this.buffer.lastMicros, this.#live ? this.#nowMicrosMax : 0);
       this.#show(rest);
       return;
@@ -336,7 +326,7 @@ export class Playback {
     this.#jump(this.buffer.clusterAt(Math.max(seq, this.buffer.firstSeq - 1)), micros);
   }
 
-  #jump(at: ReturnType<EventBuffer["clusterAt"]>, micros = 0): void {
+  #jump(at: Cluster, micros = 0): void {
     this.#seq = at.seq;
     const nextMicros = Number(this.buffer.eventAt(at.seq + 1)?.timeMicros ?? at.timeMicros);
     this.#nowMicros = Math.max(at.timeMicros, Math.min(micros, nextMicros));
@@ -358,8 +348,7 @@ export class Playback {
       const reason = this.#live ? t("The cluster has not sent such an event yet") : t("The recording has no more events of this type");
       return reply(reason);
     }
-    const events = this.buffer.eventsBetween(this.#seq, through);
-    for (const event of events) this.#recordShown(event);
+    const events = this.#passThrough(through);
     this.#nowMicros = Math.max(this.#nowMicros, Number(events.at(-1)!.timeMicros));
     this.#show(events);
     return reply();
@@ -367,7 +356,7 @@ export class Playback {
 
   // Output.
 
-  #show(events: Event[], more: { hello?: Hello } = {}, at?: ReturnType<EventBuffer["clusterAt"]>, reset = false): void {
+  #show(events: Event[], more: { hello?: Hello } = {}, at?: Cluster, reset = false): void {
     const status = create(StatusSchema, {
       nowMicros: BigInt(Math.round(this.#nowMicros)),
       seq: BigInt(this.#seq),
@@ -383,7 +372,7 @@ export class Playback {
     });
     const { history } = this.#viewer.frame(create(FrameSchema, { ...more, events, status }), reset, at);
     if (!this.buffer.empty) this.#summarizer.update(this.buffer, history, this.#playing && this.#live);
-    this.#listener.positionChanged({ behindMicros: this.behindMicros, paused: !this.#playing, byHand: this.#byHand });
+    this.#listener.positionChanged({ behindMicros: this.#behindMicros, paused: !this.#playing, byHand: this.#byHand });
   }
 }
 

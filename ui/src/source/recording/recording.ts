@@ -2,18 +2,10 @@
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { msg, say, t } from "../../i18n";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
-import {
-  Capability,
-  HelloSchema,
-  RecordingSchema,
-  ReplySchema,
-  SourceKind,
-  type Recording,
-  type Reply,
-} from "../../pb/sessionpb/v1/session_pb";
+import { HelloSchema, RecordingSchema, ReplySchema, SourceKind, type Recording, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { countValues } from "../runs/countValues";
 import { EventBuffer } from "../events/eventBuffer";
-import { Playback, type PlaybackListener } from "../playback/playback";
+import { Playback, playbackCapabilities, type PlaybackListener } from "../playback/playback";
 import { readSavedFile, recordingLargeTimes, type SavedFile } from "../files/savedFile";
 import { protocolVersion, type CommandInit, type KnownEvents, type Source, type Viewer } from "../source";
 import { describeProblem } from "../files/fileProblem";
@@ -100,8 +92,6 @@ export function answerOf({ answer }: Recording): Answer | null {
   return answer.length > 0 ? fromBinary(AnswerSchema, answer) : null;
 }
 
-const ownCapabilities = [Capability.PLAY, Capability.STEP, Capability.GO_BACK];
-
 export class RecordingSource implements Source {
   readonly #viewer: Viewer;
   readonly #recording: Recording;
@@ -137,7 +127,7 @@ export class RecordingSource implements Source {
 
   start(): void {
     this.playback.hello(
-      create(HelloSchema, { ...this.#recording.hello!, sourceKind: SourceKind.RECORDING, capabilities: ownCapabilities }),
+      create(HelloSchema, { ...this.#recording.hello!, sourceKind: SourceKind.RECORDING, capabilities: playbackCapabilities }),
     );
     this.#viewer.condition({ kind: "running" });
     this.playback.begin();

@@ -19,18 +19,15 @@ export function countValues(encoded: Uint8Array, schema: DescMessage, most: numb
     while (reader.pos < end && values <= most) {
       const [number, wireType] = reader.tag();
       const field = fields.get(number);
-      if (field === undefined || wireType !== WireType.LengthDelimited) {
-        if (!field || field.fieldKind === "list") values++;
-        reader.skip(wireType, number);
-      } else if (field.message) {
+      const hasLength = wireType === WireType.LengthDelimited;
+      if (hasLength && field?.message) {
         values++;
         const length = reader.uint32();
         count(field.message, reader.pos + length, depth + 1);
-      } else if (field.fieldKind === "list" && field.packed) {
-        const value = reader.bytes();
-        for (const byte of value) if (byte < 0x80) values++; // the last byte of a varint
+      } else if (hasLength && field?.fieldKind === "list" && field.packed) {
+        for (const byte of reader.bytes()) if (byte < 0x80) values++; // the last byte of a varint
       } else {
-        if (field.fieldKind === "list") values++;
+        if (!field || field.fieldKind === "list") values++;
         reader.skip(wireType, number);
       }
     }

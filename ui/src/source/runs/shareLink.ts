@@ -1,5 +1,5 @@
 /** A share link is #run= followed by the run (seed, configuration and actions), deflated and in base64url. */
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { readStream, TooLargeError } from "../files/readStream";
@@ -13,14 +13,9 @@ const runBytesMax = 128 << 20;
 const linkValuesMax = 1_500_000;
 
 export class ShareLinkError extends Error {
-  /** What is wrong and what to do about it, without what the page does instead. */
-  readonly problem: string;
-  readonly advice: string;
-
-  constructor(problem: string, advice = t("Ask for the complete link.")) {
+  /** Its fields say what is wrong and what to do about it, without what the page does instead. */
+  constructor(readonly problem: string, readonly advice = t("Ask for the complete link.")) {
     super(joinSentences([t("{problem}, so the page starts the default run.", { problem }), advice]));
-    this.problem = problem;
-    this.advice = advice;
   }
 }
 
@@ -59,7 +54,7 @@ export async function decodeShareLink(hash: string): Promise<Run | null> {
   if (!run.config || run.config.stores === 0) {
     throw new ShareLinkError(t("The link contains no run"));
   }
-  return create(RunSchema, run);
+  return run;
 }
 
 export function base64url(bytes: Uint8Array): string {

@@ -22,7 +22,7 @@ export interface Program {
   readonly go: Go;
   readonly memory: WebAssembly.Memory;
   readonly globals: readonly WebAssembly.Global[];
-  /** What Go holds for good. */
+  /** What Go got from JavaScript at its start and holds for good: constructors and the like, with the same numbers in every instance. */
   readonly ownValues: readonly unknown[];
   readonly handle: (request: Uint8Array) => Uint8Array;
   readonly checkHistory: (history: Uint8Array) => Uint8Array;
@@ -118,8 +118,6 @@ export class Snapshots {
   readonly #start: () => Promise<Program>;
   readonly #pool: PagePool;
   #program: Program;
-  /** What Go got from JavaScript at its start: constructors and the like, with the same numbers in every instance. */
-  #ownValues: readonly unknown[];
   /** In ascending order by branch, then by event. */
   #snapshots: Snapshot[] = [];
   /** The one that the memory is most similar to. */
@@ -128,7 +126,6 @@ export class Snapshots {
   /** start: starts another instance of the same program. */
   constructor(program: Program, start: () => Promise<Program>, bytesMax = defaultBytesMax()) {
     this.#program = program;
-    this.#ownValues = program.ownValues;
     this.#start = start;
     this.#pool = new PagePool(bytesMax);
   }
@@ -144,9 +141,9 @@ export class Snapshots {
 
   /** Saves the program as it is now. Returns the snapshots that were dropped for it, which may be this one. */
   save(id: number, branchId: number, seq: number): number[] {
-    const { go, memory, globals } = this.#program;
+    const { go, memory, globals, ownValues } = this.#program;
     go._values.forEach((value, i) => {
-      if (typeof value === "function" && value !== this.#ownValues[i]) throw new Error("Go holds a function that it did not have at its start");
+      if (typeof value === "function" && value !== ownValues[i]) throw new Error("Go holds a function that it did not have at its start");
     });
     const words = new Int32Array(memory.buffer);
     const pages = new Uint32Array(words.length / pageWords);
@@ -236,9 +233,8 @@ export class Snapshots {
     if (this.#program.memory.buffer.byteLength > 2 * bytes + growthBytesMax) {
       stopTimeouts(this.#program.go);
       this.#program = await this.#start();
-      this.#ownValues = this.#program.ownValues;
     }
-    const { go, memory, globals } = this.#program;
+    const { go, memory, globals, ownValues } = this.#program;
     if (memory.buffer.byteLength < bytes) memory.grow((bytes - memory.buffer.byteLength) / 65_536);
     const words = new Int32Array(memory.buffer);
     snapshot.pages.forEach((page, i) => words.set(this.#pool.at(page), i * pageWords));
@@ -246,7 +242,7 @@ export class Snapshots {
     words.fill(0, snapshot.pages.length * pageWords);
     go.mem = new DataView(memory.buffer);
     globals.forEach((global, i) => (global.value = snapshot.globals[i]));
-    restoreValues(go, this.#ownValues, snapshot);
+    restoreValues(go, ownValues, snapshot);
     restoreTimeouts(go, snapshot);
     this.#latest = snapshot;
     return this.#program;
