@@ -1,6 +1,9 @@
 /**
- * Lets the tabs of a browser agree on which of them has what. A lock, for a stored run, lasts until its tab is closed. A claim, for a place
- * in a class, passes to another tab if its own is frozen. Tabs of released versions use the same channels and messages.
+ * Lets the tabs of a browser agree on which of them has what. There are two protocols, because a frozen tab has to keep one thing and lose
+ * the other. A lock is for a stored run, which others delete once nobody has it, so it lasts until its tab is closed. A claim is for a place
+ * in a class, which cannot wait, so it passes to another tab if its own does not answer.
+ *
+ * Tabs of released versions may be open at the same time, so the names of locks, the channels and the messages must not change.
  */
 
 /** A tab that is frozen, or busy for longer, does not answer. */
