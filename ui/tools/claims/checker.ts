@@ -40,7 +40,7 @@ import { lossForms, voterForms } from "./quorumClaims";
 import { confirmationOf, readForms, type Confirmation } from "./readClaims";
 import type { Situation } from "./situation";
 import { checkStaleness, compareValues } from "./stageClaims";
-import { compareState } from "./stateClaims";
+import { compareState, type Note } from "./stateClaims";
 import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
 import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
@@ -69,31 +69,13 @@ export class Checker {
   check(situation: Situation): void {
     this.#situation = situation;
     const { frame, truth } = situation;
-    if (frame.keyframe) {
-      this.#cluster = clusterFromKeyframe(frame.keyframe);
-      this.#confirmations = [];
-      this.#joinedMicros = this.#cluster.timeMicros;
-      this.#history = startHistory(this.#cluster);
-      this.#log = [];
-      this.#causality = new Causality();
-    } else if (frame.events[0]?.body.case === "runStarted") {
-      this.#cluster = noCluster;
-      this.#confirmations = [];
-      this.#joinedMicros = 0;
-      this.#history = startHistory(noCluster);
-      this.#log = [];
-      this.#causality = new Causality();
-    }
+    if (frame.keyframe) this.#join(clusterFromKeyframe(frame.keyframe));
+    else if (frame.events[0]?.body.case === "runStarted") this.#join(noCluster);
     this.#checkEvents(frame.events);
-    compareState(this.#cluster, truth, (form, holds, detail) => this.#note(`state: ${form}`, holds, detail));
-    compareTables(
-      this.#cluster,
-      truth,
-      (form, holds, detail) => this.#note(`table: ${form}`, holds, detail),
-      (what, sentences, forms, context) => this.#checkSentences("table", what, sentences, forms, context),
-    );
-    compareValues(this.#cluster, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
-    if (situation.inside) compareInside(situation.inside, (form, holds, detail) => this.#note(`inside: ${form}`, holds, detail));
+    compareState(this.#cluster, truth, this.#noteOn("state"));
+    compareTables(this.#cluster, truth, this.#noteOn("table"), (...claim) => this.#checkSentences("table", ...claim));
+    compareValues(this.#cluster, truth, this.#noteOn("stage"));
+    if (situation.inside) compareInside(situation.inside, this.#noteOn("inside"));
     this.#checkStores();
     this.#checkMessages();
     this.#checkEntries();
@@ -102,6 +84,16 @@ export class Checker {
     const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
     if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
     for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view)], regionForms, truth);
+  }
+
+  /** A viewer begins to watch, and knows nothing but this state. */
+  #join(cluster: Cluster): void {
+    this.#cluster = cluster;
+    this.#confirmations = [];
+    this.#joinedMicros = cluster.timeMicros;
+    this.#history = startHistory(cluster);
+    this.#log = [];
+    this.#causality = new Causality();
   }
 
   #checkEvents(events: readonly Event[]): void {
@@ -126,7 +118,7 @@ export class Checker {
         const began = this.#log.findLast(({ event: e }) => e.kind === "operationStarted" && e.context.operation?.id === id)?.before ?? before;
         const read = { cluster: before, began, operation: context.operation, response, confirmations: this.#confirmations };
         if (readDetail) this.#checkSentences("reads", `operation ${id}`, [readDetail], readForms, read);
-        checkStaleness(id, after, this.#log, truth, (form, holds, detail) => this.#note(`stage: ${form}`, holds, detail));
+        checkStaleness(id, after, this.#log, truth, this.#noteOn("stage"));
       }
       sameStep.push(event);
       this.#cluster = after;
@@ -258,6 +250,10 @@ export class Checker {
       const problem = form.check(args, context);
       this.#note(`${subject}: ${form.form}`, problem === null, () => `${what}: "${sentences.join(" ")}", but ${problem}`);
     }
+  }
+
+  #noteOn(subject: string): Note {
+    return (form, holds, detail) => this.#note(`${subject}: ${form}`, holds, detail);
   }
 
   #note(form: string, holds: boolean, detail: () => string): void {

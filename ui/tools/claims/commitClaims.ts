@@ -4,7 +4,7 @@ import { findEntry, findLeader, findPeer, findPeerOn, findSnapshotTo } from "../
 import type { Entry, Message, Peer, Store } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { FilterAction, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { firstWrong, parseDuration, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
+import { firstWrong, parseStores, sameDelay, sameStores, wrong, type Form } from "./forms";
 import { hasEntry, type Truth } from "./situation";
 
 export interface EntryContext {
@@ -50,13 +50,9 @@ function staysUncommitted(c: EntryContext): string | null {
   return wrong(later.commit < c.entry.index, `S${later.storeId} commits it soon, although nobody intervenes`);
 }
 
-function noDurableQuorum(c: EntryContext, stores: readonly number[]): string | null {
-  return wrong(!hasQuorum(majorities(leaderOf(c)!.region, stores)), "a majority has it on disk");
-}
-
-function durableVoters(c: EntryContext, goal = goalOf(c)): readonly number[] {
+function durableVoters(c: EntryContext): readonly number[] {
   const voting = votersAll(leaderOf(c)!.region);
-  return c.truth.holders(c.regionId, goal).filter((id) => voting.includes(id));
+  return c.truth.holders(c.regionId, goalOf(c)).filter((id) => voting.includes(id));
 }
 
 /** Messages that are really delivered, with the time. */
@@ -65,13 +61,10 @@ function deliveries(c: EntryContext, matches: (m: Message) => boolean): number[]
   return c.truth.future.flatMap((e) => (e.body.case === "messageDelivered" && wanted.has(Number(e.body.value.id)) ? [Number(e.timeMicros)] : []));
 }
 
-/** The claim is about a time after the simulated future. */
-const isTooLate = ({ truth }: EntryContext, shown: string) => parseDuration(shown) >= truth.later.timeMicros - truth.now.timeMicros - 100_000;
-
 function firstDelivery(c: EntryContext, shown: string, matches: (m: Message) => boolean): string | null {
-  if (isTooLate(c, shown)) return null;
+  if (c.truth.isTooLate(shown)) return null;
   const times = deliveries(c, matches);
-  if (stopsSoon(c, leaderOf(c)!.storeId)) return null;
+  if (c.truth.stopsSoon(leaderOf(c)!.storeId)) return null;
   if (times.length === 0) return "no such message arrives";
   return sameDelay(shown, Math.min(...times), c.truth.now.timeMicros, "it arrives");
 }
@@ -82,7 +75,7 @@ const appendTo = (c: EntryContext, stores: string) => (m: Message) =>
   m.type === MessageType.APPEND && parseStores(stores).includes(m.to) && m.index >= (c.truth.peer(m.to, c.regionId)?.commit ?? 0) && m.from === leaderOf(c)!.storeId && m.index < goalOf(c).index && goalOf(c).index <= m.index + m.entryTerms.length;
 
 function firstSync(c: EntryContext, shown: string, stores: string): string | null {
-  if (isTooLate(c, shown)) return null;
+  if (c.truth.isTooLate(shown)) return null;
   const ids = parseStores(stores);
   const times = ids.flatMap((id) => {
     const writes = new Set(c.truth.store(id).writes.filter((w) => w.logs.some((l) => l.regionId === c.regionId && l.lastIndex >= goalOf(c).index)).map((w) => w.id));
@@ -110,65 +103,19 @@ function isSent(c: EntryContext, stores: string): string | null {
 /** The goal has the name "it" or "entry 8". */
 const isGoal = (c: EntryContext, it: string) => wrong(it === "it" ? goalOf(c) === c.entry : it === `entry ${goalOf(c).index}`, `the entry to wait for is ${goalOf(c).index}`);
 
-/** Sentences about copies, of "it" or "entry 8". */
-function copyForms(it: "it" | "entry {n}"): Form<EntryContext>[] {
-  const split = (args: readonly string[], at: number) => (it === "it" ? { name: "it", rest: args } : { name: `entry ${args[at]}`, rest: args.filter((_, i) => i !== at) });
-  return [
-    {
-      form: `{stores} have ${it} on disk. That is a majority, but {store} does not know it yet.`,
-      check(args, c) {
-        const { name, rest } = split(args, 1);
-        const durable = durableVoters(c);
-        return firstWrong(isGoal(c, name), sameStores(rest[0], durable, "on disk"), isLeader(c, rest[1]), wrong(hasQuorum(majorities(leaderOf(c)!.region, durable)), "no majority"));
-      },
-    },
-    {
-      form: `No voter has ${it} on disk yet; {n} of {n} voters must.`,
-      check(args, c) {
-        const { name, rest } = split(args, 0);
-        const all = voters(leaderOf(c)!.region).length;
-        return firstWrong(isGoal(c, name), sameStores("", durableVoters(c), "on disk"), wrong(Number(rest[0]) === quorum(all) && Number(rest[1]) === all, `${quorum(all)} of ${all}`));
-      },
-    },
-    ...["has", "have"].map((verb): Form<EntryContext> => ({
-      form: `Only {stores} ${verb} ${it} on disk; {n} of {n} voters must.`,
-      check(args, c) {
-        const { name, rest } = split(args, 1);
-        const all = voters(leaderOf(c)!.region).length;
-        const durable = durableVoters(c);
-        return firstWrong(isGoal(c, name), sameStores(rest[0], durable, "on disk"), noDurableQuorum(c, durable), wrong(Number(rest[1]) === quorum(all) && Number(rest[2]) === all, `${quorum(all)} of ${all}`));
-      },
-    })),
-    ...(["old", "new"] as const).flatMap((half) =>
-      ["Only {stores} of the {n} %s voters have", "Only {stores} of the {n} %s voters has", "None of the {n} %s voters has"].map((words): Form<EntryContext> => ({
-        form: `${words.replace("%s", half)} ${it} on disk; {n} must.`,
-        check(args, c) {
-          const { name, rest } = split(args, words.startsWith("None") ? 1 : 2);
-          const [all, needed] = rest.slice(-2);
-          const m = majorities(leaderOf(c)!.region, durableVoters(c)).find((one) => one.half === half);
-          return firstWrong(isGoal(c, name), wrong(m?.stores.length === Number(all) && m.needed === Number(needed) && m.got.length < m.needed, `${m?.needed} of ${m?.stores.length}`), sameStores(rest.length > 2 ? rest[0] : "", m!.got, "on disk"));
-        },
-      })),
-    ),
-    {
-      form: `A majority of both the old and the new voters has ${it} on disk, but {store} does not know it yet.`,
-      check(args, c) {
-        const { name, rest } = split(args, 0);
-        return firstWrong(isGoal(c, name), isLeader(c, rest[0]), wrong(hasQuorum(majorities(leaderOf(c)!.region, durableVoters(c))), "no majority"));
-      },
-    },
-    {
-      form: `{store} will send ${it} to {stores} after the next heartbeat.`,
-      check(args, c) {
-        const { name, rest } = split(args, 1);
-        return firstWrong(isGoal(c, name), isLeader(c, rest[0]), isSent(c, rest[1]));
-      },
-    },
-  ];
+/** The sentence has the size of a quorum, and the number of voters. */
+function isQuorum(c: EntryContext, needed: string, count: string): string | null {
+  const all = voters(leaderOf(c)!.region).length;
+  return wrong(Number(needed) === quorum(all) && Number(count) === all, `${quorum(all)} of ${all}`);
 }
 
-/** A scheduled fault stops the store in the simulated future, which changes what happens next. */
-const stopsSoon = ({ truth }: EntryContext, id: number) => truth.future.some((e) => (e.body.case === "storeCrashed" || e.body.case === "storeStopped") && Number(e.storeId) === id);
+const hasDurableQuorum = (c: EntryContext) => hasQuorum(majorities(leaderOf(c)!.region, durableVoters(c)));
+
+/** Only these stores of one half of a joint configuration have the goal on disk, and they are too few. */
+function lacksQuorum(c: EntryContext, half: string, [stores, all, entry, needed]: readonly string[]): string | null {
+  const m = majorities(leaderOf(c)!.region, durableVoters(c)).find((one) => one.half === half);
+  return firstWrong(isGoal(c, entry), wrong(m?.stores.length === Number(all) && m.needed === Number(needed) && m.got.length < m.needed, `${m?.needed} of ${m?.stores.length}`), sameStores(stores, m!.got, "on disk"));
+}
 
 const isDown = (c: EntryContext, id: number) => !c.truth.store(id).up;
 
@@ -229,7 +176,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
     form: "A message that says so reaches {store} in {time}.",
     check([store, time], c) {
       const id = Number(store.slice(1));
-      if (isTooLate(c, time) || stopsSoon(c, id)) return null;
+      if (c.truth.isTooLate(time) || c.truth.stopsSoon(id)) return null;
       const due = c.truth.future.find((e) => e.body.case === "committed" && Number(e.storeId) === id && Number(e.body.value.regionId) === c.regionId && Number(e.body.value.index) >= c.entry.index);
       const sent = deliveries(c, (m) => m.to === id && m.commit >= c.entry.index);
       return firstWrong(
@@ -244,7 +191,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
     form: "A message that says so reaches {store} in {time}, and counts if {store} has entry {n} of term {n} by then.",
     check([store, time, , index, term], c) {
       const id = Number(store.slice(1));
-      if (isTooLate(c, time) || stopsSoon(c, id)) return null;
+      if (c.truth.isTooLate(time) || c.truth.stopsSoon(id)) return null;
       const sent = deliveries(c, (m) => m.to === id && m.commit >= c.entry.index && m.index === Number(index) && m.logTerm === Number(term));
       return firstWrong(
         wrong(isCommitted(c), "it is not committed"),
@@ -297,8 +244,30 @@ export const commitForms: readonly Form<EntryContext>[] = [
       firstWrong(isLeader(c, store), wrong(c.entry.term === Number(term) && leaderOf(c)!.term === Number(leads), "the terms differ"), wrong(!goalOf(c), `it has written entry ${goalOf(c)?.index}`)),
   },
   { form: "The leader, {store}, is paused.", check: ([store], c) => firstWrong(isLeader(c, store), wrong(c.truth.store(Number(store.slice(1))).paused, "it is not"), staysUncommitted(c)) },
-  ...copyForms("it"),
-  ...copyForms("entry {n}"),
+  // Copies.
+  {
+    form: "{stores} have {entry} on disk. That is a majority, but {store} does not know it yet.",
+    check: ([stores, entry, leader], c) => firstWrong(isGoal(c, entry), sameStores(stores, durableVoters(c), "on disk"), isLeader(c, leader), wrong(hasDurableQuorum(c), "no majority")),
+  },
+  {
+    form: "No voter has {entry} on disk yet; {n} of {n} voters must.",
+    check: ([entry, needed, all], c) => firstWrong(isGoal(c, entry), sameStores("", durableVoters(c), "on disk"), isQuorum(c, needed, all)),
+  },
+  ...["has", "have"].map((verb): Form<EntryContext> => ({
+    form: `Only {stores} ${verb} {entry} on disk; {n} of {n} voters must.`,
+    check: ([stores, entry, needed, all], c) =>
+      firstWrong(isGoal(c, entry), sameStores(stores, durableVoters(c), "on disk"), wrong(!hasDurableQuorum(c), "a majority has it on disk"), isQuorum(c, needed, all)),
+  })),
+  ...["old", "new"].flatMap((half): Form<EntryContext>[] => [
+    { form: `Only {stores} of the {n} ${half} voters have {entry} on disk; {n} must.`, check: (args, c) => lacksQuorum(c, half, args) },
+    { form: `Only {stores} of the {n} ${half} voters has {entry} on disk; {n} must.`, check: (args, c) => lacksQuorum(c, half, args) },
+    { form: `None of the {n} ${half} voters has {entry} on disk; {n} must.`, check: (args, c) => lacksQuorum(c, half, ["", ...args]) },
+  ]),
+  {
+    form: "A majority of both the old and the new voters has {entry} on disk, but {store} does not know it yet.",
+    check: ([entry, leader], c) => firstWrong(isGoal(c, entry), isLeader(c, leader), wrong(hasDurableQuorum(c), "no majority")),
+  },
+  { form: "{store} will send {entry} to {stores} after the next heartbeat.", check: ([leader, entry, stores], c) => firstWrong(isGoal(c, entry), isLeader(c, leader), isSent(c, stores)) },
   ...["has it too, but is a learner, which does", "have it too, but are learners, which do"].map((words): Form<EntryContext> => ({
     form: `{stores} ${words} not count.`,
     check([stores], c) {
@@ -349,7 +318,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
     {
       form: `{stores} ${verb} about to stop, because of a scheduled fault.`,
       check: ([stores], c) =>
-        firstWrong(wrong(!c.truth.future.some((e) => e.body.case === "synced" && parseStores(stores).includes(Number(e.storeId)) && !stopsSoon(c, Number(e.storeId))), "it goes on to write"), staysUncommitted(c)),
+        firstWrong(wrong(!c.truth.future.some((e) => e.body.case === "synced" && parseStores(stores).includes(Number(e.storeId)) && !c.truth.stopsSoon(Number(e.storeId))), "it goes on to write"), staysUncommitted(c)),
     },
     { form: `{stores} ${verb} down.`, check: ([stores], c) => firstWrong(wrong(parseStores(stores).every((id) => isDown(c, id)), "one of them is up"), staysUncommitted(c)) },
     { form: `{stores} ${verb} paused.`, check: ([stores], c) => firstWrong(wrong(parseStores(stores).every((id) => c.truth.store(id).paused), "one of them runs"), staysUncommitted(c)) },

@@ -1,8 +1,10 @@
 /** The sentences in the list of events (model/describe/events.ts). */
 import { describeEntry } from "../../src/model/describe";
+import type { EventKind } from "../../src/model/history/historyEvent";
 import { findEntry, findPeer } from "../../src/model/regions";
 import { applyEvent } from "../../src/model/reducer/clusterReducer";
 import type { Cluster, Message } from "../../src/model/state";
+import type { Body } from "../../src/model/why/past";
 import { LossReason, Role, type Event, type LogEntry } from "../../src/pb/sessionpb/v1/event_pb";
 import { firstWrong, matchForms, parseStores, wrong, type Form } from "./forms";
 import { contentForms } from "./messageClaims";
@@ -20,14 +22,11 @@ export interface EventContext {
 }
 
 export interface EventForm extends Form<EventContext> {
-  readonly kind: Kind;
+  readonly kind: EventKind;
 }
 
-type Kind = NonNullable<Event["body"]["case"]>;
-type Body<K extends Kind> = Extract<Event["body"], { case: K }>["value"];
-
 /** A form of one kind of event. Its numbers and stores must be those of the event, in this order. */
-function of<K extends Kind>(kind: K, form: string, facts: (body: Body<K>, c: EventContext) => readonly unknown[], more: (args: readonly string[], c: EventContext, body: Body<K>) => string | null = () => null): EventForm {
+function of<K extends EventKind>(kind: K, form: string, facts: (body: Body<K>, c: EventContext) => readonly unknown[], more: (args: readonly string[], c: EventContext, body: Body<K>) => string | null = () => null): EventForm {
   return {
     kind,
     form,

@@ -3,7 +3,7 @@ import { formatDuration } from "../../src/model/format";
 
 export interface Form<Context> {
   /** Text with placeholders: {stores} is "S1, S2 and S3", {store} is "S1", {n} a number, {time} a duration,
-   *  {size} a number of bytes, {…} anything. */
+   *  {size} a number of bytes, {entry} is "it" or "entry 8", {…} anything. */
   readonly form: string;
   /** Returns what is wrong, or null. The arguments are what the placeholders stand for. */
   check(args: readonly string[], context: Context): string | null;
@@ -15,6 +15,7 @@ const placeholders: Readonly<Record<string, string>> = {
   "{n}": "(\\d+)",
   "{time}": "([\\d.]+ (?:µs|ms|s))",
   "{size}": "([\\d.]+ (?:B|KiB|MiB))",
+  "{entry}": "(it|entry \\d+)",
   "{…}": "(.+?)",
 };
 

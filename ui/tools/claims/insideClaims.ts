@@ -15,8 +15,7 @@ import type { Cluster, Operation, Store } from "../../src/model/state";
 import { EntryType, HoldReason, Role, type Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import type { Situation } from "./situation";
-
-type Note = (form: string, holds: boolean, detail: () => string) => void;
+import type { Note } from "./stateClaims";
 
 /** The store just after an event. */
 interface Moment {

@@ -3,7 +3,7 @@ import { findEntry, findPeerOn } from "../../src/model/regions";
 import type { Message } from "../../src/model/state";
 import { HoldReason } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import { firstWrong, parseDuration, sameDelay, wrong, type Form } from "./forms";
+import { firstWrong, sameDelay, wrong, type Form } from "./forms";
 import type { Truth } from "./situation";
 
 export interface MessageContext {
@@ -93,7 +93,7 @@ function fate({ truth, message: m }: MessageContext): { kind: Fate; micros: numb
 
 /** The receiver stops by itself before the message arrives: nobody could know. */
 function stopsMeanwhile({ truth, message: m }: MessageContext): boolean {
-  return truth.store(m.to).up && truth.future.some((e) => (e.body.case === "storeCrashed" || e.body.case === "storeStopped") && Number(e.storeId) === m.to);
+  return truth.store(m.to).up && truth.stopsSoon(m.to);
 }
 
 /** A message that is not due before the end of the simulated future may still be in flight then. */
@@ -106,7 +106,7 @@ function becomes(c: MessageContext, kind: Fate): string | null {
 
 function arrives(c: MessageContext, time: string): string | null {
   const actual = fate(c);
-  if (!actual && parseDuration(time) >= c.truth.later.timeMicros - c.truth.now.timeMicros - 100_000) return null;
+  if (!actual && c.truth.isTooLate(time)) return null;
   // A store may refuse a message that has arrived.
   if (actual?.kind === "messageHeld" || !actual) return `what happens is ${actual?.kind ?? "nothing"}`;
   const refused = c.truth.future.some((e) => e.body.case === "messageLost" && Number(e.body.value.id) === c.message.id && e.body.value.detail !== "");

@@ -8,6 +8,7 @@ import { FrameSchema, type Frame } from "../../src/pb/sessionpb/v1/session_pb";
 import { clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
 import { findEntry, findPeer } from "../../src/model/regions";
 import type { Cluster, Entry, Peer, Store } from "../../src/model/state";
+import { parseDuration } from "./forms";
 
 /** One line of the output of server/claims, where the fields are explained. */
 interface Line {
@@ -90,6 +91,16 @@ export class Truth {
 
   peer(storeId: number, regionId: number): Peer | undefined {
     return findPeer(this.store(storeId), regionId);
+  }
+
+  /** A scheduled fault stops the store in the simulated future, which changes what happens next. */
+  stopsSoon(storeId: number): boolean {
+    return this.future.some((e) => (e.body.case === "storeCrashed" || e.body.case === "storeStopped") && Number(e.storeId) === storeId);
+  }
+
+  /** A claim that something happens after this duration is about a time after the simulated future. */
+  isTooLate(duration: string): boolean {
+    return parseDuration(duration) >= this.later.timeMicros - this.now.timeMicros - 100_000;
   }
 
   /** The stores whose disks keep an entry, or a snapshot that includes it. */
