@@ -78,7 +78,7 @@ test("a file from a translator's editor is read with its mark, line ends and fol
     '\ufeffmsgid ""\r\nmsgstr ""\r\n\r\n# unsure\r\n#, fuzzy\r\nmsgid "Play"\r\nmsgstr "播放"\r\n\r\nmsgid ""\r\n"Step "\r\n"back"\r\nmsgstr "回退"\r\n';
   const file = readPo(saved);
   expect(file.entries.filter(isTranslated).map(keyOf)).toEqual(["Step back"]);
-  expect(writePo(merge(file.entries, file), "page")).toContain('# unsure\n#, fuzzy\nmsgid "Play"\nmsgstr "播放"');
+  expect(writePo(merge(file.entries, file))).toContain('# unsure\n#, fuzzy\nmsgid "Play"\nmsgstr "播放"');
 });
 
 test("the pseudo-language is a third longer, and keeps what is not text", () => {

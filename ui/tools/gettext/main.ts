@@ -8,14 +8,14 @@ import { domains, isTranslated, merge, writePo } from "./poFile";
 const { entries, mistakes } = extract(readSources("src"));
 for (const mistake of mistakes) console.error(mistake);
 if (mistakes.length > 0) process.exitCode = 1;
-writeFileSync(templatePath("page"), writePo({ headers: {}, entries }, "page"));
+writeFileSync(templatePath("page"), writePo({ headers: {}, entries }));
 
 for (const tag of new Set([...translatedTags(), ...process.argv.slice(2)])) {
   for (const domain of domains) {
     const path = translationPath(tag, domain);
     const file = merge(readPoFile(templatePath(domain)).entries, readPoFile(path));
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, writePo(file, domain));
+    writeFileSync(path, writePo(file));
     console.log(`${tag}, ${domain}: ${file.entries.filter(isTranslated).length} of ${file.entries.length} texts are translated`);
   }
   const lessons = readLessons(tag);

@@ -26,8 +26,8 @@ export interface PoFile {
 export const domains = ["page", "core"] as const;
 export type Domain = (typeof domains)[number];
 
-/** These flags let translators' tools check the placeholders. */
-const formatFlags: Readonly<Record<Domain, string>> = { page: "python-brace-format", core: "python-brace-format" };
+/** It lets translators' tools check the placeholders. */
+const formatFlag = "python-brace-format";
 
 export const keyOf = ({ context, text }: Entry): string => (context ? `${context}\u0004${text}` : text);
 
@@ -50,12 +50,12 @@ export function readPo(source: string): PoFile {
   return { headers, entries: entries.filter((entry) => entry.text !== "") };
 }
 
-export function writePo({ headers, entries }: PoFile, domain: Domain): string {
+export function writePo({ headers, entries }: PoFile): string {
   const forms = Number(/nplurals=(\d)/.exec(headers["Plural-Forms"] ?? "")?.[1] ?? 2);
   const order = new Map<GetTextTranslation, number>();
   const translations: Record<string, Record<string, GetTextTranslation>> = {};
   for (const { context, text, plural, files, note, translations: msgstr, fuzzy, comment } of entries) {
-    const flag = [fuzzy && "fuzzy", /\{\w+\}/.test(text + plural) && formatFlags[domain]].filter(Boolean).join(", ");
+    const flag = [fuzzy && "fuzzy", /\{\w+\}/.test(text + plural) && formatFlag].filter(Boolean).join(", ");
     const written = {
       msgctxt: context || undefined,
       msgid: text,
