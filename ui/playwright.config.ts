@@ -1,5 +1,5 @@
 import { defineConfig } from "@playwright/test";
-import { executablePath } from "./chromium.js";
+import { commonArgs, executablePath } from "./chromium.js";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8377);
 /** Tests this page instead of starting the binary. */
@@ -33,14 +33,8 @@ export default defineConfig({
     launchOptions: {
       executablePath,
       args: [
-        "--no-sandbox",
-        "--disable-gpu",
+        ...commonArgs,
         "--in-process-gpu",
-        "--disable-quic",
-        "--no-first-run",
-        "--disable-background-networking",
-        "--disable-component-update",
-        "--disable-sync",
         // The host name of classroom.spec.ts.
         "--host-resolver-rules=MAP class.test 127.0.0.1",
         // Fewer processes and threads take less CPU time.

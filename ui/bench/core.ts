@@ -1,8 +1,8 @@
 /** What the benchmarks measure without the page around it. */
 export { create, toBinary } from "@bufbuild/protobuf";
-export { applyFrame, noSessionState } from "../src/model/history/sessionState";
 export { applyEvent } from "../src/model/reducer/clusterReducer";
 export { noCluster } from "../src/model/state";
 export { decodeFrame } from "../src/pb/sessionpb/v1/decoder_pb";
 export { Pace, RequestSchema } from "../src/pb/sessionpb/v1/session_pb";
 export { Simulation } from "../src/source/simulation/simulation";
+export { StateViewer } from "../src/source/stateViewer";

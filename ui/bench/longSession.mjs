@@ -1,9 +1,7 @@
 /** Measures what may grow with a session, in Chromium: the time of a typed command, and the memory of a tab that keeps playing. */
-import { openPage } from "./page.mjs";
+import { button, enterCommand, openPage, setSpeed, waitForLeader } from "./page.mjs";
+import { median, printRow } from "./table.mjs";
 
-/** Positions of the slider for speed. */
-const tenTimes = "10";
-const fastest = "13";
 /** So many commands are timed around the 50th, and around the 900th. */
 const timedCommands = 30;
 const commandsInTurn = 5;
@@ -61,14 +59,10 @@ class Typist {
    * @returns {Promise<Typist>}
    */
   static async open(browser, url) {
-    const page = await openPage(browser);
-    await page.goto(url);
-    await page
-      .getByRole("list", { name: "Stores" })
-      .getByRole("listitem", { name: /, leader, / })
-      .waitFor();
-    await page.getByRole("slider", { name: "Speed" }).fill(tenTimes);
-    await page.getByRole("button", { name: "Pause", exact: true }).click();
+    const page = await openPage(browser, url);
+    await waitForLeader(page);
+    await setSpeed(page, 10);
+    await button(page, "Pause").click();
     return new Typist(page);
   }
 
@@ -78,10 +72,10 @@ class Typist {
    * @returns {Promise<number[]>} see typeInPage
    */
   async type(count, atOnce = 1) {
-    await this.page.getByRole("button", { name: "Play", exact: true }).click();
+    await button(this.page, "Play").click();
     const millis = await this.page.evaluate(typeInPage, { from: this.typed + 1, count, atOnce });
     this.typed += count;
-    await this.page.getByRole("button", { name: "Pause", exact: true }).click();
+    await button(this.page, "Pause").click();
     return millis;
   }
 
@@ -90,14 +84,11 @@ class Typist {
    * @returns {Promise<void>}
    */
   async restart() {
-    await this.page.getByRole("button", { name: "Reset", exact: true }).click();
+    await button(this.page, "Reset").click();
     await this.page.getByRole("list", { name: "Responses" }).waitFor({ state: "detached" });
-    await this.page.getByRole("button", { name: "Play", exact: true }).click();
-    await this.page
-      .getByRole("list", { name: "Stores" })
-      .getByRole("listitem", { name: /, leader, / })
-      .waitFor();
-    await this.page.getByRole("button", { name: "Pause", exact: true }).click();
+    await button(this.page, "Play").click();
+    await waitForLeader(this.page);
+    await button(this.page, "Pause").click();
     await this.page.getByRole("button", { name: "Dismiss" }).click();
     this.typed = 0;
   }
@@ -109,7 +100,7 @@ class Typist {
  * @param {string} url
  * @returns {Promise<{ early: number[], late: number[] }>} the milliseconds of the commands around the 50th and around the 900th
  */
-export async function typedCommands(browser, url) {
+async function typedCommands(browser, url) {
   const [early, late] = [await Typist.open(browser, url), await Typist.open(browser, url)];
   // Both tabs run as much code before they are timed.
   const warmUp = async () => {
@@ -176,32 +167,23 @@ async function wasmOf(send) {
   return result.value / 1e6;
 }
 
-/** @typedef {{ seconds: number, events: number, playing: boolean, heap: number, buffers: number, wasm: number, snapshots: number, total: number }} Sample */
-
 /**
- * Lets a tab play at full speed, and yields its memory in MB from time to time.
+ * Lets a tab play at full speed, and prints its memory about once a minute.
  * @param {import("@playwright/test").Browser} browser
  * @param {string} url
- * @param {{ seconds: number, samples: number, commands?: string[] }} options
- * @returns {AsyncGenerator<Sample>}
+ * @param {number} seconds
+ * @returns {Promise<void>}
  */
-export async function* playingMemory(browser, url, { seconds, samples, commands = ["clients registers 8"] }) {
-  const page = await openPage(browser);
-  await page.goto(url);
-  await page
-    .getByRole("list", { name: "Stores" })
-    .getByRole("listitem", { name: /, leader, / })
-    .waitFor();
-  const line = page.getByRole("textbox", { name: "Command" });
-  for (const command of commands) {
-    await line.fill(command);
-    await line.press("Enter");
-    await page.waitForFunction((input) => input.value === "", await line.elementHandle());
-  }
-  await page.getByRole("slider", { name: "Speed" }).fill(fastest);
+async function measureMemory(browser, url, seconds) {
+  const page = await openPage(browser, url);
+  await waitForLeader(page);
+  await enterCommand(page, "clients registers 8");
+  await page.waitForFunction(() => document.querySelector('input[aria-label="Command"]').value === "");
+  await setSpeed(page, 100);
   const devtools = await page.context().newCDPSession(page);
   const { targetInfos } = await devtools.send("Target.getTargets");
   const toWorker = await attach(devtools, targetInfos.find(({ type }) => type === "worker").targetId);
+  const samples = Math.max(2, Math.round(seconds / 60));
   const began = performance.now();
   for (let i = 1; i <= samples; i++) {
     await page.waitForTimeout(began + (1000 * seconds * i) / samples - performance.now());
@@ -209,17 +191,12 @@ export async function* playingMemory(browser, url, { seconds, samples, commands 
     const [worker, wasm] = [await heldBy(toWorker), await wasmOf(toWorker)];
     const snapshots = worker.heap + worker.buffers;
     const events = Number(/event ([\d,]+)/.exec(await page.locator(".position").innerText())[1].replaceAll(",", ""));
-    const playing = await page.getByRole("button", { name: "Pause", exact: true }).isVisible();
-    yield {
-      seconds: (performance.now() - began) / 1000,
-      events,
-      playing,
-      heap,
-      buffers,
-      wasm,
-      snapshots,
-      total: heap + buffers + wasm + snapshots,
-    };
+    const playing = await button(page, "Pause").isVisible();
+    const total = heap + buffers + wasm + snapshots;
+    const passed = ((performance.now() - began) / 1000).toFixed(0);
+    const what = `memory at full speed, ${passed} s, ${events.toLocaleString("en")} events${playing ? "" : ", paused"} (MB)`;
+    printRow(what, total.toFixed(0), String(megabytesMax), total <= megabytesMax);
+    printRow("  page's heap / its buffers / wasm / snapshots", [heap, buffers, wasm, snapshots].map(Math.round).join(" / "));
   }
   await page.context().close();
 }
@@ -228,22 +205,13 @@ export async function* playingMemory(browser, url, { seconds, samples, commands 
  * Prints the rows of a long session. `--seconds 600` watches the memory for longer.
  * @param {import("@playwright/test").Browser} browser
  * @param {string} url
- * @param {{ median: (values: number[]) => number, printRow: (what: string, value: string, target?: string, met?: boolean) => void }} table
  * @returns {Promise<void>}
  */
-export async function measureLongSession(browser, url, { median, printRow }) {
+export async function measureLongSession(browser, url) {
   const millis = await typedCommands(browser, url);
   const [early, late] = [median(millis.early), median(millis.late)];
   printRow("typed command, until its response is shown: 50th / 900th (ms)", `${early.toFixed(0)} / ${late.toFixed(0)}`);
   printRow("the 900th typed command, against the 50th", (late / early).toFixed(2), "1.2", late / early <= 1.2);
   const given = process.argv.indexOf("--seconds");
-  const seconds = given < 0 ? playingSeconds : Number(process.argv[given + 1]);
-  for await (const sample of playingMemory(browser, url, { seconds, samples: Math.max(2, Math.round(seconds / 60)) })) {
-    const what = `memory at full speed, ${sample.seconds.toFixed(0)} s, ${sample.events.toLocaleString("en")} events${sample.playing ? "" : ", paused"} (MB)`;
-    printRow(what, sample.total.toFixed(0), String(megabytesMax), sample.total <= megabytesMax);
-    printRow(
-      "  page's heap / its buffers / wasm / snapshots",
-      [sample.heap, sample.buffers, sample.wasm, sample.snapshots].map(Math.round).join(" / "),
-    );
-  }
+  await measureMemory(browser, url, given < 0 ? playingSeconds : Number(process.argv[given + 1]));
 }

@@ -5,28 +5,18 @@
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { executablePath } from "../chromium.js";
+import { commonArgs, executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
 import { coldStart, pauseFrames, playback } from "./page.mjs";
+import { median, medians, printRow } from "./table.mjs";
 import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
 const flags = process.argv.slice(2);
 const wants = (part) => flags.length === 0 || flags.includes(`--${part}`);
 const rounds = 7;
-
-export function median(values) {
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = sorted.length >> 1;
-  return sorted.length % 2 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-}
-
-function printRow(what, value, target = "", met = true) {
-  const note = met ? "" : "  not met, see docs/benchmarks.md";
-  console.log(`${what.padEnd(66)} ${String(value).padStart(12)} ${String(target).padStart(23)}${note}`);
-}
 
 async function startServer() {
   const server = spawn("../bin/raftplay", ["serve", "--listen", `127.0.0.1:${port}`], { stdio: ["ignore", "pipe", "inherit"] });
@@ -43,11 +33,9 @@ async function measureReducer() {
 }
 
 async function measurePage(browser, url) {
-  const starts = [];
-  for (let i = 0; i < rounds; i++) starts.push(await coldStart(browser, url));
-  printRow("cold start: first paint (ms)", median(starts.map((s) => s.paintMillis)).toFixed(0));
-  const step = median(starts.map((s) => s.stepMillis));
-  printRow("cold start: first possible step (ms)", step.toFixed(0), "800", step <= 800);
+  const { paintMillis, stepMillis } = await medians(rounds, () => coldStart(browser, url));
+  printRow("cold start: first paint (ms)", paintMillis.toFixed(0));
+  printRow("cold start: first possible step (ms)", stepMillis.toFixed(0), "800", stepMillis <= 800);
   const frames = await playback(browser, url);
   printRow("playback: main-thread work per frame, median (ms)", frames.workMillisMedian.toFixed(1));
   printRow("playback: main-thread work per frame, p95 (ms)", frames.workMillisP95.toFixed(1), "8", frames.workMillisP95 <= 8);
@@ -73,33 +61,28 @@ async function measurePage(browser, url) {
 }
 
 async function measureSlowPlayback(browser, url) {
-  const runs = [];
-  for (let i = 0; i < 3; i++) runs.push(await playback(browser, url, 4));
-  const [dropped, still, work] = ["droppedPercent", "stillPercent", "workMillisPerSecond"].map((figure) => median(runs.map((r) => r[figure])));
-  printRow("playback on a processor slowed down by 4: dropped frames (%)", dropped.toFixed(1), "under 2", dropped < 2);
-  printRow("the same, only frames in which nothing moved (%)", still.toFixed(1));
-  printRow("the same, main-thread work per second (ms)", work.toFixed(0));
+  const { droppedPercent, stillPercent, workMillisPerSecond } = await medians(3, () => playback(browser, url, 4));
+  printRow("playback on a processor slowed down by 4: dropped frames (%)", droppedPercent.toFixed(1), "under 2", droppedPercent < 2);
+  printRow("the same, only frames in which nothing moved (%)", stillPercent.toFixed(1));
+  printRow("the same, main-thread work per second (ms)", workMillisPerSecond.toFixed(0));
 }
 
 /** Each run has a new page, so that its first jumps count. */
 async function measureJumps(browser, url) {
-  const runs = [];
-  for (let i = 0; i < 3; i++) {
+  const { middle, worst } = await medians(3, async () => {
     const longRun = await playLongRun(browser, url);
     await longRun.getByRole("tab", { name: "Messages" }).click();
-    runs.push(await scrub(longRun));
+    const millis = await scrub(longRun);
     await longRun.context().close();
-  }
-  const [middle, worst] = [median(runs.map(median)), median(runs.map((millis) => Math.max(...millis)))];
+    return { middle: median(millis), worst: Math.max(...millis) };
+  });
   printRow("any instant of 100,000 events, median (ms)", middle.toFixed(1), "16", middle <= 16);
   printRow("any instant of 100,000 events, worst (ms)", worst.toFixed(1), "50", worst <= 50);
 }
 
 async function measureLogs(browser, url) {
   // One percent is only six frames, so single runs vary widely.
-  const runs = [];
-  for (let i = 0; i < rounds; i++) runs.push(await playback(browser, url, 1, "Logs"));
-  const [droppedPercent, workMillisP95] = [median(runs.map((r) => r.droppedPercent)), median(runs.map((r) => r.workMillisP95))];
+  const { droppedPercent, workMillisP95 } = await medians(rounds, () => playback(browser, url, 1, "Logs"));
   printRow("logs open: playback, dropped frames (%)", droppedPercent.toFixed(1), "under 1", droppedPercent < 1);
   printRow("logs open: playback, main-thread work per frame, p95 (ms)", workMillisP95.toFixed(1), "8", workMillisP95 <= 8);
   const longRun = await playLongRun(browser, url);
@@ -110,22 +93,18 @@ async function measureLogs(browser, url) {
 }
 
 async function measureFirstVisit(browser) {
-  const visits = [];
   // The network decides these times, so they vary little.
-  const inChinese = [];
-  for (let i = 0; i < 3; i++) {
-    visits.push(await firstVisit(browser, port, firstMinute));
-    inChinese.push(await firstVisit(browser, port, firstMinuteInChinese));
-  }
-  const share = median(visits.map((v) => v.clickMillis / v.wasmMillis));
-  printRow("1.6 Mbit/s, 150 ms: first click (ms)", median(visits.map((v) => v.clickMillis)).toFixed(0));
-  printRow("1.6 Mbit/s, 150 ms: the wasm has arrived (ms)", median(visits.map((v) => v.wasmMillis)).toFixed(0));
+  const { clickMillis, wasmMillis, megabytes, share, later } = await medians(3, async () => {
+    const visit = await firstVisit(browser, port, firstMinute);
+    const inChinese = await firstVisit(browser, port, firstMinuteInChinese);
+    return { ...visit, megabytes: visit.bytes / 1e6, share: visit.clickMillis / visit.wasmMillis, later: inChinese.clickMillis - visit.clickMillis };
+  });
+  printRow("1.6 Mbit/s, 150 ms: first click (ms)", clickMillis.toFixed(0));
+  printRow("1.6 Mbit/s, 150 ms: the wasm has arrived (ms)", wasmMillis.toFixed(0));
   printRow("first click, share of the time until the wasm has arrived", share.toFixed(2), "0.33", share <= 1 / 3);
-  const later = median(inChinese.map((v, i) => v.clickMillis - visits[i].clickMillis));
   printRow("first click in Chinese, later than in English (ms)", later.toFixed(0), "500", later <= 500);
   const lesson = await firstVisit(browser, port, addressedLesson);
   printRow("the same in a lesson that is opened by its address", (lesson.clickMillis / lesson.wasmMillis).toFixed(2));
-  const megabytes = median(visits.map((v) => v.bytes)) / 1e6;
   printRow("received on a first visit until the core runs (MB)", megabytes.toFixed(3), "2.0", megabytes <= 2);
 }
 
@@ -133,18 +112,7 @@ printRow("page, Chromium and Node", "median", "target");
 if (wants("page")) await measureReducer();
 
 const server = await startServer();
-const browser = await chromium.launch({
-  executablePath,
-  args: [
-    "--no-sandbox",
-    "--disable-gpu",
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-sync",
-  ],
-});
+const browser = await chromium.launch({ executablePath, args: commonArgs });
 try {
   const url = `http://127.0.0.1:${port}/`;
   if (wants("first")) await measureFirstVisit(browser);
@@ -152,7 +120,7 @@ try {
   if (wants("slow")) await measureSlowPlayback(browser, url);
   if (wants("jumps")) await measureJumps(browser, url);
   if (wants("logs")) await measureLogs(browser, url);
-  if (wants("long")) await measureLongSession(browser, url, { median, printRow });
+  if (wants("long")) await measureLongSession(browser, url);
 } finally {
   await browser.close();
   server.kill("SIGTERM");

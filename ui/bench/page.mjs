@@ -1,11 +1,26 @@
 /** Measures the page in Chromium: its cold start, and the main thread during playback. */
 
-/** Opens the playground, as on a second visit. */
-export async function openPage(browser) {
+/** Opens the playground, as on a second visit. initScript runs in the page before its own scripts. */
+export async function openPage(browser, url, initScript) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   const page = await context.newPage();
   await page.addInitScript(() => localStorage.setItem("raftplay.lessons", "{}"));
+  if (initScript) await page.addInitScript(initScript);
+  await page.goto(url);
   return page;
+}
+
+/** The positions of the slider, by the factor by which time then passes. */
+const speedPositions = { 10: "10", 100: "13" };
+
+export const setSpeed = (page, factor) => page.getByRole("slider", { name: "Speed" }).fill(speedPositions[factor]);
+export const button = (page, name) => page.getByRole("button", { name, exact: true });
+export const waitForLeader = (page) => page.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /, leader, / }).waitFor();
+
+export async function enterCommand(page, command) {
+  const line = page.getByRole("textbox", { name: "Command" });
+  await line.fill(command);
+  await line.press("Enter");
 }
 
 /** Lets the page measure what it takes to show a change: its scripts, style, layout and paint, without waiting for the next frame. */
@@ -31,7 +46,7 @@ export function addFrameTimer(page) {
   });
 }
 
-/** Runs in the page before its own scripts, and records when the first step is possible. */
+/** Runs in the page, and records when the first step is possible. */
 function recordFirstStep() {
   const checkButton = () => {
     const button = [...document.querySelectorAll("button")].find((b) => b.getAttribute("aria-label") === "Next event" || b.textContent?.trim() === "Next event");
@@ -46,9 +61,7 @@ function recordFirstStep() {
 
 /** Returns the milliseconds from navigation to the first paint and to the first possible step, without a cache. */
 export async function coldStart(browser, url) {
-  const page = await openPage(browser);
-  await page.addInitScript(recordFirstStep);
-  await page.goto(url);
+  const page = await openPage(browser, url, recordFirstStep);
   const stepMillis = await (await page.waitForFunction(() => globalThis.firstStepMillis)).jsonValue();
   const paintMillis = await page.evaluate(() => performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? 0);
   await page.context().close();
@@ -57,19 +70,18 @@ export async function coldStart(browser, url) {
 
 /** Returns how many frames pass between a click on Pause and the pause, at 100×, for each of several clicks. */
 export async function pauseFrames(browser, url, clicks) {
-  const page = await openPage(browser);
-  await page.goto(url);
-  await page.getByRole("slider", { name: "Speed" }).fill("13");
+  const page = await openPage(browser, url);
+  await setSpeed(page, 100);
   const frames = [];
   while (frames.length < clicks) {
     await page.waitForTimeout(700);
-    const count = async (button) => {
+    const count = async (pause) => {
       let passed = 0;
-      for (button.click(); button.getAttribute("aria-label") !== "Play"; passed++) await new Promise(requestAnimationFrame);
+      for (pause.click(); pause.getAttribute("aria-label") !== "Play"; passed++) await new Promise(requestAnimationFrame);
       return passed;
     };
-    frames.push(await page.getByRole("button", { name: "Pause", exact: true }).evaluate(count));
-    await page.getByRole("button", { name: "Play", exact: true }).click();
+    frames.push(await button(page, "Pause").evaluate(count));
+    await button(page, "Play").click();
   }
   await page.context().close();
   return frames;
@@ -82,19 +94,16 @@ const traceMillis = 10_000;
 /** Measures ten seconds of playback with Chromium's tracing, after the page has settled. slowdown: of the processor, by Chromium.
  *  tab: the name of a tab below the stage that is open meanwhile. */
 export async function playback(browser, url, slowdown = 1, tab = "") {
-  const page = await openPage(browser);
-  await page.goto(url);
+  const page = await openPage(browser, url);
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("Emulation.setCPUThrottlingRate", { rate: slowdown });
-  await page.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /, leader, / }).waitFor();
+  await waitForLeader(page);
   if (tab) await page.getByRole("tab", { name: tab }).click();
   await page.waitForTimeout(settleMillis);
   await browser.startTracing(page, { categories });
   const until = Date.now() + traceMillis;
   for (let i = 0; Date.now() < until; i++) {
-    const command = page.getByRole("textbox", { name: "Command" });
-    await command.fill(`put key-${i} value-${i}`);
-    await command.press("Enter");
+    await enterCommand(page, `put key-${i} value-${i}`);
     await page.waitForTimeout(1_500);
   }
   const trace = JSON.parse((await browser.stopTracing()).toString());

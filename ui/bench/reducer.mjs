@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { build } from "vite";
-import { median } from "./main.mjs";
+import { medians } from "./table.mjs";
 
 const rounds = 5;
 const roundMillis = 1_000;
@@ -15,16 +15,11 @@ export async function reducerSpeeds() {
   await build({ configFile: "vite.config.ts", logLevel: "error", build: { ssr: "bench/core.ts", outDir: "build/bench/node", copyPublicDir: false } });
   const page = await import("../build/bench/node/core.js");
   const run = startRun(await startWasm(), page);
-  const bare = [];
-  const whole = [];
-  const reducer = [];
-  for (let i = 0; i < rounds; i++) {
-    bare.push(bareSpeed());
+  return medians(rounds, () => {
+    const bare = bareSpeed();
     const { messages, pageMillis, millis } = run();
-    whole.push(messages / (millis / 1000));
-    reducer.push(messages / (pageMillis / 1000));
-  }
-  return { bare: median(bare), whole: median(whole), reducer: median(reducer) };
+    return { bare, whole: messages / (millis / 1000), reducer: messages / (pageMillis / 1000) };
+  });
 }
 
 /** Returns the messages per second of the bare loop, as printed by server/bench/core. */

@@ -1,22 +1,18 @@
 /** Measures how fast the page goes back and forth in a long run, in Chromium. */
 import { build, preview } from "vite";
-import { addFrameTimer, openPage } from "./page.mjs";
+import { addFrameTimer, button, enterCommand, openPage, setSpeed } from "./page.mjs";
 
 const eventsMin = Number(process.env.EVENTS ?? 100_000);
 const jumps = Number(process.env.JUMPS ?? 120);
-const fastest = "13";
 
 /** Opens the page and plays a run of 100,000 events with busy clients. */
 export async function playLongRun(browser, url) {
-  const page = await openPage(browser);
-  await page.goto(url);
-  await page.getByRole("button", { name: "Pause", exact: true }).waitFor();
-  const command = page.getByRole("textbox", { name: "Command" });
-  await command.fill("clients registers 8");
-  await command.press("Enter");
-  await page.getByRole("slider", { name: "Speed" }).fill(fastest);
+  const page = await openPage(browser, url);
+  await button(page, "Pause").waitFor();
+  await enterCommand(page, "clients registers 8");
+  await setSpeed(page, 100);
   await page.waitForFunction((min) => Number(/event ([\d,]+)/.exec(document.querySelector(".position").innerText)[1].replaceAll(",", "")) > min, eventsMin, { timeout: 0 });
-  await page.getByRole("button", { name: "Pause", exact: true }).click();
+  await button(page, "Pause").click();
   await page.getByRole("button", { name: "Charts" }).click();
   const zoomOut = page.getByRole("button", { name: "Zoom out" });
   while (await zoomOut.isEnabled()) await zoomOut.click();
@@ -93,22 +89,12 @@ export async function followSpeeds(browser) {
 }
 
 async function measureFollowing({ eventsMin, jumps }) {
-  const { Simulation, applyFrame, noSessionState } = await import("/core.js");
-  const open = (start) => {
-    const view = { state: noSessionState };
-    const viewer = {
-      frame: (frame, reset, at) => (view.state = applyFrame(view.state, frame, reset, at)),
-      update: (known) => (view.state = { ...view.state, ...known }),
-      condition: () => {},
-      replayed: () => {},
-    };
-    return Object.assign(view, { started: start(viewer) });
-  };
+  const { Simulation, StateViewer } = await import("/core.js");
   const until = async (isTrue) => {
     while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 20));
   };
-  const view = open((viewer) => new Simulation(viewer));
-  const simulation = view.started;
+  const view = new StateViewer();
+  const simulation = new Simulation(view);
   simulation.start();
   await until(() => view.state.hello);
   await simulation.send({ case: "reset", value: { run: { config: view.state.hello.configDefault } } });
@@ -128,7 +114,7 @@ async function measureFollowing({ eventsMin, jumps }) {
     millis.ready.push(performance.now() - began);
     if (i % 10 > 0) continue;
     const forkBegan = performance.now();
-    const fork = await open((viewer) => simulation.fork(viewer)).started;
+    const fork = await simulation.fork(new StateViewer());
     await ready(fork);
     millis.fork.push(performance.now() - forkBegan);
     fork.stop();
