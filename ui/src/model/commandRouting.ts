@@ -25,17 +25,7 @@ export function routeCommand(
 
 /** The key that determines the command's region; null if it names none. */
 function firstKey(request: RaftCommandRequest): Uint8Array | null {
-  const [first] = request.requests;
-  const r = first?.request;
-  switch (r?.case) {
-    case "scan":
-      return r.value.startKey;
-    case "get":
-    case "seek":
-    case "put":
-    case "delete":
-      return r.value.key;
-    default:
-      return request.admin?.request.case === "split" ? request.admin.request.value.splitKey : null;
-  }
+  const first = request.requests[0]?.request;
+  if (first?.case) return first.case === "scan" ? first.value.startKey : first.value.key;
+  return request.admin?.request.case === "split" ? request.admin.request.value.splitKey : null;
 }

@@ -2,6 +2,7 @@ import type { Action } from "../actions/builders";
 
 /** A command that acts on the cluster itself, with the sentence that confirms it. */
 export interface FaultCommand {
+  readonly kind: "act";
   readonly action: Action;
   /** Further actions to send after the first. */
   readonly followUps: readonly Action[];
@@ -9,5 +10,5 @@ export interface FaultCommand {
 }
 
 export function newFaultCommand(action: Action, description: string, ...followUps: readonly Action[]): FaultCommand {
-  return { action, followUps, description };
+  return { kind: "act", action, followUps, description };
 }

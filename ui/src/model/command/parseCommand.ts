@@ -21,7 +21,8 @@
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { addStore, timeOutStore, type Action } from "../actions/builders";
+import { addStore, timeOutStore } from "../actions/builders";
+import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseKeyCommand } from "./keyCommands";
 import { nextStoreId, parseRegionId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
 import { parseLinkCommand } from "./linkCommands";
@@ -46,7 +47,7 @@ export type ParsedCommand =
       readonly addStores: number;
       readonly request: RaftCommandRequest;
     }
-  | { readonly kind: "act"; readonly action: Action; readonly followUps: readonly Action[]; readonly description: string }
+  | FaultCommand
   | ({ readonly kind: "clients" } & WorkloadCommand)
   | { readonly kind: "recover" }
   /** The simulation parses the condition. */
@@ -95,8 +96,7 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
       return { kind: "recover" };
     case "timeout": {
       const id = parseSingleStore(name, words.slice(1), limits);
-      const action = timeOutStore(id, regionId || limits.regionSelected);
-      return { kind: "act", action, followUps: [], description: t("{store} times out", { store: `S${id}` }) };
+      return newFaultCommand(timeOutStore(id, regionId || limits.regionSelected), t("{store} times out", { store: `S${id}` }));
     }
     case "status": {
       if (words.length > 2) throw new CommandSyntaxError(t("status takes at most one store, for example: status S2"));
@@ -108,7 +108,7 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
       if (words.length === 2 && words[1].text.toLowerCase() === "store") return parseAddStore(limits);
   }
   const fault = parseLinkCommand(name, words.slice(1), limits) ?? parseStoreCommand(name, words.slice(1), limits);
-  if (fault) return { kind: "act", ...fault };
+  if (fault) return fault;
   const admin = parseRegionCommand(name, words.slice(1), limits);
   if (admin) return { kind: "propose", storeId, ...admin, regionId: admin.regionId || regionId };
   return { kind: "propose", storeId, regionId, addStores: 0, request: parseKeyCommand(words, limits) };
@@ -142,5 +142,5 @@ function parseAddStore(limits: CommandLimits): ParsedCommand {
   if (next === 0) {
     throw new CommandSyntaxError(limits.storesMax > 0 ? t("There can be at most {limit} stores", { limit: limits.storesMax }) : t("Stores cannot be added here"));
   }
-  return { kind: "act", action: addStore(), followUps: [], description: t("{store} joins the cluster", { store: `S${next}` }) };
+  return newFaultCommand(addStore(), t("{store} joins the cluster", { store: `S${next}` }));
 }

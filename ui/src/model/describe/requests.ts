@@ -133,9 +133,9 @@ function formatSingleRequest(request: Request): string {
   const r = request.request;
   switch (r.case) {
     case "get":
-      return `get ${quoteBytes(r.value.key)}`;
     case "seek":
-      return `seek ${quoteBytes(r.value.key)}`;
+    case "delete":
+      return `${r.case} ${quoteBytes(r.value.key)}`;
     case "scan": {
       // A number would be the limit.
       const end = r.value.endKey.length > 0 ? ` ${quoteBytes(r.value.endKey).replace(/^\d+$/, '"$&"')}` : "";
@@ -144,8 +144,6 @@ function formatSingleRequest(request: Request): string {
     }
     case "put":
       return `put ${quoteBytes(r.value.key)} ${quoteBytes(r.value.value)}`;
-    case "delete":
-      return `delete ${quoteBytes(r.value.key)}`;
     default:
       return "nothing";
   }

@@ -1,5 +1,6 @@
 /** The latest round of a store's loop according to its events: what woke it, and which parts have worked since. */
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
+import type { EventKind } from "../history/historyEvent";
 import { isInput } from "./loop";
 import type { PartName } from "./parts";
 import type { PastEvents } from "./position";
@@ -11,11 +12,9 @@ export interface Round {
   readonly parts: ReadonlySet<PartName>;
 }
 
-type Kind = NonNullable<Event["body"]["case"]>;
-
 const lookBackEvents = 500;
 
-const partsOfKinds: Partial<Record<Kind, readonly PartName[]>> = {
+const partsOfKinds: Partial<Record<EventKind, readonly PartName[]>> = {
   roleChanged: ["peers"],
   committed: ["peers"],
   peerCreated: ["peers"],
@@ -31,7 +30,7 @@ const partsOfKinds: Partial<Record<Kind, readonly PartName[]>> = {
   storeStopped: ["inputs"],
   storeStarted: [],
 };
-const endsProcess: ReadonlySet<Kind | undefined> = new Set<Kind>(["storeCrashed", "storeStopped", "storeStarted"]);
+const endsProcess: ReadonlySet<EventKind | undefined> = new Set<EventKind>(["storeCrashed", "storeStopped", "storeStarted"]);
 
 /** hasSteps: the events are from a simulation, in which each step handles one thing. */
 export function latestRound(past: PastEvents, seq: number, storeId: number, hasSteps: boolean): Round {
