@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { matchLanguage } from "./choice";
-import { activate, english, formatNumber, msg, say, t, tc, tn } from "./text";
+import { activate, english, formatNumber, lazyTexts, msg, say, t, tc, tn } from "./text";
 
 afterEach(() => activate(english));
 
@@ -38,4 +38,11 @@ test("Chinese gets spaces around Latin values only, and values stay as they are"
   expect(reads("S1", "Kyoto")).toBe("S1 读到 Kyoto。");
   expect(reads("客户端", "京都")).toBe("客户端读到京都。");
   expect(reads("S1", "$'a京 都\\x41{who}$&'")).toBe("S1 读到 $'a京 都\\x41{who}$&'。");
+});
+
+test("a table of texts follows the language, and keeps its other fields", () => {
+  const table = lazyTexts({ title: () => t("Disk"), files: ["disk.go"] });
+  expect({ ...table }).toEqual({ title: "Disk", files: ["disk.go"] });
+  activate({ ...english, tag: "de", page: { Disk: "Platte" } });
+  expect(table.title).toBe("Platte");
 });

@@ -26,7 +26,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   peers: lazyTexts({
     title: () => tc("part of a store", "Peers"),
-    sentence: () => t("Each region has a peer with a Raft of its own. A message or a command goes to one peer, and a tick to all that are awake."),
+    sentence: () =>
+      t("Each region has a peer with a Raft of its own. A message or a command goes to one peer, and a tick to all that are awake."),
     here: ["peer.step", "peer.propose"],
     files: ["core/store/peer.go", "core/store/propose.go"],
     first: ["Store::handle_raft_message", "Store::propose_raft_command"],
@@ -34,9 +35,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   ready: lazyTexts({
     title: () => tc("part of a store", "Ready"),
-    sentence: () => t(
-        "Ready collects the work of all peers: one batch for the disk, messages that leave at once, and messages that wait for the sync.",
-      ),
+    sentence: () =>
+      t("Ready collects the work of all peers: one batch for the disk, messages that leave at once, and messages that wait for the sync."),
     here: ["Store.Ready", "Store.Advance"],
     files: ["core/store/ready.go"],
     first: ["Store::handle_raft_ready"],
@@ -44,7 +44,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   network: lazyTexts({
     title: () => tc("part of a store", "Network"),
-    sentence: () => t(
+    sentence: () =>
+      t(
         "A leader's appends and heartbeats leave at once. Responses and vote requests promise what the batch holds, so they wait for the sync.",
       ),
     here: ["peer.queueMessages"],
@@ -54,7 +55,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   disk: lazyTexts({
     title: () => tc("part of a store", "Disk"),
-    sentence: () => t(
+    sentence: () =>
+      t(
         "The batch is written as a whole, and synced if it has entries, a snapshot, or a new term or vote. Until then, a crash can lose it.",
       ),
     here: ["machine.startWrite", "machine.syncDone"],
@@ -64,7 +66,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   apply: lazyTexts({
     title: () => tc("part of a store", "Apply"),
-    sentence: () => t("Committed entries are applied to the keys in the order of the log, on every store. The changes go into the same batch."),
+    sentence: () =>
+      t("Committed entries are applied to the keys in the order of the log, on every store. The changes go into the same batch."),
     here: ["peer.apply"],
     files: ["core/store/apply.go"],
     first: ["Peer::handle_raft_commit_entries"],
@@ -72,7 +75,8 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
   }),
   callbacks: lazyTexts({
     title: () => tc("part of a store", "Callbacks"),
-    sentence: () => t(
+    sentence: () =>
+      t(
         "A callback gets its answer when the entry with its index and term is applied, or an error when its peer stops leading. Advance calls it.",
       ),
     here: ["peer.completeProposals", "peer.failPending", "peer.serveReads"],
