@@ -2,7 +2,7 @@
 
 /**
  * Resolves with the result of a worker's one job, and ends the worker however the job ends. receive: returns the result once a message has
- * it, and throws if the job has failed. noScript: the reason if the worker's script fails without one.
+ * it, and throws if the job has failed. noScript: the reason if the worker's script fails without one. The signal must not be aborted yet.
  */
 export function resultOf<Message, Result>(
   worker: Worker,
