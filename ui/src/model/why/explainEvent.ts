@@ -7,9 +7,10 @@ import type { Entry } from "../state";
 import type { Explanation } from "./answer";
 import { causeOf, replacedEntries, writtenEntry } from "./causes";
 import { explainFailedMessage, explainStop } from "./contact";
-import { explainCampaign, explainLeader, explainRefusal, explainStepDown } from "./elections";
+import { explainCampaign, explainLeader, explainStepDown } from "./elections";
 import { explainResponse, operationEvent } from "./operations";
 import { becomes, bodyOf, delivered, isRefusal, roleChange } from "./past";
+import { explainRefusal } from "./votes";
 
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
   // The disk of a store works for all of its regions.

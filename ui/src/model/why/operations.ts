@@ -3,17 +3,17 @@ import { t } from "../../i18n";
 import type { Error as PbError } from "../../pb/errorpb/v1/errorpb_pb";
 import { ReadMode } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { storeName } from "../describe";
 import { compareBytes, joinSentences } from "../format";
 import type { HistoryEvent } from "../history/historyEvent";
 import { findLeader } from "../regions";
-import type { Message, Operation } from "../state";
+import type { Operation } from "../state";
 import type { Explanation } from "./answer";
-import { carries, causeOf, replacedEntries, requestId, requestIdOf } from "./causes";
+import { causeOf, replacedEntries } from "./causes";
 import { explainLostContact } from "./contact";
 import { explainLostQuorum, explainNoLeader } from "./elections";
 import { becomes, bodyOf, type Past } from "./past";
+import { findProposal, requestMessages, type Proposal } from "./request";
 
 /** The event with which an operation began or ended. */
 export function operationEvent(past: Past, kind: "operationStarted" | "operationEnded", id: number): HistoryEvent | undefined {
@@ -127,45 +127,4 @@ function explainStaleRead(x: Explanation, event: HistoryEvent, missed: HistoryEv
 
 function lastChangeOf(past: Past, before: HistoryEvent, regionId: number, key: Uint8Array): HistoryEvent | undefined {
   return past.findLast(before.seq, (e) => e.regionId === regionId && bodyOf(e, "applied")?.changes.some((c) => compareBytes(c.key, key) === 0) === true);
-}
-
-// The part of a run that belongs to one command of a client.
-
-/** The entry that a leader has made of a command. If its client retries the command, each attempt may have an entry of its own. */
-interface Proposal {
-  /** The leader writes it. */
-  readonly event: HistoryEvent;
-  readonly index: number;
-  readonly term: number;
-}
-
-function findProposal(past: Past, operation: Operation, regionId: number, after: number, before: number): Proposal | undefined {
-  const id = requestIdOf(operation);
-  if (id === "") return undefined;
-  const entryIn = (e: HistoryEvent) => bodyOf(e, "writeStarted")?.peers.find((p) => Number(p.regionId) === regionId)?.entries.findLast((entry) => requestId(entry) === id);
-  // A leader that was paused may write the entries of earlier attempts only now.
-  const event = past.findLast(before, (e) => entryIn(e) !== undefined && past.peerBefore(e.seq, e.storeId, regionId)?.role === Role.LEADER, after);
-  const entry = event && entryIn(event);
-  return entry && { event, index: Number(entry.index), term: Number(entry.term) };
-}
-
-/** The messages that replicate an entry, or that confirm the leader for a read, and the answers to them. */
-function requestMessages(past: Past, leader: number, regionId: number, after: number, proposal: Proposal | undefined): readonly Message[] {
-  const found = new Map<number, Message>();
-  const asked = new Set<number>();
-  const reached = new Set<number>();
-  for (const e of past.findAll(after, (e) => e.regionId === regionId && e.message !== null)) {
-    const m = e.message!;
-    const sent = e.kind === "messageSent";
-    if (sent && m.from === leader && (proposal ? carries(m, m.to, regionId, proposal.index, proposal.term) : m.type === MessageType.HEARTBEAT && m.readContext && !asked.has(m.to))) {
-      found.set(m.id, m);
-      asked.add(m.to);
-    } else if (sent && m.to === leader && reached.has(m.from) && m.type === (proposal ? MessageType.APPEND_RESPONSE : MessageType.HEARTBEAT_RESPONSE)) {
-      found.set(m.id, m);
-      reached.delete(m.from);
-    } else if (e.kind === "messageDelivered" && found.has(m.id) && m.from === leader) {
-      reached.add(m.to);
-    }
-  }
-  return [...found.values()];
 }

@@ -4,7 +4,6 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { linkLabel, messageTypeLabel, storeName } from "../describe";
 import { formatDuration } from "../format";
 import type { HistoryEvent } from "../history/historyEvent";
-import { isInteresting } from "../history/interestingEvents";
 import { linkState } from "../linkState";
 import { operationOutcome } from "../operationOutcome";
 import { findLeader, findPeer } from "../regions";
@@ -16,6 +15,7 @@ import { explainNoLeader } from "./elections";
 import { explainEvent } from "./explainEvent";
 import { explainWaiting, operationEvent } from "./operations";
 import { becomes, bodyOf, isRefusal, stepsDown, type Past } from "./past";
+import { explainQuiet, quietSince } from "./quiet";
 
 /** The most likely question comes first. */
 export function questionsAbout(past: Past, selection: Selection, regionId: number): readonly Question[] {
@@ -132,40 +132,4 @@ function questionAbout(event: HistoryEvent): string {
     default:
       return t("Why did this happen?");
   }
-}
-
-// Why nothing happened for a while.
-
-const quietMicrosMin = 1_000_000;
-
-/** The last event of the region that changed something, if nothing did between it and an event for more than a second. */
-function quietSince(past: Past, event: HistoryEvent, regionId: number): HistoryEvent | undefined {
-  if (!changes(event, regionId)) return undefined;
-  const before = past.findLast(event.seq, (e) => changes(e, regionId));
-  return before && event.timeMicros - before.timeMicros >= quietMicrosMin ? before : undefined;
-}
-
-function changes(event: HistoryEvent, regionId: number): boolean {
-  if (event.regionId !== regionId && event.regionId !== 0) return false;
-  return event.kind === "committed" || event.kind.startsWith("operation") || isInteresting(event.event);
-}
-
-/** Adds what kept a region from doing anything between two events. */
-function explainQuiet(x: Explanation, since: HistoryEvent, event: HistoryEvent): void {
-  const { past, regionId } = x;
-  const { seq } = event;
-  const state = past.stateBefore(seq);
-  const leader = findLeader(state, regionId);
-  const waiting = state.operations.find((o) => !o.response && Number(o.request.header?.regionId) === regionId);
-  if (!leader) {
-    if (bodyOf(event, "roleChanged")) x.because(event);
-    explainNoLeader(x, seq);
-  } else if (waiting) {
-    explainWaiting(x, seq, waiting, operationEvent(past, "operationStarted", waiting.id));
-  } else {
-    const idle = past.findFirst(since.seq, (e) => e.storeId === leader.storeId, seq);
-    if (idle) x.add(idle, t("{leader} leads term {term}, and no client sends a command.", { leader: storeName(leader.storeId), term: leader.term }));
-  }
-  x.add(event);
-  x.add(since);
 }

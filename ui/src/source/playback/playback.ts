@@ -5,7 +5,6 @@
  */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
-import { isInteresting } from "../../model/history/interestingEvents";
 import type { Cluster } from "../../model/state";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import {
@@ -14,7 +13,6 @@ import {
   Pace,
   ReplySchema,
   StatusSchema,
-  StepUnit,
   type Frame,
   type Hello,
   type LiveStatus,
@@ -27,6 +25,7 @@ import { EventBuffer } from "../events/eventBuffer";
 import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
 import { flightTimeShare, storyPlaybackRate, type Flight, type Rate } from "./playbackRate";
 import type { CommandInit, Viewer } from "../source";
+import { findStepEnd } from "../events/stepTarget";
 import { Summarizer } from "../events/summarizer";
 
 /** Wall time and animation frames. */
@@ -378,34 +377,4 @@ export class Playback {
 
 function reply(failure = ""): Reply {
   return create(ReplySchema, { failure });
-}
-
-/** The last event of a step that begins after an event; 0 if the buffer does not have it yet. */
-function findStepEnd(buffer: EventBuffer, after: number, step: Step): number {
-  // Responses to workload clients are not interesting; see interesting.go.
-  const ofWorkloads = new Set(buffer.clusterAt(after).operations.flatMap((o) => (o.workloadClient > 0 ? [o.id] : [])));
-  for (let seq = after + 1; seq <= buffer.lastSeq; seq++) {
-    const event = buffer.eventAt(seq)!;
-    const { body } = event;
-    if (body.case === "operationStarted" && body.value.operation?.workloadClient) ofWorkloads.add(Number(body.value.operation.id));
-    const skipped = step.unit === StepUnit.INTERESTING && body.case === "operationEnded" && ofWorkloads.has(Number(body.value.id));
-    if (!skipped && endsStep(event, step)) return seq;
-  }
-  return 0;
-}
-
-function endsStep(event: Event, { unit, storeId }: Step): boolean {
-  const kind = event.body.case;
-  switch (unit) {
-    case StepUnit.TICK:
-      return kind === "ticked" && (!storeId || event.storeId === storeId);
-    case StepUnit.MESSAGE:
-      return kind === "messageDelivered" || kind === "messageLost";
-    case StepUnit.INTERESTING:
-      return isInteresting(event);
-    case StepUnit.EVENT_EXCEPT_TICK:
-      return kind !== "ticked";
-    default:
-      return true;
-  }
 }
