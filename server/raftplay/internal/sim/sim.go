@@ -193,7 +193,7 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 		if err := s.recover(player.World, run.GetConfig().GetSeed()); err != nil {
 			return errors.Join(err, out.Flush())
 		}
-		s.Violations = t.Violations
+		s.Violations = append([]string{}, t.Violations...)
 	}
 	if traces != nil {
 		if err := traces.commit(); err != nil {

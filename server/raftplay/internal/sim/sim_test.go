@@ -111,6 +111,13 @@ func TestJSONOutputHasOneObjectPerLine(t *testing.T) {
 	}
 }
 
+func TestJSONHasAnEmptyListOfViolationsAfterARecovery(t *testing.T) {
+	_, stdout, stderr := program.Run(t, "sim", "run", "--for", "3s", "--recover", "--json")
+	if !strings.Contains(stdout, `"violations":[]`) {
+		t.Errorf("%s%s", stdout, stderr)
+	}
+}
+
 func TestAnExportedRunReplaysToTheSameHash(t *testing.T) {
 	for flag, run := range map[string]*sessionpb.Run{"--exercise": generate.BusyRun(7), "--regions": generate.RegionRun(7)} {
 		exportedRunEndsInItsHash(t, flag, run)
