@@ -168,7 +168,7 @@ async function wasmOf(send) {
 }
 
 /**
- * Lets a tab play at full speed, and prints its memory about once a minute.
+ * Lets a tab play at full speed, and prints its memory about once a minute, until the page pauses the run.
  * @param {import("@playwright/test").Browser} browser
  * @param {string} url
  * @param {number} seconds
@@ -197,6 +197,7 @@ async function measureMemory(browser, url, seconds) {
     const what = `memory at full speed, ${passed} s, ${events.toLocaleString("en")} events${playing ? "" : ", paused"} (MB)`;
     printRow(what, total.toFixed(0), String(megabytesMax), total <= megabytesMax);
     printRow("  page's heap / its buffers / wasm / snapshots", [heap, buffers, wasm, snapshots].map(Math.round).join(" / "));
+    if (!playing) break;
   }
   await page.context().close();
 }
