@@ -315,11 +315,13 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await expect(bar(teacher)).toContainText("3 devices are ready to run a store");
   await button(teacher, "Start the cluster").click();
 
-  await button(phone, "Write").click();
-  await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Kyoto ok");
+  const isLive = teacher.getByText(/^Live · /);
   const stores = teacher.getByRole("list", { name: "Stores" }).getByRole("listitem");
   const leaders = stores.filter({ hasText: /leader/ });
+  await expect(isLive).toBeVisible();
   await expect(leaders).toHaveCount(1);
+  await button(phone, "Write").click();
+  await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Kyoto ok");
   const leader = /^S\d/.exec((await leaders.getAttribute("aria-label"))!)![0];
   const runs = (page: Page, name: string) => page.getByRole("heading", { name: `This device runs ${name}` });
   const has = (page: Page, command: string) => expect(page.getByRole("region", { name: "Log", exact: true })).toContainText(command);
@@ -349,7 +351,6 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
 
   await server.stop("SIGKILL");
   await expect(button(phone, "Write")).toBeDisabled();
-  const isLive = teacher.getByText(/^Live · /);
   await expect(isLive).toBeHidden();
   await server.start();
   await expect(isLive).toBeVisible();
@@ -361,9 +362,16 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await has(again, "put city Lima");
   await has(again, "put city Oslo");
 
+  // The lesson is slow to return, and meanwhile the page does not try to reach the cluster that has ended.
+  let coreMayArrive = () => {};
+  const ended = new Promise<void>((resolve) => (coreMayArrive = resolve));
+  await teacher.route("**/*.wasm", (route) => ended.then(() => route.continue()));
   await teacher.reload();
+  await expect(isLive).toBeVisible();
   await expect(leaders).toHaveCount(1);
   await button(teacher, "End the cluster").click();
   await button(teacher, "End it").click();
+  await expect(teacher.getByRole("region", { name: "Live cluster" })).toContainText("Not connected");
+  coreMayArrive();
   for (const page of [teacher, again, phone]) await expect(page.getByRole("region", { name: "Prediction" })).toBeVisible();
 });

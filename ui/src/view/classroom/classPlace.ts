@@ -1,4 +1,5 @@
 /** The place at #class: a cluster that the class has on top of what the page showed. Without one, the address leads to what is below. */
+import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
 import type { Activity } from "../session/activity";
 
@@ -15,6 +16,7 @@ export const classPlace = {
   /** Returns to what is below, unless the user has gone elsewhere. */
   end(): void {
     this.activity = null;
+    if (router.route.kind === "class") liveConnection.end();
     if (router.target.kind === "class") void router.navigate(router.target.over, { led: true });
   },
 };

@@ -72,6 +72,13 @@ class LiveConnection {
     else this.connectDialogOpen = true;
   }
 
+  /** Gives up a cluster that has ended. The page shows it until the next place has loaded, and must not connect again meanwhile. */
+  end(): void {
+    if (!this.#live) return;
+    this.#live.stop();
+    this.connection = { kind: "closed", sentence: "", token: false };
+  }
+
   retryNow(): void {
     this.#live?.restart();
   }
