@@ -20,6 +20,12 @@ func largeStore(id uint64) *sessionpb.StoreState {
 	return &sessionpb.StoreState{Id: id, Up: true, Peers: []*sessionpb.PeerState{p}}
 }
 
+func gatewayWithoutCluster(limits Limits) *Gateway {
+	return &Gateway{
+		cfg: Config{Now: time.Now}, limits: limits, opened: time.Now(), sessions: map[*Session]struct{}{}, replacer: newStoreReplacer(nil, time.Now),
+	}
+}
+
 // BenchmarkWindow measures one sampling window: a keyframe of three stores, a thousand events, and a frame with both for each
 // viewer.
 func BenchmarkWindow(b *testing.B) {
@@ -27,7 +33,7 @@ func BenchmarkWindow(b *testing.B) {
 	for _, viewers := range []int{1, 200} {
 		b.Run(fmt.Sprintf("viewers=%d", viewers), func(b *testing.B) {
 			limits := Limits{FrameInterval: time.Nanosecond, FramesPerSecondMax: 1 << 30, EventsPerSecondMax: 1 << 30}.withDefaults()
-			g := &Gateway{cfg: Config{Now: time.Now}, limits: limits, opened: time.Now(), sessions: map[*Session]struct{}{}}
+			g := gatewayWithoutCluster(limits)
 			w := &watch{
 				g: g, log: newEventLog(limits.LogEventsMax, limits.LogBytesMax), merger: newMerger(&g.limits, &g.ids),
 				metrics: newClusterMetrics(0), hello: &sessionpb.Hello{ConfigDefault: &sessionpb.Config{}}, changed: make(chan struct{}), eventsAdded: make(chan struct{}),
@@ -66,7 +72,7 @@ func BenchmarkFrame(b *testing.B) {
 	for _, encoded := range []bool{false, true} {
 		b.Run(fmt.Sprintf("encoded=%t", encoded), func(b *testing.B) {
 			limits := Limits{FrameInterval: time.Nanosecond, FrameWait: time.Nanosecond, EventsPerSecondMax: 1 << 30}.withDefaults()
-			g := &Gateway{cfg: Config{Now: time.Now}, limits: limits, opened: time.Now(), sessions: map[*Session]struct{}{}}
+			g := gatewayWithoutCluster(limits)
 			w := &watch{g: g, log: newEventLog(1<<10, 1<<20), merger: newMerger(&g.limits, &g.ids), hello: &sessionpb.Hello{}, changed: make(chan struct{}), eventsAdded: make(chan struct{})}
 			for i := range 170 {
 				w.merger.addStore(1)
@@ -91,7 +97,7 @@ func BenchmarkFrame(b *testing.B) {
 // stores.
 func BenchmarkMerge(b *testing.B) {
 	limits := DefaultLimits()
-	g := &Gateway{cfg: Config{Now: time.Now}, limits: limits, opened: time.Now()}
+	g := gatewayWithoutCluster(limits)
 	w := &watch{g: g, log: newEventLog(limits.LogEventsMax, limits.LogBytesMax), merger: newMerger(&g.limits, &g.ids)}
 	w.merger.onEvent = w.log.append
 	for id := range uint64(3) {
