@@ -363,15 +363,15 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   await has(again, "put city Oslo");
 
   // The lesson is slow to return, and meanwhile the page does not try to reach the cluster that has ended.
-  let coreMayArrive = () => {};
-  const ended = new Promise<void>((resolve) => (coreMayArrive = resolve));
-  await teacher.route("**/*.wasm", (route) => ended.then(() => route.continue()));
+  let lessonMayArrive = () => {};
+  const ended = new Promise<void>((resolve) => (lessonMayArrive = resolve));
+  await teacher.route("**/06-missed-write.md*", (route) => ended.then(() => route.continue()));
   await teacher.reload();
   await expect(isLive).toBeVisible();
   await expect(leaders).toHaveCount(1);
   await button(teacher, "End the cluster").click();
   await button(teacher, "End it").click();
   await expect(teacher.getByRole("region", { name: "Live cluster" })).toContainText("Not connected");
-  coreMayArrive();
+  lessonMayArrive();
   for (const page of [teacher, again, phone]) await expect(page.getByRole("region", { name: "Prediction" })).toBeVisible();
 });
