@@ -9,7 +9,7 @@ import { withoutAbandoned } from "../../model/history/operationSpans";
 import { RunSummary } from "../../model/history/runSummary";
 import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state";
-import { EventSchema, KeyframeSchema, LossReason, type Event, type Keyframe, type Message } from "../../pb/sessionpb/v1/event_pb";
+import { KeyframeSchema, LossReason, type Event, type Keyframe, type Message } from "../../pb/sessionpb/v1/event_pb";
 import { FrameSchema, type Gap, type RecordingSegment } from "../../pb/sessionpb/v1/session_pb";
 import { createGapEvents } from "./gapEvents";
 import { SavedStates } from "./savedStates";
