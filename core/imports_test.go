@@ -129,6 +129,7 @@ var importRules = []importRule{
 	// What a server needs in other people's surroundings: proxies and the DNS, its output, and its temporary folder.
 	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy"}},
 	{folder: "server/internal/output"},
+	{folder: "server/internal/slowlink"},
 	{folder: tempdir, own: []string{platform}},
 	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
@@ -140,7 +141,7 @@ var importRules = []importRule{
 	{folder: "server/internal/citest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
-	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
+	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext, wait}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
 	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
@@ -187,7 +188,7 @@ var importRules = []importRule{
 	// Measures core natively and in wasm, and compares it with bare raft.
 	{folder: "server/bench/core", own: []string{"core"}, others: []string{raft, protobuf}},
 	{folder: "server/bench/runhash", own: []string{"core"}},
-	{folder: "server/bench", own: []string{"core/pb", "server/client"}, others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
+	{folder: "server/bench", own: []string{"core/pb", "server/client", "server/internal/slowlink"}, others: []string{protobuf, "github.com/gorilla/websocket", "golang.org/x/sync"}},
 	{folder: "server/web/precompress", others: []string{"github.com/andybalholm/brotli", "golang.org/x/sync"}},
 	{folder: "server/web", own: []string{"core/pb", "server/auth", "server/connlimit", "static", "server/internal/lessons", oserr, bounds}, others: []string{
 		protobuf, "github.com/gorilla/websocket", prometheus, timeRate,

@@ -39,6 +39,7 @@ type Snapshot interface {
 // passed to it.
 type Batch struct {
 	ops       []op
+	copies    []*Copy
 	sizeBytes int
 }
 
@@ -71,11 +72,11 @@ func (b *Batch) DeleteRange(from, to []byte) {
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() {
 	clear(b.ops)
-	b.ops, b.sizeBytes = b.ops[:0], 0
+	b.ops, b.copies, b.sizeBytes = b.ops[:0], nil, 0
 }
 
 // Len returns the number of operations.
-func (b *Batch) Len() int { return len(b.ops) }
+func (b *Batch) Len() int { return len(b.ops) + len(b.copies) }
 
 // SizeBytes returns the total length of keys and values.
 func (b *Batch) SizeBytes() int { return b.sizeBytes }

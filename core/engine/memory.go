@@ -38,11 +38,11 @@ func NewMemory() *Memory { return &Memory{reader: reader{&btree.Map[string, []by
 
 // Write implements Engine. It never fails.
 func (m *Memory) Write(b *Batch) error {
-	if len(b.ops) == 0 {
+	if b.Len() == 0 {
 		return nil
 	}
 	before := len(m.undo)
-	for _, o := range b.ops {
+	for _, o := range b.allOps() {
 		if o.end != nil {
 			m.deleteRange(o.key, o.end)
 			continue

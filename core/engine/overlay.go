@@ -17,6 +17,8 @@ type Overlay struct {
 	// unsorted has the newest writes. They are sorted only when the overlay is read, because most overlays are reset before
 	// that.
 	unsorted []write
+	// copies win over all of these.
+	copies []*Copy
 }
 
 type keyRange struct{ from, to string }
@@ -84,11 +86,16 @@ func (o *Overlay) Reset() {
 	if o.writes.Len() > 0 {
 		o.writes.Clear()
 	}
-	o.removed = nil
+	o.removed, o.copies = nil, nil
 }
 
 // Get implements Reader.
 func (o *Overlay) Get(key []byte) ([]byte, bool, error) {
+	for _, c := range o.copies {
+		if string(key) >= string(c.From) && string(key) < string(c.To) {
+			return c.Source.Get(slices.Concat(c.Prefix, key))
+		}
+	}
 	o.sortWrites()
 	if o.writes.Len() > 0 {
 		if value, found := o.writes.Get(string(key)); found {
@@ -105,12 +112,12 @@ func (o *Overlay) Get(key []byte) ([]byte, bool, error) {
 
 // Ascend implements Reader.
 func (o *Overlay) Ascend(from, to []byte, visit func(key, value []byte) bool) error {
-	return o.merge(from, to, visit, false)
+	return o.walk(o.copies, from, to, visit, false)
 }
 
 // Descend implements Reader.
 func (o *Overlay) Descend(from, to []byte, visit func(key, value []byte) bool) error {
-	return o.merge(from, to, visit, true)
+	return o.walk(o.copies, from, to, visit, true)
 }
 
 func (o *Overlay) merge(from, to []byte, visit func(key, value []byte) bool, reverse bool) error {

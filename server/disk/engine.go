@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -18,6 +19,9 @@ type Engine struct {
 	failure *failure
 	// synced are the options for commits that must be durable.
 	synced *pebble.WriteOptions
+	// options are those of db, and lastTable numbers the tables that are written for it; see ingest.go.
+	options   *pebble.Options
+	lastTable atomic.Uint64
 
 	idMu     sync.Mutex
 	identity identity
@@ -82,6 +86,8 @@ func open(o Options, folder *Folder) (*Engine, error) {
 	opts := pebbleOptions(&o, &writeGuardFS{logAheadFS{f.fs}, e.failure}, folder.lock, e.failure)
 	// A store that started without its lost data could vote twice in a term, and would miss entries that it has acknowledged.
 	opts.ErrorIfNotExists = id.Starts > 0
+	e.options = opts.Clone()
+	e.options.EnsureDefaults()
 	e.db, err = pebble.Open(f.dir, opts)
 	// The disk's first error explains more than Pebble's, which may be a consequence of it.
 	if reason := e.failure.reason(); reason != nil {
@@ -143,6 +149,9 @@ func (e *Engine) Commit(b *engine.Batch, sync bool) error {
 		return err
 	}
 	defer e.release()
+	if len(b.Copies()) > 0 {
+		return e.ingest(b)
+	}
 	options := pebble.NoSync
 	if sync {
 		options = e.synced

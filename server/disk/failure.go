@@ -215,9 +215,9 @@ func (s *writeGuardFS) OpenDir(name string) (vfs.File, error) {
 	return s.create(func() (vfs.File, error) { return s.FS.OpenDir(name) })
 }
 
-// Link implements vfs.FS.
+// Link implements vfs.FS. Not every file system has hard links.
 func (s *writeGuardFS) Link(oldName, newName string) error {
-	s.write(func() error { return s.FS.Link(oldName, newName) })
+	s.write(func() error { return vfs.LinkOrCopy(s.FS, oldName, newName) })
 	return nil
 }
 
