@@ -219,6 +219,9 @@ func (m *machine) deliverCommand(op *operation) {
 	}
 	m.runGuarded(func() {
 		m.inspector.command(op)
+		if m.outbox != nil {
+			m.outbox.Proposed()
+		}
 		m.store.Propose(op.request, callback)
 		m.inspector.amend()
 		m.processReady()

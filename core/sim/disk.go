@@ -25,6 +25,9 @@ type write struct {
 
 func (m *machine) startWrite(rd store.Ready) {
 	writeMicros, fsyncMicros := m.drawDiskMicros()
+	if m.outbox != nil {
+		m.outbox.Writing()
+	}
 	m.w.lastWriteID++
 	m.inspector.writing(m.w.lastWriteID)
 	m.write = write{busy: true, id: m.w.lastWriteID, ready: rd, writtenDue: m.w.now + writeMicros}

@@ -22,6 +22,8 @@ type machine struct {
 	store         *store.Store
 	stoppedReason string
 	starts        uint64
+	// outbox is nil unless the store is up, and works as a live one.
+	outbox *store.Outbox
 
 	// write is the batch that the disk works on; there is at most one.
 	write write
@@ -80,6 +82,9 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.RegionBytesMax = options.RegionBytesMax
 	cfg.LogEntriesMax, cfg.LogEntriesKept = int(options.LogEntriesMax), int(options.LogEntriesKept)
 	cfg.Limits.SnapshotChunkBytes = cmp.Or(int(options.SnapshotChunkBytesMax), chunkBytesDefault)
+	if options.Live {
+		cfg.Limits = cfg.Limits.Live(cfg.Limits.SnapshotChunkBytes)
+	}
 	cfg.AllocateID = m.w.newID
 	cfg.Incarnation = m.starts
 	cfg.CommandCache = &m.w.commands
@@ -114,6 +119,9 @@ func (m *machine) start() error {
 		return fmt.Errorf("S%d cannot start: %w", m.id, err)
 	}
 	m.store, m.stoppedReason = s, ""
+	if m.w.config.Raft.Live {
+		m.outbox = store.NewOutbox(s, m.w.sendMessage)
+	}
 	if m.w.observed {
 		m.recorder.Observe(s)
 	}
@@ -169,6 +177,7 @@ func (m *machine) processReady() {
 		m.send(rd.MessagesAfterSync)
 		m.advance()
 	}
+	m.startPeriod()
 	if m.w.observed {
 		for _, id := range m.store.RegionIDs() {
 			m.recorder.ProgressChanged(id)
@@ -179,8 +188,24 @@ func (m *machine) processReady() {
 func (m *machine) send(messages []store.Message) {
 	for i := range messages {
 		m.inspector.sending()
-		m.w.sendMessage(&messages[i])
+		if m.outbox == nil {
+			m.w.sendMessage(&messages[i])
+		}
 	}
+	if m.outbox != nil {
+		m.outbox.Send(messages)
+	}
+}
+
+func (m *machine) startPeriod() {
+	if m.outbox != nil && m.outbox.StartPeriod() {
+		m.w.queue.add(scheduledEvent{due: m.w.now + store.OutboxPeriodMicros, kind: eventPeriodEnds, store: uint32(m.id - 1)})
+	}
+}
+
+func (m *machine) endPeriod() {
+	m.outbox.EndPeriod()
+	m.startPeriod()
 }
 
 func (m *machine) advance() {
@@ -191,7 +216,7 @@ func (m *machine) advance() {
 // stopProcess ends the process without warning and removes its scheduled events. Its clients get no response. A pause or a
 // pending crash ends, too.
 func (m *machine) stopProcess() {
-	m.store, m.write = nil, write{}
+	m.store, m.outbox, m.write = nil, nil, write{}
 	m.inspector.stopped()
 	m.paused, m.queuedCommands = false, nil
 	m.pending.crashMoment, m.pending.crashDurability = 0, 0
@@ -201,7 +226,7 @@ func (m *machine) stopProcess() {
 // isOwnEvent reports whether an event ends with the store's process.
 func (m *machine) isOwnEvent(e *scheduledEvent) bool {
 	switch e.kind {
-	case eventTick, eventWritten, eventSynced, eventQueuedCommand:
+	case eventTick, eventWritten, eventSynced, eventQueuedCommand, eventPeriodEnds:
 		return uint64(e.store)+1 == m.id
 	}
 	return false

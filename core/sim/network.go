@@ -174,6 +174,8 @@ func (w *World) deliverOrLose(slot uint32, byUser bool) {
 			if err := to.store.Step(f.message.Clone()); err != nil {
 				w.retract(position)
 				w.loseMessage(&f, sessionpb.LossReason_LOSS_REASON_REFUSED, err.Error())
+			} else if to.outbox != nil {
+				to.outbox.Stepped(&f.message)
 			}
 			// A store may respond to a message that it refuses, for example that the sender was removed.
 			to.processReady()

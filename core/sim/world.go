@@ -229,6 +229,8 @@ func (w *World) Step() bool {
 		w.workloadClients[w.last.slot-1].sendLateDuplicate(w)
 	case eventClientWakes:
 		w.workloadClients[w.last.slot-1].wake(w)
+	case eventPeriodEnds:
+		w.machines[w.last.store].endPeriod()
 	case eventQueuedCommand:
 		w.machines[w.last.store].deliverNextCommand()
 	}

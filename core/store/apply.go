@@ -76,6 +76,7 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 		panic(fmt.Sprintf("region %d: entry %d applied after %d", p.region.GetId(), e.GetIndex(), p.applied.index))
 	}
 	p.applied.moveTo(e.GetIndex(), e.GetTerm())
+	p.countApplied(len(e.GetData()))
 	done := AppliedEntry{RegionID: p.region.GetId(), Entry: e}
 	var resp *response
 	switch {

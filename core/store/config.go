@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"go.etcd.io/raft/v3"
 
@@ -101,6 +102,27 @@ type Limits struct {
 	SnapshotsSendingMax int    // snapshots that a store sends at the same time
 	ProposalBytesMax    int    // pending commands, per region
 	ApplyBacklogMax     int    // committed entries not yet applied, per region
+
+	// The rest is for real networks and disks; see Live. Each is off if it is 0.
+
+	InflightBytesMax      uint64 // entries in unacknowledged MsgApps, per peer
+	LogBytesMax           uint64 // applied entries in the logs of all regions; see log_size.go
+	SnapshotWindowBytes   int    // unacknowledged chunks of one snapshot; see snapshot_window.go
+	SnapshotsReceivingMax int    // snapshots that a store receives at the same time
+	SnapshotBatchBytesMax int    // a snapshot that is installed through memory, if the engine is an engine.Copier
+}
+
+// LiveChunkBytes is the size of a live store's chunks.
+const LiveChunkBytes = 256 << 10
+
+// Live returns the limits of a store on a real network and disk. Its sizes are multiples of a chunk, so that a simulation with small
+// chunks reaches them with little data.
+func (l Limits) Live(chunkBytes int) Limits {
+	chunk := uint64(chunkBytes)
+	l.MessageBytesMax, l.InflightBytesMax, l.LogBytesMax = chunk, 16*chunk, 64*chunk
+	l.SnapshotChunkBytes, l.SnapshotWindowBytes, l.SnapshotBatchBytesMax = chunkBytes, 24*chunkBytes, 4*chunkBytes
+	l.SnapshotsReceivingMax, l.SnapshotBytesMax = 2, math.MaxInt
+	return l
 }
 
 // IDKind says what an id is for.
@@ -168,6 +190,8 @@ func (c *Config) validate() error {
 		return fmt.Errorf("clocks may drift by 0 to 500,000 millionths, not %d", c.ClockDriftPPMMax)
 	case c.HibernateAfterTicks < 0 || c.LogEntriesMax < 0 || c.LogEntriesKept < 0:
 		return errors.New("ticks and entries are counted from 0")
+	case c.Limits.InflightBytesMax != 0 && c.Limits.InflightBytesMax < c.Limits.MessageBytesMax:
+		return errors.New("limit InflightBytesMax must be 0 or at least MessageBytesMax")
 	}
 	l := c.Limits
 	for name, value := range map[string]int64{

@@ -210,7 +210,7 @@ func (p *peer) tickIdleness() {
 func (p *peer) canHibernate() bool {
 	last := p.log.raftState.LastIndex
 	if p.ready.outstanding || p.size.scanning() || p.applied.index != last || p.pendingCommands() > 0 || p.proposals.confChangePending ||
-		p.region.GetJoint() || p.transferee() != 0 || p.rn.HasReady() {
+		p.region.GetJoint() || p.transferee() != 0 || p.mustCountLog() || p.rn.HasReady() {
 		return false
 	}
 	quiet := true

@@ -61,25 +61,56 @@ func (p *peer) truncateLogTo(index uint64, batch *engine.Batch) {
 		return
 	}
 	p.must(p.log.compact(index, batch))
+	p.logSize.compact(index)
 	p.refreshApplyState()
 	if p.s.cfg.Observer != nil {
 		p.s.cfg.Observer.LogCompacted(p.region.GetId(), first, p.log.truncatedIndex+1)
 	}
 }
 
+// maybeCompactLog proposes a compaction if this peer leads and its log is too long.
+func (p *peer) maybeCompactLog() {
+	if p.role != raft.StateLeader || p.compaction.proposed {
+		return
+	}
+	var index uint64
+	if p.s.cfg.Limits.LogBytesMax > 0 {
+		index = p.compactionBySize()
+	} else {
+		index = p.compactionByCount()
+	}
+	if index <= p.log.truncatedIndex {
+		return
+	}
+	cmd := command{p.adminRequest(compactRequest(index)), func(*response) { p.compaction.forgetProposal() }}
+	p.compaction.proposed = p.proposeCompactLog(cmd) == nil
+}
+
+// tickCompaction looks at the size of a log that gets no entries.
+func (p *peer) tickCompaction() {
+	if p.s.cfg.Limits.LogBytesMax > 0 && p.role == raft.StateLeader {
+		p.countLog()
+		p.maybeCompactLog()
+	}
+}
+
+// excessEntries returns the index before the newest LogEntriesKept if the log has more than LogEntriesMax applied entries, or 0.
+func (p *peer) excessEntries() uint64 {
+	limit, held := uint64(p.s.cfg.LogEntriesMax), p.applied.index-p.log.truncatedIndex
+	if limit == 0 || held <= limit {
+		return 0
+	}
+	return p.applied.index - min(held, uint64(p.s.cfg.LogEntriesKept))
+}
+
 // slowFollowerLogFactor limits a log that is kept for a slow follower, as a multiple of LogEntriesMax.
 const slowFollowerLogFactor = 4
 
-// maybeCompactLog proposes a compaction if this peer leads and its log has more than LogEntriesMax applied entries. It
-// keeps the newest LogEntriesKept entries and those that an active follower still needs.
-func (p *peer) maybeCompactLog() {
-	limit := uint64(p.s.cfg.LogEntriesMax)
-	held := p.applied.index - p.log.truncatedIndex
-	if limit == 0 || p.role != raft.StateLeader || p.compaction.proposed || held <= limit {
-		return
-	}
-	index := p.applied.index - min(held, uint64(p.s.cfg.LogEntriesKept))
-	if held <= slowFollowerLogFactor*limit {
+// compactionByCount returns the index up to which a store without a LogBytesMax compacts. It keeps the entries that an active follower
+// still needs.
+func (p *peer) compactionByCount() uint64 {
+	index := p.excessEntries()
+	if index > 0 && p.applied.index-p.log.truncatedIndex <= slowFollowerLogFactor*uint64(p.s.cfg.LogEntriesMax) {
 		p.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 			switch {
 			case id == p.id:
@@ -90,11 +121,53 @@ func (p *peer) maybeCompactLog() {
 			}
 		})
 	}
-	if index <= p.log.truncatedIndex {
-		return
+	return index
+}
+
+// idleLogShare is the part of LogBytesMax that an idle region may keep although all members have it.
+const idleLogShare = 16
+
+// compactionBySize returns the index up to which a store with a LogBytesMax compacts. A follower on a slow link can only catch up if the
+// log reaches back to its snapshot. So its entries are kept, whatever their number, until another snapshot would be much less to send.
+func (p *peer) compactionBySize() uint64 {
+	size, limit, storeLimit := &p.logSize, p.logBytesMax(), p.s.cfg.Limits.LogBytesMax
+	if p.idle.ticks >= p.s.cfg.ElectionTicksMin && size.bytes > storeLimit/idleLogShare && p.canHibernate() {
+		return p.applied.index
 	}
-	cmd := command{p.adminRequest(compactRequest(index)), func(*response) { p.compaction.forgetProposal() }}
-	p.compaction.proposed = p.proposeCompactLog(cmd) == nil
+	excess := p.excessEntries()
+	if excess == 0 && size.bytes <= limit {
+		return 0
+	}
+	if size.bytes > 2*storeLimit && p.size.bytesAdded > storeLimit {
+		p.measureSize() // overwriting counts as adding until then
+	}
+	needed := p.applied.index
+	if size.bytes <= 2*(storeLimit+p.size.approximate()) {
+		needed = p.reachedByFollowers()
+	}
+	// A slow follower frees a few entries with each response.
+	if _, freed := size.upTo(needed); freed < limit/4 && (excess == 0 || needed < excess) {
+		return 0
+	}
+	return min(max(excess, size.indexKeeping(limit/2)), needed)
+}
+
+// silentTimeoutsMax is the number of election timeouts after which the log is no longer kept for a silent follower.
+const silentTimeoutsMax = 4
+
+// reachedByFollowers returns the last applied entry that no follower needs. One that needs a new snapshot anyway does not count.
+func (p *peer) reachedByFollowers() uint64 {
+	index := p.applied.index
+	p.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		reached := pr.Next - 1
+		if pr.State == tracker.StateReplicate {
+			reached = pr.Match
+		}
+		if reached >= p.log.truncatedIndex && (pr.State == tracker.StateSnapshot || p.inactiveFor(id) <= silentTimeoutsMax*p.s.electionMicros()) {
+			index = min(index, reached)
+		}
+	})
+	return index
 }
 
 // truncateFirstEntry removes the first entry when the membership changes for the first time. A new member starts with an

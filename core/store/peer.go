@@ -37,6 +37,7 @@ type peer struct {
 	activity   activity
 	idle       idleness
 	size       sizeEstimate
+	logSize    logSize
 	compaction logCompaction
 	incoming   incomingSnapshot
 }
@@ -56,7 +57,7 @@ func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 }
 
 func newPeer(s *Store, r *metapb.Region, id uint64, life lifeCycle, log *raftLog, apply *raftserverpb.RaftApplyState) (*peer, error) {
-	p := &peer{s: s, id: id, region: r, life: life, log: log}
+	p := &peer{s: s, id: id, region: r, life: life, log: log, logSize: logSize{uncounted: apply.GetAppliedIndex()}}
 	log.createSnapshot = p.createSnapshot
 	err := p.openApplyState(apply)
 	if err != nil {
@@ -85,6 +86,7 @@ func (p *peer) raftConfig() *raft.Config {
 		MaxCommittedSizePerReady:    cfg.Limits.ApplyBytesMax,
 		MaxUncommittedEntriesSize:   cfg.Limits.UncommittedBytesMax,
 		MaxInflightMsgs:             cfg.Limits.InflightMessagesMax,
+		MaxInflightBytes:            cfg.Limits.InflightBytesMax,
 		CheckQuorum:                 p.checksQuorum(),
 		PreVote:                     cfg.PreVote,
 		ReadOnlyOption:              raft.ReadOnlySafe,
@@ -118,6 +120,7 @@ func (p *peer) tick() {
 	p.rn.Tick()
 	p.tickIncomingSnapshot()
 	p.tickSize()
+	p.tickCompaction()
 	p.tickIdleness()
 	p.tickActivity()
 	p.afterStep()

@@ -185,7 +185,7 @@ func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
 		if out.ToStore == 0 || m.GetTo() == p.ready.transientLeader && m.GetType() == raftpb.MsgHeartbeatResp {
 			continue
 		}
-		out.Raft = m
+		out.Raft = p.withoutLargeProbe(m)
 		switch m.GetType() {
 		case raftpb.MsgSnap:
 			p.startSnapshot(m, out.ToStore)
@@ -237,6 +237,9 @@ func (s *Store) Advance() {
 		}
 	}
 	s.overlay.Reset()
+	for _, written := range r.batch.Copies() {
+		written.Source.Close()
+	}
 	s.scanBudget = scanBudgetFull
 	s.pinSnapshots()
 	for _, p := range r.peers {

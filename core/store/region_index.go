@@ -28,6 +28,7 @@ func (s *Store) remove(p *peer) {
 	s.removeFromIndex(p)
 	s.hibernation.remove(p)
 	s.cancelSnapshots(p, "the sender was removed from the store", anySnapshot)
+	p.forgetIncomingSnapshot()
 }
 
 func (s *Store) removeFromIndex(p *peer) {

@@ -51,6 +51,13 @@ type scanBudget struct{ pairs, bytes int }
 
 var scanBudgetFull = scanBudget{pairs: 1 << 10, bytes: 1 << 20}
 
+// spend takes one pair from the budget, and reports whether anything was left.
+func (b *scanBudget) spend(bytes int) bool {
+	left := b.pairs > 0 && b.bytes > 0
+	b.pairs, b.bytes = b.pairs-1, b.bytes-bytes
+	return left
+}
+
 // scanRegion continues to read the region's pairs, as they are stored, until visit returns false. It returns false if it has to
 // continue later.
 func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done bool) {
@@ -58,15 +65,12 @@ func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done b
 	if scan.next != nil {
 		from = scan.next
 	}
-	budget := &p.s.scanBudget
 	done = true
 	p.must(p.s.overlay.Ascend(from, to, func(key, value []byte) bool {
-		if done = budget.pairs > 0 && budget.bytes > 0; !done {
+		if done = p.s.scanBudget.spend(len(key) + len(value)); !done {
 			scan.next = key
 			return false
 		}
-		budget.pairs--
-		budget.bytes -= len(key) + len(value)
 		scan.pairs++
 		scan.bytes += uint64(len(key) + len(value))
 		return visit(key)

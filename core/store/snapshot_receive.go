@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
-	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	"raftplay/core/region"
@@ -46,6 +45,8 @@ type snapshotReceiver struct {
 	lastKey                  []byte
 	unwritten                []*raftcmdpb.Pair // not yet in a batch
 	idleTicks                int               // since the last chunk
+	// pairs is set if the engine copies the staged pairs. From snapshotRestored on, it belongs to the batch.
+	pairs *engine.Copy
 }
 
 // snapshotIndexMax leaves enough indexes for the entries after a snapshot.
@@ -93,74 +94,6 @@ func (p *peer) checkSnapshot(r *raftpb.Message) (*raftserverpb.RegionSnapshot, e
 	return state, nil
 }
 
-// restoreSnapshot replaces the peer's state by a snapshot that checkSnapshot has validated and whose pairs are staged in
-// the engine. All changes are in one batch.
-func (p *peer) restoreSnapshot(s *raftpb.Snapshot, ready *Ready) {
-	state := &raftserverpb.RegionSnapshot{}
-	if err := proto.Unmarshal(s.GetData(), state); err != nil || p.incoming.receiver == nil {
-		panic(fmt.Sprintf("region %d: raft restores a snapshot that was not received: %v", p.region.GetId(), err))
-	}
-	batch, meta := ready.Batch, s.GetMetadata()
-	p.deleteOldPairs(batch, state.GetRegion())
-	p.initialize(state.GetRegion())
-	p.sessions.deleteAll(batch)
-	p.sessions.floor = state.GetClientFloor()
-	p.moveStagedPairs(batch)
-	p.log.restore(meta.GetIndex(), meta.GetTerm(), batch)
-	p.log.confState = meta.GetConfState()
-	p.applied.moveTo(meta.GetIndex(), meta.GetTerm())
-	p.refreshApplyState()
-	p.putApplyState(batch)
-	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
-	p.size.invalidate()
-	p.incoming.receiver.stage = snapshotRestored
-	if p.s.cfg.Observer != nil {
-		p.s.cfg.Observer.SnapshotRestored(p.region.GetId())
-	}
-}
-
-// deleteOldPairs empties the region's old and new range. A snapshot lists the keys that exist, not those that were deleted.
-func (p *peer) deleteOldPairs(batch *engine.Batch, next *metapb.Region) {
-	if p.has(BugSnapshotKeepsOldKeys | BugCompactWithoutSnapshot) {
-		return
-	}
-	if p.initialized() {
-		p.deletePairs(batch, p.region)
-	}
-	p.deletePairs(batch, next)
-}
-
-// restoreSession keeps a client's session from a snapshot. Without it, this replica alone would apply a retry again.
-func (p *peer) restoreSession(batch *engine.Batch, key, stored []byte) {
-	if p.has(BugSnapshotForgetsClients) {
-		return
-	}
-	if err := p.sessions.restore(lastNumber(key), stored, batch); err != nil {
-		panic(fmt.Sprintf("region %d: a client record that was checked does not parse: %v", p.region.GetId(), err))
-	}
-}
-
-// moveStagedPairs moves the staged pairs to their final keys.
-func (p *peer) moveStagedPairs(batch *engine.Batch) {
-	from, to := stagedBounds(p.region.GetId())
-	moved := 0
-	err := p.s.cfg.Engine.Ascend(from, to, func(staged, value []byte) bool {
-		if moved++; moved <= deletedKeysMax {
-			batch.Delete(staged)
-		}
-		if key := staged[stagedPrefixBytes:]; key[0] == dataPrefix {
-			p.s.put(batch, key, value)
-		} else {
-			p.restoreSession(batch, key, value)
-		}
-		return true
-	})
-	p.must(err)
-	if moved > deletedKeysMax {
-		batch.DeleteRange(from, to)
-	}
-}
-
 // requestData reports to a leader that this peer lacks data that the leader relies on. That happens after a store's disk was
 // replaced or has lost synced writes: within a term, raft never takes back an acknowledgement, and it would send nothing
 // that the peer could use. The report is the acknowledgement of no snapshot, which earlier versions ignore.
@@ -178,19 +111,24 @@ func (s *Store) stepSnapshotChunk(p *peer, m Message, chunk *raftserverpb.Snapsh
 	switch {
 	case in != nil && in.stage >= snapshotStepped:
 		return nil // raft is processing the last snapshot; the sender will retry
+	case same && s.sendsWindows() && (chunk.GetProbe() || chunk.GetNumber() != in.nextChunk || p.letsSenderWait()):
+		ack := p.nextChunkAck()
+		in.idleTicks, ack.Gap, ack.Round = 0, chunk.GetNumber() > in.nextChunk, chunk.GetRound()
+		p.ackSnapshot(m, ack)
+		return nil
 	case same && chunk.GetNumber() < in.nextChunk:
 		if in.stage == snapshotArriving {
-			p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk})
+			p.ackSnapshot(m, p.nextChunkAck())
 		}
 		return nil
 	case chunk.GetNumber() == 0:
 		return s.beginIncomingSnapshot(p, m, chunk)
 	case !same:
-		done := p.initialized() && p.applied.index >= chunk.GetIndex() && chunk.GetLast()
+		done := p.initialized() && p.applied.index >= chunk.GetIndex() && (chunk.GetLast() || chunk.GetProbe())
 		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Done: done})
 		return nil
 	case chunk.GetNumber() > in.nextChunk:
-		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk})
+		p.ackSnapshot(m, p.nextChunkAck())
 		return nil
 	}
 	if err := p.acceptChunk(in, chunk); err != nil {
@@ -226,13 +164,22 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	if err != nil {
 		return refuse(err.Error())
 	}
+	for _, other := range s.receivers.peers {
+		// After a split, installing the new region first would spoil the whole transfer of the old one.
+		if s.sendsWindows() && other != p && region.Overlap(other.incoming.receiver.state.GetRegion(), state.GetRegion()) {
+			return refuse(fmt.Sprintf("the snapshot contains keys of region %d, which S%d is receiving", other.region.GetId(), s.cfg.StoreID))
+		}
+	}
+	m.Extra = nil // its pairs are not kept
 	in := &snapshotReceiver{id: chunk.GetSnapshotId(), envelope: m, message: r, state: state}
 	if err := p.acceptChunk(in, chunk); err != nil {
 		return err
 	}
 	s.registerPeer(p)
 	p.recordActivity(m.FromPeer, m.FromStore)
+	p.forgetIncomingSnapshot()
 	p.incoming.receiver, p.incoming.clearStaged = in, true
+	s.receivers.add(p)
 	p.afterStep()
 	return nil
 }
@@ -287,6 +234,21 @@ func (p *peer) completesSnapshot(chunk *raftserverpb.SnapshotChunk) bool {
 	return chunk.GetLast() || p.has(BugSnapshotAppliedHalf)
 }
 
+// letsSenderWait reports whether the incoming snapshot has all chunks, or waits for its turn.
+func (p *peer) letsSenderWait() bool {
+	return p.incoming.receiver.stage != snapshotArriving || p.s.receivers.waits(p)
+}
+
+// nextChunkAck returns the request for the incoming snapshot's next chunk.
+func (p *peer) nextChunkAck() *raftserverpb.SnapshotAck {
+	in := p.incoming.receiver
+	ack := &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk, ReportsGaps: p.s.sendsWindows()}
+	if ack.ReportsGaps && p.letsSenderWait() {
+		ack.Busy, ack.Next = true, in.nextChunk-1 // a sender that does not know Busy sees no progress
+	}
+	return ack
+}
+
 // ackSnapshot acknowledges a chunk once it is durable.
 func (p *peer) ackSnapshot(to Message, ack *raftserverpb.SnapshotAck) {
 	out := p.newMessage(to.FromPeer)
@@ -310,8 +272,8 @@ func (p *peer) writeStagedPairs(ready *Ready) bool {
 		p.s.put(ready.Batch, stagedKey(p.region.GetId(), pair.GetKey()), pair.GetValue())
 	}
 	in.unwritten = nil
-	if in.stage == snapshotArriving {
-		p.ackSnapshot(in.envelope, &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk})
+	if !p.letsSenderWait() {
+		p.ackSnapshot(in.envelope, p.nextChunkAck())
 	}
 	return true
 }
@@ -320,12 +282,12 @@ func (p *peer) writeStagedPairs(ready *Ready) bool {
 // changed since the first chunk.
 func (p *peer) stepIncomingSnapshot() {
 	in := p.incoming.receiver
-	if in == nil || in.stage != snapshotComplete || len(in.unwritten) > 0 {
+	if in == nil || in.stage != snapshotComplete || len(in.unwritten) > 0 || !p.prepareInstall(in) {
 		return
 	}
 	in.stage = snapshotStepped
 	m := in.envelope
-	m.Raft, m.Extra = in.message, nil
+	m.Raft = in.message
 	_, err := p.checkSnapshot(in.message)
 	if err == nil {
 		err = p.step(m)
@@ -355,8 +317,12 @@ const incomingIdleTimeoutsMax = 4
 
 // tickIncomingSnapshot gives up a snapshot whose sender has gone silent.
 func (p *peer) tickIncomingSnapshot() {
-	if in := p.incoming.receiver; in != nil && in.stage < snapshotStepped {
-		if in.idleTicks++; in.idleTicks > incomingIdleTimeoutsMax*p.s.cfg.ElectionTicksMin {
+	if in := p.incoming.receiver; in != nil && in.stage < snapshotStepped && in.pairs == nil {
+		timeouts := incomingIdleTimeoutsMax
+		if p.s.sendsWindows() {
+			timeouts = chunkAttemptsMax // minutes of work are worth waiting as long as the sender does
+		}
+		if in.idleTicks++; in.idleTicks > timeouts*p.s.cfg.ElectionTicksMin {
 			p.endIncomingSnapshot("timed out waiting for the data")
 		}
 	}
@@ -364,12 +330,25 @@ func (p *peer) tickIncomingSnapshot() {
 
 func (p *peer) endIncomingSnapshot(reason string) {
 	in := p.incoming.receiver
-	p.incoming.receiver = nil
+	p.forgetIncomingSnapshot()
 	if in.stage != snapshotRestored {
 		p.incoming.clearStaged = true
 		p.afterStep()
 	}
 	p.ackSnapshot(in.envelope, &raftserverpb.SnapshotAck{SnapshotId: in.id, Done: reason == "", Refused: reason})
+}
+
+// forgetIncomingSnapshot frees the turn and the copy of the incoming snapshot, if there is one.
+func (p *peer) forgetIncomingSnapshot() {
+	in := p.incoming.receiver
+	if in == nil {
+		return
+	}
+	p.incoming.receiver = nil
+	p.s.receivers.remove(p)
+	if in.pairs != nil && in.stage != snapshotRestored {
+		in.pairs.Source.Close()
+	}
 }
 
 func (p *peer) deleteStagedPairs(batch *engine.Batch) {

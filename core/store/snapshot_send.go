@@ -17,7 +17,7 @@ import (
 // A snapshot is a region at its applied index: the users' pairs, the client sessions and the region's metadata. Raft's own
 // snapshot message contains only the metadata. The pairs are read from a snapshot of the engine, chunk by chunk, while the
 // region continues to serve. The receiver stages them in its engine until all have arrived, and then applies them in one
-// batch (see snapshot_receive.go). See TiKV's raftstore, store/snap.rs and worker/region.rs.
+// batch (see snapshot_install.go). See TiKV's raftstore, store/snap.rs and worker/region.rs.
 
 // snapshotSenders are the snapshots that a store is sending.
 type snapshotSenders struct {
@@ -33,6 +33,11 @@ func newSnapshotSenders(incarnation uint64) snapshotSenders {
 	return snapshotSenders{lastID: incarnation * snapshotIDsPerIncarnation}
 }
 
+func (all *snapshotSenders) remove(o *snapshotSender) {
+	all.active = slices.DeleteFunc(all.active, func(other *snapshotSender) bool { return other == o })
+	o.close()
+}
+
 func (all *snapshotSenders) close() {
 	for _, o := range all.active {
 		o.close()
@@ -40,8 +45,8 @@ func (all *snapshotSenders) close() {
 	all.active = nil
 }
 
-// snapshotSender sends a snapshot to a peer. It reads chunks from a snapshot of the engine. Only one chunk is in flight at
-// a time; its acknowledgement requests the next.
+// snapshotSender sends a snapshot to a peer. It reads chunks from a snapshot of the engine. Without a window (see
+// snapshot_window.go), one chunk is in flight at a time; its acknowledgement requests the next.
 type snapshotSender struct {
 	id             uint64
 	peer           *peer
@@ -51,16 +56,19 @@ type snapshotSender struct {
 
 	to      *metapb.Peer    // nil until raft has sent message
 	message *raftpb.Message // raft's MsgSnap
-	// chunk is the number of the chunk in flight, which has the pairs from cursor up to nextCursor.
-	chunk              uint32
-	cursor, nextCursor []byte
-	lastChunk          bool
-	sendDue            bool // the chunk is to be sent, or sent again
-	bytesAcked         uint64
-	chunkBytes         uint64
-	bytesTotal         uint64
-	idleTicks          int
-	attempts           int
+	// chunk is the number of the first unacknowledged chunk, which begins at cursor.
+	chunk   uint32
+	cursor  []byte
+	sendDue bool // chunks are to be sent, or sent again
+	// Without a window, single is the chunk in flight, and lastChunk says whether it ends the snapshot.
+	single     sentChunk
+	lastChunk  bool
+	window     sendWindow
+	bytesAcked uint64
+	bytesTotal uint64
+	estimated  bool // bytesTotal is the region's size, which is being measured
+	idleTicks  int
+	attempts   int
 }
 
 // createSnapshot implements raft's Storage.Snapshot. It is unavailable while a Ready is being built; raft tries again.
@@ -101,6 +109,15 @@ const chunkAttemptsMax = 10
 func (p *peer) startSnapshot(m *raftpb.Message, toStore uint64) {
 	state := &raftserverpb.RegionSnapshot{}
 	_ = proto.Unmarshal(m.GetSnapshot().GetData(), state)
+	if p.s.sendsWindows() {
+		// Raft no longer waits for an earlier transfer, and would take its failure for that of this one.
+		for _, o := range slices.Clone(p.s.snapshots.active) {
+			if o.peer == p && o.to.GetId() == m.GetTo() {
+				p.s.snapshots.remove(o)
+				o.report(SnapshotFailed, "a newer snapshot replaces it")
+			}
+		}
+	}
 	for _, o := range p.s.snapshots.active {
 		if o.peer == p && o.id == state.GetSnapshotId() {
 			o.to, o.message, o.sendDue = &metapb.Peer{Id: m.GetTo(), StoreId: toStore}, m, true
@@ -138,36 +155,37 @@ func (o *snapshotSender) measureBytes() uint64 {
 		})
 	}
 	if pairs >= measuredPairsMax || bytes >= measuredBytesMax {
+		o.estimated = o.peer.s.sendsWindows() && !o.peer.measureSize()
 		return max(bytes, o.peer.size.approximate())
 	}
 	return bytes
 }
 
-// readChunk reads the pairs from cursor on.
-func (o *snapshotSender) readChunk(limit int) (pairs []*raftcmdpb.Pair, err error) {
-	o.nextCursor, o.lastChunk, o.chunkBytes = nil, true, 0
+// readChunk reads the pairs from cursor on, at least one.
+func (o *snapshotSender) readChunk(cursor []byte, limit int) (pairs []*raftcmdpb.Pair, read sentChunk, err error) {
 	for _, r := range o.rangesToSend() {
 		from := r[0]
-		if string(o.cursor) > string(from) {
-			from = o.cursor
+		if string(cursor) > string(from) {
+			from = cursor
 		}
 		if string(from) >= string(r[1]) {
 			continue
 		}
-		err := o.engineSnapshot.Ascend(from, r[1], func(key, value []byte) bool {
-			if len(pairs) > 0 && o.chunkBytes+uint64(len(key)+len(value)) > uint64(limit) {
-				o.nextCursor, o.lastChunk = key, false
+		err = o.engineSnapshot.Ascend(from, r[1], func(key, value []byte) bool {
+			if len(pairs) > 0 && read.bytes+uint64(len(key)+len(value)) > uint64(limit) {
+				read.next = key
 				return false
 			}
 			pairs = append(pairs, &raftcmdpb.Pair{Key: key, Value: value})
-			o.chunkBytes += uint64(len(key) + len(value))
+			read.bytes += uint64(len(key) + len(value))
 			return true
 		})
-		if err != nil || !o.lastChunk {
-			return pairs, err
+		if err != nil || read.next != nil {
+			break
 		}
 	}
-	return pairs, nil
+	read.next = slices.Clone(read.next) // the engine's key may keep its value in memory
+	return pairs, read, err
 }
 
 // sendSnapshotChunks queues the chunks that are due.
@@ -176,23 +194,36 @@ func (s *Store) sendSnapshotChunks() {
 		if o.to == nil || !o.sendDue {
 			continue
 		}
-		pairs, err := o.readChunk(s.cfg.Limits.SnapshotChunkBytes)
-		if err != nil {
+		o.sendDue = false
+		send := o.sendSingleChunk
+		if s.sendsWindows() {
+			send = o.fillWindow
+		}
+		if err := send(); err != nil {
 			s.endSnapshot(o, "the engine cannot be read: "+err.Error())
-			continue
 		}
-		o.sendDue, o.idleTicks = false, 0
-		chunk := &raftserverpb.SnapshotChunk{
-			SnapshotId: o.id, Number: o.chunk, Pairs: pairs, Last: o.lastChunk, Index: o.index, Term: o.term,
-			BytesDone: o.bytesAcked + o.chunkBytes, BytesTotal: max(o.bytesTotal, o.bytesAcked+o.chunkBytes),
-		}
-		if o.chunk == 0 {
-			chunk.Message = encode(o.message)
-		}
-		out := o.peer.newMessage(o.to.GetId())
-		out.ToStore = o.to.GetStoreId()
-		s.queueStoreMessage(out, chunk)
 	}
+}
+
+func (o *snapshotSender) sendSingleChunk() error {
+	pairs, sent, err := o.readChunk(o.cursor, o.peer.s.cfg.Limits.SnapshotChunkBytes)
+	if err == nil {
+		o.single, o.lastChunk, o.idleTicks = sent, sent.next == nil, 0
+		o.queueChunk(&raftserverpb.SnapshotChunk{Number: o.chunk, Pairs: pairs, Last: o.lastChunk, BytesDone: o.bytesAcked + sent.bytes})
+	}
+	return err
+}
+
+// queueChunk adds what all chunks of the snapshot have, and queues the chunk.
+func (o *snapshotSender) queueChunk(chunk *raftserverpb.SnapshotChunk) {
+	chunk.SnapshotId, chunk.Index, chunk.Term, chunk.Round = o.id, o.index, o.term, o.window.round
+	chunk.BytesTotal = max(o.bytesTotal, chunk.BytesDone)
+	if chunk.Number == 0 {
+		chunk.Message = encode(o.message)
+	}
+	out := o.peer.newMessage(o.to.GetId())
+	out.ToStore = o.to.GetStoreId()
+	o.peer.s.queueStoreMessage(out, chunk)
 }
 
 // stepSnapshotAck handles the receiver's acknowledgement.
@@ -215,15 +246,17 @@ func (p *peer) stepSnapshotAck(m Message, ack *raftserverpb.SnapshotAck) error {
 	case ack.GetDone():
 		o.bytesAcked = o.bytesTotal
 		s.endSnapshot(o, "")
+	case s.sendsWindows():
+		o.moveWindow(ack)
 	case ack.GetNext() == o.chunk+1 && !o.lastChunk:
 		p.afterStep()
-		o.chunk, o.cursor, o.bytesAcked = o.chunk+1, o.nextCursor, o.bytesAcked+o.chunkBytes
+		o.chunk, o.cursor, o.bytesAcked = o.chunk+1, o.single.next, o.bytesAcked+o.single.bytes
 		o.sendDue, o.attempts = true, 0
 		o.report(SnapshotSending, "")
 	// The receiver has lost the previous chunks, for example by a restart.
 	case ack.GetNext() == 0 && o.chunk > 0 && o.attempts < chunkAttemptsMax:
 		p.afterStep()
-		o.chunk, o.cursor, o.bytesAcked, o.chunkBytes = 0, nil, 0, 0
+		o.chunk, o.cursor, o.bytesAcked, o.single.bytes = 0, nil, 0, 0
 		o.sendDue, o.attempts = true, o.attempts+1
 	}
 	return nil
@@ -257,6 +290,9 @@ func (s *Store) tickSnapshots() {
 			s.endSnapshot(o, "the receiver does not respond")
 			continue
 		}
+		if s.sendsWindows() {
+			o.probeWindow()
+		}
 		o.sendDue = true
 		o.peer.afterStep()
 	}
@@ -264,8 +300,7 @@ func (s *Store) tickSnapshots() {
 
 // endSnapshot ends a transfer and reports the result to raft. The reason is empty for a success.
 func (s *Store) endSnapshot(o *snapshotSender, reason string) {
-	s.snapshots.active = slices.DeleteFunc(s.snapshots.active, func(other *snapshotSender) bool { return other == o })
-	o.close()
+	s.snapshots.remove(o)
 	if o.to == nil {
 		return
 	}

@@ -39,7 +39,8 @@
 //   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
 //   - Peers that come and go: peer_lifecycle.go, conf_change.go, members.go, stale_peer.go.
 //   - Many regions: region_index.go, split.go, region_size.go.
-//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_receive.go.
+//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_receive.go, snapshot_install.go.
+//   - Real networks and disks: outbox.go, quickest_follower.go, snapshot_window.go, log_size.go.
 //   - What comes from outside: message.go, message_validation.go, request_validation.go, errors.go, config.go.
 //   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
 //   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go.
@@ -76,6 +77,7 @@ type Store struct {
 	round       readyRound
 	responses   []dueResponse // for the next Advance, Respond or Stop, in the order in which they became known
 	snapshots   snapshotSenders
+	receivers   snapshotReceivers
 	hibernation hibernation
 	scanBudget  scanBudget
 	// memberStores are the stores with members of any region, in ascending order, if this tick has needed them.

@@ -193,6 +193,7 @@ func (s *Store) open() (err error) {
 	s.transport, err = transport.Open(transport.Config{
 		ClusterID: clusterID, StoreID: cfg.StoreID, Incarnation: s.disk.Incarnation(), DiskID: s.diskID, StartID: start.ID, Address: s.address,
 		Identity: s.identity, OnIdentity: s.onIdentity, TLS: s.tls.Client(), Unreachable: s.unreachable, Logger: cfg.Logger,
+		SnapshotTraffic: s.snapshotTraffic,
 	})
 	if err != nil {
 		return err
@@ -208,6 +209,7 @@ func (s *Store) open() (err error) {
 	s.receiver = transport.NewServer(transport.ServerConfig{
 		ClusterID: clusterID, StoreID: cfg.StoreID, Inbox: s.node, Admit: s.admitStream,
 		OnAddress: s.transport.SetAddress, OnSender: s.identify(connlimit.Member), Logger: cfg.Logger,
+		SnapshotTraffic: s.snapshotTraffic,
 	})
 	close(s.opened)
 	return nil
@@ -223,6 +225,7 @@ func (s *Store) serve() {
 	s.grpc = grpc.NewServer(options...)
 	s.api.Register(s.grpc)
 	rpcpb.RegisterPeerServiceServer(s.grpc, peerService{s: s})
+	rpcpb.RegisterLinkServiceServer(s.grpc, linkService{s: s})
 	go func() {
 		defer close(s.serveDone)
 		// If the listener fails, the store keeps running, because existing connections still work.
@@ -266,6 +269,7 @@ func (s *Store) listen() error {
 func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	cfg := &s.cfg
 	c := store.DefaultConfig()
+	c.Limits = c.Limits.Live(store.LiveChunkBytes)
 	c.StoreID, c.Incarnation = cfg.StoreID, s.disk.Incarnation()
 	c.TickMicros = cfg.Timing.BaseTick.Microseconds()
 	c.HeartbeatTicks, c.ElectionTicksMin = cfg.Timing.HeartbeatTicks, cfg.Timing.ElectionTicks
@@ -293,6 +297,22 @@ func (s *Store) unreachable(storeID uint64) {
 	if n := s.openedNode.Load(); n != nil {
 		n.Unreachable(storeID)
 	}
+}
+
+func (s *Store) snapshotTraffic(storeID uint64, outgoing bool) {
+	if n := s.openedNode.Load(); n != nil {
+		n.SnapshotTraffic(storeID, outgoing)
+	}
+}
+
+// linkService passes streams to the receiver, which exists only once the store is open.
+type linkService struct {
+	rpcpb.UnimplementedLinkServiceServer
+	s *Store
+}
+
+func (l linkService) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, rpcpb.CarryResponse]) error {
+	return l.s.receiver.Carry(stream)
 }
 
 // Addresses returns the addresses of all known stores, by id.

@@ -64,7 +64,7 @@ func (l *loop) step(in *inboundMessage) {
 	}
 	if err == nil {
 		l.n.stats.messagesDelivered.Add(1)
-		l.sender.quickest.observe(&in.message)
+		l.sender.Stepped(&in.message)
 		return
 	}
 	l.n.stats.messagesRefused.Add(1)
@@ -96,5 +96,24 @@ func (l *loop) reportUnreachable() {
 		l.unreachable[id] = true
 		l.leadership.allChanged = true
 		l.store.ReportUnreachable(id)
+	}
+}
+
+// link is the way to or from another store.
+type link struct {
+	storeID  uint64
+	outgoing bool
+}
+
+// SnapshotTraffic reports that a part of a snapshot has reached another store, or has come from it. Such a transfer does not time out.
+func (n *Node) SnapshotTraffic(storeID uint64, outgoing bool) {
+	n.snapshotTraffic.Store(link{storeID, outgoing}, nil)
+}
+
+// reportSnapshotTraffic passes that on to the store, before each tick.
+func (l *loop) reportSnapshotTraffic() {
+	for key := range l.n.snapshotTraffic.Range {
+		l.n.snapshotTraffic.Delete(key)
+		l.store.ReportSnapshotTraffic(key.(link).storeID, key.(link).outgoing)
 	}
 }

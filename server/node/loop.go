@@ -108,7 +108,7 @@ func (l *loop) runUntilStopped() (err error) {
 			return err
 		}
 	}
-	l.sender.release(true)
+	l.sender.Flush()
 	return nil
 }
 
@@ -127,7 +127,7 @@ func (l *loop) wait() error {
 		case <-l.tickTimer.C:
 			l.tickDue = true
 		case <-l.sender.timer.C:
-			l.sender.onTimer()
+			l.sender.EndPeriod()
 		default:
 		}
 		return nil
@@ -139,7 +139,7 @@ func (l *loop) wait() error {
 	case <-l.tickTimer.C:
 		l.tickDue = true
 	case <-l.sender.timer.C:
-		l.sender.onTimer()
+		l.sender.EndPeriod()
 	case <-l.events.tickerC():
 	case result := <-l.writer.results:
 		return l.finishWrite(result)
@@ -163,6 +163,7 @@ func (l *loop) runOnce() error {
 	clear(l.messages)
 	l.commands = takeInput(l, &l.n.commands, l.commands)
 	for _, c := range l.commands {
+		l.sender.Proposed()
 		l.propose(c)
 	}
 	clear(l.commands)
@@ -207,6 +208,7 @@ func (l *loop) tickOnce() {
 	}
 	l.tickTimer.Reset(time.Duration(l.nextTick-now) * time.Microsecond)
 	l.n.stats.ticks.Add(1)
+	l.reportSnapshotTraffic()
 	l.events.tick()
 	l.timeOutCommands(now)
 	l.leadership.tick()

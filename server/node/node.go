@@ -37,7 +37,8 @@ type Node struct {
 		sync.Mutex
 		stores []uint64
 	}
-	wakeup wait.Signal
+	snapshotTraffic sync.Map // has a link as its key
+	wakeup          wait.Signal
 
 	// commandsPending counts the commands without a response.
 	commandsPending atomic.Int64

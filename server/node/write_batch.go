@@ -19,9 +19,9 @@ func (l *loop) handleReady() error {
 		if !ok {
 			return nil
 		}
-		l.sender.send(ready.Messages)
+		l.sender.Send(ready.Messages)
 		if !ready.MustSync && ready.Batch.Len() == 0 {
-			l.sender.send(ready.MessagesAfterSync)
+			l.sender.Send(ready.MessagesAfterSync)
 			l.store.Advance()
 			continue
 		}
@@ -46,7 +46,7 @@ func (l *loop) startWrite(ready store.Ready) {
 	l.lastWriteID++
 	l.write = pendingWrite{busy: true, id: l.lastWriteID, ready: ready}
 	l.stepsDuringWrite = 0
-	clear(l.sender.quickest)
+	l.sender.Writing()
 	for i := range ready.Writes {
 		l.leadership.markChanged(ready.Writes[i].RegionID)
 	}
@@ -72,7 +72,7 @@ func (l *loop) finishWrite(result commitResult) error {
 	for i := range write.ready.Writes {
 		l.leadership.markChanged(write.ready.Writes[i].RegionID)
 	}
-	l.sender.send(write.ready.MessagesAfterSync)
+	l.sender.Send(write.ready.MessagesAfterSync)
 	l.store.Advance()
 	l.startExports()
 	return nil

@@ -17,6 +17,8 @@ type Options struct {
 	Workers int
 	// Unsafe adds faults that Raft does not promise to survive.
 	Unsafe bool
+	// Live lets the stores work as live ones do; see sessionpb.RaftOptions.
+	Live bool
 	// Bugs are planted in every store.
 	Bugs []sessionpb.Bug
 }
@@ -24,7 +26,7 @@ type Options struct {
 // Plan returns the run of a seed.
 func (o *Options) Plan(seed uint64) *sessionpb.Run {
 	run := generate.SwarmRun(seed, o.Unsafe)
-	run.Config.Bugs = o.Bugs
+	run.Config.Bugs, run.Config.Raft.Live = o.Bugs, o.Live
 	return run
 }
 

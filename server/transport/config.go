@@ -37,6 +37,8 @@ type Config struct {
 	// Unreachable is called when queued messages were lost or a queue is full, at most once per UnreachableInterval for each
 	// store. No lock is held during the call. It must not block for long, and may be nil.
 	Unreachable func(storeID uint64)
+	// SnapshotTraffic is called, with true, while parts of snapshot chunks reach a store. It must not block, and may be nil.
+	SnapshotTraffic func(storeID uint64, outgoing bool)
 	// Logger may be nil.
 	Logger *slog.Logger
 	Limits Limits
@@ -49,9 +51,9 @@ type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 // Limits bound the memory and the waiting of a Transport and a Server. A zero means the default.
 type Limits struct {
-	// QueueMessagesMax and QueueBytesMax bound the queue for one store. Defaults: 4,096 and 32 MiB.
+	// QueueMessagesMax and QueueBytesMax bound the queue for one store, and its appends that wait for the link. Defaults: 4,096 and 32 MiB.
 	QueueMessagesMax, QueueBytesMax int
-	// SnapshotChunksMax bounds the snapshot chunks queued for one store, which may take another QueueBytesMax. Default: 16.
+	// SnapshotChunksMax bounds the snapshot chunks queued for one store, which may take another QueueBytesMax. Default: 256.
 	SnapshotChunksMax int
 	// BatchMessagesMax and BatchBytesMax bound one request, which always holds at least one message. Defaults: 256 and 1
 	// MiB.
@@ -81,7 +83,7 @@ type Limits struct {
 }
 
 var defaultLimits = Limits{
-	QueueMessagesMax: 4_096, QueueBytesMax: 32 << 20, SnapshotChunksMax: 16,
+	QueueMessagesMax: 4_096, QueueBytesMax: 32 << 20, SnapshotChunksMax: 256,
 	BatchMessagesMax: 256, BatchBytesMax: 1 << 20, MessageBytesMax: 16 << 20, StoresMax: 999,
 	BackoffMin: 50 * time.Millisecond, BackoffMax: 3 * time.Second, IdleBackoff: time.Minute,
 	ConnectTimeout: 3 * time.Second, PingInterval: time.Second, PingTimeout: 3 * time.Second,

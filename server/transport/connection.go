@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
@@ -50,9 +52,9 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 	defer work.Wait()
 	defer end(nil)
 	work.Go(func() { end(c.awaitChange(ctx, changed)) })
-	var stream messageStream
+	var jobs []job
 	if err = c.identify(ctx); err == nil {
-		stream, err = c.openStream(ctx, end)
+		jobs, err = c.openStream(ctx, rpcpb.NewLinkServiceClient(conn), end)
 	}
 	if err == nil {
 		err = r.openQueues()
@@ -63,9 +65,9 @@ func (r *remoteStore) runConnection(address string, changed <-chan struct{}) (co
 	started := time.Now()
 	r.t.cfg.Logger.Info("connected to a store", "store", r.t.cfg.StoreID, "to", r.storeID, "address", address)
 
-	work.Go(func() { end(c.sendMessages(ctx, stream)) })
-	work.Go(func() { end(stream.RecvMsg(&rpcpb.SendResponse{})) }) // receives the error with which the server ends the stream
-	work.Go(func() { c.runSnapshotStream(ctx) })
+	for _, do := range jobs {
+		work.Go(func() { end(do(ctx)) })
+	}
 	work.Go(func() { end(c.probe(ctx)) })
 	work.Go(func() { end(c.identifyRepeatedly(ctx)) })
 	work.Wait()
@@ -88,26 +90,42 @@ func (c *connection) awaitChange(ctx context.Context, changed <-chan struct{}) e
 	return errMoved
 }
 
-// openStream opens the message stream. The server accepts it by sending its own header after it has checked the sender's.
-func (c *connection) openStream(ctx context.Context, end func(error)) (messageStream, error) {
+// job is a goroutine of a connection. Its end ends the connection.
+type job func(context.Context) error
+
+// openStream opens a pacedStream or, to a store of an earlier version, a plain one for messages, and returns the jobs that use it.
+func (c *connection) openStream(ctx context.Context, link rpcpb.LinkServiceClient, end func(error)) ([]job, error) {
 	timeout := c.t.cfg.Limits.ConnectTimeout
 	timer := time.AfterFunc(timeout, func() { end(fmt.Errorf("S%d did not respond within %v", c.storeID, timeout)) })
 	defer timer.Stop()
+	carrier, err := link.Carry(ctx)
+	if err == nil {
+		err = sendHeader(carrier, &rpcpb.CarryRequest{Header: c.header})
+	}
+	if status.Code(err) != codes.Unimplemented {
+		paced := c.newPacedStream(carrier)
+		return []job{paced.send, paced.receiveAcknowledgements}, cmp.Or(context.Cause(ctx), err)
+	}
 	stream, err := c.client.Send(ctx)
 	if err == nil {
-		err = stream.Send(&rpcpb.SendRequest{Header: c.header})
+		err = sendHeader(stream, &rpcpb.SendRequest{Header: c.header})
 	}
-	if err == nil || errors.Is(err, io.EOF) {
-		// Without a header and an error the server has refused the stream, and RecvMsg returns the reason.
-		header, failed := stream.Header()
-		if err = failed; header == nil && failed == nil {
-			err = stream.RecvMsg(&rpcpb.SendResponse{})
-		}
+	return []job{
+		func(ctx context.Context) error { return c.sendMessages(ctx, stream) },
+		func(context.Context) error { return stream.RecvMsg(&rpcpb.SendResponse{}) }, // the error with which the server ends the stream
+		c.runSnapshotStream,
+	}, cmp.Or(context.Cause(ctx), err)
+}
+
+// sendHeader sends the first request. The server accepts the stream by sending its own header after it has checked the sender's.
+func sendHeader(stream grpc.ClientStream, request any) error {
+	if err := stream.SendMsg(request); err != nil && !errors.Is(err, io.EOF) {
+		return err
 	}
-	if cause := context.Cause(ctx); cause != nil {
-		return nil, cause
+	if header, err := stream.Header(); header != nil || err != nil {
+		return err
 	}
-	return stream, err
+	return stream.RecvMsg(&rpcpb.SendResponse{}) // the reason for the refusal
 }
 
 // sendMessages sends queued messages in batches.
@@ -135,13 +153,13 @@ func (c *connection) sendMessages(ctx context.Context, stream messageStream) err
 }
 
 // runSnapshotStream sends snapshot chunks. When their stream breaks it opens a new one; the message stream is not affected.
-func (c *connection) runSnapshotStream(ctx context.Context) {
+func (c *connection) runSnapshotStream(ctx context.Context) error {
 	backoff := c.newBackoff()
 	for {
 		started := time.Now()
 		err := c.sendSnapshotChunks(ctx)
 		if ctx.Err() != nil {
-			return
+			return ctx.Err()
 		}
 		reason := describeError(err, c.storeID, c.t.cfg.TLS != nil)
 		c.mu.Lock()

@@ -41,6 +41,8 @@ type ServerConfig struct {
 	Admit func(header *rpcpb.StreamHeader) error
 	// OnSender is called with a stream's context when its header has been accepted. It may be nil.
 	OnSender func(context.Context)
+	// SnapshotTraffic is called, with false, while parts of snapshot chunks come from a store. It must not block, and may be nil.
+	SnapshotTraffic func(storeID uint64, outgoing bool)
 	// Logger may be nil.
 	Logger *slog.Logger
 	Limits Limits
@@ -49,6 +51,7 @@ type ServerConfig struct {
 // Server receives the messages of other stores.
 type Server struct {
 	rpcpb.UnimplementedPeerServiceServer
+	rpcpb.UnimplementedLinkServiceServer
 	cfg    ServerConfig
 	stores *storeRegistry
 
@@ -58,7 +61,7 @@ type Server struct {
 
 var _ rpcpb.PeerServiceServer = (*Server)(nil)
 
-// NewServer returns a server to be registered with a grpc.Server that has ServerOptions.
+// NewServer returns a server to be registered as PeerService and LinkService with a grpc.Server that has ServerOptions.
 func NewServer(cfg ServerConfig) *Server {
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.Limits = cfg.Limits.withDefaults()
@@ -67,12 +70,12 @@ func NewServer(cfg ServerConfig) *Server {
 
 // Send implements rpcpb.PeerServiceServer.
 func (s *Server) Send(stream grpc.ClientStreamingServer[rpcpb.SendRequest, rpcpb.SendResponse]) error {
-	return serve(s, stream, false, (*rpcpb.SendRequest).GetMessages)
+	return serveUnpaced(s, stream, false, (*rpcpb.SendRequest).GetMessages)
 }
 
 // SendSnapshot implements rpcpb.PeerServiceServer.
 func (s *Server) SendSnapshot(stream grpc.ClientStreamingServer[rpcpb.SendSnapshotRequest, rpcpb.SendSnapshotResponse]) error {
-	return serve(s, stream, true, func(r *rpcpb.SendSnapshotRequest) []*rpcpb.MessageEnvelope {
+	return serveUnpaced(s, stream, true, func(r *rpcpb.SendSnapshotRequest) []*rpcpb.MessageEnvelope {
 		if r.GetMessage() == nil {
 			return nil
 		}
@@ -80,14 +83,40 @@ func (s *Server) SendSnapshot(stream grpc.ClientStreamingServer[rpcpb.SendSnapsh
 	})
 }
 
-// serve handles a stream of messages or snapshot chunks until it ends.
-func serve[Request, Response any, R interface {
+// withHeader is the request of a stream.
+type withHeader[Request any] interface {
 	*Request
 	GetHeader() *rpcpb.StreamHeader
-}](s *Server, stream grpc.ClientStreamingServer[Request, Response], chunks bool, envelopes func(R) []*rpcpb.MessageEnvelope) error {
+}
+
+// serveUnpaced handles a stream of messages or snapshot chunks until it ends.
+func serveUnpaced[Request, Response any, R withHeader[Request]](
+	s *Server, stream grpc.ClientStreamingServer[Request, Response], chunks bool, envelopes func(R) []*rpcpb.MessageEnvelope,
+) error {
+	if err := serve(s, stream, stream.Recv, func(from *sender, request R, first bool) error {
+		from.snapshots = chunks
+		return s.deliver(from, orInvalid(envelopes(request), first))
+	}); err != nil {
+		return err
+	}
+	return stream.SendAndClose(new(Response))
+}
+
+// orInvalid lets an empty request count as an invalid message, except for the first.
+func orInvalid(batch []*rpcpb.MessageEnvelope, first bool) []*rpcpb.MessageEnvelope {
+	if len(batch) == 0 && !first {
+		return []*rpcpb.MessageEnvelope{nil}
+	}
+	return batch
+}
+
+// serve checks who has opened a stream, and handles its requests until it ends.
+func serve[Request any, R withHeader[Request]](
+	s *Server, stream grpc.ServerStream, receive func() (*Request, error), handle func(from *sender, request R, first bool) error,
+) error {
 	s.streams.Add(1)
 	defer s.streams.Add(-1)
-	request, err := receiveFirst(stream.Context(), s.cfg.Limits.ConnectTimeout, stream.Recv)
+	request, err := receiveFirst(stream.Context(), s.cfg.Limits.ConnectTimeout, receive)
 	if err != nil {
 		return err
 	}
@@ -102,23 +131,15 @@ func serve[Request, Response any, R interface {
 	if err := stream.SendHeader(metadata.MD{}); err != nil {
 		return err
 	}
-	from.snapshots = chunks
-	batch := envelopes(request)
-	for {
-		if err := s.deliver(from, batch); err != nil {
-			return err
-		}
-		request, err = stream.Recv()
-		if errors.Is(err, io.EOF) {
-			return stream.SendAndClose(new(Response))
-		}
-		if err != nil {
-			return err
-		}
-		if batch = envelopes(request); len(batch) == 0 {
-			batch = []*rpcpb.MessageEnvelope{nil} // an empty request counts as an invalid message
+	for first := true; err == nil; first = false {
+		if err = handle(from, request, first); err == nil {
+			request, err = receive()
 		}
 	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 // receiveFirst returns the first request of a stream, which must arrive in time. If it does not, the goroutine ends with the
@@ -224,9 +245,9 @@ const (
 	connectionIdleMax = time.Minute
 
 	// streamWindowBytes and connectionWindowBytes are gRPC's flow-control windows. Setting them turns off gRPC's own
-	// bandwidth estimation and its pings.
-	streamWindowBytes     = 1 << 20
-	connectionWindowBytes = 4 << 20
+	// bandwidth estimation and its pings. A quarter of each may be unannounced, and the rest holds a full sendWindow.
+	streamWindowBytes     = windowBytesMax * 3 / 2
+	connectionWindowBytes = 2 * windowBytesMax
 )
 
 // ServerOptions returns the options that a grpc.Server needs to receive other stores' messages. With TLS, add grpc.Creds

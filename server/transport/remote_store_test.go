@@ -64,7 +64,7 @@ type counted struct {
 
 func (s counted) RecvMsg(m any) error {
 	err := s.ServerStream.RecvMsg(m)
-	if request, ok := m.(*rpcpb.SendRequest); ok && err == nil && len(request.GetMessages()) > 0 {
+	if request, ok := m.(*rpcpb.CarryRequest); ok && err == nil && len(request.GetMessages()) > 0 {
 		s.counter.mu.Lock()
 		defer s.counter.mu.Unlock()
 		s.counter.requests = append(s.counter.requests, len(request.GetMessages()))
@@ -196,8 +196,8 @@ func TestASlowStoreDoesNotDelayOthers(t *testing.T) {
 	}
 }
 
-func TestSnapshotChunksDoNotDelayHeartbeats(t *testing.T) {
-	two := newTestStore(t, 2, setup{})
+func TestSnapshotChunksDoNotDelayHeartbeatsToAnEarlierVersion(t *testing.T) {
+	two := newTestStore(t, 2, setup{unpaced: true})
 	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: shortQueues()})
 	one.awaitConnected(2)
 	open := two.inbox.block(t, true)
@@ -223,7 +223,7 @@ func TestSnapshotChunksDoNotDelayHeartbeats(t *testing.T) {
 }
 
 func TestAFailedSnapshotStreamDoesNotAffectMessages(t *testing.T) {
-	two := newTestStore(t, 2, setup{})
+	two := newTestStore(t, 2, setup{unpaced: true})
 	one := newTestStore(t, 1, setup{known: map[uint64]string{2: two.address}, limits: fastRetries()})
 	one.awaitConnected(2)
 	// The server ends the stream, because the chunks claim to come from S9.

@@ -202,6 +202,7 @@ func (d *Device) start(welcome *rpcpb.DeviceWelcome) error {
 	}
 	r := &running{d: d, welcome: welcome, watches: map[uint64]*watch{}}
 	cfg := store.DefaultConfig()
+	cfg.Limits.LogBytesMax = cfg.Limits.Live(store.LiveChunkBytes).LogBytesMax
 	cfg.StoreID, cfg.Incarnation, cfg.AllocateID = welcome.GetStoreId(), welcome.GetStart(), r.allocateID
 	timing := welcome.GetTiming()
 	cfg.TickMicros = timing.GetBaseTickMicros()

@@ -383,10 +383,14 @@ type SnapshotChunk struct {
 	Message []byte `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
 	Last    bool   `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`
 	// Bytes sent up to and including this chunk, and the approximate total.
-	BytesDone     uint64 `protobuf:"varint,6,opt,name=bytes_done,json=bytesDone,proto3" json:"bytes_done,omitempty"`
-	BytesTotal    uint64 `protobuf:"varint,7,opt,name=bytes_total,json=bytesTotal,proto3" json:"bytes_total,omitempty"`
-	Index         uint64 `protobuf:"varint,8,opt,name=index,proto3" json:"index,omitempty"`
-	Term          uint64 `protobuf:"varint,9,opt,name=term,proto3" json:"term,omitempty"`
+	BytesDone  uint64 `protobuf:"varint,6,opt,name=bytes_done,json=bytesDone,proto3" json:"bytes_done,omitempty"`
+	BytesTotal uint64 `protobuf:"varint,7,opt,name=bytes_total,json=bytesTotal,proto3" json:"bytes_total,omitempty"`
+	Index      uint64 `protobuf:"varint,8,opt,name=index,proto3" json:"index,omitempty"`
+	Term       uint64 `protobuf:"varint,9,opt,name=term,proto3" json:"term,omitempty"`
+	// How often the sender has gone back to an earlier chunk.
+	Round uint32 `protobuf:"varint,10,opt,name=round,proto3" json:"round,omitempty"`
+	// This is no chunk, but asks whether all before its number have arrived. Only after reports_gaps.
+	Probe         bool `protobuf:"varint,11,opt,name=probe,proto3" json:"probe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +474,20 @@ func (x *SnapshotChunk) GetTerm() uint64 {
 	return 0
 }
 
+func (x *SnapshotChunk) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *SnapshotChunk) GetProbe() bool {
+	if x != nil {
+		return x.Probe
+	}
+	return false
+}
+
 // SnapshotAck acknowledges a chunk. Without a snapshot_id, it tells the leader that the sender has lost data which it had
 // acknowledged, or has none, and cannot continue without a snapshot.
 type SnapshotAck struct {
@@ -480,7 +498,14 @@ type SnapshotAck struct {
 	// The snapshot is complete, and raft has accepted it.
 	Done bool `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
 	// Why the receiver rejects the snapshot. This ends the transfer.
-	Refused       string `protobuf:"bytes,4,opt,name=refused,proto3" json:"refused,omitempty"`
+	Refused string `protobuf:"bytes,4,opt,name=refused,proto3" json:"refused,omitempty"`
+	// The sender has to wait: it is the turn of other snapshots, or this one is being installed.
+	Busy bool `protobuf:"varint,5,opt,name=busy,proto3" json:"busy,omitempty"`
+	// The receiver understands probes and sets gap, so several chunks may be in flight.
+	ReportsGaps bool `protobuf:"varint,6,opt,name=reports_gaps,json=reportsGaps,proto3" json:"reports_gaps,omitempty"`
+	// A chunk or probe of this round has arrived before the chunk `next`, and was dropped.
+	Gap           bool   `protobuf:"varint,7,opt,name=gap,proto3" json:"gap,omitempty"`
+	Round         uint32 `protobuf:"varint,8,opt,name=round,proto3" json:"round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -527,6 +552,34 @@ func (x *SnapshotAck) GetRefused() string {
 		return x.Refused
 	}
 	return ""
+}
+
+func (x *SnapshotAck) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *SnapshotAck) GetReportsGaps() bool {
+	if x != nil {
+		return x.ReportsGaps
+	}
+	return false
+}
+
+func (x *SnapshotAck) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
+func (x *SnapshotAck) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
 }
 
 // Hibernate: the leader of an idle region stops its timers, and so do followers that hold its complete log (TiKV's
@@ -996,7 +1049,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\tCheckPeer\"7\n" +
 	"\vPeerRemoved\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x8a\x02\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xb6\x02\n" +
 	"\rSnapshotChunk\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x16\n" +
@@ -1009,13 +1062,20 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\vbytes_total\x18\a \x01(\x04R\n" +
 	"bytesTotal\x12\x14\n" +
 	"\x05index\x18\b \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\t \x01(\x04R\x04term\"p\n" +
+	"\x04term\x18\t \x01(\x04R\x04term\x12\x14\n" +
+	"\x05round\x18\n" +
+	" \x01(\rR\x05round\x12\x14\n" +
+	"\x05probe\x18\v \x01(\bR\x05probe\"\xcf\x01\n" +
 	"\vSnapshotAck\x12\x1f\n" +
 	"\vsnapshot_id\x18\x01 \x01(\x04R\n" +
 	"snapshotId\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\rR\x04next\x12\x12\n" +
 	"\x04done\x18\x03 \x01(\bR\x04done\x12\x18\n" +
-	"\arefused\x18\x04 \x01(\tR\arefused\"V\n" +
+	"\arefused\x18\x04 \x01(\tR\arefused\x12\x12\n" +
+	"\x04busy\x18\x05 \x01(\bR\x04busy\x12!\n" +
+	"\freports_gaps\x18\x06 \x01(\bR\vreportsGaps\x12\x10\n" +
+	"\x03gap\x18\a \x01(\bR\x03gap\x12\x14\n" +
+	"\x05round\x18\b \x01(\rR\x05round\"V\n" +
 	"\tHibernate\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x1d\n" +
 	"\n" +

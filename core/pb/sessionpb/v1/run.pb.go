@@ -181,8 +181,11 @@ type RaftOptions struct {
 	SnapshotChunkBytesMax uint32 `protobuf:"varint,10,opt,name=snapshot_chunk_bytes_max,json=snapshotChunkBytesMax,proto3" json:"snapshot_chunk_bytes_max,omitempty"`
 	// A region hibernates after being idle for this many ticks; 0: never.
 	HibernateTicks uint32 `protobuf:"varint,11,opt,name=hibernate_ticks,json=hibernateTicks,proto3" json:"hibernate_ticks,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Stores work as live ones do: they join and delay messages, send several chunks of a snapshot at a time, and compact logs by
+	// size. These sizes are multiples of that of a chunk.
+	Live          bool `protobuf:"varint,12,opt,name=live,proto3" json:"live,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RaftOptions) String() string {
@@ -276,6 +279,13 @@ func (x *RaftOptions) GetHibernateTicks() uint32 {
 		return x.HibernateTicks
 	}
 	return 0
+}
+
+func (x *RaftOptions) GetLive() bool {
+	if x != nil {
+		return x.Live
+	}
+	return false
 }
 
 // Run is the content of a share link and of an exported run.
@@ -1782,7 +1792,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x05disks\x18\v \x03(\v2\x17.sessionpb.v1.StoreDiskR\x05disks\x120\n" +
 	"\x06clocks\x18\f \x03(\v2\x18.sessionpb.v1.StoreClockR\x06clocks\x124\n" +
 	"\tworkloads\x18\r \x03(\v2\x16.sessionpb.v1.WorkloadR\tworkloads\x12%\n" +
-	"\x04bugs\x18\x0e \x03(\x0e2\x11.sessionpb.v1.BugR\x04bugs\"\xcb\x03\n" +
+	"\x04bugs\x18\x0e \x03(\x0e2\x11.sessionpb.v1.BugR\x04bugs\"\xdf\x03\n" +
 	"\vRaftOptions\x12(\n" +
 	"\x10base_tick_micros\x18\x01 \x01(\x03R\x0ebaseTickMicros\x12'\n" +
 	"\x0fheartbeat_ticks\x18\x02 \x01(\rR\x0eheartbeatTicks\x12,\n" +
@@ -1796,7 +1806,8 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x10log_entries_kept\x18\t \x01(\rR\x0elogEntriesKept\x127\n" +
 	"\x18snapshot_chunk_bytes_max\x18\n" +
 	" \x01(\rR\x15snapshotChunkBytesMax\x12'\n" +
-	"\x0fhibernate_ticks\x18\v \x01(\rR\x0ehibernateTicks\"\xee\x01\n" +
+	"\x0fhibernate_ticks\x18\v \x01(\rR\x0ehibernateTicks\x12\x12\n" +
+	"\x04live\x18\f \x01(\bR\x04live\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +
 	"\x06config\x18\x02 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x12.\n" +

@@ -22,6 +22,7 @@ import (
 	"raftplay/core/sim/generate"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/runs"
+	"raftplay/server/swarm"
 )
 
 // Command returns `raftplay sim`.
@@ -45,6 +46,7 @@ type runFlags struct {
 	swarm    bool
 	recover  bool
 	unsafe   bool
+	live     bool
 	bugs     []string
 	workload []string
 	events   bool
@@ -76,6 +78,9 @@ func runCommand(p *cli.Program) *cobra.Command {
 			if o.duration < 0 || o.duration > sessionpb.RunMicrosMax*time.Microsecond {
 				return fmt.Errorf("--for must be 0s to 1,000 hours, not %v", o.duration)
 			}
+			if o.live && !o.swarm {
+				return errors.New("--live requires --swarm")
+			}
 			if o.unsafe && !o.swarm {
 				return errors.New("--unsafe requires --swarm")
 			}
@@ -96,6 +101,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.swarm, "swarm", false, "replay the run that raftplay sim swarm simulates for the seed; implies --recover")
 	flags.BoolVar(&o.recover, "recover", false, "at the end, heal a random quorum of stores and check that every region works again")
 	flags.BoolVar(&o.unsafe, "unsafe", false, "with --swarm: include faults that Raft does not tolerate")
+	flags.BoolVar(&o.live, "live", false, "with --swarm: "+liveUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
 	flags.StringSliceVar(&o.workload, "workload", nil,
 		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
@@ -129,7 +135,7 @@ func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 	case o.regions:
 		run = generate.RegionRun(o.seed)
 	case o.swarm:
-		return generate.SwarmRun(o.seed, o.unsafe), nil
+		return (&swarm.Options{Unsafe: o.unsafe, Live: o.live}).Plan(o.seed), nil
 	default:
 		run = &sessionpb.Run{Config: sim.DefaultConfig(), NowMicros: o.duration.Microseconds(), ByTime: true}
 		run.Config.Seed, run.Config.Stores = o.seed, o.stores

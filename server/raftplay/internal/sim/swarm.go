@@ -22,6 +22,8 @@ import (
 // seedsMax bounds --seeds to a few days of work.
 const seedsMax = 10_000_000
 
+const liveUsage = "join and delay messages, send snapshots and compact logs as live stores do"
+
 // swarmFlags holds the flags of `raftplay sim swarm`.
 type swarmFlags struct {
 	swarm.Options
@@ -60,6 +62,7 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.Uint64Var(&o.Start, "start", o.Start, "first `seed`; the others follow")
 	flags.IntVar(&o.Workers, "workers", 0, "`number` of concurrent runs; 0 means one for each core, which is also the most")
 	flags.BoolVar(&o.Unsafe, "unsafe", false, "include faults that Raft does not tolerate")
+	flags.BoolVar(&o.Live, "live", false, liveUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(), ", "))
 	flags.BoolVar(&o.coverage, "coverage", false, "print how often each fault and each case of the checks occurred; the command fails if one never did")
 	flags.BoolVar(&o.minimize, "minimize", false, "shorten each failed run and write it to a file")
@@ -147,6 +150,9 @@ func (o *swarmFlags) replay(seed uint64) string {
 	command := fmt.Sprintf("raftplay sim run --swarm --seed %d", seed)
 	if o.Unsafe {
 		command += " --unsafe"
+	}
+	if o.Live {
+		command += " --live"
 	}
 	for _, name := range o.bugs {
 		command += " --bug " + name

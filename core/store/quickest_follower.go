@@ -1,4 +1,4 @@
-package node
+package store
 
 import (
 	"encoding/binary"
@@ -7,11 +7,10 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	metapb "raftplay/core/pb/metapb/v1"
-	"raftplay/core/store"
 )
 
 // quickestFollowers knows, by region, which follower has been the first to confirm a read. Of three voters, the leader and one follower
-// are a quorum, so the other follower can be asked later. The sender forgets all of it after each holdPeriod and with each write, which
+// are a quorum, so the other follower can be asked later. The outbox forgets all of it after each period and with each write, which
 // may keep that follower's disk busy.
 type quickestFollowers map[uint64]confirmationRace
 
@@ -22,7 +21,7 @@ type confirmationRace struct {
 }
 
 // readRound returns the round of a heartbeat, or of a response, that confirms reads.
-func readRound(m *store.Message, kind raftpb.MessageType) (round uint64, ok bool) {
+func readRound(m *Message, kind raftpb.MessageType) (round uint64, ok bool) {
 	if context := m.Raft.GetContext(); len(context) == 8 && m.Raft.GetType() == kind {
 		return binary.LittleEndian.Uint64(context), true
 	}
@@ -30,7 +29,7 @@ func readRound(m *store.Message, kind raftpb.MessageType) (round uint64, ok bool
 }
 
 // isSpare reports whether a heartbeat of a round goes to the follower that the leader does not need.
-func (q quickestFollowers) isSpare(m *store.Message, round uint64, region *metapb.Region) bool {
+func (q quickestFollowers) isSpare(m *Message, round uint64, region *metapb.Region) bool {
 	peers := region.GetPeers()
 	if len(peers) != 3 || region.GetJoint() || slices.ContainsFunc(peers, isNoVoter) {
 		return false
@@ -45,7 +44,7 @@ func (q quickestFollowers) isSpare(m *store.Message, round uint64, region *metap
 func isNoVoter(p *metapb.Peer) bool { return p.GetRole() != metapb.PeerRole_PEER_ROLE_VOTER }
 
 // observe takes a message that the store has accepted.
-func (q quickestFollowers) observe(m *store.Message) {
+func (q quickestFollowers) observe(m *Message) {
 	round, confirms := readRound(m, raftpb.MsgHeartbeatResp)
 	if !confirms {
 		return

@@ -1,0 +1,162 @@
+package store
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+)
+
+// One chunk at a time is easy to watch, but leaves a long link idle, and repeating it after a timeout floods a slow one. With a
+// SnapshotWindowBytes, a transfer goes like this instead (go-back-N):
+//
+//   - The first chunk is small, and is repeated until the receiver gives the snapshot its turn.
+//   - Then chunks are in flight up to the window, or one at a time to a receiver of version 0.2 or earlier.
+//   - They are sent again only if the receiver reports a gap. After a timeout, the sender asks with a probe, which has no pairs.
+
+// sendWindow has the chunks from snapshotSender.chunk on that were ever sent.
+type sendWindow struct {
+	unacked []sentChunk
+	// round counts how often the sender has gone back to the first of them. Since then it has sent inFlight of them, with these bytes.
+	round    uint32
+	inFlight int
+	bytes    uint64
+	// open is set once the receiver has said that it reports gaps.
+	open bool
+}
+
+type sentChunk struct {
+	next  []byte // the first key after it; nil for the last chunk
+	bytes uint64
+}
+
+const (
+	// probeBytesMax limits what is repeated while no answer comes: a snapshot's first chunk, and raft's probe for the end of a log.
+	probeBytesMax = 2 << 10
+	// chunksPerReadyMax bounds the work of one Ready for one snapshot. Each acknowledgement allows that many more.
+	chunksPerReadyMax = 4
+)
+
+func (s *Store) sendsWindows() bool { return s.cfg.Limits.SnapshotWindowBytes > 0 }
+
+// fillWindow queues as many chunks as the window allows.
+func (o *snapshotSender) fillWindow() error {
+	w, limits := &o.window, &o.peer.s.cfg.Limits
+	for range chunksPerReadyMax {
+		from, number := o.cursor, o.chunk+uint32(w.inFlight)
+		if w.inFlight > 0 {
+			if from = w.unacked[w.inFlight-1].next; from == nil || !w.open || w.bytes >= uint64(limits.SnapshotWindowBytes) {
+				return nil
+			}
+		}
+		limit := limits.SnapshotChunkBytes
+		if number == 0 {
+			limit = min(limit, probeBytesMax)
+		}
+		pairs, sent, err := o.readChunk(from, limit)
+		if err != nil {
+			return err
+		}
+		if number == 0 && sent.bytes > probeBytesMax {
+			pairs, sent = nil, sentChunk{next: pairs[0].GetKey()}
+		}
+		if w.inFlight == len(w.unacked) {
+			w.unacked = append(w.unacked, sent)
+		}
+		w.inFlight++
+		w.bytes += sent.bytes
+		o.queueChunk(&raftserverpb.SnapshotChunk{Number: number, Pairs: pairs, Last: sent.next == nil, BytesDone: o.bytesAcked + w.bytes})
+	}
+	return nil
+}
+
+// moveWindow handles an acknowledgement that does not end the transfer.
+func (o *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
+	w, p := &o.window, o.peer
+	switch acked := int64(ack.GetNext()) - int64(o.chunk); {
+	case ack.GetBusy():
+		o.attempts = 0
+		return
+	case ack.GetNext() == 0 && o.chunk > 0:
+		p.s.endSnapshot(o, "the receiver has lost its data")
+		return
+	case acked > 0 && acked <= int64(len(w.unacked)) && w.unacked[acked-1].next != nil:
+		for _, sent := range w.unacked[:acked] {
+			o.chunk, o.cursor, o.bytesAcked = o.chunk+1, sent.next, o.bytesAcked+sent.bytes
+			if w.inFlight > 0 {
+				w.inFlight, w.bytes = w.inFlight-1, w.bytes-sent.bytes
+			}
+		}
+		w.unacked, w.open = w.unacked[acked:], ack.GetReportsGaps()
+		o.idleTicks, o.attempts = 0, 0
+		if o.estimated {
+			o.bytesTotal, o.estimated = max(p.sizeBytes(), o.bytesAcked+w.bytes), p.size.scanning()
+		}
+		o.report(SnapshotSending, "")
+	}
+	if ack.GetGap() && ack.GetRound() == w.round {
+		w.goBack()
+	}
+	o.sendDue = true
+	p.afterStep()
+}
+
+func (w *sendWindow) goBack() { w.round, w.inFlight, w.bytes = w.round+1, 0, 0 }
+
+// probeWindow reacts to an election timeout without progress.
+func (o *snapshotSender) probeWindow() {
+	if w := &o.window; w.open {
+		o.queueChunk(&raftserverpb.SnapshotChunk{Number: o.chunk + uint32(w.inFlight), Probe: true, BytesDone: o.bytesAcked})
+	} else {
+		w.goBack()
+	}
+}
+
+// ReportSnapshotTraffic notifies the store that parts of chunks are crossing the link to or from another store. On a slow link, one
+// chunk can take longer than any timeout.
+func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
+	for _, o := range s.snapshots.active {
+		if outgoing && o.to.GetStoreId() == storeID {
+			o.idleTicks, o.attempts = 0, 0
+		}
+	}
+	for _, p := range s.receivers.peers {
+		if in := p.incoming.receiver; !outgoing && in.envelope.FromStore == storeID {
+			in.idleTicks = 0
+		}
+	}
+}
+
+// withoutLargeProbe takes the entries out of a large append with which raft looks for the end of a follower's log. Raft repeats it after
+// each heartbeat, and an empty one gets the same answer.
+func (p *peer) withoutLargeProbe(m *raftpb.Message) *raftpb.Message {
+	if !p.s.sendsWindows() || entryBytes(m) <= min(probeBytesMax, p.s.cfg.Limits.SnapshotChunkBytes) {
+		return m
+	}
+	if progress := p.progress(m.GetTo()); progress == nil || progress.State != tracker.StateProbe {
+		return m
+	}
+	return &raftpb.Message{Type: m.Type, To: m.To, From: m.From, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit}
+}
+
+// snapshotReceivers has the peers with an incoming snapshot, in the order of their first chunks. It is the turn of the first
+// SnapshotsReceivingMax. The others have one chunk, and ask for no second.
+type snapshotReceivers struct{ peers []*peer }
+
+func (r *snapshotReceivers) add(p *peer) { r.peers = append(r.peers, p) }
+
+// remove passes a peer's turn on.
+func (r *snapshotReceivers) remove(p *peer) {
+	at, turns := slices.Index(r.peers, p), p.s.cfg.Limits.SnapshotsReceivingMax
+	r.peers = slices.Delete(r.peers, at, at+1)
+	if at < turns && turns <= len(r.peers) {
+		r.peers[turns-1].markDirty()
+	}
+}
+
+func (r *snapshotReceivers) waits(p *peer) bool {
+	turns := p.s.cfg.Limits.SnapshotsReceivingMax
+	return turns > 0 && slices.Index(r.peers, p) >= turns
+}
