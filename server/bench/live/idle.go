@@ -32,7 +32,7 @@ func measureIdleAndStart(ctx context.Context, p plan) error {
 		return err
 	}
 	time.Sleep(idleTime)
-	kib, err := idle.residentKiB()
+	kib, err := idle.memoryKiB("VmRSS")
 	if err != nil {
 		return err
 	}

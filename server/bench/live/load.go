@@ -65,17 +65,42 @@ func (p plan) load(ctx context.Context, endpoints []string, clients string, read
 	return all, nil
 }
 
-// compareWithEtcd measures raftplay and etcd in turn, so that each has the machine for itself.
+// loadNewCluster measures puts and gets on a new cluster.
+func (p plan) loadNewCluster(ctx context.Context) ([]result, error) {
+	s, err := openStores(ctx, p.raftplay)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	return p.load(ctx, s.endpoints, p.clients, "0", "100")
+}
+
 func compareWithEtcd(ctx context.Context, p plan) error {
+	if p.etcd == "" {
+		return compare(ctx, p, "etcd", nil)
+	}
+	return compare(ctx, p, "etcd", func(ctx context.Context) ([]result, error) {
+		return measure(ctx, p.etcd, "--clients", p.clients, "--seconds", fmt.Sprint(p.length.Seconds()))
+	})
+}
+
+func compareWithEarlier(ctx context.Context, p plan) error {
+	fmt.Println()
+	if p.earlier == "" {
+		fmt.Println("Without -earlier, no earlier version is measured.")
+		return nil
+	}
+	earlier := p
+	earlier.raftplay = p.earlier
+	return compare(ctx, p, "earlier", earlier.loadNewCluster)
+}
+
+// compare measures raftplay and another system, which may be nil, in turn, so that each has the machine for itself.
+func compare(ctx context.Context, p plan, name string, other func(context.Context) ([]result, error)) error {
 	ours, theirs := map[string][]result{}, map[string][]result{}
 	var order []result
 	for round := range p.rounds {
-		s, err := openStores(ctx, p.raftplay)
-		if err != nil {
-			return err
-		}
-		figures, err := p.load(ctx, s.endpoints, p.clients, "0", "100")
-		s.close()
+		figures, err := p.loadNewCluster(ctx)
 		if err != nil {
 			return err
 		}
@@ -85,10 +110,10 @@ func compareWithEtcd(ctx context.Context, p plan) error {
 		if round == 0 {
 			order = figures
 		}
-		if p.etcd == "" {
+		if other == nil {
 			continue
 		}
-		figures, err = measure(ctx, p.etcd, "--clients", p.clients, "--seconds", fmt.Sprint(p.length.Seconds()))
+		figures, err = other(ctx)
 		if err != nil {
 			return err
 		}
@@ -98,10 +123,10 @@ func compareWithEtcd(ctx context.Context, p plan) error {
 	}
 	fmt.Printf("Three stores and the clients on this machine, with synced writes of 128-byte values; medians of %d rounds.\n\n", p.rounds)
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "op\tclients\traftplay/s\tp50\tp99\tetcd/s\tp50\tp99\tratio\t")
+	fmt.Fprintln(table, "op\tclients\traftplay/s\tp50\tp99\t"+name+"/s\tp50\tp99\tratio\t")
 	for _, f := range order {
 		a := medians(ours[f.key()])
-		if p.etcd == "" {
+		if other == nil {
 			fmt.Fprintf(table, "%s\t%d\t%.0f\t%s\t%s\t\t\t\t\t\n", f.Op, f.Clients, a.PerSecond, millis(a.P50Micros), millis(a.P99Micros))
 			continue
 		}

@@ -3,19 +3,14 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
-
-	"raftplay/server/client"
 )
 
 const startTimeout = 30 * time.Second
@@ -80,15 +75,15 @@ func (p *process) stop() {
 	}
 }
 
-// residentKiB returns the resident memory of the process.
-func (p *process) residentKiB() (int, error) {
+// memoryKiB returns the resident memory of the process: VmRSS is the present one, and VmHWM its peak.
+func (p *process) memoryKiB(kind string) (int, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.command.Process.Pid))
 	if err != nil {
 		return 0, err
 	}
 	for line := range strings.Lines(string(status)) {
 		var kib int
-		if n, _ := fmt.Sscanf(line, "VmRSS: %d kB", &kib); n == 1 {
+		if n, _ := fmt.Sscanf(line, kind+": %d kB", &kib); n == 1 {
 			return kib, nil
 		}
 	}
@@ -114,78 +109,4 @@ func cpuTimeOf(pid string) time.Duration {
 	user, _ := strconv.Atoi(fields[11])
 	system, _ := strconv.Atoi(fields[12])
 	return time.Duration(user+system) * clockTick
-}
-
-// stores is a cluster of three store processes.
-type stores struct {
-	dir       string
-	peers     string
-	endpoints []string
-	processes []*process
-}
-
-// openStores starts three stores on free ports and waits until they serve.
-func openStores(ctx context.Context, raftplay string) (*stores, error) {
-	dir, err := os.MkdirTemp("", "raftplay-bench-")
-	if err != nil {
-		return nil, err
-	}
-	s := &stores{dir: dir}
-	var peers []string
-	for id := 1; id <= 3; id++ {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			s.close()
-			return nil, err
-		}
-		address := listener.Addr().String()
-		_ = listener.Close()
-		s.endpoints = append(s.endpoints, address)
-		peers = append(peers, fmt.Sprintf("%d=%s", id, address))
-	}
-	s.peers = strings.Join(peers, ",")
-	for id := 1; id <= 3; id++ {
-		p, err := s.startStore(raftplay, id)
-		if err != nil {
-			s.close()
-			return nil, err
-		}
-		s.processes = append(s.processes, p)
-	}
-	if err := s.ready(ctx); err != nil {
-		s.close()
-		return nil, err
-	}
-	return s, nil
-}
-
-func (s *stores) startStore(raftplay string, id int) (*process, error) {
-	p, err := start(raftplay, "store", "--id", fmt.Sprint(id), "--peers", s.peers, "--data-dir", filepath.Join(s.dir, fmt.Sprint(id)))
-	if err != nil {
-		return nil, err
-	}
-	if _, err := p.waitForLine("store "); err != nil {
-		p.stop()
-		return nil, err
-	}
-	return p, nil
-}
-
-// ready waits until the cluster has executed a command.
-func (s *stores) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	c, err := client.Open(client.Config{Endpoints: s.endpoints})
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return c.Put(ctx, []byte("bench"), []byte("ready"))
-}
-
-func (s *stores) close() {
-	for _, p := range s.processes {
-		p.stop()
-	}
-	_ = os.RemoveAll(s.dir)
 }

@@ -99,7 +99,7 @@ func (w *viewerCosts) measure(ctx context.Context, p plan, s *stores, page *proc
 	w.length += time.Since(began)
 	storesAfter, oneAfter, selfAfter := processor()
 	w.stores, w.page, w.self = w.stores+storesAfter-stores, w.page+oneAfter-one, w.self+selfAfter-self
-	kib, err := page.residentKiB()
+	kib, err := page.memoryKiB("VmRSS")
 	if err != nil {
 		return err
 	}
