@@ -214,7 +214,7 @@ func TestAStoreThatHasLostItsFolderIsRefusedByAClusterOfAnEarlierVersion(t *test
 	mustPut(t, m.client(1, 2, 3), "city", "Oslo")
 	m.kill(1, 2, 3)
 	for _, fs := range m.disks {
-		if err := fs.Remove("/store/stores.json"); err != nil { // earlier versions have none
+		if err := errors.Join(fs.Remove("/store/stores.json"), fs.Remove("/store/synced.json")); err != nil { // version 0.1 has neither
 			t.Fatal(err)
 		}
 	}
@@ -380,7 +380,7 @@ func TestAStoreWhoseIDBelongsToAnotherFolderIsNotReady(t *testing.T) {
 	m.mustServe(1, 2, 3)
 	mustPut(t, m.client(1, 2, 3), "city", "Oslo")
 	m.kill(3)
-	if err := m.disks[3].Remove("/store/stores.json"); err != nil { // it gets a new disk id
+	if err := errors.Join(m.disks[3].Remove("/store/stores.json"), m.disks[3].Remove("/store/synced.json")); err != nil { // it gets a new disk id
 		t.Fatal(err)
 	}
 	m.start(nil, 3)

@@ -24,7 +24,7 @@ type Survivor struct {
 // OpenSurvivor opens a store's data folder, and computes its recovery. With createMissing, key ranges without data get empty regions.
 // Apart from the count of its starts, the folder stays as it is until Recover is called.
 func OpenSurvivor(dir string, fs vfs.FS, createMissing bool, log *slog.Logger) (*Survivor, error) {
-	engine, err := disk.OpenExisting(disk.Options{Dir: dir, FS: fs, Log: log})
+	engine, err := disk.OpenExisting(disk.Options{Dir: dir, FS: fs, Salvage: true, Log: log})
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +60,9 @@ func (s *Survivor) plan(createMissing bool) (err error) {
 	return err
 }
 
+// Loss returns what the folder lacks, or nil. A store does not start with such a folder until it is recovered.
+func (s *Survivor) Loss() error { return s.disk.Loss() }
+
 // Peers returns the addresses that the store has saved of the others.
 func (s *Survivor) Peers() (StoreAddresses, error) {
 	roster, err := s.disk.Roster()
@@ -75,6 +78,9 @@ func (s *Survivor) Peers() (StoreAddresses, error) {
 // Recover makes the store the only one of a new cluster, and returns the cluster's id. If it is interrupted, the store does not start until
 // the recovery is repeated.
 func (s *Survivor) Recover() (clusterID uint64, err error) {
+	if err := s.disk.AcceptLoss(); err != nil {
+		return 0, err
+	}
 	if s.Recovery != nil {
 		if err := s.disk.Commit(s.Recovery.Batch, true); err != nil {
 			return 0, err

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -52,11 +53,20 @@ func newDataDir(o Options) (dataDir, error) {
 	return dataDir{vfs.Default, dir}, nil
 }
 
+func (f dataDir) path(name string) string { return f.fs.PathJoin(f.dir, name) }
+
+// wrapError adds the folder to an error, unless it names it already.
 func (f dataDir) wrapError(err error) error {
+	if err == nil || errors.Is(err, ErrNewerFormat) || errors.Is(err, ErrDataMissing) {
+		return err
+	}
 	if errors.Is(err, fs.ErrPermission) {
 		return errtext.Errorf(ErrPermission, "no permission for folder %s: %v", f.dir, err)
 	}
-	return fmt.Errorf("folder %s cannot be opened: %w", f.dir, classify(err))
+	if err = classify(err); errors.Is(err, ErrCorrupt) {
+		err = fmt.Errorf("%w; %s", err, f.replaceAdvice())
+	}
+	return fmt.Errorf("folder %s cannot be opened: %w", f.dir, err)
 }
 
 // create creates the folder if it does not exist, and refuses one that does not belong to a store. It does not change existing files.
@@ -107,6 +117,7 @@ func (f dataDir) checkContents() error {
 	if err != nil {
 		return f.wrapError(err)
 	}
+	slices.Sort(names)
 	unknown := ""
 	for _, name := range names {
 		switch name {
@@ -119,10 +130,14 @@ func (f dataDir) checkContents() error {
 			unknown = name
 		}
 	}
-	if unknown != "" {
-		return errtext.Errorf(ErrNotDataDir, "folder %s is not a store's: it is not empty (%s) and has no %s", f.dir, unknown, identityName)
+	if unknown == "" {
+		return nil
 	}
-	return nil
+	err = errtext.Errorf(ErrNotDataDir, "folder %s is not a store's: it is not empty (%s) and has no %s", f.dir, unknown, identityName)
+	if slices.Contains(names, storesName) || slices.Contains(names, syncedName) {
+		err = fmt.Errorf("%w; if a store has lost that file, %s", err, f.replaceAdvice())
+	}
+	return err
 }
 
 // lock reserves the folder for this process.
@@ -185,38 +200,43 @@ type identity struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksumLine returns the second line of a file, whose first line is JSON.
-func checksumLine(line []byte) string {
-	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum(line, castagnoli))
+// withChecksum returns the contents of a file, whose first line is JSON.
+func withChecksum(line []byte) []byte {
+	return fmt.Appendf(nil, "%s\ncrc32c %08x\n", line, crc32.Checksum(line, castagnoli))
 }
 
 // readFile decodes what writeFile has written, and returns whether there is such a file.
 func (f dataDir) readFile(name string, v any) (found bool, err error) {
-	path := f.fs.PathJoin(f.dir, name)
+	found, err = f.decodeFile(name, v)
+	return found, f.wrapError(err)
+}
+
+func (f dataDir) decodeFile(name string, v any) (found bool, err error) {
+	path := f.path(name)
 	file, err := f.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	if err != nil {
-		return false, f.wrapError(err)
+		return false, err
 	}
 	data, err := io.ReadAll(io.LimitReader(file, identityBytesMax))
 	if err := errors.Join(err, file.Close()); err != nil {
-		return false, f.wrapError(err)
+		return false, err
 	}
-	line, rest, _ := bytes.Cut(data, []byte("\n"))
+	line, _, _ := bytes.Cut(data, []byte("\n"))
 	// The format is checked first, because a newer one may have another checksum and other fields.
 	var head struct{ Format uint64 }
 	if err := json.Unmarshal(line, &head); err == nil && head.Format > FormatVersion {
 		return true, errtext.Errorf(ErrNewerFormat, "folder %s has format %d, and this version reads formats up to %d", f.dir, head.Format, FormatVersion)
 	}
-	if string(rest) != checksumLine(line) {
+	if !bytes.Equal(data, withChecksum(line)) {
 		err = errors.New("its checksum is wrong")
 	} else {
 		err = json.Unmarshal(line, v)
 	}
 	if err != nil {
-		return true, f.wrapError(fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err))
+		return true, fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err)
 	}
 	return true, nil
 }
@@ -227,7 +247,7 @@ func (f dataDir) writeFile(name string, v any) error {
 	if err != nil {
 		return err
 	}
-	return WriteFile(f.fs, f.dir, name, fmt.Appendf(nil, "%s\n%s", line, checksumLine(line)))
+	return WriteFile(f.fs, f.dir, name, withChecksum(line))
 }
 
 // WriteFile replaces a file atomically and durably. A crash may leave a temporary file, whose name ends in tempSuffix.

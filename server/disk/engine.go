@@ -3,13 +3,15 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"raftplay/core/engine"
-	"raftplay/server/internal/errtext"
 )
 
 // Engine is an engine.Engine on a disk. It is safe for concurrent use.
@@ -17,6 +19,9 @@ type Engine struct {
 	folder  *Folder
 	db      *pebble.DB
 	failure *failure
+	config  Options
+	// readOnly is set while the folder has a loss that has not been accepted.
+	readOnly bool
 	// synced are the options for commits that must be durable.
 	synced *pebble.WriteOptions
 	// options are those of db, and lastTable numbers the tables that are written for it; see ingest.go.
@@ -44,7 +49,7 @@ var (
 // It returns an error that says why it refuses a folder: the folder belongs to another cluster (ErrOtherCluster) or another store
 // (ErrOtherStore), has a newer format (ErrNewerFormat), is in use by a process (ErrInUse), is not a data folder (ErrNotDataDir),
 // has lost its data (ErrDataMissing), is a file (ErrNotDirectory), or cannot be accessed (ErrPermission). Errors of the disk itself
-// are ErrFull, ErrIO or ErrCorrupt.
+// are ErrFull, ErrIO or ErrCorrupt. A file that lacks something that was durable is an ErrCorrupt.
 func Open(o Options) (*Engine, error) {
 	if err := o.complete(); err != nil {
 		return nil, err
@@ -64,17 +69,15 @@ func Open(o Options) (*Engine, error) {
 
 // open opens a locked folder.
 func open(o Options, folder *Folder) (*Engine, error) {
-	f := folder.dataDir
-	id, found, err := f.ownIdentity(o)
-	if err == nil && !found {
-		id = identity{Format: FormatVersion, ClusterID: o.ClusterID, StoreID: o.StoreID}
-		err = folder.write(identityName, id)
+	_, _, err := folder.dataDir.ownIdentity(o)
+	if err == nil {
+		err = folder.Claim(o.ClusterID, o.StoreID)
 	}
 	if err != nil {
 		return nil, err
 	}
 	e := &Engine{
-		folder: folder, identity: id,
+		folder: folder, identity: folder.identity, config: o, readOnly: folder.loss != nil,
 		failure:   &failure{storeID: o.StoreID, log: o.Log},
 		synced:    pebble.Sync,
 		idRanges:  map[uint8]idRange{},
@@ -83,37 +86,59 @@ func open(o Options, folder *Folder) (*Engine, error) {
 	if o.WithoutSync {
 		e.synced = pebble.NoSync
 	}
-	opts := pebbleOptions(&o, &writeGuardFS{logAheadFS{f.fs}, e.failure}, folder.lock, e.failure)
-	// A store that started without its lost data could vote twice in a term, and would miss entries that it has acknowledged.
-	opts.ErrorIfNotExists = id.Starts > 0
+	if err := e.start(); err != nil {
+		_ = e.closeDB()
+		return nil, folder.dataDir.wrapError(err)
+	}
+	return e, nil
+}
+
+// start opens Pebble, and counts the start.
+func (e *Engine) start() (err error) {
+	d, recorder := e.folder.dataDir, &e.folder.recorder
+	logs := &logFS{FS: d.fs, spareBytesMax: 2*int64(e.config.MemTableBytes) + logAheadBytes}
+	guard := &writeGuardFS{recordingFS{logs, recorder}, e.failure}
+	opts := pebbleOptions(&e.config, guard, e.folder.lock, e.failure)
+	opts.ReadOnly = e.readOnly
+	// Pebble reports a manifest once the marker that names it is durable.
+	opts.EventListener.ManifestCreated = func(info pebble.ManifestCreateInfo) {
+		if info.Err != nil {
+			return
+		}
+		guard.write(func() error { return recorder.record(func(s *syncedState) { s.Manifest = uint64(info.FileNum) }) })
+	}
 	e.options = opts.Clone()
 	e.options.EnsureDefaults()
-	e.db, err = pebble.Open(f.dir, opts)
-	// The disk's first error explains more than Pebble's, which may be a consequence of it.
-	if reason := e.failure.reason(); reason != nil {
-		if err == nil {
-			_ = e.db.Close()
-		}
-		return nil, f.wrapError(reason)
+	e.db, err = pebble.Open(d.dir, opts)
+	switch _, isSystem := errors.AsType[syscall.Errno](err); {
+	case e.failure.reason() != nil: // it explains more than Pebble's error, which may be a consequence of it
+		return e.failure.reason()
+	case err != nil && (!isSystem || errors.Is(err, fs.ErrNotExist)): // Pebble does not call a missing or short table corrupt
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		return lost("%s", first)
+	case err != nil || e.readOnly:
+		return err
 	}
-	if errors.Is(err, pebble.ErrDBDoesNotExist) {
-		return nil, errtext.Errorf(ErrDataMissing, "folder %s has the identity of store %d, but its data is missing", f.dir, o.StoreID)
-	}
-	if err != nil {
-		return nil, f.wrapError(err)
-	}
-	if id.Starts == 0 {
+	if e.identity.Starts == 0 {
 		// Pebble writes its first log in the oldest format, which does not record what was synced. Corruption there would look like
 		// the torn end of the log, and everything after it would be dropped. A flush starts a log in the current format.
 		if err := e.checked(e.db.Flush()); err != nil {
-			return nil, errors.Join(f.wrapError(err), e.db.Close())
+			return err
 		}
 	}
 	e.identity.Starts++
-	if err := f.writeFile(identityName, e.identity); err != nil {
-		return nil, errors.Join(f.wrapError(fmt.Errorf("the incarnation cannot be saved: %w", err)), e.db.Close())
+	if err := e.folder.writeIdentity(e.identity); err != nil {
+		return fmt.Errorf("the incarnation cannot be saved: %w", err)
 	}
-	return e, nil
+	return recorder.start(d)
+}
+
+// closeDB closes Pebble, if it is open.
+func (e *Engine) closeDB() error {
+	if e.db == nil {
+		return nil
+	}
+	return e.db.Close()
 }
 
 // Incarnation counts how often the folder has been opened, including this time.
@@ -227,7 +252,7 @@ func (e *Engine) Close() error {
 		s.closeLocked()
 	}
 	e.mu.Unlock()
-	err := e.db.Close()
+	err := e.closeDB()
 	if reason := e.failure.reason(); reason != nil {
 		// Pebble's errors are consequences of this one, which callers already know.
 		err = nil

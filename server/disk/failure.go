@@ -187,14 +187,7 @@ func (s *writeGuardFS) Create(name string, category vfs.DiskWriteCategory) (vfs.
 
 // ReuseForWrite implements vfs.FS.
 func (s *writeGuardFS) ReuseForWrite(oldName, newName string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	renamed := false
-	return s.create(func() (vfs.File, error) {
-		if renamed { // and then not opened, because too many files were open
-			return s.FS.OpenReadWrite(newName, category)
-		}
-		renamed = true
-		return s.FS.ReuseForWrite(oldName, newName, category)
-	})
+	return s.create(func() (vfs.File, error) { return s.FS.ReuseForWrite(oldName, newName, category) })
 }
 
 // OpenReadWrite implements vfs.FS.

@@ -16,9 +16,13 @@ type Folder struct {
 	lock    *pebble.Lock
 	// identity is the folder's own when it was opened, or nothing in an empty folder.
 	identity identity
+	// loss is what the folder lacks, if it was opened with Options.Salvage.
+	loss     error
+	recorder syncRecorder
 
-	mu     sync.Mutex
-	closed bool
+	mu            sync.Mutex
+	closed        bool
+	rosterVersion uint64
 }
 
 // OpenFolder creates and locks a store's data folder. It uses the Options' Dir, FS, ClusterID, which may be 0, and StoreID, and refuses
@@ -36,9 +40,17 @@ func OpenFolder(o Options) (*Folder, error) {
 		return nil, err
 	}
 	f := &Folder{dataDir: d, lock: lock}
-	if f.identity, _, err = d.ownIdentity(o); err != nil {
+	found := false
+	if f.identity, found, err = d.ownIdentity(o); err == nil && found {
+		if err = f.verify(); o.Salvage && errors.Is(err, ErrCorrupt) {
+			f.loss, err = err, nil
+		}
+		err = d.wrapError(err)
+	}
+	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	f.recorder.state = syncedState{Identity: f.identity, RosterVersion: f.rosterVersion, Files: map[string]prefix{}}
 	return f, nil
 }
 
@@ -53,6 +65,7 @@ func (f *Folder) Close() error {
 		return nil
 	}
 	f.closed = true
+	f.recorder.close()
 	return f.lock.Close()
 }
 
@@ -101,17 +114,20 @@ type KnownStore struct {
 func (f *Folder) ReadRoster(storeID uint64) (Roster, error) {
 	var r Roster
 	found, err := f.dataDir.readFile(storesName, &r)
-	if err != nil {
+	if err != nil && (f.loss == nil || !errors.Is(err, ErrCorrupt)) {
 		return Roster{}, err
 	}
 	switch {
 	case found && r.Member && f.identity.ClusterID == 0:
-		return Roster{}, errtext.Errorf(ErrDataMissing, "folder %s is that of store %d, but its data is missing", f.dataDir.dir, r.StoreID)
+		return Roster{}, errtext.Errorf(ErrDataMissing, "folder %s is that of store %d, but its data is missing; %s", f.dataDir.dir, r.StoreID, f.dataDir.replaceAdvice())
 	case found && r.StoreID == storeID:
 		return r, nil
 	}
 	// The folder of an earlier version has data and no roster.
 	r = Roster{StoreID: storeID, DiskID: rand.Uint64()>>diskIDShift | 1, Member: f.identity.Starts > 0}
+	if f.loss != nil {
+		return r, nil
+	}
 	return r, f.WriteRoster(r)
 }
 
@@ -122,7 +138,7 @@ func (f *Folder) Claim(clusterID, storeID uint64) error {
 		return nil
 	}
 	id := identity{Format: FormatVersion, ClusterID: clusterID, StoreID: storeID}
-	if err := f.write(identityName, id); err != nil {
+	if err := f.write(func() error { return f.writeIdentity(id) }); err != nil {
 		return err
 	}
 	f.identity = id
@@ -132,20 +148,39 @@ func (f *Folder) Claim(clusterID, storeID uint64) error {
 // diskIDShift makes disk ids small enough for JavaScript.
 const diskIDShift = 16
 
+// rosterFile is a Roster on the disk.
+type rosterFile struct {
+	Roster
+	// Version grows with each write.
+	Version uint64 `json:"version"`
+}
+
 // WriteRoster replaces the roster durably. It fails once the folder is closed.
 func (f *Folder) WriteRoster(r Roster) error {
 	r.Format = FormatVersion
-	return f.write(storesName, r)
+	return f.write(func() error {
+		f.rosterVersion++
+		if err := f.dataDir.writeFile(storesName, rosterFile{r, f.rosterVersion}); err != nil {
+			return err
+		}
+		return f.recorder.record(func(s *syncedState) { s.RosterVersion = f.rosterVersion })
+	})
 }
 
-func (f *Folder) write(name string, v any) error {
+// writeIdentity replaces the identity durably.
+func (f *Folder) writeIdentity(id identity) error {
+	if err := f.dataDir.writeFile(identityName, id); err != nil {
+		return err
+	}
+	return f.recorder.record(func(s *syncedState) { s.Identity = id })
+}
+
+// write changes the folder, unless it is closed.
+func (f *Folder) write(change func() error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return ErrClosed
 	}
-	if err := f.dataDir.writeFile(name, v); err != nil {
-		return f.dataDir.wrapError(err)
-	}
-	return nil
+	return f.dataDir.wrapError(change())
 }

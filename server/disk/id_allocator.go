@@ -59,8 +59,10 @@ func (e *Engine) reserveIDs(kind uint8, n uint64) (first uint64, err error) {
 	next.Reserved = map[uint8]uint64{}
 	maps.Copy(next.Reserved, e.identity.Reserved)
 	next.Reserved[kind] = taken + n
-	if err := e.folder.dataDir.writeFile(identityName, next); err != nil {
-		return 0, e.failure.fail(fmt.Errorf("ids cannot be reserved: %w", err))
+	if !e.readOnly { // otherwise AcceptLoss writes it, before any id can be stored
+		if err := e.folder.writeIdentity(next); err != nil {
+			return 0, e.failure.fail(fmt.Errorf("ids cannot be reserved: %w", err))
+		}
 	}
 	e.identity = next
 	return taken + 1, nil

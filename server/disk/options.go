@@ -28,6 +28,10 @@ const (
 	bloomBitsPerKey  = 10
 	// memTablesMax is how many memtables may be in memory before writes are paused.
 	memTablesMax = 4
+	// manifestBytesMax is the size at which Pebble begins a new manifest. Its default is 128 MiB.
+	manifestBytesMax = 4 << 20
+	// pebbleFormat is fixed, so that a new version of Pebble does not change the format on the disk by itself.
+	pebbleFormat = pebble.FormatTableFormatV6
 )
 
 // Options configures an engine.
@@ -40,6 +44,8 @@ type Options struct {
 	Folder *Folder
 	// ClusterID and StoreID must be those that the folder belongs to. StoreID is at most StoreIDMax.
 	ClusterID, StoreID uint64
+	// Salvage opens a folder that has lost data, if the rest can be read; see Engine.Loss.
+	Salvage bool
 	// WithoutSync acknowledges writes that are not durable. It is a bug for tests, which must detect it.
 	WithoutSync bool
 	// CacheBytes is the size of the block cache; 0 means 8 MiB. It also uses what two memtables leave unused.
@@ -73,10 +79,11 @@ func (o *Options) complete() error {
 // pebbleOptions are tuned for a raft store: its log is appended, read once and truncated, while its data stays.
 func pebbleOptions(o *Options, fs vfs.FS, lock *pebble.Lock, f *failure) *pebble.Options {
 	opts := &pebble.Options{
-		FS:   fs,
-		Lock: lock,
-		// Fixed, so that a new version of Pebble does not change the format on the disk by itself.
-		FormatMajorVersion: pebble.FormatTableFormatV6,
+		FS:                  fs,
+		Lock:                lock,
+		FormatMajorVersion:  pebbleFormat,
+		MaxManifestFileSize: manifestBytesMax,
+		Cleaner:             noRecycling{},
 		// Pebble takes the memory of memtables out of the cache. Under load there are two: one is written, and one is flushed or kept for
 		// reuse. Without room for them, nothing is cached, and each get reads a table's whole filter and index.
 		CacheSize:    o.CacheBytes + 2*int64(o.MemTableBytes),

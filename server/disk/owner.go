@@ -49,6 +49,25 @@ func OpenExisting(o Options) (*Engine, error) {
 	return Open(o)
 }
 
+// Loss returns what a folder that was opened with Options.Salvage lacks, or nil. With a loss, the engine changes no file until AcceptLoss.
+func (e *Engine) Loss() error { return e.folder.loss }
+
+// AcceptLoss makes an engine with a Loss writable. The folder is still refused until SetClusterID has made it that of another cluster.
+// No other call may run meanwhile.
+func (e *Engine) AcceptLoss() error {
+	if !e.readOnly {
+		return nil
+	}
+	f := e.folder
+	f.recorder.state.LostIn = e.identity.ClusterID
+	if err := f.dataDir.writeFile(syncedName, f.recorder.state); err != nil {
+		return e.failure.fail(err)
+	}
+	_ = e.db.Close() // it has written nothing
+	e.readOnly = false
+	return e.checked(e.start())
+}
+
 // Owner returns the cluster and the store that the folder belongs to.
 func (e *Engine) Owner() (clusterID, storeID uint64) {
 	e.idMu.Lock()
@@ -79,7 +98,7 @@ func (e *Engine) SetClusterID(clusterID uint64) error {
 	defer e.idMu.Unlock()
 	next := e.identity
 	next.ClusterID = clusterID
-	if err := e.folder.dataDir.writeFile(identityName, next); err != nil {
+	if err := e.folder.writeIdentity(next); err != nil {
 		return e.failure.fail(err)
 	}
 	e.identity = next

@@ -233,6 +233,9 @@ func printRunning(out io.Writer, others []runningStore) {
 }
 
 func printConsequences(out io.Writer, s *cluster.Survivor) {
+	if loss := s.Loss(); loss != nil {
+		fmt.Fprintf(out, "The folder is damaged (%v).\nKeys may be missing or have earlier values. If an undamaged store is left, recover that one instead.\n\n", loss)
+	}
 	for _, missing := range s.Recovery.Missing {
 		fmt.Fprintf(out, "The store has no data of the keys from %s to %s, and no region will hold them: they cannot be read or written. If another\n"+
 			"store has them, recover that one too, and copy its keys with `raftplay ctl export` and `import`. --create-missing creates\n"+
@@ -253,12 +256,13 @@ func checkRecovery(s *cluster.Survivor, others []runningStore, force bool) error
 		}
 	}
 	majority := 2*running > len(others)+1 // without this store
-	needed := false
+	whole := s.Loss() == nil              // otherwise the store cannot be started
+	needed := !whole
 	for _, r := range s.Recovery.Regions {
 		alone := !r.Created && !slices.ContainsFunc(r.Region.GetPeers(), func(member *metapb.Peer) bool { return member.GetStoreId() != s.StoreID })
 		needed = needed || !alone
 		majority = majority || !r.Created && !alone && region.HasQuorum(r.Region, func(id uint64) bool {
-			return id == s.StoreID || slices.ContainsFunc(others, func(other runningStore) bool { return other.id == id && other.runs })
+			return id == s.StoreID && whole || slices.ContainsFunc(others, func(other runningStore) bool { return other.id == id && other.runs })
 		})
 	}
 	switch {
@@ -267,6 +271,8 @@ func checkRecovery(s *cluster.Survivor, others []runningStore, force bool) error
 			"that are missing", s.StoreID)
 	case !needed:
 		return fmt.Errorf("nothing was changed: store %d is the only member of its regions already, so start it", s.StoreID)
+	case majority && !force && !whole:
+		return fmt.Errorf("nothing was changed: a majority still runs, so replace store %d instead, or use --force to create a second cluster", s.StoreID)
 	case majority && !force:
 		return fmt.Errorf("nothing was changed: a majority still runs or would run with store %d, so start it instead, or use --force "+
 			"to create a second cluster", s.StoreID)
