@@ -8,4 +8,6 @@
 // The first error of the disk stops the engine (failure.go). From then on every call returns that error, and nothing more is
 // written: the next Open finds what a crash at that moment would have left. So a store never acknowledges a write that its disk
 // may have lost.
+//
+// The space of deleted and overwritten keys is freed in the background (reclaim.go).
 package disk

@@ -20,6 +20,8 @@ type Engine struct {
 	db      *pebble.DB
 	failure *failure
 	config  Options
+	// reclaimer is nil until the engine is writable.
+	reclaimer *reclaimer
 	// readOnly is set while the folder has a loss that has not been accepted.
 	readOnly bool
 	// synced are the options for commits that must be durable.
@@ -130,11 +132,15 @@ func (e *Engine) start() (err error) {
 	if err := e.folder.writeIdentity(e.identity); err != nil {
 		return fmt.Errorf("the incarnation cannot be saved: %w", err)
 	}
+	e.reclaimer = startReclaimer(e, logs)
 	return recorder.start(d)
 }
 
 // closeDB closes Pebble, if it is open.
 func (e *Engine) closeDB() error {
+	if e.reclaimer != nil {
+		e.reclaimer.stop()
+	}
 	if e.db == nil {
 		return nil
 	}
@@ -174,6 +180,10 @@ func (e *Engine) Commit(b *engine.Batch, sync bool) error {
 		return err
 	}
 	defer e.release()
+	if e.readOnly {
+		return e.Loss()
+	}
+	defer e.reclaimer.note(b)
 	if len(b.Copies()) > 0 {
 		return e.ingest(b)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -109,13 +110,14 @@ type snapshot struct {
 	e *Engine
 	// frozen is nil if the snapshot is closed or the engine had stopped before. The engine's mu guards it.
 	frozen *pebble.Snapshot
+	taken  time.Time
 }
 
 // Snapshot implements engine.Snapshotter in constant time. Until the snapshot is closed, the disk keeps everything that it contains.
 // Any goroutine may read it, but it must not be closed during a read. Reading a snapshot of an engine that has stopped returns the
 // error that stopped it.
 func (e *Engine) Snapshot() engine.Snapshot {
-	s := &snapshot{e: e}
+	s := &snapshot{e: e, taken: time.Now()}
 	if e.acquire() != nil {
 		return s
 	}
@@ -125,6 +127,16 @@ func (e *Engine) Snapshot() engine.Snapshot {
 	defer e.mu.Unlock()
 	e.snapshots[s] = struct{}{}
 	return s
+}
+
+// oldestSnapshot returns the age of the oldest open snapshot.
+func (e *Engine) oldestSnapshot() (age time.Duration, found bool) {
+	e.mu.RLock()
+	defer e.mu.RUnlock()
+	for s := range e.snapshots {
+		age = max(age, time.Since(s.taken))
+	}
+	return age, len(e.snapshots) > 0
 }
 
 // Get implements engine.Reader.
