@@ -46,7 +46,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	server/classroom/internal/(share/nats|room/votes_table)
 	server/client/(client|export|keyvalue|health)
 	server/cluster/(admission|config|registry|store|survivor)
-	server/disk/(data_dir|folder|id_allocator|options|owner)
+	server/disk/(data_dir|folder|id_allocator|options|owner|verify)
 	server/gateway/recording
 	server/health/health
 	server/node/(config|export|prometheus|region_monitor)

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"raftplay/core/engine"
 	"raftplay/core/engine/enginetest"
 )
 
@@ -208,6 +209,29 @@ func TestAFolderWithAnyDamagedFileHasEverythingOrIsRefusedUnchanged(t *testing.T
 	}
 	if refusals < 100 {
 		t.Errorf("%d folders were refused: the test covers too little", refusals)
+	}
+}
+
+// Pebble records an ingestion in the manifest, or in a log of its own if a memtable has keys of its range.
+func TestAnIngestedCopyIsNotLostWithADamagedFile(t *testing.T) {
+	for _, to := range []string{"b", "z"} {
+		disk := vfs.NewCrashableMem()
+		e := mustOpen(t, options(disk))
+		mustCommit(t, e, true, "~a", "1", "~aa", "2", "y", "3")
+		before, b := imageOf(t, disk), &engine.Batch{}
+		c := e.StartCopy([]byte("~"), []byte("a"), []byte(to))
+		b.Copy(c)
+		check(t, e.Commit(b, true))
+		files, p := imageOf(t, disk), promises{keys: len(enginetest.Pairs(t, e))}
+		c.Source.Close()
+		if p.keys <= 3 || p.isRefused(t, "no damage", files) {
+			t.Fatalf("the folder has %d keys, or is refused without damage", p.keys)
+		}
+		for name := range files.without(identityName) {
+			for damage, damaged := range files.damages(name, []image{before}) {
+				p.isRefused(t, name+" is "+damage, damaged)
+			}
+		}
 	}
 }
 
