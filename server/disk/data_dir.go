@@ -2,6 +2,8 @@ package disk
 
 import (
 	"bytes"
+	"encoding/binary"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -200,9 +202,16 @@ type identity struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// withChecksum returns the contents of a file, whose first line is JSON.
+// withChecksum appends the second line of a file to the first, which is JSON.
 func withChecksum(line []byte) []byte {
-	return fmt.Appendf(nil, "%s\ncrc32c %08x\n", line, crc32.Checksum(line, castagnoli))
+	return append(appendHex(append(line, "\ncrc32c "...), uint64(crc32.Checksum(line, castagnoli)), 4), '\n')
+}
+
+// appendHex appends the lowest bytes of a number.
+func appendHex(text []byte, number uint64, bytes int) []byte {
+	var all [8]byte
+	binary.BigEndian.PutUint64(all[:], number)
+	return hex.AppendEncode(text, all[len(all)-bytes:])
 }
 
 // readFile decodes what writeFile has written, and returns whether there is such a file.
@@ -230,7 +239,7 @@ func (f dataDir) decodeFile(name string, v any) (found bool, err error) {
 	if err := json.Unmarshal(line, &head); err == nil && head.Format > FormatVersion {
 		return true, errtext.Errorf(ErrNewerFormat, "folder %s has format %d, and this version reads formats up to %d", f.dir, head.Format, FormatVersion)
 	}
-	if !bytes.Equal(data, withChecksum(line)) {
+	if !bytes.Equal(data, withChecksum(slices.Clone(line))) {
 		err = errors.New("its checksum is wrong")
 	} else {
 		err = json.Unmarshal(line, v)

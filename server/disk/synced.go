@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"hash/crc32"
+	"slices"
 	"strings"
 	"sync"
 
@@ -30,8 +32,21 @@ type syncedState struct {
 
 // prefix describes the beginning of a file. Its length alone would prove nothing, because a log is longer than its content.
 type prefix struct {
-	Bytes int64  `json:"bytes"`
-	CRC   uint32 `json:"crc32c"`
+	Bytes int64
+	CRC   uint32
+}
+
+// MarshalText implements encoding.TextMarshaler. The text has a fixed length.
+func (p prefix) MarshalText() ([]byte, error) { return p.appendTo(nil), nil }
+
+func (p prefix) appendTo(text []byte) []byte {
+	return appendHex(append(appendHex(text, uint64(p.Bytes), 8), ' '), uint64(p.CRC), 4)
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (p *prefix) UnmarshalText(text []byte) error {
+	_, err := fmt.Sscanf(string(text), "%x %x", &p.Bytes, &p.CRC)
+	return err
 }
 
 // Write extends the prefix.
@@ -48,15 +63,16 @@ type syncRecorder struct {
 	state syncedState
 	// file is nil until the engine is open. Meanwhile, the state of the previous start stays on the disk.
 	file vfs.File
-	// lineBytes is the longest line of JSON so far. Shorter ones are padded.
-	lineBytes int
+	// line is the state as JSON, with room for the checksum after it. It is padded, so that the file never has to shrink.
+	line []byte
 }
 
 // start replaces the state of the previous start.
 func (r *syncRecorder) start(d dataDir) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := WriteFile(d.fs, d.dir, syncedName, r.encode()); err != nil {
+	r.encode()
+	if err := WriteFile(d.fs, d.dir, syncedName, withChecksum(slices.Clone(r.line))); err != nil {
 		return err
 	}
 	r.file, err = d.fs.OpenReadWrite(d.path(syncedName), vfs.WriteCategoryUnspecified)
@@ -68,18 +84,34 @@ func (r *syncRecorder) record(change func(*syncedState)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change(&r.state)
-	if r.file == nil {
-		return nil
-	}
-	_, err := r.file.WriteAt(r.encode(), 0)
-	return err
+	r.encode()
+	return r.write()
 }
 
-// encode returns the state in the format of dataDir.readFile.
-func (r *syncRecorder) encode() []byte {
+// recordPrefix is record for a file's prefix. Each commit waits for it, and encoding the whole state would add a tenth to a fast disk's sync.
+func (r *syncRecorder) recordPrefix(name string, p prefix) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.state.Files[name] = p
+	if _, value, found := bytes.Cut(r.line, []byte(`"`+name+`":"`)); found {
+		p.appendTo(value[:0])
+	} else {
+		r.encode()
+	}
+	return r.write()
+}
+
+func (r *syncRecorder) encode() {
 	line, _ := json.Marshal(&r.state) // it has only numbers and strings
-	r.lineBytes = max(r.lineBytes, len(line))
-	return withChecksum(append(line, bytes.Repeat([]byte(" "), r.lineBytes-len(line))...))
+	padding := bytes.Repeat([]byte(" "), max(0, len(r.line)-len(line)))
+	r.line = slices.Grow(append(line, padding...), len(withChecksum(nil)))
+}
+
+func (r *syncRecorder) write() (err error) {
+	if r.file != nil {
+		_, err = r.file.WriteAt(withChecksum(r.line), 0)
+	}
+	return err
 }
 
 // close makes the state durable. If that fails, an earlier one remains, which is also true.
@@ -124,7 +156,7 @@ func (s recordingFS) Open(path string, opts ...vfs.OpenOption) (vfs.File, error)
 	return s.FS.Open(path, opts...)
 }
 
-// Remove implements vfs.FS. The next sync writes the change: only files that Pebble still needs are verified.
+// Remove implements vfs.FS. The change need not be written at once: only files that Pebble still needs are verified.
 func (s recordingFS) Remove(path string) error {
 	s.recorder.mu.Lock()
 	delete(s.recorder.state.Files, s.PathBase(path))
@@ -158,5 +190,5 @@ func (f *recordedFile) record(syncErr error) error {
 	if syncErr != nil {
 		return syncErr
 	}
-	return f.recorder.record(func(s *syncedState) { s.Files[f.name] = f.written })
+	return f.recorder.recordPrefix(f.name, f.written)
 }
