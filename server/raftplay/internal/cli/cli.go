@@ -35,7 +35,7 @@ type Program struct {
 	Site fs.FS
 	// Hint is a line that `raftplay serve` prints below its address, or "".
 	Hint string
-	// BeforeServing is called by the commands that run until they are stopped, and may replace Stdout and Stderr. It is nil in a
+	// BeforeServing is called by BeginServing, and may replace Stdout and Stderr. It is nil in a
 	// process that is not the program's own.
 	BeforeServing func()
 
@@ -72,11 +72,13 @@ func (p *Program) Schedule(job func(ctx context.Context) error) error {
 
 // Execute runs a command line until it is done or ctx is canceled, prints its error, and returns the exit code.
 func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []string) int {
+	result := &resultWriter{to: p.Stdout}
+	p.Stdout = result
 	err := Usage(p.parse(root, args))
 	if err == nil && p.job != nil {
 		err = p.job(ctx)
 	}
-	if err != nil && !errors.Is(err, ErrPrinted) {
+	if err = result.outcome(err); err != nil && !errors.Is(err, ErrPrinted) {
 		p.Warnf("%v", err)
 	}
 	return ExitCode(err)

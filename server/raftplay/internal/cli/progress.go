@@ -29,6 +29,9 @@ func (p *Program) Progress() *Progress {
 
 // IsTerminal reports whether an input or output of the program is a terminal.
 func IsTerminal(stream any) bool {
+	if result, ok := stream.(*resultWriter); ok {
+		stream = result.to
+	}
 	file, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }

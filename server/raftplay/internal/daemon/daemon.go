@@ -47,9 +47,7 @@ type Daemon struct {
 // started. It may be stopped while it starts.
 func (f *Flags) Schedule(p *cli.Program, start func(context.Context, *Daemon) error) error {
 	return p.Schedule(func(ctx context.Context) (err error) {
-		if p.BeforeServing != nil {
-			p.BeforeServing()
-		}
+		p.BeginServing()
 		d := &Daemon{Program: p, Log: Logger(p, f.level), Metrics: prometheus.NewRegistry(), failed: make(chan error, 1)}
 		d.Metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 		if d.Tokens, err = f.ReadTokens(d.Log); err != nil {
