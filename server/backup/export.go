@@ -71,12 +71,13 @@ func (e *exporter) copyRegion() error {
 	if err == nil {
 		_, err = e.scratch.Seek(0, io.SeekStart)
 	}
-	if err == nil {
-		_, err = io.Copy(e.out, e.scratch)
-	}
 	e.totals.Regions++
 	e.totals.Keys += e.section.keys
 	e.section = nil
-	e.progress(e.totals)
+	const partBytes = 64 << 10 // out may be a slow pipe
+	for copied := int64(partBytes); err == nil && copied == partBytes; {
+		copied, err = io.Copy(e.out, io.LimitReader(e.scratch, partBytes))
+		e.progress(e.totals)
+	}
 	return err
 }

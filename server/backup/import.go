@@ -47,10 +47,17 @@ func Import(ctx context.Context, c *client.Client, in io.Reader, overwrite bool,
 	writers.SetLimit(batchesMax)
 	var batch []*raftcmdpb.Pair
 	batchBytes := 0
-	send := func(pairs []*raftcmdpb.Pair) { writers.Go(func() error { return i.write(ctx, pairs) }) }
+	window := newWindow()
+	send := func(pairs []*raftcmdpb.Pair) {
+		done := window.take(batchBytes)
+		writers.Go(func() error {
+			defer done()
+			return i.write(ctx, pairs)
+		})
+	}
 	_, _, err := Read(in, func(key, value []byte) error {
 		size := len(key) + len(value)
-		if len(batch) == batchKeysMax || len(batch) > 0 && batchBytes+size > batchBytesMax {
+		if len(batch) == batchKeysMax || len(batch) > 0 && batchBytes+size > window.batchBytes() {
 			send(batch)
 			batch, batchBytes = nil, 0
 		}

@@ -25,7 +25,8 @@ type Config struct {
 	// Token returns the token that is sent with a new call or stream, as `authorization: Bearer <token>`. With nil or "", none is sent.
 	Token func() string
 
-	// AttemptTimeout is how long a store may take to respond before another one is tried. Default: 2 s.
+	// AttemptTimeout is how long a store may take to respond before another one is tried. Default: 2 s. It doubles each time that
+	// a large command or response runs out of it, because the link may only be slow.
 	AttemptTimeout time.Duration
 	// ConnectTimeout is how long a store may take to accept a connection and describe itself. Default: 2 s.
 	ConnectTimeout time.Duration
@@ -154,12 +155,13 @@ func (c *Client) connTo(address string) (*storeConn, error) {
 	case len(c.conns) >= connsMax:
 		return nil, fmt.Errorf("connections to %d addresses are open already", len(c.conns))
 	}
-	conn, err := c.dial(address)
-	if err != nil {
+	s := &storeConn{c: c, address: address, slots: make(chan struct{}, c.cfg.InFlightMax)}
+	var err error
+	if s.conn, err = s.dial(); err != nil {
 		return nil, fmt.Errorf("%s: %w", address, err)
 	}
-	c.conns[address] = &storeConn{c: c, address: address, conn: conn, slots: make(chan struct{}, c.cfg.InFlightMax)}
-	return c.conns[address], nil
+	c.conns[address] = s
+	return s, nil
 }
 
 // connsMax bounds the connections. Those to old addresses of stores stay open.

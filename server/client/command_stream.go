@@ -165,8 +165,6 @@ func (s *commandStream) write(ctx context.Context) error {
 			if s.takesMore.Load() {
 				runtime.Gosched() // callers that are ready to run add their commands
 			}
-		case <-s.waiting.Due():
-			s.expire(time.Now())
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -197,6 +195,18 @@ func (s *commandStream) complete(in *rpcpb.StreamResponse) {
 	if waited {
 		c.response = in.GetResponse()
 		c.done <- struct{}{}
+	}
+}
+
+// timeOut serves the deadlines until ctx is done. The writer cannot: it blocks while the store does not read.
+func (s *commandStream) timeOut(ctx context.Context) {
+	for {
+		select {
+		case <-s.waiting.Due():
+			s.expire(time.Now())
+		case <-ctx.Done():
+			return
+		}
 	}
 }
 

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -14,11 +16,14 @@ import (
 )
 
 // Export passes the region that holds a key, and then its pairs, to receive. All of them are from one point in the region's log, which is
-// not before the start of the call. If the store fails, Export starts over until ctx ends: receive then gets the region again, and
-// must discard the pairs that it has. Export returns an error of receive at once.
+// not before the start of the call. If the store fails or falls silent, Export starts over until ctx ends: receive then gets the region
+// again, and must discard the pairs that it has. Export returns an error of receive at once.
 func (c *Client) Export(ctx context.Context, key []byte, receive func(*rpcpb.ExportResponse) error) error {
-	for {
-		final, err := c.exportOnce(ctx, key, receive)
+	for doublings := 0; ; {
+		final, err := c.exportOnce(ctx, key, c.cfg.AttemptTimeout<<doublings, receive)
+		if errors.Is(err, errNoAnswer) {
+			doublings = min(doublings+1, doublingsMax) // its disk may only be slow
+		}
 		if err == nil || final || isPermanent(err) {
 			return err
 		}
@@ -29,7 +34,7 @@ func (c *Client) Export(ctx context.Context, key []byte, receive func(*rpcpb.Exp
 }
 
 // exportOnce also reports whether the outcome is final.
-func (c *Client) exportOnce(ctx context.Context, key []byte, receive func(*rpcpb.ExportResponse) error) (final bool, err error) {
+func (c *Client) exportOnce(ctx context.Context, key []byte, patience time.Duration, receive func(*rpcpb.ExportResponse) error) (final bool, err error) {
 	// This finds the leader, and waits until there is one.
 	if _, _, err := c.readRegion(ctx, &raftcmdpb.RequestHeader{ReadMode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX}, nil, &raftcmdpb.Request{
 		Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}); err != nil {
@@ -46,13 +51,22 @@ func (c *Client) exportOnce(ctx context.Context, key []byte, receive func(*rpcpb
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := rpcpb.NewCommandServiceClient(conn.conn).Export(ctx, &rpcpb.ExportRequest{Key: key})
-	if err != nil {
-		return false, describeRPCError(address, err)
+	var stream grpc.ServerStreamingClient[rpcpb.ExportResponse]
+	if err := conn.openInTime(cancel, func() (err error) {
+		stream, err = rpcpb.NewCommandServiceClient(conn.conn).Export(ctx, &rpcpb.ExportRequest{Key: key})
+		return err
+	}); err != nil {
+		return false, err
 	}
 	for {
-		response, err := stream.Recv()
+		var response *rpcpb.ExportResponse
+		err := conn.whileDataArrives(patience, func() (err error) {
+			response, err = stream.Recv()
+			return err
+		})
 		switch {
+		case errors.Is(err, errNoAnswer):
+			return false, err
 		case errors.Is(err, io.EOF):
 			return true, nil
 		case status.Code(err) == codes.Unimplemented:
@@ -62,6 +76,26 @@ func (c *Client) exportOnce(ctx context.Context, key []byte, receive func(*rpcpb
 		}
 		if err := receive(response); err != nil {
 			return true, err
+		}
+	}
+}
+
+// pingBytesMax is more than the pings of an idle connection amount to.
+const pingBytesMax = 512
+
+// whileDataArrives waits for receive, however long that takes, unless no data arrives for patience. The caller must then make receive return.
+func (s *storeConn) whileDataArrives(patience time.Duration, receive func() error) error {
+	result := make(chan error, 1)
+	go func() { result <- receive() }()
+	for {
+		before := s.bytesRead.Load()
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(patience):
+			if s.bytesRead.Load()-before <= pingBytesMax {
+				return s.noAnswer(patience)
+			}
 		}
 	}
 }

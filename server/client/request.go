@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
@@ -84,7 +87,14 @@ type requestRunner struct {
 	failedStore uint64         // the store that the last attempt failed on
 	guesses     int            // attempts on a member chosen at random since the last discovery
 	ctxErr      error          // of the caller's context, once it has ended
+	doublings   int            // of AttemptTimeout
 }
+
+const (
+	// largeBytes is the size from which a slow link may be why an attempt times out.
+	largeBytes   = 16 << 10
+	doublingsMax = 6
+)
 
 // attempt sends the command once and evaluates the response.
 func (r *requestRunner) attempt(ctx context.Context) retryDecision {
@@ -110,13 +120,16 @@ func (r *requestRunner) attempt(ctx context.Context) retryDecision {
 	if err != nil {
 		return r.handleAttemptError(ctx, err)
 	}
-	timeout := r.c.cfg.AttemptTimeout
+	timeout, readBefore := r.c.cfg.AttemptTimeout<<r.doublings, conn.bytesRead.Load()
 	if deadline, has := ctx.Deadline(); has {
 		timeout = max(min(timeout, time.Until(deadline)), time.Millisecond)
 	}
 	response, sent, err := conn.call(ctx, r.withHeader(route.region), timeout)
 	if err == nil {
 		return r.handleResponse(route, storeID, response)
+	}
+	if sent && errors.Is(err, errNoAnswer) && int64(proto.Size(r.req))+conn.bytesRead.Load()-readBefore >= largeBytes {
+		r.doublings = min(r.doublings+1, doublingsMax)
 	}
 	r.uncertain = r.uncertain || sent && raftcmdpb.IsWriteOrAdmin(r.req)
 	r.markStoreFailed(route, storeID)

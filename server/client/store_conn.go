@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -18,6 +19,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/internal/dialer"
+	"raftplay/server/internal/errtext"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -27,6 +29,8 @@ type storeConn struct {
 	address string
 	conn    *grpc.ClientConn
 	slots   chan struct{} // a token for each command in flight
+	// bytesRead counts what has arrived, also of messages that are not complete.
+	bytesRead atomic.Int64
 
 	mu      sync.Mutex
 	stream  *commandStream // nil while there is none
@@ -47,10 +51,11 @@ const (
 	bufferBytes           = 64 << 10
 )
 
-func (c *Client) dial(address string) (*grpc.ClientConn, error) {
+func (s *storeConn) dial() (*grpc.ClientConn, error) {
+	c, address := s.c, s.address
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(dialer.Connect),
+		grpc.WithContextDialer(s.connect),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
 		grpc.WithInitialWindowSize(streamWindowBytes),
 		grpc.WithInitialConnWindowSize(connectionWindowBytes),
@@ -68,14 +73,41 @@ func (c *Client) dial(address string) (*grpc.ClientConn, error) {
 	if c.cfg.TLS != nil {
 		options = append(options, grpc.WithTransportCredentials(reloadingCredentials{credentials.NewTLS(c.cfg.TLS()), c.cfg.TLS}))
 	}
-	if c.cfg.Dial != nil {
-		options = append(options, grpc.WithContextDialer(c.cfg.Dial))
-	}
 	if c.cfg.Token != nil {
 		options = append(options, grpc.WithPerRPCCredentials(bearer(c.cfg.Token)))
 	}
 	// With passthrough, the name is resolved for each connection attempt. gRPC's own resolver would cache it.
 	return grpc.NewClient("passthrough:///"+address, options...)
+}
+
+func (s *storeConn) connect(ctx context.Context, address string) (net.Conn, error) {
+	dial := s.c.cfg.Dial
+	if dial == nil {
+		dial = dialer.Connect
+	}
+	conn, err := dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	return &socket{Conn: conn, bytesRead: &s.bytesRead, release: context.AfterFunc(s.c.ctx, func() { _ = conn.Close() })}, nil
+}
+
+// socket counts what it reads, and is closed with the client. gRPC would first wait for seconds if the store does not read.
+type socket struct {
+	net.Conn
+	bytesRead *atomic.Int64
+	release   func() bool
+}
+
+func (s *socket) Read(p []byte) (int, error) {
+	n, err := s.Conn.Read(p)
+	s.bytesRead.Add(int64(n))
+	return n, err
+}
+
+func (s *socket) Close() error {
+	s.release()
+	return s.Conn.Close()
 }
 
 // reloadingCredentials is TLS with a new configuration for each connection, so that renewed certificates and authorities
@@ -109,12 +141,15 @@ func (bearer) RequireTransportSecurity() bool { return false }
 // call sends a command to the store and waits for the response. With an error, sent reports whether the store may have
 // received the command.
 func (s *storeConn) call(ctx context.Context, req *raftcmdpb.RaftCommandRequest, timeout time.Duration) (response *raftcmdpb.RaftCommandResponse, sent bool, err error) {
-	select {
-	case s.slots <- struct{}{}:
-		defer func() { <-s.slots }()
-	case <-ctx.Done():
-		return nil, false, ctx.Err()
+	defer func() {
+		if err == errNoAnswer {
+			err = s.noAnswer(timeout)
+		}
+	}()
+	if err := s.takeSlot(ctx, timeout); err != nil {
+		return nil, false, err
 	}
+	defer func() { <-s.slots }()
 	stream, err := s.open(ctx)
 	if err != nil {
 		return nil, false, err
@@ -126,10 +161,41 @@ func (s *storeConn) call(ctx context.Context, req *raftcmdpb.RaftCommandRequest,
 	if err != nil && stream.isBroken() {
 		s.forgetStream(stream)
 	}
-	if errors.Is(err, errNoAnswer) {
-		err = fmt.Errorf("%s did not respond within %v", s.address, timeout.Round(time.Millisecond))
-	}
 	return response, sent, err
+}
+
+func (s *storeConn) noAnswer(timeout time.Duration) error {
+	return errtext.New(fmt.Sprintf("%s did not respond within %v", s.address, timeout.Round(time.Millisecond)), errNoAnswer)
+}
+
+// takeSlot waits until another command may be in flight.
+func (s *storeConn) takeSlot(ctx context.Context, timeout time.Duration) error {
+	select {
+	case s.slots <- struct{}{}:
+		return nil // without the cost of a timer
+	default:
+	}
+	select {
+	case s.slots <- struct{}{}:
+		return nil
+	case <-time.After(timeout):
+		return errNoAnswer
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// openInTime calls open, which opens a stream, and cancels that after ConnectTimeout. gRPC waits for as long as a store allows no more streams.
+func (s *storeConn) openInTime(cancel context.CancelFunc, open func() error) error {
+	late := time.AfterFunc(s.c.cfg.ConnectTimeout, cancel)
+	err := open()
+	switch {
+	case !late.Stop():
+		return s.noAnswer(s.c.cfg.ConnectTimeout)
+	case err != nil:
+		return describeRPCError(s.address, err)
+	}
+	return nil
 }
 
 // open returns the command stream, after opening one if there is none. Concurrent callers share the attempt.
@@ -163,23 +229,13 @@ func (s *storeConn) openStream(o *streamAttempt) {
 	_, o.err = s.describeFrom(streamCtx, 0)
 	var stream grpc.BidiStreamingClient[rpcpb.StreamRequest, rpcpb.StreamResponse]
 	if o.err == nil {
-		if stream, o.err = rpcpb.NewCommandServiceClient(s.conn).Stream(streamCtx, grpc.ForceCodecV2(requestCodec)); o.err != nil {
-			o.err = describeRPCError(s.address, o.err)
-		}
+		o.err = s.openInTime(cancel, func() (err error) {
+			stream, err = rpcpb.NewCommandServiceClient(s.conn).Stream(streamCtx, grpc.ForceCodecV2(requestCodec))
+			return err
+		})
 	}
 	if o.err == nil {
-		o.stream = newCommandStream(stream, cancel)
-		reads := s.c.spawn(func() { s.closeStream(o.stream, o.stream.read()) })
-		writes := reads && s.c.spawn(func() {
-			// After io.EOF the reader gets the reason, and closes the stream.
-			if err := o.stream.write(streamCtx); err != io.EOF {
-				s.closeStream(o.stream, err)
-			}
-		})
-		if !writes {
-			o.stream.fail(errClosed)
-			o.stream, o.err = nil, errClosed
-		}
+		o.stream, o.err = s.serveStream(streamCtx, newCommandStream(stream, cancel))
 	} else {
 		cancel()
 	}
@@ -187,6 +243,22 @@ func (s *storeConn) openStream(o *streamAttempt) {
 	s.opening, s.stream = nil, o.stream
 	s.mu.Unlock()
 	close(o.done)
+}
+
+// serveStream starts the goroutines of a stream.
+func (s *storeConn) serveStream(ctx context.Context, stream *commandStream) (*commandStream, error) {
+	read := func() { s.closeStream(stream, stream.read()) }
+	write := func() {
+		// After io.EOF the reader gets the reason, and closes the stream.
+		if err := stream.write(ctx); err != io.EOF {
+			s.closeStream(stream, err)
+		}
+	}
+	if s.c.spawn(read) && s.c.spawn(write) && s.c.spawn(func() { stream.timeOut(ctx) }) {
+		return stream, nil
+	}
+	stream.fail(errClosed)
+	return nil, errClosed
 }
 
 // closeStream ends a stream that has failed.

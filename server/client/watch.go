@@ -46,12 +46,15 @@ func (c *Client) WatchAddress(ctx context.Context, address string, eventsPerSeco
 	w := &WatchStream{
 		address: address, cancel: cancel, c: c, eventsPerSecondMax: eventsPerSecondMax, release: context.AfterFunc(c.ctx, cancel),
 	}
-	if w.stream, err = rpcpb.NewWatchServiceClient(conn.conn).Watch(ctx); err == nil {
-		err = w.send(&rpcpb.WatchRequest{})
-	}
+	err = conn.openInTime(cancel, func() (err error) {
+		if w.stream, err = rpcpb.NewWatchServiceClient(conn.conn).Watch(ctx); err != nil {
+			return err
+		}
+		return w.send(&rpcpb.WatchRequest{})
+	})
 	if err != nil {
 		w.Close()
-		return nil, describeRPCError(address, err)
+		return nil, err
 	}
 	return w, nil
 }

@@ -10,8 +10,8 @@ import (
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
-// exportChunkBytes is the approximate size of the pairs in one response of an export.
-const exportChunkBytes = 1 << 20
+// exportChunkBytes is the approximate size of the pairs in one response of an export. Each shows the client progress, also on a slow link.
+const exportChunkBytes = 128 << 10
 
 // pendingExport is an export whose read has been confirmed by a quorum, and that waits for the disk to have everything applied.
 type pendingExport struct {

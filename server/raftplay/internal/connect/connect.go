@@ -23,10 +23,12 @@ import (
 type Flags struct {
 	endpoints []string
 	Timeout   time.Duration
-	tls       transport.TLSFiles
-	loadedTLS *transport.TLS // by Open
-	tokenFile string
-	flags     *pflag.FlagSet
+	// AttemptTimeout is that of the client; 0 means its default.
+	AttemptTimeout time.Duration
+	tls            transport.TLSFiles
+	loadedTLS      *transport.TLS // by Open
+	tokenFile      string
+	flags          *pflag.FlagSet
 }
 
 const (
@@ -72,7 +74,7 @@ func (f *Flags) Open(ctx context.Context, stderr io.Writer) (*client.Client, err
 	ctx, cancel := context.WithTimeout(ctx, f.Timeout)
 	defer cancel()
 	// Those who raise --timeout also give slow machines more time to answer.
-	cfg := client.Config{Endpoints: f.endpoints, ConnectTimeout: max(2*time.Second, f.Timeout*2/5)}
+	cfg := client.Config{Endpoints: f.endpoints, AttemptTimeout: f.AttemptTimeout, ConnectTimeout: max(2*time.Second, f.Timeout*2/5)}
 	var err error
 	if len(cfg.Endpoints) == 0 {
 		if cfg.Endpoints, err = ReadEndpoints(); err != nil {

@@ -70,8 +70,8 @@ func (o *ctl) export(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("nothing was exported: %w", err)
 	}
-	if name != "-" && o.json {
-		return json.NewEncoder(o.Stdout).Encode(totals)
+	if o.json {
+		return json.NewEncoder(messages).Encode(totals)
 	}
 	_, err = fmt.Fprintf(messages, "exported %s in %s\n", notation.Count(totals.Keys, "key"), notation.Count(totals.Regions, "region"))
 	return err
@@ -183,11 +183,12 @@ func temporaryFile(folder string) (*os.File, error) {
 
 // withCluster does work that may take longer than --timeout, but must not stall for so long: it calls alive when it makes progress.
 func (o *ctl) withCluster(ctx context.Context, work func(ctx context.Context, c *client.Client, shown *cli.Progress, alive func()) error) error {
+	timeout := max(o.Timeout, stallTimeoutMin)
+	o.AttemptTimeout = timeout / 3 // on a slow link, a large value takes seconds
 	c, err := o.Open(ctx, o.Stderr)
 	if err != nil {
 		return err
 	}
-	timeout := max(o.Timeout, stallTimeoutMin)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stalled := time.AfterFunc(timeout, cancel)
