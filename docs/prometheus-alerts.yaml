@@ -14,6 +14,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} stores are down, so their regions lack a replica: start them again, or replace them."
+      - alert: RaftplayReplicaBehind
+        expr: sum by (job) (raftplay_replicas_behind) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} replicas lack committed data, so stop no other store: `raftplay ctl status` says what is left."
       - alert: RaftplayStoreNotScraped
         expr: up{job="raftplay"} == 0
         for: 1m

@@ -156,7 +156,10 @@ func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 		return p.notLeader(notApplied)
 	}
 	resp.Status.Detail = p.detail()
-	p.measureSize()
+	// Those who wait for snapshots ask often. Reading the region each time would slow the snapshots down.
+	if !p.s.sendsWindows() || len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 {
+		p.measureSize()
+	}
 	resp.Status.Detail.SizeBytes = p.sizeBytes()
 	return resp
 }
@@ -168,6 +171,32 @@ func (s *Store) LeaderStatus(regionID uint64) *raftcmdpb.StatusResponse {
 		return nil
 	}
 	return &raftcmdpb.StatusResponse{Leader: p.member(p.id), Detail: p.detail()}
+}
+
+// Backlogs returns what the leader of a region still has to send to each member that lacks committed entries. They are not part of a
+// status, which simulated runs hash.
+func (s *Store) Backlogs(regionID uint64) (all []*raftcmdpb.Backlog) {
+	p := s.peers[regionID]
+	s.VisitProgress(regionID, func(member PeerProgress) {
+		if member.PeerID == p.id || member.Match >= p.commitIndex() {
+			return
+		}
+		backlog, has := &raftcmdpb.Backlog{PeerId: member.PeerID}, member.Match
+		if member.State == tracker.StateSnapshot || member.Next <= p.log.truncatedIndex {
+			backlog.BytesLeft, has = p.sizeBytes(), p.applied.index
+			for _, o := range s.OutgoingSnapshots() {
+				if o.RegionID == regionID && o.To.GetId() == member.PeerID {
+					backlog.BytesDone, backlog.BytesLeft, has = o.BytesDone, o.BytesTotal-o.BytesDone, o.Index
+				}
+			}
+		} else if member.State == tracker.StateProbe {
+			has = member.Next - 1
+		}
+		_, sent := p.logSize.upTo(has)
+		backlog.BytesLeft += p.logSize.bytes - sent
+		all = append(all, backlog)
+	})
+	return all
 }
 
 // peerStatus responds with what this store knows about a region; p is its peer, or nil.

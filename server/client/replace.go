@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
@@ -27,6 +28,8 @@ type ReplaceProgress struct {
 	Message string
 	// Waiting means that the region cannot be moved at present. The message says why, and what can be done.
 	Waiting bool
+	// BytesDone and BytesLeft are about how much of all regions has been copied, and how much has not.
+	BytesDone, BytesLeft uint64
 }
 
 // String returns a clause such as "region 7 (2 of 5): S4 has caught up".
@@ -47,6 +50,10 @@ const (
 	regionPatience = 5 * time.Second
 	// replaceAttemptTimeout bounds one request to a region's leader.
 	replaceAttemptTimeout = time.Second
+	// movesMax is how many regions are moved at a time. The stores decide how many snapshots they send at once.
+	movesMax = 16
+	// bytesReportInterval is the least time between two reports that are only about bytes.
+	bytesReportInterval = time.Second
 )
 
 // ReplaceStore moves the replicas of all regions from one store, which may be down, to another one. It returns when no region
@@ -54,8 +61,12 @@ const (
 //
 // In each region, it takes the steps of region.Replacement. The regions themselves show what is left to do. So the call can be interrupted
 // and repeated, and leaders, members and key ranges may change meanwhile: each change names the epoch for which it was made.
+// Several regions are moved at a time, but report is called by one goroutine at a time.
 func (c *Client) ReplaceStore(ctx context.Context, from, to uint64, report func(ReplaceProgress)) (moved int, err error) {
-	r := &replacement{c: c, from: from, to: to, report: report, last: map[uint64]ReplaceProgress{}}
+	r := &replacement{
+		c: c, from: from, to: to, report: report, moves: map[uint64]*move{0: {}}, bytesReportedAt: time.Now(),
+		locked: make(chan struct{}, 1),
+	}
 	if err := r.checkStores(ctx); err != nil {
 		return 0, err
 	}
@@ -69,20 +80,96 @@ type replacement struct {
 	from, to uint64
 	report   func(ReplaceProgress)
 
-	moved, total int
-	number       int                        // of the current region
-	last         map[uint64]ReplaceProgress // by region; 0 is the whole cluster
+	// While regions are being moved, the token in locked guards the rest, and moves gets no new keys. It is held during report, which may wait.
+	// A mutex would then stop the clock of testing/synctest.
+	locked               chan struct{}
+	moved, total         int
+	moves                map[uint64]*move // by region; 0 is the whole cluster
+	bytesDone, bytesLeft uint64           // of all moves
+	bytesReportedAt      time.Time
+}
+
+func (r *replacement) lock() (unlock func()) {
+	r.locked <- struct{}{}
+	return func() { <-r.locked }
+}
+
+// move is the progress of one region.
+type move struct {
+	number               int
+	last                 ReplaceProgress
+	bytesDone, bytesLeft uint64
 }
 
 // say reports progress, unless it was the last that was reported for the region.
 func (r *replacement) say(regionID uint64, waiting bool, message string) {
-	if r.last[regionID].Message == message {
+	defer r.lock()()
+	r.sayLocked(regionID, waiting, message)
+}
+
+func (r *replacement) sayLocked(regionID uint64, waiting bool, message string) {
+	m := r.moves[regionID]
+	if m.last.Message == message {
 		return
 	}
-	r.last[regionID] = ReplaceProgress{
-		RegionID: regionID, Number: r.number, Moved: r.moved, Total: r.total, Message: message, Waiting: waiting}
+	m.last = ReplaceProgress{
+		RegionID: regionID, Number: m.number, Moved: r.moved, Total: r.total, Message: message, Waiting: waiting,
+		BytesDone: r.bytesDone, BytesLeft: r.bytesLeft,
+	}
 	if message != "" {
-		r.report(r.last[regionID])
+		r.report(m.last)
+	}
+}
+
+// newMember returns what a leader knows of the replica on the new store, or nil.
+func (r *replacement) newMember(leader *raftcmdpb.RegionDetail) *raftcmdpb.PeerProgress {
+	for _, member := range leader.GetProgress() {
+		if member.GetPeerId() == region.PeerOn(leader.GetRegion(), r.to).GetId() {
+			return member
+		}
+	}
+	return nil
+}
+
+// countBytes takes from a leader's status how much of its region has been copied. It reports the sums from time to time.
+func (r *replacement) countBytes(leader *raftcmdpb.RegionDetail) {
+	member := r.newMember(leader)
+	backlog := health.BacklogOf(leader, member.GetPeerId())
+	done, left := uint64(0), leader.GetSizeBytes()
+	switch {
+	case backlog.GetBytesDone() > 0:
+		done, left = backlog.GetBytesDone(), backlog.GetBytesLeft()
+	case member.GetMatch() > 0 && health.LagOf(leader, member).Snapshots == 0:
+		done, left = leader.GetSizeBytes(), backlog.GetBytesLeft()
+	}
+	defer r.lock()()
+	r.setBytes(r.moves[leader.GetRegion().GetId()], done, left)
+	if member != nil && r.bytesLeft > 0 && time.Since(r.bytesReportedAt) >= bytesReportInterval {
+		r.bytesReportedAt = time.Now()
+		r.sayLocked(0, false, r.describeBytes())
+	}
+}
+
+//raftplay:untranslated
+func (r *replacement) describeBytes() string {
+	return fmt.Sprintf("%s done, %s left", words.Size(r.bytesDone), words.Size(r.bytesLeft))
+}
+
+func (r *replacement) setBytes(m *move, done, left uint64) {
+	done = max(done, m.bytesDone) // sizes are estimates
+	r.bytesDone, r.bytesLeft = r.bytesDone-m.bytesDone+done, r.bytesLeft-m.bytesLeft+left
+	m.bytesDone, m.bytesLeft = done, left
+}
+
+// finish reports that a region does not list the old store any more.
+func (r *replacement) finish(regionID uint64, replaced bool) {
+	defer r.lock()()
+	r.setBytes(r.moves[regionID], 0, 0)
+	if replaced {
+		r.moved++
+		r.sayLocked(regionID, false, fmt.Sprintf("S%d has replaced S%d", r.to, r.from))
+	} else {
+		r.sayLocked(regionID, false, fmt.Sprintf("S%d has no replica of it any more, and S%d was not needed", r.from, r.to))
 	}
 }
 
@@ -148,7 +235,7 @@ func (r *replacement) remaining() (ids []uint64) {
 	return ids
 }
 
-// run moves one region after the other until none is left. Regions that cannot be moved at present do not hold up the others.
+// run moves regions until none is left. Regions that cannot be moved at present do not hold up the others.
 func (r *replacement) run(ctx context.Context) error {
 	for {
 		stores, err := r.c.Stores(ctx)
@@ -188,30 +275,47 @@ func (r *replacement) run(ctx context.Context) error {
 
 // moveRegions tries to move each of some regions once. It returns an error if there is no point in trying again.
 func (r *replacement) moveRegions(ctx context.Context, ids []uint64) error {
-	impossible := 0
-	for _, id := range ids {
-		r.number = r.moved + 1
-		replaced, err := r.moveRegion(ctx, id)
+	r.plan(ctx, ids)
+	moving, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var impossible atomic.Int64
+	inParallel(len(ids), movesMax, func(i int) {
+		if moving.Err() != nil {
+			return
+		}
+		id := ids[i]
+		replaced, err := r.moveRegion(moving, id)
 		var never *region.ImpossibleReplacement
 		switch {
-		case replaced:
-			r.moved++
-			r.say(id, false, fmt.Sprintf("S%d has replaced S%d", r.to, r.from))
 		case err == nil:
-			r.say(id, false, fmt.Sprintf("S%d has no replica of it any more, and S%d was not needed", r.from, r.to))
-		case ctx.Err() != nil:
-			return r.unfinished(ctx.Err())
+			r.finish(id, replaced)
 		case errors.As(err, &never):
 			r.say(id, true, fmt.Sprintf("%s; add one on another store with `raftplay ctl peer add STORE --region %d`, and repeat the command", never, id))
-			impossible++
+			impossible.Add(1)
 		case !errors.Is(err, errMoveLater):
-			return err
+			fail(err)
 		}
+	})
+	if ctx.Err() != nil || len(ids) > 0 && int(impossible.Load()) == len(ids) {
+		return r.unfinished(ctx.Err())
 	}
-	if impossible > 0 && impossible == len(ids) {
-		return r.unfinished(nil)
+	return context.Cause(moving)
+}
+
+// plan numbers the regions that are left, and asks for the sizes of new ones, so that they count while they wait for their turn.
+func (r *replacement) plan(ctx context.Context, ids []uint64) {
+	var added []uint64
+	for i, id := range ids {
+		if r.moves[id] == nil {
+			r.moves[id], added = &move{}, append(added, id)
+		}
+		r.moves[id].number = r.moved + i + 1
 	}
-	return nil
+	inParallel(len(added), healthChecksMax, func(i int) {
+		if status, err := r.leaderStatus(ctx, added[i]); err == nil {
+			r.countBytes(status.GetDetail())
+		}
+	})
 }
 
 // unfinished returns the error for a replacement that ends before all regions are moved.
@@ -222,8 +326,8 @@ func (r *replacement) unfinished(cause error) error {
 		text = fmt.Sprintf("S%d still has a replica of region %d", r.from, remaining[0])
 	}
 	for _, id := range append(remaining, 0) {
-		if last := r.last[id]; last.Waiting {
-			text += ": " + last.Message
+		if m := r.moves[id]; m != nil && m.last.Waiting {
+			text += ": " + m.last.Message
 			break
 		}
 	}
@@ -240,16 +344,21 @@ var errMoveLater = errors.New("the region cannot be moved at present")
 // store took its place: somebody else may have changed the members meanwhile.
 func (r *replacement) moveRegion(ctx context.Context, regionID uint64) (replaced bool, err error) {
 	succeeded, wait, before := time.Now(), r.c.cfg.BackoffMin, (*raftcmdpb.RegionDetail)(nil)
+	var beforeAt time.Time
 	for {
 		hopeless := false
 		status, err := r.leaderStatus(ctx, regionID)
 		if err == nil {
 			var step region.ReplaceStep
-			step, err = region.Replacement{From: r.from, To: r.to}.Next(status, before, r.number)
+			step, err = region.Replacement{From: r.from, To: r.to}.Next(status, before, r.moves[regionID].number)
 			if err != nil || step.Done {
 				return before != nil && region.PeerOn(status.GetDetail().GetRegion(), r.to) != nil, err
 			}
-			before = status.GetDetail()
+			r.countBytes(status.GetDetail())
+			// Under continuing writes, the learner never has the latest entry. It gets a normal lag to reach the commit index in before.
+			if r.newMember(before).GetState() != raftcmdpb.ProgressState_PROGRESS_STATE_REPLICATE || time.Since(beforeAt) > health.NormalLag-pollInterval {
+				before, beforeAt = status.GetDetail(), time.Now()
+			}
 			if step.Message != "" {
 				r.say(regionID, step.Waiting, step.Message)
 			}
@@ -280,7 +389,7 @@ func (r *replacement) moveRegion(ctx context.Context, regionID uint64) (replaced
 		if err := r.c.sleep(ctx, wait); err != nil {
 			return false, err
 		}
-		wait = min(2*wait, r.c.cfg.BackoffMax)
+		wait = min(2*wait, r.c.cfg.BackoffMax, pollInterval)
 	}
 }
 

@@ -383,7 +383,7 @@ func (s *Store) Ready() error {
 	case !s.isOpen():
 		return s.errWaiting()
 	}
-	return cmp.Or(s.node.Slow(), s.displaced(), s.node.MissingLeader())
+	return cmp.Or(s.node.Slow(), s.displaced(), s.node.MissingLeader(), s.node.CatchingUp())
 }
 
 // Stop stops the store gracefully; see node.Node.Stop.

@@ -86,7 +86,7 @@ func (s *Session) status(now int64) *sessionpb.Status {
 		MessagesInFlight: uint32(len(w.merger.inFlight.byKey)),
 		Live: &sessionpb.LiveStatus{
 			Unreachable: unreachable, Viewers: uint32(s.g.Viewers()), Events: s.budget.lastEvents, EventsShown: s.budget.lastShown,
-			Replacement: s.replacement,
+			Replacement: s.replacement, LostReplicas: w.metrics.lostReplicas(),
 		},
 	}
 	if s.needsKeyframe || s.keyframeRequested {

@@ -101,6 +101,14 @@ func (m *clusterMetrics) tick(now int64) bool {
 	return true
 }
 
+// lostReplicas returns what the connected stores have last reported.
+func (m *clusterMetrics) lostReplicas() (all []*sessionpb.LostReplicas) {
+	for _, c := range m.stores {
+		all = append(all, cmp.Or(c.now, c.before).GetLostReplicas()...)
+	}
+	return all
+}
+
 // rate returns how many events a store had in the last second, whether it sent them or not. It returns 0 if that is not
 // known.
 func (m *clusterMetrics) rate(storeID uint64) uint64 {

@@ -3,6 +3,8 @@ package gateway
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,10 +85,18 @@ func (r *storeReplacer) run(from, with uint64, first chan<- error) error {
 	r.progress.Store(&sessionpb.Replacement{StoreId: from, WithStoreId: with})
 	r.work.Go(func() {
 		begun := false
+		problems := map[uint64]string{} // by region: the progress of one does not hide why another waits
 		moved, err := r.cluster.ReplaceStore(ctx, from, with, func(p client.ReplaceProgress) {
-			progress := &sessionpb.Replacement{StoreId: from, WithStoreId: with, RegionsMoved: uint32(p.Moved), Regions: uint32(p.Total)}
+			progress := &sessionpb.Replacement{
+				StoreId: from, WithStoreId: with, RegionsMoved: uint32(p.Moved), Regions: uint32(p.Total), BytesDone: p.BytesDone, BytesLeft: p.BytesLeft,
+			}
+			delete(problems, 0)
+			delete(problems, p.RegionID)
 			if p.Waiting {
-				progress.Problem = p.String()
+				problems[p.RegionID] = p.String()
+			}
+			if len(problems) > 0 {
+				progress.Problem = problems[slices.Min(slices.Collect(maps.Keys(problems)))]
 			}
 			r.progress.Store(progress)
 			if !begun {

@@ -58,8 +58,20 @@ type Region struct {
 	HasLeader bool
 	// Down has the stores with a replica of this region that is not working.
 	Down []uint64
-	// Receiving has the stores whose replica still waits for the region's data.
+	// Receiving has the stores whose replica works, but lacks committed data beyond a normal lag. Lags says what, if that is known.
 	Receiving []uint64
+	Lags      map[uint64]Lag
+}
+
+// AddLag records that the replica on a store is behind, unless it is down.
+func (r *Region) AddLag(storeID uint64, lag Lag) {
+	if r.isDown(storeID) {
+		return
+	}
+	if r.Lags == nil {
+		r.Lags = map[uint64]Lag{}
+	}
+	r.Receiving, r.Lags[storeID] = append(r.Receiving, storeID), lag
 }
 
 func (r *Region) isDown(storeID uint64) bool { return slices.Contains(r.Down, storeID) }
@@ -114,7 +126,7 @@ func Check(stores []Store, regions []Region) Report {
 	return r
 }
 
-// CheckTroubled examines regions without a leader or with members that are down, of the total that one store has.
+// CheckTroubled examines regions without a leader or with members that are down or behind, of the total that one store has.
 func CheckTroubled(regions []Region, total int) Report {
 	r := Report{}
 	if len(regions) == 0 {
@@ -124,7 +136,7 @@ func CheckTroubled(regions []Region, total int) Report {
 	lacking, _ := shortages(regions)
 	var down []uint64
 	for i := range regions {
-		down = append(down, regions[i].Down...)
+		down = append(append(down, regions[i].Down...), regions[i].Receiving...)
 	}
 	slices.Sort(down)
 	for _, id := range slices.Compact(down) {
@@ -313,12 +325,14 @@ func (r *Report) checkReplicas(stores []Store, regions []Region, blamed map[uint
 // checkReplicasOn reports what is wrong with the replicas on one store.
 func (r *Report) checkReplicasOn(s Store, regions []Region, lacking []shortage, total int) {
 	var without, receiving, spares []uint64
+	var lag Lag
 	for _, l := range lacking {
 		switch id := l.region.Region.GetId(); {
 		case !slices.Contains(l.lost, s.ID):
 			continue
 		case !l.region.isDown(s.ID):
 			receiving = append(receiving, id)
+			lag.add(l.region.Lags[s.ID])
 			continue
 		default:
 			without = append(without, id)
@@ -351,7 +365,7 @@ func (r *Report) checkReplicasOn(s Store, regions []Region, lacking []shortage, 
 		r.add(Degraded, "S%d does not answer, although other stores reach it", s.ID)
 	}
 	if len(receiving) > 0 {
-		r.add(Degraded, "%s a replica until S%d has received the data", subject(receiving, total, "lacks", "lack"), s.ID)
+		r.add(Degraded, "%s a replica until S%d has received %v", subject(receiving, total, "lacks", "lack"), s.ID, lag)
 	}
 }
 

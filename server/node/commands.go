@@ -65,6 +65,7 @@ func (l *loop) respond(c *command, response *raftcmdpb.RaftCommandResponse) {
 	if c.request == nil {
 		return
 	}
+	l.lags.completeStatus(response.GetStatus())
 	l.events.operationEnded(c, response)
 	l.pending.Remove(c.pending)
 	callback := c.callback

@@ -19,6 +19,7 @@ type inboundMessage struct {
 	id              uint64
 	fromStore       uint64
 	fromIncarnation uint64
+	leaderCommit    uint64
 	refused         error
 }
 
@@ -28,7 +29,7 @@ const envelopeBytes = 64
 // Deliver accepts a message from another store. It never waits: if too many messages are waiting, it drops and counts this one.
 // The envelope belongs to the node afterwards.
 func (n *Node) Deliver(fromStore, fromIncarnation uint64, envelope *rpcpb.MessageEnvelope) {
-	in := inboundMessage{id: envelope.GetId(), fromStore: fromStore, fromIncarnation: fromIncarnation}
+	in := inboundMessage{id: envelope.GetId(), fromStore: fromStore, fromIncarnation: fromIncarnation, leaderCommit: envelope.GetLeaderCommit()}
 	m := envelope.GetMessage()
 	bytes := envelopeBytes + len(m.GetMessage())
 	if m.GetExtra() != nil {
@@ -64,6 +65,7 @@ func (l *loop) step(in *inboundMessage) {
 	}
 	if err == nil {
 		l.n.stats.messagesDelivered.Add(1)
+		l.lags.stepped(in)
 		l.sender.Stepped(&in.message)
 		return
 	}

@@ -116,6 +116,7 @@ func (t *leadershipTracker) updateRegions() {
 			t.l.n.log.Info("a peer was destroyed", "region", id)
 			t.updateLeadership(id)
 			delete(t.l.monitor.troubled, id)
+			delete(t.l.lags.regions, id)
 		}
 	}
 	t.regions = append(t.regions[:0], ids...)

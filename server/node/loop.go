@@ -38,6 +38,7 @@ type loop struct {
 	sender      sender
 	events      eventPublisher
 	leadership  leadershipTracker
+	lags        lagTracker
 	monitor     regionMonitor
 	stopping    *gracefulStop   // nil unless the store is stopping gracefully
 	unreachable map[uint64]bool // stores that messages do not reach
@@ -64,6 +65,7 @@ func newLoop(n *Node) (*loop, error) {
 	l.sender.init(l)
 	l.events.init(l)
 	l.leadership.init(l)
+	l.lags.init(l)
 	l.monitor.init(l)
 	return l, nil
 }

@@ -16,6 +16,7 @@ type counters struct {
 	messagesDropped, messagesUnsent                   atomic.Uint64
 	events, eventsLeftOut                             atomic.Uint64
 	leaders, regions, leaderless, membersDown         atomic.Int64
+	replicasBehind, catchingUp                        atomic.Int64
 	latency, sync                                     *latency.Histogram
 	perRegion                                         atomic.Pointer[[]RegionStats]
 }
@@ -35,6 +36,9 @@ type Stats struct {
 	// Leaderless counts the regions of which the store knows no leader, MembersDown the other stores that are down and have a replica of
 	// these or of a region that the store leads.
 	Leaderless, MembersDown int
+	// ReplicasBehind counts the voters that lack committed data, beyond a normal lag, in the regions that the store leads. CatchingUp counts
+	// the store's own replicas that do, or may since it has started.
+	ReplicasBehind, CatchingUp int
 	// Writes counts the batches written, Syncs those that were synced, and SlowWrites those that took longer than
 	// Limits.SlowWriteAfter, including the current one. WriteAge is how long the disk has been writing the current one. SlowDisk is 1 if
 	// DiskProblem returns a reason.
@@ -65,6 +69,7 @@ func (n *Node) Stats() Stats {
 		Busy: c.commandsBusy.Load(), Applied: c.applied.Load(), LeaderChanges: c.leaderChanges.Load(),
 		Leaders: int(c.leaders.Load()), Regions: int(c.regions.Load()),
 		Leaderless: int(c.leaderless.Load()), MembersDown: int(c.membersDown.Load()), Writes: c.writes.Load(), Syncs: c.syncs.Load(),
+		ReplicasBehind: int(c.replicasBehind.Load()), CatchingUp: int(c.catchingUp.Load()),
 		SlowWrites: c.slowWrites.Load(), WriteAge: age, SlowDisk: slow,
 		MessagesSent: c.messagesSent.Load(), MessagesDelivered: c.messagesDelivered.Load(),
 		MessagesRefused: c.messagesRefused.Load(), MessagesDropped: c.messagesDropped.Load(),

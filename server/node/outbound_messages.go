@@ -39,7 +39,7 @@ func (s *sender) toTransport(m *store.Message) {
 	l.n.stats.messagesSent.Add(1)
 	encoded, err := m.Encode()
 	if err == nil {
-		err = l.n.cfg.Transport.Send(m.ToStore, &rpcpb.MessageEnvelope{Id: s.lastID, Message: encoded})
+		err = l.n.cfg.Transport.Send(m.ToStore, &rpcpb.MessageEnvelope{Id: s.lastID, Message: encoded, LeaderCommit: l.lags.leaderCommit(m)})
 	}
 	if err != nil {
 		l.n.stats.messagesUnsent.Add(1)

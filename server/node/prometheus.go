@@ -71,6 +71,10 @@ var metricDescs = []metricDesc{
 	gauge("regions_without_leader", "Regions with a peer on the store of which it knows no leader.", func(s *Stats) int { return s.Leaderless }),
 	gauge("members_down", "Other stores that are down, of those with replicas of regions that the store leads or that have no leader.",
 		func(s *Stats) int { return s.MembersDown }),
+	gauge("replicas_behind", "Voters that lack committed data, beyond a normal lag, in the regions that the store leads.",
+		func(s *Stats) int { return s.ReplicasBehind }),
+	gauge("regions_catching_up", "Regions in which the store's own replica has not caught up; it is not ready until this is 0.",
+		func(s *Stats) int { return s.CatchingUp }),
 	gauge("watchers", "Current watchers.", func(s *Stats) int { return s.Watchers }),
 }
 

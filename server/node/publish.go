@@ -222,6 +222,7 @@ func (p *eventPublisher) publish() {
 	if len(p.watchers) > 0 && now >= p.nextMetrics {
 		p.nextMetrics = now + metricsMicros
 		metrics := p.l.n.metrics(p.wall())
+		metrics.LostReplicas = p.l.monitor.lostReplicas(p.regions())
 		for _, w := range p.watchers {
 			w.setMetrics(metrics)
 		}

@@ -2,14 +2,17 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
 	"raftplay/server/health"
 )
 
-// regionMonitor finds the regions that an operator should know about: those without a leader and, if this store leads them, those with
-// members that are down.
+// regionMonitor finds the regions that an operator should know about: those without a leader, those in which this store is behind and, if
+// it leads them, those with members that are down or behind.
 type regionMonitor struct {
 	l *loop
 	// These belong to the loop.
@@ -30,7 +33,13 @@ type troubledRegion struct {
 	since int64
 }
 
+func (r *troubledRegion) votes(storeID uint64) bool {
+	return slices.Contains(region.Voters(r.Region.Region)[0], storeID)
+}
+
 const (
+	// handoverMicros is how long a region may be without a leader before watchers are told. A transfer of leadership takes less.
+	handoverMicros     = 500_000
 	regionReportMicros = 1_000_000
 	// regionPatienceMicros is how long something may be wrong before it is logged. An election takes less.
 	regionPatienceMicros = 5_000_000
@@ -47,14 +56,14 @@ func (m *regionMonitor) init(l *loop) {
 	m.describe(m.collect(l.n.now()))
 }
 
-// tick checks some regions, and reports once a second.
+// tick checks some regions, and reports once a second, or as soon as all is well again.
 func (m *regionMonitor) tick() {
-	ids := m.l.store.RegionIDs()
+	ids, wasTroubled := m.l.store.RegionIDs(), len(m.troubled) > 0
 	for range min(len(ids), regionsPerTick) {
 		m.lastChecked = (m.lastChecked + 1) % len(ids)
 		m.check(ids[m.lastChecked])
 	}
-	if now := m.l.n.now(); now >= m.reportAt {
+	if now := m.l.n.now(); now >= m.reportAt || wasTroubled && len(m.troubled) == 0 {
 		m.reportAt = now + regionReportMicros
 		if r := m.collect(now); m.describing.CompareAndSwap(false, true) {
 			go func() {
@@ -80,9 +89,10 @@ func (m *regionMonitor) check(regionID uint64) {
 			}
 		}
 	}
+	m.l.lags.check(&r, &view)
 	before, known := m.troubled[regionID]
 	switch {
-	case r.HasLeader && len(r.Down) == 0:
+	case r.HasLeader && len(r.Down) == 0 && len(r.Receiving) == 0:
 		delete(m.troubled, regionID)
 	case known && before.HasLeader == r.HasLeader:
 		m.troubled[regionID] = troubledRegion{r, before.since}
@@ -102,9 +112,13 @@ type regionReport struct {
 func (m *regionMonitor) collect(now int64) regionReport {
 	all := m.l.store.RegionIDs()
 	report := regionReport{at: now, total: len(all)}
-	leaderless, down := 0, map[uint64]bool{}
+	leaderless, behind, catchingUp, down := 0, 0, 0, map[uint64]bool{}
+	self := m.l.n.cfg.Store.StoreID
 	for _, id := range all {
 		r, is := m.troubled[id]
+		if slices.Contains(r.Receiving, self) || m.l.lags.starting && !m.l.lags.caughtUp(id) {
+			catchingUp++
+		}
 		if !is {
 			continue
 		}
@@ -118,10 +132,47 @@ func (m *regionMonitor) collect(now int64) regionReport {
 		for _, storeID := range r.Down {
 			down[storeID] = true
 		}
+		for _, storeID := range r.Receiving {
+			if storeID != self && r.votes(storeID) {
+				behind++
+			}
+		}
 	}
+	m.l.lags.starting = m.l.lags.starting && catchingUp > 0
+	m.l.n.stats.catchingUp.Store(int64(catchingUp))
+	m.l.n.stats.replicasBehind.Store(int64(behind))
 	m.l.n.stats.leaderless.Store(int64(leaderless))
 	m.l.n.stats.membersDown.Store(int64(len(down)))
 	return report
+}
+
+// lostReplicas returns what watchers are told about some regions.
+func (m *regionMonitor) lostReplicas(regionIDs []uint64) (all []*sessionpb.LostReplicas) {
+	self := m.l.n.cfg.Store.StoreID
+	for _, id := range regionIDs {
+		r := m.troubled[id]
+		add := func(storeID uint64, behind bool) {
+			if !r.votes(storeID) {
+				return
+			}
+			at := slices.IndexFunc(all, func(l *sessionpb.LostReplicas) bool { return l.StoreId == storeID && l.Behind == behind })
+			if at < 0 {
+				at, all = len(all), append(all, &sessionpb.LostReplicas{StoreId: storeID, Behind: behind})
+			}
+			all[at].RegionIds, all[at].BytesLeft = append(all[at].RegionIds, id), all[at].BytesLeft+r.Lags[storeID].Bytes
+		}
+		if r.HasLeader {
+			for _, storeID := range r.Down {
+				add(storeID, false)
+			}
+			for _, storeID := range r.Receiving {
+				add(storeID, true)
+			}
+		} else if r.Region.Region != nil && m.l.n.now()-r.since >= handoverMicros {
+			add(self, false)
+		}
+	}
+	return all
 }
 
 // describe updates what MissingLeader returns, and the log.
@@ -163,6 +214,15 @@ const seenFromHere = "seen from this store, "
 func (n *Node) MissingLeader() error {
 	if r := n.regionHealth.Load(); r.State == health.Unavailable {
 		return errors.New(seenFromHere + r.Summary)
+	}
+	return nil
+}
+
+// CatchingUp returns an error from the store's start until all its replicas have caught up, and later while one of them lacks committed data
+// beyond a normal lag. It never waits.
+func (n *Node) CatchingUp() error {
+	if count := n.stats.catchingUp.Load(); count > 0 {
+		return fmt.Errorf("the store is catching up in %d of its regions: `raftplay ctl status` says what it lacks", count)
 	}
 	return nil
 }

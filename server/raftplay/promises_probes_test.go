@@ -93,7 +93,7 @@ func commandLines(t *testing.T) []string {
 		"ctl get nothing --read stale", "ctl get nothing --json", "ctl seek c --json", "ctl scan --json", "ctl scan a z --reverse --limit 1",
 		"ctl export $TMP/backup.gz --json", "ctl delete city --json", "ctl import $TMP/backup.gz --json", "ctl import $RELEASE/run.json",
 		"ctl status --json", "ctl health --json", "ctl health --endpoints $NOBODY --timeout 10ms --json",
-		"ctl compact --json", "ctl transfer 1 --json", "ctl peer remove 4 --json", "ctl replace 3 --with 4 --json", "ctl replace 3 --with 3",
+		"ctl ok-to-stop 1 --json", "ctl compact --json", "ctl transfer 1 --json", "ctl peer remove 4 --json", "ctl replace 3 --with 4 --json", "ctl replace 3 --with 3",
 		"ctl peer add-learner 3 --json", "ctl peer add 3 --json", "ctl split m --json", "bench --clients 1 --for 100ms --json",
 		"sim run --for 3s --events --json", "sim run --for 3s --workload registers,sets,counters,bank:2 --recover --json",
 		`sim run --until "a store leads" --json`, `sim run --for 1s --until "two stores lead"`, "sim run --actions $TMP/none",

@@ -108,9 +108,11 @@ func upgradeFrom(t *testing.T, commit string) {
 	must(t, g.mustRefuse(id))
 }
 
-// restart kills a store and starts it with a program, which is killed once while it starts.
+// restart waits until a store may be stopped, as docs/operating.md says. Then it kills the store and starts it with a program, which is
+// killed once while it starts.
 func (g *processCluster) restart(t testing.TB, draw *rand.Rand, id uint64, program string) {
 	t.Helper()
+	g.mustPrint(fmt.Sprint("ctl ok-to-stop --timeout 1m ", id), 0, "can be stopped")
 	must(t, g.kill(id))
 	g.programs[id] = program
 	must(t, g.inject(fault{store: id, kind: killed, lasts: drawMillis(draw, downtimeMax), again: drawMillis(draw, againMax)}))

@@ -57,10 +57,14 @@ test("crashes and restarts a store, and restores a cut link", async ({ playgroun
   await playground.menu(name, "Restart");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, (follower|leader)`) })).toBeVisible();
   await expect(bar(playground).getByText(`${name} is not reachable`)).toHaveCount(0);
+  await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
   await playground.send("cut S1 S2");
+  await playground.send("cut S1 S3");
+  await expect(bar(playground).getByText(/lacks? a replica/)).toBeVisible();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toContainText("S1");
   await playground.button("Heal all").click();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toHaveCount(0);
+  await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
 });
 
 test("pauses while the cluster goes on, steps, and goes back to live", async ({ playground }) => {

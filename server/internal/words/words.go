@@ -1,4 +1,4 @@
-// Package words formats lists for sentences.
+// Package words formats lists and sizes for sentences.
 package words
 
 import (
@@ -20,4 +20,15 @@ func Stores(ids []uint64) (names []string) {
 		names = append(names, fmt.Sprintf("S%d", id))
 	}
 	return names
+}
+
+// Size returns "512 B", "1.5 KiB" or "40.0 MiB".
+func Size(bytes uint64) string {
+	switch {
+	case bytes < 1<<10:
+		return fmt.Sprintf("%d B", bytes)
+	case bytes < 1<<20:
+		return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
+	}
+	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
 }

@@ -1982,7 +1982,9 @@ type RegionDetail struct {
 	// then, this is the part that it has read.
 	SizeBytes uint64 `protobuf:"varint,10,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
 	// Members that the leader has not heard from for longer than an election timeout.
-	DownPeers     []*DownPeer `protobuf:"bytes,11,rep,name=down_peers,json=downPeers,proto3" json:"down_peers,omitempty"`
+	DownPeers []*DownPeer `protobuf:"bytes,11,rep,name=down_peers,json=downPeers,proto3" json:"down_peers,omitempty"`
+	// Only from the leader on a live store: the members that lack committed entries.
+	Backlogs      []*Backlog `protobuf:"bytes,12,rep,name=backlogs,proto3" json:"backlogs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2080,6 +2082,71 @@ func (x *RegionDetail) GetDownPeers() []*DownPeer {
 	return nil
 }
 
+func (x *RegionDetail) GetBacklogs() []*Backlog {
+	if x != nil {
+		return x.Backlogs
+	}
+	return nil
+}
+
+// Backlog is what a leader still has to send to a member.
+type Backlog struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	PeerId uint64                 `protobuf:"varint,1,opt,name=peer_id,json=peerId,proto3" json:"peer_id,omitempty"`
+	// The part of a snapshot that has arrived.
+	BytesDone uint64 `protobuf:"varint,2,opt,name=bytes_done,json=bytesDone,proto3" json:"bytes_done,omitempty"`
+	// The approximate rest of the snapshot and of the log.
+	BytesLeft uint64 `protobuf:"varint,3,opt,name=bytes_left,json=bytesLeft,proto3" json:"bytes_left,omitempty"`
+	// It is more than a normal lag.
+	Behind        bool `protobuf:"varint,4,opt,name=behind,proto3" json:"behind,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backlog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Backlog) ProtoReflect() protoreflect.Message {
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Backlog) GetPeerId() uint64 {
+	if x != nil {
+		return x.PeerId
+	}
+	return 0
+}
+
+func (x *Backlog) GetBytesDone() uint64 {
+	if x != nil {
+		return x.BytesDone
+	}
+	return 0
+}
+
+func (x *Backlog) GetBytesLeft() uint64 {
+	if x != nil {
+		return x.BytesLeft
+	}
+	return 0
+}
+
+func (x *Backlog) GetBehind() bool {
+	if x != nil {
+		return x.Behind
+	}
+	return false
+}
+
 type DownPeer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Peer          *v1.Peer               `protobuf:"bytes,1,opt,name=peer,proto3" json:"peer,omitempty"`
@@ -2093,7 +2160,7 @@ func (x *DownPeer) String() string {
 }
 
 func (x *DownPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[33]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,8 +2198,10 @@ type StoreStats struct {
 	SnapshotsReceiving uint32 `protobuf:"varint,7,opt,name=snapshots_receiving,json=snapshotsReceiving,proto3" json:"snapshots_receiving,omitempty"`
 	// Commands in progress, including reads.
 	PendingCommands uint32 `protobuf:"varint,8,opt,name=pending_commands,json=pendingCommands,proto3" json:"pending_commands,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Only of a live store: it has not caught up with all its regions since it started.
+	Starting      bool `protobuf:"varint,9,opt,name=starting,proto3" json:"starting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoreStats) String() string {
@@ -2140,7 +2209,7 @@ func (x *StoreStats) String() string {
 }
 
 func (x *StoreStats) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[34]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,6 +2276,13 @@ func (x *StoreStats) GetPendingCommands() uint32 {
 	return 0
 }
 
+func (x *StoreStats) GetStarting() bool {
+	if x != nil {
+		return x.Starting
+	}
+	return false
+}
+
 // PeerProgress is a leader's view of the log of one peer (raft's tracker.Progress).
 type PeerProgress struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -2227,7 +2303,7 @@ func (x *PeerProgress) String() string {
 }
 
 func (x *PeerProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[35]
+	mi := &file_raftcmdpb_v1_raftcmdpb_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2431,7 +2507,7 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\x06leader\x18\x01 \x01(\v2\x0f.metapb.v1.PeerR\x06leader\x122\n" +
 	"\x06detail\x18\x02 \x01(\v2\x1a.raftcmdpb.v1.RegionDetailR\x06detail\x12.\n" +
 	"\x05stats\x18\x03 \x01(\v2\x18.raftcmdpb.v1.StoreStatsR\x05stats\x12#\n" +
-	"\x04peer\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\"\x91\x03\n" +
+	"\x04peer\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\"\xc4\x03\n" +
 	"\fRegionDetail\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
@@ -2448,11 +2524,19 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"size_bytes\x18\n" +
 	" \x01(\x04R\tsizeBytes\x125\n" +
 	"\n" +
-	"down_peers\x18\v \x03(\v2\x16.raftcmdpb.v1.DownPeerR\tdownPeers\"P\n" +
+	"down_peers\x18\v \x03(\v2\x16.raftcmdpb.v1.DownPeerR\tdownPeers\x121\n" +
+	"\bbacklogs\x18\f \x03(\v2\x15.raftcmdpb.v1.BacklogR\bbacklogs\"x\n" +
+	"\aBacklog\x12\x17\n" +
+	"\apeer_id\x18\x01 \x01(\x04R\x06peerId\x12\x1d\n" +
+	"\n" +
+	"bytes_done\x18\x02 \x01(\x04R\tbytesDone\x12\x1d\n" +
+	"\n" +
+	"bytes_left\x18\x03 \x01(\x04R\tbytesLeft\x12\x16\n" +
+	"\x06behind\x18\x04 \x01(\bR\x06behind\"P\n" +
 	"\bDownPeer\x12#\n" +
 	"\x04peer\x18\x01 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\x12\x1f\n" +
 	"\vdown_micros\x18\x02 \x01(\x03R\n" +
-	"downMicros\"\xac\x02\n" +
+	"downMicros\"\xc8\x02\n" +
 	"\n" +
 	"StoreStats\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
@@ -2462,7 +2546,8 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\runinitialized\x18\x05 \x01(\rR\runinitialized\x12+\n" +
 	"\x11snapshots_sending\x18\x06 \x01(\rR\x10snapshotsSending\x12/\n" +
 	"\x13snapshots_receiving\x18\a \x01(\rR\x12snapshotsReceiving\x12)\n" +
-	"\x10pending_commands\x18\b \x01(\rR\x0fpendingCommands\"\xee\x01\n" +
+	"\x10pending_commands\x18\b \x01(\rR\x0fpendingCommands\x12\x1a\n" +
+	"\bstarting\x18\t \x01(\bR\bstarting\"\xee\x01\n" +
 	"\fPeerProgress\x12\x17\n" +
 	"\apeer_id\x18\x01 \x01(\x04R\x06peerId\x12\x14\n" +
 	"\x05match\x18\x02 \x01(\x04R\x05match\x12\x12\n" +
@@ -2500,7 +2585,7 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\x17PROGRESS_STATE_SNAPSHOT\x10\x03B)Z'raftplay/core/pb/raftcmdpb/v1;raftcmdpbb\x06proto3"
 
 var file_raftcmdpb_v1_raftcmdpb_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_raftcmdpb_v1_raftcmdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_raftcmdpb_v1_raftcmdpb_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_raftcmdpb_v1_raftcmdpb_proto_goTypes = []any{
 	(ReadMode)(0),                  // 0: raftcmdpb.v1.ReadMode
 	(PeerChangeType)(0),            // 1: raftcmdpb.v1.PeerChangeType
@@ -2540,13 +2625,14 @@ var file_raftcmdpb_v1_raftcmdpb_proto_goTypes = []any{
 	(*StatusRequest)(nil),          // 35: raftcmdpb.v1.StatusRequest
 	(*StatusResponse)(nil),         // 36: raftcmdpb.v1.StatusResponse
 	(*RegionDetail)(nil),           // 37: raftcmdpb.v1.RegionDetail
-	(*DownPeer)(nil),               // 38: raftcmdpb.v1.DownPeer
-	(*StoreStats)(nil),             // 39: raftcmdpb.v1.StoreStats
-	(*PeerProgress)(nil),           // 40: raftcmdpb.v1.PeerProgress
-	(*v1.RegionEpoch)(nil),         // 41: metapb.v1.RegionEpoch
-	(*v1.Peer)(nil),                // 42: metapb.v1.Peer
-	(*v1.Region)(nil),              // 43: metapb.v1.Region
-	(*v11.Error)(nil),              // 44: errorpb.v1.Error
+	(*Backlog)(nil),                // 38: raftcmdpb.v1.Backlog
+	(*DownPeer)(nil),               // 39: raftcmdpb.v1.DownPeer
+	(*StoreStats)(nil),             // 40: raftcmdpb.v1.StoreStats
+	(*PeerProgress)(nil),           // 41: raftcmdpb.v1.PeerProgress
+	(*v1.RegionEpoch)(nil),         // 42: metapb.v1.RegionEpoch
+	(*v1.Peer)(nil),                // 43: metapb.v1.Peer
+	(*v1.Region)(nil),              // 44: metapb.v1.Region
+	(*v11.Error)(nil),              // 45: errorpb.v1.Error
 }
 var file_raftcmdpb_v1_raftcmdpb_proto_depIdxs = []int32{
 	6,  // 0: raftcmdpb.v1.RaftCommandRequest.header:type_name -> raftcmdpb.v1.RequestHeader
@@ -2554,25 +2640,25 @@ var file_raftcmdpb_v1_raftcmdpb_proto_depIdxs = []int32{
 	24, // 2: raftcmdpb.v1.RaftCommandRequest.compares:type_name -> raftcmdpb.v1.Compare
 	35, // 3: raftcmdpb.v1.RaftCommandRequest.status:type_name -> raftcmdpb.v1.StatusRequest
 	7,  // 4: raftcmdpb.v1.RaftCommandRequest.admin:type_name -> raftcmdpb.v1.AdminRequest
-	41, // 5: raftcmdpb.v1.RequestHeader.region_epoch:type_name -> metapb.v1.RegionEpoch
+	42, // 5: raftcmdpb.v1.RequestHeader.region_epoch:type_name -> metapb.v1.RegionEpoch
 	0,  // 6: raftcmdpb.v1.RequestHeader.read_mode:type_name -> raftcmdpb.v1.ReadMode
 	9,  // 7: raftcmdpb.v1.AdminRequest.change_peers:type_name -> raftcmdpb.v1.ChangePeersRequest
 	10, // 8: raftcmdpb.v1.AdminRequest.split:type_name -> raftcmdpb.v1.SplitRequest
 	11, // 9: raftcmdpb.v1.AdminRequest.compact_log:type_name -> raftcmdpb.v1.CompactLogRequest
 	12, // 10: raftcmdpb.v1.AdminRequest.transfer_leader:type_name -> raftcmdpb.v1.TransferLeaderRequest
 	1,  // 11: raftcmdpb.v1.PeerChange.type:type_name -> raftcmdpb.v1.PeerChangeType
-	42, // 12: raftcmdpb.v1.PeerChange.peer:type_name -> metapb.v1.Peer
+	43, // 12: raftcmdpb.v1.PeerChange.peer:type_name -> metapb.v1.Peer
 	8,  // 13: raftcmdpb.v1.ChangePeersRequest.changes:type_name -> raftcmdpb.v1.PeerChange
 	2,  // 14: raftcmdpb.v1.ChangePeersRequest.transition:type_name -> raftcmdpb.v1.ConfTransition
-	42, // 15: raftcmdpb.v1.TransferLeaderRequest.peer:type_name -> metapb.v1.Peer
+	43, // 15: raftcmdpb.v1.TransferLeaderRequest.peer:type_name -> metapb.v1.Peer
 	14, // 16: raftcmdpb.v1.AdminResponse.change_peers:type_name -> raftcmdpb.v1.ChangePeersResponse
 	15, // 17: raftcmdpb.v1.AdminResponse.split:type_name -> raftcmdpb.v1.SplitResponse
 	16, // 18: raftcmdpb.v1.AdminResponse.compact_log:type_name -> raftcmdpb.v1.CompactLogResponse
 	17, // 19: raftcmdpb.v1.AdminResponse.transfer_leader:type_name -> raftcmdpb.v1.TransferLeaderResponse
-	43, // 20: raftcmdpb.v1.ChangePeersResponse.region:type_name -> metapb.v1.Region
-	43, // 21: raftcmdpb.v1.SplitResponse.left:type_name -> metapb.v1.Region
-	43, // 22: raftcmdpb.v1.SplitResponse.right:type_name -> metapb.v1.Region
-	42, // 23: raftcmdpb.v1.TransferLeaderResponse.peer:type_name -> metapb.v1.Peer
+	44, // 20: raftcmdpb.v1.ChangePeersResponse.region:type_name -> metapb.v1.Region
+	44, // 21: raftcmdpb.v1.SplitResponse.left:type_name -> metapb.v1.Region
+	44, // 22: raftcmdpb.v1.SplitResponse.right:type_name -> metapb.v1.Region
+	43, // 23: raftcmdpb.v1.TransferLeaderResponse.peer:type_name -> metapb.v1.Peer
 	19, // 24: raftcmdpb.v1.Request.get:type_name -> raftcmdpb.v1.GetRequest
 	20, // 25: raftcmdpb.v1.Request.seek:type_name -> raftcmdpb.v1.SeekRequest
 	21, // 26: raftcmdpb.v1.Request.scan:type_name -> raftcmdpb.v1.ScanRequest
@@ -2583,7 +2669,7 @@ var file_raftcmdpb_v1_raftcmdpb_proto_depIdxs = []int32{
 	34, // 31: raftcmdpb.v1.RaftCommandResponse.compare_failed:type_name -> raftcmdpb.v1.CompareFailed
 	36, // 32: raftcmdpb.v1.RaftCommandResponse.status:type_name -> raftcmdpb.v1.StatusResponse
 	13, // 33: raftcmdpb.v1.RaftCommandResponse.admin:type_name -> raftcmdpb.v1.AdminResponse
-	44, // 34: raftcmdpb.v1.ResponseHeader.error:type_name -> errorpb.v1.Error
+	45, // 34: raftcmdpb.v1.ResponseHeader.error:type_name -> errorpb.v1.Error
 	0,  // 35: raftcmdpb.v1.ResponseHeader.read_mode:type_name -> raftcmdpb.v1.ReadMode
 	28, // 36: raftcmdpb.v1.Response.get:type_name -> raftcmdpb.v1.GetResponse
 	29, // 37: raftcmdpb.v1.Response.seek:type_name -> raftcmdpb.v1.SeekResponse
@@ -2592,20 +2678,21 @@ var file_raftcmdpb_v1_raftcmdpb_proto_depIdxs = []int32{
 	33, // 40: raftcmdpb.v1.Response.delete:type_name -> raftcmdpb.v1.DeleteResponse
 	31, // 41: raftcmdpb.v1.ScanResponse.pairs:type_name -> raftcmdpb.v1.Pair
 	3,  // 42: raftcmdpb.v1.StatusRequest.type:type_name -> raftcmdpb.v1.StatusType
-	42, // 43: raftcmdpb.v1.StatusResponse.leader:type_name -> metapb.v1.Peer
+	43, // 43: raftcmdpb.v1.StatusResponse.leader:type_name -> metapb.v1.Peer
 	37, // 44: raftcmdpb.v1.StatusResponse.detail:type_name -> raftcmdpb.v1.RegionDetail
-	39, // 45: raftcmdpb.v1.StatusResponse.stats:type_name -> raftcmdpb.v1.StoreStats
-	42, // 46: raftcmdpb.v1.StatusResponse.peer:type_name -> metapb.v1.Peer
-	43, // 47: raftcmdpb.v1.RegionDetail.region:type_name -> metapb.v1.Region
-	40, // 48: raftcmdpb.v1.RegionDetail.progress:type_name -> raftcmdpb.v1.PeerProgress
-	38, // 49: raftcmdpb.v1.RegionDetail.down_peers:type_name -> raftcmdpb.v1.DownPeer
-	42, // 50: raftcmdpb.v1.DownPeer.peer:type_name -> metapb.v1.Peer
-	4,  // 51: raftcmdpb.v1.PeerProgress.state:type_name -> raftcmdpb.v1.ProgressState
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	40, // 45: raftcmdpb.v1.StatusResponse.stats:type_name -> raftcmdpb.v1.StoreStats
+	43, // 46: raftcmdpb.v1.StatusResponse.peer:type_name -> metapb.v1.Peer
+	44, // 47: raftcmdpb.v1.RegionDetail.region:type_name -> metapb.v1.Region
+	41, // 48: raftcmdpb.v1.RegionDetail.progress:type_name -> raftcmdpb.v1.PeerProgress
+	39, // 49: raftcmdpb.v1.RegionDetail.down_peers:type_name -> raftcmdpb.v1.DownPeer
+	38, // 50: raftcmdpb.v1.RegionDetail.backlogs:type_name -> raftcmdpb.v1.Backlog
+	43, // 51: raftcmdpb.v1.DownPeer.peer:type_name -> metapb.v1.Peer
+	4,  // 52: raftcmdpb.v1.PeerProgress.state:type_name -> raftcmdpb.v1.ProgressState
+	53, // [53:53] is the sub-list for method output_type
+	53, // [53:53] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_raftcmdpb_v1_raftcmdpb_proto_init() }
@@ -2649,7 +2736,7 @@ func file_raftcmdpb_v1_raftcmdpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftcmdpb_v1_raftcmdpb_proto_rawDesc), len(file_raftcmdpb_v1_raftcmdpb_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2934,7 +2934,9 @@ type LiveStatus struct {
 	Events      uint64 `protobuf:"varint,3,opt,name=events,proto3" json:"events,omitempty"`
 	EventsShown uint64 `protobuf:"varint,4,opt,name=events_shown,json=eventsShown,proto3" json:"events_shown,omitempty"`
 	// The replacement in progress, or the last one if it has failed, or was finished within the last minute.
-	Replacement   *Replacement `protobuf:"bytes,5,opt,name=replacement,proto3" json:"replacement,omitempty"`
+	Replacement *Replacement `protobuf:"bytes,5,opt,name=replacement,proto3" json:"replacement,omitempty"`
+	// What the stores report. A replica may be listed more than once.
+	LostReplicas  []*LostReplicas `protobuf:"bytes,6,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2990,6 +2992,70 @@ func (x *LiveStatus) GetReplacement() *Replacement {
 	return nil
 }
 
+func (x *LiveStatus) GetLostReplicas() []*LostReplicas {
+	if x != nil {
+		return x.LostReplicas
+	}
+	return nil
+}
+
+// LostReplicas are voters on one store that would not help their regions to survive a failure.
+type LostReplicas struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	StoreId   uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	RegionIds []uint64               `protobuf:"varint,2,rep,packed,name=region_ids,json=regionIds,proto3" json:"region_ids,omitempty"`
+	// They lack committed data. Otherwise they have no contact with a leader.
+	Behind bool `protobuf:"varint,3,opt,name=behind,proto3" json:"behind,omitempty"`
+	// About how much they lack; 0 if unknown.
+	BytesLeft     uint64 `protobuf:"varint,4,opt,name=bytes_left,json=bytesLeft,proto3" json:"bytes_left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostReplicas) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *LostReplicas) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *LostReplicas) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *LostReplicas) GetRegionIds() []uint64 {
+	if x != nil {
+		return x.RegionIds
+	}
+	return nil
+}
+
+func (x *LostReplicas) GetBehind() bool {
+	if x != nil {
+		return x.Behind
+	}
+	return false
+}
+
+func (x *LostReplicas) GetBytesLeft() uint64 {
+	if x != nil {
+		return x.BytesLeft
+	}
+	return 0
+}
+
 // Replacement is the progress of ReplaceStore.
 type Replacement struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -3000,8 +3066,11 @@ type Replacement struct {
 	Regions      uint32 `protobuf:"varint,4,opt,name=regions,proto3" json:"regions,omitempty"`
 	// Why a region cannot be moved at present, or, if ended is set, why the replacement ended before all were moved. Empty
 	// otherwise.
-	Problem       string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
-	Ended         bool   `protobuf:"varint,6,opt,name=ended,proto3" json:"ended,omitempty"`
+	Problem string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
+	Ended   bool   `protobuf:"varint,6,opt,name=ended,proto3" json:"ended,omitempty"`
+	// About how much of all regions has been copied, and how much has not.
+	BytesDone     uint64 `protobuf:"varint,7,opt,name=bytes_done,json=bytesDone,proto3" json:"bytes_done,omitempty"`
+	BytesLeft     uint64 `protobuf:"varint,8,opt,name=bytes_left,json=bytesLeft,proto3" json:"bytes_left,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3011,7 +3080,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,6 +3133,20 @@ func (x *Replacement) GetEnded() bool {
 	return false
 }
 
+func (x *Replacement) GetBytesDone() uint64 {
+	if x != nil {
+		return x.BytesDone
+	}
+	return 0
+}
+
+func (x *Replacement) GetBytesLeft() uint64 {
+	if x != nil {
+		return x.BytesLeft
+	}
+	return 0
+}
+
 type StoreUnreachable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0: the whole cluster, whose stores are not known yet.
@@ -3078,7 +3161,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3126,7 +3209,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3285,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3331,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3307,7 +3390,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3397,7 +3480,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,21 +3757,33 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\factionsAhead\x12,\n" +
 	"\x12messages_in_flight\x18\v \x01(\rR\x10messagesInFlight\x12\x18\n" +
 	"\aactions\x18\f \x01(\rR\aactions\x12,\n" +
-	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\"\xe0\x01\n" +
+	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\"\xa1\x02\n" +
 	"\n" +
 	"LiveStatus\x12@\n" +
 	"\vunreachable\x18\x01 \x03(\v2\x1e.sessionpb.v1.StoreUnreachableR\vunreachable\x12\x18\n" +
 	"\aviewers\x18\x02 \x01(\rR\aviewers\x12\x16\n" +
 	"\x06events\x18\x03 \x01(\x04R\x06events\x12!\n" +
 	"\fevents_shown\x18\x04 \x01(\x04R\veventsShown\x12;\n" +
-	"\vreplacement\x18\x05 \x01(\v2\x19.sessionpb.v1.ReplacementR\vreplacement\"\xbb\x01\n" +
+	"\vreplacement\x18\x05 \x01(\v2\x19.sessionpb.v1.ReplacementR\vreplacement\x12?\n" +
+	"\rlost_replicas\x18\x06 \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\"\x7f\n" +
+	"\fLostReplicas\x12\x19\n" +
+	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1d\n" +
+	"\n" +
+	"region_ids\x18\x02 \x03(\x04R\tregionIds\x12\x16\n" +
+	"\x06behind\x18\x03 \x01(\bR\x06behind\x12\x1d\n" +
+	"\n" +
+	"bytes_left\x18\x04 \x01(\x04R\tbytesLeft\"\xf9\x01\n" +
 	"\vReplacement\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\"\n" +
 	"\rwith_store_id\x18\x02 \x01(\x04R\vwithStoreId\x12#\n" +
 	"\rregions_moved\x18\x03 \x01(\rR\fregionsMoved\x12\x18\n" +
 	"\aregions\x18\x04 \x01(\rR\aregions\x12\x18\n" +
 	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x14\n" +
-	"\x05ended\x18\x06 \x01(\bR\x05ended\"E\n" +
+	"\x05ended\x18\x06 \x01(\bR\x05ended\x12\x1d\n" +
+	"\n" +
+	"bytes_done\x18\a \x01(\x04R\tbytesDone\x12\x1d\n" +
+	"\n" +
+	"bytes_left\x18\b \x01(\x04R\tbytesLeft\"E\n" +
 	"\x10StoreUnreachable\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x91\x02\n" +
@@ -3793,7 +3888,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x16VERDICT_KIND_UNDECIDED\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                // 1: sessionpb.v1.Capability
@@ -3841,34 +3936,35 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*ActResult)(nil),              // 43: sessionpb.v1.ActResult
 	(*Status)(nil),                 // 44: sessionpb.v1.Status
 	(*LiveStatus)(nil),             // 45: sessionpb.v1.LiveStatus
-	(*Replacement)(nil),            // 46: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),       // 47: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),              // 48: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),       // 49: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                   // 50: sessionpb.v1.Work
-	(*Branch)(nil),                 // 51: sessionpb.v1.Branch
-	(*BranchList)(nil),             // 52: sessionpb.v1.BranchList
-	(MessageType)(0),               // 53: sessionpb.v1.MessageType
-	(*Keyframe)(nil),               // 54: sessionpb.v1.Keyframe
-	(*Event)(nil),                  // 55: sessionpb.v1.Event
-	(*Config)(nil),                 // 56: sessionpb.v1.Config
-	(*ReplaceStore)(nil),           // 57: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                    // 58: sessionpb.v1.Run
-	(*Action)(nil),                 // 59: sessionpb.v1.Action
-	(*Operation)(nil),              // 60: sessionpb.v1.Operation
-	(*v1.RaftCommandResponse)(nil), // 61: raftcmdpb.v1.RaftCommandResponse
+	(*LostReplicas)(nil),           // 46: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),            // 47: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),       // 48: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),              // 49: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),       // 50: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                   // 51: sessionpb.v1.Work
+	(*Branch)(nil),                 // 52: sessionpb.v1.Branch
+	(*BranchList)(nil),             // 53: sessionpb.v1.BranchList
+	(MessageType)(0),               // 54: sessionpb.v1.MessageType
+	(*Keyframe)(nil),               // 55: sessionpb.v1.Keyframe
+	(*Event)(nil),                  // 56: sessionpb.v1.Event
+	(*Config)(nil),                 // 57: sessionpb.v1.Config
+	(*ReplaceStore)(nil),           // 58: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                    // 59: sessionpb.v1.Run
+	(*Action)(nil),                 // 60: sessionpb.v1.Action
+	(*Operation)(nil),              // 61: sessionpb.v1.Operation
+	(*v1.RaftCommandResponse)(nil), // 62: raftcmdpb.v1.RaftCommandResponse
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	19, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	8,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	9,  // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	53, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	54, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	15, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	54, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	55, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	55, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	56, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
 	35, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
 	44, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	52, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	53, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	12, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	11, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
 	26, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
@@ -3876,7 +3972,7 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	14, // 14: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 15: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 16: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	56, // 17: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	57, // 17: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	18, // 18: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	16, // 19: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	17, // 20: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
@@ -3894,45 +3990,46 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	33, // 32: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
 	34, // 33: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	9,  // 34: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	57, // 35: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	58, // 35: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
 	24, // 36: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	52, // 37: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	53, // 37: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
 	36, // 38: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	58, // 39: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	59, // 39: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
 	3,  // 40: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
 	4,  // 41: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
 	25, // 42: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	59, // 43: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	60, // 43: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
 	5,  // 44: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
 	42, // 45: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	58, // 46: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	59, // 46: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
 	43, // 47: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
 	37, // 48: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
 	38, // 49: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	60, // 50: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	61, // 50: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
 	39, // 51: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
 	6,  // 52: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
 	41, // 53: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
 	6,  // 54: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	61, // 55: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	50, // 56: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	62, // 55: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	51, // 56: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
 	45, // 57: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	47, // 58: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	46, // 59: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	15, // 60: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	49, // 61: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	12, // 62: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	54, // 63: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	55, // 64: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	11, // 65: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	58, // 66: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	51, // 67: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	25, // 68: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	69, // [69:69] is the sub-list for method output_type
-	69, // [69:69] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	48, // 58: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	47, // 59: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	46, // 60: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	15, // 61: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	50, // 62: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	12, // 63: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	55, // 64: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	56, // 65: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	11, // 66: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	59, // 67: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	52, // 68: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	25, // 69: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -3975,7 +4072,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -8,7 +8,7 @@
 //	keys.go      get, put, delete, seek and scan
 //	admin.go     split, peer, transfer and compact
 //	replace.go   replace
-//	status.go    status and health
+//	status.go    status, health and ok-to-stop
 //	backup.go    export and import
 //	encoding.go  keys and values in arguments and output
 package ctl
@@ -40,6 +40,8 @@ type ctl struct {
 	read string
 	// endless means that the command may take as long as it needs, unless --timeout is set.
 	endless bool
+	// failed returns the state that --json prints if the work has failed without a result. It is nil if a failure is not a state.
+	failed func(error) any
 }
 
 // Command returns `raftplay ctl`.
@@ -64,7 +66,7 @@ func Command(p *cli.Program) *cobra.Command {
 	},
 		o.getCommand(), o.putCommand(), o.deleteCommand(), o.seekCommand(), o.scanCommand(),
 		o.splitCommand(), o.peerCommand(), o.transferCommand(), o.compactCommand(), o.replaceCommand(),
-		o.statusCommand(), o.healthCommand(), o.exportCommand(), o.importCommand(),
+		o.statusCommand(), o.healthCommand(), o.okToStopCommand(), o.exportCommand(), o.importCommand(),
 	)
 	flags := command.PersistentFlags()
 	o.AddTo(command)
@@ -87,12 +89,20 @@ func (o *ctl) run(work func(ctx context.Context, c *client.Client) error) error 
 			defer cancel()
 		}
 		c, err := o.Open(ctx, o.Stderr)
-		if err != nil {
-			return err
+		if err == nil {
+			err = errors.Join(work(ctx, c), c.Close())
 		}
-		return errors.Join(work(ctx, c), c.Close())
+		if o.failed != nil && cli.ExitCode(err) == cli.ExitFailed && !errors.Is(err, cli.ErrPrinted) {
+			o.printState(o.failed(err))
+		} else if errors.As(err, new(*client.UnknownOutcome)) {
+			o.printState(map[string]string{"outcome": "unknown", "reason": err.Error()})
+		}
+		return err
 	})
 }
+
+// printState prints a negative result with --json. People read it in the command's error.
+func (o *ctl) printState(result any) { _ = o.print(result, func(io.Writer) {}) }
 
 // print prints a result as one line of JSON, or with the given function.
 func (o *ctl) print(result any, forPeople func(out io.Writer)) error {

@@ -129,6 +129,7 @@ func (o *ctl) putCommand() *cobra.Command {
 				} else {
 					var failed *raftcmdpb.CompareFailed
 					if failed, err = c.PutIf(ctx, key, value, want); err == nil && failed != nil {
+						o.printState(unmetResult{keyResult: o.keyResult(key, failed.GetValue(), failed.GetFound())})
 						return o.compareFailed(args[0], failed)
 					}
 				}
@@ -143,6 +144,12 @@ func (o *ctl) putCommand() *cobra.Command {
 	command.Flags().BoolVar(&absent, "if-absent", false, "write only if the key does not exist")
 	command.MarkFlagsMutuallyExclusive("if", "if-absent")
 	return command
+}
+
+// unmetResult is the output of `ctl put` with --json if its condition is not met. It has the key as it is.
+type unmetResult struct {
+	Applied bool `json:"applied"`
+	*keyResult
 }
 
 func (o *ctl) compareFailed(key string, failed *raftcmdpb.CompareFailed) error {

@@ -25,6 +25,9 @@ type replaceProgressLine struct {
 	Total   int    `json:"total"`
 	Waiting bool   `json:"waiting"`
 	Message string `json:"message"`
+	// Of all regions together.
+	BytesDone uint64 `json:"bytesDone"`
+	BytesLeft uint64 `json:"bytesLeft"`
 }
 
 func (o *ctl) replaceCommand() *cobra.Command {
@@ -32,7 +35,7 @@ func (o *ctl) replaceCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "replace STORE --with STORE",
 		Short: "Move all regions from a store, dead or alive, to a new one",
-		Long: "replace moves the replicas of all regions from one store to another, one region after the other. The old store may be\n" +
+		Long: "replace moves the replicas of all regions from one store to another, several regions at a time. The old store may be\n" +
 			"down. The new one has to run, and usually has no regions yet.\n\n" +
 			"A region never has fewer working voters than before. You can interrupt the command at any time; to continue, repeat it.\n" +
 			"It ends when no region has a replica on the old store any more, and takes as long as it needs unless you set --timeout.",
@@ -50,7 +53,10 @@ func (o *ctl) replaceCommand() *cobra.Command {
 			o.endless = !command.Flags().Changed("timeout")
 			return o.run(func(ctx context.Context, c *client.Client) error {
 				moved, err := c.ReplaceStore(ctx, from, to, func(p client.ReplaceProgress) {
-					_ = o.printf(replaceProgressLine{Region: p.RegionID, Moved: p.Moved, Total: p.Total, Waiting: p.Waiting, Message: p.Message}, "%v", p)
+					_ = o.printf(replaceProgressLine{
+						Region: p.RegionID, Moved: p.Moved, Total: p.Total, Waiting: p.Waiting, Message: p.Message,
+						BytesDone: p.BytesDone, BytesLeft: p.BytesLeft,
+					}, "%v", p)
 				})
 				if errors.As(err, new(*client.InvalidReplacement)) {
 					return cli.Usage(err)

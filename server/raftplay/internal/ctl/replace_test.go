@@ -36,15 +36,27 @@ func TestCtlReplacesADeadStore(t *testing.T) {
 	cluster.Transfer(1, 1)
 	cluster.Transfer(1001, 1)
 	cluster.Crash(3)
+	code, stdout, stderr := runCtl(t, cluster, "", "replace", "3", "--with", "4")
+	if code != cli.ExitFine || !strings.HasSuffix(stdout, "\nno region has a replica on S3 any more: S4 has replaced it in 2 regions\n") {
+		t.Errorf("code %d, %s%s", code, stdout, stderr)
+	}
+	for _, region := range []string{"region 1 (1 of 2): ", "region 1001 (2 of 2): "} { // which move at the same time
+		steps := ""
+		for line := range strings.Lines(stdout) {
+			if step, is := strings.CutPrefix(line, region); is {
+				steps += step
+			}
+		}
+		if steps != "copying the data to S4\nS4 has caught up\nS4 has replaced S3\n" {
+			t.Errorf("%s\n%s", region, steps)
+		}
+	}
 	ctlScript(t, cluster, []ctlStep{
-		{args: "replace 3 --with 4", stdout: "region 1 (1 of 2): copying the data to S4\nregion 1 (1 of 2): S4 has caught up\n" +
-			"region 1 (1 of 2): S4 has replaced S3\nregion 1001 (2 of 2): copying the data to S4\nregion 1001 (2 of 2): S4 has caught up\n" +
-			"region 1001 (2 of 2): S4 has replaced S3\nno region has a replica on S3 any more: S4 has replaced it in 2 regions\n"},
 		{args: "replace 3 --with 4", stdout: "no region has a replica on S3\n"},
 		{args: "replace 3 --with 4 --json", stdout: `{"replaced":3,"with":4,"moved":0}` + "\n"},
 	})
 	cluster.Crash(2)
-	code, stdout, stderr := runCtl(t, cluster, "", "replace", "2", "--with", "3", "--timeout", "9s", "--json")
+	code, stdout, stderr = runCtl(t, cluster, "", "replace", "2", "--with", "3", "--timeout", "9s", "--json")
 	if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, "S3 cannot replace S2 while it does not answer") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}

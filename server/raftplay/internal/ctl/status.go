@@ -25,6 +25,11 @@ type healthResult struct {
 	Problems []health.Problem `json:"problems"`
 }
 
+// unavailable is the state of a cluster that cannot be asked.
+func unavailable(err error) healthResult {
+	return healthResult{State: health.Unavailable, Summary: err.Error(), Problems: []health.Problem{{State: health.Unavailable, Text: err.Error()}}}
+}
+
 // statusResult is the output of `ctl status` with --json.
 type statusResult struct {
 	healthResult
@@ -66,6 +71,8 @@ type peerResult struct {
 	Store uint64 `json:"store"`
 	Role  string `json:"role"`
 	Down  bool   `json:"down"`
+	// Lacks is set if the replica lacks committed data, beyond a normal lag.
+	Lacks *health.Lag `json:"lacks,omitempty"`
 }
 
 type logResult struct {
@@ -98,6 +105,7 @@ func (o *ctl) statusCommand() *cobra.Command {
 		Example: "  raftplay ctl status\n  raftplay ctl status --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
+			o.failed = func(err error) any { return o.statusResult(0, &client.ClusterHealth{}, unavailable(err)) }
 			return o.runHealthCheck(func(c *client.Client, observed *client.ClusterHealth, h healthResult) error {
 				result := o.statusResult(c.ClusterID(), observed, h)
 				return o.print(result, result.print)
@@ -116,11 +124,48 @@ func (o *ctl) healthCommand() *cobra.Command {
 		Example: "  raftplay ctl health\n  raftplay ctl health --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
+			o.failed = func(err error) any { return unavailable(err) }
 			return o.runHealthCheck(func(_ *client.Client, _ *client.ClusterHealth, h healthResult) error {
 				if h.State == health.Healthy && !o.json {
 					return nil
 				}
 				return o.printf(h, "%s", h.Summary)
+			})
+		},
+	}
+}
+
+// stopResult is the output of `ctl ok-to-stop` with --json.
+type stopResult struct {
+	Store  uint64 `json:"store"`
+	OK     bool   `json:"ok"`
+	Reason string `json:"reason,omitempty"`
+}
+
+func (o *ctl) okToStopCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "ok-to-stop STORE",
+		Short: "Wait until no region needs a store for its majority",
+		Long: "ok-to-stop waits until each region of a store has a majority of other voters that run and have caught up. Run it before\n" +
+			"you stop a store, as in an upgrade. It changes nothing.\n\n" +
+			"Exit codes: 0 if the store can be stopped; 1 if it is still needed after --timeout, or if no store answers; 2 if the input\n" +
+			"is invalid.",
+		Example: "  raftplay ctl ok-to-stop 2 --timeout 10m",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			id, err := storeID(args[0])
+			if err != nil {
+				return err
+			}
+			o.failed = func(err error) any { return stopResult{Store: id, Reason: err.Error()} }
+			return o.run(func(ctx context.Context, c *client.Client) error {
+				if err := checkStoreKnown(ctx, c, id); err != nil {
+					return err
+				}
+				if err := c.AwaitStoppable(ctx, id); err != nil {
+					return fmt.Errorf("do not stop S%d: %w", id, err)
+				}
+				return o.printf(stopResult{Store: id, OK: true}, "S%d can be stopped: every region has a majority without it", id)
 			})
 		},
 	}
@@ -164,6 +209,9 @@ func (o *ctl) regionStatus(h *client.RegionHealth) *regionResult {
 	r := o.region(h.Region.Region)
 	for i := range r.Peers {
 		r.Peers[i].Down = slices.Contains(h.Down, r.Peers[i].Store)
+		if lag, is := h.Lags[r.Peers[i].Store]; is {
+			r.Peers[i].Lacks = &lag
+		}
 	}
 	if h.Err != nil {
 		r.Error = h.Err.Error()
@@ -225,6 +273,8 @@ func (r *regionResult) formatPeers() string {
 		}
 		if p.Down {
 			word += " down"
+		} else if p.Lacks != nil {
+			word += " behind"
 		}
 		peers = append(peers, word)
 	}

@@ -487,8 +487,11 @@ func (x *SendRequest) GetMessages() []*MessageEnvelope {
 type MessageEnvelope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Consecutive for each sender and incarnation, from 1.
-	Id            uint64          `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Message       *v1.RaftMessage `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	Id      uint64          `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Message *v1.RaftMessage `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// With a heartbeat: the leader's commit index. The heartbeat's own is capped at what the follower has. 0 from 0.2 and
+	// earlier.
+	LeaderCommit  uint64 `protobuf:"varint,3,opt,name=leader_commit,json=leaderCommit,proto3" json:"leader_commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -521,6 +524,13 @@ func (x *MessageEnvelope) GetMessage() *v1.RaftMessage {
 		return x.Message
 	}
 	return nil
+}
+
+func (x *MessageEnvelope) GetLeaderCommit() uint64 {
+	if x != nil {
+		return x.LeaderCommit
+	}
+	return 0
 }
 
 type SendResponse struct {
@@ -1450,7 +1460,9 @@ type StoreMetrics struct {
 	SyncBuckets    []uint64 `protobuf:"varint,9,rep,packed,name=sync_buckets,json=syncBuckets,proto3" json:"sync_buckets,omitempty"`
 	Watchers       uint32   `protobuf:"varint,10,opt,name=watchers,proto3" json:"watchers,omitempty"`
 	// Only of etcd's members.
-	Member        *v13.MemberMetrics `protobuf:"bytes,11,opt,name=member,proto3" json:"member,omitempty"`
+	Member *v13.MemberMetrics `protobuf:"bytes,11,opt,name=member,proto3" json:"member,omitempty"`
+	// In the regions that the store leads, and its own replicas that hear no leader.
+	LostReplicas  []*v13.LostReplicas `protobuf:"bytes,12,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1548,6 +1560,13 @@ func (x *StoreMetrics) GetMember() *v13.MemberMetrics {
 	return nil
 }
 
+func (x *StoreMetrics) GetLostReplicas() []*v13.LostReplicas {
+	if x != nil {
+		return x.LostReplicas
+	}
+	return nil
+}
+
 var File_rpcpb_v1_rpc_proto protoreflect.FileDescriptor
 
 const file_rpcpb_v1_rpc_proto_rawDesc = "" +
@@ -1593,10 +1612,11 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"from_start\x18\a \x01(\x04R\tfromStart\"t\n" +
 	"\vSendRequest\x12.\n" +
 	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06header\x125\n" +
-	"\bmessages\x18\x02 \x03(\v2\x19.rpcpb.v1.MessageEnvelopeR\bmessages\"Y\n" +
+	"\bmessages\x18\x02 \x03(\v2\x19.rpcpb.v1.MessageEnvelopeR\bmessages\"~\n" +
 	"\x0fMessageEnvelope\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x126\n" +
-	"\amessage\x18\x02 \x01(\v2\x1c.raftserverpb.v1.RaftMessageR\amessage\"\x0e\n" +
+	"\amessage\x18\x02 \x01(\v2\x1c.raftserverpb.v1.RaftMessageR\amessage\x12#\n" +
+	"\rleader_commit\x18\x03 \x01(\x04R\fleaderCommit\"\x0e\n" +
 	"\fSendResponse\"z\n" +
 	"\x13SendSnapshotRequest\x12.\n" +
 	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06header\x123\n" +
@@ -1682,7 +1702,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
 	"from_store\x18\x02 \x01(\x04R\tfromStore\x12)\n" +
 	"\x10from_incarnation\x18\x03 \x01(\x04R\x0ffromIncarnation\x12(\n" +
-	"\x10state_request_id\x18\x04 \x01(\x04R\x0estateRequestId\"\xff\x02\n" +
+	"\x10state_request_id\x18\x04 \x01(\x04R\x0estateRequestId\"\xc0\x03\n" +
 	"\fStoreMetrics\x12\x1f\n" +
 	"\vwall_micros\x18\x01 \x01(\x03R\n" +
 	"wallMicros\x12\x18\n" +
@@ -1696,7 +1716,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\fsync_buckets\x18\t \x03(\x04R\vsyncBuckets\x12\x1a\n" +
 	"\bwatchers\x18\n" +
 	" \x01(\rR\bwatchers\x123\n" +
-	"\x06member\x18\v \x01(\v2\x1b.sessionpb.v1.MemberMetricsR\x06member*\x84\x01\n" +
+	"\x06member\x18\v \x01(\v2\x1b.sessionpb.v1.MemberMetricsR\x06member\x12?\n" +
+	"\rlost_replicas\x18\f \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas*\x84\x01\n" +
 	"\aRefusal\x12\x17\n" +
 	"\x13REFUSAL_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12REFUSAL_OTHER_DISK\x10\x01\x12\x17\n" +
@@ -1755,6 +1776,7 @@ var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(*v11.RaftCommandResponse)(nil), // 34: raftcmdpb.v1.RaftCommandResponse
 	(*v13.Event)(nil),               // 35: sessionpb.v1.Event
 	(*v13.MemberMetrics)(nil),       // 36: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 37: sessionpb.v1.LostReplicas
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	3,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
@@ -1787,27 +1809,28 @@ var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	26, // 27: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
 	35, // 28: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
 	36, // 29: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	7,  // 30: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	10, // 31: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	4,  // 32: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	15, // 33: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	19, // 34: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	21, // 35: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	12, // 36: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	23, // 37: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	9,  // 38: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	11, // 39: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	5,  // 40: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	16, // 41: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	20, // 42: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	22, // 43: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	13, // 44: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	24, // 45: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	38, // [38:46] is the sub-list for method output_type
-	30, // [30:38] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	37, // 30: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	7,  // 31: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	10, // 32: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
+	4,  // 33: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	15, // 34: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	19, // 35: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	21, // 36: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	12, // 37: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	23, // 38: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	9,  // 39: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	11, // 40: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	5,  // 41: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	16, // 42: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	20, // 43: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	22, // 44: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	13, // 45: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	24, // 46: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	39, // [39:47] is the sub-list for method output_type
+	31, // [31:39] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }

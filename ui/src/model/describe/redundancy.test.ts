@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { PeerRole, RegionSchema } from "../../pb/metapb/v1/metapb_pb";
+import { LostReplicasSchema } from "../../pb/sessionpb/v1/session_pb";
 import { regionFromProto, type RegionView } from "../regions";
 import { noCluster, type Cluster, type Store } from "../state";
 import { region } from "../../../tools/testing/eventScript";
@@ -42,6 +43,17 @@ describe("redundancy", () => {
     });
     const got = lackingReplicas(...situation(members, c.down, c.receiving));
     expect(got.map(({ view, lost }) => ({ region: view.id, lost }))).toEqual(c.lacking);
+
+    const regionIds = members.map((_, i) => BigInt(i + 1));
+    const reported = [...(c.down ?? []), ...(c.receiving ?? [])].map((id) => create(LostReplicasSchema, { storeId: BigInt(id), regionIds }));
+    expect(lackingReplicas(...situation(members), reported), "if the stores run, and are reported").toEqual(got);
+  });
+  it("says what a store lacks, and when a region has no leader", () => {
+    const lost = (storeId: bigint, regionId: bigint, bytesLeft = 0n) => create(LostReplicasSchema, { storeId, regionIds: [regionId], behind: bytesLeft > 0n, bytesLeft });
+    const label = (...reported: ReturnType<typeof lost>[]) => redundancy(...situation([three, three]), reported)?.label;
+    expect(label(lost(3n, 1n, 1024n), lost(3n, 2n, 512n))).toBe("2 of 2 regions lack a replica: 1.5 KiB left to copy to S3");
+    expect(label(lost(3n, 1n), lost(3n, 1n))).toBe("1 of 2 regions lack a replica");
+    expect(label(lost(2n, 1n), lost(3n, 1n))).toBe("No leader in 1 of 2 regions");
   });
   it("is full when every voter's store is running", () => {
     expect(of([])).toBeNull();

@@ -4,7 +4,8 @@ import { storeNames } from "./names";
 import { voters } from "../members";
 import { findPeer, type RegionView } from "../regions";
 import type { Cluster } from "../state";
-import { joinClauses } from "../format";
+import { formatSize, joinClauses, withDetail } from "../format";
+import type { LostReplicas } from "../../pb/sessionpb/v1/session_pb";
 
 export interface Redundancy {
   /** All regions have as many working replicas as they should. */
@@ -27,13 +28,15 @@ export interface Shortage {
 /**
  * Returns the regions that lack a replica: all voters should work, and a region should survive as many failures as most
  * others. Learners do not count, because they do not help when a store is lost. `raftplay ctl status` has the same rule
- * (shortages in server/health); server/health/testdata/redundancy.json tests both.
+ * (shortages in server/health); server/health/testdata/redundancy.json tests both. Only the stores know which replicas are cut off or
+ * behind, and they have `reported` those.
  */
-export function lackingReplicas(cluster: Cluster, regions: readonly RegionView[]): readonly Shortage[] {
+export function lackingReplicas(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[] = []): readonly Shortage[] {
+  const named = new Set(reported.flatMap(({ storeId, regionIds }) => regionIds.map((id) => `${id} ${storeId}`)));
   const usual = usualVoters(regions);
   return regions.flatMap((view) => {
     const all = voters(view.region);
-    const lost = all.filter((storeId) => !hasReplica(cluster, view.id, storeId));
+    const lost = all.filter((storeId) => !hasReplica(cluster, view.id, storeId) || named.has(`${view.id} ${storeId}`));
     return lost.length > 0 || failuresSurvived(all.length) < failuresSurvived(usual) ? [{ view, lost }] : [];
   });
 }
@@ -47,11 +50,11 @@ function usualVoters(regions: readonly RegionView[]): number {
 }
 
 /** Says whether all regions are fully replicated. Returns null if there are no regions. */
-export function redundancy(cluster: Cluster, regions: readonly RegionView[]): Redundancy | null {
+export function redundancy(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[] = []): Redundancy | null {
   if (regions.length === 0) return null;
   const counts = votersSorted(regions);
   const usual = usualVoters(regions);
-  const missing = lackingReplicas(cluster, regions).map(({ view, lost }) =>
+  const missing = lackingReplicas(cluster, regions, reported).map(({ view, lost }) =>
     lost.length > 0
       ? t("region {region}: {stores}", { region: view.id, stores: storeNames(lost) })
       : t("region {region}: only {voters} of {usual} voters", { region: view.id, voters: voters(view.region).length, usual }),
@@ -61,7 +64,7 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[]): Re
     const values = { regions: joinClauses(missing.slice(0, detailsMax)), more: missing.length - detailsMax };
     return {
       full: false,
-      label: total > 1 ? t("{lacking} of {total} regions lack a replica", { lacking: missing.length, total }) : t("The region lacks a replica"),
+      label: leaderlessLabel(cluster, regions, reported) ?? lackingLabel(missing.length, total, reported),
       detail: values.more > 0 ? t("Missing in {regions} and {more} more", values) : t("Missing in {regions}", values),
     };
   }
@@ -73,6 +76,23 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[]): Re
     label: t("All {total} regions are fully replicated", { total }),
     detail: fewest === most ? t("{replicas} replicas each, all on stores that are running", { replicas: most }) : t("{fewest} to {most} replicas each, all on stores that are running", { fewest, most }),
   };
+}
+
+/** Counts the regions in which no majority has contact with a leader. Returns null if there are none. */
+function leaderlessLabel(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[]): string | null {
+  const cutOff = reported.filter((r) => !r.behind);
+  const affected = new Set(cutOff.flatMap((r) => r.regionIds.map(Number)));
+  const leaderless = lackingReplicas(cluster, regions, cutOff).filter(({ view, lost }) => affected.has(view.id) && lost.length > failuresSurvived(voters(view.region).length)).length;
+  if (leaderless === 0) return null;
+  return regions.length > 1 ? t("No leader in {leaderless} of {total} regions", { leaderless, total: regions.length }) : t("The region has no leader");
+}
+
+function lackingLabel(lacking: number, total: number, reported: readonly LostReplicas[]): string {
+  const label = total > 1 ? t("{lacking} of {total} regions lack a replica", { lacking, total }) : t("The region lacks a replica");
+  const behind = reported.filter((r) => r.behind && r.bytesLeft > 0n);
+  if (behind.length === 0) return label;
+  const stores = storeNames([...new Set(behind.map((r) => Number(r.storeId)))].sort((a, b) => a - b));
+  return withDetail(label, t("{size} left to copy to {stores}", { stores, size: formatSize(behind.reduce((sum, r) => sum + Number(r.bytesLeft), 0)) }));
 }
 
 function fewReplicasLabel(total: number, fewest: number, most: number): string {

@@ -39,7 +39,7 @@
 
   const isOfClass = $derived(contributions.of("owners") !== undefined);
   const replacement = $derived(live?.replacement);
-  const replicas = $derived(redundancy(onScreen.cluster, onScreen.regions));
+  const replicas = $derived(redundancy(onScreen.cluster, onScreen.regions, live?.lostReplicas));
 
   /** Alarms of etcd, and members that are out of reach. With these, nothing is said about replicas. */
   const problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));
@@ -151,6 +151,7 @@
   }
 
   .notice {
+    font-variant-numeric: tabular-nums;
     min-width: 0;
     overflow-wrap: anywhere;
   }

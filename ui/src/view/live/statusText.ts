@@ -1,7 +1,7 @@
 /** Text for the live bar. */
 import { fromCore, t, tn } from "../../i18n";
 import { storeName } from "../../model/describe";
-import { formatCount, formatDecimal, joinClauses } from "../../model/format";
+import { formatCount, formatDecimal, formatSize, joinClauses } from "../../model/format";
 import type { Replacement } from "../../pb/sessionpb/v1/session_pb";
 
 /** "0.8 s", "12 s", "3 min". */
@@ -20,11 +20,12 @@ export function describeShownShare(events: number, shown: number): string {
 }
 
 /** "Replacing S3 with S4: 2 of 5 regions", "S4 has replaced S3 in 5 regions". */
-export function describeReplacement({ ended, problem, regions, regionsMoved, storeId, withStoreId }: Replacement): string {
+export function describeReplacement({ bytesDone, bytesLeft, ended, problem, regions, regionsMoved, storeId, withStoreId }: Replacement): string {
   const [from, to] = [storeName(Number(storeId)), storeName(Number(withStoreId))];
   if (ended && problem) return t("{old} was not replaced completely: {problem}", { old: from, problem: fromCore(problem) });
   const stores = { old: from, new: to };
   if (ended) return tn(regions, "{new} has replaced {old} in {count} region", "{new} has replaced {old} in {count} regions", stores);
   const done = tn(regions, "Replacing {old} with {new}: {moved} of {count} region", "Replacing {old} with {new}: {moved} of {count} regions", { ...stores, moved: regionsMoved });
-  return joinClauses([done, fromCore(problem)]);
+  const bytes = bytesLeft > 0n ? t("{done} done, {left} left", { done: formatSize(Number(bytesDone)), left: formatSize(Number(bytesLeft)) }) : "";
+  return joinClauses([done, problem ? fromCore(problem) : bytes]);
 }
