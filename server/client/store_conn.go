@@ -76,8 +76,7 @@ func (s *storeConn) dial() (*grpc.ClientConn, error) {
 	if c.cfg.Token != nil {
 		options = append(options, grpc.WithPerRPCCredentials(bearer(c.cfg.Token)))
 	}
-	// With passthrough, the name is resolved for each connection attempt. gRPC's own resolver would cache it.
-	return grpc.NewClient("passthrough:///"+address, options...)
+	return dialer.NewClient(address, options...)
 }
 
 func (s *storeConn) connect(ctx context.Context, address string) (net.Conn, error) {

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -145,7 +146,7 @@ func (c EmbeddedConfig) firstPort() (host string, port int, err error) {
 	if err != nil {
 		return "", 0, errtext.Errorf(ErrConfig, "%q is not of the form host:port", c.Listen)
 	}
-	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if ip, _ := netip.ParseAddr(host); host != "localhost" && !ip.IsLoopback() {
 		return "", 0, errtext.Errorf(ErrConfig, "anyone who can reach %s could pose as a store: stores in one process only listen on this machine, for example on 127.0.0.1:%s",
 			c.Listen, text)
 	}

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/dialer"
 	"raftplay/server/internal/oserr"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -55,7 +56,7 @@ func (c *Cluster) dial(address string) (*endpoint, error) {
 	if u.Scheme == "https" {
 		secure = credentials.NewTLS(config)
 	}
-	conn, err := grpc.NewClient("passthrough:///"+u.Host, grpc.WithTransportCredentials(secure), grpc.WithNoProxy(), grpc.WithUnaryInterceptor(c.withToken(address)))
+	conn, err := dialer.NewClient(u.Host, grpc.WithTransportCredentials(secure), grpc.WithNoProxy(), grpc.WithUnaryInterceptor(c.withToken(address)))
 	if err != nil {
 		return nil, err
 	}

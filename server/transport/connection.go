@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
+	"raftplay/server/internal/dialer"
 	"raftplay/server/internal/wait"
 	"raftplay/server/rpc"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -216,7 +217,7 @@ func connect(dial dialFunc, address string, storeID uint64, secure func() *tls.C
 	if secure != nil {
 		security = credentials.NewTLS(secure())
 	}
-	return grpc.NewClient("passthrough:///"+address,
+	return dialer.NewClient(address,
 		grpc.WithContextDialer(dial),
 		grpc.WithTransportCredentials(storeCredentials{security, storeID, activity}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(max(limits.MessageBytesMax, limits.BatchBytesMax)+requestOverheadBytes)),

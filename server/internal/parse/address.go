@@ -27,6 +27,9 @@ func ListenAddress(text string) (string, error) {
 		return "", fmt.Errorf("an address has at most %d bytes", addressBytesMax)
 	}
 	address := strings.TrimRight(scheme.ReplaceAllString(text, ""), "/")
+	if scheme.MatchString(text) && !strings.Contains(address, "%25]") {
+		address = strings.Replace(address, "%25", "%", 1) // as a URL writes the zone of an IPv6 address
+	}
 	notHostPort := func(advice string) error { return fmt.Errorf("%q is not of the form host:port%s", text, advice) }
 	host, port, err := net.SplitHostPort(address)
 	_, notIP := netip.ParseAddr(host)

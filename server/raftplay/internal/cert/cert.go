@@ -14,10 +14,12 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -89,8 +91,8 @@ func issueCommand(p *cli.Program) *cobra.Command {
 			case o.storeID != 0 && len(o.hosts) == 0:
 				return errors.New("--store requires --host, which other stores and clients check")
 			}
-			for _, host := range o.hosts {
-				if net.ParseIP(host) == nil && !certHost.MatchString(host) {
+			for i, host := range o.hosts {
+				if o.hosts[i] = plainHost(host); net.ParseIP(o.hosts[i]) == nil && !certHost.MatchString(o.hosts[i]) {
 					return fmt.Errorf("--host: %q is not a host name or IP address, such as store1.example or 10.0.0.1 without a port", host)
 				}
 			}
@@ -107,6 +109,17 @@ var certName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 // certHost matches a host name, which may begin with a wildcard.
 var certHost = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9._-]{0,250}[A-Za-z0-9_])?$`)
+
+// plainHost returns a host as a certificate names it: an IP address without brackets and zone, or a name without its last dot.
+func plainHost(host string) string {
+	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
+		host = host[1 : len(host)-1]
+	}
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.WithZone("").String()
+	}
+	return strings.TrimSuffix(host, ".")
+}
 
 func makeAuthority(p *cli.Program, folder string) error {
 	if err := os.MkdirAll(folder, folderMode); err != nil {

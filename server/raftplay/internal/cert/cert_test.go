@@ -1,6 +1,7 @@
 package cert
 
 import (
+	"crypto/tls"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +18,7 @@ func TestAnUnusableCertificateIsNotCreated(t *testing.T) {
 	if code, _, stderr := program.Run(t, "cert", "authority", folder); code != cli.ExitFine {
 		t.Fatal(stderr)
 	}
-	for _, host := range []string{"10.0.0.1:7000", "https://store1", "a b", "größe.example", `""`, "[::1]"} {
+	for _, host := range []string{"10.0.0.1:7000", "https://store1", "a b", "größe.example", `""`, "[::1]:7000", "[::1"} {
 		code, _, stderr := program.Run(t, "cert", "issue", folder, "store1", "--host", host)
 		if code != cli.ExitUsage || !strings.Contains(stderr, "--host") {
 			t.Errorf("%s: code %d, %s", host, code, stderr)
@@ -73,5 +74,22 @@ func TestACertificateExpiresNoLaterThanItsAuthority(t *testing.T) {
 	template.NotBefore = certificate.NotAfter.AddDate(0, 0, 1)
 	if err := limitValidity(template, certificate); err == nil {
 		t.Error("an authority that has expired signs")
+	}
+}
+
+func TestAHostMayBeWrittenAsInAnAddress(t *testing.T) {
+	for typed, host := range map[string]string{
+		"[::1]": "::1", "[fe80::1%eth0]": "fe80::1", "::1%lo": "::1", "[::1],[::2]": "::2", "store1.example.": "store1.example",
+	} {
+		folder := t.TempDir()
+		program.Run(t, "cert", "authority", folder)
+		_, _, stderr := program.Run(t, "cert", "issue", folder, "store", "--host", typed)
+		pair, err := tls.LoadX509KeyPair(filepath.Join(folder, "store.pem"), filepath.Join(folder, "store.key"))
+		if err == nil {
+			err = pair.Leaf.VerifyHostname(host)
+		}
+		if err != nil {
+			t.Errorf("%s: %v %s", typed, err, stderr)
+		}
 	}
 }
