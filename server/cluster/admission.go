@@ -35,7 +35,7 @@ type admission struct {
 
 	mu        sync.Mutex
 	bootstrap *bootstrap
-	// callers are the addresses of members that have asked this store, by id. They may not be among the initial stores.
+	// callers are the addresses of members that have asked this store and know its folder, by id. They may not be among the initial stores.
 	callers  map[uint64]string
 	heard    map[uint64]uint64 // disk ids of all stores that have asked, by id
 	admitted chan struct{}     // closed when the store is a member
@@ -61,10 +61,11 @@ func (a *admission) respond(caller *rpcpb.StoreIdentity) *rpcpb.IdentifyResponse
 		a.bootstrap.hear(caller)
 	}
 	if caller.GetMember() && caller.GetClusterId() == a.bootstrap.clusterID {
-		for _, s := range caller.GetStores() {
-			if s.GetStoreId() == caller.GetStoreId() {
-				a.callers[s.GetStoreId()] = s.GetAddress()
-			}
+		address := recordOf(caller, caller.GetStoreId()).GetAddress()
+		if known := recordOf(caller, a.s.cfg.StoreID).GetDiskId(); known == a.s.diskID {
+			a.callers[caller.GetStoreId()] = address
+		} else if known != 0 && a.heard[caller.GetStoreId()] != caller.GetDiskId() {
+			a.s.warnOfForeign(caller)
 		}
 	}
 	if a.heard[caller.GetStoreId()] != caller.GetDiskId() || caller.GetMember() {
@@ -119,13 +120,13 @@ type response struct {
 }
 
 // ask asks stores at the same time, and passes each response to handle until that returns false.
-func (a *admission) ask(ctx context.Context, all []target, identity *rpcpb.StoreIdentity, handle func(response) bool) {
+func (s *Store) ask(ctx context.Context, all []target, identity *rpcpb.StoreIdentity, handle func(response) bool) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	responses := make(chan response, len(all))
 	for _, t := range all {
 		go func() {
-			r, err := transport.Identify(ctx, t.address, t.id, a.s.tls.Client(), identity)
+			r, err := transport.Identify(ctx, t.address, t.id, s.tls.Client(), identity)
 			responses <- response{t, r, err}
 		}()
 	}
@@ -166,7 +167,7 @@ func (a *admission) startCluster(ctx context.Context) (again bool, err error) {
 	round, identity := a.bootstrap.beginRound(), a.identity()
 	a.mu.Unlock()
 	var waiting []string
-	a.ask(ctx, a.targets(), identity, func(r response) bool {
+	a.s.ask(ctx, a.targets(), identity, func(r response) bool {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if round != a.bootstrap.round {
@@ -217,12 +218,12 @@ func (a *admission) joinCluster(ctx context.Context) (again bool, err error) {
 	known := roster{stores: map[uint64]disk.KnownStore{}}
 	asked := map[string]bool{a.s.address: true}
 	var waiting []string
-	for next := a.targets(); len(next) > 0 && err == nil; {
+	for next, given := a.targets(), true; len(next) > 0 && err == nil; given = false {
 		a.mu.Lock()
 		identity := a.identity()
 		a.mu.Unlock()
 		identity.ClusterId = clusterID
-		a.ask(ctx, next, identity, func(r response) bool {
+		a.s.ask(ctx, next, identity, func(r response) bool {
 			asked[r.address] = true
 			callee := r.GetCallee()
 			switch {
@@ -232,12 +233,15 @@ func (a *admission) joinCluster(ctx context.Context) (again bool, err error) {
 				err = errtext.Errorf(ErrConfig, "%s is the address of this store itself: --join needs that of a running store", r.address)
 			case !callee.GetMember():
 				waiting = append(waiting, fmt.Sprintf("%v (it does not belong to a cluster yet)", r.target))
+			case !given && !known.accepts(callee): // a stranger has the address of a member
 			case clusterID != 0 && callee.GetClusterId() != clusterID:
 				err = errtext.Errorf(ErrNotAdmitted, "%s belongs to cluster %d, not to cluster %d: check the addresses and --cluster-id",
 					r.address, callee.GetClusterId(), clusterID)
+			case accepted && known.isForeign(callee):
+				err = errtext.Errorf(ErrNotAdmitted, "%s and another store to join through belong to different clusters with the same id: check the addresses", r.address)
 			default:
 				if err = a.refusal(r); err == nil {
-					accepted, clusterID = true, callee.GetClusterId()
+					accepted, clusterID, known.clusterID = true, callee.GetClusterId(), callee.GetClusterId()
 					known.learnOthers(callee.GetStores())
 				}
 			}

@@ -67,7 +67,7 @@ func (b *bootstrap) identity() *rpcpb.StoreIdentity {
 // hear handles the identity of a store that has asked this one. If that store is about to decide with other disk ids than this one, a
 // store has lost its folder meanwhile, and this one may have outdated answers.
 func (b *bootstrap) hear(caller *rpcpb.StoreIdentity) {
-	if caller.GetMember() || len(caller.GetStores()) == 0 {
+	if caller.GetMember() || caller.GetClusterId() != b.clusterID || len(caller.GetStores()) == 0 {
 		return
 	}
 	theirs := map[uint64]uint64{}

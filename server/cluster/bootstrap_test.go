@@ -295,7 +295,7 @@ func TestTwoFoldersThatHaveJoinedWithOneIDAreBothRefused(t *testing.T) {
 		}
 	}
 	for range 2 {
-		if _, err := members[0].learn(members[1].roster.identity().GetStores()); err != nil {
+		if _, err := members[0].update(func(r *roster) bool { return r.learnOthers(members[1].roster.identity().GetStores()) }); err != nil {
 			t.Fatal(err)
 		}
 		members[0], members[1] = members[1], members[0]

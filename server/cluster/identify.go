@@ -17,6 +17,7 @@ import (
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
 	"raftplay/server/internal/cmderr"
+	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 	"raftplay/server/transport"
 )
@@ -67,19 +68,45 @@ func (p peerService) Identify(ctx context.Context, request *rpcpb.IdentifyReques
 			return response, nil
 		}
 	}
-	for _, known := range caller.GetStores() {
-		if caller.GetMember() && known.GetStoreId() == s.cfg.StoreID && known.GetDiskId() != 0 && known.GetDiskId() != s.diskID {
-			s.setVerdict(id, s.otherFolder())
+	// A refused store must not be taken for the original, nor let others join. It still answers members, which may accept it again.
+	if err := s.displaced(); err != nil && (!caller.GetMember() || s.isDuplicate()) {
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
+	}
+	if caller.GetMember() {
+		if err := s.awaitService(ctx); err != nil {
+			return nil, err
 		}
 	}
-	response, changed, err := s.registry.respond(caller, !caller.GetMember() && s.hasRegionOn(id))
+	response, err := s.meet(ctx, caller)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	if changed && s.isOpen() {
+	response.Callee = s.identity()
+	return response, nil
+}
+
+// meet decides whether to accept a store that has said who it is, in a request or a response. Only then is anything learned from it.
+func (s *Store) meet(ctx context.Context, other *rpcpb.StoreIdentity) (*rpcpb.IdentifyResponse, error) {
+	id, known := other.GetStoreId(), s.registry.snapshot()
+	if known.accepts(other) {
+		if refusal, err := s.refuseCopy(ctx, &known, other); refusal != nil || err != nil {
+			return refusal, err
+		}
+		s.noteMember(id)
+		// A store that is connected speaks for itself: the other one may have taken a copy for it.
+		for _, third := range other.GetStores() {
+			if third.GetStoreId() != id && s.receiver.IsConnected(third.GetStoreId()) {
+				third.Address = ""
+			}
+		}
+	} else if other.GetMember() && other.GetClusterId() == known.clusterID && known.isForeign(other) {
+		s.noteForeign(&known, other)
+	}
+	response, changed, err := s.registry.respond(other, !other.GetMember() && s.hasRegionOn(id))
+	if changed {
 		s.connectToAll()
 	}
-	return response, nil
+	return response, err
 }
 
 // hasRegionOn reports whether a region has a peer on a store, as far as this store knows.
@@ -92,12 +119,27 @@ func (s *Store) hasRegionOn(storeID uint64) bool {
 
 // identity is what this store tells the stores that it connects to.
 func (s *Store) identity() (id *rpcpb.StoreIdentity) {
+	n := s.openedNode.Load()
+	var acknowledged map[uint64][]node.LogPosition
+	if n != nil {
+		acknowledged = n.Acknowledged() // before the roster, so that none is of a later start than the roster has
+	}
 	s.registry.view(func(r *roster) { id = r.identity() })
+	for _, known := range id.GetStores() {
+		known.Acknowledged = encodePositions(acknowledged[known.GetStoreId()])
+	}
+	if n != nil && !s.cfg.WithoutSync {
+		id.Positions = encodePositions(n.StartPositions())
+	}
+	id.UptimeMicros = time.Since(s.startedAt).Microseconds()
 	return id
 }
 
 // connectToAll passes all known addresses to the transport, and tells the connected stores that there is news.
 func (s *Store) connectToAll() {
+	if s.isDuplicate() {
+		return
+	}
 	for id, address := range s.registry.addresses() {
 		s.transport.SetAddress(id, address)
 	}
@@ -107,78 +149,34 @@ func (s *Store) connectToAll() {
 // onIdentity handles the response of a store that this one has connected to. An error ends the connection.
 func (s *Store) onIdentity(storeID uint64, response *rpcpb.IdentifyResponse) error {
 	callee := response.GetCallee()
-	reason := ""
-	switch response.GetRefusal() {
-	case rpcpb.Refusal_REFUSAL_OTHER_DISK:
-		reason = s.otherFolder()
-	case rpcpb.Refusal_REFUSAL_OLD_COPY:
-		reason = "its data folder is an old copy, which may lack acknowledged writes"
-	}
-	if reason != "" || callee.GetMember() && response.GetRefusal() == rpcpb.Refusal_REFUSAL_UNSPECIFIED {
-		s.setVerdict(storeID, reason)
-	}
 	switch {
-	case reason != "":
-		return fmt.Errorf("S%d refuses this store: %s", storeID, reason)
 	case !callee.GetMember():
 		return fmt.Errorf("S%d does not belong to the cluster yet", storeID)
-	case response.GetRefusal() == rpcpb.Refusal_REFUSAL_OTHER_CLUSTER || callee.GetClusterId() != s.ClusterID():
+	case callee.GetClusterId() != s.ClusterID():
 		return fmt.Errorf("S%d belongs to cluster %d, not to cluster %d", storeID, callee.GetClusterId(), s.ClusterID())
 	}
-	var known disk.KnownStore
-	s.registry.view(func(r *roster) { known = r.stores[storeID] })
-	if known.DiskID != 0 && known.DiskID != callee.GetDiskId() || isOldCopy(known, callee.GetStarts()) {
+	own, err := s.meet(s.ctx, callee)
+	switch {
+	case err != nil:
+		return err
+	case own.GetRefusal() == rpcpb.Refusal_REFUSAL_OTHER_CLUSTER || response.GetRefusal() == rpcpb.Refusal_REFUSAL_OTHER_CLUSTER:
+		return fmt.Errorf("S%d belongs to another cluster with the same id", storeID)
+	case own.GetRefusal() != rpcpb.Refusal_REFUSAL_UNSPECIFIED:
 		return errOtherFolder(storeID)
+	case recordOf(callee, s.cfg.StoreID).GetDiskId() == overwrittenDisk:
+		return fmt.Errorf("S%d runs an earlier version, and a stranger has made it refuse this store: upgrade it", storeID)
 	}
-	changed, err := s.registry.learn(callee.GetStores())
-	if changed {
-		s.connectToAll()
-	}
-	return err
+	return s.noteVerdict(storeID, response)
 }
 
 func errOtherFolder(storeID uint64) error {
 	return fmt.Errorf("S%d has another data folder than before, or an old copy: replace it by a store with a new id", storeID)
 }
 
-// otherFolder is the reason to refuse this store if its id belongs to another data folder.
-func (s *Store) otherFolder() string {
-	return fmt.Sprintf("store id %d belongs to another data folder", s.cfg.StoreID)
-}
-
-// setVerdict records why another member refuses this store, or "" if it accepts it. If some refuse it and none accepts it, the store is
-// displaced.
-func (s *Store) setVerdict(by uint64, reason string) {
-	s.verdicts.Lock()
-	defer s.verdicts.Unlock()
-	if reason != "" && s.verdicts.by[by] != reason {
-		s.cfg.Logger.Error("another store refuses this one: stop this store, and replace it by one with a new id",
-			"store", s.cfg.StoreID, "by", by, "folder", s.cfg.DataDir, "reason", reason)
-	}
-	s.verdicts.by[by] = reason
-	because := &reason
-	for _, reason := range s.verdicts.by {
-		if reason == "" {
-			because = nil
-		}
-	}
-	s.displacedBecause.Store(because)
-}
-
-// displaced returns an error if the other stores refuse this one because of its folder. It then executes no commands, because the others
-// have neither its writes nor it theirs. This happens with an old copy of the folder. It also happens if the store is the only initial one:
-// it cannot know that others have joined before it lost its folder.
-func (s *Store) displaced() error {
-	if reason := s.displacedBecause.Load(); reason != nil {
-		return fmt.Errorf("the other stores refuse this one: %s", *reason)
-	}
-	return nil
-}
-
 // problems returns what an operator should see to on this store, each in one sentence. `raftplay ctl status` shows them. A source must not
 // wait for the node's loop, which a slow disk blocks.
 func (s *Store) problems() (all []string) {
-	if err := s.displaced(); err != nil {
+	if err := s.refused(); err != nil {
 		all = append(all, err.Error())
 	}
 	if problem := s.node.DiskProblem(); problem != "" {
@@ -192,6 +190,14 @@ func (s *Store) admitStream(header *rpcpb.StreamHeader) error {
 	sender := disk.KnownStore{
 		StoreID: header.GetFromStore(), Address: header.GetFromAddress(), Incarnation: header.GetFromIncarnation(), DiskID: header.GetFromDisk(),
 		StartID: header.GetFromStart(),
+	}
+	switch known := s.registry.snapshot(); {
+	case s.isDuplicate():
+		return s.displaced()
+	case known.needsEvidence(sender.StoreID):
+		return fmt.Errorf("S%d has not shown that it belongs to this cluster", sender.StoreID)
+	case sender.DiskID == 0 && known.stores[sender.StoreID].StartID != 0 && s.receiver.IsConnected(sender.StoreID):
+		return errStillConnected(sender.StoreID) // version 0.1 does not say who it is
 	}
 	refused := false
 	changed, err := s.registry.update(func(r *roster) bool {

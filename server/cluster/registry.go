@@ -59,9 +59,51 @@ func (r *roster) hear(sender disk.KnownStore) bool {
 	return r.learn(sender)
 }
 
-// ambiguousDisk is the disk id of a store with two folders, or two copies of one, that were accepted by members that could not reach each
-// other. No folder has this id, because theirs are odd, so both are refused everywhere.
-const ambiguousDisk = 2
+// No folder has these disk ids, because theirs are odd.
+const (
+	// ambiguousDisk marks a store with two folders, which were accepted by members that could not reach each other. Both are refused.
+	ambiguousDisk = 4
+	// overwrittenDisk is what version 0.2 saves after any contradiction, even a stranger's, so it counts as unknown. The start that is
+	// saved with it still identifies the right folder.
+	overwrittenDisk = 2
+)
+
+func isFolder(diskID uint64) bool { return diskID%2 == 1 }
+
+// recordOf returns what a store says about another one, or about itself. It may be nil.
+func recordOf(by *rpcpb.StoreIdentity, storeID uint64) *rpcpb.KnownStore {
+	for _, s := range by.GetStores() {
+		if s.GetStoreId() == storeID {
+			return s
+		}
+	}
+	return nil
+}
+
+// isForeign reports whether a member belongs to another cluster. Clusters that began with the same Peers have the same id, but not the same
+// disk ids.
+func (r *roster) isForeign(other *rpcpb.StoreIdentity) bool {
+	same, different := 0, 0
+	for _, s := range other.GetStores() {
+		switch ours := r.stores[s.GetStoreId()].DiskID; {
+		case !isFolder(ours) || !isFolder(s.GetDiskId()):
+		case ours == s.GetDiskId():
+			same++
+		case s.GetStoreId() == r.self.StoreID || s.GetStoreId() == other.GetStoreId():
+			return true
+		default:
+			different++
+		}
+	}
+	return other.GetClusterId() != r.clusterID || different > same || same == 0 && r.needsEvidence(other.GetStoreId())
+}
+
+// needsEvidence reports whether a store has to name a known disk id to be accepted. Those of version 0.1 cannot, so this is asked only of
+// unknown stores, and only by a store that has had a roster since its first start.
+func (r *roster) needsEvidence(storeID uint64) bool {
+	_, known := r.stores[storeID]
+	return !known && len(r.self.Starts) > 0 && r.self.Starts[0].Incarnation == 1
+}
 
 // forked reports whether two copies of one folder have been started.
 func forked(a, b disk.KnownStore) bool {
@@ -84,9 +126,12 @@ func (r *roster) learn(news disk.KnownStore) bool {
 	old := r.stores[news.StoreID]
 	known := old
 	known.StoreID = news.StoreID
+	if news.DiskID == overwrittenDisk {
+		news.DiskID = 0
+	}
 	if known.DiskID == 0 {
 		known.DiskID = news.DiskID
-	} else if news.DiskID != 0 && (news.DiskID != known.DiskID || forked(known, news)) {
+	} else if news.DiskID != 0 && news.DiskID != known.DiskID {
 		known.DiskID = ambiguousDisk
 	}
 	isLater := news.Incarnation > known.Incarnation || known.Address == ""
@@ -118,12 +163,14 @@ func (r *roster) refusal(caller *rpcpb.StoreIdentity, hasRegion bool) rpcpb.Refu
 		return rpcpb.Refusal_REFUSAL_OTHER_CLUSTER
 	case known.DiskID == caller.GetDiskId() && !caller.GetMember() && known.Incarnation > 0:
 		return rpcpb.Refusal_REFUSAL_OTHER_DISK // a copy of the folder from before the store belonged to the cluster
-	case known.DiskID == caller.GetDiskId() && isOldCopy(known, caller.GetStarts()):
+	case known.DiskID != 0 && known.DiskID != caller.GetDiskId():
+		return rpcpb.Refusal_REFUSAL_OTHER_DISK
+	case caller.GetMember() && r.isForeign(caller):
+		return rpcpb.Refusal_REFUSAL_OTHER_CLUSTER
+	case isOldCopy(known, caller.GetStarts()):
 		return rpcpb.Refusal_REFUSAL_OLD_COPY
 	case known.DiskID == caller.GetDiskId():
 		return rpcpb.Refusal_REFUSAL_UNSPECIFIED
-	case known.DiskID != 0:
-		return rpcpb.Refusal_REFUSAL_OTHER_DISK
 	case caller.GetMember():
 		return rpcpb.Refusal_REFUSAL_UNSPECIFIED // a store of an earlier version has been upgraded, or has joined elsewhere
 	case hasRegion || known.Incarnation > 0:
@@ -132,6 +179,11 @@ func (r *roster) refusal(caller *rpcpb.StoreIdentity, hasRegion bool) rpcpb.Refu
 		return rpcpb.Refusal_REFUSAL_NOT_INITIAL
 	}
 	return rpcpb.Refusal_REFUSAL_UNSPECIFIED
+}
+
+// accepts reports whether a store is a member of this cluster, as far as the roster can tell.
+func (r *roster) accepts(other *rpcpb.StoreIdentity) bool {
+	return other.GetMember() && r.refusal(other, false) == rpcpb.Refusal_REFUSAL_UNSPECIFIED
 }
 
 // unusedID returns an id that no known store has had, or 0.
@@ -186,9 +238,10 @@ func (g *registry) update(change func(*roster) bool) (changed bool, err error) {
 	return changed, nil
 }
 
-// learn is learnOthers, and makes the result durable.
-func (g *registry) learn(stores []*rpcpb.KnownStore) (changed bool, err error) {
-	return g.update(func(r *roster) bool { return r.learnOthers(stores) })
+// snapshot returns a copy of the roster.
+func (g *registry) snapshot() (r roster) {
+	g.view(func(current *roster) { r = roster{current.clusterID, current.self, maps.Clone(current.stores)} })
+	return r
 }
 
 func knownStore(s *rpcpb.KnownStore) disk.KnownStore {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -55,13 +56,11 @@ type Store struct {
 	// openedNode is node for the transport, which may report an unreachable store before the node is open.
 	openedNode atomic.Pointer[node.Node]
 
-	// verdicts has why other members refuse this store, or "" if they accept it; see setVerdict.
-	verdicts struct {
-		sync.Mutex
-		by map[uint64]string
-	}
-	displacedBecause atomic.Pointer[string]
+	standing  standing
+	copies    refusedCopies
+	startedAt time.Time
 
+	ctx     context.Context    // ends when the store begins to stop
 	cancel  context.CancelFunc // ends the waiting
 	done    chan struct{}      // closed when the store has stopped
 	err     error              // set before done is closed
@@ -83,7 +82,8 @@ func Open(cfg Config) (*Store, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Store{cfg: cfg, serveDone: make(chan struct{}), opened: make(chan struct{}), done: make(chan struct{}), cancel: cancel}
-	s.verdicts.by = map[uint64]string{}
+	s.ctx, s.startedAt = ctx, time.Now()
+	s.standing.init()
 	err := s.prepare()
 	if err == nil && s.admission == nil {
 		err = s.open()
@@ -112,7 +112,11 @@ func (s *Store) run(ctx context.Context) {
 			return
 		}
 	}
+	var searches sync.WaitGroup
+	s.searchAll(&searches)
 	<-s.node.Done()
+	s.cancel()
+	searches.Wait()
 	s.err = s.node.Err()
 }
 
@@ -146,13 +150,17 @@ func (s *Store) prepare() (err error) {
 	}
 	known := roster{clusterID: clusterID, self: self, stores: map[uint64]disk.KnownStore{}}
 	for _, store := range self.Stores {
+		if store.DiskID == overwrittenDisk {
+			store.DiskID = 0
+		}
 		known.stores[store.StoreID] = store
 	}
+	s.lookForOriginal(&known)
 	s.alternatives = map[uint64]string{}
 	for id, address := range cfg.Peers {
 		s.alternatives[id] = known.configure(id, address)
 	}
-	s.registry = &registry{write: s.folder.WriteRoster, roster: known}
+	s.registry = &registry{write: s.writeRoster, roster: known}
 	if !self.Member {
 		s.admission = newAdmission(s, clusterID)
 	}
@@ -180,7 +188,9 @@ func (s *Store) open() (err error) {
 	}
 	joined, start := false, disk.Start{Incarnation: s.disk.Incarnation(), ID: rand.Uint64()>>1 | 1}
 	if _, err := s.registry.update(func(r *roster) bool {
-		joined = r.self.Joined
+		if joined = r.self.Joined; s.isDuplicate() {
+			return false // so that the next start looks for the original at the same address
+		}
 		r.self.Starts = append(r.self.Starts[max(0, len(r.self.Starts)-startsMax):], start)
 		r.stores[cfg.StoreID] = disk.KnownStore{
 			StoreID: cfg.StoreID, Address: s.address, Incarnation: start.Incarnation, StartID: start.ID, DiskID: s.diskID,
@@ -198,19 +208,21 @@ func (s *Store) open() (err error) {
 	if err != nil {
 		return err
 	}
-	s.connectToAll()
-	for id, address := range s.alternatives {
-		s.transport.SetAlternative(id, address)
-	}
 	if s.node, err = node.Open(s.nodeConfig(clusterID, joined)); err != nil {
 		return err
 	}
+	s.node.Isolate(s.isDuplicate())
+	s.loadAcknowledged()
 	s.openedNode.Store(s.node)
 	s.receiver = transport.NewServer(transport.ServerConfig{
 		ClusterID: clusterID, StoreID: cfg.StoreID, Inbox: s.node, Admit: s.admitStream,
 		OnAddress: s.transport.SetAddress, OnSender: s.identify(connlimit.Member), Logger: cfg.Logger,
 		SnapshotTraffic: s.snapshotTraffic,
 	})
+	s.connectToAll()
+	for id, address := range s.alternatives {
+		s.transport.SetAlternative(id, address)
+	}
 	close(s.opened)
 	return nil
 }
@@ -315,8 +327,13 @@ func (l linkService) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, r
 	return l.s.receiver.Carry(stream)
 }
 
-// Addresses returns the addresses of all known stores, by id.
-func (s *Store) Addresses() map[uint64]string { return s.registry.addresses() }
+// Addresses returns the addresses of all known stores, by id. Those that a store of another cluster with the same id uses are left out,
+// because clients cannot tell the difference.
+func (s *Store) Addresses() map[uint64]string {
+	all := s.registry.addresses()
+	maps.DeleteFunc(all, s.standing.isTaken)
+	return all
+}
 
 // Address returns the address at which other stores reach this one.
 func (s *Store) Address() string { return s.address }
@@ -383,7 +400,7 @@ func (s *Store) Ready() error {
 	case !s.isOpen():
 		return s.errWaiting()
 	}
-	return cmp.Or(s.node.Slow(), s.displaced(), s.node.MissingLeader(), s.node.CatchingUp())
+	return cmp.Or(s.node.Slow(), s.refused(), s.node.MissingLeader(), s.node.CatchingUp())
 }
 
 // Stop stops the store gracefully; see node.Node.Stop.
@@ -394,6 +411,7 @@ func (s *Store) Stop(ctx context.Context) error {
 		if s.isOpen() {
 			s.api.SetServing(false)
 			err = s.node.Stop(ctx)
+			s.saveAcknowledged()
 		}
 		s.api.Close()
 		err = errors.Join(err, s.closeParts())

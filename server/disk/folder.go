@@ -87,6 +87,16 @@ type Roster struct {
 	Starts []Start `json:"starts,omitempty"`
 	// Stores are all known stores, by ascending id.
 	Stores []KnownStore `json:"stores"`
+	// Acknowledged has some positions that other stores have made durable, by store. An old copy of their folders lacks them.
+	Acknowledged map[uint64][]LogPosition `json:"acknowledged,omitempty"`
+}
+
+// LogPosition is a peer's term and the last index of its log.
+type LogPosition struct {
+	RegionID uint64 `json:"regionId"`
+	PeerID   uint64 `json:"peerId"`
+	Term     uint64 `json:"term"`
+	Index    uint64 `json:"index"`
 }
 
 // Start is one start of a store. Its id is random.

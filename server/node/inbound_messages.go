@@ -56,6 +56,9 @@ func (l *loop) step(in *inboundMessage) {
 	l.events.messageDelivered(in)
 	delete(l.unreachable, in.fromStore)
 	err := in.refused
+	if l.n.isolated.Load() {
+		err = errIsolated
+	}
 	if err == nil {
 		if l.stopping != nil && in.message.Raft.GetType() == raftpb.MsgTimeoutNow {
 			l.stopping.transferringStores[in.fromStore] = true
@@ -66,6 +69,7 @@ func (l *loop) step(in *inboundMessage) {
 	if err == nil {
 		l.n.stats.messagesDelivered.Add(1)
 		l.lags.stepped(in)
+		l.n.observePosition(&in.message)
 		l.sender.Stepped(&in.message)
 		return
 	}

@@ -44,12 +44,14 @@ type Node struct {
 	commandsPending atomic.Int64
 	// stopping: no more commands are accepted.
 	stopping atomic.Bool
+	isolated atomic.Bool // see Isolate
 	killed   chan struct{}
 	killOnce sync.Once
 	done     chan struct{}
 	err      error // set before done is closed
 
 	stats             counters
+	positions         positions
 	slowDisk          slowDiskDetector
 	watchers          atomic.Int64
 	regionHealth      atomic.Pointer[health.Report] // of the regions' leaders and members, as this store sees them
@@ -81,6 +83,7 @@ func Open(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.positions.init(lo.store)
 	if n.unregisterMetrics, err = n.registerMetrics(); err != nil {
 		return nil, err
 	}
@@ -188,6 +191,23 @@ func (n *Node) HasRegionOn(storeID uint64) bool {
 		result <- l != nil && slices.ContainsFunc(l.store.RegionIDs(), func(id uint64) bool { return region.PeerOn(l.store.Region(id), storeID) != nil })
 	}) && <-result
 }
+
+// HasKeys reports whether the store holds any key, or cannot tell. It waits for the loop.
+func (n *Node) HasKeys() bool {
+	result := make(chan bool, 1)
+	return !n.waitToRunOnLoop(func(l *loop) {
+		result <- l == nil || slices.ContainsFunc(l.store.RegionIDs(), func(id uint64) (found bool) {
+			err := l.store.VisitPairs(id, func(_, _ []byte, _ uint64) bool { found = true; return false })
+			return found || err != nil
+		})
+	}) || <-result
+}
+
+var errIsolated = errors.New("the store has stopped taking part in its cluster")
+
+// Isolate sets whether the store drops all messages, to and from others. It then votes for nobody, and its leaders step down for lack of
+// a quorum.
+func (n *Node) Isolate(isolated bool) { n.isolated.Store(isolated) }
 
 func (n *Node) describeWithoutRegions() *rpcpb.DescribeResponse {
 	return &rpcpb.DescribeResponse{

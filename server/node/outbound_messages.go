@@ -38,6 +38,9 @@ func (s *sender) toTransport(m *store.Message) {
 	l.events.messageSent(m, s.lastID)
 	l.n.stats.messagesSent.Add(1)
 	encoded, err := m.Encode()
+	if l.n.isolated.Load() {
+		err = errIsolated
+	}
 	if err == nil {
 		err = l.n.cfg.Transport.Send(m.ToStore, &rpcpb.MessageEnvelope{Id: s.lastID, Message: encoded, LeaderCommit: l.lags.leaderCommit(m)})
 	}

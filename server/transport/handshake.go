@@ -54,6 +54,8 @@ func (s *Server) checkHeader(ctx context.Context, header *rpcpb.StreamHeader) (*
 	if reason != "" {
 		return nil, s.refuse(from, "%s", reason)
 	}
+	s.stores.countStream(from, 1)
+	context.AfterFunc(ctx, func() { s.stores.countStream(from, -1) })
 	if s.cfg.OnAddress != nil && header.GetFromAddress() != "" {
 		s.cfg.OnAddress(from, header.GetFromAddress())
 	}
@@ -83,6 +85,7 @@ type storeRegistry struct {
 type storeIncarnation struct {
 	incarnation atomic.Uint64
 	address     string
+	streams     int // that are open, of any incarnation
 }
 
 func newStoreRegistry(storesMax int) *storeRegistry {
@@ -113,6 +116,21 @@ func (c *storeRegistry) admit(store, incarnation uint64, address string) (newest
 		delete(c.refused, store)
 	}
 	return &seen.incarnation, ""
+}
+
+// countStream counts a stream of a store that has been admitted.
+func (c *storeRegistry) countStream(store uint64, by int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.incarnations[store].streams += by
+}
+
+// IsConnected reports whether a store has a stream open. The streams of a store that has stopped answering pings are closed.
+func (s *Server) IsConnected(storeID uint64) bool {
+	s.stores.mu.Lock()
+	defer s.stores.mu.Unlock()
+	seen := s.stores.incarnations[storeID]
+	return seen != nil && seen.streams > 0
 }
 
 // isNewRefusal reports whether the reason differs from the store's last one. It remembers reasons for at most storesMax

@@ -97,7 +97,11 @@ type StoreIdentity struct {
 	// answered that their folders are empty.
 	Stores []*KnownStore `protobuf:"bytes,6,rep,name=stores,proto3" json:"stores,omitempty"`
 	// Of a member: its latest starts, by ascending incarnation. A store with an old copy of its folder lacks some of them.
-	Starts        []*StoreStart `protobuf:"bytes,7,rep,name=starts,proto3" json:"starts,omitempty"`
+	Starts []*StoreStart `protobuf:"bytes,7,rep,name=starts,proto3" json:"starts,omitempty"`
+	// Of a member: where its logs ended at its latest start. Regions may be left out.
+	Positions []*LogPosition `protobuf:"bytes,8,rep,name=positions,proto3" json:"positions,omitempty"`
+	// Of a member: the time since its latest start.
+	UptimeMicros  int64 `protobuf:"varint,9,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -167,6 +171,75 @@ func (x *StoreIdentity) GetStarts() []*StoreStart {
 	return nil
 }
 
+func (x *StoreIdentity) GetPositions() []*LogPosition {
+	if x != nil {
+		return x.Positions
+	}
+	return nil
+}
+
+func (x *StoreIdentity) GetUptimeMicros() int64 {
+	if x != nil {
+		return x.UptimeMicros
+	}
+	return 0
+}
+
+// LogPosition is a peer's term and the last index of its log.
+type LogPosition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RegionId      uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	PeerId        uint64                 `protobuf:"varint,2,opt,name=peer_id,json=peerId,proto3" json:"peer_id,omitempty"`
+	Term          uint64                 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
+	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *LogPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *LogPosition) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *LogPosition) GetPeerId() uint64 {
+	if x != nil {
+		return x.PeerId
+	}
+	return 0
+}
+
+func (x *LogPosition) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *LogPosition) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 // StoreStart is one start of a store.
 type StoreStart struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -182,7 +255,7 @@ func (x *StoreStart) String() string {
 }
 
 func (x *StoreStart) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[1]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,7 +291,9 @@ type KnownStore struct {
 	// 0: unknown, because the store runs an earlier version or has not connected yet.
 	DiskId uint64 `protobuf:"varint,4,opt,name=disk_id,json=diskId,proto3" json:"disk_id,omitempty"`
 	// The id of the start with this incarnation. 0: unknown.
-	StartId       uint64 `protobuf:"varint,5,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
+	StartId uint64 `protobuf:"varint,5,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
+	// Some positions that the store has made durable, in this incarnation or before.
+	Acknowledged  []*LogPosition `protobuf:"bytes,6,rep,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -228,7 +303,7 @@ func (x *KnownStore) String() string {
 }
 
 func (x *KnownStore) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[2]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -274,6 +349,13 @@ func (x *KnownStore) GetStartId() uint64 {
 	return 0
 }
 
+func (x *KnownStore) GetAcknowledged() []*LogPosition {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return nil
+}
+
 type IdentifyRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Caller *StoreIdentity         `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
@@ -288,7 +370,7 @@ func (x *IdentifyRequest) String() string {
 }
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[3]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -319,8 +401,10 @@ type IdentifyResponse struct {
 	Refusal Refusal                `protobuf:"varint,2,opt,name=refusal,proto3,enum=rpcpb.v1.Refusal" json:"refusal,omitempty"`
 	// With a refusal: an id that no store has had.
 	UnusedStoreId uint64 `protobuf:"varint,3,opt,name=unused_store_id,json=unusedStoreId,proto3" json:"unused_store_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// With REFUSAL_OLD_COPY: the address at which the original has answered, if that is the reason.
+	OriginalAddress string `protobuf:"bytes,4,opt,name=original_address,json=originalAddress,proto3" json:"original_address,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *IdentifyResponse) String() string {
@@ -328,7 +412,7 @@ func (x *IdentifyResponse) String() string {
 }
 
 func (x *IdentifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[4]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -360,6 +444,13 @@ func (x *IdentifyResponse) GetUnusedStoreId() uint64 {
 	return 0
 }
 
+func (x *IdentifyResponse) GetOriginalAddress() string {
+	if x != nil {
+		return x.OriginalAddress
+	}
+	return ""
+}
+
 // StreamHeader identifies the sender and the intended receiver at the start of a stream. A server that is not that
 // receiver rejects the stream.
 type StreamHeader struct {
@@ -384,7 +475,7 @@ func (x *StreamHeader) String() string {
 }
 
 func (x *StreamHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[5]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +549,7 @@ func (x *SendRequest) String() string {
 }
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[6]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +592,7 @@ func (x *MessageEnvelope) String() string {
 }
 
 func (x *MessageEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[7]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -544,7 +635,7 @@ func (x *SendResponse) String() string {
 }
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[8]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +659,7 @@ func (x *SendSnapshotRequest) String() string {
 }
 
 func (x *SendSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[9]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +695,7 @@ func (x *SendSnapshotResponse) String() string {
 }
 
 func (x *SendSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[10]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +718,7 @@ func (x *ExportRequest) String() string {
 }
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[11]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +751,7 @@ func (x *ExportResponse) String() string {
 }
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[12]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -700,7 +791,7 @@ func (x *ExportedRegion) String() string {
 }
 
 func (x *ExportedRegion) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +836,7 @@ func (x *DescribeRequest) String() string {
 }
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +877,7 @@ func (x *DescribeResponse) String() string {
 }
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +953,7 @@ func (x *StoreAddress) String() string {
 }
 
 func (x *StoreAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +1000,7 @@ func (x *RegionInfo) String() string {
 }
 
 func (x *RegionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1044,7 @@ func (x *CommandRequest) String() string {
 }
 
 func (x *CommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1074,7 @@ func (x *CommandResponse) String() string {
 }
 
 func (x *CommandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1112,7 @@ func (x *StreamRequest) String() string {
 }
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1175,7 @@ func (x *StreamResponse) String() string {
 }
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1235,7 @@ func (x *WatchRequest) String() string {
 }
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1285,7 @@ func (x *WatchResponse) String() string {
 }
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1343,7 @@ func (x *WatchHello) String() string {
 }
 
 func (x *WatchHello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1421,7 @@ func (x *RaftTiming) String() string {
 }
 
 func (x *RaftTiming) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1495,7 @@ func (x *ObservedEvent) String() string {
 }
 
 func (x *ObservedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1563,7 @@ func (x *StoreMetrics) String() string {
 }
 
 func (x *StoreMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1571,7 +1662,7 @@ var File_rpcpb_v1_rpc_proto protoreflect.FileDescriptor
 
 const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
-	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\xec\x01\n" +
+	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\xc6\x02\n" +
 	"\rStoreIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -1580,25 +1671,34 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x06member\x18\x04 \x01(\bR\x06member\x12\x14\n" +
 	"\x05joins\x18\x05 \x01(\bR\x05joins\x12,\n" +
 	"\x06stores\x18\x06 \x03(\v2\x14.rpcpb.v1.KnownStoreR\x06stores\x12,\n" +
-	"\x06starts\x18\a \x03(\v2\x14.rpcpb.v1.StoreStartR\x06starts\">\n" +
+	"\x06starts\x18\a \x03(\v2\x14.rpcpb.v1.StoreStartR\x06starts\x123\n" +
+	"\tpositions\x18\b \x03(\v2\x15.rpcpb.v1.LogPositionR\tpositions\x12#\n" +
+	"\ruptime_micros\x18\t \x01(\x03R\fuptimeMicros\"m\n" +
+	"\vLogPosition\x12\x1b\n" +
+	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x17\n" +
+	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12\x12\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\">\n" +
 	"\n" +
 	"StoreStart\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\x04R\vincarnation\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x04R\x02id\"\x97\x01\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\"\xd2\x01\n" +
 	"\n" +
 	"KnownStore\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x17\n" +
 	"\adisk_id\x18\x04 \x01(\x04R\x06diskId\x12\x19\n" +
-	"\bstart_id\x18\x05 \x01(\x04R\astartId\"]\n" +
+	"\bstart_id\x18\x05 \x01(\x04R\astartId\x129\n" +
+	"\facknowledged\x18\x06 \x03(\v2\x15.rpcpb.v1.LogPositionR\facknowledged\"]\n" +
 	"\x0fIdentifyRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.rpcpb.v1.StoreIdentityR\x06caller\x12\x19\n" +
-	"\bto_store\x18\x02 \x01(\x04R\atoStore\"\x98\x01\n" +
+	"\bto_store\x18\x02 \x01(\x04R\atoStore\"\xc3\x01\n" +
 	"\x10IdentifyResponse\x12/\n" +
 	"\x06callee\x18\x01 \x01(\v2\x17.rpcpb.v1.StoreIdentityR\x06callee\x12+\n" +
 	"\arefusal\x18\x02 \x01(\x0e2\x11.rpcpb.v1.RefusalR\arefusal\x12&\n" +
-	"\x0funused_store_id\x18\x03 \x01(\x04R\runusedStoreId\"\xf1\x01\n" +
+	"\x0funused_store_id\x18\x03 \x01(\x04R\runusedStoreId\x12)\n" +
+	"\x10original_address\x18\x04 \x01(\tR\x0foriginalAddress\"\xf1\x01\n" +
 	"\fStreamHeader\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x1d\n" +
@@ -1737,100 +1837,103 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05Watch\x12\x16.rpcpb.v1.WatchRequest\x1a\x17.rpcpb.v1.WatchResponse(\x010\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(Refusal)(0),                    // 0: rpcpb.v1.Refusal
 	(*StoreIdentity)(nil),           // 1: rpcpb.v1.StoreIdentity
-	(*StoreStart)(nil),              // 2: rpcpb.v1.StoreStart
-	(*KnownStore)(nil),              // 3: rpcpb.v1.KnownStore
-	(*IdentifyRequest)(nil),         // 4: rpcpb.v1.IdentifyRequest
-	(*IdentifyResponse)(nil),        // 5: rpcpb.v1.IdentifyResponse
-	(*StreamHeader)(nil),            // 6: rpcpb.v1.StreamHeader
-	(*SendRequest)(nil),             // 7: rpcpb.v1.SendRequest
-	(*MessageEnvelope)(nil),         // 8: rpcpb.v1.MessageEnvelope
-	(*SendResponse)(nil),            // 9: rpcpb.v1.SendResponse
-	(*SendSnapshotRequest)(nil),     // 10: rpcpb.v1.SendSnapshotRequest
-	(*SendSnapshotResponse)(nil),    // 11: rpcpb.v1.SendSnapshotResponse
-	(*ExportRequest)(nil),           // 12: rpcpb.v1.ExportRequest
-	(*ExportResponse)(nil),          // 13: rpcpb.v1.ExportResponse
-	(*ExportedRegion)(nil),          // 14: rpcpb.v1.ExportedRegion
-	(*DescribeRequest)(nil),         // 15: rpcpb.v1.DescribeRequest
-	(*DescribeResponse)(nil),        // 16: rpcpb.v1.DescribeResponse
-	(*StoreAddress)(nil),            // 17: rpcpb.v1.StoreAddress
-	(*RegionInfo)(nil),              // 18: rpcpb.v1.RegionInfo
-	(*CommandRequest)(nil),          // 19: rpcpb.v1.CommandRequest
-	(*CommandResponse)(nil),         // 20: rpcpb.v1.CommandResponse
-	(*StreamRequest)(nil),           // 21: rpcpb.v1.StreamRequest
-	(*StreamResponse)(nil),          // 22: rpcpb.v1.StreamResponse
-	(*WatchRequest)(nil),            // 23: rpcpb.v1.WatchRequest
-	(*WatchResponse)(nil),           // 24: rpcpb.v1.WatchResponse
-	(*WatchHello)(nil),              // 25: rpcpb.v1.WatchHello
-	(*RaftTiming)(nil),              // 26: rpcpb.v1.RaftTiming
-	(*ObservedEvent)(nil),           // 27: rpcpb.v1.ObservedEvent
-	(*StoreMetrics)(nil),            // 28: rpcpb.v1.StoreMetrics
-	(*v1.RaftMessage)(nil),          // 29: raftserverpb.v1.RaftMessage
-	(*v11.Pair)(nil),                // 30: raftcmdpb.v1.Pair
-	(*v12.Region)(nil),              // 31: metapb.v1.Region
-	(*v12.Peer)(nil),                // 32: metapb.v1.Peer
-	(*v11.RaftCommandRequest)(nil),  // 33: raftcmdpb.v1.RaftCommandRequest
-	(*v11.RaftCommandResponse)(nil), // 34: raftcmdpb.v1.RaftCommandResponse
-	(*v13.Event)(nil),               // 35: sessionpb.v1.Event
-	(*v13.MemberMetrics)(nil),       // 36: sessionpb.v1.MemberMetrics
-	(*v13.LostReplicas)(nil),        // 37: sessionpb.v1.LostReplicas
+	(*LogPosition)(nil),             // 2: rpcpb.v1.LogPosition
+	(*StoreStart)(nil),              // 3: rpcpb.v1.StoreStart
+	(*KnownStore)(nil),              // 4: rpcpb.v1.KnownStore
+	(*IdentifyRequest)(nil),         // 5: rpcpb.v1.IdentifyRequest
+	(*IdentifyResponse)(nil),        // 6: rpcpb.v1.IdentifyResponse
+	(*StreamHeader)(nil),            // 7: rpcpb.v1.StreamHeader
+	(*SendRequest)(nil),             // 8: rpcpb.v1.SendRequest
+	(*MessageEnvelope)(nil),         // 9: rpcpb.v1.MessageEnvelope
+	(*SendResponse)(nil),            // 10: rpcpb.v1.SendResponse
+	(*SendSnapshotRequest)(nil),     // 11: rpcpb.v1.SendSnapshotRequest
+	(*SendSnapshotResponse)(nil),    // 12: rpcpb.v1.SendSnapshotResponse
+	(*ExportRequest)(nil),           // 13: rpcpb.v1.ExportRequest
+	(*ExportResponse)(nil),          // 14: rpcpb.v1.ExportResponse
+	(*ExportedRegion)(nil),          // 15: rpcpb.v1.ExportedRegion
+	(*DescribeRequest)(nil),         // 16: rpcpb.v1.DescribeRequest
+	(*DescribeResponse)(nil),        // 17: rpcpb.v1.DescribeResponse
+	(*StoreAddress)(nil),            // 18: rpcpb.v1.StoreAddress
+	(*RegionInfo)(nil),              // 19: rpcpb.v1.RegionInfo
+	(*CommandRequest)(nil),          // 20: rpcpb.v1.CommandRequest
+	(*CommandResponse)(nil),         // 21: rpcpb.v1.CommandResponse
+	(*StreamRequest)(nil),           // 22: rpcpb.v1.StreamRequest
+	(*StreamResponse)(nil),          // 23: rpcpb.v1.StreamResponse
+	(*WatchRequest)(nil),            // 24: rpcpb.v1.WatchRequest
+	(*WatchResponse)(nil),           // 25: rpcpb.v1.WatchResponse
+	(*WatchHello)(nil),              // 26: rpcpb.v1.WatchHello
+	(*RaftTiming)(nil),              // 27: rpcpb.v1.RaftTiming
+	(*ObservedEvent)(nil),           // 28: rpcpb.v1.ObservedEvent
+	(*StoreMetrics)(nil),            // 29: rpcpb.v1.StoreMetrics
+	(*v1.RaftMessage)(nil),          // 30: raftserverpb.v1.RaftMessage
+	(*v11.Pair)(nil),                // 31: raftcmdpb.v1.Pair
+	(*v12.Region)(nil),              // 32: metapb.v1.Region
+	(*v12.Peer)(nil),                // 33: metapb.v1.Peer
+	(*v11.RaftCommandRequest)(nil),  // 34: raftcmdpb.v1.RaftCommandRequest
+	(*v11.RaftCommandResponse)(nil), // 35: raftcmdpb.v1.RaftCommandResponse
+	(*v13.Event)(nil),               // 36: sessionpb.v1.Event
+	(*v13.MemberMetrics)(nil),       // 37: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 38: sessionpb.v1.LostReplicas
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
-	3,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
-	2,  // 1: rpcpb.v1.StoreIdentity.starts:type_name -> rpcpb.v1.StoreStart
-	1,  // 2: rpcpb.v1.IdentifyRequest.caller:type_name -> rpcpb.v1.StoreIdentity
-	1,  // 3: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
-	0,  // 4: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
-	6,  // 5: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
-	8,  // 6: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
-	29, // 7: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
-	6,  // 8: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
-	8,  // 9: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
-	14, // 10: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
-	30, // 11: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	31, // 12: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
-	17, // 13: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
-	18, // 14: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
-	31, // 15: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
-	32, // 16: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
-	33, // 17: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	34, // 18: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	33, // 19: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	21, // 20: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
-	34, // 21: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	22, // 22: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
-	25, // 23: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	27, // 24: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	28, // 25: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	17, // 26: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	26, // 27: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	35, // 28: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	36, // 29: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	37, // 30: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	7,  // 31: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	10, // 32: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	4,  // 33: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	15, // 34: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	19, // 35: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	21, // 36: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	12, // 37: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	23, // 38: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	9,  // 39: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	11, // 40: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	5,  // 41: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	16, // 42: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	20, // 43: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	22, // 44: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	13, // 45: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	24, // 46: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	39, // [39:47] is the sub-list for method output_type
-	31, // [31:39] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	4,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
+	3,  // 1: rpcpb.v1.StoreIdentity.starts:type_name -> rpcpb.v1.StoreStart
+	2,  // 2: rpcpb.v1.StoreIdentity.positions:type_name -> rpcpb.v1.LogPosition
+	2,  // 3: rpcpb.v1.KnownStore.acknowledged:type_name -> rpcpb.v1.LogPosition
+	1,  // 4: rpcpb.v1.IdentifyRequest.caller:type_name -> rpcpb.v1.StoreIdentity
+	1,  // 5: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
+	0,  // 6: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
+	7,  // 7: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
+	9,  // 8: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
+	30, // 9: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
+	7,  // 10: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
+	9,  // 11: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
+	15, // 12: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
+	31, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	32, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
+	18, // 15: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
+	19, // 16: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
+	32, // 17: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
+	33, // 18: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
+	34, // 19: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	35, // 20: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	34, // 21: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	22, // 22: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
+	35, // 23: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	23, // 24: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
+	26, // 25: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	28, // 26: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	29, // 27: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	18, // 28: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	27, // 29: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	36, // 30: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	37, // 31: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	38, // 32: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	8,  // 33: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	11, // 34: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
+	5,  // 35: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	16, // 36: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	20, // 37: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	22, // 38: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	13, // 39: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	24, // 40: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	10, // 41: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	12, // 42: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	6,  // 43: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	17, // 44: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	21, // 45: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	23, // 46: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	14, // 47: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	25, // 48: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	41, // [41:49] is the sub-list for method output_type
+	33, // [33:41] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
@@ -1844,7 +1947,7 @@ func file_rpcpb_v1_rpc_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpcpb_v1_rpc_proto_rawDesc), len(file_rpcpb_v1_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   3,
 		},
