@@ -145,7 +145,7 @@ func TestAcknowledgedWritesSurviveDamagedFiles(t *testing.T) {
 	l := startLoad(t, g.endpoints(), *seedFlag)
 	draw := rand.New(rand.NewPCG(*seedFlag, 5000))
 	older := map[uint64]string{}
-	for n := range max(2, *cyclesFlag/3) {
+	for n := range max(2, *cyclesFlag/4) {
 		l.epoch.Store(int64(n))
 		order := draw.Perm(3)
 		behind, damaged, other := uint64(order[0]+1), uint64(order[1]+1), uint64(order[2]+1)

@@ -53,8 +53,9 @@ func TestStoresGiveSpaceBackWithinAMinute(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			g := startProcessCluster(t, 3)
+			g := newProcessCluster(t, 3)
+			g.args = func(uint64) []string { return []string{"--tick", "100ms"} } // so that large writes on a busy machine cause no elections
+			g.startAll()
 			c := open(t, g.endpoints())
 			for n := range test.puts {
 				mustPut(t, c, fmt.Sprint(n%test.keys), string(value))
