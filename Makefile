@@ -140,7 +140,7 @@ lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a bro
 .PHONY: torture
 torture: need-go $(site) ## kill, suspend, replace and upgrade real stores and browsers under load and check all responses: make torture CYCLES=200 [SEED=7]
 	@.ci/need nginx
-	@PATH=$$PATH:$$PWD/bin go test -count=1 -timeout 0 -v -run '^(TestAcknowledgedWritesSurviveKilledAndFrozenProcesses|TestMachinesCanBeReplacedUnderLoad|TestARollingUpgradeLosesNothing|TestBrowsersAreACluster|TestStoresServeWhileTheirClocksJump|TestIdleWebsocketsStayOpenBehindNginx)$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
+	@PATH=$$PATH:$$PWD/bin go test -count=1 -timeout 0 -v -run '^(TestAcknowledgedWritesSurviveKilledAndFrozenProcesses|TestMachinesCanBeReplacedUnderLoad|TestARollingUpgradeLosesNothing|TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce|TestSnapshotsOverSlowLinksSurviveKills|TestBrowsersAreACluster|TestStoresServeWhileTheirClocksJump|TestIdleWebsocketsStayOpenBehindNginx)$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 
 .PHONY: mutate
 mutate: need-go ## break one line of the store at a time and check that a test fails

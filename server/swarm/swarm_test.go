@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -103,5 +104,16 @@ func TestShrunkRunIsShortAndStillFails(t *testing.T) {
 			t.Errorf("a store that never syncs was found out without a crash: %v", short.Actions)
 		}
 		return
+	}
+}
+
+func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
+	for seed := range uint64(3) {
+		live := &swarm.Options{Live: true}
+		first, again := swarm.RunOne(t.Context(), live.Plan(seed)), swarm.RunOne(t.Context(), live.Plan(seed))
+		plain := swarm.RunOne(t.Context(), (&swarm.Options{}).Plan(seed))
+		if len(first.Failures) > 0 || !reflect.DeepEqual(first, again) || first.Events == plain.Events {
+			t.Errorf("raftplay sim run --swarm --live --seed %d: %v; %d events, then %d, and %d without --live", seed, first.Failures, first.Events, again.Events, plain.Events)
+		}
 	}
 }
