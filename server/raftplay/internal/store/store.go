@@ -189,7 +189,7 @@ func (o *storeOptions) start(ctx context.Context, d *daemon.Daemon, config clust
 	if err := o.DataDir.Use(config.Logger); err != nil {
 		return err
 	}
-	cli.SetGCPercent(storeGCPercent)
+	go limitGarbage(ctx)
 	s, err := cluster.Open(config)
 	if err != nil {
 		return daemon.AsUsage(err)
@@ -224,7 +224,3 @@ func (o *storeOptions) start(ctx context.Context, d *daemon.Daemon, config clust
 	_, err = fmt.Fprintf(d.Stdout, "store %d of cluster %d serves at %s\n", o.id, s.ClusterID(), s.Address())
 	return err
 }
-
-// storeGCPercent makes the garbage collector run less often. Most garbage comes from single commands, and the live heap is
-// small.
-const storeGCPercent = 300
