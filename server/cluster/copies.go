@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -97,10 +98,11 @@ func (s *Store) checkStart(ctx context.Context, known *roster, other *rpcpb.Stor
 		_, refused := s.copies.get(latestStart(r.GetCallee()).GetStartId())
 		return refused || !known.accepts(r.GetCallee())
 	})
-	records := []*rpcpb.KnownStore{own}
+	records, refusedElsewhere := []*rpcpb.KnownStore{own}, false
 	for _, r := range responses {
 		if r.id != id {
 			records = append(records, recordOf(r.GetCallee(), id))
+			refusedElsewhere = refusedElsewhere || slices.Contains(r.GetCallee().GetRefusedStarts(), start)
 		}
 	}
 	lastHasEnded := !s.receiver.IsConnected(id)
@@ -114,7 +116,7 @@ func (s *Store) checkStart(ctx context.Context, known *roster, other *rpcpb.Stor
 		}
 	}
 	switch {
-	case original != "" || lacks(other, records):
+	case original != "" || refusedElsewhere || lacks(other, records):
 		for _, record := range records { // The copy may start again while those who have the proof are down.
 			for _, position := range record.GetAcknowledged() {
 				if record.GetStartId() == last.StartID {
@@ -157,13 +159,19 @@ type refusedCopies struct {
 	originals map[uint64]string // see checkStart; by the id of the start
 }
 
-const refusedCopiesMax = 1_024
+const refusedCopiesMax = 256
 
 func (c *refusedCopies) get(startID uint64) (original string, refused bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	original, refused = c.originals[startID]
 	return original, refused
+}
+
+func (c *refusedCopies) starts() []uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Collect(maps.Keys(c.originals))
 }
 
 func (c *refusedCopies) add(startID uint64, original string) {

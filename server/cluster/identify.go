@@ -131,6 +131,7 @@ func (s *Store) identity() (id *rpcpb.StoreIdentity) {
 	if n != nil && !s.cfg.WithoutSync {
 		id.Positions = encodePositions(n.StartPositions())
 	}
+	id.RefusedStarts = s.copies.starts()
 	id.UptimeMicros = time.Since(s.startedAt).Microseconds()
 	return id
 }

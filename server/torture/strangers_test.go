@@ -239,7 +239,7 @@ func TestStrangersOfTheLatestRelease(t *testing.T) {
 		g.mustReplicate("Kyoto")
 		other := g.copyStore(3)
 		other.program = released
-		other.startUntil(3, logDisplaced)
+		other.startUntil(3, "an old copy")
 		must(t, g.kill(3))
 		must(t, g.start(3))
 		g.mustReplicate("Lima")

@@ -101,7 +101,9 @@ type StoreIdentity struct {
 	// Of a member: where its logs ended at its latest start. Regions may be left out.
 	Positions []*LogPosition `protobuf:"bytes,8,rep,name=positions,proto3" json:"positions,omitempty"`
 	// Of a member: the time since its latest start.
-	UptimeMicros  int64 `protobuf:"varint,9,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
+	UptimeMicros int64 `protobuf:"varint,9,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
+	// Of a member: the ids of starts that it has refused as those of copies.
+	RefusedStarts []uint64 `protobuf:"varint,10,rep,packed,name=refused_starts,json=refusedStarts,proto3" json:"refused_starts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -183,6 +185,13 @@ func (x *StoreIdentity) GetUptimeMicros() int64 {
 		return x.UptimeMicros
 	}
 	return 0
+}
+
+func (x *StoreIdentity) GetRefusedStarts() []uint64 {
+	if x != nil {
+		return x.RefusedStarts
+	}
+	return nil
 }
 
 // LogPosition is a peer's term and the last index of its log.
@@ -1662,7 +1671,7 @@ var File_rpcpb_v1_rpc_proto protoreflect.FileDescriptor
 
 const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
-	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\xc6\x02\n" +
+	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\xed\x02\n" +
 	"\rStoreIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -1673,7 +1682,9 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x06stores\x18\x06 \x03(\v2\x14.rpcpb.v1.KnownStoreR\x06stores\x12,\n" +
 	"\x06starts\x18\a \x03(\v2\x14.rpcpb.v1.StoreStartR\x06starts\x123\n" +
 	"\tpositions\x18\b \x03(\v2\x15.rpcpb.v1.LogPositionR\tpositions\x12#\n" +
-	"\ruptime_micros\x18\t \x01(\x03R\fuptimeMicros\"m\n" +
+	"\ruptime_micros\x18\t \x01(\x03R\fuptimeMicros\x12%\n" +
+	"\x0erefused_starts\x18\n" +
+	" \x03(\x04R\rrefusedStarts\"m\n" +
 	"\vLogPosition\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x17\n" +
 	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12\x12\n" +
