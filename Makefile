@@ -137,10 +137,15 @@ lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a bro
 	@node $(lessons) $(or $(FILES),$(wildcard ui/public/lessons/en/*.md))
 	@node $(pictures) $(or $(FILES),--strict $(wildcard ui/public/lessons/en/*.md))
 
+tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCanBeReplacedUnderLoad TestARollingUpgradeLosesNothing \
+	TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce TestSnapshotsOverSlowLinksSurviveKills TestBrowsersAreACluster \
+	TestStoresServeWhileTheirClocksJump TestIdleWebsocketsStayOpenBehindNginx TestAcknowledgedWritesSurviveDamagedFiles \
+	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfTheLatestRelease
+
 .PHONY: torture
-torture: need-go $(site) ## kill, suspend, replace and upgrade real stores and browsers under load and check all responses: make torture CYCLES=200 [SEED=7]
+torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, strangers and damaged files: make torture CYCLES=200 [SEED=7]
 	@.ci/need nginx
-	@PATH=$$PATH:$$PWD/bin go test -count=1 -timeout 0 -v -run '^(TestAcknowledgedWritesSurviveKilledAndFrozenProcesses|TestMachinesCanBeReplacedUnderLoad|TestARollingUpgradeLosesNothing|TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce|TestSnapshotsOverSlowLinksSurviveKills|TestBrowsersAreACluster|TestStoresServeWhileTheirClocksJump|TestIdleWebsocketsStayOpenBehindNginx)$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
+	@PATH=$$PATH:$$PWD/bin go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 
 .PHONY: mutate
 mutate: need-go ## break one line of the store at a time and check that a test fails
