@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -192,8 +193,8 @@ func (o *Outbox) release(all bool) {
 			due = append(due, to)
 		}
 	}
-	slices.SortFunc(due, func(a, b recipient) int {
-		return cmp.Or(cmp.Compare(a.regionID, b.regionID), cmp.Compare(a.peerID, b.peerID))
+	sort.Slice(due, func(i, j int) bool { // slices.SortFunc would add a copy of the algorithm to the page's WebAssembly
+		return cmp.Or(cmp.Compare(due[i].regionID, due[j].regionID), cmp.Compare(due[i].peerID, due[j].peerID)) < 0
 	})
 	for _, to := range due {
 		o.transmitHeld(o.held[to])

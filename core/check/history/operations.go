@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 
 	"google.golang.org/protobuf/proto"
 
@@ -275,7 +276,7 @@ func groupByKeys(calls []*call) []*keyGroup {
 		g.keys = append(g.keys, key)
 	}
 	for _, g := range groups {
-		slices.SortFunc(g.keys, slices.Compare)
+		sort.Slice(g.keys, func(i, j int) bool { return string(g.keys[i]) < string(g.keys[j]) }) // smaller in wasm than slices.SortFunc
 	}
 	return groups
 }
