@@ -145,7 +145,7 @@ func TestSnapshotsOverSlowLinksSurviveKills(t *testing.T) {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
 	const regions, values, valueBytes = 3, 20, 100_000
-	programs := []string{"", buildEarlier(t, "856c14b4")}
+	programs := []string{"", buildEarlier(t, latestCommit)}
 	g, draw := startSlowCluster(t, regions), rand.New(rand.NewPCG(*seedFlag, 0))
 	t.Logf("replay: make torture CYCLES=%d SEED=%d", *cyclesFlag, *seedFlag)
 	l := startLoad(t, g.endpoints(), *seedFlag)
