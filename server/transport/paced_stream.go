@@ -80,10 +80,11 @@ func (p *pacedStream) send(ctx context.Context) error {
 // sendWholeMessages sends a batch of the queue, except for the appends that have to wait.
 func (p *pacedStream) sendWholeMessages() error {
 	limits, bytes := &p.t.cfg.Limits, 0
-	room, _ := p.window.room()
+	room, fragmentBytes := p.window.room()
+	room += 2*fragmentBytes + overtakingBytes // the last fragment may have exceeded a window that has shrunk since
 	batch := slices.DeleteFunc(p.messages.take(limits.BatchMessagesMax, limits.BatchBytesMax), func(m *rpcpb.MessageEnvelope) bool {
 		size := approximateBytes(m)
-		waits := isAppend(m) && (bytes+size > room+overtakingBytes || p.backlog.regions[m.GetMessage().GetRegionId()] != nil)
+		waits := isAppend(m) && (bytes+size > room || p.backlog.regions[m.GetMessage().GetRegionId()] != nil)
 		if !waits {
 			bytes += size
 		} else if !p.backlog.add(m) {

@@ -29,7 +29,7 @@ const (
 	// queueDelay is how long a heartbeat should wait behind other messages, or half of a longer round trip.
 	queueDelay = 100 * time.Millisecond
 	// A window begins at windowBytesStart, and returns there if it was not used for windowLifetime, because the link may have changed.
-	windowBytesMin, windowBytesStart, windowBytesMax = 16 << 10, 32 << 10, 4 << 20
+	windowBytesMin, windowBytesStart, windowBytesMax = 8 << 10, 32 << 10, 4 << 20
 	windowLifetime                                   = 2 * time.Second
 
 	fragmentBytesMin, fragmentBytesMax = 4 << 10, 64 << 10
