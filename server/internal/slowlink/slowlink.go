@@ -5,6 +5,7 @@ package slowlink
 import (
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -55,8 +56,18 @@ func (l *Link) Serve(listener net.Listener, dial func() (net.Conn, error)) {
 	}
 }
 
-// packetBytes and packetsMax make a queue of up to 16 MiB for each connection.
-const packetBytes, packetsMax = 16 << 10, 1 << 10
+// The queue holds packetsMax packets of each connection.
+const packetBytesMin, packetBytesMax, packetsMax = 1_500, 16 << 10, 4 << 10
+
+// packetBytes returns how much arrives at once: what the link carries in 10 ms.
+func (l *Link) packetBytes() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.bitsPerSecond == 0 {
+		return packetBytesMax
+	}
+	return int(min(max(l.bitsPerSecond/8/100, packetBytesMin), packetBytesMax))
+}
 
 type packet struct {
 	data    []byte
@@ -67,13 +78,15 @@ func (l *Link) carry(d *direction, from io.ReadCloser, to io.WriteCloser) {
 	packets := make(chan packet, packetsMax)
 	go func() {
 		defer close(packets)
-		buffer := make([]byte, packetBytes)
+		buffer := make([]byte, packetBytesMax)
 		for {
 			n, err := from.Read(buffer)
 			if err != nil {
 				return
 			}
-			packets <- packet{append([]byte(nil), buffer[:n]...), l.enqueue(d, int64(n))}
+			for data := range slices.Chunk(slices.Clone(buffer[:n]), l.packetBytes()) {
+				packets <- packet{data, l.enqueue(d, int64(len(data)))}
+			}
 		}
 	}()
 	for p := range packets {
