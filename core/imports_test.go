@@ -127,7 +127,7 @@ var importRules = []importRule{
 	// Reads values as people type them.
 	{folder: parse, others: []string{"golang.org/x/text"}},
 	// What a server needs in other people's surroundings: proxies and the DNS, its output, and its temporary folder.
-	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy"}},
+	{folder: dialer, others: []string{"golang.org/x/net/http/httpproxy", grpc}},
 	{folder: "server/internal/output"},
 	{folder: "server/internal/slowlink"},
 	{folder: tempdir, own: []string{platform}},
@@ -173,7 +173,7 @@ var importRules = []importRule{
 	// Only for tests: real etcd members.
 	{folder: "server/etcd/etcdtest", own: []string{"server/loopback"}, others: []string{grpc, "go.etcd.io/etcd/api/v3"}},
 	// Shows a running etcd cluster through the gateway.
-	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc", oserr, platform, wait}, others: []string{
+	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc", dialer, oserr, platform, wait}, others: []string{
 		protobuf, grpc, "go.etcd.io/etcd/api/v3", "github.com/prometheus/client_model", "github.com/prometheus/common",
 	}},
 	// Assembles live stores: one or several in a process.
