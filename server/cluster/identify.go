@@ -112,7 +112,7 @@ func (s *Store) meet(ctx context.Context, other *rpcpb.StoreIdentity) (*rpcpb.Id
 // hasRegionOn reports whether a region has a peer on a store, as far as this store knows.
 func (s *Store) hasRegionOn(storeID uint64) bool {
 	if !s.isOpen() {
-		return s.cfg.Peers[storeID] != ""
+		return !s.cfg.Join && s.cfg.Peers[storeID] != "" // only initial stores make a region of their peers
 	}
 	return s.node.HasRegionOn(storeID)
 }
