@@ -117,3 +117,23 @@ func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
 		}
 	}
 }
+
+// Without faults, splits and compactions, and with sizes that no run reaches, only the outbox makes a difference.
+func TestLiveStoresNeedFewerEventsForEachOperation(t *testing.T) {
+	eventsPerOperation := func(live bool) float64 {
+		run := (&swarm.Options{Live: live}).Plan(1)
+		raft := run.Config.Raft
+		run.Actions, run.NowMicros, raft.RegionBytesMax, raft.LogEntriesMax, raft.SnapshotChunkBytesMax = nil, 5_000_000, 0, 0, 4<<20
+		for _, w := range run.Config.Workloads {
+			w.Clients, w.ThinkMicros = 4, 10_000
+		}
+		r := swarm.RunOne(t.Context(), run)
+		if len(r.Failures) > 0 || r.Acknowledged == 0 {
+			t.Fatalf("%d operations: %v", r.Acknowledged, r.Failures)
+		}
+		return float64(r.Events) / float64(r.Acknowledged)
+	}
+	if live, plain := eventsPerOperation(true), eventsPerOperation(false); live > 0.9*plain {
+		t.Errorf("%.1f events for each operation, and %.1f without the outbox", live, plain)
+	}
+}

@@ -99,10 +99,11 @@ func TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		regions, values, valueBytes int
-		megabits                    int64
+		megabits                    float64
 		snapshots, long             bool
 	}{
 		"a snapshot whose values each take longer than an election timeout": {1, 2, 1 << 20, 4, true, false},
+		"a snapshot whose only value takes longer than all its attempts":    {1, 1, 1 << 20, 0.4, true, true},
 		"eight snapshots":          {8, 5, 100_000, 20, true, false},
 		"a log with large entries": {1, 2, 1 << 20, 4, false, false},
 		"eight snapshots of 5 MB":  {8, 50, 100_000, 20, true, true},
@@ -117,7 +118,7 @@ func TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce(t *testing.T) {
 			g.awaitS3(c.regions)
 			must(t, g.stop(3))
 			g.fill(c.regions, c.values, c.valueBytes, c.snapshots)
-			g.link.Set(c.megabits*1e6, 100*time.Millisecond)
+			g.link.Set(int64(c.megabits*1e6), 100*time.Millisecond)
 			defer g.keepWriting()()
 			before, terms := g.link.Bytes(), g.terms(c.regions)
 			must(t, g.start(3))
