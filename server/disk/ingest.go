@@ -105,7 +105,7 @@ func (e *Engine) ingest(b *engine.Batch) error {
 	// Tables must not overlap, so the other operations get one for each range between the copies.
 	var paths []string
 	var err error
-	from := string(engineKey(nil))
+	from := allKeys.from
 	for _, c := range copies {
 		t := c.Source.(*copyTables)
 		<-t.done
@@ -113,7 +113,7 @@ func (e *Engine) ingest(b *engine.Batch) error {
 		paths, from = append(paths, t.paths...), string(engineKey(c.To))
 	}
 	// Tables bypass the write-ahead log, and must not survive a crash without the batches before them.
-	if err := e.checked(errors.Join(err, e.writeOperations(&paths, b, keyRange{from, string(rune(keySpace + 1))}), e.Sync())); err != nil {
+	if err := e.checked(errors.Join(err, e.writeOperations(&paths, b, keyRange{from, allKeys.to}), e.Sync())); err != nil {
 		return err
 	}
 	if err := e.checked(e.db.Ingest(context.Background(), paths)); err != nil {
