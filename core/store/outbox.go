@@ -11,7 +11,7 @@ import (
 	"raftplay/core/region"
 )
 
-// Outbox saves messages between a store and its driver's network. Raft sends an append for each proposal, another one without entries for
+// Outbox reduces the number of messages that a store sends. Raft sends an append for each proposal, another one without entries for
 // each commit, and a response to each of them. The outbox joins those of one Ready, and holds back those that a later one may replace.
 //
 // The result is always something that raft could have sent, or that a network could have made of it by delaying and dropping messages.
