@@ -31,6 +31,8 @@ test("a run, its position and its responses are there again after a reload", asy
 });
 
 test("branches that were made just before a reload are kept, also just after another one", async ({ playground, page }) => {
+  // A busy browser may drop what a page stores once it is hidden.
+  await page.addInitScript(() => addEventListener("visibilitychange", (event) => event.stopPropagation(), { capture: true }));
   await playground.open();
   await playground.until("a store leads");
   await expect.poll(() => page.evaluate(async () => (await indexedDB.databases()).map((d) => d.name).join())).toContain("raftplay run");

@@ -219,7 +219,10 @@ export class RunKeeper {
       const { known } = this.#simulation;
       if (known) await (await this.#open()).save(known.run, known.state);
     };
-    const onHide = () => document.hidden && void save().catch(() => {});
+    const onLeave = () => void save().catch(() => {});
+    const onHide = () => document.hidden && onLeave();
+    // A page that reloads is hidden just before it ends. A busy browser drops a transaction that begins so late.
+    addEventListener("beforeunload", onLeave);
     document.addEventListener("visibilitychange", onHide);
     try {
       while (!this.#stopped) {
@@ -229,6 +232,7 @@ export class RunKeeper {
     } catch {
       // Storage is forbidden or full. The run is still there as long as the tab is.
     }
+    removeEventListener("beforeunload", onLeave);
     document.removeEventListener("visibilitychange", onHide);
   }
 
