@@ -385,7 +385,7 @@
     />
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} />
     <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} />
   </svg>
 

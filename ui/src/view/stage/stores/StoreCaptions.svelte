@@ -7,7 +7,7 @@
   import type { Selection } from "../../../model/selection";
   import type { Cluster, KeyRecord } from "../../../model/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
-  import { squeeze } from "../../widgets/fitText";
+  import { centerInside, squeeze } from "../../widgets/fitText";
   import StoreValues from "./StoreValues.svelte";
   import type { Slide } from "../../widgets/animateAlone";
   import type { Layout } from "../layout/stageLayout";
@@ -19,6 +19,7 @@
     cluster: Cluster;
     regionId: number;
     layout: Layout;
+    width: number;
     slideTo: Slide;
     keys: readonly KeyRecord[];
     hovered: Selection;
@@ -27,7 +28,7 @@
     notes?: ReadonlyMap<number, string>;
     owners?: ReadonlyMap<number, string>;
   }
-  let { focus, cluster, regionId, layout, slideTo, keys, hovered, onpoint, nowMicros, notes, owners }: Props = $props();
+  let { focus, cluster, regionId, layout, width, slideTo, keys, hovered, onpoint, nowMicros, notes, owners }: Props = $props();
 
   const captions = $derived(
     cluster.stores.flatMap((store, i) => {
@@ -51,7 +52,8 @@
         >
       {/if}
       {#if placement.above}
-        <text class:dimmed class="above" x={placement.x} y={placement.y - layout.edge - 4}>{linesAbove(store, appearance, nowMicros, owners?.get(store.id)).join(" · ")}</text>
+        {@const above = linesAbove(store, appearance, nowMicros, owners?.get(store.id)).join(" · ")}
+        <text class:dimmed class="above" {...centerInside(placement.x, canvasTheme.measure(above, 13), width)} y={placement.y - layout.edge - 4}>{above}</text>
       {/if}
       {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
       {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
