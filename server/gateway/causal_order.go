@@ -233,6 +233,7 @@ func (m *merger) endStream(s *storeQueue, h *queuedEvent, now int64) {
 	s.connected = false
 	clear(s.writeIDs)
 	m.operations.expireFrom(s.id, now)
+	m.inFlight.expireTo(s.id)
 	state := event.CopyStore(m.state.Store(s.id))
 	state.Up, state.Paused, state.Writes, state.WrittenIds, state.Snapshots = false, false, nil, nil, nil
 	m.emit(&sessionpb.Event{StoreId: s.id, TimeMicros: m.monotonicTime(h.endMicros), Body: &sessionpb.Event_StoreStateReported{

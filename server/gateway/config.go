@@ -68,7 +68,8 @@ type Limits struct {
 	SenderWait time.Duration
 	// OrderWait is how long an event waits for earlier events of other stores.
 	OrderWait time.Duration
-	// LostAfter is how long after its sending a message counts as lost if no store has reported its arrival.
+	// LostAfter is how long after its sending a message counts as lost if no store has reported its arrival. One that
+	// waits on a slow link has longer.
 	LostAfter time.Duration
 	// RoundInterval is the minimum time between two rounds of state reports, RoundWait how long a round waits for one store.
 	RoundInterval time.Duration

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -20,26 +21,45 @@ type inFlightMessage struct {
 	subject eventSubject
 	// sentMicros is the time of sending on the session clock, computed from the sender's clock alone.
 	sentMicros int64
-	// receivedMicros is when the gateway received the event of the sending, on its own clock.
+	// receivedMicros is when the gateway received the event of the sending, on its own clock, or last found the message waiting.
 	receivedMicros int64
-	ended          bool
+	// queuedUntilMicros is how long the message may wait in queue; 0 if it does not.
+	queuedUntilMicros int64
+	queue             *linkQueue
+	ended             bool
 }
 
 // inFlightMessages holds the messages in flight. Once there are more than max, the oldest count as lost.
 type inFlightMessages struct {
 	byKey map[messageKey]*inFlightMessage
-	// inOrder is in the order of sending, which is nearly that of receivedMicros. It may hold messages that have ended.
+	// inOrder is nearly in the order of receivedMicros. It may hold messages that have ended.
 	inOrder []*inFlightMessage
+	queues  map[linkKey]*linkQueue
 	max     int
 }
 
 func newInFlightMessages(max int) inFlightMessages {
-	return inFlightMessages{byKey: map[messageKey]*inFlightMessage{}, max: max}
+	return inFlightMessages{byKey: map[messageKey]*inFlightMessage{}, queues: map[linkKey]*linkQueue{}, max: max}
 }
 
 func (f *inFlightMessages) add(m *inFlightMessage) {
 	f.byKey[m.key] = m
 	f.inOrder = append(f.inOrder, m)
+	on := linkKey{m.key.store, m.message.GetToStore()}
+	if f.queues[on] == nil {
+		f.queues[on] = &linkQueue{flows: map[flowKey]*flowState{}}
+	}
+	m.queue = f.queues[on]
+	m.queue.add(m)
+}
+
+// expireTo lets no message to a store wait longer than others, because its arrival may have been left out.
+func (f *inFlightMessages) expireTo(storeID uint64) {
+	for on, q := range f.queues {
+		if on.to == storeID {
+			q.unreportedID = q.sentID
+		}
+	}
 }
 
 // end removes a message that has arrived or was lost. It returns nil for an unknown one.
@@ -47,12 +67,15 @@ func (f *inFlightMessages) end(p messageKey) *inFlightMessage {
 	found := f.byKey[p]
 	if found != nil {
 		found.ended = true
+		if found.queue.remove(found); found.queue.messages == 0 {
+			delete(f.queues, linkKey{p.store, found.message.GetToStore()})
+		}
 		delete(f.byKey, p)
 	}
 	return found
 }
 
-// oldest returns the message that has been in flight for the longest time, or nil.
+// oldest returns the first message of inOrder that is in flight, or nil.
 func (f *inFlightMessages) oldest() *inFlightMessage {
 	for len(f.inOrder) > 0 && f.inOrder[0].ended {
 		f.inOrder[0] = nil
@@ -69,6 +92,11 @@ func (f *inFlightMessages) oldest() *inFlightMessage {
 // returns nil if there is none.
 func (f *inFlightMessages) expired(now, afterMicros int64) (*inFlightMessage, string) {
 	oldest := f.oldest()
+	for oldest != nil && now-oldest.receivedMicros >= afterMicros && oldest.queue.mayHold(oldest, now, afterMicros) {
+		oldest.receivedMicros = now
+		f.inOrder = append(f.inOrder[1:], oldest)
+		oldest = f.oldest()
+	}
 	switch {
 	case oldest == nil:
 		return nil, ""
@@ -84,7 +112,9 @@ func (f *inFlightMessages) expired(now, afterMicros int64) (*inFlightMessage, st
 
 // list returns the messages in flight in the order of sending.
 func (f *inFlightMessages) list() []*inFlightMessage {
-	return slices.DeleteFunc(slices.Clone(f.inOrder), func(m *inFlightMessage) bool { return m.ended })
+	list := slices.DeleteFunc(slices.Clone(f.inOrder), func(m *inFlightMessage) bool { return m.ended })
+	slices.SortFunc(list, func(a, b *inFlightMessage) int { return cmp.Compare(a.message.GetId(), b.message.GetId()) })
+	return list
 }
 
 // operationsEndedMax is how many finished operations a keyframe holds.

@@ -14,6 +14,7 @@ func (m *merger) translate(s *storeQueue, h *queuedEvent, now int64) {
 		if ends = m.inFlight.end(p); ends == nil {
 			return
 		}
+		ends.queue.arrived(ends.message, h.receivedMicros)
 		// If a message arrives before it was sent, the receiver's clock is behind. The comparison uses the sender's own time and
 		// not the time in the merged stream, which may be later: otherwise two stores could push each other's clocks ahead
 		// forever.
@@ -183,6 +184,7 @@ func (m *merger) reportState(s *storeQueue, h *queuedEvent, shown *sessionpb.Sto
 	if leftOut > 0 {
 		s.sent.afterGap = true
 		m.operations.expireFrom(s.id, now)
+		m.inFlight.expireTo(s.id)
 	}
 	m.onStateReported(shown.Store, leftOut)
 	if h.observed.GetStateRequestId() != 0 && leftOut == 0 && s.reported {
