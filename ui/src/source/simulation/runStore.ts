@@ -220,10 +220,10 @@ export class RunKeeper {
       if (known) await (await this.#open()).save(known.run, known.state);
     };
     const onLeave = () => void save().catch(() => {});
-    const onHide = () => document.hidden && onLeave();
+    const listening = new AbortController();
     // A page that reloads is hidden just before it ends. A busy browser drops a transaction that begins so late.
-    addEventListener("beforeunload", onLeave);
-    document.addEventListener("visibilitychange", onHide);
+    addEventListener("beforeunload", onLeave, { signal: listening.signal });
+    document.addEventListener("visibilitychange", () => document.hidden && onLeave(), { signal: listening.signal });
     try {
       while (!this.#stopped) {
         await save();
@@ -232,8 +232,7 @@ export class RunKeeper {
     } catch {
       // Storage is forbidden or full. The run is still there as long as the tab is.
     }
-    removeEventListener("beforeunload", onLeave);
-    document.removeEventListener("visibilitychange", onHide);
+    listening.abort();
   }
 
   stop(): void {
