@@ -38,6 +38,7 @@ type candidate struct{ regionID, storeID uint64 }
 type campaign struct {
 	term      uint64
 	elections int
+	lastAt    int64
 }
 
 // StartRecovery starts the check. Unless asItIs is set, it heals a quorum of stores; all other faults remain. The quorum is
@@ -70,9 +71,11 @@ func (r *Recovery) CrashUnhealed() error {
 	return r.heal()
 }
 
-func (r *Recovery) setDeadline() {
+func (r *Recovery) setDeadline() { r.deadline = r.w.now + r.limitMicros() }
+
+func (r *Recovery) limitMicros() int64 {
 	options := r.w.config.Raft
-	r.deadline = r.w.now + recoveryElectionTimeouts*2*int64(options.ElectionTicksMin)*options.BaseTickMicros
+	return recoveryElectionTimeouts * 2 * int64(options.ElectionTicksMin) * options.BaseTickMicros
 }
 
 // refresh updates the list of regions and counts elections.
@@ -90,7 +93,7 @@ func (r *Recovery) refresh() {
 			case seen == nil:
 				r.campaigns[key] = &campaign{term: view.Term}
 			case view.Term > seen.term && view.Vote == view.PeerID:
-				seen.term = view.Term
+				seen.term, seen.lastAt = view.Term, r.w.now
 				seen.elections++
 			}
 		}
@@ -354,6 +357,8 @@ func (r *Recovery) unservedReason(unserved *metapb.Region) string {
 		return fmt.Sprintf("S%d is the leader but commits nothing", leader)
 	case by == leader:
 		return fmt.Sprintf("S%d, which was not healed, is the leader: its heartbeats arrive, but it commits nothing", by)
+	case leader != 0:
+		return fmt.Sprintf("no leader lasts: S%d, which was not healed, keeps campaigning, and without PreVote this deposes the leaders of the others", by)
 	default:
 		return fmt.Sprintf("no leader was elected: S%d, which was not healed, keeps campaigning, and without PreVote this interrupts the elections of the others", by)
 	}
@@ -364,17 +369,20 @@ func (r *Recovery) unservedReason(unserved *metapb.Region) string {
 // The store may be the region's leader, if its heartbeats arrive but its entries do not; or if, without CheckQuorum, it does
 // not notice missing responses; or if the healed stores cannot win an election because its followers have longer logs. Or it
 // keeps starting elections that a healed store may receive: without PreVote, each new term interrupts the others' elections,
-// and stores that have not heard of the new term request votes for an old one.
+// and stores that have not heard of the new term request votes for an old one. A healed store may lead between two such terms,
+// so only one that has led for half the time limit rules this out.
 func (r *Recovery) DisturbedBy(regionID uint64) (storeID uint64) {
 	w := r.w
 	if len(r.healed) == 0 {
 		return 0
 	}
 	if leader := w.LeaderOf(regionID); leader != 0 {
-		if slices.Contains(r.healed, leader) {
+		if !slices.Contains(r.healed, leader) {
+			return leader
+		}
+		if won := r.campaigns[candidate{regionID, leader}]; won == nil || won.lastAt <= r.deadline-r.limitMicros()/2 {
 			return 0
 		}
-		return leader
 	}
 	if w.config.Raft.PreVote {
 		return 0

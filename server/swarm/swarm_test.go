@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
 	"raftplay/server/swarm"
 )
 
@@ -115,6 +117,19 @@ func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
 		if len(first.Failures) > 0 || !reflect.DeepEqual(first, again) || first.Events == plain.Events {
 			t.Errorf("raftplay sim run --swarm --live --seed %d: %v; %d events, then %d, and %d without --live", seed, first.Failures, first.Events, again.Events, plain.Events)
 		}
+	}
+}
+
+// S3 is not healed, and deposes one leader after the other. When the time is up, the last one has not noticed yet.
+func TestAHealedLeaderIsNotBlamedForAStoreThatKeepsCampaigning(t *testing.T) {
+	const seed = 205708
+	w, err := sim.Play((&swarm.Options{Live: true}).Plan(seed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, unserved, err := swarm.Recover(w, seed)
+	if err != nil || len(unserved) > 0 || !strings.Contains(result.GetMessage(), "no leader lasts: S3, which was not healed, keeps campaigning") {
+		t.Errorf("raftplay sim run --swarm --live --seed %d: %q; unserved %q, error %v", seed, result.GetMessage(), unserved, err)
 	}
 }
 
