@@ -16,7 +16,7 @@ import (
 // Config configures a Client. A zero means the default.
 type Config struct {
 	// Endpoints are the host:port of one or more stores. The client learns the other addresses from the first store that
-	// responds.
+	// responds, and keeps them up to date while it is connected.
 	Endpoints []string
 	// TLS returns the configuration of a new connection; nil means plain text.
 	TLS func() *tls.Config

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"raftplay/server/health"
 	"raftplay/server/internal/dialer"
 	"raftplay/server/internal/errtext"
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -101,6 +103,24 @@ func (c *Client) describeStores(d *discovery) {
 	c.discovery, c.answered = nil, answered
 	c.mu.Unlock()
 	close(d.done)
+}
+
+// addressesInterval is how often a client asks a store that it uses for the addresses of the others.
+const addressesInterval = time.Second
+
+// followAddresses learns of stores that join or move, until ctx ends. Commands cause a discovery only when they fail, and by then all stores
+// that the client knew may have been replaced. These calls also show the store that the client is alive.
+func (s *storeConn) followAddresses(ctx context.Context) {
+	for wait.Sleep(ctx, addressesInterval) {
+		if s.awaitingData.Load() > 0 {
+			continue // A stalled export would take the response for progress.
+		}
+		const afterAllRegions = math.MaxUint64
+		d, err := rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: afterAllRegions})
+		if err == nil && d.GetClusterId() == s.c.ClusterID() {
+			s.c.regions.addDescription(s.address, &rpcpb.DescribeResponse{StoreId: d.GetStoreId(), Stores: d.GetStores()})
+		}
+	}
 }
 
 // discoveryError returns why a discovery failed, or nil.

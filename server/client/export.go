@@ -85,6 +85,8 @@ const pingBytesMax = 512
 
 // whileDataArrives waits for receive, however long that takes, unless no data arrives for patience. The caller must then make receive return.
 func (s *storeConn) whileDataArrives(patience time.Duration, receive func() error) error {
+	s.awaitingData.Add(1)
+	defer s.awaitingData.Add(-1)
 	result := make(chan error, 1)
 	go func() { result <- receive() }()
 	for {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -27,7 +28,10 @@ type stallingStore struct {
 
 func (s *stallingStore) Describe(context.Context, *rpcpb.DescribeRequest) (*rpcpb.DescribeResponse, error) {
 	r := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{{Id: 1, StoreId: 1}, {Id: 2, StoreId: 2}}}
-	return &rpcpb.DescribeResponse{ClusterId: 1, StoreId: s.id, Regions: []*rpcpb.RegionInfo{{Region: r, Leader: r.Peers[0], Term: 1}}}, nil
+	return &rpcpb.DescribeResponse{
+		ClusterId: 1, StoreId: s.id, Regions: []*rpcpb.RegionInfo{{Region: r, Leader: r.Peers[0], Term: 1}},
+		Version: strings.Repeat("v", pingBytesMax), // as long as the addresses of many stores
+	}, nil
 }
 
 func (s *stallingStore) Stream(stream grpc.BidiStreamingServer[rpcpb.StreamRequest, rpcpb.StreamResponse]) error {

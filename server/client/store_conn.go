@@ -31,6 +31,8 @@ type storeConn struct {
 	slots   chan struct{} // a token for each command in flight
 	// bytesRead counts what has arrived, also of messages that are not complete.
 	bytesRead atomic.Int64
+	// awaitingData counts the calls of whileDataArrives.
+	awaitingData atomic.Int32
 
 	mu      sync.Mutex
 	stream  *commandStream // nil while there is none
@@ -253,7 +255,7 @@ func (s *storeConn) serveStream(ctx context.Context, stream *commandStream) (*co
 			s.closeStream(stream, err)
 		}
 	}
-	if s.c.spawn(read) && s.c.spawn(write) && s.c.spawn(func() { stream.timeOut(ctx) }) {
+	if s.c.spawn(read) && s.c.spawn(write) && s.c.spawn(func() { stream.timeOut(ctx) }) && s.c.spawn(func() { s.followAddresses(ctx) }) {
 		return stream, nil
 	}
 	stream.fail(errClosed)

@@ -56,6 +56,7 @@ func (c *Client) WatchAddress(ctx context.Context, address string, eventsPerSeco
 		w.Close()
 		return nil, err
 	}
+	c.spawn(func() { conn.followAddresses(ctx) }) // If the client is closed, Recv says so.
 	return w, nil
 }
 

@@ -157,6 +157,9 @@ func (c *Cluster) Restart(storeID uint64) {
 	ts.start()
 }
 
+// Hide sets whether the stores leave out a store's address when they describe the cluster, as they do before it has joined.
+func (c *Cluster) Hide(storeID uint64, hidden bool) { c.stores[storeID-1].hidden.Store(hidden) }
+
 // Cut separates a store from the other stores, or reconnects it. Clients still reach it.
 func (c *Cluster) Cut(storeID uint64, isCut bool) {
 	c.mu.Lock()

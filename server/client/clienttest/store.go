@@ -32,6 +32,7 @@ type testStore struct {
 	engine      *engine.Memory
 	address     string
 	incarnation uint64
+	hidden      atomic.Bool
 
 	listener net.Listener
 	pipes    atomic.Pointer[bufconn.Listener] // the same, if it is in memory
@@ -257,7 +258,9 @@ const describeRegionsMax = 1
 func (ts *testStore) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 	d := &rpcpb.DescribeResponse{ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Version: "test"}
 	for _, other := range ts.c.stores {
-		d.Stores = append(d.Stores, &rpcpb.StoreAddress{StoreId: other.id, Address: other.address})
+		if !other.hidden.Load() {
+			d.Stores = append(d.Stores, &rpcpb.StoreAddress{StoreId: other.id, Address: other.address})
+		}
 	}
 	ts.do(func(s *store.Store) {
 		for _, id := range s.RegionIDs() {
