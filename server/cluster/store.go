@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -227,9 +228,16 @@ func (s *Store) open() (err error) {
 	return nil
 }
 
+// gRPC pings a connection that has been silent for 5 s, but the listener closes one that does not reply. gRPC measures silence by the time of
+// day: after the clock is set back, it would close busy connections, and keep dead ones.
+const (
+	silenceMax    = 8 * time.Second
+	noPingTimeout = time.Duration(math.MaxInt64)
+)
+
 // serve starts the gRPC server.
 func (s *Store) serve() {
-	options := append(api.DefaultLimits().ServerOptions(), transport.ServerOptions(transport.Limits{})...)
+	options := append(api.DefaultLimits().ServerOptions(), transport.ServerOptions(transport.Limits{PingTimeout: noPingTimeout})...)
 	options = append(options, grpc.ChainUnaryInterceptor(s.interceptUnary), grpc.ChainStreamInterceptor(s.interceptStream))
 	if server := s.tls.Server(); server != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(server)))
@@ -271,7 +279,7 @@ func (s *Store) listen() error {
 		cfg.Listener = listener
 	}
 	s.listener = connlimit.Limit(cfg.Listener, connlimit.Options{
-		ConnectionsMax: cfg.Files.ConnectionsMax, Log: cfg.Logger, Registerer: cfg.Registerer,
+		ConnectionsMax: cfg.Files.ConnectionsMax, SilenceMax: silenceMax, Log: cfg.Logger, Registerer: cfg.Registerer,
 	})
 	cfg.Listener = s.listener
 	s.address = cmp.Or(s.address, cfg.Listener.Addr().String())

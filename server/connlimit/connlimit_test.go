@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -123,6 +124,28 @@ func mustWork(t *testing.T, what string, client, server net.Conn) {
 	if err != nil {
 		t.Errorf("%s does not work: %v", what, err)
 	}
+}
+
+func TestASilentConnectionIsClosed(t *testing.T) {
+	client, _ := listen(t, Options{ConnectionsMax: 1, SilenceMax: 10 * time.Millisecond}).dial(Member)
+	mustBeClosed(t, "the silent member", client)
+}
+
+func TestSilenceCountsFromTheLastByte(t *testing.T) {
+	client, server := listen(t, Options{ConnectionsMax: 1}).dial(Member)
+	synctest.Test(t, func(t *testing.T) {
+		c := &conn{TCPConn: server.(*conn).TCPConn, listener: Limit(nil, Options{SilenceMax: 8 * time.Second}), closed: make(chan struct{})}
+		go c.closeWhenSilent()
+		for range 5 {
+			time.Sleep(7500 * time.Millisecond)
+			mustWork(t, "a connection that is seldom used", client, c)
+		}
+		lastByte := time.Now()
+		<-c.closed
+		if silence := time.Since(lastByte); silence < 8*time.Second || silence > 9*time.Second {
+			t.Errorf("it is closed after %v of silence, want 8 to 9 s", silence)
+		}
+	})
 }
 
 func TestANewConnectionReplacesAStranger(t *testing.T) {

@@ -21,6 +21,8 @@ type Options struct {
 	// 0 means no such limit.
 	ConnectionsMax, PerAddressMax int
 	AddressKey                    func(remote string) string
+	// SilenceMax is how long a connection may deliver nothing before it is closed; 0 means forever.
+	SilenceMax time.Duration
 	// Log and Registerer may be nil.
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -64,6 +66,7 @@ type conn struct {
 	remote, address string
 	peer            Peer // guarded by the listener's mu
 	readAt          atomic.Int64
+	closed          chan struct{}
 	closeOnce       sync.Once
 	closeErr        error
 }
@@ -147,8 +150,11 @@ func (l *Listener) Accept() (net.Conn, error) {
 			continue
 		}
 		remote := accepted.RemoteAddr().String()
-		c := &conn{TCPConn: accepted.(*net.TCPConn), listener: l, remote: remote, address: l.options.AddressKey(remote)}
+		c := &conn{TCPConn: accepted.(*net.TCPConn), listener: l, remote: remote, address: l.options.AddressKey(remote), closed: make(chan struct{})}
 		if l.admit(c) {
+			if l.options.SilenceMax > 0 {
+				go c.closeWhenSilent()
+			}
 			return c, nil
 		}
 		_ = accepted.Close()
@@ -232,10 +238,28 @@ func (c *conn) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// closeWhenSilent enforces Options.SilenceMax. It counts checks, not time: a process that was frozen has yet to read what arrived meanwhile.
+func (c *conn) closeWhenSilent() {
+	const checks = 8
+	for seen, silent := c.readAt.Load(), 0; silent < checks; {
+		select {
+		case <-time.After(c.listener.options.SilenceMax / checks):
+		case <-c.closed:
+			return
+		}
+		silent++
+		if readAt := c.readAt.Load(); readAt != seen {
+			seen, silent = readAt, 0
+		}
+	}
+	_ = c.Close()
+}
+
 // Close implements net.Conn. When it returns, the file is closed.
 func (c *conn) Close() error {
 	c.closeOnce.Do(func() {
 		c.closeErr = c.TCPConn.Close()
+		close(c.closed)
 		l := c.listener
 		l.mu.Lock()
 		defer l.mu.Unlock()

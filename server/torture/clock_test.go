@@ -88,7 +88,8 @@ func TestStoresServeWhileTheirClocksJump(t *testing.T) {
 		return micros
 	}
 	jumps, last := map[uint64]int{}, nextTime()
-	for _, signal := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGUSR2, syscall.SIGUSR1} {
+	// Each jump waits for the metrics of the next second, so the clocks stay behind for two rounds of gRPC's keepalive.
+	for _, signal := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGUSR2, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGUSR1, syscall.SIGUSR1} {
 		for _, id := range g.peers.IDs() {
 			must(t, g.store(id).signal(signal))
 			jumps[id]++
@@ -105,6 +106,11 @@ func TestStoresServeWhileTheirClocksJump(t *testing.T) {
 		}
 	}
 	must(t, g.unexpectedExits())
+	for _, id := range g.peers.IDs() {
+		if g.hasLogged(id, "the connection broke") {
+			t.Errorf("S%d has lost a connection: %s", id, g.logTail(id))
+		}
+	}
 	// After a restart, the clock of this store is two years ahead of what it was, and of the others.
 	must(t, g.stop(2))
 	must(t, g.start(2))
