@@ -47,6 +47,8 @@ type page struct {
 	// sent are the messages in flight, and arrived those that have arrived, with the time that took.
 	sent    map[uint64]*sessionpb.Message
 	arrived []*sessionpb.Message
+
+	explanationsChecked int
 }
 
 func open(t *testing.T, cfg etcd.Config) *page {
@@ -56,7 +58,9 @@ func open(t *testing.T, cfg etcd.Config) *page {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden(), Limits: gateway.Limits{SilenceMax: time.Minute, SenderWait: 20 * time.Second}})
+	// The page requests no frames while the test waits for an election.
+	limits := gateway.Limits{SilenceMax: time.Minute, SenderWait: 20 * time.Second, IdleMax: 10 * time.Minute}
+	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden(), Limits: limits})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,10 +139,11 @@ func (p *page) awaitNamed(what string, m *etcdtest.Member, isTrue func(string) b
 	p.await(what, func() bool { return isTrue(m.Name) })
 }
 
-// awaitExplanation waits for the next explanation of a change of leader.
+// awaitExplanation waits for the next explanation of a change of leader. It may have arrived with the change itself.
 func (p *page) awaitExplanation(from, to *etcdtest.Member, cause string) {
 	p.t.Helper()
-	n := len(p.explained)
+	n := p.explanationsChecked
+	p.explanationsChecked++
 	p.await("the change of leader is explained", func() bool { return len(p.explained) > n })
 	e, sentence := p.explained[n], p.sentences[n]
 	if (cause == "transferred" || cause == "network") && (e.Causes[0] == "frozen" || e.Causes[0] == "disk") && p.wasOverloaded(from) {
