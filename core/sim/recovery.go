@@ -38,7 +38,7 @@ type candidate struct{ regionID, storeID uint64 }
 type campaign struct {
 	term      uint64
 	elections int
-	lastAt    int64
+	lastAt    int64 // when it started the last one
 }
 
 // StartRecovery starts the check. Unless asItIs is set, it heals a quorum of stores; all other faults remain. The quorum is
@@ -369,8 +369,8 @@ func (r *Recovery) unservedReason(unserved *metapb.Region) string {
 // The store may be the region's leader, if its heartbeats arrive but its entries do not; or if, without CheckQuorum, it does
 // not notice missing responses; or if the healed stores cannot win an election because its followers have longer logs. Or it
 // keeps starting elections that a healed store may receive: without PreVote, each new term interrupts the others' elections,
-// and stores that have not heard of the new term request votes for an old one. A healed store may lead between two such terms,
-// so only one that has led for half the time limit rules this out.
+// and stores that have not heard of the new term request votes for an old one. Healed stores may lead briefly in between, so
+// the campaigning store is blamed unless the current leader has lasted for half the time limit.
 func (r *Recovery) DisturbedBy(regionID uint64) (storeID uint64) {
 	w := r.w
 	if len(r.healed) == 0 {

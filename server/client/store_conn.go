@@ -31,7 +31,7 @@ type storeConn struct {
 	slots   chan struct{} // a token for each command in flight
 	// bytesRead counts what has arrived, also of messages that are not complete.
 	bytesRead atomic.Int64
-	// awaitingData counts the calls of whileDataArrives.
+	// awaitingData counts the exports that wait for data. followAddresses pauses meanwhile.
 	awaitingData atomic.Int32
 
 	mu      sync.Mutex

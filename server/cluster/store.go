@@ -228,8 +228,8 @@ func (s *Store) open() (err error) {
 	return nil
 }
 
-// gRPC pings a connection that has been silent for 5 s, but the listener closes one that does not reply. gRPC measures silence by the time of
-// day: after the clock is set back, it would close busy connections, and keep dead ones.
+// gRPC pings a connection that has been silent for 5 s, and the listener closes it if no reply follows within 3 s. gRPC's own timeout is
+// off because it uses the time of day: after the clock is set back, it would close busy connections and keep dead ones.
 const (
 	silenceMax    = 8 * time.Second
 	noPingTimeout = time.Duration(math.MaxInt64)
