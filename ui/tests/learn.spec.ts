@@ -65,12 +65,12 @@ async function finish(page: Page, press: (button: Locator) => Promise<void>, che
 test("a lesson is played with the mouse, and stays finished", async ({ page }) => {
   await page.goto("./");
   await page.getByRole("button", { name: "Learn", exact: true }).click();
-  await page.getByRole("list", { name: "Lessons" }).getByRole("button", { name: /^When is a write really done/ }).click();
+  await page.getByRole("list", { name: "Lessons" }).getByRole("button", { name: /^2 When is a write really done/ }).click();
   await expect(card(page)).toContainText("Lesson 2 of 28");
   await finish(page, (button) => button.click());
   await card(page).getByRole("button", { name: "All lessons" }).click();
   await page.reload();
-  const item = page.getByRole("button", { name: /^When is a write really done/ });
+  const item = page.getByRole("button", { name: /^2 When is a write really done/ });
   await expect(item.getByLabel("Finished")).toBeVisible();
 });
 

@@ -24,9 +24,10 @@
   }
 </script>
 
-{#snippet lesson(item: CatalogItem)}
+{#snippet lesson(item: CatalogItem, number: number)}
   <li>
     <button type="button" class:next={item === next} onclick={() => open(item)}>
+      <span class="muted number">{number}</span>
       <span class="title">{item.title}</span>
       {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{item.note}</span>{/if}
     </button>
@@ -46,7 +47,7 @@
         {#each learn.catalog.chapters as chapter (chapter)}
           <div role="listitem" class="chapter">
             <h3>{chapter.title}</h3>
-            <ol aria-label={chapter.title}>{#each chapter.lessons as item (item)}{@render lesson(item)}{/each}</ol>
+            <ol aria-label={chapter.title}>{#each chapter.lessons as item (item)}{@render lesson(item, learn.items.indexOf(item) + 1)}{/each}</ol>
           </div>
         {/each}
       </div>
@@ -54,7 +55,7 @@
     <section class="challenges">
       <h3 id="challenges">{t("Challenges")}</h3>
       <p class="muted">{t("Can you do it with fewer commands than the best known solution?")}</p>
-      <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item (item)}{@render lesson(item)}{/each}</ol>
+      <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item, at (item)}{@render lesson(item, at + 1)}{/each}</ol>
     </section>
   {/if}
   <p class="own muted">
@@ -123,7 +124,6 @@
   li button {
     display: flex;
     align-items: center;
-    justify-content: space-between;
     gap: 0.8rem;
     width: 100%;
     padding: 0.45rem 0.6rem;
@@ -134,6 +134,15 @@
   li button:hover,
   .next {
     background: var(--raised);
+  }
+
+  .number {
+    min-width: 2ch;
+    text-align: right;
+  }
+
+  .title {
+    flex: 1;
   }
 
   li .muted {
