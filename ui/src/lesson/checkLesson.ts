@@ -43,12 +43,17 @@ export async function checkLesson(lesson: Lesson, cluster: UnseenCluster, signal
   return all.sort((a, b) => a.line - b.line);
 }
 
-async function checkTask(player: LessonPlayer, { check: { line }, wrong, solution }: Task, signal: AbortSignal): Promise<Mistake[]> {
-  // The condition has a mistake, so nothing can be said about attempts.
-  if (player.mistakes.some((mistake) => mistake.line === line)) return [];
+async function checkTask(player: LessonPlayer, task: Task, signal: AbortSignal): Promise<Mistake[]> {
+  const { check, wrong, solution, failures, offers } = task;
+  const { line } = check;
+  // A condition has a mistake, so nothing can be said about attempts.
+  if (player.mistakes.some((mistake) => [check, ...failures].some((of) => of.line === mistake.line))) return [];
   if (player.solved) return [{ line, sentence: t("The task is solved before the learner has done anything") }];
+  // A command such as repair is only possible after others.
+  let unusable = offers;
   const solves = async (attempt: readonly ScriptLine[]): Promise<boolean> => {
     if (!signal.aborted) await player.attempt(attempt);
+    unusable = unusable.filter((command) => player.parse(command).mistake);
     return player.solved;
   };
   const sentences: string[] = [];
@@ -61,5 +66,8 @@ async function checkTask(player: LessonPlayer, { check: { line }, wrong, solutio
     );
   }
   if (player.refusal) sentences.push(t("The solution breaks the rules: {refusal}", { refusal: player.refusal }));
-  return sentences.map((sentence) => ({ line, sentence }));
+  sentences.push(...unusable.map((command) => player.parse(command).mistake));
+  const failure = failures[player.taskAttempt?.failure ?? -1];
+  const untrue = failure ? [{ line: failure.line, sentence: t("This also happens in the solution") }] : [];
+  return [...sentences.map((sentence) => ({ line, sentence })), ...untrue];
 }

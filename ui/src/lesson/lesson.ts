@@ -91,6 +91,19 @@ export interface Task {
   /** Attempts that do not solve it, for tests. */
   readonly wrong: readonly (readonly ScriptLine[])[];
   readonly rules: TaskRules;
+  /** Commands that get buttons beside those of the solution; empty: those of the wrong attempts. */
+  readonly offers: readonly string[];
+  readonly failures: readonly Failure[];
+}
+
+/** A way in which an attempt goes wrong. */
+export interface Failure {
+  readonly line: number;
+  readonly condition: string;
+  /** What the reader is told, as plain text. */
+  readonly reason: string;
+  /** The attempt is lost. Otherwise, more commands can still solve the task. */
+  readonly isFinal: boolean;
 }
 
 /** The first word of a command is its name. */

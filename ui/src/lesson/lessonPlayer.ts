@@ -2,7 +2,7 @@
  * Plays a lesson on a simulated cluster, in the page or in a test. Where a step ends depends only on the lesson, not on how fast or in
  * how many pieces it is played.
  */
-import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
 import { fromCore, t } from "../i18n";
 import { commandActions } from "../model/command/commandActions";
 import type { CommandLimits } from "../model/command/limits";
@@ -11,10 +11,11 @@ import { toSentence } from "../model/format";
 import type { SessionState } from "../model/history/sessionState";
 import { listRegions } from "../model/regions";
 import { RunSchema, type Action, type Config, type Run } from "../pb/sessionpb/v1/run_pb";
-import { Future, Pace, type Reply, type WatchMet, type WatchSchema } from "../pb/sessionpb/v1/session_pb";
+import { Future, Pace, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
 import type { Lesson, Mistake, ScriptLine, Step, Task } from "./lesson";
 import { sceneConfig } from "./scene";
+import { TaskAttempt } from "./taskAttempt";
 import { namesOf, taskRefusal } from "./taskRules";
 
 /** The simulated cluster that the lesson is played on. */
@@ -39,7 +40,6 @@ interface Position {
 }
 
 const scriptWatch = 1;
-const checkWatch = 2;
 
 export class LessonPlayer {
   readonly lesson: Lesson;
@@ -51,7 +51,8 @@ export class LessonPlayer {
   answer = -1;
   /** How many of the task's hints are shown. */
   hints = 0;
-  solved = false;
+  /** null unless the step is a task that has begun. */
+  taskAttempt: TaskAttempt | null = null;
   /** The reader has acted, or let time pass, since the step ended. */
   wandered = false;
   /** What went wrong, in a sentence. The lesson goes on. */
@@ -79,6 +80,10 @@ export class LessonPlayer {
   #hurried = false;
   #waiting: ((met: WatchMet | null) => void) | null = null;
   #attempting = false;
+  /** Resolves when the cluster is where the step ends. */
+  #arrived: Promise<void> = Promise.resolve();
+  /** The cluster may still have the watches of a task. */
+  #watchesTask = false;
   #target = 0;
   /** Increases whenever another step begins, so that what an earlier one still waits for has no effect. */
   #turn = 0;
@@ -94,6 +99,10 @@ export class LessonPlayer {
 
   get step(): Step {
     return this.lesson.steps[this.stepIndex];
+  }
+
+  get solved(): boolean {
+    return this.taskAttempt?.solved ?? false;
   }
 
   get atEnd(): boolean {
@@ -171,6 +180,7 @@ export class LessonPlayer {
   async attempt(script: readonly ScriptLine[]): Promise<void> {
     await this.#revisit(this.stepIndex);
     const turn = this.#turn;
+    this.taskAttempt?.end();
     this.running = this.#attempting = true;
     this.#changed();
     await this.#runScript(script, turn, this.#instantly);
@@ -179,21 +189,56 @@ export class LessonPlayer {
     this.#changed();
   }
 
-  /** Why the current task does not allow an action, in a sentence; "" if it does. The caller then carries it out. */
+  /** Why the current task does not allow an action, in a sentence; "" if it does. The caller then carries it out with act. */
   admit(action: Action): string {
-    const refusal = this.step.task ? taskRefusal(this.step.task.rules, action, this.actions) : "";
-    if (refusal) return refusal;
+    return this.step.task ? taskRefusal(this.step.task.rules, action, this.taskAttempt ? this.actions : 0) : "";
+  }
+
+  /** Carries out an action of the reader, and shows what comes of it. send: gives it to the cluster. */
+  async act(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null> {
+    const { task } = this.step;
+    const turn = this.#turn;
+    if (task && !this.taskAttempt) await Promise.all([this.running && this.#hurry(), this.#arrived]);
+    if (turn !== this.#turn) return null;
+    const attempt = this.#attempting || this.taskAttempt?.isOver ? null : this.taskAttempt;
     this.actions++;
     this.wandered = this.#readerActed = true;
     this.#changed();
-    return "";
+    const reply = await (attempt?.act(action, send, this.actions === task?.rules.commandsMax) ?? send());
+    if (turn !== this.#turn) return reply;
+    if (!reply || reply.failure) this.actions--;
+    else if (!attempt && !this.#cluster.state.status?.playing) await this.#cluster.play();
+    this.#changed();
+    return reply;
+  }
+
+  /** What a command would do now. mistake: why it would do nothing, in a sentence. */
+  parse(command: string): { readonly actions: readonly Action[]; readonly mistake: string } {
+    const { cluster, hello } = this.#cluster.state;
+    const regions = listRegions(cluster);
+    const limits: CommandLimits = {
+      storeIds: cluster.stores.map((s) => s.id),
+      regionIds: regions.map((r) => r.id),
+      regionSelected: regions[0]?.id ?? 1,
+      storesMax: hello?.limits?.storesMax ?? 0,
+      keyBytesMax: hello?.limits?.keyBytesMax ?? 0,
+      valueBytesMax: hello?.limits?.valueBytesMax ?? 0,
+      requestsMax: hello?.limits?.requestsMax ?? 0,
+      clientsMax: hello?.limits?.clientsMax ?? 0,
+      cluster,
+    };
+    const parsed = parseCommand(command, limits);
+    const actions = commandActions(parsed, cluster, limits.regionSelected);
+    if (parsed.kind === "invalid") return { actions, mistake: parsed.sentence };
+    return { actions, mistake: actions.length === 0 ? t('"{command}" does nothing in a lesson', { command }) : "" };
   }
 
   /** The cluster reports that a watch has ended. */
   watchMet(met: WatchMet): void {
     if (met.id === scriptWatch) this.#waiting?.(met);
-    else if (met.id === checkWatch && this.step.task && !met.expired) {
-      this.solved = true;
+    else if (this.taskAttempt) {
+      this.taskAttempt.watchMet(met);
+      this.wandered ||= !this.running && this.#cluster.state.status?.seq !== this.#ends[this.stepIndex].seq;
       this.#changed();
     }
   }
@@ -201,11 +246,16 @@ export class LessonPlayer {
   /** Stops what the current step still waits for. */
   stop(): void {
     this.#turn++;
+    this.taskAttempt?.end();
     this.#waiting?.(null);
     this.#waiting = null;
   }
 
-  async #enter(index: number, unseen = this.#instantly): Promise<void> {
+  #enter(index: number, unseen = this.#instantly): Promise<void> {
+    return (this.#arrived = this.#playStep(index, unseen));
+  }
+
+  async #playStep(index: number, unseen: boolean): Promise<void> {
     const turn = this.#begin(index);
     const { scene, script, task } = this.step;
     this.running = script.length > 0 || scene !== null;
@@ -219,7 +269,8 @@ export class LessonPlayer {
     const run = await this.#cluster.send({ case: "exportRun", value: {} });
     if (turn !== this.#turn || !status || run?.result.case !== "run") return;
     this.#ends[index] = { run: run.result.value, seq: status.seq, nowMicros: status.nowMicros, cluster: this.#clusters };
-    if (task) await this.#watchTask(task);
+    if (task) await this.#beginTask(task);
+    if (turn !== this.#turn) return;
     this.running = false;
     this.#changed();
   }
@@ -229,17 +280,20 @@ export class LessonPlayer {
     const turn = this.#begin(index);
     // The picture goes back at once, but the core may take long to follow.
     this.#changed();
-    await this.#restore(this.#ends[index]);
-    if (turn !== this.#turn) return;
-    if (this.step.task) await this.#watchTask(this.step.task);
+    this.#arrived = this.#restore(this.#ends[index]).then(async () => {
+      if (turn === this.#turn && this.step.task && this.#ends[index]) await this.#beginTask(this.step.task);
+    });
+    await this.#arrived;
     this.#changed();
   }
 
   #begin(index: number): number {
     this.stop();
+    if (this.#watchesTask) void this.#cluster.send({ case: "setWatches", value: {} });
+    if (index !== this.stepIndex) this.hints = 0;
     this.#target = index;
-    Object.assign(this, { stepIndex: index, running: false, answer: this.answers.get(index) ?? -1, hints: 0, solved: false, wandered: false, mistake: null, actions: 0, refusal: "" });
-    this.#hurried = this.#attempting = false;
+    Object.assign(this, { stepIndex: index, running: false, answer: this.answers.get(index) ?? -1, taskAttempt: null, wandered: false, mistake: null, actions: 0, refusal: "" });
+    this.#hurried = this.#attempting = this.#watchesTask = false;
     return this.#turn;
   }
 
@@ -282,13 +336,19 @@ export class LessonPlayer {
     this.#readerActed = false;
   }
 
-  async #watchTask({ check }: Task): Promise<void> {
-    await this.#send(check.line, { case: "setWatches", value: { watches: [this.#taskWatch(check.text)] } });
-  }
-
-  /** The task is about what happens after its beginning. */
-  #taskWatch(condition: string): MessageInitShape<typeof WatchSchema> {
-    return { id: checkWatch, condition, pause: true, afterSeq: this.#ends[this.stepIndex].seq };
+  async #beginTask(task: Task): Promise<void> {
+    this.#watchesTask = true;
+    this.taskAttempt = new TaskAttempt(task, {
+      cluster: this.#cluster,
+      afterSeq: this.#ends[this.stepIndex].seq,
+      isTyped: this.step.typed !== "",
+      actionsOf: (command) => this.parse(command).actions,
+    });
+    if (!(await this.taskAttempt.begin())?.failure) return;
+    // The reply does not say which of the conditions has the mistake.
+    for (const { line, condition } of [...task.failures, { ...task.check, condition: task.check.text }]) {
+      await this.#send(line, { case: "setWatches", value: { watches: [{ id: scriptWatch, condition }] } });
+    }
   }
 
   async #runScript(script: readonly ScriptLine[], turn: number, unseen: boolean): Promise<void> {
@@ -312,23 +372,8 @@ export class LessonPlayer {
   }
 
   async #runCommand({ line, text }: ScriptLine): Promise<void> {
-    const { cluster, hello } = this.#cluster.state;
-    const regions = listRegions(cluster);
-    const limits: CommandLimits = {
-      storeIds: cluster.stores.map((s) => s.id),
-      regionIds: regions.map((r) => r.id),
-      regionSelected: regions[0]?.id ?? 1,
-      storesMax: hello?.limits?.storesMax ?? 0,
-      keyBytesMax: hello?.limits?.keyBytesMax ?? 0,
-      valueBytesMax: hello?.limits?.valueBytesMax ?? 0,
-      requestsMax: hello?.limits?.requestsMax ?? 0,
-      clientsMax: hello?.limits?.clientsMax ?? 0,
-      cluster,
-    };
-    const parsed = parseCommand(text, limits);
-    const actions = commandActions(parsed, cluster, limits.regionSelected);
-    if (parsed.kind === "invalid") this.#report(line, parsed.sentence);
-    else if (actions.length === 0) this.#report(line, t('"{command}" does nothing in a lesson', { command: text }));
+    const { actions, mistake } = this.parse(text);
+    if (mistake) this.#report(line, mistake);
     for (const action of actions) {
       const refusal = this.#attempting && this.step.task ? taskRefusal(this.step.task.rules, action, this.actions) : "";
       if (refusal) {
@@ -342,8 +387,7 @@ export class LessonPlayer {
 
   async #runUntil({ line }: ScriptLine, condition: string, microsMax: number, unseen: boolean): Promise<void> {
     // While a solution is shown, the task is watched, too.
-    const { task } = this.step;
-    const check = task && this.#attempting ? [{ ...this.#taskWatch(task.check.text), pause: false }] : [];
+    const check = this.taskAttempt?.verdicts ?? [];
     const turn = this.#turn;
     const ended = new Promise<WatchMet | null>((resolve) => (this.#waiting = resolve));
     const watch = { id: scriptWatch, condition, pause: true, microsMax: BigInt(microsMax) };

@@ -2,7 +2,7 @@
 import { t } from "../i18n";
 import { plainCondition } from "../model/command/plainCondition";
 import { formatSeries } from "../model/format";
-import { panelNames, storeParts, type Answer, type Lesson, type Mistake, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
+import { panelNames, storeParts, type Answer, type Failure, type Lesson, type Mistake, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
 import { isSetting } from "./scene";
 import { parseScriptLine } from "./script";
@@ -111,11 +111,13 @@ class Parser {
     const shows: Panel[] = [];
     const script: MarkdownLine[] = [];
     let check: MarkdownLine | null = null;
+    const offers: string[] = [];
+    const failures: Failure[] = [];
     let button = "";
     let typed = "";
     const rules = { without: [] as string[], only: [] as string[], commandsMax: 0 };
     for (const { line, text } of lines) {
-      const [, directive = "", rest = ""] = /^(point at|show|check|without|only|at most|button|type)\s+(.*)$/i.exec(text) ?? [];
+      const [, directive = "", rest = ""] = /^(point at|show|check|without|only|at most|button|type|offer|lost when|missed when)\s+(.*)$/i.exec(text) ?? [];
       const items = splitList(rest);
       switch (directive.toLowerCase()) {
         case "point at":
@@ -133,6 +135,13 @@ class Parser {
         case "type":
           typed = rest.endsWith("…") ? `${rest.slice(0, -1).trimEnd()} ` : rest;
           break;
+        case "offer":
+          offers.push(...items);
+          break;
+        case "lost when":
+        case "missed when":
+          this.#try(line, () => failures.push({ line, ...parseFailure(rest), isFinal: /^lost/i.test(directive) }));
+          break;
         case "without":
         case "only":
           rules[directive.toLowerCase() as "without" | "only"].push(...items.map((item) => item.toLowerCase()));
@@ -145,7 +154,8 @@ class Parser {
           script.push({ line, text });
       }
     }
-    return { task: check && { check, hints, solution, wrong, rules }, script: this.#script(script), pointsAt, shows, button, typed };
+    if (!check && offers.length + failures.length > 0) this.report(lines[0].line, t("This block belongs to a task, which needs a line such as: check two stores lead"));
+    return { task: check && { check, hints, solution, wrong, rules, offers, failures }, script: this.#script(script), pointsAt, shows, button, typed };
   }
 
   #script(lines: readonly MarkdownLine[]): readonly ScriptLine[] {
@@ -169,6 +179,12 @@ function parseNote(paragraph: string): Note | null {
   const [, , label, inner, outer, space, text] = /^(\*{2,3}|_{2,3})(.+?)([:：]?)\1([:：]?)(\s*)([^]*)$/.exec(paragraph) ?? [];
   const isNote = label && (inner || outer || knownLabel.test(label) || (space && !/^\p{Ll}/u.test(text)));
   return isNote ? { label, text } : null;
+}
+
+function parseFailure(text: string): Pick<Failure, "condition" | "reason"> {
+  const [, condition, reason] = /^(.+?)(?::\s|：)\s*(.+)$/.exec(text) ?? [];
+  if (!reason) throw new Error(t("Give the reason after a colon, as in: lost when S1 is down: S1 had to stay up"));
+  return { condition: plainCondition(condition), reason };
 }
 
 function splitList(text: string): string[] {

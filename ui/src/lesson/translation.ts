@@ -5,14 +5,16 @@
 import { catalog } from "../i18n";
 import type { MarkdownBlock } from "./markdown";
 
-const buttonLine = /^(button\s+)(.*)$/i;
+/** The lines of a block that end with words for the reader. A translation leaves the condition out. */
+const wordedLine = /^(button\s+|(?:lost|missed)\b.*?(?::\s|：)\s*)(.*)$/i;
 
 /** The blocks with other texts. The function gets each text that a reader sees, in order, and what kind of text it is. */
 function mapTexts(blocks: readonly MarkdownBlock[], change: (text: string, kind: string) => string): MarkdownBlock[] {
   return blocks.map((block) => {
     if (block.kind === "code") {
-      const button = (text: string): string => text.replace(buttonLine, (_, word: string, label: string) => word + change(label, "button"));
-      return { ...block, lines: block.lines.map(({ line, text }) => ({ line, text: button(text) })) };
+      const reword = (text: string): string =>
+        text.replace(wordedLine, (_, start: string, words: string) => start + change(words, /^button/i.test(start) ? "button" : "reason"));
+      return { ...block, lines: block.lines.map(({ line, text }) => ({ line, text: reword(text) })) };
     }
     if (block.kind !== "answer") return { ...block, text: change(block.text, block.kind) };
     return {

@@ -24,7 +24,7 @@ const withoutTexts = ({ steps, mistakes }: Lesson) => ({
     button: button !== "",
     notes: notes.map(isForTeachers),
     right: question?.answers.map(({ right }) => right),
-    task: task && { ...task, hints: task.hints.length },
+    task: task && { ...task, hints: task.hints.length, failures: task.failures.map((failure) => ({ ...failure, reason: "" })) },
   })),
 });
 

@@ -69,8 +69,13 @@ export class WasmCluster implements LessonCluster {
     await this.send({ case: "play", value: { pace: Pace.INSTANT } });
   }
 
-  #request(commands: Command[], reset: boolean): readonly Reply[] {
-    const request = create(RequestSchema, { commands, budgetMicros });
+  /** Tells the core that real time has passed, as the page does with every frame. */
+  elapse(micros: bigint): void {
+    this.#request([], false, micros);
+  }
+
+  #request(commands: Command[], reset: boolean, elapsedMicros = 0n): readonly Reply[] {
+    const request = create(RequestSchema, { commands, elapsedMicros, budgetMicros });
     const frame = fromBinary(FrameSchema, this.#core(toBinary(RequestSchema, request)));
     this.state = applyFrame(this.state, frame, reset);
     this.onEvents(frame.events);

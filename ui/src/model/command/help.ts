@@ -48,9 +48,6 @@ const helpSections = (): readonly HelpSection[] => [
     needs: Capability.PROPOSE,
     commands: [
       ["put city Kyoto", t("writes a key")],
-      ['put path "C:\\new dir"', t("quotes hold text with spaces; everything between them is stored as it is")],
-      [`put quote '“Hi”'`, t("stores the curly quotes; without other quotes around them, they work like straight ones")],
-      ["put note $'two\\nlines'", t("stores a line break; also: \\t, \\r, \\\\, \\', and \\xff for a byte")],
       ["get city", t("reads a key, after the leader has confirmed with a quorum that it still leads"), Capability.READ],
       ["get city --log", t("reads through an entry in the log"), Capability.READ],
       ["get city --lease", t("reads from the leader without asking a quorum, while its lease is valid"), Capability.READ],
@@ -62,6 +59,9 @@ const helpSections = (): readonly HelpSection[] => [
       ["put city Oslo if city = Kyoto", t("writes only if the condition holds; another condition: if absent city")],
       ["put a 1; put b 2", t("does all of it or nothing")],
       ["@S2 get city", t("sends the command to S2, once; otherwise, the client finds the leader"), Capability.READ],
+      ['put path "C:\\new dir"', t("quotes hold text with spaces; everything between them is stored as it is")],
+      [`put quote '“Hi”'`, t("stores the curly quotes; without other quotes around them, they work like straight ones")],
+      ["put note $'two\\nlines'", t("stores a line break; also: \\t, \\r, \\\\, \\', and \\xff for a byte")],
     ],
   },
   {

@@ -74,6 +74,7 @@ function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedLesson |
         : { component: LessonCard, label };
     },
     admit: (action) => learn.player?.admit(action) ?? "",
+    act: (action, send) => learn.player?.act(action, send) ?? send(),
     watchMet: (met) => learn.player?.watchMet(met),
     pick: (storeId) => learn.pick(storeId),
     key: (event) => lessonKey(event, preferences.keysOff, learn),

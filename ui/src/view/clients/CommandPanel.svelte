@@ -1,6 +1,7 @@
 <script lang="ts">
   import { tick } from "svelte";
   import { catalog, msg, t } from "../../i18n";
+  import { waitCommand } from "../../lesson/offeredCommands";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
   import { forRegion } from "../../model/actions/regionRequests";
@@ -171,6 +172,7 @@
 
   async function run(text: string): Promise<void> {
     error = confirmation = offer = "";
+    if (contributions.focus.step?.task && text.toLowerCase() === waitCommand) return playback.play();
     const parsed = (await loadParser())?.parseCommand(text, limits);
     // A command is meant for the place where it was typed.
     if (!parsed || signal.aborted) return;

@@ -1,16 +1,26 @@
 <!-- The commands that the current source supports, and those it does not, with the reason. -->
 <script lang="ts">
   import { t } from "../../i18n";
+  import { helpFor, offeredCommands, waitCommand } from "../../lesson/offeredCommands";
   import { conditionGroups } from "../../model/command/conditions";
   import { commandManual } from "../../model/command/help";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
 
   const manual = $derived(commandManual((capability) => !onScreen.lacks(capability)));
+  const task = $derived(contributions.focus.step?.task);
+  const groups = $derived.by(() => {
+    if (!task) return manual.groups;
+    const all = manual.groups.flatMap((group) => group.commands);
+    const needed = offeredCommands(task).flatMap((command) => helpFor(command, all));
+    const wait = { usage: waitCommand, does: t("lets time pass until something happens that you may want to react to") };
+    return [{ title: t("Commands for this task"), commands: [...new Set(needed), wait] }, ...manual.groups];
+  });
 </script>
 
 <div>
-  {#each manual.groups as group, at (at)}
+  {#each groups as group, at (at)}
     <h3>{group.title}</h3>
     <dl>
       {#each group.commands as help (help.usage)}

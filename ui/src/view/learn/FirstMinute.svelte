@@ -2,6 +2,7 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t, tc } from "../../i18n";
+  import { offeredCommands } from "../../lesson/offeredCommands";
   import { router } from "../navigation/router.svelte";
   import { coreStatus } from "../session/coreStatus.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -45,6 +46,8 @@
       {touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}
     {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
       <Verdict question={learn.lesson!.steps[prediction.stepIndex].question!} answer={prediction.answer} />
+    {:else if step?.task && !learn.player?.solved}
+      {step.task.failures[learn.player?.taskAttempt?.failure ?? -1]?.reason}
     {/if}
   </p>
   {#if learn.player?.atEnd}
@@ -52,6 +55,12 @@
       <button bind:this={wayOn} class="btn primary" type="button" onclick={() => void learn.open("02-write-done")}>{t("Why does that work?")}</button>
       <button class="btn" type="button" onclick={openPlayground}>{t("Let me try things")}</button>
       <button class="btn" type="button" onclick={() => void learn.open()}>{t("I know Raft")}</button>
+    </div>
+  {:else if step?.task && touch}
+    <div class="button-row doors" role="group" aria-label={t("Commands for this task")}>
+      {#each offeredCommands(step.task) as command (command)}
+        <button class="btn mono" type="button" translate="no" onclick={() => void learn.run(command)}>{command}</button>
+      {/each}
     </div>
   {:else if learn.player && step && !step.question && !step.task && !learn.player.running}
     <button bind:this={wayOn} class="btn primary" type="button" disabled={learn.starting} onclick={() => void learn.player?.next()}>{step.button || tc("next step of a lesson", "Next")}</button>
@@ -87,6 +96,11 @@
     min-height: 3.2rem;
     padding-inline: 1.6rem;
     font-size: 1.3rem;
+  }
+
+  .btn.mono {
+    padding-inline: 0.6rem;
+    font-size: 1rem;
   }
 
   .doors {

@@ -1,18 +1,15 @@
 <!-- One step of a lesson: at most two sentences, a question or a task, and the way on. -->
 <script lang="ts">
-  import Pause from "@lucide/svelte/icons/pause";
-  import Play from "@lucide/svelte/icons/play";
   import { tick, untrack } from "svelte";
-  import { t, tc, tn } from "../../i18n";
+  import { t, tc } from "../../i18n";
   import { isForTeachers, type Question } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { onScreen } from "../session/onScreen.svelte";
-  import { playback } from "../session/playback";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
+  import TaskControls from "./TaskControls.svelte";
   import Verdict from "./Verdict.svelte";
   import { keepPictureInView } from "./keepPictureInView";
   import { learn } from "./learn.svelte";
@@ -59,8 +56,6 @@
     await tick();
     if (hadFocus) card?.parentElement?.querySelector<HTMLElement>("footer .primary")?.focus({ preventScroll: true });
   }
-
-  const touch = matchMedia("(pointer: coarse)").matches;
 
   let card: HTMLElement | undefined = $state();
   // "Next" cannot keep the focus while a question waits for its answer.
@@ -116,29 +111,7 @@
         </section>
       {/if}
 
-      {#if step.task}
-        <section class="task" class:solved={learn.player.solved} aria-label={t("Task")}>
-          {#if learn.player.solved}
-            <p class="done" role="status">{learn.player.actions > 0 ? tn(learn.player.actions, "Solved with {count} command.", "Solved with {count} commands.") : t("Solved.")}</p>
-          {:else}
-            {#each step.task.hints.slice(0, learn.player.hints) as hint}<p class="hint"><LessonText text={hint} linked /></p>{/each}
-            {#if learn.player.actions === 0 && sharedSelection.opened > 0}
-              <p class="muted">{t("Type a command below the store.")}</p>
-            {:else if learn.player.actions === 0}<p class="muted">{touch ? t("Type a command below the stage, or press and hold a store.") : t("Type a command below the stage, or right-click a store.")}</p>{/if}
-            <div class="button-row help">
-              <button class="btn icon" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} onclick={() => playback.toggle()}>
-                {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
-              </button>
-              {#if learn.player.hints < step.task.hints.length}
-                <button class="btn" type="button" onclick={() => learn.player?.showHint()}>{learn.player.hints === 0 ? t("Hint") : t("Another hint")}</button>
-              {:else if step.task.solution.length > 0}
-                <button class="btn" type="button" onclick={() => void learn.player?.showSolution()}>{t("Show me")}</button>
-              {/if}
-              {#if learn.player.wandered}<button class="btn" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Start the task again")}</button>{/if}
-            </div>
-          {/if}
-        </section>
-      {/if}
+      {#if step.task}<TaskControls task={step.task} {reveal} />{/if}
 
       {#each step.notes as note, at}
         {#if !isForTeachers(original!.notes[at] ?? note)}
@@ -231,25 +204,6 @@
 
   .feedback > span {
     display: block;
-  }
-
-  .task {
-    margin-top: 0.4rem;
-  }
-
-  .hint {
-    padding-left: 0.8rem;
-    border-left: 3px solid var(--line-strong);
-  }
-
-  .help {
-    gap: 0.6rem;
-    font-size: 1.1rem;
-  }
-
-  .done {
-    color: var(--good);
-    font-weight: 600;
   }
 
   .note {

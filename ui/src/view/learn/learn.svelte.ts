@@ -1,12 +1,14 @@
 /** The lesson that is open, and the list of all lessons. */
-import { fromCore, t } from "../../i18n";
+import { fromCore, t, tn } from "../../i18n";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
 import type { Written } from "../../lesson/mentions";
+import { offeredCommands, waitCommand } from "../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
 import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
-import { toSentence } from "../../model/format";
+import { waitMicrosMax } from "../../lesson/taskAttempt";
+import { joinSentences, toSentence } from "../../model/format";
 import { lessonRoute, type Route } from "../../model/route";
 import type { StateViewer } from "../../source/stateViewer";
 import { isStaticSite, loadAdvice } from "../../source/staticSite";
@@ -16,6 +18,7 @@ import { noFocus, type Focus } from "../session/activity";
 import { announcer } from "../session/announcer.svelte";
 import { coreStatus } from "../session/coreStatus.svelte";
 import { commands } from "../session/commands";
+import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -111,6 +114,32 @@ class Learn {
   /** The values that the lesson's words can name. */
   readonly written = $derived([...this.#writtenInLesson, ...(JSON.parse(this.#writtenInRun) as Written[])]);
 
+  /** The commands of the step's task, for buttons. The last one is `wait`, without which time stands still. */
+  readonly offered = $derived<readonly string[]>(this.step?.task ? [...offeredCommands(this.step.task), waitCommand] : []);
+
+  /** What has gone wrong in the attempt at a task, as plain text; "" if nothing has. Only with taskAttempt.isLost is that the end of it. */
+  readonly lost = $derived.by(() => {
+    const [attempt, task] = [this.current?.player.taskAttempt, this.step?.task];
+    if (!attempt || !task || attempt.solved) return "";
+    const reason = task.failures[attempt.failure]?.reason ?? "";
+    if (!attempt.isLost) return reason && joinSentences([reason, t("Go on, or start again.")]);
+    const spent = tn(task.rules.commandsMax, "The task allows one command, and yours has not solved it.", "The task allows {count} commands, and yours have not solved it.");
+    return joinSentences([t("This attempt is lost."), attempt.isSpent ? spent : reason]);
+  });
+
+  /** Whether time runs in a task, and why not, in Markdown. */
+  readonly timeStatus = $derived.by(() => {
+    if (onScreen.playing) return t("Time is running.");
+    const stop = this.current?.player.taskAttempt?.stop;
+    const reasons = {
+      elected: t("A leader has been elected."),
+      answered: t("Your command has ended."),
+      crashed: t("A store has crashed."),
+      waited: t("After {seconds} s, the task is still not solved.", { seconds: waitMicrosMax / 1e6 }),
+    };
+    return joinSentences([...(stop ? [reasons[stop]] : []), t("Time stands still for your commands. `wait` lets it run.")]);
+  });
+
   /** Its fields are plain: reading it here makes a view follow them. */
   get player(): LessonPlayer | undefined {
     return this.current?.player;
@@ -137,6 +166,15 @@ class Learn {
   choose(answer: number): void {
     if (this.classVote?.follows) this.classVote.choose(answer);
     else this.player?.choose(answer);
+  }
+
+  /** Carries out a command as if the reader had typed it. A notice says why if it is refused. */
+  async run(command: string): Promise<void> {
+    if (!this.player || this.#lacksCluster) return;
+    if (command === waitCommand) return playback.play();
+    const { actions, mistake } = this.player.parse(command);
+    if (mistake) notices.error(toSentence(mistake));
+    for (const action of actions) if ((await commands.act(action)) === null) return;
   }
 
   async next(): Promise<void> {
