@@ -8,23 +8,17 @@ import { commandActions } from "../model/command/commandActions";
 import type { CommandLimits } from "../model/command/limits";
 import { parseCommand } from "../model/command/parseCommand";
 import { toSentence } from "../model/format";
-import type { SessionState } from "../model/history/sessionState";
 import { listRegions } from "../model/regions";
 import { RunSchema, type Action, type Config, type Run } from "../pb/sessionpb/v1/run_pb";
 import { Future, Pace, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
 import type { Lesson, Mistake, ScriptLine, Step, Task } from "./lesson";
 import { sceneConfig } from "./scene";
-import { TaskAttempt } from "./taskAttempt";
+import { TaskAttempt, type PlayedCluster } from "./taskAttempt";
 import { namesOf, taskRefusal } from "./taskRules";
 
 /** The simulated cluster that the lesson is played on. */
-export interface LessonCluster {
-  readonly state: SessionState;
-  /** Resolves with null if the simulation was gone before. */
-  send(command: CommandInit): Promise<Reply | null>;
-  /** Lets time pass at a speed at which a person can follow. */
-  play(): Promise<unknown>;
+export interface LessonCluster extends PlayedCluster {
   /** Shows another run beside this one, at the same time. own: the configuration of this run. without: the commands that it lacks. */
   compare?(other: Run, own: Config, without: readonly string[]): Promise<unknown>;
 }

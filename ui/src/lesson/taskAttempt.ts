@@ -3,10 +3,11 @@
  * time pass, it stops again wherever a command may be due. The stops are watches in the core, so they hold for every way to play.
  */
 import { equals, type MessageInitShape } from "@bufbuild/protobuf";
+import type { SessionState } from "../model/history/sessionState";
 import { ActionSchema, type Action } from "../pb/sessionpb/v1/run_pb";
 import { Pace, type Reply, type WatchMet, type WatchSchema } from "../pb/sessionpb/v1/session_pb";
+import type { CommandInit } from "../source/source";
 import type { ScriptLine, Task } from "./lesson";
-import type { LessonCluster } from "./lessonPlayer";
 import { namesOf } from "./taskRules";
 
 type Watch = MessageInitShape<typeof WatchSchema> & { readonly id: number };
@@ -52,8 +53,16 @@ function turnsOf(solution: readonly ScriptLine[]): Turn[] {
   return turns;
 }
 
+export interface PlayedCluster {
+  readonly state: SessionState;
+  /** Resolves with null if the simulation was gone before. */
+  send(command: CommandInit): Promise<Reply | null>;
+  /** Lets time pass at a speed at which a person can follow. */
+  play(): Promise<unknown>;
+}
+
 interface Surroundings {
-  readonly cluster: LessonCluster;
+  readonly cluster: PlayedCluster;
   /** The last event before the task. */
   readonly afterSeq: bigint;
   /** The step has typed a command for the reader. */
