@@ -1,6 +1,9 @@
 import { expect, test, violations } from "./playground";
 
-test("a store opens with a key, shows a callback forwards and backwards, and gives the focus back", async ({ playground, page }) => {
+test("a store opens with a key, shows a callback forwards and backwards, gives the focus back, and has an address", async ({
+  playground,
+  page,
+}) => {
   await playground.open();
   const leader = await playground.elect();
   await playground.order("put city Kyoto");
@@ -22,4 +25,11 @@ test("a store opens with a key, shows a callback forwards and backwards, and giv
   await page.keyboard.press("Escape");
   await expect(page.getByRole("group", { name: "Stores and links" })).toBeVisible();
   await expect(playground.button("Tick")).toBeFocused();
+  await expect(page).not.toHaveURL(/inside/);
+
+  await page.keyboard.press("i");
+  await expect(page).toHaveURL(new RegExp(`#inside/${leader}$`));
+  await page.reload();
+  await expect(callbacks).toHaveAccessibleName(/put city Kyoto (waits|gets)/);
+  await expect(page).toHaveURL(new RegExp(`#inside/${leader}$`));
 });

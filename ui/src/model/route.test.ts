@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatRoute, lessonRoute, ownRun, parseRoute, type Route } from "./route";
+import { formatRoute, lessonRoute, ownRun, parseInside, parseRoute, withInside, type Route } from "./route";
 
 const link: Route = { kind: "playground", link: "#run=Y2_Rg--YGBg" };
 const figure8 = lessonRoute("12-figure-8", 3);
@@ -23,6 +23,8 @@ test.each<[string, Route]>([
 ])("%s is the address of its route", (hash, route) => {
   expect(parseRoute(hash)).toEqual(route);
   expect(formatRoute(route)).toBe(hash);
+  const inside = withInside(hash, 12);
+  expect([parseRoute(inside), parseInside(inside), parseInside(`${inside}).`), parseInside(hash)]).toEqual([route, 12, 12, 0]);
 });
 
 test.each<[string, Route]>([

@@ -28,9 +28,18 @@ function decode(text: string): string {
   return text.replace(/(%[\da-f]{2})+/gi, (escaped) => new URLSearchParams(`=${escaped}`).get("")!);
 }
 
+const insidePattern = /[#/]inside\/S(\d{1,9})\W*$/i;
+
+/** The store whose inside an address shows, as in #inside/S2 or #live/inside/S2; 0: none. */
+export const parseInside = (hash: string): number => Number(insidePattern.exec(decode(hash))?.[1] ?? 0);
+
+export const withInside = (hash: string, storeId: number): string => (storeId > 0 ? `${hash ? `${hash}/` : "#"}inside/S${storeId}` : hash);
+
 /** It also takes what chat and mail programs make of an address: escaped once more, with spaces in it, or with something after it. */
 export function parseRoute(hash: string): Route {
-  const text = decode(hash).replace(/^(#|%23|\/|\s)+/, "");
+  const text = decode(hash)
+    .replace(insidePattern, "")
+    .replace(/^(#|%23|\/|\s)+/, "");
   const compact = decode(text).replace(/[\s\p{Cf}\\]/gu, "");
   const [, word, rest] = /^([a-z]*)(.*)/i.exec(compact)!;
   const [, value] = /^=([\w-]*)/.exec(rest.replace(/—/g, "--")) ?? [];

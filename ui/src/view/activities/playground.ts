@@ -181,7 +181,7 @@ export const hasOwnActions = (): boolean => (own.viewer.state.status?.actions ??
 export async function findPlayground(link: string): Promise<Place | string> {
   try {
     const activity = !link ? own : linked?.link === link ? linked : new Playground(link, await decodeShareLink(link));
-    return { route: { kind: "playground", link }, activity };
+    return { route: { kind: "playground", link }, activity, begun: () => activity.begun };
   } catch (error) {
     if (!(error instanceof ShareLinkError)) throw error;
     if (contributions.activity.ownsRun) return joinSentences([toSentence(error.problem), t("Your current run continues."), error.advice]);

@@ -11,6 +11,8 @@
   import ExportData from "./ExportData.svelte";
   import ExportPicture from "./ExportPicture.svelte";
   import type { StageComponent } from "./stageFigure.svelte";
+  import { withInside } from "../../model/route";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
   import { address } from "../navigation/address";
   import { openFiles } from "../navigation/openFiles";
   import { dialogs } from "../session/dialogs.svelte";
@@ -59,7 +61,7 @@
     confirmation = "";
     const encoded = await encodeShareLink(shared).catch(() => "");
     if (run !== shared) return;
-    if (encoded) link = address.with(encoded);
+    if (encoded) link = address.with(withInside(encoded, sharedSelection.opened));
     else error = t("This run is too large for a link. Export it as a file instead.");
   }
 

@@ -1,12 +1,14 @@
 /** Takes the page from one place to another. The old one stays until the new one has loaded, and if that fails. */
+import { untrack } from "svelte";
 import { t } from "../../i18n";
-import { fileOf, formatRoute, ownRun, parseRoute, type Route } from "../../model/route";
+import { fileOf, formatRoute, ownRun, parseInside, parseRoute, withInside, type Route } from "../../model/route";
 import { coreDownload } from "../../source/simulation/coreDownload";
 import { loadAdvice } from "../../source/staticSite";
 import type { Activity } from "../session/activity";
 import { contributions } from "../session/contributions.svelte";
 import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
+import { sharedSelection } from "../session/sharedSelection.svelte";
 import { showActivity } from "../session/showActivity";
 import { address } from "./address";
 
@@ -15,6 +17,8 @@ export interface Place {
   readonly route: Route;
   readonly activity: Activity;
   readonly arrived?: () => void;
+  /** Resolves when its run has begun, which closes any open store. */
+  readonly begun?: () => Promise<void> | undefined;
 }
 
 /** Loads a place and starts nothing. A sentence says why there is none, and "" says nothing. signal: the user has moved on. */
@@ -25,7 +29,12 @@ interface Options {
   readonly led?: boolean;
   /** The caller shows the sentence. */
   readonly quiet?: boolean;
+  /** The store to open there. */
+  readonly inside?: number;
 }
+
+/** A lesson opens stores by itself, so its address names none. */
+const hashOf = (route: Route, inside: number): string => withInside(formatRoute(route), route.kind === "learn" ? 0 : inside);
 
 class Router {
   route = $state.raw<Route>(ownRun);
@@ -45,11 +54,24 @@ class Router {
     this.#find = find;
     address.onChange(() => {
       const route = parseRoute(address.hash());
-      if (this.hasPlace && formatRoute(route) === formatRoute(this.route)) this.stay();
-      else if (extensions.isHeld()) address.set(formatRoute(this.route), "replace");
-      else void this.#go(route, {}, "replace");
+      const inside = parseInside(address.hash());
+      if (this.hasPlace && formatRoute(route) === formatRoute(this.route)) {
+        if (route.kind !== "learn") sharedSelection.opened = inside;
+        this.stay();
+      } else if (extensions.isHeld()) this.#showAddress();
+      else void this.#go(route, { inside }, "replace");
     });
-    await this.#go(this.wasLinked ? parseRoute(address.hash()) : home, { led: true }, this.wasLinked && "replace");
+    $effect.root(() => {
+      $effect(() => {
+        void sharedSelection.opened;
+        untrack(() => this.hasPlace && this.target === this.route && this.route.kind !== "learn" && this.#showAddress());
+      });
+    });
+    await this.#go(
+      this.wasLinked ? parseRoute(address.hash()) : home,
+      { led: true, inside: parseInside(address.hash()) },
+      this.wasLinked && "replace",
+    );
   }
 
   /** Resolves with the sentence that says why the page has stayed, if there is one. */
@@ -67,7 +89,11 @@ class Router {
   stay(): void {
     this.#loading.abort();
     this.target = this.route;
-    address.set(formatRoute(this.route), "replace");
+    this.#showAddress();
+  }
+
+  #showAddress(): void {
+    address.set(hashOf(this.route, sharedSelection.opened), "replace");
   }
 
   /** The activity has come to another step. */
@@ -77,7 +103,7 @@ class Router {
     if (!isLeaving) this.stay();
   }
 
-  async #go(route: Route, { led, quiet }: Options, how: "push" | "replace" | false): Promise<string> {
+  async #go(route: Route, { led, quiet, inside = 0 }: Options, how: "push" | "replace" | false): Promise<string> {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
@@ -92,13 +118,15 @@ class Router {
       return place;
     }
     if (!led) extensions.handler("userMoved")?.();
-    if (how) address.set(formatRoute(place.route), how);
+    if (how) address.set(hashOf(place.route, inside), how);
     this.route = this.target = place.route;
     if (place.route.kind === "playground") this.playground = place.route;
     this.hasPlace = true;
     coreDownload.forgetNeeds();
     showActivity(place.activity);
     place.arrived?.();
+    if (inside > 0 && place.route.kind !== "learn")
+      void Promise.resolve(place.begun?.()).then(() => signal.aborted || (sharedSelection.opened = inside));
     return "";
   }
 }
