@@ -5,10 +5,20 @@
 import { isDeepStrictEqual } from "node:util";
 import { formatRequest, messageTypeLabel } from "../../src/model/describe";
 import { insideModel } from "../../src/model/inside/insideModel";
-import { envelope, loopFromEvents, loopFromItems, isInput, type Envelope, type Input, type Loop } from "../../src/model/inside/loop";
+import {
+  envelope,
+  loopFromEvents,
+  loopFromItems,
+  isInput,
+  sendingPart,
+  type Envelope,
+  type Input,
+  type Loop,
+} from "../../src/model/inside/loop";
 import { itemsAt, positionOf, type PastEvents } from "../../src/model/inside/position";
 import { latestRound } from "../../src/model/inside/round";
 import { rowText } from "../../src/model/inside/rows";
+import type { Status } from "../../src/model/inside/status";
 import { applyEvent, clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
 import { findEntry, findPeer } from "../../src/model/regions";
 import type { Cluster, Operation, Store } from "../../src/model/state";
@@ -64,7 +74,7 @@ export function compareInside({ storeId, frame, insides }: NonNullable<Situation
     const later = own.filter((e) => e.seq >= event.seq);
     const moment: Moment = { event, cluster, store, loop, later, isOwn: later[0] === event, same };
     const round = latestRound(past, cluster.seq, storeId, true);
-    const { rows } = insideModel({ cluster, store, regionId: 1, round, loop, missing: null });
+    const { rows, waiting } = insideModel({ cluster, store, regionId: 1, round, loop, missing: null });
     if (!store.up) {
       same("a store that is down holds nothing", items.length, 0);
       continue;
@@ -77,11 +87,17 @@ export function compareInside({ storeId, frame, insides }: NonNullable<Situation
       if (told && (told.kind === "command" || loop.input?.kind !== "command"))
         same("the input is that of the event", inputName(loop.input), inputName(told));
     }
+    if (events[at + 1] && events[at + 1].step !== event.step && !store.paused) compareWaiting(moment, waiting);
     compareQueue(moment);
     compareBatch(moment);
-    compareMessages(moment, rows.network.map(rowText));
+    compareMessages(moment, rows.held.map(rowText));
     compareCallbacks(moment, received);
   }
+}
+
+/** Between two steps. */
+function compareWaiting({ loop, same }: Moment, { at }: Status): void {
+  same("a store waits for its disk until Advance, and then for an input", at, loop.ready && !loop.ready.isAdvanced ? "disk" : "inputs");
 }
 
 function compareQueue({ cluster, store, loop, same }: Moment): void {
@@ -115,6 +131,11 @@ function compareMessages({ event, store, loop, later, isOwn, same }: Moment, sen
   if (sent) {
     const left = [...ready.atOnce.items, ...ready.afterSync.items].filter((m) => m.isSent);
     same("the last message that has left is that of the event", left.map(name).at(-1), name(sent));
+    same(
+      "the mark is at the part that sends the message",
+      sendingPart(sent.type, ready),
+      ready.afterSync.items.some((m) => m.isSent) ? "held" : "network",
+    );
     same("no promise leaves at once", ready.atOnce.items.filter((m) => promises.includes(m.type)).map(name), []);
   }
   const write = store.writes.at(0);

@@ -1,4 +1,4 @@
-/** The inside of a store at one instant, as a value: what each part holds, in rows of text, and the path that is active. */
+/** The inside of a store at one instant, as a value: what each part holds, in rows of text, and where the store is. */
 import { fromCore, msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
@@ -17,26 +17,13 @@ import {
 } from "../format";
 import { displayRole, type DisplayRole } from "../members";
 import { describeKeyRange, findEntry, findPeer } from "../regions";
-import type { Cluster, Store } from "../state";
-import { envelope, type Callback, type Envelope, type Input, type Loop, type Outgoing, type Ready, type Some } from "./loop";
+import type { Cluster } from "../state";
+import { envelope, isInput, sendingPart, type Callback, type Envelope, type Input, type Ready, type Some } from "./loop";
 import { countMessages } from "./messageCounts";
-import { partDescriptions, partNames, type PartName } from "./parts";
-import type { Round } from "./round";
-import { plainRow, rowText, sentence, spans, type Row, type Span } from "./rows";
-
-/** Why the core's answer is missing. unavailable: the source is no simulation. foreign: its stores are another program's. */
-export type Missing = "asking" | "failed" | "unavailable" | "foreign";
-
-export interface InsideInstant {
-  readonly cluster: Cluster;
-  readonly store: Store;
-  /** The region that the page shows. */
-  readonly regionId: number;
-  readonly round: Round;
-  readonly loop: Loop;
-  /** null: the loop is complete. */
-  readonly missing: Missing | null;
-}
+import { partDescriptions, type PartName } from "./parts";
+import type { InsideInstant, Missing } from "./round";
+import { entry, plainRow, rowText, sentence, spans, type Row, type Span } from "./rows";
+import { waitingStatus, workingStatus, type Status } from "./status";
 
 export interface InsideModel {
   readonly storeId: number;
@@ -45,33 +32,29 @@ export interface InsideModel {
   readonly role: DisplayRole;
   readonly missing: Missing | null;
   readonly rows: Readonly<Record<PartName, readonly Row[]>>;
-  /** The parts that have worked in the latest round, in the order of partNames. */
-  readonly active: readonly PartName[];
-  /** The round began with a command, whose callback the peer has taken. */
-  readonly isProposing: boolean;
+  /** What the store does at `timeMicros`, and what it waits for afterwards. */
+  readonly now: Status;
+  readonly waiting: Status;
 }
 
 const shownMax = { queued: 3, peers: 3, regions: 2, messageKinds: 3, applied: 2, keys: 3, callbacks: 4 };
-/** Of inputs, peers and callbacks, if there is little room. */
-const tightMax = 2;
 const commandLengthMax = 48;
 const valueLengthMax = 20;
 const reasonLengthMax = 110;
 
 export function insideModel(instant: InsideInstant): InsideModel {
   const { cluster, store, regionId, round, loop, missing } = instant;
-  const active = new Set(store.paused ? [] : round.parts);
   const roundMicros = Number(round.events[0]?.timeMicros ?? -1);
   // A command that is sent to the same store again has no event.
-  const isProposing = !store.paused && loop.input?.kind === "command" && (active.has("inputs") || loop.input.micros >= roundMicros);
-  if (isProposing) active.add("inputs").add("peers");
-  if (isProposing ? !missing : active.has("apply") && loop.waiting.items.some((c) => c.awaits === "advance")) active.add("callbacks");
-  if (loop.isBuilding) active.add("ready");
+  const hasInput = !store.paused && (round.events.some(isInput) || (loop.input?.kind === "command" && loop.input.micros >= roundMicros));
+  const waiting = waitingStatus(instant);
   const rows = {
-    inputs: inputRows(instant, active.has("inputs")),
-    peers: peerRows(instant, active.has("inputs")),
+    inputs: inputRows(instant, hasInput),
+    peers: peerRows(instant, hasInput),
     ready: readyRows(instant),
-    network: networkRows(instant),
+    network: messageRows(instant, "network"),
+    held: messageRows(instant, "held"),
+    advance: [],
     disk: diskRows(instant),
     apply: applyRows(instant),
     callbacks: callbackRows(instant),
@@ -84,19 +67,18 @@ export function insideModel(instant: InsideInstant): InsideModel {
     role,
     missing,
     rows,
-    active: partNames.filter((p) => active.has(p)),
-    isProposing,
+    now: workingStatus(instant) ?? waiting,
+    waiting,
   };
 }
 
 /** For people who cannot see the picture. */
 export function describePart({ rows }: InsideModel, part: PartName): string {
-  const shown = rows[part].filter((row) => row.only !== "tight");
-  const content = shown.reduceRight(
+  const content = rows[part].reduceRight(
     (rest, row) => (row.isHeading ? joinSentences : joinClauses)([joinFacts(rowText(row).split("\n")), rest]),
     "",
   );
-  return toSentence(withDetail(partDescriptions[part].title, content));
+  return toSentence(content ? withDetail(partDescriptions[part].title, content) : partDescriptions[part].title);
 }
 
 // Inputs and peers.
@@ -104,18 +86,16 @@ export function describePart({ rows }: InsideModel, part: PartName): string {
 function inputRows({ store, round, loop }: InsideInstant, isActive: boolean): Row[] {
   const { input, queued } = loop;
   if (store.paused) {
-    const cards = queued.items.slice(0, shownMax.queued).map((i): Row => ({ spans: inputSpans(i), card: "plain" }));
+    const cards = queued.items.slice(0, shownMax.queued).map((i): Row => ({ spans: inputSpans(i) }));
     return [plainRow(t("paused: inputs queue up"), "waiting"), ...withMore(cards, total(queued))];
   }
   const end = store.up ? undefined : round.events.at(-1)?.body;
   const current = isActive && store.up ? input : null;
-  const card = (name: string, ...kinds: Input["kind"][]): Row =>
-    current && kinds.includes(current.kind)
-      ? { spans: inputSpans(current), card: "active" }
-      : { ...plainRow(name, "muted"), card: "plain", only: current ? "roomy" : undefined };
-  const stopName = tc("input of a store", "stop");
-  const stop: Row = end?.case === "storeStopped" ? { ...plainRow(stopName), card: "active" } : card(stopName);
-  const rows = [card(t("base tick"), "tick", "campaign"), card(t("raft message"), "message"), card(t("command"), "command"), stop];
+  const stop = tc("input of a store", "stop");
+  const last = current ? inputSpans(current) : end?.case === "storeStopped" ? spans`${stop}` : null;
+  const names = [t("base tick"), t("raft message"), t("command"), stop];
+  const kinds = { ...plainRow(names.join("\n"), "muted"), brief: spans`${joinFacts(names)}` };
+  const rows: Row[] = last ? [optional(heading(tc("input", "the last one:"), "muted")), { spans: last }] : store.up ? [kinds] : [];
   const begin = round.events[0]?.body;
   if (end?.case === "storeCrashed") rows.push(plainRow(t("crashed, with no time for a stop"), "bad"));
   else if (!store.up)
@@ -147,11 +127,9 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
   const target = input && input.kind !== "tick" ? input.regionId : 0;
   const rank = (id: number): number => (id === target ? 0 : id === regionId ? 1 : 2);
   const ranked = store.peers.toSorted((a, b) => rank(a.regionId) - rank(b.regionId)).slice(0, shownMax.peers);
-  const { items: asleep, more: asleepUnnamed } = loop.hibernating;
   const cards = ranked.map((peer): Row => {
     const role = displayRole(store, peer);
-    const hibernates = asleep.includes(peer.regionId);
-    const isAwake = !hibernates && (asleepUnnamed === 0 || peer.regionId < asleep.at(-1)!);
+    const hibernates = loop.hibernating.items.includes(peer.regionId);
     const name = `${t("region {region}", { region: peer.regionId })} · ${displayRoleLabel(role, peer.regionId)}`;
     const { elapsedTicks: elapsed, timeoutTicks } = peer.timer;
     const timer = hibernates
@@ -165,7 +143,7 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
     return {
       ...plainRow([name, ...(peer.uninitialized ? [] : details)].join("\n")),
       role,
-      card: peer.regionId === target || (input?.kind === "tick" && isAwake) ? "active" : "plain",
+      brief: spans`${store.peers.length > 2 || peer.uninitialized ? name : `${name}\n${details.at(store.peers.length > 1 ? 1 : -1)!}`}`,
     };
   });
   // Which peers are shown depends on the input, but not their order.
@@ -193,22 +171,22 @@ function readyRows(instant: InsideInstant): Row[] {
   const rows = [
     ready.isAdvanced
       ? heading(missing ? t("the last batch, done:") : t("the last one, done:"), "muted")
-      : heading(tc("a Ready", "in flight:"), "waiting"),
+      : optional(heading(tc("a Ready", "in flight:"), "waiting")),
     ...batchRows(instant, ready),
   ];
-  if (total(atOnce) > 0) rows.push(plainRow(t("send {messages} at once", { messages: countMessages(atOnce) })));
+  if (total(atOnce) > 0) rows.push(optional(plainRow(t("send {messages} at once", { messages: countMessages(atOnce) }))));
   if (total(afterSync) > 0) {
     // A planted bug sends them at once.
-    const haveLeft = store.writes.length > 0 && afterSync.items.some((m) => m.isSent);
-    rows.push(plainRow(describeHeld(countMessages(afterSync), batch, haveLeft)));
+    const areSent = store.writes.length > 0 && afterSync.items.some((m) => m.isSent);
+    rows.push(optional(plainRow(describeHeld(countMessages(afterSync), batch, areSent))));
   }
-  if (missing) rows.push(missingRow(missing, t("Events do not show messages that wait.")));
-  return rows;
+  if (missing) rows.push(optional(missingRow(missing, t("Events do not show messages that wait."))));
+  return ready.isAdvanced ? rows.map((row) => ({ ...row, tone: "muted" })) : rows;
 }
 
-function describeHeld(messages: string, batch: Ready["batch"], haveLeft: boolean): string {
+function describeHeld(messages: string, batch: Ready["batch"], areSent: boolean): string {
   if (!batch) return t("send {messages}, with no write to wait for", { messages });
-  if (haveLeft)
+  if (areSent)
     return batch.mustSync
       ? t("should hold {messages} for the sync", { messages })
       : t("should hold {messages} for the write", { messages });
@@ -242,9 +220,10 @@ function batchRows({ cluster, store, regionId: shownRegionId }: InsideInstant, {
           : voter
             ? t("vote {candidate}", { candidate: storeName(voter) })
             : t("vote for peer {peer}", { peer: write.vote });
-      ofRegion.push(
-        plainRow(t("write hard state: term {term}, {vote}, commit {commit}", { term: write.term, vote, commit: write.commit })),
-      );
+      ofRegion.push({
+        ...plainRow(t("write hard state: term {term}, {vote}, commit {commit}", { term: write.term, vote, commit: write.commit })),
+        brief: spans`${t("write hard state")}`,
+      });
     }
     if (applied) ofRegion.push(plainRow(t("write applied state, up to index {index}", { index: applied.index })));
     return ofRegion;
@@ -253,37 +232,37 @@ function batchRows({ cluster, store, regionId: shownRegionId }: InsideInstant, {
   return rows.length > 0 ? rows : [plainRow(t("write {size}", { size: formatSize(batch.sizeBytes) }))];
 }
 
-function networkRows({ store, round, loop, missing }: InsideInstant): Row[] {
-  const { ready } = loop;
+function messageRows({ store, round, loop: { ready }, missing }: InsideInstant, part: "network" | "held"): Row[] {
   const rows: Row[] = [];
   const add = (messages: readonly Envelope[], state: string, tone?: Row["tone"]): void => {
     for (const type of new Set(messages.map((m) => m.type))) {
       const to = [...new Set(messages.filter((m) => m.type === type).map((m) => m.to))].sort((a, b) => a - b);
       const text = t("{messageType} to {receivers}: {state}", { messageType: messageTypeLabel(type), receivers: storeNames(to), state });
-      rows.push({ spans: spans`${symbol({ type })} ${text}`, tone });
+      const brief = spans`${symbol({ type })} ${withDetail(messageTypeLabel(type), state)}`;
+      rows.push({ spans: spans`${symbol({ type })} ${text}`, brief, tone });
     }
   };
+  const { items = [], more = 0 } = (part === "held" ? ready?.afterSync : ready?.atOnce) ?? {};
+  const [sent, unsent] = [true, false].map((isSent) => items.filter((m) => m.isSent === isSent));
+  const batch = part === "held" ? ready?.batch : null;
   if (missing) {
-    const sent = round.events.flatMap(({ body }) =>
+    const reported = round.events.flatMap(({ body }) =>
       body.case === "messageSent" && body.value.message ? [envelope(body.value.message)] : [],
     );
-    add(sent, tc("messages", "sent"));
-  } else if (ready) {
-    const { atOnce, afterSync, batch } = ready;
-    const isWriting = batch !== null && (batch.writeId === 0n || store.writes.some((w) => w.id === Number(batch.writeId)));
-    const sent = (list: Some<Outgoing>, isSent: boolean): Outgoing[] => list.items.filter((m) => m.isSent === isSent);
-    if (isWriting) {
-      add(sent(afterSync, false), batch.mustSync ? t("waits for the sync") : t("waits for the write"), "waiting");
-      add(sent(afterSync, true), t("left too early"), "bad");
-    } else {
-      add(sent(afterSync, true), !batch ? tc("messages", "left") : batch.mustSync ? t("left after the sync") : t("left after the write"));
-    }
-    add(sent(atOnce, true), t("left at once"));
-    add([...sent(atOnce, false), ...(isWriting ? [] : sent(afterSync, false))], t("about to leave"), "muted");
-    if (atOnce.more + afterSync.more > 0) return [...rows.slice(0, shownMax.messageKinds), plainRow(t("and more"), "muted")];
+    add(
+      reported.filter((m) => sendingPart(m.type, null) === part),
+      tc("messages", "sent"),
+    );
+  } else if (batch && (batch.writeId === 0n || store.writes.some((w) => w.id === Number(batch.writeId)))) {
+    add(unsent, batch.mustSync ? t("waits for the sync") : t("waits for the write"), "waiting");
+    add(sent, t("sent too early"), "bad");
+  } else {
+    add(sent, !batch ? tc("messages", "sent") : batch.mustSync ? t("sent after the sync") : t("sent after the write"));
+    add(unsent, t("about to be sent"), "muted");
   }
-  if (rows.length > shownMax.messageKinds) return [...rows.slice(0, shownMax.messageKinds), plainRow(t("and more"), "muted")];
-  return rows.length > 0 ? rows : [plainRow(missing ? t("nothing was sent just now") : t("nothing to send"), "muted")];
+  return more > 0 || rows.length > shownMax.messageKinds
+    ? [...rows.slice(0, shownMax.messageKinds), plainRow(t("and more"), "muted")]
+    : rows;
 }
 
 function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): Row[] {
@@ -303,8 +282,7 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
       ),
     );
     const due = write.mustSync ? write.syncedDueMicros : write.writtenDueMicros;
-    if (due > cluster.timeMicros && !store.paused)
-      rows.push({ ...plainRow(t("due at {time}", { time: formatSeconds(due) }), "muted"), only: "roomy" });
+    if (due > cluster.timeMicros && !store.paused) rows.push(optional(plainRow(t("due at {time}", { time: formatSeconds(due) }), "muted")));
   } else if (store.up && (begin === "synced" || begin === "written")) {
     rows.push(plainRow(begin === "synced" ? t("written and synced") : t("written, no sync needed"), "good"));
   } else {
@@ -315,7 +293,7 @@ function diskRows({ cluster, store, regionId, round, missing }: InsideInstant): 
     const message =
       store.peers.length > 1 ? msg("region {region}: synced up to {entry}", { region: regionId }) : msg("synced up to {entry}");
     const said = sentence(message, { entry: entry(store, regionId, peer.syncedIndex) });
-    rows.push({ spans: said, tone: "muted", only: write ? "roomy" : undefined });
+    rows.push({ spans: said, tone: "muted", isOptional: write !== undefined });
   }
   return rows;
 }
@@ -334,18 +312,18 @@ function applyRows({ store, regionId: shownRegionId, round, missing }: InsideIns
     if (refused)
       return {
         spans: sentence(msg("{entry} is refused: {reason}", { reason: shortReason(refused) }), { entry: cell }),
-        card: "active",
         tone: "bad",
       };
-    return { spans: known?.term === Number(term) ? spans`${cell} ${code(known.description)}` : [cell], card: "active" };
+    return { spans: known?.term === Number(term) ? spans`${cell} ${code(known.description)}` : [cell], brief: [cell] };
   });
   const progress = t("committed up to {commit}, applied up to {applied}", { commit, applied: peer.applied });
-  rows.push(
-    plainRow(
+  rows.push({
+    isOptional: applied.length > 0,
+    ...plainRow(
       regionId !== shownRegionId || store.peers.length > 1 ? withDetail(t("region {region}", { region: regionId }), progress) : progress,
       commit > peer.applied ? "waiting" : "muted",
     ),
-  );
+  });
   const newest = peer.keys.toSorted((a, b) => b.revision - a.revision).slice(0, shownMax.keys);
   for (const key of peer.keys.filter((k) => newest.includes(k)))
     rows.push({ spans: spans`${code(key.key, valueLengthMax)} = ${value(key.value)}` });
@@ -360,9 +338,11 @@ function callbackRows(instant: InsideInstant): Row[] {
   const cards = loop.waiting.items.slice(0, shownMax.callbacks).map((callback): Row => {
     const what = waitingSpans(instant, callback);
     const remark = callback.operationId === 0 ? t("the store's own") : callback.isAbandoned && t("the client gave up");
-    return { spans: remark ? remarked(what, remark) : what, card: "active" };
+    const { awaits, request, regionId, index, term } = callback;
+    const brief = awaits === "entry" ? spans`${command(request)} ${entry(store, regionId, index, term)}` : command(request);
+    return { spans: remark ? remarked(what, remark) : what, brief };
   });
-  const rows = cards.length > 0 ? withMore(cards, total(loop.waiting)) : [plainRow(t("none is waiting"), "muted")];
+  const rows = cards.length > 0 ? withMore(cards, total(loop.waiting)) : [optional(plainRow(t("none is waiting"), "muted"))];
   const called = loop.called.toReversed().slice(0, Math.max(1, shownMax.callbacks - cards.length));
   for (const [at, { request, response, calledMicros, isAbandoned }] of called.entries()) {
     const { text, hasFailed } = answer(cluster, response!);
@@ -371,7 +351,8 @@ function callbackRows(instant: InsideInstant): Row[] {
     rows.push({
       spans: isAbandoned ? remarked(said, t("the client gave up")) : said,
       tone: hasFailed ? "bad" : "good",
-      only: at + cards.length >= tightMax ? "roomy" : undefined,
+      isOptional: at + cards.length > 0,
+      brief: spans`${command(request)} → ${text}`,
     });
   }
   return rows;
@@ -409,6 +390,10 @@ function answer(cluster: Cluster, response: RaftCommandResponse): { readonly tex
 
 // Pieces.
 
+function optional(row: Row): Row {
+  return { ...row, isOptional: true };
+}
+
 function heading(text: string, tone: Row["tone"]): Row {
   return { ...plainRow(text, tone), isHeading: true };
 }
@@ -429,11 +414,7 @@ function total({ items, more }: Some<unknown>): number {
 
 /** The first cards of a list, and how many more there are. */
 function withMore(cards: readonly Row[], count: number): Row[] {
-  return [
-    ...cards.map((card, at): Row => (at < tightMax ? card : { ...card, only: "roomy" })),
-    ...moreRow(count - cards.length).map((row): Row => ({ ...row, only: "roomy" })),
-    ...moreRow(count - Math.min(cards.length, tightMax)).map((row): Row => ({ ...row, only: "tight" })),
-  ];
+  return [...cards, ...moreRow(count - cards.length)];
 }
 
 function shortReason(reason: string): string {
@@ -462,22 +443,4 @@ function command(request: RaftCommandRequest): Span[] {
   const only = requests.length === 1 && compares.length === 0 ? requests[0].request : undefined;
   if (only?.case !== "put") return [code(formatRequest(request))];
   return spans`${code(`put ${formatBytes(only.value.key, valueLengthMax)}`)} ${value(formatBytes(only.value.value))}`;
-}
-
-/** knownTerm: for an entry that may not be in the log yet, where another one may still have its index. */
-function entry(store: Store, regionId: number, index: number, knownTerm?: number): Span {
-  const peer = findPeer(store, regionId);
-  const loggedTerm = findEntry(peer, index)?.term ?? 0;
-  const term = knownTerm ?? loggedTerm;
-  const isSynced = index <= (peer?.syncedIndex ?? 0) && term === loggedTerm;
-  return {
-    kind: "entry",
-    text: t("entry {index}", { index }),
-    regionId,
-    index,
-    term,
-    isCommitted: index <= (peer?.commit ?? 0),
-    isApplied: index <= (peer?.applied ?? 0),
-    isSynced,
-  };
 }

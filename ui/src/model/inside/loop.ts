@@ -1,6 +1,7 @@
 /** What the loop of a store holds at one instant: all of it according to the core, or the part that events show. */
 import type { Event, Message as PbMessage, PeerWrite, WriteStarted } from "../../pb/sessionpb/v1/event_pb";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { InsideKind, type InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
 import type { Cluster, Message, Store } from "../state";
@@ -65,6 +66,21 @@ const none: Some<never> = { items: [], more: 0 };
 
 export function envelope(m: PbMessage): Envelope {
   return { type: m.type, from: Number(m.fromStore), to: Number(m.toStore), regionId: Number(m.regionId) };
+}
+
+/** The rule of `peer.queueMessages`, for sources whose Ready does not list its messages. */
+const typesAtOnce = [
+  MessageType.APPEND,
+  MessageType.HEARTBEAT,
+  MessageType.TIMEOUT_NOW,
+  MessageType.SNAPSHOT,
+  MessageType.HIBERNATE,
+  MessageType.STORE_HEARTBEAT,
+];
+
+/** The part of the loop that sends a message. */
+export function sendingPart(type: MessageType, ready: Ready | null): "network" | "held" {
+  return typesAtOnce.includes(type) || ready?.atOnce.items.some((m) => m.type === type) ? "network" : "held";
 }
 
 /** From the core's answer. */

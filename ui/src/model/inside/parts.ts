@@ -1,7 +1,8 @@
 /** The parts of a store's loop: what each does, and what it is called here and in TiKV. docs/inside.md has the same names. */
 import { lazyTexts, t, tc } from "../../i18n";
 
-export const partNames = ["inputs", "peers", "ready", "network", "disk", "apply", "callbacks"] as const;
+/** In the order of the loop. network sends messages before the write, and held those that had to wait for it. */
+export const partNames = ["inputs", "peers", "ready", "apply", "network", "disk", "held", "advance", "callbacks"] as const;
 export type PartName = (typeof partNames)[number];
 
 export interface PartDescription {
@@ -37,17 +38,14 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
     title: () => tc("part of a store", "Ready"),
     sentence: () =>
       t("Ready collects the work of all peers: one batch for the disk, messages that leave at once, and messages that wait for the sync."),
-    here: ["Store.Ready", "Store.Advance"],
+    here: ["Store.Ready"],
     files: ["core/store/ready.go"],
     first: ["Store::handle_raft_ready"],
     today: ["Peer::handle_raft_ready_append"],
   }),
   network: lazyTexts({
-    title: () => tc("part of a store", "Network"),
-    sentence: () =>
-      t(
-        "A leader's appends and heartbeats leave at once. Responses and vote requests promise what the batch holds, so they wait for the sync.",
-      ),
+    title: () => tc("part of a store", "Send at once"),
+    sentence: () => t("A leader's appends and heartbeats promise nothing about its disk, so they are sent before the batch is written."),
     here: ["peer.queueMessages"],
     files: ["core/store/ready.go"],
     first: ["Peer::send_raft_message"],
@@ -72,6 +70,25 @@ export const partDescriptions: Readonly<Record<PartName, PartDescription>> = {
     files: ["core/store/apply.go"],
     first: ["Peer::handle_raft_commit_entries"],
     today: ["ApplyDelegate::handle_raft_committed_entries"],
+  }),
+  held: lazyTexts({
+    title: () => tc("part of a store", "Send the rest"),
+    sentence: () => t("Responses and vote requests promise what the batch holds, so they wait until the disk is done."),
+    here: ["machine.finishWrite"],
+    files: ["core/sim/disk.go"],
+    first: ["Peer::send_raft_message"],
+    today: ["Peer::send_raft_messages"],
+  }),
+  advance: lazyTexts({
+    title: () => tc("part of a store", "Advance"),
+    sentence: () =>
+      t(
+        "Advance tells the peers that the batch is saved. Only now does a leader count its own copy, and only now can there be another Ready.",
+      ),
+    here: ["Store.Advance"],
+    files: ["core/store/ready.go"],
+    first: ["RawNode::advance"],
+    today: ["RawNode::advance_append"],
   }),
   callbacks: lazyTexts({
     title: () => tc("part of a store", "Callbacks"),

@@ -1,7 +1,9 @@
 /** Rows of text in which entries, values and messages have their own look. */
-import { fill, translateMessage, type Message } from "../../i18n";
+import { fill, t, translateMessage, type Message } from "../../i18n";
 import type { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { DisplayRole } from "../members";
+import { findEntry, findPeer } from "../regions";
+import type { Store } from "../state";
 
 export type Span =
   | { readonly kind: "words" | "code"; readonly text: string }
@@ -20,16 +22,18 @@ export type Span =
     }
   | { readonly kind: "message"; readonly text: ""; readonly type: MessageType };
 
+export type EntrySpan = Extract<Span, { kind: "entry" }>;
+
 export interface Row {
   readonly spans: readonly Span[];
   readonly tone?: "muted" | "waiting" | "good" | "bad";
-  /** It stands for a thing, such as an input, a peer or a callback, and has a border. */
-  readonly card?: "plain" | "active";
   readonly role?: DisplayRole;
   /** It ends with a colon, and introduces the rows after it. */
   readonly isHeading?: boolean;
-  /** The row is only shown if there is much room, or only if there is little. */
-  readonly only?: "roomy" | "tight";
+  /** With little room, it is the first to be left out. */
+  readonly isOptional?: boolean;
+  /** Takes the place of the spans if there is still too little room. */
+  readonly brief?: readonly Span[];
 }
 
 type Piece = string | number | Span | readonly Span[];
@@ -66,4 +70,22 @@ export function rowText(row: Row): string {
     .map((span) => span.text)
     .join("")
     .trim();
+}
+
+/** knownTerm: for an entry that may not be in the log yet, where another one may still have its index. */
+export function entry(store: Store, regionId: number, index: number, knownTerm?: number): EntrySpan {
+  const peer = findPeer(store, regionId);
+  const loggedTerm = findEntry(peer, index)?.term ?? 0;
+  const term = knownTerm ?? loggedTerm;
+  const isSynced = index <= (peer?.syncedIndex ?? 0) && term === loggedTerm;
+  return {
+    kind: "entry",
+    text: t("entry {index}", { index }),
+    regionId,
+    index,
+    term,
+    isCommitted: index <= (peer?.commit ?? 0),
+    isApplied: index <= (peer?.applied ?? 0),
+    isSynced,
+  };
 }

@@ -1,7 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { insideModel } from "../../model/inside/insideModel";
+import { insideModel, type InsideModel } from "../../model/inside/insideModel";
 import { loopFromEvents, loopFromItems } from "../../model/inside/loop";
+import { movesLoop } from "../../model/inside/movesLoop";
 import { positionOf } from "../../model/inside/position";
 import { latestRound } from "../../model/inside/round";
 import { rowText } from "../../model/inside/rows";
@@ -32,20 +33,24 @@ function put(value: string): Promise<unknown> {
   });
 }
 
-function question(): InsideQuestion {
+function question(storeId = leader): InsideQuestion {
   const { branches, status, cluster } = viewer.state;
-  return { run: branches.find((b) => b.id === status!.branchId)!.run!, storeId: leader, ...positionOf(simulation.events!, cluster.seq)! };
+  return { run: branches.find((b) => b.id === status!.branchId)!.run!, storeId, ...positionOf(simulation.events!, cluster.seq)! };
 }
 
 /** isAsked false: only from events. */
 async function shown(part: "callbacks" | "ready" | "inputs", isAsked = true): Promise<string[]> {
+  return (await modelOf(leader, isAsked)).rows[part].map(rowText);
+}
+
+async function modelOf(storeId: number, isAsked = true): Promise<InsideModel> {
   const { cluster } = viewer.state;
-  const store = cluster.stores[leader - 1];
-  const round = latestRound(simulation.events!, cluster.seq, leader, true);
+  const store = cluster.stores[storeId - 1];
+  const round = latestRound(simulation.events!, cluster.seq, storeId, true);
   const loop = isAsked
-    ? loopFromItems(await query.ask(question()))
+    ? loopFromItems(await query.ask(question(storeId)))
     : loopFromEvents(store, round.recent, (e) => simulation.events!.clusterAt(Number(e.seq) - 1));
-  return insideModel({ cluster, store, regionId: 1, round, loop, missing: isAsked ? null : "unavailable" }).rows[part].map(rowText);
+  return insideModel({ cluster, store, regionId: 1, round, loop, missing: isAsked ? null : "unavailable" });
 }
 
 beforeAll(() => imitateBrowser());
@@ -90,4 +95,43 @@ test("the inside follows a put forwards, backwards and onto another branch", asy
   await put("Oslo");
   expect(BigInt(viewer.state.cluster.seq)).toBe(proposed);
   expect(await shown("callbacks")).toEqual(["put city Oslo waits for entry 2 of term 1"]);
+});
+
+test("the stops of a put lead round the loop of its leader, and of a follower", async () => {
+  await wait(500_000);
+  const before = viewer.state.cluster.seq;
+  await put("Rome");
+  await wait(500_000);
+  const events = simulation.events!.eventsBetween(before, viewer.state.cluster.seq);
+  async function stops(storeId: number): Promise<string[]> {
+    const said = [];
+    for (const { seq } of events.filter((event) => movesLoop(event, storeId))) {
+      await simulation.send({ case: "seek", value: { seq } });
+      const { at, sentence } = (await modelOf(storeId)).now;
+      said.push(`${at}: ${sentence}`);
+    }
+    return said;
+  }
+  expect(await stops(leader)).toMatchInlineSnapshot(`
+    [
+      "inputs: S1 takes a command with its callback.",
+      "disk: S1 waits for its disk.",
+      "advance: S1 calls Advance, and then waits for other stores.",
+      "peers: S1 now knows that entry 3 is committed.",
+      "apply: S1 applies entry 3 while it builds the Ready.",
+      "disk: S1 waits for its disk to write what it has applied.",
+      "callbacks: S1 calls the callback, which answers the client.",
+    ]
+  `);
+  expect(await stops((leader % 5) + 1)).toMatchInlineSnapshot(`
+    [
+      "disk: S2 waits for its disk, and so do its messages.",
+      "held: The disk is done, so S2 may send the rest.",
+      "held: S2 sends a message to S1.",
+      "peers: S2 now knows that entry 3 is committed.",
+      "apply: S2 applies entry 3 while it builds the Ready.",
+      "disk: S2 waits for its disk, and so do its messages.",
+      "held: S2 sends a message to S1.",
+    ]
+  `);
 });

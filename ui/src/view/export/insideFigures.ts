@@ -3,12 +3,14 @@ import { flushSync, mount, unmount } from "svelte";
 import { t } from "../../i18n";
 import { describeStore } from "../../model/describe";
 import { joinSentences, toSentence } from "../../model/format";
-import { describePart } from "../../model/inside/insideModel";
+import { describePart, type InsideModel } from "../../model/inside/insideModel";
 import { partNames } from "../../model/inside/parts";
 import type { Cluster } from "../../model/state";
 import { insideAt } from "../stageArea/insideAt";
 import InsideFigure from "../inside/InsideFigure.svelte";
-import { layoutInside, type Measure } from "../inside/insideLayout";
+import { layoutInside } from "../inside/insideLayout";
+import type { Measure } from "../inside/rowLayout";
+import { onScreen } from "../session/onScreen.svelte";
 import type { Theme } from "../session/preferences.svelte";
 import { canvasTheme } from "../widgets/canvasTheme.svelte";
 import { readTheme } from "./logsFigure";
@@ -16,6 +18,7 @@ import type { Figure } from "./picture";
 import { copyElements, newElement, portableFonts } from "./standaloneSvg";
 
 const width = 840;
+const height = 520;
 const margin = 12;
 const titleHeight = 40;
 
@@ -28,24 +31,22 @@ export async function prepareInsideFigures(
   signal?: AbortSignal,
 ): Promise<(at: number) => Figure> {
   const measure: Measure = (text, isMono) => canvasTheme.measure(text, 12, isMono ? "mono" : "plain");
-  const models = [];
-  let needed: readonly number[] = [];
+  const models: (InsideModel | undefined)[] = [];
   for (const cluster of clusters) {
     signal?.throwIfAborted();
-    const model = await insideAt(cluster, storeId, regionId)?.complete();
-    if (model) ({ needed } = layoutInside(model, width - 2 * margin, 0, measure, needed));
-    models.push(model);
+    models.push(await insideAt(cluster, storeId, regionId)?.complete());
   }
-  const layouts = models.map((model) => model && { model, layout: layoutInside(model, width - 2 * margin, 0, measure, needed) });
-  const height = titleHeight + margin + (layouts.find((of) => of)?.layout.height ?? 0);
   const values = readTheme(theme);
   const [background, colour, font] = ["--bg", "--text", "--font"].map(values);
 
   return (at) => {
-    const props = layouts[at];
+    const model = models[at];
     const store = clusters[at].stores.find((s) => s.id === storeId);
-    if (!props || !store)
+    if (!model || !store)
       return { content: null, width, height, background, colour, font, description: t("The store does not exist yet.") };
+    // The frames of an animation are between events.
+    const status = clusters.length > 1 || onScreen.nowMicros > model.timeMicros ? model.waiting : model.now;
+    const props = { model, layout: layoutInside(model, status, width - 2 * margin, height - titleHeight - margin, measure) };
     const host = document.createElement("div");
     host.dataset.theme = theme;
     Object.assign(host, { inert: true, translate: false });
@@ -67,7 +68,7 @@ export async function prepareInsideFigures(
       ),
       newElement("g", { transform: `translate(${margin} ${titleHeight})` }, copy),
     );
-    const description = joinSentences([toSentence(title), ...partNames.map((part) => describePart(props.model, part))]);
+    const description = joinSentences([toSentence(title), status.sentence, ...partNames.map((part) => describePart(model, part))]);
     return { content, width, height, background, colour, font, description };
   };
 }

@@ -1,90 +1,139 @@
 <!-- The loop of a store as one SVG. It only depends on its properties, so it can also be drawn for a picture. -->
 <script lang="ts">
+  import { untrack } from "svelte";
   import { t } from "../../i18n";
   import { describePart, type InsideModel } from "../../model/inside/insideModel";
   import { partDescriptions, type PartName } from "../../model/inside/parts";
+  import type { Glyph } from "../../model/inside/status";
   import { noSelection, type Selection } from "../../model/selection";
-  import { lineHeight, padding, type InsideLayout } from "./insideLayout";
+  import InsideGlyph from "./InsideGlyph.svelte";
+  import { glyphWidth, labelHeight, type InsideLayout } from "./insideLayout";
   import InsideSpan from "./InsideSpan.svelte";
+  import { lengthOf, pointAt } from "./track";
 
   interface Props {
     model: InsideModel;
     layout: InsideLayout;
     zoom?: number;
-    /** The parts that a lesson points at or the user has chosen. */
+    /** What the store carries travels along the loop, and does not jump. */
+    moves?: boolean;
+    /** The parts that a lesson points at. */
     marked?: readonly PartName[];
     hovered?: Selection;
     onhover?: (selection: Selection) => void;
+    /** Without it, the parts are no buttons. */
     onpoint?: (part: PartName | null) => void;
-    onchoose?: (part: PartName) => void;
     /** The id of the element that explains a part. */
     explainedBy?: (part: PartName) => string;
   }
 
-  const { model, layout, zoom = 1, marked = [], hovered = noSelection, onhover, onpoint, onchoose, explainedBy }: Props = $props();
+  const { model, layout, zoom = 1, moves, marked = [], hovered = noSelection, onhover, onpoint, explainedBy }: Props = $props();
   const id = $props.id();
-  /** Svelte's types for SVG lack this attribute. */
-  const untranslated = { translate: "no" };
+  const hatch = `${id}-hatch`;
+  const lapMillis = 1400;
+  const { track, status, sentence } = $derived(layout);
+  const { at, carried } = $derived(status);
+  const isClosed = $derived(model.rows.held.some((row) => row.tone === "waiting"));
 
-  function onkeydown(event: KeyboardEvent, part: PartName): void {
-    if (event.key !== "Enter") return;
-    event.preventDefault();
-    onchoose?.(part);
+  /** Where what the store carries comes to rest. */
+  const place = $derived.by(() => {
+    const part = layout.parts.find((p) => p.name === at);
+    return part && part.entrance - (carried?.kind === "entry" && layout.isFlat ? glyphWidth(carried) / 2 + 1 : 11) / lengthOf(track);
+  });
+  const translation = (to: number): string => {
+    const { x, y } = pointAt(track, to);
+    return `translate(${x}px, ${y}px)`;
+  };
+
+  /** It goes clockwise, and the other way only when time does. */
+  function travel(element: SVGElement): void {
+    let last: { at: PartName | null; place?: number; seq: number; storeId: number } | undefined;
+    $effect(() => {
+      const before = last;
+      last = { at, place, seq: model.seq, storeId: model.storeId };
+      if (!moves || place === undefined || before?.place === undefined || before.at === at || before.storeId !== model.storeId) return;
+      const way = ((place - before.place + 1) % 1) - (model.seq < before.seq ? 1 : 0);
+      const transform = untrack(() => Array.from({ length: 61 }, (_, i) => translation(place - way * (1 - i / 60))));
+      for (const animation of element.getAnimations()) animation.cancel();
+      element.animate({ transform }, { duration: lapMillis * Math.sqrt(Math.abs(way)), easing: "ease-in-out" });
+    });
+  }
+
+  function asButton(part: PartName): object {
+    if (!onpoint) return { role: "img" };
+    const [show, hide] = [() => onpoint(part), () => onpoint(null)];
+    const handlers = { onmouseenter: show, onfocus: show, onclick: show, onmouseleave: hide, onblur: hide };
+    return { role: "button", tabindex: 0, "aria-describedby": explainedBy?.(part), ...handlers };
   }
 </script>
+
+{#snippet draw(glyph: Glyph, x: number, y: number, scale: number)}
+  <g transform="translate({x} {y}) scale({scale})"><InsideGlyph {glyph} storeId={model.storeId} {hatch} /></g>
+{/snippet}
 
 <svg
   width={layout.width * zoom}
   height={layout.height * zoom}
   viewBox="0 0 {layout.width} {layout.height}"
+  class:flat={layout.isFlat}
   role="group"
   aria-label={t("The parts of the loop")}
 >
   <defs>
-    <pattern id="{id}-hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+    <pattern id={hatch} width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
       <path class="hatch" d="M0 0V5" />
     </pattern>
   </defs>
-  {#each layout.arrows as arrow (`${arrow.from} ${arrow.to}`)}<path class="arrow" class:active={arrow.isActive} d={arrow.path} />{/each}
-  {#each layout.parts as part (part.name)}
-    {@const { title, here } = partDescriptions[part.name]}
+  <rect class="track" class:stopped={!at} x={track.x} y={track.y} width={track.width} height={track.height} rx={track.radius} />
+  <g class="status" role="img" aria-label={status.sentence}>
+    {#each layout.picture as { glyph, x, y, scale }, i (i)}{@render draw(glyph, x, y, scale)}{/each}
+    <g transform="translate({sentence.x} {sentence.y}) scale({sentence.scale})">
+      {#each sentence.lines as { text, y } (y)}<text class="sentence" y={y + 13}>{text}</text>{/each}
+    </g>
+  </g>
+  {#each layout.parts as { name, label, title, contents, rows, entrance } (name)}
+    {@const tip = pointAt(track, entrance - 6 / lengthOf(track))}
+    <path class="arrow" d="M5 0l-10 -5.5v11z" transform="translate({tip.x} {tip.y}) rotate({tip.degrees})" />
     <g
       class="part"
-      class:active={model.active.includes(part.name)}
-      class:marked={marked.includes(part.name)}
-      data-part={part.name}
-      transform="translate({part.x} {part.y})"
-      role="button"
-      tabindex="0"
-      aria-label={describePart(model, part.name)}
-      aria-describedby={explainedBy?.(part.name)}
-      onpointerenter={() => onpoint?.(part.name)}
-      onpointerleave={() => onpoint?.(null)}
-      onfocus={() => onchoose?.(part.name)}
-      onclick={() => onchoose?.(part.name)}
-      onkeydown={(event) => onkeydown(event, part.name)}
+      class:marked={marked.includes(name)}
+      data-part={name}
+      aria-current={name === at ? "step" : undefined}
+      aria-label={describePart(model, name)}
+      {...asButton(name)}
     >
-      <rect class="box" width={part.width} height={part.height} rx="8" />
-      <text class="title" x={padding} y="19">{title}</text>
-      {#if layout.hasNames}<text class="name" {...untranslated} x={padding} y="36">
-          {part.name === "inputs" ? "Tick, Step, Propose" : here[0]}
-        </text>{/if}
-      {#each part.rows as { row, spans, x, y, width, height }, at (at)}
-        <g class={["row", row.tone, row.card, row.role && `role-${row.role}`]}>
-          {#if row.card}<rect class="card" {x} {y} {width} {height} rx="5" />{/if}
-          {#if row.role}<path class="role" d="M{x + 1} {y + 4}v{height - 8}" />{/if}
-          {#each spans as placed, i (i)}<InsideSpan
-              {placed}
-              {lineHeight}
-              storeId={model.storeId}
-              hatch="{id}-hatch"
-              {hovered}
-              {onhover}
-            />{/each}
+      {#if rows.length > 0}<rect
+          class="contents"
+          x={contents.x - 4}
+          y={contents.y - 1}
+          width={contents.width + 8}
+          height={contents.height + 3}
+          rx="5"
+        />{/if}
+      <g class="label" class:current={name === at}>
+        <rect {...label} rx={labelHeight / 2} />
+        {@render draw(
+          { kind: "icon", name: name === "held" && isClosed ? "closed" : name },
+          label.x + (layout.isFlat ? 14 : 12),
+          title.y,
+          0.75,
+        )}
+        <text x={title.x} y={title.y + 4.2}>{partDescriptions[name].title}</text>
+      </g>
+      {#each rows as { row, spans, y, height }, i (i)}
+        <g class={["row", row.tone, row.role && `role-${row.role}`]} transform="translate({contents.x} {contents.y + y})">
+          {#if row.role}<path class="role" d="M1 4v{height - 8}" />{/if}
+          {#each spans as placed, j (j)}<InsideSpan {placed} storeId={model.storeId} {hatch} {hovered} {onhover} />{/each}
         </g>
       {/each}
     </g>
   {/each}
+  <g class="carried" aria-hidden="true" style:transform={translation(place ?? 0)} {@attach travel}>
+    {#if at}
+      {#if carried?.kind !== "entry"}<circle r={carried ? 10 : 7} />{/if}
+      {#if carried}{@render draw(carried, 0, 0, carried.kind === "icon" ? 0.65 : 1)}{/if}
+    {/if}
+  </g>
 </svg>
 
 <style>
@@ -92,65 +141,88 @@
     display: block;
     background: var(--bg);
     font-size: 12px;
+    text-rendering: geometricPrecision;
     forced-color-adjust: none;
+    --ink: var(--text);
+  }
+
+  .track {
+    fill: var(--panel);
+    stroke: var(--edge);
+    stroke-width: 3;
+  }
+
+  .stopped {
+    fill: none;
+    stroke-dasharray: 6 6;
   }
 
   .arrow {
-    fill: none;
-    stroke: var(--edge);
-    stroke-width: 1.25;
-    stroke-linecap: round;
-    stroke-linejoin: round;
-
-    &.active {
-      stroke: var(--focus);
-      stroke-width: 2.5;
-    }
+    fill: var(--edge);
   }
 
-  .part {
+  .status,
+  .carried {
+    --ink: var(--focus);
+  }
+
+  .sentence {
+    font-weight: 600;
+    text-anchor: middle;
+  }
+
+  .carried circle {
+    fill: var(--panel);
+    stroke: var(--focus);
+    stroke-width: 2.5;
+  }
+
+  .part[tabindex] {
     outline: none;
     cursor: help;
   }
 
-  .box {
-    fill: var(--bg);
-    stroke: var(--line-strong);
-  }
-
-  .part.active .box {
+  .contents {
     fill: var(--panel);
-    stroke: var(--focus);
-    stroke-width: 1.5;
+    stroke: var(--line);
   }
 
-  .part.marked .box {
+  .marked .contents,
+  .marked[data-part="advance"] .label rect {
     stroke: var(--text);
-    stroke-width: 3;
+    stroke-width: 2;
   }
 
-  .part:focus-visible .box {
-    stroke: var(--focus);
+  .part:focus-visible .label rect {
+    stroke: var(--text);
     stroke-width: 4;
   }
 
-  .title {
-    font-size: 13px;
+  .label rect {
+    fill: var(--raised);
+    stroke: var(--edge);
+  }
+
+  .current {
+    --ink: var(--on-focus);
+
+    rect {
+      fill: var(--focus);
+      stroke: var(--focus);
+      stroke-width: 3;
+    }
+  }
+
+  .label text {
     font-weight: 600;
   }
 
-  .part.active .title {
-    fill: var(--focus);
-  }
-
-  .name {
-    fill: var(--muted);
-    font-family: var(--mono);
+  .flat .label text {
+    fill: var(--ink);
+    font-weight: 400;
   }
 
   .row {
-    --ink: var(--text);
-
     &.muted {
       --ink: var(--muted);
     }
@@ -166,16 +238,6 @@
     &.bad {
       --ink: var(--bad);
     }
-  }
-
-  .card {
-    fill: var(--panel);
-    stroke: var(--line);
-  }
-
-  .row.active .card {
-    stroke: var(--focus);
-    stroke-width: 1.5;
   }
 
   .role {

@@ -4,11 +4,10 @@
   import { messageShape, shapePath } from "../stage/messages/messageShape";
   import { pointing } from "../widgets/pointing";
   import { termColour } from "../widgets/termColour";
-  import type { PlacedSpan } from "./insideLayout";
+  import { lineHeight, type PlacedSpan } from "./rowLayout";
 
   interface Props {
     placed: PlacedSpan;
-    lineHeight: number;
     storeId: number;
     /** The id of the pattern for what is not synced. */
     hatch: string;
@@ -16,7 +15,7 @@
     onhover?: (selection: Selection) => void;
   }
 
-  const { placed, lineHeight, storeId, hatch, hovered, onhover }: Props = $props();
+  const { placed, storeId, hatch, hovered, onhover }: Props = $props();
   const { span, text, x, y, width } = $derived(placed);
   const baseline = $derived(y + lineHeight / 2 + 4.2);
   const cell = $derived({ x, y: y + 1, width, height: lineHeight - 2 });

@@ -3,8 +3,9 @@
   import ArrowLeft from "@lucide/svelte/icons/arrow-left";
   import { tick, untrack } from "svelte";
   import { catalog, t, tc } from "../../i18n";
-  import type { Part, Step } from "../../lesson/lesson";
+  import type { Part } from "../../lesson/lesson";
   import { describeStore, displayRoleLabel, storeName } from "../../model/describe";
+  import { withDetail } from "../../model/format";
   import { partNames, type PartName } from "../../model/inside/parts";
   import { displayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
@@ -12,7 +13,8 @@
   import type { Cluster } from "../../model/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import InsideFigure from "./InsideFigure.svelte";
-  import { layoutInside, type Measure } from "./insideLayout";
+  import { layoutInside, zoomFor } from "./insideLayout";
+  import type { Measure } from "./rowLayout";
   import PartExplanation from "./PartExplanation.svelte";
   import { ShownInside, type InsideAt } from "./shownInside.svelte";
 
@@ -22,9 +24,12 @@
     regionId: number;
     /** Finds out what is inside; null if the cluster has no such store. */
     insideAt: (cluster: Cluster, storeId: number, regionId: number) => InsideAt | null;
-    playing?: boolean;
-    /** The step of a lesson, and the parts that it is about. */
-    step?: Step | null;
+    /** The time that the page shows, which may be after the cluster's last event. */
+    nowMicros?: number;
+    reducedMotion?: boolean;
+    /** Only the picture, with text that can be read from the back of a room. */
+    presenting?: boolean;
+    /** The parts that a lesson's step is about. */
     pointsAt?: readonly Part[];
     takesFocus?: boolean;
     hovered: Selection;
@@ -33,7 +38,20 @@
     onopen: (storeId: number) => void;
   }
 
-  const { cluster, storeId, regionId, insideAt, playing, step, pointsAt = [], takesFocus, hovered, onhover, onopen }: Props = $props();
+  const {
+    cluster,
+    storeId,
+    regionId,
+    insideAt,
+    nowMicros = 0,
+    reducedMotion,
+    presenting,
+    pointsAt = [],
+    takesFocus,
+    hovered,
+    onhover,
+    onopen,
+  }: Props = $props();
 
   const id = $props.id();
   const idOf = (part: PartName): string => `${id}-${part}`;
@@ -50,53 +68,31 @@
   });
   $effect(() => () => shown.show(null));
 
-  // Layout. While the run plays, parts only grow, so that they do not jump.
   let width = $state(0);
   let height = $state(0);
-  /** With much room, the text is larger. */
-  const zoom = $derived(Math.max(canvasTheme.zoom, width >= 1000 && height >= 600 ? 1.3 : width >= 820 && height >= 520 ? 1.15 : 1));
-  let before = { width: 0, needed: [] as readonly number[] };
-  const layout = $derived.by(() => {
-    if (!model || width === 0) return null;
-    const made = layoutInside(
-      model,
-      Math.floor(width / zoom),
-      Math.floor(height / zoom) - 1,
-      measure,
-      playing && before.width === width ? before.needed : [],
-    );
-    before = { width, needed: made.needed };
-    return made;
+  let innerHeight = $state(0);
+  const zoom = $derived(zoomFor(width, height, presenting ? Math.max(12, innerHeight / 40 + 0.1) / 12 : canvasTheme.zoom));
+  // A model that stays while the next one is being asked for keeps its status.
+  let wasLater = false;
+  const isLater = $derived.by(() => {
+    if (model?.seq === cluster.seq) wasLater = nowMicros > cluster.timeMicros;
+    return wasLater;
   });
-
-  // Which part is explained.
-  const inLesson = $derived(
-    partNames.filter((name) => pointsAt.some((p) => p.kind === "store" && p.storeId === storeId && p.part === name)),
+  const layout = $derived(
+    model && width > 0 ? layoutInside(model, isLater ? model.waiting : model.now, width / zoom, (height - 1) / zoom, measure) : null,
   );
-  const firstInLesson = $derived(pointsAt.flatMap((p) => inLesson.filter((name) => p.kind === "store" && p.part === name)).at(0));
+
+  const marked = $derived(
+    partNames.filter((name) =>
+      pointsAt.some((p) => p.kind === "store" && p.storeId === storeId && p.part === (name === "held" ? "network" : name)),
+    ),
+  );
   let pointed = $state<PartName | null>(null);
-  // The explanation could give away the answer to a question.
-  let chosen = $derived<PartName | undefined>(step?.question ? undefined : firstInLesson);
-  const explained = $derived(pointed ?? chosen ?? null);
-  const hint = $derived.by(() => {
+  const explained = $derived(layout?.parts.find((p) => p.name === pointed));
+  const limitation = $derived.by(() => {
     if (model?.missing === "foreign")
       return t("This is raftplay's loop, filled in with what another program reports. Its own loop differs.");
-    if (model?.missing === "unavailable")
-      return t(
-        "Events show inputs, writes and applied entries, unless they are filtered out, but not what waits. Point at a part to learn what it does.",
-      );
-    return t(
-      "The highlighted path is what the store did last. Point at a part or tap it to learn what it does, and its names here and in TiKV.",
-    );
-  });
-
-  let scroller = $state<HTMLElement>();
-  const markedBox = $derived(layout?.parts.find((p) => p.name === firstInLesson));
-  const markedTop = $derived(markedBox?.y);
-  const markedHeight = $derived(markedBox?.height ?? 0);
-  $effect(() => {
-    if (!scroller || markedTop === undefined) return;
-    scroller.scrollTop = Math.min(markedTop * zoom - 4, (markedTop + markedHeight) * zoom + 4 - height);
+    return model?.missing === "unavailable" ? t("This picture is made from events, and lacks what is filtered out of them.") : "";
   });
 
   /** The focus goes back when the store is closed. */
@@ -104,7 +100,7 @@
     const [area, opener] = [element.parentElement, document.activeElement];
     untrack(() => {
       onhover(noSelection);
-      if (takesFocus) element.focus();
+      if (takesFocus && !presenting) element.focus();
     });
     let lastId = 0;
     $effect(() => void (lastId = storeId || lastId));
@@ -121,72 +117,83 @@
   }
 </script>
 
+<svelte:window bind:innerHeight />
+
 <section
   class="inside"
+  class:presenting
   aria-label={t("Inside {store}", { store: storeName(storeId) })}
   aria-busy={shown.isBehind}
   data-seq={model?.seq}
   tabindex="-1"
   {@attach takeFocus}
 >
-  <header>
-    <button class="btn" type="button" title={t("Back to the stage (Esc)")} aria-label={t("Back to the stage")} onclick={() => onopen(0)}>
-      <ArrowLeft /><span class="back">{t("Stage")}</span>
-    </button>
-    <div class="stores" role="group" aria-label={t("The store to look inside")}>
-      {#each cluster.stores as store (store.id)}
-        {@const role = displayRole(store, findPeer(store, regionId))}
-        <button
-          type="button"
-          class="store role-{role}"
-          class:hovered={hovered.kind === "store" && hovered.id === store.id}
-          data-store-id={store.id}
-          aria-pressed={store.id === storeId}
-          aria-label={describeStore(store, regionId)}
-          title={describeStore(store, regionId)}
-          onclick={() => onopen(store.id)}
-          onpointerenter={() => onhover({ kind: "store", id: store.id })}
-          onpointerleave={() => onhover(noSelection)}
-          onfocus={() => onhover({ kind: "store", id: store.id })}
-          onblur={() => onhover(noSelection)}
-        >
-          <span class="name">{storeName(store.id)}</span>
-          <span class="role">
-            {store.paused
-              ? tc("store", "paused")
-              : role === "none"
-                ? t("no peer")
-                : role === "waiting"
-                  ? tc("for a snapshot", "waiting")
-                  : displayRoleLabel(role, regionId)}
-          </span>
-        </button>
-      {/each}
-    </div>
-  </header>
-  <div class="figure" bind:this={scroller} bind:clientWidth={width} bind:clientHeight={height}>
+  {#if !presenting}<header>
+      <button class="btn" type="button" title={t("Back to the stage (Esc)")} aria-label={t("Back to the stage")} onclick={() => onopen(0)}>
+        <ArrowLeft /><span class="back">{t("Stage")}</span>
+      </button>
+      <div class="stores" class:brief={cluster.stores.length > 5} role="group" aria-label={t("The store to look inside")}>
+        {#each cluster.stores as store (store.id)}
+          {@const role = displayRole(store, findPeer(store, regionId))}
+          <button
+            type="button"
+            class="store role-{role}"
+            class:hovered={hovered.kind === "store" && hovered.id === store.id}
+            data-store-id={store.id}
+            aria-pressed={store.id === storeId}
+            aria-label={describeStore(store, regionId)}
+            title={describeStore(store, regionId)}
+            onclick={() => onopen(store.id)}
+            onpointerenter={() => onhover({ kind: "store", id: store.id })}
+            onpointerleave={() => onhover(noSelection)}
+            onfocus={() => onhover({ kind: "store", id: store.id })}
+            onblur={() => onhover(noSelection)}
+          >
+            <span class="name">{storeName(store.id)}</span>
+            <span class="role">
+              {store.paused
+                ? tc("store", "paused")
+                : role === "none"
+                  ? t("no peer")
+                  : role === "waiting"
+                    ? tc("for a snapshot", "waiting")
+                    : store.peers.length > 1
+                      ? withDetail(t("region {region}", { region: regionId }), displayRoleLabel(role, regionId))
+                      : displayRoleLabel(role, regionId)}
+            </span>
+          </button>
+        {/each}
+      </div>
+    </header>{/if}
+  <div class="figure" bind:clientWidth={width} bind:clientHeight={height}>
     {#if model && layout}
       <InsideFigure
         {model}
         {layout}
         {zoom}
-        marked={chosen && !inLesson.includes(chosen) ? [...inLesson, chosen] : inLesson}
+        {marked}
         {hovered}
         {onhover}
-        onpoint={(part) => (pointed = part)}
-        onchoose={(part) => (chosen = part)}
+        moves={!reducedMotion}
+        onpoint={presenting ? undefined : (part) => (pointed = part)}
         explainedBy={idOf}
       />
     {:else if !model && cluster.seq > 0}
       <p class="muted">{t("{store} does not exist at this instant. Choose another store.", { store: storeName(storeId) })}</p>
     {/if}
   </div>
-  <PartExplanation part={explained} {hint} {idOf} />
+  {#if !presenting && model && layout}
+    <p class="hint muted" class:optional={!limitation}>
+      {limitation || t("Point at a part or tap it to learn what it does, and its names here and in TiKV.")}
+    </p>
+    <PartExplanation {model} part={pointed} isAbove={(explained?.label.y ?? 0) > layout.height / 2} {idOf} />
+  {/if}
 </section>
 
 <style>
-  p {
-    margin-block: 1em;
+  .hint {
+    font-size: 0.925rem;
+    text-align: center;
   }
 
   .inside {
@@ -195,11 +202,27 @@
     z-index: 2;
     display: grid;
     grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr);
-    gap: 0.35rem;
-    padding: 0.45rem 0.6rem;
+    padding: 0.2rem 0.4rem;
     outline: none;
     background: var(--bg);
     container-type: size;
+  }
+
+  .presenting {
+    position: relative;
+    grid-template-rows: minmax(0, 1fr);
+    width: 100%;
+    height: 100%;
+    padding: 0;
+    font-size: max(1rem, 2.6vh);
+
+    .figure {
+      overflow: hidden;
+    }
+
+    :global(svg) {
+      max-height: 100%;
+    }
   }
 
   header {
@@ -211,10 +234,9 @@
   .stores {
     display: flex;
     gap: 0.25rem;
+    flex-wrap: wrap;
     min-width: 0;
     padding: 3px;
-    overflow-x: auto;
-    scrollbar-width: thin;
   }
 
   .store {
@@ -260,6 +282,16 @@
   .figure {
     overflow: hidden auto;
     scrollbar-width: thin;
+  }
+
+  @container (height < 420px) or (width < 600px) {
+    .optional {
+      display: none;
+    }
+  }
+
+  .brief .store:not([aria-pressed="true"]) .role {
+    display: none;
   }
 
   @container (width < 700px) {

@@ -1,69 +1,65 @@
-<!-- What one part of the loop does, and its names. All explanations take the same room, so that nothing moves when another is shown. -->
+<!-- What one part of the loop does, all that it holds, and its names. -->
 <script lang="ts">
-  import { msg, t, tc } from "../../i18n";
+  import { msg, t } from "../../i18n";
+  import { describePart, type InsideModel } from "../../model/inside/insideModel";
   import { partDescriptions, partNames, type PartName } from "../../model/inside/parts";
   import Rich from "../widgets/Rich.svelte";
 
   interface Props {
     part: PartName | null;
-    /** Shown without a part. */
-    hint: string;
+    model: InsideModel;
+    /** It covers the half of the picture that the part is not in. */
+    isAbove: boolean;
     idOf: (part: PartName) => string;
   }
 
-  const { part, hint, idOf }: Props = $props();
-  /** With little room, the names take the place of the sentence on request. */
-  let showsNames = $state(false);
+  const { model, part, isAbove, idOf }: Props = $props();
 </script>
 
 {#snippet names(label: string, list: readonly string[], where: readonly string[] = [])}
   <span class="names">
     <span class="muted">{label}</span>
     <code translate="no">{list.join(", ")}</code>
-    {#if where.length > 0}<span class="muted files" translate="no">({where.join(", ")})</span>{/if}
+    {#if where.length > 0}<span class="muted" translate="no">({where.join(", ")})</span>{/if}
   </span>
 {/snippet}
 
-<div class="explanation" class:with-names={showsNames}>
-  <p class="muted" class:shown={!part}>{hint}</p>
-  {#each partNames as name (name)}
-    {@const { title, sentence, here, files, first, today } = partDescriptions[name]}
-    <div id={idOf(name)} class:shown={part === name}>
-      <p class="sentence"><Rich message={msg("<strong>{title}.</strong> {explanation}", { title, explanation: sentence })} /></p>
-      <p class="all-names">
+{#each partNames as name (name)}
+  {@const { title, sentence, here, files, first, today } = partDescriptions[name]}
+  <div class="explanation" class:above={isAbove} hidden={part !== name}>
+    <div id={idOf(name)}>
+      <p><Rich message={msg("<strong>{title}.</strong> {explanation}", { title, explanation: sentence })} /></p>
+      <p>
         {@render names(t("Here:"), here, files)}
         {@render names(t("TiKV's first raftserver:"), first)}
         {@render names(t("TiKV today:"), today)}
       </p>
     </div>
-  {/each}
-  <button
-    class="btn"
-    class:shown={part}
-    type="button"
-    aria-pressed={showsNames}
-    title={t("What this part is called here and in TiKV")}
-    onclick={() => (showsNames = !showsNames)}
-  >
-    {tc("of functions", "Names")}
-  </button>
-</div>
+    {#if part === name && model.rows[name].length > 0}<p class="contents muted">{describePart(model, name)}</p>{/if}
+  </div>
+{/each}
 
 <style>
   .explanation {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr) auto;
+    position: absolute;
+    inset: auto 0.5rem 0.3rem;
+    padding: 0.5rem 0.7rem;
+    border: 1px solid var(--line-strong);
+    border-radius: 0.55rem;
+    background: var(--panel);
+    box-shadow: var(--shadow);
     font-size: 0.925rem;
     line-height: 1.35;
+    overflow-wrap: anywhere;
+    pointer-events: none;
+  }
 
-    > * {
-      grid-area: 1 / 1;
-      visibility: hidden;
-    }
+  .above {
+    inset-block: 0.3rem auto;
+  }
 
-    > .shown {
-      visibility: visible;
-    }
+  .contents {
+    margin-top: 0.3rem;
   }
 
   code {
@@ -75,25 +71,5 @@
   .names {
     display: inline-block;
     margin-right: 0.6rem;
-  }
-
-  .explanation > button {
-    display: none;
-    grid-area: 1 / 2;
-    align-self: start;
-    margin-left: 0.4rem;
-    padding-inline: 0.45rem;
-  }
-
-  @container (width < 700px) or (height < 420px) {
-    .explanation > button {
-      display: block;
-    }
-
-    .files,
-    .with-names .sentence,
-    .explanation:not(.with-names) .all-names {
-      display: none;
-    }
   }
 </style>

@@ -1,211 +1,169 @@
-/** Where the parts of a store, their text and the arrows between them are, for a given size. */
-import { closing, han, opening } from "../../i18n/scripts";
+/**
+ * Where the loop, its parts and their text are, in units in which the smallest text is 12 high. The loop depends only on the size, so
+ * nothing jumps while a run plays. It lies flat with the status in its middle, or stands upright below the status.
+ */
 import type { InsideModel } from "../../model/inside/insideModel";
-import { partNames, type PartName } from "../../model/inside/parts";
-import type { Row, Span } from "../../model/inside/rows";
-import { cutText } from "../../model/format";
-import type { Box } from "../stage/layout/geometry";
+import { partDescriptions, partNames, type PartName } from "../../model/inside/parts";
+import type { Glyph, Status } from "../../model/inside/status";
+import type { Box, Point } from "../stage/layout/geometry";
+import { fitRows, flow, heightOf, lineHeight, type Measure, type PlacedRow, type PlacedSpan } from "./rowLayout";
+import { lengthOf, placeOf, type Track } from "./track";
 
-/** x and y are within the part; y is the top of the line. */
-export interface PlacedSpan extends Omit<Box, "height"> {
-  readonly span: Span;
-  readonly text: string;
-}
-
-export interface PlacedRow extends Box {
-  readonly row: Row;
-  readonly spans: readonly PlacedSpan[];
-}
-
-export interface PlacedPart extends Box {
+export interface PlacedPart {
   readonly name: PartName;
+  /** On the track, around the icon; in a flat loop also around the title. */
+  readonly label: Box;
+  readonly title: Point;
+  /** Around the rows. */
+  readonly contents: Box;
   readonly rows: readonly PlacedRow[];
+  /** The place on the track just before the label. */
+  readonly entrance: number;
 }
 
-export interface Arrow {
-  readonly from: PartName;
-  readonly to: PartName;
-  readonly path: string;
-  readonly isActive: boolean;
+interface Scaled extends Point {
+  readonly scale: number;
 }
 
 export interface InsideLayout {
   readonly width: number;
   readonly height: number;
-  /** There is room for all rows, and for a function's name below each title. */
-  readonly hasNames: boolean;
+  readonly isFlat: boolean;
+  readonly track: Track;
   readonly parts: readonly PlacedPart[];
-  readonly arrows: readonly Arrow[];
-  /** The height that each row of the grid needs. */
-  readonly needed: readonly number[];
+  readonly status: Status;
+  readonly picture: readonly (Scaled & { readonly glyph: Glyph })[];
+  readonly sentence: Scaled & { readonly lines: readonly PlacedSpan[] };
 }
 
-/** The width of a text of 12 px. */
-export type Measure = (text: string, isMono: boolean) => number;
-
-export const lineHeight = 18;
-export const padding = 8;
-const margin = 3;
-const cardPadding = 5;
-const pillPadding = 5;
-const symbolWidth = 12;
-
-interface Grid {
-  readonly widthMin: number;
-  readonly gap: number;
-  readonly cells: readonly (readonly PartName[])[];
-  /** The least height of each row. */
-  readonly heights: readonly number[];
+interface Arrangement extends Pick<InsideLayout, "track" | "parts"> {
+  readonly statusRoom: Box;
 }
 
-/** In each of them, the parts that an arrow connects are neighbours, except peers and callbacks on a phone. */
-const grids: readonly Grid[] = [
-  {
-    widthMin: 700,
-    gap: 22,
-    cells: [
-      ["inputs", "peers", "ready", "network"],
-      ["inputs", "peers", "ready", "disk"],
-      ["callbacks", "callbacks", "apply", "apply"],
-    ],
-    heights: [96, 80, 110],
-  },
-  {
-    widthMin: 470,
-    gap: 14,
-    cells: [
-      ["inputs", "peers", "callbacks"],
-      ["network", "ready", "apply"],
-      ["disk", "ready", "apply"],
-    ],
-    heights: [122, 64, 64],
-  },
-  {
-    widthMin: 0,
-    gap: 14,
-    cells: [
-      ["inputs", "peers"],
-      ["network", "ready"],
-      ["disk", "ready"],
-      ["callbacks", "apply"],
-    ],
-    heights: [122, 64, 64, 90],
-  },
-];
+export const labelHeight = 24;
+const flatMin = { width: 600, height: 220 };
+const uprightMin = { width: 340, height: 300 };
+const comfortable = { width: 720, height: 400 };
+const glyphHeight = 44;
+/** Bold text is up to this much wider. */
+const bold = 1.15;
 
-const flows: readonly (readonly [PartName, PartName])[] = [
-  ["inputs", "peers"],
-  ["peers", "ready"],
-  ["peers", "callbacks"],
-  ["ready", "network"],
-  ["ready", "disk"],
-  ["ready", "apply"],
-  ["apply", "callbacks"],
-];
+/** In percent of the width: the middle of the label, and the two ends of the room for rows. The first four parts are on the top edge. */
+const flatColumns: Readonly<Record<PartName, readonly [number, number, number]>> = {
+  inputs: [13, 0, 21],
+  peers: [34, 21, 47],
+  ready: [61, 47, 75],
+  apply: [86, 75, 100],
+  network: [86.5, 78, 100],
+  disk: [67.5, 57, 78],
+  held: [48.5, 36, 57],
+  advance: [27.7, 27.7, 27.7],
+  callbacks: [9.3, 0, 36],
+};
 
-/** The layout fills the height, and is higher if its text needs that. before: `needed` of an earlier layout, below which no row shrinks. */
-export function layoutInside(
-  model: InsideModel,
-  width: number,
-  height: number,
-  measure: Measure,
-  before: readonly number[] = [],
-): InsideLayout {
-  const { cells, gap, heights } = grids.find((g) => width >= g.widthMin)!;
-  const hasNames = cells === grids[0].cells;
-  const columnWidth = (width - 2 * margin + gap) / cells[0].length;
-  const needed = heights.map((least, at) => Math.max(least, before[at] ?? 0));
-  const sum = (list: readonly number[], from: number, to: number): number => list.slice(from, to).reduce((total, h) => total + h + gap, 0);
-  const filled = partNames.map((name) => {
-    const [top, bottom] = [cells.findIndex((row) => row.includes(name)), cells.findLastIndex((row) => row.includes(name)) + 1];
-    const [left, right] = [cells[top].indexOf(name), cells[top].lastIndexOf(name) + 1];
-    const partWidth = (right - left) * columnWidth - gap;
-    const rows = placeRows(
-      model.rows[name].filter((row) => row.only !== (hasNames ? "tight" : "roomy")),
-      partWidth,
-      hasNames ? 44 : 27,
-      measure,
-    );
-    return { name, top, bottom, x: margin + left * columnWidth, width: partWidth, rows };
+/** In percent of the height: the two ends of the room for title and rows. The first four parts are on the right edge. */
+const uprightRows: Readonly<Record<PartName, readonly [number, number]>> = {
+  inputs: [0, 20],
+  peers: [20, 47],
+  ready: [47, 74],
+  apply: [74, 100],
+  network: [83, 100],
+  disk: [63, 83],
+  held: [42, 63],
+  advance: [30, 42],
+  callbacks: [0, 30],
+};
+
+/** At least the wanted zoom if a loop fits with it, and more if there is much room. */
+export function zoomFor(width: number, height: number, wanted: number): number {
+  const fitting = (size: typeof flatMin): number => Math.min(width / size.width, height / size.height);
+  return Math.max(1, Math.min(wanted, 0.999 * Math.max(fitting(flatMin), fitting(uprightMin))), Math.min(1.6, fitting(comfortable)));
+}
+
+/** The layout is higher than the room only if no loop fits into it. */
+export function layoutInside(model: InsideModel, status: Status, width: number, room: number, measure: Measure): InsideLayout {
+  const isFlat = width >= flatMin.width;
+  const height = Math.max(room, (isFlat ? flatMin : uprightMin).height);
+  const { track, parts, statusRoom } = (isFlat ? flatLoop : uprightLoop)(model, width, height, measure);
+  return { width, height, isFlat, track, parts, status, ...placeStatus(status, statusRoom, measure) };
+}
+
+const widthOf = (rows: readonly PlacedRow[]): number => Math.max(0, ...rows.map((row) => row.width));
+const titleWidth = (name: PartName, measure: Measure): number => measure(partDescriptions[name].title, false);
+
+function flatLoop(model: InsideModel, width: number, height: number, measure: Measure): Arrangement {
+  const clear = labelHeight / 2 + 4;
+  const lines = Math.floor((height - 2 * clear - Math.min(190, Math.max(84, 0.36 * height - 12))) / lineHeight);
+  const [above, below] = [Math.ceil(lines / 2), Math.floor(lines / 2)].map((count) => count * lineHeight);
+  const track = { x: 8, y: above + clear + 2, width: width - 16, height: height - above - below - 2 * clear - 5, radius: 26 };
+  const parts = partNames.map((name, at): PlacedPart => {
+    const isTop = at < 4;
+    const [middle, from, to] = flatColumns[name].map((percent) => (percent * width) / 100);
+    const y = track.y + (isTop ? 0 : track.height);
+    const labelWidth = titleWidth(name, measure) + 33;
+    const label = { x: middle - labelWidth / 2, y: y - labelHeight / 2, width: labelWidth, height: labelHeight };
+    const rows = fitRows(model.rows[name], to - from - 12, isTop ? above : below, measure);
+    const x = Math.max(from + 6, Math.min(middle - widthOf(rows) / 2, to - 6 - widthOf(rows)));
+    const contents = { x, y: isTop ? y - clear - heightOf(rows) : y + clear, width: widthOf(rows), height: heightOf(rows) };
+    const entrance = placeOf(track, isTop ? "top" : "bottom", { x: middle, y }) - labelWidth / 2 / lengthOf(track);
+    return { name, label, title: { x: label.x + 26, y }, contents, rows, entrance };
   });
-  for (const { top, bottom, rows } of filled.toSorted((a, b) => a.bottom - a.top - (b.bottom - b.top))) {
-    const last = rows.at(-1)!;
-    needed[bottom - 1] += Math.max(0, last.y + last.height + padding - 2 - (sum(needed, top, bottom) - gap));
-  }
-  const spare = Math.max(0, height - 2 * margin - (sum(needed, 0, needed.length) - gap));
-  const final = needed.map((h) => h + Math.floor(spare / needed.length));
-  const parts = filled.map(({ top, bottom, ...part }) => ({
-    ...part,
-    y: margin + sum(final, 0, top),
-    height: sum(final, top, bottom) - gap,
+  return { track, parts, statusRoom: { x: 28, y: track.y + clear, width: width - 56, height: track.height - 2 * clear } };
+}
+
+function uprightLoop(model: InsideModel, width: number, height: number, measure: Measure): Arrangement {
+  const statusRoom = { x: 4, y: 0, width: width - 8, height: height < 380 ? 54 : 84 };
+  const track = { x: width / 2 - 18, y: statusRoom.height + 6, width: 36, height: height - statusRoom.height - 12, radius: 18 };
+  const top = track.y + 20;
+  const room = track.x - labelHeight / 2 - 12;
+  const parts = partNames.map((name, at): PlacedPart => {
+    const isRight = at < 4;
+    const [from, to] = uprightRows[name].map((percent) => top + (percent * (height - top - 3)) / 100);
+    const middle = { x: track.x + (isRight ? track.width : 0), y: from + lineHeight / 2 };
+    const label = { x: middle.x - labelHeight / 2, y: middle.y - labelHeight / 2, width: labelHeight, height: labelHeight };
+    const rows = fitRows(model.rows[name], room, to - from - lineHeight, measure);
+    const leftOf = (textWidth: number): number => (isRight ? width - room - 5 : 5 + room - textWidth);
+    const contents = { x: leftOf(widthOf(rows)), y: from + lineHeight, width: widthOf(rows), height: heightOf(rows) };
+    const entrance = placeOf(track, isRight ? "right" : "left", middle) - labelHeight / 2 / lengthOf(track);
+    return { name, label, title: { x: leftOf(titleWidth(name, measure) * bold), y: middle.y }, contents, rows, entrance };
+  });
+  return { track, parts, statusRoom };
+}
+
+export function glyphWidth(glyph: Glyph): number {
+  if (glyph.kind === "entry") return 12 + 8 * String(glyph.index).length;
+  return glyph.kind === "icon" ? 24 : 16;
+}
+
+/** Glyphs are drawn for the track, and are twice as large here. The picture is above the sentence if there is room, or else before it. */
+function placeStatus({ picture, sentence }: Status, room: Box, measure: Measure): Pick<InsideLayout, "picture" | "sentence"> {
+  const isStacked = room.height >= (room.width < 500 ? 84 : 100);
+  const widths = picture.map((glyph) => 2 * glyphWidth(glyph));
+  const natural = widths.reduce((sum, w) => sum + w, 0);
+  const size = Math.max(
+    1,
+    Math.min(1.8, (room.height - (isStacked ? 44 : 4)) / glyphHeight, (room.width * (isStacked ? 1 : 0.55)) / natural),
+  );
+  const [pictureWidth, pictureHeight] = [natural * size, picture.length > 0 ? glyphHeight * size : 0];
+  const [width, height] = isStacked ? [room.width, room.height - pictureHeight - 4] : [room.width - pictureWidth - 14, room.height];
+  const forms = [1.45, 1.3, 1.15, 1].map((scale) => ({
+    scale,
+    lines: flow([{ kind: "words", text: sentence }], width / scale, (text) => measure(text, false) * bold),
   }));
-  const arrows = flows.flatMap(([from, to]) => {
-    const [a, b] = [from, to].map((name) => parts.find((p) => p.name === name)!);
-    const path = arrowBetween(a, b, gap);
-    const isActive =
-      model.active.includes(from) && model.active.includes(to) && (from !== "peers" || to !== "callbacks" || model.isProposing);
-    return path ? [{ from, to, path, isActive }] : [];
-  });
-  return { width, height: 2 * margin + sum(final, 0, final.length) - gap, hasNames, parts, arrows, needed };
-}
-
-/** Empty unless the boxes are neighbours. */
-function arrowBetween(a: Box, b: Box, gap: number): string {
-  const [left, right] = [Math.max(a.x, b.x), Math.min(a.x + a.width, b.x + b.width)];
-  const [top, bottom] = [Math.max(a.y, b.y), Math.min(a.y + a.height, b.y + b.height)];
-  const length = gap - 4;
-  if (top < bottom && left - right < gap + 1) {
-    const way = Math.sign(b.x - a.x);
-    return `M${way > 0 ? right + 2 : left - 2} ${(top + bottom) / 2}h${way * length}m${-way * 5} -5l${way * 5} 5l${-way * 5} 5`;
-  }
-  if (left < right && top - bottom < gap + 1) {
-    const way = Math.sign(b.y - a.y);
-    return `M${(left + right) / 2} ${way > 0 ? bottom + 2 : top - 2}v${way * length}m-5 ${-way * 5}l5 ${way * 5}l5 ${-way * 5}`;
-  }
-  return "";
-}
-
-function placeRows(rows: readonly Row[], partWidth: number, top: number, measure: Measure): PlacedRow[] {
-  let y = top;
-  return rows.map((row) => {
-    const inset = row.card ? cardPadding : 0;
-    const width = partWidth - 2 * padding;
-    const spans = flow(row.spans, width - 2 * inset, measure).map((s) => ({
-      ...s,
-      x: s.x + padding + inset,
-      y: s.y + y + (row.card ? 2 : 0),
-    }));
-    const placed = { row, spans, x: padding, y, width, height: spans.at(-1)!.y + lineHeight + (row.card ? 2 : 0) - y };
-    y += placed.height + (row.card ? 3 : 1);
-    return placed;
-  });
-}
-
-/** Spaces, but not before a number. Chinese has none: its lines break between characters, and after closing punctuation. */
-const breaks = new RegExp(String.raw`( (?!\d)|\n|(?<=${han})(?=[${han}${opening}])|(?<=[${closing}])(?![${closing} ]))`, "u");
-
-/** Breaks spans into lines. What is wider than a line is cut. */
-function flow(spans: readonly Span[], width: number, measure: Measure): PlacedSpan[] {
-  const placed: PlacedSpan[] = [];
-  let [x, y, space] = [0, 0, 0];
-  for (const span of spans) {
-    const isText = span.kind === "words" || span.kind === "code";
-    const widthOf = (text: string): number =>
-      span.kind === "message" ? symbolWidth : measure(text, span.kind === "code" || span.kind === "value") + (isText ? 0 : 2 * pillPadding);
-    for (let text of isText ? span.text.split(breaks).filter((word) => word !== "") : [span.text]) {
-      if (text === " " || text === "\n") {
-        [x, y, space] = text === " " ? [x, y, widthOf(" ")] : [0, y + lineHeight, 0];
-        continue;
-      }
-      while (text.length > 2 && widthOf(text) > width) text = `${cutText(text, text.length - 2)}…`;
-      if (x > 0 && x + space + widthOf(text) > width) [x, y] = [0, y + lineHeight];
-      const from = x > 0 ? x + space : 0;
-      const gap = space > 0 ? " " : "";
-      [x, space] = [from + widthOf(text), 0];
-      const last = placed.at(-1);
-      if (last?.span === span && last.y === y) placed[placed.length - 1] = { ...last, text: last.text + gap + text, width: x - last.x };
-      else placed.push({ span, text, x: from, y, width: x - from });
-    }
-  }
-  return placed;
+  const fitting = forms.find((form) => form.lines.length * lineHeight * form.scale <= height);
+  if (picture.length > 0 && (!fitting || pictureWidth > room.width)) return placeStatus({ at: null, sentence, picture: [] }, room, measure);
+  const { scale, lines } = fitting ?? forms.at(-1)!;
+  const [textWidth, textHeight] = [Math.max(...lines.map((line) => line.width)) * scale, lines.length * lineHeight * scale];
+  const middle = { x: room.x + room.width / 2, y: room.y + room.height / 2 };
+  let x = middle.x - (pictureWidth + (isStacked ? 0 : textWidth + 14)) / 2;
+  const y = isStacked ? middle.y - textHeight / 2 - 2 : middle.y;
+  return {
+    picture: picture.map((glyph, at) => ({ glyph, x: (x += widths[at] * size) - (widths[at] * size) / 2, y, scale: 2 * size })),
+    sentence: {
+      lines,
+      scale,
+      x: isStacked ? middle.x : x + 14 + textWidth / 2,
+      y: isStacked ? y + pictureHeight / 2 + 4 : y - textHeight / 2,
+    },
+  };
 }

@@ -2,7 +2,8 @@
  * Decides which model is on the screen while the core is being asked. A model is always of one instant as a whole. The previous one stays
  * for a moment, because most answers take a few milliseconds; after that, the page shows what the events say about the new instant.
  */
-import type { InsideModel, Missing } from "../../model/inside/insideModel";
+import type { InsideModel } from "../../model/inside/insideModel";
+import type { Missing } from "../../model/inside/round";
 
 /** The inside of one store at one instant. */
 export interface InsideAt {

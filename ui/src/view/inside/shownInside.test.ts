@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { InsideModel, Missing } from "../../model/inside/insideModel";
+import type { InsideModel } from "../../model/inside/insideModel";
+import type { Missing } from "../../model/inside/round";
 import { ShownInside, type InsideAt } from "./shownInside.svelte";
 
 beforeEach(() => void vi.useFakeTimers());

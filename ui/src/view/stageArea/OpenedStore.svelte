@@ -6,9 +6,12 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { preferences } from "../session/preferences.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { isSmallScreen } from "../widgets/smallScreen";
   import { insideAt } from "./insideAt";
+
+  const { presenting = false }: { presenting?: boolean } = $props();
 
   // On a small screen, the details would cover the loop.
   $effect(() => untrack(() => void (isSmallScreen() && sharedSelection.select(noSelection))));
@@ -30,8 +33,9 @@
   storeId={sharedSelection.opened}
   regionId={onScreen.regionId}
   {insideAt}
-  playing={onScreen.playing}
-  step={contributions.focus.step}
+  {presenting}
+  nowMicros={onScreen.nowMicros}
+  reducedMotion={preferences.reducedMotion}
   pointsAt={contributions.focus.pointsAt}
   takesFocus={!contributions.activity.guided}
   hovered={sharedSelection.hovered}

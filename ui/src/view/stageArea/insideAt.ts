@@ -1,8 +1,8 @@
 /** The inside of a store at any event that the page knows. */
-import { insideModel, type InsideModel, type Missing } from "../../model/inside/insideModel";
+import { insideModel, type InsideModel } from "../../model/inside/insideModel";
 import { loopFromEvents, loopFromItems } from "../../model/inside/loop";
 import { positionOf } from "../../model/inside/position";
-import { latestRound } from "../../model/inside/round";
+import { latestRound, type Missing } from "../../model/inside/round";
 import type { Cluster } from "../../model/state";
 import type { InsideItem } from "../../pb/insidepb/v1/insidepb_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
