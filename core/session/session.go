@@ -318,13 +318,18 @@ func (s *Session) showPending() {
 	s.pending = nil
 }
 
-// showWatched shows the pending events, but none after one at which a watch pauses.
+// showWatched shows the pending events, but none after one at which playback pauses.
 func (s *Session) showWatched() {
-	if s.watches == nil {
+	untilSeq := s.play.GetUntilSeq()
+	if s.watches == nil && untilSeq == 0 {
 		s.showPending()
 		return
 	}
-	for s.stopped = false; len(s.pending) > 0 && !s.stopped; s.pending = s.pending[1:] {
+	hasArrived := func() bool { return untilSeq > 0 && s.shownSeq >= untilSeq }
+	for s.stopped = false; len(s.pending) > 0 && !s.stopped && !hasArrived(); s.pending = s.pending[1:] {
 		s.show(s.pending[:1])
+	}
+	if hasArrived() {
+		s.play = nil
 	}
 }

@@ -203,11 +203,12 @@ func (s *Session) watchShown(e *sessionpb.Event) {
 	s.watches.event(e)
 }
 
-// instantJob plays as fast as possible until a watch pauses.
+// instantJob plays as fast as possible until playback pauses.
 type instantJob struct{}
 
 func (s *Session) playInstantly(p *sessionpb.Play) error {
-	if s.watches == nil || !slices.ContainsFunc(s.watches.list, func(of *watch) bool { return of.GetPause() }) {
+	pauses := s.watches != nil && slices.ContainsFunc(s.watches.list, func(of *watch) bool { return of.GetPause() })
+	if !pauses && p.GetUntilSeq() == 0 {
 		return errors.New("playing instantly needs a condition at which it ends")
 	}
 	s.play, s.speed, s.fastForward = p, speedMax, true

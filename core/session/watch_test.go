@@ -72,6 +72,23 @@ func playedUntil(t *testing.T, p *sessionpb.Play, frameMicros int64, more func()
 	return positions, v.hash()
 }
 
+func TestPlaybackStopsJustAfterAnEventAtAnyPace(t *testing.T) {
+	for _, pace := range []sessionpb.Pace{sessionpb.Pace_PACE_STORY, sessionpb.Pace_PACE_FIXED, sessionpb.Pace_PACE_INSTANT} {
+		v := newViewer(t)
+		v.must(&sessionpb.Command{Command: &sessionpb.Command_Reset_{Reset_: &sessionpb.Reset{Run: &sessionpb.Run{Config: sim.DefaultConfig()}}}})
+		var furthest uint64
+		for _, seq := range []uint64{150, 151, 152, 153, 153, 20, 400} {
+			p := &sessionpb.Play{Pace: pace, SpeedPpm: speedMax, FlightMicros: flightMicrosMin, UntilSeq: seq}
+			for v.must(play(p)); v.status.GetPlaying(); {
+				v.send(&sessionpb.Request{ElapsedMicros: elapsedMicrosMax}, func() bool { return true })
+			}
+			if furthest = max(furthest, seq); v.status.GetSeq() != furthest {
+				t.Fatalf("%v until event %d has stopped at %d, want %d", pace, seq, v.status.GetSeq(), furthest)
+			}
+		}
+	}
+}
+
 func TestPlaybackStopsWhereAConditionIsMetAtAnyPace(t *testing.T) {
 	always := func() func() bool { return forever }
 	want, wantHash := playedUntil(t, &sessionpb.Play{Pace: sessionpb.Pace_PACE_INSTANT}, 0, always)

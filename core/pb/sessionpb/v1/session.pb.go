@@ -312,7 +312,7 @@ const (
 	Pace_PACE_STORY Pace = 1
 	// Simulated time runs at speed_ppm millionths of wall-clock time.
 	Pace_PACE_FIXED Pace = 2
-	// As fast as possible. It needs a watch that pauses.
+	// As fast as possible. It needs until_seq, or a watch that pauses.
 	Pace_PACE_INSTANT Pace = 3
 )
 
@@ -1762,7 +1762,9 @@ type Play struct {
 	// For FIXED: from 10,000 (1/100×) to 100,000,000 (100×).
 	SpeedPpm int64 `protobuf:"varint,2,opt,name=speed_ppm,json=speedPpm,proto3" json:"speed_ppm,omitempty"`
 	// For STORY: the minimum wall-clock time for which a message in flight is shown.
-	FlightMicros  int64 `protobuf:"varint,3,opt,name=flight_micros,json=flightMicros,proto3" json:"flight_micros,omitempty"`
+	FlightMicros int64 `protobuf:"varint,3,opt,name=flight_micros,json=flightMicros,proto3" json:"flight_micros,omitempty"`
+	// Playback pauses just after this event, or does not begin if the viewer is there or beyond it. 0: it goes on.
+	UntilSeq      uint64 `protobuf:"varint,4,opt,name=until_seq,json=untilSeq,proto3" json:"until_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1800,6 +1802,13 @@ func (x *Play) GetSpeedPpm() int64 {
 func (x *Play) GetFlightMicros() int64 {
 	if x != nil {
 		return x.FlightMicros
+	}
+	return 0
+}
+
+func (x *Play) GetUntilSeq() uint64 {
+	if x != nil {
+		return x.UntilSeq
 	}
 	return 0
 }
@@ -3651,11 +3660,12 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x04unit\x18\x01 \x01(\x0e2\x16.sessionpb.v1.StepUnitR\x04unit\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
 	"\n" +
-	"now_micros\x18\x03 \x01(\x03R\tnowMicros\"p\n" +
+	"now_micros\x18\x03 \x01(\x03R\tnowMicros\"\x8d\x01\n" +
 	"\x04Play\x12&\n" +
 	"\x04pace\x18\x01 \x01(\x0e2\x12.sessionpb.v1.PaceR\x04pace\x12\x1b\n" +
 	"\tspeed_ppm\x18\x02 \x01(\x03R\bspeedPpm\x12#\n" +
-	"\rflight_micros\x18\x03 \x01(\x03R\fflightMicros\"\a\n" +
+	"\rflight_micros\x18\x03 \x01(\x03R\fflightMicros\x12\x1b\n" +
+	"\tuntil_seq\x18\x04 \x01(\x04R\buntilSeq\"\a\n" +
 	"\x05Pause\";\n" +
 	"\n" +
 	"SetWatches\x12-\n" +

@@ -86,6 +86,8 @@ export class Playback {
   #playing = true;
   #byHand = false;
   #pace: { story: boolean; flightMicros: number; rate: number } = { story: true, flightMicros: flightMicrosDefault, rate: 1 };
+  /** Playback pauses just after this event. */
+  #untilSeq = Infinity;
   #rateNow: Rate = { rate: 1, fastForward: false };
   #flights = new Map<bigint, Flight>();
   /** The source's time at the last status, and the wall time then. */
@@ -180,6 +182,7 @@ export class Playback {
 
   /** Goes to the cluster's present and continues from there. */
   skipToPresent(): void {
+    this.#untilSeq = Infinity;
     this.#byHand = false;
     if (!this.#playing) this.#lastMillis = this.#clock.millis();
     this.#playing = true;
@@ -190,13 +193,18 @@ export class Playback {
   // Time.
 
   #play(play: Play): void {
+    this.#untilSeq = Number(play.untilSeq) || Infinity;
+    if (play.untilSeq && (play.pace === Pace.INSTANT || this.#seq >= this.#untilSeq)) {
+      this.#playing = false;
+      return this.#seek(Math.max(this.#seq, this.#untilSeq));
+    }
     const story = play.pace !== Pace.FIXED;
     const flightMicros = Number(play.flightMicros ?? 0n) || flightMicrosDefault;
     this.#pace = { story, flightMicros, rate: Number(play.speedPpm ?? 1_000_000n) / 1e6 };
     if (!this.#live && this.#seq >= this.buffer.lastSeq && !this.buffer.empty) this.#seek(this.buffer.firstSeq);
     if (!this.#playing) this.#lastMillis = this.#clock.millis();
     this.#playing = true;
-    this.#byHand = this.#live && this.#behindMicros > lagMicrosMax / 2;
+    this.#byHand = this.#live && (this.#untilSeq < Infinity || this.#behindMicros > lagMicrosMax / 2);
     this.#show([]);
     this.#schedule();
   }
@@ -224,8 +232,8 @@ export class Playback {
       return;
     }
     const events = this.#advance(elapsed);
-    if (this.#byHand && this.#behindMicros < 2 * delayMicros) this.#byHand = false;
-    if (!this.#live && this.#seq >= this.buffer.lastSeq) this.#playing = false;
+    if (this.#untilSeq === Infinity && this.#behindMicros < 2 * delayMicros) this.#byHand = false;
+    if (this.#seq >= this.#untilSeq || (!this.#live && this.#seq >= this.buffer.lastSeq)) this.#playing = false;
     this.#show(events);
   }
 
@@ -238,7 +246,7 @@ export class Playback {
   #advance(wallMicros: number): Event[] {
     const events: Event[] = [];
     const edge = this.#nowMicrosMax;
-    for (let left = wallMicros; left > 0 && events.length < eventsPerFrameMax; ) {
+    for (let left = wallMicros; left > 0 && events.length < eventsPerFrameMax && this.#seq < this.#untilSeq; ) {
       this.#rateNow = this.#chooseRate(edge);
       const next = this.buffer.eventAt(this.#seq + 1);
       const nextMicros = next ? Number(next.timeMicros) : Infinity;
