@@ -16,7 +16,8 @@ export const groupsInDetail: ReadonlySet<EventGroup> = new Set(eventGroups.filte
 
 export function matchesFilter(event: HistoryEvent, { groups, regionId, detailedFrom }: EventFilter): boolean {
   const listed = groups ? groups.has(event.group) : matters(event) || (event.seq >= detailedFrom && groupsInDetail.has(event.group));
-  return listed && (regionId === 0 || event.regionId === 0 || event.regionId === regionId);
+  const endsElection = event.context.failedElection !== undefined && (groups?.has("roles") ?? true);
+  return (listed || endsElection) && (regionId === 0 || event.regionId === 0 || event.regionId === regionId);
 }
 
 /** Reports whether an event is one of those that a reader should see in any case. */

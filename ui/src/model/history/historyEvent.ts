@@ -3,6 +3,7 @@ import { catalog, type Catalog } from "../../i18n";
 import type { Applied, Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { describeEvent, isHeartbeat, type EventContext } from "../describe";
+import { findFailedElection, type FailedElection } from "../election";
 import { findEntry, findPeer } from "../regions";
 import type { Cluster, Entry, Message, Store } from "../state";
 
@@ -24,6 +25,11 @@ export const eventGroups = [
 ] as const;
 export type EventGroup = (typeof eventGroups)[number];
 
+interface Context extends EventContext {
+  /** The election that has no winner from this event on. */
+  readonly failedElection?: FailedElection;
+}
+
 export class HistoryEvent {
   readonly seq: number;
   readonly step: number;
@@ -37,11 +43,11 @@ export class HistoryEvent {
   readonly regionId: number;
   /** The message that the event is about, if any. */
   readonly message: Message | null;
-  readonly context: EventContext;
+  readonly context: Context;
   #description = "";
   #describedIn: Catalog | null = null;
 
-  constructor(event: Event, context: EventContext) {
+  constructor(event: Event, context: Context) {
     this.seq = Number(event.seq);
     this.step = Number(event.step);
     this.timeMicros = Number(event.timeMicros);
@@ -83,7 +89,7 @@ const kindsThatNeedTheStore: ReadonlySet<EventKind> = new Set<EventKind>([
 const noStores: readonly number[] = [];
 
 /** What an event refers to, taken from the states before and after it. */
-export function eventContext(before: Cluster, event: Event, after: Cluster): EventContext {
+export function eventContext(before: Cluster, event: Event, after: Cluster): Context {
   let message: Message | null = null;
   const body = event.body;
   if (
@@ -110,7 +116,8 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Eve
   const config = body.case === "settingsChanged" ? before.config : null;
   const storeIds = body.case === "settingsChanged" ? before.stores.map((s) => s.id) : noStores;
   const entry = body.case === "applied" ? findAppliedEntry(before, storeId, body.value) : null;
-  return { message, store, operation, entry, peerStores: before.peerStores, config, storeIds };
+  const failedElection = findFailedElection(before, event, after, message);
+  return { message, store, operation, entry, peerStores: before.peerStores, config, storeIds, failedElection };
 }
 
 /**

@@ -1,8 +1,9 @@
 <script lang="ts">
   import { msg, t, tc } from "../../i18n";
+  import { describeFailedElection } from "../../model/election";
   import { formatSeconds } from "../../model/format";
-  import { groupsInDetail } from "../../model/history/eventFilter";
-  import { eventGroups, type EventGroup } from "../../model/history/history";
+  import { groupsInDetail, matters } from "../../model/history/eventFilter";
+  import { eventGroups, type EventGroup, type HistoryEvent } from "../../model/history/history";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { preferences } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -33,6 +34,11 @@
     faults: tc("type of events", "Faults"),
     ticks: tc("type of events", "Ticks"),
   });
+
+  function hasFailed({ event: { body } }: HistoryEvent): boolean {
+    const response = body.case === "operationEnded" ? body.value.response : undefined;
+    return Boolean(response?.header?.error ?? response?.compareFailed);
+  }
 
   function toggleGroup(group: EventGroup): void {
     const shown = new Set(groups);
@@ -122,11 +128,12 @@
   <ol role="list" aria-label={t("Events")} tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
     {#each items as event, at (event.seq)}
       {@const selected = sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq}
+      {@const failed = event.context.failedElection}
       <li
         class:selected
         class:now={found ? event.seq === newestSeq : at === 0}
         data-group={event.group}
-        class:bad={event.group === "faults" && isBadEvent(event)}
+        class:bad={(event.group === "faults" && isBadEvent(event)) || hasFailed(event)}
         aria-setsize={at === 0 || !onScreen.playing ? total : -1}
         aria-posinset={total - at}
         onmouseenter={() => sharedSelection.hover({ kind: "event", seq: event.seq })}
@@ -148,7 +155,8 @@
             {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
               <span class="region">{t("region {region}", { region: event.regionId })}</span>
             {/if}
-            {event.description}
+            {#if !failed || groups || matters(event)}{event.description}{/if}
+            {#if failed}<b class="outcome">{describeFailedElection(failed)}</b>{/if}
           </span>
         </button>
         {#if selected && onScreen.can(Capability.WATCH)}
@@ -169,6 +177,12 @@
     display: flex;
     flex-direction: column;
     min-height: 0;
+  }
+
+  .outcome {
+    display: block;
+    color: var(--candidate);
+    font-weight: inherit;
   }
 
   .head {
@@ -282,7 +296,7 @@
     color: var(--bad);
   }
 
-  li[data-group="client"] span:last-child {
+  li[data-group="client"]:not(.bad) span:last-child {
     color: var(--good);
   }
 

@@ -25,6 +25,7 @@
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import ClientFigure from "./client/ClientFigure.svelte";
   import LinkLayer from "./links/LinkLayer.svelte";
+  import VoteArrows from "./links/VoteArrows.svelte";
   import MessageLayer from "./messages/MessageLayer.svelte";
   import PartitionBoundary from "./partition/PartitionBoundary.svelte";
   import StoreCaptions from "./stores/StoreCaptions.svelte";
@@ -91,6 +92,10 @@
     /** Without these, the menus offer neither "Look inside" nor "Why?". */
     onopen?: (storeId: number) => void;
     onwhy?: (about: Selection) => void;
+    /** A caption and the logs say what the client and the values would, so these are left out, unless the logs are compacted. */
+    isBare?: boolean;
+    /** On a slide, figures are closer together, and only stores are controls. A click opens this menu, unless it answers a question. */
+    onSlide?: { menuOf(storeId: number): readonly MenuItem[]; pick(storeId: number): boolean };
   }
   let {
     cluster,
@@ -122,6 +127,8 @@
     showsDetails = true,
     onopen,
     onwhy,
+    isBare = false,
+    onSlide,
   }: Props = $props();
 
   const id = $props.id();
@@ -142,7 +149,7 @@
 
   // On a small stage the partition tool is below the stores, on a large one next to them.
   let toolHeight = $state(0);
-  const bottomHeight = $derived(small && partitioning ? toolHeight + 4 : 0);
+  const bottomHeight = $derived(small && partitioning && !onSlide ? toolHeight + 4 : 0);
 
   const stores = $derived(cluster.stores);
   const config = $derived(cluster.config);
@@ -164,11 +171,11 @@
     const storeIds = stores.map((s) => s.id);
     const peers = stores.flatMap((s) => findPeer(s, regionId) ?? []);
     const values = named.flatMap((n) => (n.kind === "value" ? [n.text] : []));
-    const keys = chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
-    const hasClient = stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
+    const keys = isBare && peers.every((p) => p.firstIndex <= 1) ? [] : chooseKeys(peers, own ?? operations.filter((o) => o.workloadClient === 0), values, showsKeys || roomHeight > Math.max(400, 65 * stores.length) ? 2 : 1);
+    const hasClient = !isBare && stores.length > 0 && (operations.length > 0 || (can(Capability.READ) && showsCommands));
     const partition = findSides(changedLinks(config?.links ?? []), storeIds);
     const voterSets = findVoterSets(cluster, regionId, partition?.sides ?? []);
-    const needs: StageNeeds = { storeIds, partition, topHeight: voterSets.length * (voterRowHeight + 1), valueLines: Math.max(1, keys.length), hasClient };
+    const needs: StageNeeds = { storeIds, partition, topHeight: voterSets.length * (voterRowHeight + 1), valueLines: Math.max(onSlide ? 0 : 1, keys.length), hasClient, isTight: onSlide !== undefined };
     return { keys, voterSets, needs: JSON.stringify(needs) };
   });
   const { keys, voterSets, needs } = $derived(contents);
@@ -226,7 +233,7 @@
     return () => clearTimeout(timer);
   });
   const tooltip = $derived.by(() => {
-    if (menu) return null;
+    if (menu || onSlide) return null;
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
@@ -320,6 +327,7 @@
         {isUp}
         {isMember}
         {isAcross}
+        passive={onSlide !== undefined}
         {curves}
         {selection}
         highlighted={hoveredMessage ? curveOf(hoveredMessage) : null}
@@ -327,6 +335,7 @@
         onmenu={openMenu}
       />
     </g>
+    <VoteArrows {cluster} {regionId} {curves} {isUp} />
 
     <StoreLayer
       {focus}
@@ -347,6 +356,7 @@
       onpoint={pointAt}
       {onhover}
       {onopen}
+      opensMenu={onSlide && ((storeId) => !onSlide.pick(storeId))}
       onmenu={openMenu}
     />
 
@@ -363,7 +373,7 @@
       />
     {/if}
   </svg>
-  <div class="messages" style:transform={zoom === 1 ? null : `scale(${zoom})`}>
+  <div class="messages" inert={onSlide !== undefined} style:transform={zoom === 1 ? null : `scale(${zoom})`}>
     <MessageLayer
       {focus}
       {cluster}
@@ -376,6 +386,7 @@
       {scale}
       {reducedMotion}
       {playing}
+      passive={onSlide !== undefined}
       {selection}
       {hovered}
       stage={element}
@@ -411,7 +422,7 @@
     {/snippet}
   </LazyComponent>
   {#if menu}
-    <Menu title={menu.title} items={[...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)]} anchor={menu.anchor} onclose={closeMenu} />
+    <Menu title={menu.title} items={onSlide && menu.of.kind === "store" ? onSlide.menuOf(menu.of.id) : [...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)]} anchor={menu.anchor} onclose={closeMenu} />
   {/if}
 </div>
 

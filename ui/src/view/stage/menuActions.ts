@@ -45,7 +45,7 @@ export function storeActions(cluster: Cluster, store: Store, regionId: number, c
   return [...processActions(store, regionId, can, nowMicros), ...faults, ...members, ...replace];
 }
 
-function processActions(store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
+export function processActions(store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
   const items: MenuAction[] = [];
   if (can(Capability.CRASH_STORES)) {
     items.push(

@@ -15,6 +15,7 @@ export interface StageNeeds {
   readonly topHeight: number;
   readonly valueLines: number;
   readonly hasClient: boolean;
+  readonly isTight?: boolean;
 }
 
 export interface StageRoom {
@@ -38,14 +39,14 @@ export interface StageGeometry extends StageNeeds {
 }
 
 export function stageGeometry(needs: StageNeeds, { sizeAt, zoomMax, small, bottomHeight }: StageRoom): StageGeometry {
-  const { storeIds, partition, topHeight, valueLines, hasClient } = needs;
+  const { storeIds, partition, topHeight, valueLines, hasClient, isTight } = needs;
   const sides = partition?.sides.map((side) => side.map((store) => storeIds.indexOf(store)));
   const top = (small ? 8 : 14) + topHeight;
   // A smaller drawing is better than stores on top of each other.
-  for (let zoom = zoomMax; ; zoom = zoom > 1 ? 1 : zoom - 0.1) {
+  for (let zoom = zoomMax; ; zoom = zoom > 1 && !isTight ? 1 : zoom - 0.1) {
     const [width, height] = sizeAt(zoom);
     const bottom = bottomHeight / zoom + (small ? 5 : 12);
-    const layout = layoutStage(storeIds.length, width, height, { bottom, top, valueLines, hasClient, sides });
+    const layout = layoutStage(storeIds.length, width, height, { bottom, top, valueLines, hasClient, sides, isTight });
     if (!layout.fits && zoom >= 0.75) continue;
     const scale = Math.min(1.5, Math.max(0.9, layout.radius / 56));
     const placements = new Map(storeIds.map((store, i) => [store, layout.placements[i]]));

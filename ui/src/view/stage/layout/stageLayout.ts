@@ -25,6 +25,8 @@ export interface StorePlacement {
 
 export interface Layout {
   readonly mode: FigureMode;
+  /** There is little room between the figures. */
+  readonly isTight: boolean;
   readonly radius: number;
   /** The radius of the ring's outer edge, where messages start and end. */
   readonly edge: number;
@@ -49,12 +51,14 @@ export interface LayoutOptions {
   /** How many lines with values are below each store. */
   readonly valueLines?: number;
   readonly hasClient?: boolean;
+  /** Large figures matter more than long links, as on a slide. */
+  readonly isTight?: boolean;
   /** The sides of a partition, as indexes of stores. */
   readonly sides?: readonly (readonly number[])[];
 }
 
 /** What all stores have in common, and the size of the block that each needs. */
-interface Figure extends Pick<Layout, "mode" | "radius" | "edge" | "valueSize" | "valueHeight"> {
+interface Figure extends Pick<Layout, "mode" | "isTight" | "radius" | "edge" | "valueSize" | "valueHeight"> {
   readonly width: number;
   readonly height: number;
   readonly above: number;
@@ -64,11 +68,10 @@ interface Figure extends Pick<Layout, "mode" | "radius" | "edge" | "valueSize" |
 
 const modes = {
   full: { radii: [96, 88, 80, 72, 66, 60, 56, 53, 50], ring: 7, above: 18, caption: 0, width: 156, valueSize: 14, valueHeight: 24 },
+  tight: { radii: [56, 50, 46, 42, 39, 36], ring: 4, above: 16, caption: 0, width: 104, valueSize: 12, valueHeight: 19 },
   medium: { radii: [44, 40, 36], ring: 7, above: 18, caption: 16, width: 128, valueSize: 13, valueHeight: 21 },
   small: { radii: [30, 27, 24, 22, 20, 18, 16], ring: 5, above: 0, caption: 15, width: 102, valueSize: 12, valueHeight: 19 },
 } as const;
-
-const modeNames = ["full", "medium", "small"] as const;
 
 const margin = 6;
 const clientRowHeight = 46;
@@ -78,9 +81,10 @@ export function layoutStage(count: number, width: number, height: number, option
   const inset = width > 600 ? 2 * margin : margin;
   const { area, client } = divideStage({ x: inset, y: top, width: width - 2 * inset, height: height - top - bottom }, hasClient);
   const radiusMax = Math.max(50, 0.078 * Math.min(width, height * 1.15));
-  const figures = modeNames.flatMap((mode) =>
+  const figuresByMode = (options.isTight ? (["tight", "small"] as const) : (["full", "medium", "small"] as const)).map((mode) =>
     modes[mode].radii.filter((radius) => radius <= radiusMax).map((radius) => figureOf(mode, radius, valueLines)),
   );
+  const figures = figuresByMode.flat();
   const layoutOf = (figure: Figure, points: readonly Point[], more: Partial<Layout> = {}): Layout => {
     return { ...figure, placements: points.map((p) => placeBlock(p, figure)), cells: [], boundaries: [], client, fits: true, ...more };
   };
@@ -89,29 +93,32 @@ export function layoutStage(count: number, width: number, height: number, option
     const homes = spread(count, 1, 1, 2);
     // The boundary runs towards the client, whose line then does not cross it.
     const inColumns = client ? !client.beside : area.width > area.height;
-    for (const mode of modeNames) {
+    for (const alike of figuresByMode) {
       for (const direction of [inColumns, !inColumns]) {
-        for (const figure of figures.filter((f) => f.mode === mode)) {
+        for (const figure of alike) {
           const separated = separate(sides, homes, area, figure, direction);
           if (separated) return layoutOf(figure, separated.points, separated.division);
         }
       }
     }
   }
-  for (const figure of figures) {
-    const points = arrange(count, area, figure, shapes);
+  // On a slide, a ring of slightly smaller figures is clearer than rows, in which links have to bend.
+  const inRings = options.isTight ? figuresByMode[0].map((figure) => ({ figure, among: shapes.slice(0, -2) })) : [];
+  for (const { figure, among } of [...inRings, ...figures.map((figure) => ({ figure, among: shapes }))]) {
+    const points = arrange(count, area, figure, among);
     if (points) return layoutOf(figure, points);
   }
   const smallest = figures[figures.length - 1];
   return layoutOf(smallest, pointsIn(area, count, smallest, grid(Math.ceil(Math.sqrt(count)))), { fits: false });
 }
 
-function figureOf(mode: FigureMode, radius: number, valueLines: number): Figure {
-  const { ring, above, caption, width, valueSize, valueHeight } = modes[mode];
+function figureOf(name: keyof typeof modes, radius: number, valueLines: number): Figure {
+  const { ring, above, caption, width, valueSize, valueHeight } = modes[name];
+  const [mode, isTight] = [name === "tight" ? "full" : name, name === "tight" || name === "small"] as const;
   const edge = radius + ring;
   const valuesHeight = valueHeight * valueLines;
-  const height = above + 2 * edge + caption + (mode === "full" ? 5 : 2) + valuesHeight;
-  return { mode, radius, edge, valueSize, valueHeight, above, caption, valuesHeight, width: Math.max(2 * edge, width), height };
+  const height = above + 2 * edge + caption + (name === "full" ? 5 : 2) + valuesHeight;
+  return { mode, isTight, radius, edge, valueSize, valueHeight, above, caption, valuesHeight, width: Math.max(2 * edge, width), height };
 }
 
 /** The client is beside the stores if that leaves them about a square, and otherwise below them. */
@@ -196,9 +203,9 @@ function arrange(count: number, box: Box, figure: Figure, among: readonly Shape[
 }
 
 /** Reports whether no blocks overlap and every link is long enough to see a message on it. */
-function hasRoom(points: readonly Point[], { mode, radius, width, height }: Figure): boolean {
-  const pad = mode === "small" ? 2 : 8;
-  const distanceMin = 2 * radius + (mode === "small" ? 34 : radius * 1.6);
+function hasRoom(points: readonly Point[], { isTight, radius, width, height }: Figure): boolean {
+  const pad = isTight ? 2 : 8;
+  const distanceMin = 2 * radius + (isTight ? 34 : radius * 1.6);
   return points.every((p, i) =>
     points
       .slice(i + 1)
@@ -224,7 +231,7 @@ function separate(
   figure: Figure,
   inColumns: boolean,
 ): { points: Point[]; division: Division } | null {
-  const gap = figure.mode === "small" ? 7 : 20;
+  const gap = figure.isTight ? 7 : 20;
   const home = (side: readonly number[]): number => side.reduce((sum, i) => sum + (inColumns ? homes[i].x : homes[i].y), 0) / side.length;
   const ordered = sides.toSorted((a, b) => Math.round(100 * (home(a) - home(b))) || a[0] - b[0]);
   for (const share of shares) {

@@ -23,6 +23,8 @@
     isMember: ReadonlySet<number>;
     /** Reports whether a boundary runs between two stores. It shows what is cut there, so their link only appears when it is selected or has the focus. */
     isAcross: (a: number, b: number) => boolean;
+    /** The links are no controls. */
+    passive: boolean;
     curves: LinkCurves;
     selection: Selection;
     /** The path of the message under the pointer. */
@@ -31,7 +33,7 @@
     /** It also selects the link. */
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
-  let { links, config, layout, scale, isUp, isMember, isAcross, curves, selection, highlighted, onpoint, onmenu }: Props = $props();
+  let { links, config, layout, scale, isUp, isMember, isAcross, passive, curves, selection, highlighted, onpoint, onmenu }: Props = $props();
 
   /** Where marks must not be placed. */
   const avoid = $derived(layout.placements.flatMap((p) => [p.circle, p.values, ...(p.caption ? [p.caption] : [])]));
@@ -91,7 +93,7 @@
   {/if}
 {/snippet}
 
-<g class="links" class:many={layout.placements.length > 6} role="group" aria-label={t("Links")} bind:this={group}>
+<g class="links" class:many={layout.placements.length > 6} style:pointer-events={passive ? "none" : null} role="group" aria-label={t("Links")} bind:this={group}>
   {#each links as link (link.key)}
     {@const { a, b, centre } = link}
     {@const appearance = linkAppearance(config, a, b)}
@@ -103,17 +105,14 @@
       class:outside={!isMember.has(a) || !isMember.has(b)}
       class:across={isAcross(a, b)}
       class:selected
-      role="button"
-      tabindex={link.key === tabbable ? 0 : -1}
+      {...passive ? { role: "img" } : { role: "button", tabindex: link.key === tabbable ? 0 : -1, "aria-pressed": selected, "aria-haspopup": "menu" }}
       aria-label={appearance.label}
-      aria-pressed={selected}
-      aria-haspopup="menu"
       data-link="{a}-{b}"
       onclick={(event) => handlers.onmenu(event.clientX, event.clientY)}
       onkeydown={(event) => figureKey(event, handlers)}
       {@attach figureEvents(handlers)}
     >
-      <path class="hit" d={curvePath(subcurve(centre, 0.04, 0.96))} />
+      {#if !passive}<path class="hit" d={curvePath(subcurve(centre, 0.04, 0.96))} />{/if}
       <path class="pointed" d={curvePath(centre)} />
       {#if appearance.healthy}
         <path class="line" d={curvePath(centre)} />

@@ -29,6 +29,7 @@
     reducedMotion: boolean;
     /** Whether Tab reaches this message; arrow keys move from there. */
     tabbable: boolean;
+    passive: boolean;
     onselect: () => void;
   }
   let {
@@ -43,6 +44,7 @@
     faded,
     reducedMotion,
     tabbable,
+    passive,
     ...handlers
   }: Props = $props();
 
@@ -104,6 +106,7 @@
   }
 </script>
 
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (it is a button whenever it has a tabindex) -->
 <div
   class="message tint-{shape.colour}"
   class:hollow={shape.hollow}
@@ -111,8 +114,8 @@
   class:highlighted
   class:faded
   class:selected
-  role="button"
-  tabindex={tabbable ? 0 : -1}
+  role={passive ? "img" : "button"}
+  tabindex={passive ? undefined : tabbable ? 0 : -1}
   aria-label={label}
   aria-pressed={selected}
   aria-haspopup="menu"

@@ -29,6 +29,8 @@
     scale: number;
     reducedMotion: boolean;
     playing: boolean;
+    /** The messages are no controls. */
+    passive: boolean;
     selection: Selection;
     hovered: Selection;
     /** Receives the focus when no message is left. */
@@ -49,6 +51,7 @@
     scale,
     reducedMotion,
     playing,
+    passive,
     selection,
     hovered,
     stage,
@@ -183,6 +186,7 @@
       selected={selection.kind === "message" && selection.id === message.id}
       highlighted={isLit || (hovered.kind === "none" && selection.kind === "entry" && isMessageAbout(message, selection))}
       faded={(fading && !isLit) || focus.dimsMessage(message.id)}
+      {passive}
       tabbable={message.id === tabbable}
       onselect={() => onselect(of)}
       onpoint={(inside) => onpoint(of, inside)}

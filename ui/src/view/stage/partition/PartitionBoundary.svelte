@@ -18,7 +18,7 @@
   const { partition, placements, layout }: Props = $props();
 
   const { sides, oneWay } = $derived(partition);
-  const pad = $derived(layout.mode === "small" ? 1 : 6);
+  const pad = $derived(layout.isTight ? 1 : 6);
 
   function groundOf(side: readonly number[]): Box {
     const blocks = side.flatMap((id) => placements.get(id)?.block ?? []);

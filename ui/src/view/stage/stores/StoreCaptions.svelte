@@ -3,6 +3,7 @@
   in front of links and messages, which would make it unreadable. Screen readers get it from StoreLayer.
 -->
 <script lang="ts">
+  import { shownVote } from "../../../model/election";
   import { findPeer, findSnapshotTo } from "../../../model/regions";
   import type { Selection } from "../../../model/selection";
   import type { Cluster, KeyRecord } from "../../../model/state";
@@ -35,7 +36,7 @@
       const placement = layout.placements[i];
       if (!placement) return [];
       const peer = findPeer(store, regionId);
-      const appearance = storeAppearance(store, peer, regionId, findSnapshotTo(cluster, regionId, store.id));
+      const appearance = storeAppearance(store, peer, regionId, findSnapshotTo(cluster, regionId, store.id), shownVote(cluster, peer));
       return [{ store, peer, placement, appearance }];
     }),
   );
@@ -47,13 +48,13 @@
     {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
     <g {@attach slideTo(placement.x, placement.y)}>
       {#if placement.caption}
-        <text class:dimmed class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.block.width + 4)}
+        <text class:dimmed class:vote={layout.mode === "small" && appearance.votedFor > 0} class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.block.width + 4)}
           >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text
         >
       {/if}
       {#if placement.above}
         {@const above = linesAbove(store, appearance, nowMicros, owners?.get(store.id)).join(" · ")}
-        <text class:dimmed class="above" {...centerInside(placement.x, canvasTheme.measure(above, 13), width)} y={placement.y - layout.edge - 4}>{above}</text>
+        <text class:dimmed class="above" class:vote={appearance.votedFor > 0 || appearance.isCandidate} {...centerInside(placement.x, canvasTheme.measure(above, 13), width)} y={placement.y - layout.edge - 4}>{above}</text>
       {/if}
       {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
       {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
@@ -76,6 +77,9 @@
     fill: var(--text);
     font-size: 13px;
     font-weight: 400;
+  }
+  .vote {
+    fill: var(--vote);
   }
   .note {
     fill: var(--focus);

@@ -18,9 +18,11 @@
   const idSize = $derived(Math.min(mode === "full" ? r * 0.42 : mode === "medium" ? 17 : r >= 22 ? 15 : 13, (r * 2.6) / name.length));
   const wordSize = $derived(mode === "full" ? Math.max(12, r * 0.24) : 12);
   // The crown and the vote marks share a place at the top of the circle.
-  const crownY = $derived(mode === "full" ? -r * 0.53 : -r * 0.52);
+  const crownY = $derived(mode === "full" ? -Math.max(r * 0.53, 25.5) : -r * 0.52);
   const crownSize = $derived(mode === "full" ? r * 0.17 : Math.max(5, r * 0.19));
-  const idY = $derived(mode === "full" ? r * 0.02 : mode === "medium" ? 3 : idSize * 0.36);
+  /** Words cannot become smaller, so they begin higher in a smaller circle. */
+  const lift = $derived(mode === "full" ? Math.max(0, 50 - r) * 0.4 : 0);
+  const idY = $derived(mode === "full" ? r * 0.02 - lift : mode === "medium" ? 3 : idSize * 0.36);
   const badge = $derived(appearance.role === "leader" || appearance.isCandidate);
 </script>
 
@@ -47,9 +49,9 @@
   {#if mode === "full" && appearance.lines}
     {#each appearance.lines as text, at (at)}{@render line("role-text", text, r * 0.3 + 15 * at, 12)}{/each}
   {:else if mode === "full"}
-    {@render line("role-text", appearance.roleText, r * 0.3, wordSize)}
+    {@render line("role-text", appearance.roleText, r * 0.3 - lift * 0.3, wordSize)}
     {#if appearance.term !== null}
-      {@render line("term", t("term {term}", { term: appearance.term }), r * 0.3 + wordSize * 1.32, wordSize)}
+      {@render line("term", t("term {term}", { term: appearance.term }), r * 0.3 + wordSize * 1.32 - lift * 0.6, wordSize)}
     {/if}
   {:else if mode === "medium" && appearance.term !== null}
     {@render line("term", appearance.term < 1000 ? t("term {term}", { term: appearance.term }) : String(appearance.term), 19, 12)}

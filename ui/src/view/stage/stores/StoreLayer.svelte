@@ -6,6 +6,7 @@
   import { t } from "../../../i18n";
   import { skewMicros } from "../../../model/clock";
   import { describeClock, describeStore, shortStoreName, storeName } from "../../../model/describe";
+  import { shownVote } from "../../../model/election";
   import { joinFacts } from "../../../model/format";
   import { findPeer, findSnapshotTo } from "../../../model/regions";
   import { noSelection, type Selection } from "../../../model/selection";
@@ -46,6 +47,8 @@
     onhover: (what: Selection) => void;
     /** None if stores cannot be opened here. */
     onopen?: (storeId: number) => void;
+    /** Reports whether a click opens the menu, and does not select the store. */
+    opensMenu?: (storeId: number) => boolean;
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
   let {
@@ -67,6 +70,7 @@
     onpoint,
     onhover,
     onopen,
+    opensMenu,
     onmenu,
   }: Props = $props();
 
@@ -121,7 +125,7 @@
   {#if placement}
     {@const storeId = store.id}
     {@const snapshot = findSnapshotTo(cluster, regionId, storeId)}
-    {@const appearance = storeAppearance(store, peer, regionId, snapshot)}
+    {@const appearance = storeAppearance(store, peer, regionId, snapshot, shownVote(cluster, peer))}
     {@const role = appearance.role}
     {@const selected = selection.kind === "store" && selection.id === storeId}
     {@const clockDirection = Math.sign(store.clock.ratePpm - 1_000_000 || skewMicros(store.clock, nowMicros))}
@@ -139,7 +143,7 @@
         aria-haspopup="menu"
         data-store-id={storeId}
         transform="translate({placement.x} {placement.y})"
-        onclick={() => onselect({ kind: "store", id: storeId })}
+        onclick={() => (opensMenu?.(storeId) ? handlers.onmenu(-1, -1) : onselect({ kind: "store", id: storeId }))}
         ondblclick={() => onopen?.(storeId)}
         onkeydown={(event) => figureKey(event, handlers)}
         {@attach figureEvents(handlers)}

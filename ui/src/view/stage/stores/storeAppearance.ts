@@ -1,7 +1,7 @@
 /** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
 import { t, tc } from "../../../i18n";
 import { formatClockRate } from "../../../model/clock";
-import { describeClock, roleLabel, displayRoleLabel, storeName } from "../../../model/describe";
+import { describeClock, roleLabel, displayRoleLabel, shortStoreName, storeName } from "../../../model/describe";
 import { joinFacts } from "../../../model/format";
 import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/members";
 import type { Peer, SnapshotTransfer, Store } from "../../../model/state";
@@ -22,6 +22,8 @@ export interface StoreAppearance {
   /** The votes that it needs and has; 0 in a joint configuration. */
   readonly quorum: number;
   readonly votes: number;
+  /** The store that it has chosen, for as long as that matters; otherwise 0. */
+  readonly votedFor: number;
   /** The lines above the circle: votes, transfer and snapshot. */
   readonly above: readonly string[];
   /** The elapsed part of the election timer, from 0 to 1. */
@@ -35,6 +37,7 @@ export function storeAppearance(
   peer: Peer | undefined,
   regionId: number,
   snapshot: SnapshotTransfer | undefined,
+  votedFor = 0,
 ): StoreAppearance {
   const role = displayRole(store, peer);
   const isCandidate = role === "candidate" || role === "pre-candidate";
@@ -50,7 +53,9 @@ export function storeAppearance(
     isCandidate,
     quorum: only?.needed ?? 0,
     votes: only?.got.length ?? 0,
+    votedFor,
     above: [
+      ...(votedFor > 0 ? [t("voted {store}", { store: shortStoreName(votedFor) })] : []),
       ...(isCandidate ? [only ? describeVotes(halves, role === "pre-candidate") : joinFacts(halves.map(describeHalf))] : []),
       ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
@@ -66,10 +71,10 @@ export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros:
   return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...clock, ...appearance.above];
 }
 
-/** A small figure has only one line. A candidate's votes take the place of its role, and a wrong clock that of its term. */
+/** A small figure has only one line. Votes take the place of its role, and a wrong clock that of its term. */
 export function smallCaption(store: Store, appearance: StoreAppearance): readonly [caption: string, detail: string] {
   const { role, roleTextShort, term, quorum, snapshotFraction } = appearance;
-  const caption = appearance.isCandidate && quorum > 0 && !store.paused ? appearance.above[0] : roleTextShort;
+  const caption = (appearance.votedFor > 0 || (appearance.isCandidate && quorum > 0)) && !store.paused ? appearance.above[0] : roleTextShort;
   if (snapshotFraction !== null || (role === "pre-candidate" && caption !== roleTextShort)) return [caption, ""];
   if (store.clock.ratePpm !== 1_000_000) return [caption, formatClockRate(store.clock.ratePpm)];
   return [caption, term === null ? "" : `t${term}`];
