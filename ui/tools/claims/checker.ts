@@ -21,6 +21,7 @@ import { eventContext, HistoryEvent } from "../../src/model/history/historyEvent
 import { applyEvent, clusterFromKeyframe } from "../../src/model/reducer/clusterReducer";
 import { isInteresting } from "../../src/model/history/interestingEvents";
 import { votersAll } from "../../src/model/members";
+import { eventsOfHistory, MomentReader } from "../../src/model/moments/moments";
 import { findEntry, findPeer, listRegions } from "../../src/model/regions";
 import type { Selection } from "../../src/model/selection";
 import { noCluster, type Cluster, type Peer } from "../../src/model/state";
@@ -30,6 +31,7 @@ import { questionsAbout } from "../../src/model/why/questions";
 import type { Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { describeCrashLoss } from "../../src/view/stage/menuActions";
 import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
+import { CaptionContext, captionForms, compareElections, compareVotes } from "./captionClaims";
 import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
 import { eventForms } from "./eventClaims";
@@ -45,11 +47,12 @@ import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
 import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
 
-const allForms = { events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
+const allForms = { captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
 
 /** Entries around these are explained on every store. */
 const entriesExplained = 2;
 const eventsPerQuestion = 60;
+const eventsWithEveryEntry = 400;
 
 export class Checker {
   /** How often each form occurred, by subject. */
@@ -81,6 +84,8 @@ export class Checker {
     this.#checkEntries();
     this.#checkAnswers(frame.events);
     this.#checkQuorums();
+    compareVotes(this.#cluster, truth, this.#noteOn("votes"));
+    if (frame.events.length > 0) this.#checkCaptions(Number(frame.events[0].seq));
     const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
     if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
     for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view)], regionForms, truth);
@@ -166,6 +171,22 @@ export class Checker {
       const what = `message ${message.id}`;
       this.#checkSentences("messages", what, [messageDetail(shown)], contentForms, { truth, message });
       this.#checkSentences("messages", what, [messageStatus(this.#cluster, shown, truth.now.timeMicros)], fateForms, { truth, message });
+    }
+  }
+
+  /** Of the moments from an event on. */
+  #checkCaptions(from: number): void {
+    compareElections(this.#log, from, this.#noteOn("votes"));
+    const [events, regions] = [eventsOfHistory(this.#history), listRegions(this.#cluster)];
+    // These runs have busy clients. The captions of single entries are checked for their newest events.
+    for (const [at, { id: regionId }] of [...regions.slice(0, 1), ...regions.slice(-1)].entries()) {
+      const first = at === 0 ? from : Math.max(from, events.lastSeq - eventsWithEveryEntry);
+      const { moments } = new MomentReader(events, first, { regionId, opened: 0, everyEntry: at > 0 }).readThrough(events, events.lastSeq);
+      for (const { seq, end, sentences } of moments.filter((moment) => moment.seq >= first)) {
+        const context = new CaptionContext(this.#log, regionId, end);
+        const own = sentences.flatMap((said) => (context.isListed(said) ? [] : said.split(/(?<=\.) (?=S\d|So |It |Nobody|That is)/)));
+        this.#checkSentences("captions", `event ${seq} in region ${regionId}`, own, captionForms, context);
+      }
     }
   }
 

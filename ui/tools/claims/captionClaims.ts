@@ -1,0 +1,420 @@
+/** The captions of Present, the votes on the stage, and the elections that the page says have no winner. */
+import { shownVote } from "../../src/model/election";
+import { cutText, formatBytes, toSentence } from "../../src/model/format";
+import type { HistoryEvent } from "../../src/model/history/history";
+import { linkState } from "../../src/model/linkState";
+import { hasQuorum, isJoint, majorities, quorum, voters } from "../../src/model/members";
+import { momentMicrosMax } from "../../src/model/moments/moments";
+import { findEntry, findPeerOn, listPeers } from "../../src/model/regions";
+import type { Cluster, Peer } from "../../src/model/state";
+import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
+import { parseStores, wrong, type Form } from "./forms";
+import type { Truth } from "./situation";
+import type { Note } from "./stateClaims";
+import type { Moment as Logged } from "./whyClaims";
+
+/** An event, and what it has done to its store's peer. */
+interface Happening {
+  readonly event: HistoryEvent;
+  readonly before: Cluster;
+  readonly after: Cluster;
+  readonly was: Peer | undefined;
+  readonly is: Peer | undefined;
+}
+
+/** What has really happened by the end of a moment. */
+export class CaptionContext {
+  readonly regionId: number;
+  readonly end: Cluster;
+  readonly #log: readonly Logged[];
+  /** The first store and the entry that an earlier sentence of the caption has named. */
+  named = { storeId: 0, index: 0, term: 0 };
+
+  constructor(log: readonly Logged[], regionId: number, end: Cluster) {
+    this.#log = log.slice(0, end.seq + 1 - log[0].event.seq);
+    this.regionId = regionId;
+    this.end = end;
+  }
+
+  /** Reports whether something has happened within the moment, or within a longer time. */
+  has(test: (happening: Happening) => unknown, micros = momentMicrosMax): boolean {
+    for (let at = this.#log.length - 1; at >= 0 && this.end.timeMicros - this.#log[at].event.timeMicros <= micros; at--) {
+      const { event, before } = this.#log[at];
+      const after = this.#log[at + 1]?.before ?? this.end;
+      const [was, is] = [before, after].map((cluster) => this.peer(event.storeId, cluster));
+      if ([0, this.regionId].includes(event.regionId) && test({ event, before, after, was, is })) return true;
+    }
+    return false;
+  }
+
+  peer(store: number | string, cluster = this.end): Peer | undefined {
+    return findPeerOn(cluster, typeof store === "string" ? id(store) : store, this.regionId);
+  }
+
+  /** Reports whether a sentence is that of the list of events, which has claims of its own. */
+  isListed(sentence: string): boolean {
+    return this.has(({ event }) => toSentence(cutText(event.description, 200)) === sentence);
+  }
+
+  disks(index: number, term: number | undefined, cluster = this.end): number[] {
+    return listPeers(cluster, this.regionId).flatMap((p) =>
+      p.syncedIndex >= index && findEntry(p, index)?.term === term ? p.storeId : [],
+    );
+  }
+}
+
+type Claim = Form<CaptionContext>;
+type Test = (happening: Happening & { was: Peer; is: Peer }, args: readonly string[], context: CaptionContext) => unknown;
+
+const id = (store: string): number => parseStores(store)[0];
+const count = (word: string): number => "one two three four five six seven eight nine".split(" ").indexOf(word) + 1;
+const lastTerm = (peer: Peer): number => peer.entries.at(-1)?.term ?? 0;
+const isBehind = (a: Peer, b: Peer): boolean => (lastTerm(a) - lastTerm(b) || a.lastIndex - b.lastIndex) < 0;
+
+/** "[a|b]" gives a singular and a plural form. */
+function forms(text: string, holds: (args: readonly string[], context: CaptionContext) => unknown): Claim[] {
+  const texts = new Set(["$1", "$2"].map((which) => text.replace(/\[([^|]*)\|([^\]]*)\]/g, which)));
+  return [...texts].map((form) => ({ form, check: (args, context) => wrong(Boolean(holds(args, context)), "that has not happened") }));
+}
+
+/** Each store in the first placeholder has had an event of a kind that passes the test. */
+function each(text: string, kind: HistoryEvent["kind"], test: Test = () => true, micros?: number): Claim[] {
+  return forms(text, ([stores, ...args], context) =>
+    parseStores(stores).every((store) =>
+      context.has((h) => h.event.storeId === store && h.event.kind === kind && test(h as never, args, context), micros),
+    ),
+  );
+}
+
+/** Reports whether a log has the entry that is named as "3" or "3 (Oslo)", and remembers it for the next sentence. */
+function hasNamed(peer: Peer | undefined, name: string, context: CaptionContext): boolean {
+  const entry = findEntry(peer, parseInt(name));
+  const content = /\((.*?)…?\)$/s.exec(name)?.[1] ?? "";
+  if (entry) context.named = { storeId: peer!.storeId, index: entry.index, term: entry.term };
+  return entry !== undefined && [entry.description, entry.puts?.[0].value].some((text) => text?.startsWith(content));
+}
+
+const stands: Test = ({ is }, [term]) => is.role === Role.CANDIDATE && is.term === Number(term);
+const leads: Test = ({ is, was }, args) => is.role === Role.LEADER && was.role !== Role.LEADER && is.term === Number(args.at(-1));
+const stepsDown: Test = ({ is, was }) => was.role === Role.LEADER && is.role !== Role.LEADER;
+const timedOut: Test = ({ event }, _, c) =>
+  c.has(({ event: e }) => e.step === event.step && e.storeId === event.storeId && /ticked|timedOut/.test(e.kind));
+const votes: Test = ({ is, was }, [candidate]) => is.vote === id(candidate) && (was.vote !== is.vote || was.term < is.term);
+const all =
+  (...tests: Test[]): Test =>
+  (...given) =>
+    tests.every((test) => test(...given));
+
+/** The stores whose votes have been delivered to a candidate, or that it had when the viewer joined. */
+function received(peer: Peer, context: CaptionContext): number[] {
+  const sawAll = context.has(({ event, was }) => event.storeId === peer.storeId && was && was.term < peer.term, Infinity);
+  const hasSent = (from: number): boolean =>
+    context.has(
+      ({ event: { kind, message: m } }) =>
+        kind === "messageDelivered" &&
+        m?.type === MessageType.VOTE_RESPONSE &&
+        !m.reject &&
+        m.from === from &&
+        m.to === peer.storeId &&
+        m.term === peer.term,
+      Infinity,
+    );
+  return voters(peer.region).filter((voter) => voter === peer.storeId || (sawAll ? hasSent(voter) : peer.votes.includes(voter)));
+}
+
+/** Each of the stores was a candidate that passes the test when an election was said to have failed. */
+const failed =
+  (test: (peer: Peer, args: readonly string[], context: CaptionContext) => boolean) =>
+  ([stores, ...args]: readonly string[], c: CaptionContext): boolean =>
+    c.has(
+      ({ event, after }) =>
+        event.context.failedElection &&
+        parseStores(stores).every((store) => c.peer(store, after)?.role === Role.CANDIDATE && test(c.peer(store, after)!, args, c)),
+    );
+const tally = failed(
+  (peer, [got, needed], c) => received(peer, c).length === count(got) && quorum(voters(peer.region).length) === count(needed),
+);
+const leaderless = ([term]: readonly string[], c: CaptionContext): boolean =>
+  !c.has(({ is }) => is?.role === Role.LEADER && is.term === Number(term), Infinity);
+
+const electionForms = [
+  each(
+    "{stores} time[s|] out, and first ask[s|] whether [it|they] could win an election.",
+    "roleChanged",
+    all(timedOut, ({ is }) => is.role === Role.PRE_CANDIDATE),
+  ),
+  each("{stores} ask[s|] whether [it|they] could win an election.", "roleChanged", ({ is }) => is.role === Role.PRE_CANDIDATE),
+  each("{stores} ask[s|] for votes in term {n}.", "roleChanged", stands),
+  each(
+    "{stores} ask[s|] for votes in term {n}, too late: a majority has already voted for {store} in that term.",
+    "roleChanged",
+    all(stands, ({ is, after }, [, winner]) =>
+      hasQuorum(
+        majorities(
+          is.region,
+          listPeers(after, is.regionId).flatMap((p) => (p.term === is.term && p.vote === id(winner) ? p.storeId : [])),
+        ),
+      ),
+    ),
+  ),
+  each(
+    "A majority would vote for {stores}, so [it starts|they start] term {n} and ask[s|] for real votes.",
+    "roleChanged",
+    all(stands, ({ was }) => was.role === Role.PRE_CANDIDATE),
+  ),
+  each("{store}'s election timer runs out, so it starts term {n} and asks for votes.", "roleChanged", all(stands, timedOut)),
+  each(
+    "Election timers are random, and {store}'s runs out first: it starts term {n} and asks for votes.",
+    "roleChanged",
+    all(stands, timedOut),
+  ),
+  each("The election timers of {stores} run out together, so they each ask for votes in term {n}.", "roleChanged", all(stands, timedOut)),
+  each(
+    "{stores} [has a newer log|have newer logs] than {store}, and refuse[s|].",
+    "roleChanged",
+    ({ is, after }, [asker], c) => is.vote !== id(asker) && isBehind(c.peer(asker, after)!, is),
+  ),
+  each(
+    "{stores} hear[s|] that {store} leads term {n}, and follow[s|] it.",
+    "roleChanged",
+    ({ is }, [leader, term]) => is.leader === id(leader) && is.term === Number(term),
+  ),
+  each(
+    "{stores} hear[s|] from {store} first, and vote[s|] for it.",
+    "roleChanged",
+    all(votes, ({ is, was }) => was.term < is.term),
+  ),
+  each(
+    "{stores} vote[s|] for {store}, whose last entry (term {n}) is newer than [its own|theirs].",
+    "roleChanged",
+    all(votes, ({ is, after }, [chosen, term], c) => lastTerm(c.peer(chosen, after)!) === Number(term) && lastTerm(is) < Number(term)),
+  ),
+  each(
+    "{stores} vote[s|] for {store}: [it has|they have] not voted in term {n} yet, and {store}'s log is not behind.",
+    "roleChanged",
+    all(votes, ({ is, after }, [chosen, term], c) => is.term === Number(term) && !isBehind(c.peer(chosen, after)!, is)),
+  ),
+  each(
+    "{stores} vote[s|] for {store} in term {n}.",
+    "roleChanged",
+    all(votes, ({ is }, [, term]) => is.term === Number(term)),
+  ),
+  each("{store} now leads term {n}.", "roleChanged", leads),
+  each(
+    "{store} has received {…} of {…} votes, a majority, so it leads term {n}.",
+    "roleChanged",
+    all(
+      leads,
+      ({ is }, [got, total], c) =>
+        received(is, c).length >= count(got) && voters(is.region).length === count(total) && 2 * count(got) > count(total),
+    ),
+  ),
+  each(
+    "{store} has a majority of both the old and the new voters, so it leads term {n}.",
+    "roleChanged",
+    all(leads, ({ is }) => isJoint(is.region)),
+  ),
+  forms("{stores} [has|have] not heard of it, and still [leads an older term|lead older terms].", ([stores], c) =>
+    parseStores(stores).every((store) => c.peer(store)?.role === Role.LEADER),
+  ),
+  each(
+    "{store} hears of term {n}, which is higher than its own, so it steps down.",
+    "roleChanged",
+    all(stepsDown, ({ is, was }, [term]) => is.term === Number(term) && was.term < is.term),
+  ),
+  each(
+    "{store} has not heard from a majority for too long, so it steps down.",
+    "roleChanged",
+    all(stepsDown, timedOut, ({ before }) => before.config?.raft?.checkQuorum),
+  ),
+  each(
+    "{store} hears that it could not win, so it starts no election.",
+    "roleChanged",
+    ({ is, was }) => was.role === Role.PRE_CANDIDATE && is.role === Role.FOLLOWER,
+  ),
+  each("{store} steps down.", "roleChanged", stepsDown),
+  forms("{store} has {…} vote[|s], and needs {…}.", tally),
+  forms("{stores} have {…} vote[|s] each, and need {…}.", tally),
+  forms(
+    "{stores} [has|each have] too few votes.",
+    failed(({ region, votes }) => !hasQuorum(majorities(region, votes))),
+  ),
+  forms("[Nobody leads term {n}|No candidate is left in term {n}, and nobody leads it].", leaderless),
+];
+
+const isCommitted = (c: CaptionContext): boolean =>
+  c.has(
+    ({
+      event: {
+        event: { body },
+      },
+    }) => body.case === "applied" && Number(body.value.index) === c.named.index && Number(body.value.term) === c.named.term,
+    Infinity,
+  );
+const commits = (entry: string, store: string, c: CaptionContext, needsMajority: boolean): boolean =>
+  c.has(
+    ({ event, is, after }) =>
+      event.kind === "committed" &&
+      event.storeId === id(store) &&
+      is?.role === Role.LEADER &&
+      is.commit === parseInt(entry) &&
+      hasNamed(is, entry, c) &&
+      (!needsMajority || hasQuorum(majorities(is.region, c.disks(is.commit, c.named.term, after)))),
+    Infinity,
+  );
+/** The voters are those that any store counts. */
+const isOn = ([disks, total]: readonly string[], c: CaptionContext): boolean =>
+  listPeers(c.end, c.regionId).some(
+    ({ region }) =>
+      voters(region).length === count(total) &&
+      c.disks(c.named.index, c.named.term).filter((store) => voters(region).includes(store)).length === count(disks),
+  );
+const ended = (c: CaptionContext, test: (sentence: string) => boolean): boolean =>
+  c.has(({ event }) => event.kind === "operationEnded" && event.group === "client" && test(event.description));
+const uncut = (text: string): string => text.replace(/…$/, "");
+const isAnswer = ([command, answer]: readonly string[], c: CaptionContext): boolean =>
+  ended(c, (said) => said.includes(uncut(command)) && said.includes(uncut(answer.slice(0, -1))));
+
+const replicationForms = [
+  each(
+    "{store} begins its term with an empty entry.",
+    "writeStarted",
+    ({ is, was }) => is.role === Role.LEADER && lastTerm(was) < is.term && lastTerm(is) === is.term,
+  ),
+  each(
+    "{store} leads, so it adds entr[y|ies] {…} to its log.",
+    "writeStarted",
+    ({ is, was }, [name]) => is.role === Role.LEADER && was.lastIndex < parseInt(name) && is.lastIndex >= parseInt(name),
+  ),
+  each(
+    "{stores} cop[ies|y] entry {…} from the leader.",
+    "synced",
+    ({ is }, [name], c) => hasNamed(is, name, c) && is.syncedIndex >= parseInt(name),
+  ),
+  forms(
+    "It is on {…} of {…} disks, and needs {…}.",
+    (args, c) => isOn(args, c) && count(args[2]) === quorum(count(args[1])) && count(args[0]) < count(args[2]),
+  ),
+  forms(
+    "It is on {…} of {…} disks, but from an older term, so that does not commit it.",
+    (args, c) => isOn(args, c) && c.named.term < c.peer(c.named.storeId)!.term,
+  ),
+  forms(
+    "It is on {…} of {…} disks, and the leader waits to hear so.",
+    (args, c) =>
+      isOn(args, c) &&
+      2 * count(args[0]) > count(args[1]) &&
+      listPeers(c.end, c.regionId).some((p) => p.role === Role.LEADER && p.commit < c.named.index),
+  ),
+  each(
+    "{stores} lose[s|] entry {…}: where logs differ, the leader's wins.",
+    "writeStarted",
+    ({ is, was }, [name], c) => hasNamed(was, name, c) && findEntry(is, c.named.index)?.term !== c.named.term,
+    Infinity,
+  ),
+  forms("It was committed, so this must never happen.", (_, c) => isCommitted(c)),
+  forms("It was never committed.", (_, c) => !isCommitted(c)),
+  each(
+    "{stores} hear[s|] from the leader that entry {…} is committed, and appl[ies|y] it.",
+    "applied",
+    ({ is }, [name], c) => hasNamed(is, name, c) && is.applied >= parseInt(name),
+  ),
+  forms("{store} commits entry {…}.", ([store, entry], c) => commits(entry, store, c, false)),
+  forms("A majority has entry {…} on disk, so {store} commits it.", ([entry, store], c) => commits(entry, store, c, true)),
+  forms(
+    "A majority has entry {…}, which is from {store}'s own term.",
+    ([entry, store], c) =>
+      commits(entry, store, c, true) &&
+      c.has(({ is }) => is?.storeId === id(store) && is.role === Role.LEADER && is.term === c.named.term, Infinity),
+  ),
+  forms("So {store} commits it, and all entries before it.", ([store], c) => c.peer(store)!.commit >= c.named.index),
+  each(
+    "{stores} drop[s|] the entries up to {n}, and keep[s|] only their result.",
+    "logCompacted",
+    ({ is }, [index]) => is.firstIndex === Number(index) + 1,
+  ),
+  forms("{store} cannot catch up from {store}'s log, so {store} sends it a snapshot.", ([to, from], c) =>
+    c.has(({ after }) => after.stores.some((s) => s.snapshots.some((sent) => sent.from === id(from) && sent.to === id(to)))),
+  ),
+  each(
+    "{store} takes the snapshot, and now has the result of all entries up to {n}.",
+    "snapshotRestored",
+    ({ is }, [index]) => is.applied === Number(index),
+  ),
+  forms("The client sends “{…}”, and waits for an answer.", ([command], c) =>
+    c.has(({ event }) => event.kind === "operationStarted" && event.description.includes(uncut(command))),
+  ),
+  forms("The client gives up on “{…}”: it never got an answer.", ([command], c) =>
+    ended(c, (said) => said.includes(uncut(command)) && /no response|timeout|timed out/.test(said)),
+  ),
+  forms("“{…}” ends with: {…}", isAnswer),
+  forms(
+    "{store} answers “{…}”: {…}",
+    ([store, ...args], c) => isAnswer(args, c) && c.has(({ event }) => event.kind === "operationEnded" && event.storeId === id(store)),
+  ),
+  forms("That is stale: {…} was already confirmed.", ([value], c) =>
+    c.end.operations.some(
+      (o) =>
+        o.response &&
+        !o.response.header?.error &&
+        o.request.requests.some(({ request: r }) => r.case === "put" && formatBytes(r.value.value, 32) === value),
+    ),
+  ),
+];
+
+const isCut = ({ end }: CaptionContext, a: number, b: number): boolean =>
+  linkState(end.config, a, b).cut && linkState(end.config, b, a).cut;
+
+const faultForms = [
+  each("{stores} crash[es|].", "storeCrashed"),
+  each("The leader {store} crashes.", "storeCrashed", ({ was }) => was.role === Role.LEADER),
+  each(
+    "{store} crashes before its disk has synced entry {n}, so it loses that entry.",
+    "storeCrashed",
+    ({ is, was }, [index]) => findEntry(was, Number(index)) && !findEntry(is, Number(index)),
+  ),
+  each("{stores} restart[s|] with what [its disk has|their disks have] kept.", "storeStarted"),
+  forms("The network is repaired.", (_, c) =>
+    c.has(({ event, after }) => event.kind === "settingsChanged" && !after.config!.links.some((link) => link.cut || link.clogged)),
+  ),
+  forms("The network splits: {stores} can no longer reach {stores}.", ([few, many], c) =>
+    parseStores(few).every((a) => parseStores(many).every((b) => isCut(c, a, b))),
+  ),
+  forms("A guarantee of Raft is broken: {…}.", ([check], c) => c.end.violations.some((violation) => violation.check === check)),
+];
+
+export const captionForms = [electionForms, replicationForms, faultForms].flat(2);
+
+export function compareVotes(page: Cluster, truth: Truth, note: Note): void {
+  const running = truth.now.stores.flatMap((store) => (store.up ? store.peers : []));
+  for (const actual of truth.now.stores.flatMap((store) => store.peers)) {
+    const { storeId, regionId, term, vote } = actual;
+    const shown = shownVote(page, findPeerOn(page, storeId, regionId));
+    const what = (): string => `S${storeId} shows a vote for ${shown} in region ${regionId}, and has voted for ${vote}`;
+    if (shown > 0) note("a vote that is shown was given", shown === vote && running.includes(actual), what);
+    const isCounted = running.some((p) => p.regionId === regionId && p.term === term && p.role === Role.CANDIDATE && p.storeId === vote);
+    if (isCounted && running.includes(actual) && actual.role === Role.FOLLOWER)
+      note("a vote for a candidate is shown", shown === vote, what);
+  }
+}
+
+/** Compares the elections that are said to have failed with how they have gone on. from: the first event that was not checked before. */
+export function compareElections(log: readonly Logged[], from: number, note: Note): void {
+  for (const [at, { event }] of log.entries()) {
+    const { body } = event.event;
+    if (event.seq < from || body.case !== "roleChanged" || body.value.role !== Role.LEADER) continue;
+    const term = Number(body.value.term);
+    const said = log
+      .slice(0, at)
+      .findLastIndex(({ event: { context } }) =>
+        context.failedElection?.candidates.some((p) => p.regionId === event.regionId && p.term === term && p.storeId === event.storeId),
+      );
+    const wasHelped = log.slice(said + 1, at).some(({ event }) => event.group === "faults" || event.group === "regions");
+    note(
+      "a candidate that was said to have failed does not win by itself",
+      said < 0 || wasHelped,
+      () => `event ${event.seq}, after ${log[said].event.seq}`,
+    );
+  }
+}
