@@ -12,6 +12,7 @@
   import StoreList from "./view/cluster/StoreList.svelte";
   import EventList from "./view/inspector/EventList.svelte";
   import { address } from "./view/navigation/address";
+  import { presenting } from "./view/navigation/presenting.svelte";
   import { router } from "./view/navigation/router.svelte";
   import { announcer } from "./view/session/announcer.svelte";
   import { dialogs } from "./view/session/dialogs.svelte";
@@ -50,6 +51,7 @@
   const hidden = $derived(onScreen.hello?.live?.hidden);
 
   const loadInspector = () => import("./view/inspector/Inspector.svelte");
+  const loadPresent = () => import("./view/present/Present.svelte").catch((error: Error) => (presenting.leave(), Promise.reject(error)));
   /** Does something in the run on the stage, and not in one that it is compared with. */
   const act = (action: Action) => void commands.act(action, true);
 
@@ -79,11 +81,13 @@
       </LazyComponent>
     {/key}
   </div>
-  {#if card}
+  {#if card && !presenting.isOn}
     <svelte:element this={listing ? "main" : "section"} class="card" aria-label={card.label}><card.component /></svelte:element>
   {/if}
   <!-- What these parts remember belongs to one place. -->
-  {#if awaitsLesson}
+  {#if presenting.isOn}
+    <LazyComponent wanted load={loadPresent} />
+  {:else if awaitsLesson}
     <main class="stage stage-area"><CoreProgress /></main>
   {:else}
     {#key activity}{@render panels()}{/key}

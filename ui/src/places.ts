@@ -41,5 +41,8 @@ const findPlace: FindPlace = async (route, signal) => {
 };
 
 export function openAddress(): Promise<void> {
-  return router.start(findPlace, isFirstVisit() && !address.embedded && !hasStoredRun("") ? lessonRoute("first-minute") : ownRun);
+  return router.start(
+    findPlace,
+    isFirstVisit() && !address.embedded && !address.presents() && !hasStoredRun("") ? lessonRoute("first-minute") : ownRun,
+  );
 }

@@ -1,7 +1,7 @@
 /**
  * The tests' clock for simulated clusters. Real time reaches a simulation in one way only: each request to its core says how much has passed.
  * This clock replaces that number, so a cluster that plays stays where it is until the test lets time pass, however slow the machine is.
- * Lessons always get time, because they stop by themselves.
+ * Lessons and slides always get time, because they stop by themselves.
  */
 import type { BrowserContext, Page } from "@playwright/test";
 import { RequestSchema } from "../src/pb/sessionpb/v1/session_pb";
@@ -28,7 +28,9 @@ function replaceElapsedTime(field: number): void {
   const { postMessage } = Worker.prototype;
   Worker.prototype.postMessage = function (message: { kind?: string; bytes: Uint8Array }, options) {
     if (message.kind !== "request" || clock.isOff) return postMessage.call(this, message, options as StructuredSerializeOptions);
-    const millis = document.querySelector(".step-card") ? requestMillisMax : Math.min(clock.leftMillis, requestMillisMax);
+    const millis = document.querySelector(".step-card, .slide[aria-busy=true]")
+      ? requestMillisMax
+      : Math.min(clock.leftMillis, requestMillisMax);
     clock.leftMillis = Math.max(0, clock.leftMillis - millis);
     const micros = millis * 1000;
     // A varint of three bytes. Of two values for a field, protobuf takes the last.

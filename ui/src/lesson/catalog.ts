@@ -28,6 +28,8 @@ export interface CatalogItem {
   readonly note: string;
   /** Of a scene: the step that it opens with, from 1; otherwise 0. */
   readonly step: number;
+  /** Of a scene that has its key moment in a later step: that step. */
+  readonly lastStep?: number;
 }
 
 export function parseCatalog(source: string): Catalog {
@@ -38,7 +40,8 @@ export function parseCatalog(source: string): Catalog {
     const [link] = elements(children).filter((element) => element.tag === "a");
     const lesson = link && linkedLesson(link.attributes.href ?? "");
     const [title, line] = [plainText(link?.children ?? []), plainText(children.filter((child) => typeof child === "string" || !/^[ou]l$/.test(child.tag)))];
-    if (lesson && line.startsWith(title)) sections.at(-1)?.lessons.push({ ...lesson, title, note: line.slice(title.length).replace(/^\s*·/, "").trim() });
+    const lastStep = Number(/^to step (\d{1,3})$/i.exec(link?.attributes.title?.trim() ?? "")?.[1]) || undefined;
+    if (lesson && line.startsWith(title)) sections.at(-1)?.lessons.push({ ...lesson, lastStep, title, note: line.slice(title.length).replace(/^\s*·/, "").trim() });
   }
   const isChallenge = (s: Chapter) => s.lessons.some((l) => l.name.startsWith("challenge-") && l.step === 0);
   const isScenes = (s: Chapter) => s.lessons.some((l) => l.step > 0);

@@ -8,9 +8,12 @@ export async function withUnseenSimulation<T>(work: (cluster: UnseenCluster) => 
   signal.throwIfAborted();
   const viewer = new StateViewer();
   const simulation = new Simulation(viewer);
-  const cluster: UnseenCluster = {
+  const cluster: UnseenCluster & Pick<Simulation, "events"> = {
     get state() {
       return viewer.state;
+    },
+    get events() {
+      return simulation.events;
     },
     send: (command) => simulation.send(command),
     play: () => Promise.resolve(),

@@ -11,9 +11,8 @@ import { parseCatalog } from "../../src/lesson/catalog";
 import { checkLesson, checkMillisMax } from "../../src/lesson/checkLesson";
 import { decodeName } from "../../src/lesson/lessonAddress";
 import { readLessonFile } from "../../src/lesson/lessonFile";
-import { LessonPlayer } from "../../src/lesson/lessonPlayer";
 import { parseLesson } from "../../src/lesson/parseLesson";
-import { lessonUpTo } from "../../src/lesson/sceneLesson";
+import { playScene } from "../../src/lesson/sceneLesson";
 import { WasmCluster } from "./wasmCluster";
 
 const files = process.argv.slice(2);
@@ -55,14 +54,12 @@ async function play(file: string): Promise<readonly string[]> {
 /** Opens every scene. */
 async function playScenes(file: string): Promise<readonly string[]> {
   const mistakes: string[] = [];
-  for (const { name, title, step } of parseCatalog(await read(file)).scenes) {
+  for (const scene of parseCatalog(await read(file)).scenes) {
+    const { name, title, lastStep: step = scene.step } = scene;
     const lesson = parseLesson(await read(join(dirname(file), `${decodeName(name)}.md`)));
     if (lesson.steps.length < step) mistakes.push(`${file}: "${title}": ${name}.md has no step ${step}`);
     if (lesson.steps.length < step) continue;
-    const player = new LessonPlayer(lessonUpTo(lesson, step), cluster, () => {}, { instantly: true });
-    cluster.onWatchMet = (met) => player.watchMet(met);
-    await player.start(step - 1);
-    if (player.mistake) mistakes.push(`${file}: "${title}": line ${player.mistake.line} of ${name}.md: ${player.mistake.sentence}`);
+    for (const { line, sentence } of (await playScene(lesson, scene, cluster)).mistakes) mistakes.push(`${file}: "${title}": line ${line} of ${name}.md: ${sentence}`);
   }
   return mistakes;
 }

@@ -6,6 +6,8 @@
 <script lang="ts">
   import { fromCore, t, tc, tn } from "../../i18n";
   import { learn } from "../learn/learn.svelte";
+  import { presenting } from "../navigation/presenting.svelte";
+  import { extensions } from "../session/extensions";
   import Dialog from "../widgets/Dialog.svelte";
   import { byHand } from "./byHand.svelte";
   import { classroom } from "./classroom.svelte";
@@ -18,6 +20,7 @@
   import Invitation from "./Invitation.svelte";
   import OwnQuestion from "./OwnQuestion.svelte";
   import { openShown, sharedFile } from "./shownSource.svelte";
+  import SlideStatus from "./SlideStatus.svelte";
   import StudentName from "./StudentName.svelte";
   import { teaching } from "./teach.svelte";
   import Timer from "./Timer.svelte";
@@ -51,6 +54,26 @@
       learn.classVote = { follows: true, open: asked?.open ?? false, chosen: classroom.vote, results, choose: (answer) => classroom.choose(answer) };
     } else learn.classVote = teaches ? { follows: false, open: false, chosen: -1, results, choose: () => {} } : null;
   });
+
+  $effect(() => {
+    if (!classroom.role) return;
+    return extensions.use({
+      slideStatus: teaches ? SlideStatus : Timer,
+      get slideQuestion() {
+        return question?.own && OwnQuestion;
+      },
+      forward,
+    });
+  });
+
+  /** In Present, Forward first shows the votes, and then ends a question of the teacher's own. */
+  function forward(): boolean {
+    if (!teaches || !classroom.connected || !question || (!question.own && counts.voted === 0)) return false;
+    if (question.open) classroom.send({ reveal: true });
+    else if (byHand.ready) void byHand.answer();
+    else if (question.own) classroom.ask(null, 0);
+    return question.open || Boolean(question.own);
+  }
 
   function open({ currentTarget }: MouseEvent & { currentTarget: Element }): void {
     // This button is about to disappear with the focus.
@@ -135,7 +158,7 @@
       {/if}
     </div>
   </section>
-  {#if question?.own}<OwnQuestion {question} own={question.own} />{/if}
+  {#if question?.own && !presenting.isOn}<OwnQuestion />{/if}
 {/if}
 
 <Dialog bind:open={toolsOpen} title={t("Tools")}>

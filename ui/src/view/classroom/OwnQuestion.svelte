@@ -3,15 +3,11 @@
   import { t, tn } from "../../i18n";
   import AnswerList from "../learn/AnswerList.svelte";
   import { extensions } from "../session/extensions";
-  import { classroom, type Question } from "./classroom.svelte";
+  import { classroom } from "./classroom.svelte";
   import { questionText } from "./voteQuestion";
 
-  interface Props {
-    question: Question;
-    own: NonNullable<Question["own"]>;
-  }
-
-  const { question, own }: Props = $props();
+  const question = $derived(classroom.question!);
+  const own = $derived(question.own!);
   const asksForStore = $derived(!own.answers?.length);
   const answers = $derived(own.voteRequest ? [t("Yes"), t("No")] : own.answers?.length ? own.answers : Array.from({ length: question.answers }, (_, i) => `S${i + 1}`));
   const canVote = $derived(question.open && !classroom.teaches);

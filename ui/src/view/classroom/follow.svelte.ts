@@ -8,6 +8,8 @@ import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
 import { router } from "../navigation/router.svelte";
 import { hasOwnActions } from "../activities/playground";
+import CaptionBar from "../present/CaptionBar.svelte";
+import { noFocus } from "../session/activity";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
 import { extensions } from "../session/extensions";
@@ -43,6 +45,13 @@ class Following {
   readonly #region = $derived(onScreen.regions.find((r) => r.id === this.#position?.region)?.id);
   readonly #store = $derived(this.#position?.opened);
   readonly #logs = $derived(this.#position?.logs);
+  /** Between two runs of the teacher's there is no position for a moment, and the page should stay as it is. */
+  #wasCaptioned = false;
+  readonly #isCaptioned = $derived.by(() => {
+    const followsRun = classroom.follows && classroom.shown !== null && classroom.shown.lesson === undefined;
+    return (this.#wasCaptioned = followsRun && (classroom.position ? Boolean(classroom.position.captioned) : this.#wasCaptioned));
+  });
+  readonly #hasLogsAtStage = $derived(sharedSelection.opened === 0 && (this.#isCaptioned || (classroom.follows && classroom.shown?.lesson !== undefined && classroom.shown.logs === true)));
 
   /** Must be called while a component is created. */
   start(): void {
@@ -80,6 +89,26 @@ class Following {
     $effect(() => {
       const logs = this.#logs;
       untrack(() => typeof logs === "boolean" && logs !== areLogsOpen() && toggleLogs());
+    });
+    // As on the teacher's slide, the caption is above the stage, and the logs are next to it.
+    $effect(() => {
+      if (!this.#isCaptioned) return;
+      return extensions.use({
+        bar: CaptionBar,
+        get scene() {
+          const { captioned, seq = 0 } = classroom.position ?? {};
+          return captioned?.note ? { note: String(captioned.note), seq, keySeq: 0 } : undefined;
+        },
+      });
+    });
+    $effect(() => {
+      if (!this.#hasLogsAtStage) return;
+      return extensions.use({
+        get focus() {
+          const { step, panels, pointsAt, named, typed } = contributions.activity.focus ?? noFocus;
+          return { step, pointsAt, named, typed, panels: new Set([...(panels ?? (["details", "events", "checks", "commands"] as const)), "logs" as const]) };
+        },
+      });
     });
     // Whoever acts tries something of their own.
     $effect(() => {

@@ -2,7 +2,14 @@
 
 /** What the teacher shows. A file is the name that the room has for it. */
 export type Shown =
-  | { readonly lesson: string; readonly file?: string; readonly step: number; readonly running: boolean; readonly answered: boolean }
+  | {
+      readonly lesson: string;
+      readonly file?: string;
+      readonly step: number;
+      readonly running: boolean;
+      readonly answered: boolean;
+      readonly logs?: boolean;
+    }
   /** A recording. */
   | { readonly lesson?: undefined; readonly file: string; readonly name: string }
   /** The server's live cluster. */
@@ -30,6 +37,8 @@ export interface Position {
   readonly region?: number;
   readonly opened?: number;
   readonly logs?: boolean;
+  /** The teacher presents, or shows a scene. Devices then show a caption, which they derive, or else this note of the scene. */
+  readonly captioned?: { readonly note: string };
 }
 
 export interface Question {

@@ -8,6 +8,7 @@ import { continues } from "../../source/simulation/branchLists";
 import { encodeShareLink } from "../../source/runs/shareLink";
 import { learn } from "../learn/learn.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
+import { presenting } from "../navigation/presenting.svelte";
 import { router } from "../navigation/router.svelte";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
@@ -25,6 +26,8 @@ const runLengthMax = 60_000;
 const addedMax = 90;
 /** The server keeps no more of each text of a question. */
 const textLengthMax = 500;
+/** A position must stay as small as the message of a student. */
+const noteLengthMax = 200;
 
 /** The server counts the votes on another wording apart, so a question keeps its words when the teacher changes the language. */
 const firstWordings = new Map<string, Question["lesson"]>();
@@ -43,7 +46,7 @@ class Teaching {
   readonly #step = $derived.by<Shown | null>(() => {
     const { player, file } = learn;
     if (!player || player.wandered || (file && !sharedFile.id)) return null;
-    return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: player.target, running: player.running, answered: player.answer >= 0 };
+    return { lesson: learn.name, ...(file && { file: sharedFile.id }), step: player.target, running: player.running, answered: player.answer >= 0, ...(presenting.isOn && { logs: true }) };
   });
   readonly #question = $derived.by(() => {
     const { player, file } = learn;
@@ -148,7 +151,10 @@ class Teaching {
     const present = live && !live.paused && !live.byHand;
     void sharedFile.keepPast(live && !present ? live : null);
     const instant = present ? { micros: 0, seq: 0, playing, speed, present } : { micros, seq, playing, speed, ...(live && { past: sharedFile.id }) };
-    const position: Position = { ...instant, region: onScreen.regionId, opened: sharedSelection.opened, logs: contributions.focus.panels?.has("logs") ?? areLogsOpen() };
+    const scene = contributions.of("scene");
+    const captioned = presenting.isOn || scene ? { note: scene?.seq === seq ? scene.note.slice(0, noteLengthMax) : "" } : undefined;
+    const logs = presenting.isOn || (contributions.focus.panels?.has("logs") ?? areLogsOpen());
+    const position: Position = { ...instant, region: onScreen.regionId, opened: sharedSelection.opened, logs, captioned };
     const text = JSON.stringify(position);
     const now = performance.now();
     if (text === this.#last || (playing && this.#last.includes(`"playing":true`) && now - this.#lastMillis < playingMillis)) return;

@@ -6,7 +6,6 @@
 
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
-  import { untrack } from "svelte";
   import { msg, t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
   import { describeFirstDifference } from "../../model/comparison/comparison";
@@ -23,12 +22,6 @@
   import { comparison } from "./comparison.svelte";
 
   const { onchoose }: { onchoose: (item: MenuItem) => void } = $props();
-
-  $effect(() => {
-    void onScreen.status;
-    const { nowMicros } = onScreen;
-    untrack(() => comparison.follow(nowMicros));
-  });
 
   const { cluster, history } = $derived(comparison.state);
   const region = $derived(listRegions(cluster).find((r) => r.id === onScreen.regionId));

@@ -1,5 +1,6 @@
 /** A second run beside the one that the session shows. It is always at the same time. */
 import { clone, create } from "@bufbuild/protobuf";
+import { untrack } from "svelte";
 import { fromCore, say, t } from "../../i18n";
 import type { Action } from "../../model/actions/builders";
 import { describeOutcomes, describeOwnSettings, outcomeOf } from "../../model/comparison/comparison";
@@ -322,3 +323,11 @@ export class Comparison {
 }
 
 export const comparison = new Comparison();
+// Whichever part of the page shows the other run, it moves in step with the page's own.
+$effect.root(() => {
+  $effect(() => {
+    if (!comparison.open || !onScreen.status) return;
+    const { nowMicros } = onScreen;
+    untrack(() => comparison.follow(nowMicros));
+  });
+});

@@ -29,6 +29,8 @@ const narrowWidthMax = 560;
 const entryWidthMax = 168;
 const statuses = ["leader", "follower", "candidate", "pre-candidate", "learner", "down", "paused", "stopped", "unknown"] as const;
 
+export const cellWidth = (characters: number): number => Math.ceil(characters * characterWidth) + cellInset + cellGap;
+
 export function isNarrow(width: number): boolean {
   return width <= narrowWidthMax;
 }
@@ -43,7 +45,6 @@ export function layoutTable(logs: readonly StoreLog[], width: number, wanted: Wa
   const newest = newestIndex(logs);
   const digits = String(newest).length;
   const termDigits = String(Math.max(...logs.map((log) => log.entries.at(-1)?.term ?? 0), 1)).length;
-  const cellWidth = (characters: number): number => Math.ceil(characters * characterWidth) + cellInset + cellGap;
 
   const nameWidth = Math.max(2, ...logs.map((log) => shortStoreName(log.storeId).length)) * 8.5;
   // There is room for every status, so that a change of role moves nothing.

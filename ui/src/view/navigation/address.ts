@@ -3,8 +3,9 @@
 // A chat program has escaped the # after a query. The server deals with one in the path.
 if (!location.hash && location.search.includes("%23")) history.replaceState(null, "", location.href.replace("%23", "#"));
 
-function withoutLanguage(href: string): string {
-  return href.replace(/(?<=^[^#]*[?&])lang=[^&#]*&?/g, "").replace(/^([^#]*)[?&](?=#|$)/, "$1");
+/** names: of parameters, with | between them. */
+function without(names: string, href: string): string {
+  return href.replace(new RegExp(`(?<=^[^#]*[?&])(${names})(=[^&#]*)?(&|(?=#|$))`, "g"), "").replace(/^([^#]*)[?&](?=#|$)/, "$1");
 }
 
 export const address = {
@@ -12,10 +13,15 @@ export const address = {
   embedded: new URLSearchParams(location.search).has("embed"),
   hash: (): string => location.hash,
   search: (): string => location.search,
-  /** The address of this page with another hash, for other people, who have their own language. */
-  with: (hash: string): string => withoutLanguage(location.href.replace(/#.*/, "")) + hash,
+  /** The address of this page with another hash, for other people, who have their own language and screen. */
+  with: (hash: string): string => without("lang|present", location.href.replace(/#.*/, "")) + hash,
   /** Removes ?lang=, which would override the user's choice after a reload. */
-  forgetLanguage: (): void => history.replaceState(null, "", withoutLanguage(location.href)),
+  forgetLanguage: (): void => history.replaceState(null, "", without("lang", location.href)),
+  presents: (): boolean => new URLSearchParams(location.search).has("present"),
+  setPresents(on: boolean): void {
+    const href = without("present", location.href);
+    history.replaceState(null, "", on ? href.replace(/^[^#]*/, (page) => `${page}${page.includes("?") ? "&" : "?"}present`) : href);
+  },
   reload: (): void => location.reload(),
   /** The user has gone back or forward, or has changed the address. */
   onChange: (call: () => void): void => addEventListener("popstate", call),

@@ -2,15 +2,15 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
+  import { parseLesson } from "../../lesson/parseLesson";
+  import { playScene } from "../../lesson/sceneLesson";
+  import { withUnseenSimulation } from "../../lesson/unseenSimulation";
   import { joinSentences } from "../../model/format";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
-  import { runs } from "../session/runs";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
-  import { controls } from "../shell/controls.svelte";
   import Dialog from "../widgets/Dialog.svelte";
-  import { playScene } from "./sceneRun";
+  import { openScene } from "./openScene.svelte";
 
   let list = $state.raw<Catalog | null>(null);
   const scenes = $derived(list ? translateCatalog(list).scenes : []);
@@ -46,13 +46,11 @@
     chosen = scene;
     const { signal } = onScreen;
     await attempt(async () => {
-      const { run, typed, opened } = await playScene(scene, await load(scene.name), signal);
+      const lesson = parseLesson(await load(scene.name));
+      const played = await withUnseenSimulation((cluster) => playScene(lesson, scene, cluster), signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
-      await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([scene.note, typed ? t("Send the command below, then press Play.") : t("Press Play.")]) });
-      if (signal.aborted) return;
-      if (typed) controls.commandPanel?.beginCommand(typed);
-      sharedSelection.opened = opened;
+      await openScene(played, list!.scenes[scenes.indexOf(scene)]?.note ?? scene.note);
     });
     chosen = null;
   }

@@ -32,6 +32,11 @@ export interface Contribution {
   readonly focus?: Focus;
   /** Below the top bar. All are shown. */
   readonly bar?: Component;
+  /** What a class adds to Present: a few words beside the controls, and a question of the teacher's own. */
+  readonly slideStatus?: Component;
+  readonly slideQuestion?: Component;
+  /** The scene that the run is. note: in English, about the event `seq`, at which it opens. Play pauses after the event `keySeq`. */
+  readonly scene?: { readonly note: string; readonly seq: number; readonly keySeq: number };
   /** A second stage. */
   readonly beside?: Component<{ onchoose: (item: MenuAction) => void }>;
   /** The run on the second stage, and the titles of both. */
@@ -66,6 +71,8 @@ export interface Handlers {
   /** These report whether they have dealt with a key, or with a press on a store. */
   key?(event: KeyboardEvent): boolean;
   pick?(storeId: number): boolean;
+  /** Reports whether it has used up a press of Forward in Present. */
+  forward?(): boolean;
   watchMet?(met: WatchMet): void;
   userMoved?(): void;
   filesOpened?(id: string): void;

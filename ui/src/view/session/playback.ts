@@ -20,7 +20,8 @@ class Playback {
   play(speedIndex = onScreen.speedIndex): void {
     writableScreen.speedIndex = speedIndex;
     current.steppedFrom = Infinity;
-    void current.send(...(onScreen.playing ? [] : watches()), playCommand());
+    const keySeq = current.last("scene")?.keySeq ?? 0;
+    void current.send(...(onScreen.playing ? [] : watches()), playCommand(keySeq > onScreen.seq ? keySeq : 0));
   }
 
   pause(): void {
@@ -160,7 +161,9 @@ class Playback {
 
 export const playback = new Playback();
 
-export const playCommand = (): CommandInit => ({ case: "play", value: speedToProto(speeds[onScreen.speedIndex]) });
+export function playCommand(untilSeq = 0): CommandInit {
+  return { case: "play", value: { ...speedToProto(speeds[onScreen.speedIndex]), untilSeq: BigInt(untilSeq) } };
+}
 
 /** What the source must be told before it begins to play. */
 export function watches(): CommandInit[] {

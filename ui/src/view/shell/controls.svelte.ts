@@ -6,6 +6,7 @@ import type { Selection } from "../../model/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Dropped } from "../../source/files/chosenFiles";
 import { loadAdvice } from "../../source/staticSite";
+import { presenting } from "../navigation/presenting.svelte";
 import { preferences } from "../session/preferences.svelte";
 import { reference } from "../session/reference.svelte";
 import { commands } from "../session/commands";
@@ -100,6 +101,7 @@ export function onkeydown(event: KeyboardEvent): void {
     command: () => controls.commandPanel?.focus(),
     crash: () => store && onScreen.can(Capability.CRASH_STORES) && commands.act((store.up ? crashStore : restartStore)(storeId)),
     partition: () => onScreen.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),
+    present: () => presenting.enter(),
     help: () => (dialogs.keys = true),
   };
   actions[action.kind]();

@@ -6,7 +6,7 @@ type KeyAction =
   | { readonly kind: "play" | "next" | "previous" | "interesting" | LetterAction }
   | { readonly kind: "store"; readonly id: number };
 
-type LetterAction = "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "help";
+type LetterAction = "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "present" | "help";
 
 const letters: Partial<Record<string, LetterAction>> = {
   t: "tick",
@@ -17,6 +17,7 @@ const letters: Partial<Record<string, LetterAction>> = {
   c: "command",
   k: "crash",
   p: "partition",
+  f: "present",
   "?": "help",
 };
 
@@ -31,6 +32,7 @@ export const shortcutHelp = (): readonly { readonly keys: readonly string[]; rea
   { keys: ["R"], does: t("Show the next region") },
   { keys: ["L"], does: t("Show or hide the logs of all stores") },
   { keys: ["I"], does: t("Look inside the selected store, or close it") },
+  { keys: ["F"], does: t("Present: one large picture, and a sentence for each press of Page Down") },
   { keys: ["C"], does: t("Type a command") },
   { keys: ["K"], does: t("Crash or restart the selected store") },
   { keys: ["P"], does: t("Create a partition: draw a line between the stores, or select them") },

@@ -2,9 +2,10 @@
   import Moon from "@lucide/svelte/icons/moon";
   import Sun from "@lucide/svelte/icons/sun";
   import type { Snippet } from "svelte";
-  import { t } from "../../i18n";
+  import { t, tc } from "../../i18n";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { shownViolation } from "../checks/shownViolation.svelte";
+  import { presenting } from "../navigation/presenting.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { preferences, type TextSize } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
@@ -41,6 +42,9 @@
   {/if}
   {#if onScreen.capabilities.size > 0 && !contributions.activity.guided}
     <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
+  {/if}
+  {#if presenting.isPossible && !contributions.activity.holds && !contributions.of("follows")}
+    <button id="present" class="btn" type="button" title={t("One large picture for a projector (F)")} onclick={() => presenting.enter()}>{tc("verb", "Present")}</button>
   {/if}
   {@render children()}
   <LanguageMenu />
@@ -111,8 +115,9 @@
       display: none;
     }
 
-    /* The dialog with the scenes leads there, too. */
-    .seed {
+    /* The dialog with the scenes leads to the seed, too, and nobody presents from a phone. */
+    .seed,
+    #present {
       display: none;
     }
   }

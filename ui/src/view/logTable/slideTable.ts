@@ -1,0 +1,48 @@
+/** The table of logs for a slide: few columns, each as wide as its words, in the largest font that fits. Widths are in em. */
+import { shortStoreName } from "../../model/describe/names";
+import { chooseColumns } from "../../model/logTable/logColumns";
+import { buildTable, type Cell, type LogTable } from "../../model/logTable/logTable";
+import { newestIndex, type StoreLog } from "../../model/logTable/storeLogs";
+import { EntryType } from "../../pb/sessionpb/v1/event_pb";
+import { columnWidth, countColumns } from "../widgets/fitText";
+import { cellWidth, labelCell } from "./tableLayout";
+
+export interface SlideTable extends LogTable {
+  /** The words in each cell of each row. */
+  readonly labels: readonly (readonly string[])[];
+  readonly nameWidth: number;
+  readonly widths: readonly number[];
+  readonly width: number;
+}
+
+const columnsMax = 10;
+/** A cell's border and padding, and the gap to the next one. */
+const cellInset = 0.85;
+
+function label(cell: Cell, characters: number): string {
+  if (cell.entry?.type === EntryType.EMPTY && characters < 12) return `t${cell.entry.term}`;
+  const { term, words, value } = labelCell(cell, cellWidth(characters));
+  return [term, value.length < 3 && words, value].filter(Boolean).join(" ");
+}
+
+/** indexes: the entries that have to be shown, as far as there is room for them. */
+export function layoutSlideTable(logs: readonly StoreLog[], room: number, indexes: readonly number[], isReported: boolean): SlideTable {
+  const nameWidth = 0.4 + 0.75 * Math.max(2, ...logs.map((log) => countColumns(shortStoreName(log.storeId))));
+  const termDigits = String(Math.max(1, ...logs.map((log) => log.entries.at(-1)?.term ?? 0))).length;
+  const layout = (columns: number, characters: number): SlideTable => {
+    const table = buildTable(logs, chooseColumns(logs, { columns, elidedWidth: 0.4 }, { indexes }), isReported);
+    const labels = table.rows.map(({ cells }) => cells.map((cell) => label(cell, characters + termDigits)));
+    const widths = table.columns.map(({ first, elided }, at) => {
+      const texts = [elided ? "…" : String(first), ...labels.map((row) => row[at] ?? "")];
+      return cellInset + columnWidth * Math.max(...texts.map(countColumns));
+    });
+    return { ...table, labels, nameWidth, widths, width: widths.reduce((sum, width) => sum + width, nameWidth) };
+  };
+  for (let columns = Math.min(columnsMax, newestIndex(logs)); columns > 1; columns -= 0.5) {
+    for (const characters of [12, 7]) {
+      const table = layout(columns, characters);
+      if (table.width <= room) return table;
+    }
+  }
+  return layout(1, 7);
+}

@@ -1,0 +1,37 @@
+/** Puts a scene on the stage: it opens what the scene speaks of, and has Play stop at its key moment, with a sentence about that. */
+import { untrack } from "svelte";
+import { t } from "../../i18n";
+import type { SceneRun } from "../../lesson/sceneLesson";
+import { joinSentences } from "../../model/format";
+import { ShownMoment, translateNote } from "../present/shownMoment.svelte";
+import { extensions } from "../session/extensions";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { runs } from "../session/runs";
+import { sharedSelection } from "../session/sharedSelection.svelte";
+import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
+
+/** note: in the language of the list of scenes. */
+export async function openScene({ run, keySeq, opened }: SceneRun, note: string): Promise<void> {
+  const { signal, runNumber: runBefore } = onScreen;
+  await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([translateNote(note), t("Press Play.")]) });
+  const { runNumber, seq, status } = onScreen;
+  if (signal.aborted || runNumber === runBefore) return;
+  sharedSelection.opened = opened;
+  if (opened === 0 && !areLogsOpen()) toggleLogs();
+
+  const offer = notices.current;
+  const shown = new ShownMoment();
+  const end = $effect.root(() => {
+    // After an action of the user's own, the run is no longer the scene.
+    const isScene = $derived(
+      onScreen.runNumber === runNumber && onScreen.status?.branchId === status?.branchId && onScreen.status?.actions === status?.actions,
+    );
+    $effect(() => (isScene ? extensions.use({ scene: { note, seq, keySeq } }) : queueMicrotask(end)));
+    $effect(() => {
+      if (!isScene || onScreen.playing || onScreen.seq !== keySeq || keySeq === seq) return;
+      const sentence = shown.caption;
+      untrack(() => (notices.current = { ...offer, tone: "info", sentence }));
+    });
+  });
+}

@@ -1,0 +1,198 @@
+<!-- Present: the page as a slide, with one caption, the stage, the logs, and the way forwards and back. -->
+<script lang="ts">
+  import { onMount, tick, untrack } from "svelte";
+  import { t } from "../../i18n";
+  import type { Action } from "../../model/actions/builders";
+  import { joinSentences } from "../../model/format";
+  import type { Cluster } from "../../model/state";
+  import { learn } from "../learn/learn.svelte";
+  import LessonText from "../learn/LessonText.svelte";
+  import { liveConnection } from "../live/liveConnection.svelte";
+  import SlideLogs from "../logTable/SlideLogs.svelte";
+  import { router } from "../navigation/router.svelte";
+  import { presenting } from "../navigation/presenting.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { coreStatus } from "../session/coreStatus.svelte";
+  import { extensions } from "../session/extensions";
+  import { notices } from "../session/notices.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
+  import { preferences } from "../session/preferences.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { keyAction } from "../shell/keyboardShortcuts";
+  import CoreProgress from "../stageArea/CoreProgress.svelte";
+  import OpenedStore from "../stageArea/OpenedStore.svelte";
+  import { canvasTheme } from "../widgets/canvasTheme.svelte";
+  import { fitFont } from "./fitFont";
+  import { lessonDeck } from "./lessonDeck.svelte";
+  import { nameFuture } from "./lookAhead";
+  import { isLive, MomentDeck } from "./momentDeck.svelte";
+  import { ShownMoment } from "./shownMoment.svelte";
+  import "./slide.css";
+  import SlideControls from "./SlideControls.svelte";
+  import SlideLesson from "./SlideLesson.svelte";
+  import SlideStage from "./SlideStage.svelte";
+
+  /** The page is enlarged until it is no larger than this. Its smallest text, of 12 px, is then just over 1/40 of the height. */
+  const [slideWidth, slideHeight] = [636, 477];
+
+  let [width, height] = $state([innerWidth, innerHeight]);
+  $effect.pre(() => {
+    const { style } = document.documentElement;
+    style.setProperty("--zoom", String(Math.max(1, Math.min(width / slideWidth, height / slideHeight))));
+    return () => style.removeProperty("--zoom");
+  });
+  $effect(() => canvasTheme.watch());
+
+  const moments = new MomentDeck();
+  const shown = new ShownMoment();
+  const { activity, focus } = $derived(contributions);
+  const deck = $derived(activity.guided ? lessonDeck : moments);
+  const compared = $derived(contributions.of("compared"));
+  const OwnQuestion = $derived(contributions.of("slideQuestion"));
+  const { step } = $derived(learn);
+
+  // The caption.
+  const problem = $derived.by(() => {
+    const { condition } = onScreen;
+    if ("sentence" in condition) return condition.sentence;
+    const { connection } = liveConnection;
+    if ((isLive() || router.route.kind === "live") && "sentence" in connection) return connection.sentence;
+    return coreStatus.problem || (notices.current?.tone === "bad" ? notices.current.sentence : activity.guided ? learn.error : "");
+  });
+  const lessonText = $derived.by(() => {
+    const { player } = learn;
+    if (!step || !player || (player.wandered && !step.task)) return null;
+    const answers = player.answer < 0 ? [] : (step.question?.answers ?? []);
+    return (answers[player.answer] ?? answers.find(({ right }) => right))?.feedback || step.text;
+  });
+  /** On the way to a moment, the previous caption stays. */
+  let captionBefore = "";
+  const caption = $derived.by(() => {
+    if (!moments.isMoving) captionBefore = moments.standstill ? joinSentences([shown.situation, moments.standstill]) : shown.caption;
+    return captionBefore;
+  });
+  const pointsAt = $derived(lessonText !== null || moments.isMoving || moments.standstill ? focus.pointsAt : shown.pointsAt);
+  const showsProgress = $derived(learn.player?.lesson.steps.some(({ text }) => /\*match\*/i.test(text)) ?? false);
+  const aside = $derived(OwnQuestion || step?.question ? "question" : step?.task || step?.notes.length ? "note" : null);
+
+  // A run waits for Forward. Only a live cluster goes on.
+  const hasBegun = $derived(onScreen.seq > 0);
+  $effect(() => {
+    const { guided, begun } = activity;
+    if (!hasBegun || guided) return;
+    void Promise.resolve(begun).then(() => isLive() || moments.isMoving || contributions.of("follows") || playback.pause());
+    return () => moments.end();
+  });
+  const future = $derived(nameFuture());
+  $effect(() => void (future && untrack(() => moments.cancel())));
+
+  function dismissProblem(): void {
+    if (notices.current?.tone === "bad") notices.current = null;
+  }
+
+  function forward(): void {
+    dismissProblem();
+    if (!extensions.handler("forward")?.()) void deck.forward();
+  }
+
+  function back(): void {
+    dismissProblem();
+    void deck.back();
+  }
+
+  function togglePlay(): void {
+    const plays = moments.isMoving || !onScreen.playing;
+    moments.cancel();
+    if (!plays) return playback.pause();
+    playback.play();
+    if (isLive()) liveConnection.skipToPresent();
+  }
+
+  function act(action: Action): void {
+    dismissProblem();
+    void commands.act(action, true);
+    // It happens in a live cluster's present, which a picture that has stopped would not show.
+    if (isLive() && !onScreen.playing) void playback.newest().then(() => moments.forward());
+  }
+
+  function key(event: KeyboardEvent): boolean {
+    const isTaken = event.target instanceof Element && event.target.closest("dialog, [role=dialog], [popover]");
+    if (isTaken || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return false;
+    const kind = keyAction(event, preferences.keysOff)?.kind;
+    if (event.key === "PageDown" || kind === "next") forward();
+    else if (event.key === "PageUp" || kind === "previous") back();
+    else if (event.key === "." || kind === "play") togglePlay();
+    else if (event.key === "Escape" || (kind === "present" && document.fullscreenElement)) presenting.leave();
+    // The button with which a remote starts a slide show.
+    else if (event.key === "F5") presenting.enter();
+    else return kind === "logs";
+    return true;
+  }
+
+  let slide: HTMLElement;
+  // Also after a scene has opened, when Space would press Scenes again.
+  $effect(() => void (onScreen.runNumber && slide.focus()));
+  onMount(() => {
+    const remove = extensions.use({ key });
+    return () => {
+      remove();
+      // Space would press the button again, where the user wants to play.
+      void tick().then(() => document.querySelector<HTMLElement>("main .stage")?.focus({ preventScroll: true }));
+    };
+  });
+</script>
+
+<svelte:window bind:innerWidth={width} bind:innerHeight={height} />
+
+{#snippet logs(cluster: Cluster)}
+  <SlideLogs {cluster} regionId={onScreen.regionId} isReported={!onScreen.isSimulated} {pointsAt} named={focus.named} {showsProgress} />
+{/snippet}
+
+{#snippet run(title: string, other?: Cluster)}
+  <section class="run" aria-label={title}>
+    <h2>{title}</h2>
+    <SlideStage {other} onaction={act} />
+    {#if contributions.shows("logs")}{@render logs(other ?? onScreen.cluster)}{/if}
+  </section>
+{/snippet}
+
+<main
+  class="slide"
+  aria-label={t("Stage")}
+  aria-busy={deck.isMoving}
+  tabindex="-1"
+  style:--stores={onScreen.cluster.stores.length}
+  bind:this={slide}
+>
+  <div
+    class="caption"
+    class:bad={problem}
+    class:muted={moments.isMoving}
+    aria-live={activity.guided || onScreen.playing ? "off" : "polite"}
+    {@attach fitFont(1.6)}
+  >
+    <h1>
+      {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}{caption}{/if}
+    </h1>
+  </div>
+  <div class="picture" class:wide={compared || sharedSelection.opened > 0} data-aside={aside}>
+    {#key activity}
+      {#if sharedSelection.opened > 0}
+        <div class="figure"><OpenedStore presenting /></div>
+      {:else if compared}
+        <div class="figure two">{@render run(compared.ownTitle)}{@render run(compared.title, compared.cluster)}</div>
+      {:else}
+        <div class="figure"><SlideStage onaction={act} /><CoreProgress /></div>
+        {@render logs(onScreen.cluster)}
+      {/if}
+    {/key}
+    {#if aside}
+      <div class="aside" {@attach fitFont(1.15)}>
+        {#if OwnQuestion}<OwnQuestion />{:else}<SlideLesson />{/if}
+      </div>
+    {/if}
+  </div>
+  <SlideControls isPlaying={onScreen.playing && !moments.isMoving} onaction={act} onplay={togglePlay} onback={back} onforward={forward} />
+</main>

@@ -1,0 +1,40 @@
+<!-- What a step of a lesson has besides its text: a question with the class's votes, the state of a task, or notes. -->
+<script lang="ts">
+  import { t, tc } from "../../i18n";
+  import { answerOrder } from "../../lesson/answerOrder";
+  import { isForTeachers } from "../../lesson/lesson";
+  import AnswerList from "../learn/AnswerList.svelte";
+  import { learn } from "../learn/learn.svelte";
+  import LessonText from "../learn/LessonText.svelte";
+  import { lessonDeck } from "./lessonDeck.svelte";
+
+  const { step, classVote } = $derived(learn);
+  const original = $derived(learn.player?.step);
+  const answer = $derived(learn.player?.answer ?? -1);
+</script>
+
+{#if step?.question && original?.question}
+  {@const { text, answers } = step.question}
+  <section aria-label={t("Prediction")}>
+    <h2><LessonText {text} inline /></h2>
+    <AnswerList
+      answers={answerOrder(original.question).map((index) => ({ index, text: answers[index].text }))}
+      chosen={classVote?.follows ? classVote.chosen : answer}
+      right={answer < 0 ? -1 : answers.findIndex(({ right }) => right)}
+      disabled={() => learn.starting || answer >= 0}
+      results={classVote?.results ?? []}
+      onchoose={(index) => learn.choose(index)}
+    />
+  </section>
+{:else if step?.task}
+  <p role="status" class:good={learn.player?.solved} class:bad={learn.lost}>
+    {#if learn.player?.solved}{t("Solved.")}
+    {:else if learn.lost}{learn.lost}
+    {:else if step.task.solution.length > 0 && !learn.player?.running}{t("Try it, or press Forward to see a solution.")}{/if}
+  </p>
+  {#if lessonDeck.solution}<p class="mono" translate="no">{lessonDeck.solution}</p>{/if}
+{:else if step && original}
+  {#each step.notes.filter((note, at) => !isForTeachers(original.notes[at] ?? note)) as { label, text }, at (at)}
+    <p class="muted"><b>{tc("label of a note", "{label}:", { label })}</b> <LessonText {text} onButton /></p>
+  {/each}
+{/if}

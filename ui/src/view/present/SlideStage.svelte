@@ -1,0 +1,54 @@
+<!-- The stage on a slide, for the page's run or for one that it is compared with. -->
+<script lang="ts">
+  import type { Action } from "../../model/actions/builders";
+  import { listRegions } from "../../model/regions";
+  import { noSelection } from "../../model/selection";
+  import type { Cluster } from "../../model/state";
+  import { violatingStores } from "../checks/shownViolation.svelte";
+  import { contributions } from "../session/contributions.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
+  import { extensions } from "../session/extensions";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { preferences } from "../session/preferences.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import Stage from "../stage/Stage.svelte";
+  import type { MenuItem } from "../widgets/Menu.svelte";
+  import { storeMenu } from "./slideActions";
+
+  const { other, onaction }: { other?: Cluster; onaction: (action: Action) => void } = $props();
+
+  const { focus } = $derived(contributions);
+  const onSlide = {
+    menuOf: (storeId: number): MenuItem[] => (other ? [] : storeMenu(storeId)),
+    pick: (storeId: number): boolean => extensions.handler("pick")?.(storeId) ?? false,
+  };
+</script>
+
+<Stage
+  cluster={other ?? onScreen.cluster}
+  regionId={onScreen.regionId}
+  region={other ? listRegions(other).find(({ id }) => id === onScreen.regionId) : onScreen.region}
+  nowMicros={onScreen.nowMicros}
+  selection={noSelection}
+  onselect={() => {}}
+  hovered={sharedSelection.hovered}
+  onhover={(hovered) => sharedSelection.hover(hovered)}
+  violatingStores={!other && contributions.shows("checks") ? violatingStores() : []}
+  reducedMotion={preferences.reducedMotion}
+  can={onScreen.can}
+  bind:partitioning={() => !other && dialogs.partition, (on) => (dialogs.partition = on)}
+  onchoose={({ action, run }: MenuItem) => (action ? onaction(action) : run?.())}
+  {onaction}
+  playing={onScreen.playing}
+  speedPpm={onScreen.speedPpm}
+  pointsAt={focus.pointsAt}
+  named={focus.named}
+  notes={contributions.of("notes")}
+  owners={contributions.of("owners")}
+  ownOperations={contributions.activity.operations}
+  showsKeys={focus.panels?.has("keys")}
+  showsCommands={false}
+  showsDetails={false}
+  isBare={!contributions.activity.guided}
+  {onSlide}
+/>

@@ -1,0 +1,63 @@
+/** The caption of the instant that the page shows. */
+import { catalog } from "../../i18n";
+import type { Part } from "../../lesson/lesson";
+import { MomentReader, type Viewpoint } from "../../model/moments/moments";
+import { describeSituation } from "../../model/moments/situation";
+import { storesWithEntry } from "../../model/regions";
+import { contributions } from "../session/contributions.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { sharedSelection } from "../session/sharedSelection.svelte";
+
+/** After a longer jump, reading begins anew. */
+const continuedEventsMax = 3_000;
+
+export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened: sharedSelection.opened });
+
+/** A scene's note in the page's language. */
+export function translateNote(note: string): string {
+  const { list } = catalog();
+  return (Object.hasOwn(list, note) && list[note]) || note;
+}
+
+export class ShownMoment {
+  #reader: MomentReader | null = null;
+  #readerOf = "";
+
+  /** A paused page shows the moment of that instant. One that plays shows the latest, so that it can be read. */
+  readonly #latest = $derived.by(() => {
+    const { seq, run, runNumber, status, playing, cluster } = onScreen;
+    if (!run.events || seq > run.events.lastSeq) return {};
+    const of = `${runNumber} ${status?.branchId} ${JSON.stringify(viewpoint())}`;
+    const ahead = seq - (this.#reader?.cluster.seq ?? 0);
+    if (!this.#reader || of !== this.#readerOf || ahead < 0 || ahead > continuedEventsMax)
+      this.#reader = new MomentReader(run.events, seq, viewpoint());
+    this.#readerOf = of;
+    const { moments } = this.#reader.readThrough(run.events, seq);
+    moments.splice(0, moments.length - 1);
+    return { moment: moments.find(({ end }) => playing || end.timeMicros === cluster.timeMicros) };
+  });
+
+  /** The note of a scene that has just opened, in English; otherwise "". */
+  readonly note = $derived.by(() => {
+    const scene = contributions.of("scene");
+    return scene?.seq === onScreen.seq ? scene.note : "";
+  });
+
+  readonly situation = $derived(
+    onScreen.cluster.stores.length > 0 ? describeSituation(onScreen.cluster, onScreen.regionId) : contributions.words.starting,
+  );
+  readonly caption = $derived(translateNote(this.note) || (this.#latest.moment?.caption ?? this.situation));
+  /** As text, which stays equal while the run goes on. */
+  readonly #pointsAt = $derived.by(() => {
+    const cells = (this.#latest.moment?.entries ?? []).flatMap((entry) =>
+      storesWithEntry(onScreen.cluster, onScreen.regionId, entry).map(({ id }): Part => ({
+        kind: "entry",
+        index: entry.index,
+        storeId: id,
+      })),
+    );
+    return JSON.stringify(cells);
+  });
+  /** The entries that the caption is about. */
+  readonly pointsAt = $derived(JSON.parse(this.#pointsAt) as Part[]);
+}

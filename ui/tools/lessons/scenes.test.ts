@@ -1,0 +1,56 @@
+import { readFileSync } from "node:fs";
+import { beforeAll, expect, it } from "vitest";
+import { parseCatalog } from "../../src/lesson/catalog";
+import { parseLesson } from "../../src/lesson/parseLesson";
+import { playScene } from "../../src/lesson/sceneLesson";
+import { describeFailedElection, shownVote } from "../../src/model/election";
+import { filterEventsBefore } from "../../src/model/history/eventFilter";
+import { eventsOfHistory, momentBefore, MomentReader } from "../../src/model/moments/moments";
+import { listPeers } from "../../src/model/regions";
+import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
+import { WasmCluster } from "./wasmCluster";
+
+const read = (name: string) => readFileSync(`public/lessons/en/${name}.md`, "utf8");
+const { scenes } = parseCatalog(read("README"));
+
+let cluster: WasmCluster;
+beforeAll(async () => void (cluster = await WasmCluster.start(new URL("../../build/", import.meta.url))));
+
+/** Opens a scene, and lets it run by itself. */
+async function watch(title: string, seconds: number) {
+  const scene = scenes.find((each) => each.title === title)!;
+  const { run, keySeq, opened } = await playScene(parseLesson(read(scene.name)), scene, cluster);
+  await cluster.send({ case: "reset", value: { run, restorePosition: true } });
+  const { seq } = cluster.state.cluster;
+  await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros: run.nowMicros + BigInt(seconds * 1e6) } });
+  const [events, viewpoint] = [eventsOfHistory(cluster.state.history), { regionId: 1, opened }];
+  const moments = new MomentReader(events, seq, viewpoint).readThrough(events, events.lastSeq).moments.filter((moment) => moment.seq > seq);
+  return { note: scene.note, moments, keySeq, events, viewpoint };
+}
+
+it("tells the story of each scene, with a star at its key moment, and the same one backwards", async () => {
+  let stories = "";
+  for (const { title } of scenes) {
+    const { note, moments, keySeq, events, viewpoint } = await watch(title, 4);
+    stories += `${title}: ${note}\n${moments.map(({ seq, caption }) => `${seq === keySeq ? "*" : "-"} ${caption}\n`).join("")}\n`;
+    expect
+      .soft(
+        moments.map(({ seq }) => seq),
+        title,
+      )
+      .toContain(keySeq);
+    for (const [at, { seq }] of moments.slice(1).entries()) expect(momentBefore(events, seq, viewpoint)?.caption).toBe(moments[at].caption);
+  }
+  await expect(stories).toMatchFileSnapshot("scenes.txt");
+});
+
+it("shows the votes of a split vote until it is settled, and lists it once among the events that matter", async () => {
+  const { moments, keySeq, events } = await watch("Split vote", 4);
+  const votesAt = (seq: number, state = events.clusterAt(seq)) => listPeers(state, 1).map((peer) => shownVote(state, peer));
+  expect(votesAt(keySeq)).toEqual([0, 0, 0, 3, 2]);
+  expect(votesAt(moments.at(-1)!.seq)).toEqual([0, 0, 0, 0, 0]);
+  const listed = filterEventsBefore(cluster.state.history, { groups: null, regionId: 0, detailedFrom: Infinity }, events.lastSeq, 100);
+  expect(listed.flatMap(({ context }) => context.failedElection ?? []).map(describeFailedElection)).toEqual([
+    "S2 and S3 have two votes each, and need three. Nobody leads term 2.",
+  ]);
+});
