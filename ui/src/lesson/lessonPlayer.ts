@@ -41,6 +41,8 @@ export class LessonPlayer {
   stepIndex = 0;
   /** The step's script is being carried out. */
   running = false;
+  /** Resolves when the cluster is where the step ends. */
+  arrived: Promise<void> = Promise.resolve();
   /** The answer chosen for the step's question, from 0; -1: none yet, and answers.length: "I don't know". */
   answer = -1;
   /** How many of the task's hints are shown. */
@@ -74,8 +76,6 @@ export class LessonPlayer {
   #hurried = false;
   #waiting: ((met: WatchMet | null) => void) | null = null;
   #attempting = false;
-  /** Resolves when the cluster is where the step ends. */
-  #arrived: Promise<void> = Promise.resolve();
   /** The cluster may still have the watches of a task. */
   #watchesTask = false;
   #target = 0;
@@ -192,7 +192,7 @@ export class LessonPlayer {
   async act(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null> {
     const { task } = this.step;
     const turn = this.#turn;
-    if (task && !this.taskAttempt) await Promise.all([this.running && this.#hurry(), this.#arrived]);
+    if (task && !this.taskAttempt) await Promise.all([this.running && this.#hurry(), this.arrived]);
     if (turn !== this.#turn) return null;
     const attempt = this.#attempting || this.taskAttempt?.isOver ? null : this.taskAttempt;
     this.actions++;
@@ -246,7 +246,7 @@ export class LessonPlayer {
   }
 
   #enter(index: number, unseen = this.#instantly): Promise<void> {
-    return (this.#arrived = this.#playStep(index, unseen));
+    return (this.arrived = this.#playStep(index, unseen));
   }
 
   async #playStep(index: number, unseen: boolean): Promise<void> {
@@ -274,10 +274,10 @@ export class LessonPlayer {
     const turn = this.#begin(index);
     // The picture goes back at once, but the core may take long to follow.
     this.#changed();
-    this.#arrived = this.#restore(this.#ends[index]).then(async () => {
+    this.arrived = this.#restore(this.#ends[index]).then(async () => {
       if (turn === this.#turn && this.step.task && this.#ends[index]) await this.#beginTask(this.step.task);
     });
-    await this.#arrived;
+    await this.arrived;
     this.#changed();
   }
 

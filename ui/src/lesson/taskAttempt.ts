@@ -12,17 +12,17 @@ import { namesOf } from "./taskRules";
 
 type Watch = MessageInitShape<typeof WatchSchema> & { readonly id: number };
 
-/** A little longer than a client waits for its answer. */
-export const waitMicrosMax = 6_000_000;
+/** The longest election timeout, unless a scene has another. */
+export const waitMicrosMax = 3_000_000;
 /** Enough for the answer of a healthy cluster, and much less than an election timeout. */
 const answerMicrosMax = 100_000;
 /** How long the last command that a task allows has to take effect, unless the solution needs longer. */
 const outcomeMicrosMin = 60_000_000;
 
-/** Time stops at these in every task. */
+/** In every task, time stops when one of these becomes true. */
 const stops = {
   elected: "a leader has been elected",
-  answered: "the client waits then the client is answered",
+  answered: "the client is answered",
   crashed: "a store has crashed",
   waited: `${waitMicrosMax / 1000} ms pass`,
 };
@@ -162,7 +162,7 @@ export class TaskAttempt {
     else if (id === watchIds.outcome) this.isSpent = true;
     else if (isFailure && (this.failure < 0 || this.#task.failures[id - watchIds.failure].isFinal)) this.failure = id - watchIds.failure;
     this.#turnEnds = this.#turnEnds.filter((watch) => watch.id !== id);
-    this.stop = stopNames[id - watchIds.stop] ?? null;
+    this.stop = stopNames[id - watchIds.stop] ?? (this.#isStale ? this.stop : null);
     this.#afterCommand = null;
     this.#isStale = true;
     void this.#enqueue(async () => {
@@ -200,7 +200,7 @@ export class TaskAttempt {
   }
 
   async #watch(): Promise<Reply | null> {
-    const usual = stopNames.map((name, at) => ({ id: watchIds.stop + at, condition: stops[name] }));
+    const usual = stopNames.map((name, at) => ({ id: watchIds.stop + at, condition: stops[name], again: true }));
     const reply = await this.#setWatches(this.isOver ? [] : [...this.#turnEnds, ...(this.#afterCommand ? [this.#afterCommand] : usual)]);
     // A watch that ends at once would keep the core from playing.
     return this.#isStale ? this.#watch() : reply;

@@ -88,6 +88,12 @@ describe("a task with only a check and a solution", () => {
     expect([reader.player.taskAttempt!.stop, reader.player.taskAttempt!.isLost]).toEqual(["waited", false]);
   });
 
+  test("lets time pass while one request waits and a later one has its answer", async () => {
+    const reader = await begin(check, solution);
+    await reader.give("partition S1", "@S1 put a 1", "@S2 put a 1", "wait");
+    expect(reader.player.taskAttempt!.stop).toBe("elected");
+  });
+
   test("offers other commands that its rules allow, in alphabetical order", async () => {
     const { player } = await begin(`${check}\nwithout heal`, solution);
     expect(offeredCommands(player.step.task!)).toEqual(["crash S1", "get city", "@S1 put a 1", "put city Lima"]);

@@ -46,7 +46,13 @@
     {#each task.hints.slice(0, hints) as hint, at (at)}<p class="hint"><LessonText text={hint} linked /></p>{/each}
     <div class="button-row commands" role="group" aria-label={t("Commands for this task")}>
       {#each learn.offered.filter((command) => command !== waitCommand) as command (command)}
-        <button class="btn mono" type="button" translate="no" disabled={learn.player?.running} onclick={() => void learn.run(command)}>
+        <button
+          class="btn mono"
+          type="button"
+          translate="no"
+          disabled={learn.player?.running || !onScreen.hello}
+          onclick={() => void learn.run(command)}
+        >
           {command}
         </button>
       {/each}
@@ -54,7 +60,7 @@
         class="btn time"
         class:primary={actions > 0 && !onScreen.playing && !learn.lost}
         type="button"
-        onclick={() => playback.toggle()}
+        onclick={() => (onScreen.playing || learn.player?.running ? playback.toggle() : void learn.run(waitCommand))}
       >
         {#if onScreen.playing}
           <Pause aria-hidden="true" />{t("Pause")}
@@ -124,7 +130,6 @@
   }
 
   .clock {
-    min-height: 2lh;
     color: var(--muted);
     font-size: 1rem;
   }
@@ -132,5 +137,17 @@
   .done {
     color: var(--good);
     font-weight: 600;
+  }
+
+  @media (max-width: 860px), (max-height: 520px) {
+    section {
+      gap: 0.3em;
+      margin-bottom: 0;
+    }
+
+    .commands {
+      gap: 0.3rem;
+      font-size: 0.95rem;
+    }
   }
 </style>

@@ -153,6 +153,7 @@ class Learn {
   /** Shows a lesson until the signal ends it. It can be continued later. */
   enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, viewer: StateViewer, focus: StepFocus, signal: AbortSignal): void {
     this.#focus = focus;
+    this.#commands = Promise.resolve();
     Object.assign(this, { name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "" });
     signal.addEventListener("abort", () => {
       this.player?.stop();
@@ -169,7 +170,19 @@ class Learn {
   }
 
   /** Carries out a command as if the reader had typed it. A notice says why if it is refused. */
-  async run(command: string): Promise<void> {
+  run(command: string): Promise<void> {
+    const step = this.player?.step;
+    // What a command means depends on those before it, however quickly it follows them.
+    const next = async (): Promise<void> => {
+      await this.player?.arrived;
+      if (this.player?.step === step) await this.#run(command);
+    };
+    return (this.#commands = this.#commands.then(next, next));
+  }
+
+  #commands = Promise.resolve();
+
+  async #run(command: string): Promise<void> {
     if (!this.player || this.#lacksCluster) return;
     if (command === waitCommand) return playback.play();
     const { actions, mistake } = this.player.parse(command);
