@@ -43,6 +43,7 @@
   <h1 aria-live="polite"><LessonText text={headline} linked /></h1>
   <p class="muted" role="status">
     {#if guessing && !learn.player?.running}
+      <LessonText text={step?.text ?? ""} inline />
       {touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}
     {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
       <Verdict question={learn.lesson!.steps[prediction.stepIndex].question!} answer={prediction.answer} />
