@@ -11,6 +11,7 @@ test.describe("the first visit", () => {
     await page.goto("./");
     await page.getByRole("button", { name: "Crash S1" }).click();
     await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
+    await expect(card(page).getByRole("status")).toContainText("The first store with a full ring");
     await page.getByRole("button", { name: /^S3 on the stage/ }).click();
     await expect(page.getByText("Yes, S3")).toBeVisible();
     await page.getByRole("button", { name: "Next", exact: true }).click();
@@ -104,6 +105,32 @@ test.describe("on a phone", () => {
 test.describe("with a finger", () => {
   test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
 
+  test("a lost task says why, starts again, and is solved without typing", async ({ page }) => {
+    await page.goto("./#learn/28-advance/9");
+    const task = card(page).getByRole("region", { name: "Task" });
+    const tap = async (...names: string[]): Promise<void> => {
+      for (const name of names) await task.getByRole("button", { name, exact: true }).tap();
+    };
+    await tap("crash S3 before sync", "heal");
+    await expect(page.getByText("Healing has cancelled the scheduled crash of S3.")).toBeInViewport();
+    await tap("wait");
+    await expect(task.getByRole("status")).toContainText("This attempt is lost. S3 has synced the batch");
+    await tap("Start the task again", "crash S3 before sync", "repair", "wait");
+    await expect(task.getByRole("status")).toContainText("A store has crashed.");
+    await tap("restart S3");
+    await expect(task.getByRole("status")).toHaveText("Solved with 3 commands.");
+  });
+
+  test("the card leaves the command line of a task free", async ({ page }) => {
+    await page.goto("./#learn/03-network-splits/9");
+    await expect(card(page).getByRole("button", { name: "repair" })).toBeEnabled();
+    const gap = async (): Promise<number> => {
+      const field = (await page.getByRole("textbox", { name: "Command" }).boundingBox())!;
+      return (await card(page).boundingBox())!.y - field.y - field.height;
+    };
+    await expect.poll(gap).toBeGreaterThanOrEqual(0);
+  });
+
   test("a prediction gets its verdict beside the picture, and its words lead to the picture", async ({ page }) => {
     await page.goto("./#learn/12-figure-8/4");
     const answer = card(page).getByRole("button", { name: /^Yes, three of five/ });
@@ -134,6 +161,14 @@ test("a task is solved by the learner's own commands, within its rules", async (
   await expect(card(page).getByRole("button", { name: "Next lesson" })).toBeVisible();
   await playground.send("partition S1");
   await expect(card(page)).toContainText("Solved with 1 command");
+});
+
+test("with the largest text on a projector, a question shows all its answers", async ({ page }) => {
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await page.addInitScript(() => localStorage.setItem("raftplay", JSON.stringify({ textSize: "largest" })));
+  await page.goto("./#learn/12-figure-8/4");
+  await expect(page.locator("html")).toHaveAttribute("data-text", "largest");
+  await expect(card(page).getByRole("region", { name: "Prediction" })).toBeInViewport({ ratio: 1 });
 });
 
 test("a link to a lesson that does not exist leads to the list, with a sentence", async ({ page }) => {

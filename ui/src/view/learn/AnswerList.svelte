@@ -56,7 +56,7 @@
     display: grid;
     grid-template-columns: auto 1fr;
     gap: 0.3rem 0.7rem;
-    padding: 0.6rem 0.8rem;
+    padding: var(--answer-padding, 0.6rem 0.8rem);
     border: 1px solid var(--edge);
     border-radius: 0.6rem;
     background: var(--panel);

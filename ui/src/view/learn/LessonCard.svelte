@@ -45,9 +45,14 @@
     return order;
   }
 
-  /** On a small screen, the verdict is below the fold of the card. */
-  function reveal(verdict: HTMLElement): void {
-    void tick().then(() => card?.scrollBy(0, Math.max(0, verdict.getBoundingClientRect().bottom + 12 - card.getBoundingClientRect().bottom)));
+  /** On a small screen, what has just appeared is below the fold of the card. */
+  function reveal(part: HTMLElement): void {
+    void tick().then(() => {
+      if (!card) return;
+      // If the page is longer than the window, the footer covers the end of the card.
+      const footer = card.parentElement!.querySelector("footer")?.getBoundingClientRect().top ?? innerHeight;
+      card.scrollBy(0, Math.max(0, part.getBoundingClientRect().bottom + 12 - Math.min(footer, card.getBoundingClientRect().bottom)));
+    });
   }
 
   async function giveUp(button: HTMLElement): Promise<void> {
@@ -67,9 +72,17 @@
     void original;
     untrack(() => {
       // If the card is too small for everything, the title that the reader already knows goes first.
-      const text = learn.player?.stepIndex ? card?.querySelector<HTMLElement>(".text") : null;
+      const text = learn.player?.stepIndex || original?.task ? card?.querySelector<HTMLElement>(".text") : null;
       card?.scrollTo({ top: text && card.clientHeight < 400 ? text.offsetTop - 8 : 0 });
     });
+  });
+  // All answers stay in view while votes make them grow, or the card shrinks.
+  $effect(() => {
+    const list = original && waitsForAnswer && card?.querySelector<HTMLElement>(".question [role=group]");
+    if (!list) return;
+    const observer = new ResizeObserver(() => card!.clientHeight >= 400 && reveal(list));
+    for (const element of [list, card!]) observer.observe(element);
+    return () => observer.disconnect();
   });
   $effect(() => original && card && keepPictureInView(original, card.parentElement!));
 </script>
@@ -133,7 +146,7 @@
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
       {#if learn.player.atEnd && !learn.player.running}
         {#if learn.following}
-          <button class="btn primary" type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
+          <button class="btn" class:primary={!step.task || learn.player.solved} type="button" onclick={() => void learn.next()}>{t("Next lesson")}</button>
         {:else}
           <button class="btn primary" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
         {/if}
@@ -253,6 +266,31 @@
 
   .dots .done {
     background: var(--focus);
+  }
+
+  /* Large text on a projector: the room goes to the step, not to the title and the frames. */
+  @media (min-width: 861px) and (max-height: 900px) {
+    :global(:is([data-text="larger"], [data-text="largest"])) .card {
+      line-height: 1.25;
+
+      .content,
+      footer {
+        padding: 0.5rem 0.9rem;
+      }
+
+      h2 {
+        margin: 0.2rem 0 0.5rem;
+        font-size: 1em;
+      }
+
+      .question {
+        --answer-padding: 0.25rem 0.6rem;
+        margin-top: 0;
+        padding: 0 0 2rem;
+        border: 0;
+        background: none;
+      }
+    }
   }
 
   @media (max-width: 860px), (max-height: 520px) {

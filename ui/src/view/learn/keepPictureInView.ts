@@ -22,7 +22,13 @@ function scrollToPicture({ pointsAt, shows, task, typed }: Step, card: HTMLEleme
   const banner = [...panels, ...shows.map(({ name }) => name)].includes("checks") ? box(".banner") : undefined;
   const bottom = Math.max(picture!.bottom, ...pointed);
   const hidden = bottom - (isCardBelow ? cardTop : innerHeight);
-  scrollBy(0, Math.min((banner ?? stage).top, hidden));
+  const room = (banner ?? stage).top;
+  const distance = Math.max(-scrollY, Math.min(room, hidden));
+  // The card covers the command line completely, or not at all.
+  const line = isCardBelow ? box(".guided form") : undefined;
+  const [toCover, toShow] = line ? [line.top - cardTop, line.bottom + 4 - cardTop] : [0, 0];
+  const isHalfCovered = toCover < distance && distance < toShow;
+  scrollBy(0, isHalfCovered ? (task || toShow <= room ? toShow : toCover) : distance);
 }
 
 /** Follows the panels as they load and grow, until the reader scrolls or types. Returns a function that ends this. */
@@ -35,7 +41,12 @@ export function keepPictureInView(step: Step, card: HTMLElement): () => void {
     ended.abort();
   };
   for (const type of ["wheel", "touchmove", "focusin"]) {
-    addEventListener(type, ({ target }) => card.contains(target as Node) || end(), { signal: ended.signal, passive: true });
+    // The stage takes the focus by itself when a store is closed.
+    const kept = [card, type === "focusin" ? document.querySelector(".app .stage-area") : null];
+    addEventListener(type, ({ target }) => kept.some((part) => part?.contains(target as Node)) || end(), {
+      signal: ended.signal,
+      passive: true,
+    });
   }
   return end;
 }
