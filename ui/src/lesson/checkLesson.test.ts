@@ -43,6 +43,15 @@ test("every mistake is listed with its line, also several in one step", async ()
   );
 });
 
+test("the reasons and buttons of a task are checked", async () => {
+  const task = (line: string): Promise<string[]> =>
+    check(scene + block(`check S2 is down for 1 s\n${line}`) + block("crash S2\n2 s", "solution"));
+  expect(await task("missed when S2 is down: Wrong.")).toEqual(["missed when S2 is down: Wrong.: This also happens in the solution."]);
+  expect(await task("lost when pigs fly: Never.")).toEqual([expect.stringMatching(/^lost when pigs fly: Never.: There is no condition/)]);
+  expect(await task("lost when S3 is down")).toEqual([expect.stringContaining("Give the reason after a colon")]);
+  expect(await task("offer crash S9")).toEqual([expect.stringContaining("S9")]);
+});
+
 test.each([
   ["no scene", block("until S1 leads")],
   ["a scene that cannot start", block("stores 3\nmembers 5\nuntil S1 leads", "scene") + block("1 s")],

@@ -115,7 +115,7 @@ export interface TaskRules {
   readonly commandsMax: number;
 }
 
-export const storeParts = ["crown", "ring", "term", "log", "disk", "clock", "keys", "votes", "inputs", "peers", "ready", "network", "apply", "callbacks"] as const;
+export const storeParts = ["crown", "ring", "term", "log", "disk", "clock", "keys", "votes", "inputs", "peers", "ready", "network", "apply", "advance", "callbacks"] as const;
 export type StorePart = (typeof storeParts)[number];
 
 /** A part of the page that a step points at. */

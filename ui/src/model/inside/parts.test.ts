@@ -12,5 +12,5 @@ test.each(partNames)("the functions that %s names are in its files, and the manu
     expect(source).toMatch(new RegExp(`^func \\(\\w+ \\*${type}\\) ${name}\\(`, "m"));
   const manual = read("docs/inside.md");
   expect([...here, ...first, ...today].filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
-  if (part !== "advance") expect(storeParts).toContain(part === "held" ? "network" : part);
+  expect(storeParts).toContain(part === "held" ? "network" : part);
 });
