@@ -44,7 +44,7 @@
   <p class="muted" role="status">
     {#if guessing && !learn.player?.running}
       <LessonText text={step?.text ?? ""} inline />
-      {touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}
+      <span>{touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}</span>
     {:else if prediction && learn.player?.stepIndex === prediction.stepIndex + 1}
       <Verdict question={learn.lesson!.steps[prediction.stepIndex].question!} answer={prediction.answer} />
     {:else if step?.task && !learn.player?.solved}
