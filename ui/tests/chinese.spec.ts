@@ -40,12 +40,13 @@ async function finish(ui: TranslatedPage): Promise<{ questions: number; tasks: n
     const task = ui.get("region", "Task");
     if (await task.isVisible()) {
       met.tasks++;
-      while (!(await ui.get("button", "Show me").isVisible())) await task.getByRole("button").nth(1).click();
+      while (!(await ui.get("button", "Show me").isVisible())) await task.getByRole("button").last().click();
       await expectNoEnglish(ui.page);
       await ui.click("Show me");
-      await task.getByRole("status").or(ui.get("button", "Skip ahead")).first().waitFor();
+      const solved = task.getByText(ui.name("Solved with {count} command."));
+      await solved.or(ui.get("button", "Skip ahead")).first().waitFor();
       await endStep(ui);
-      await task.getByRole("status").waitFor();
+      await solved.waitFor();
     }
     await expectNoEnglish(ui.page);
     if (step === steps) break;
