@@ -1,14 +1,15 @@
 <!-- Advice or a note about logs, with its commands as code. -->
 <script lang="ts">
   import { textParts } from "../../model/adviceText";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
 
   const { text, hasLinks = false }: { text: string; hasLinks?: boolean } = $props();
 </script>
 
 {#each textParts(text, hasLinks) as part, at (at)}
-  {#if part.kind === "code"}<code>{part.text}</code>
+  {#if part.kind === "code"}<code><WholeFlags text={part.text} /></code>
   {:else if part.kind === "link"}<a class="as-link" href={part.text} target="_blank" rel="noreferrer">{part.text}</a>
-  {:else}{part.text}{/if}
+  {:else}<WholeFlags text={part.text} />{/if}
 {/each}
 
 <style>

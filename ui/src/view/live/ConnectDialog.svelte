@@ -3,6 +3,7 @@
   import { tick } from "svelte";
   import { t } from "../../i18n";
   import Dialog from "../widgets/Dialog.svelte";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { ownAddress, savedAddress, savedToken, websocketURL } from "./serverAddress";
 
@@ -61,7 +62,7 @@
       {:else if address.trim() === here}
         {t("This is the server of this page.")}
       {:else}
-        {t("To connect to another server, start it with --allow-origin for {address}, and start this page's server with --allow-connect for the other one.", { address: here || t("this page") })}
+        <WholeFlags text={t("To connect to another server, start it with --allow-origin for {address}, and start this page's server with --allow-connect for the other one.", { address: here || t("this page") })} />
       {/if}
     </p>
     <label for="{id}-token">{t("Token")}</label>

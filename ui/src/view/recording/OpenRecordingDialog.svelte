@@ -7,6 +7,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";
   import Dialog from "../widgets/Dialog.svelte";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
   import { openedRecording } from "./openedRecording.svelte";
   import Rich from "../widgets/Rich.svelte";
 
@@ -89,7 +90,7 @@
       <button class="btn" type="button" onclick={() => router.stay()}>{t("Cancel")}</button>
     </div>
   {/if}
-  {#if error}<p id="{id}-wrong" class="bad" role="alert">{error}</p>{/if}
+  {#if error}<p id="{id}-wrong" class="bad" role="alert"><WholeFlags text={error} /></p>{/if}
   <p class="muted">{t("You can also drop files, folders and archives anywhere on the page. A saved recording or an exported run opens in the same way.")}</p>
 </Dialog>
 

@@ -59,7 +59,8 @@
     <div class="property-list">
       <p>
         {#if severalRegions || !onScreen.cluster.stores[0]?.name}
-          <span>{#if severalRegions}<GlossaryTerm of="region" label={t("Region {region}", { region: shown.id })} /> {describeKeyRange(shown.region)}{:else}<Rich message={msg("<term>Region {region}</term> holds all keys", { region: shown.id })}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich>{/if}</span>
+          {@const values = { region: shown.id, range: describeKeyRange(shown.region) }}
+          <span><Rich message={severalRegions ? msg("<term>Region {region}</term> {range}", values) : msg("<term>Region {region}</term> holds all keys", values)}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich></span>
         {/if}
         {#if severalRegions}<span class="on-stage"><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
         {#if joint}

@@ -6,6 +6,7 @@
    */
   import type { Snippet } from "svelte";
   import { fill, translateMessage, type Message } from "../../i18n";
+  import WholeFlags from "./WholeFlags.svelte";
 
   interface Props {
     message: Message;
@@ -34,7 +35,7 @@
   {#if typeof snippet === "function"}
     {@render snippet(words)}
   {:else if elements.includes(name)}
-    <svelte:element this={name}>{words}</svelte:element>
+    <svelte:element this={name}><WholeFlags text={words} /></svelte:element>
   {:else}
     {words}
   {/if}
