@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type OutgoingHttpHeaders, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { connectionProblem } from "./connectionProblem";
+import { connectionProblem, hasNoCluster } from "./connectionProblem";
 import { FakeSocket } from "../../../tools/testing/fakeSocket";
 
 const own = { Raftplay: "1" };
@@ -36,6 +36,14 @@ afterEach(() => {
 });
 
 describe("the problem of a websocket", () => {
+  it.each([
+    [404, own, true],
+    [404, {}, false],
+    [403, own, false],
+  ])("is final only if the server itself has no cluster: %d with %o", async (status, headers, isFinal) => {
+    expect(await hasNoCluster((await host(status, headers)).url)).toBe(isFinal);
+  });
+
   it.each([
     [426, own],
     [200, own],

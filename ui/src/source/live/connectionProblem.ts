@@ -56,6 +56,15 @@ async function refusalOf(probe: URL): Promise<string> {
   });
 }
 
+/** Reports whether the server says that it was started without a live cluster, so that trying again is pointless. */
+export async function hasNoCluster(url: string): Promise<boolean> {
+  if (!url.endsWith("/api/live")) return false;
+  const response = await fetch(url.replace(/^ws/, "http"), { cache: "no-store", signal: AbortSignal.timeout(answerMillisMax) }).catch(
+    () => null,
+  );
+  return response?.status === 404 && response.headers.has("Raftplay");
+}
+
 type Outcome = "opened" | "failed" | "waiting";
 
 function tryWebsocket(url: string, subprotocol?: string): Promise<Outcome> {

@@ -6,7 +6,7 @@ import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { fromCore, t } from "../../i18n";
 import { decodeFrame } from "../../pb/sessionpb/v1/decoder_pb";
 import { EventFilterSchema, RequestSchema, type Command, type Frame } from "../../pb/sessionpb/v1/session_pb";
-import { connectionProblem } from "./connectionProblem";
+import { connectionProblem, hasNoCluster } from "./connectionProblem";
 import { steadyTimeout } from "./steadyTimer";
 import { WatchedSocket } from "./watchedSocket";
 import { protocolVersion } from "../source";
@@ -163,8 +163,14 @@ export class ServerConnection {
     const report = () => this.#listener.stateChanged({ kind: "waiting", sentence: this.#problem || describe(), seconds });
     report();
     if (this.#opened) return;
-    void connectionProblem(this.#url, subprotocol).then((problem) => {
-      if (this.#ended || this.#opened || problem === this.#problem) return;
+    void connectionProblem(this.#url, subprotocol).then(async (problem) => {
+      const isFinal = problem !== "" && !wasAttached && (await hasNoCluster(this.#url));
+      if (this.#ended || this.#opened) return;
+      if (isFinal) {
+        this.#cancelRetry();
+        return this.#close(problem, false);
+      }
+      if (problem === this.#problem) return;
       this.#problem = problem;
       report();
     });

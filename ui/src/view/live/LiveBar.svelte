@@ -7,10 +7,12 @@
   import { withDetail } from "../../model/format";
   import { memberOn } from "../../model/members";
   import { Capability, ViewerRole } from "../../pb/sessionpb/v1/session_pb";
+  import { router } from "../navigation/router.svelte";
   import { announcer } from "../session/announcer.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
   import ConnectDialog from "./ConnectDialog.svelte";
   import EventFilterDialog from "./EventFilterDialog.svelte";
   import { liveConnection } from "./liveConnection.svelte";
@@ -67,9 +69,11 @@
     <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to live")}</button>
   {/if}
   {#if connection.kind === "waiting" || connection.kind === "closed"}
-    <span class="notice" class:bad={connection.kind === "closed"}>{connection.sentence}</span>
+    <span class="notice" class:bad={connection.kind === "closed"}><WholeFlags text={connection.sentence} /></span>
     {#if connection.kind === "waiting"}
       <button class="btn" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
+    {:else if !connection.token && router.route.kind === "live"}
+      <button class="btn primary" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the simulation")}</button>
     {/if}
   {:else if connection.kind === "attached"}
     {#if !isOfClass}
