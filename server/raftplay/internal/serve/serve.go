@@ -308,6 +308,8 @@ func (s *server) start(ctx context.Context) error {
 	if o.observes() {
 		page += "#live"
 		s.notes = fmt.Sprintf("the cluster that it watches is at %s\n%s", page, s.notes)
+	} else if !o.classroom {
+		s.notes += "to teach a class that follows your page and votes on its phones, add --classroom\n"
 	}
 	_, err = fmt.Fprintf(s.Stdout, "raftplay is at %s\n%s", address, s.notes)
 	if o.open && err == nil {

@@ -1,4 +1,4 @@
-<!-- The way into a class, if the server allows classes. Everything else is loaded when it is needed. -->
+<!-- The way into a class. If the server has no classes, the list of lessons has the button, which says how to get them. Everything else is loaded when it is needed. -->
 <script lang="ts" module>
   import { t } from "../../i18n";
   import { isStaticSite, loadAdvice } from "../../source/staticSite";
@@ -23,8 +23,10 @@
   import { address } from "../navigation/address";
   import { router } from "../navigation/router.svelte";
   import { joinSentences } from "../../model/format";
+  import { formatRoute, lessonRoute } from "../../model/route";
 
-  let allowed = $state(false);
+  let allowed = $state<boolean>();
+  const explains = $derived(allowed === false && formatRoute(router.route) === formatRoute(lessonRoute()));
 
   onMount(async () => {
     if (address.embedded || isStaticSite) return;
@@ -43,6 +45,9 @@
 </script>
 
 {#if allowed && !classroom?.role}<button class="btn" type="button" aria-haspopup="dialog" onclick={() => open(true)}>{t("Classroom")}</button>{/if}
+{#if explains}
+  <button class="btn" type="button" onclick={() => notices.inform(t("In a class, students follow your page and vote on their own phones. To teach one, start the server with “raftplay serve --classroom”, and press Classroom."))}>{t("Classroom")}</button>
+{/if}
 
 <style>
   /* It comes after the modes, which have a row of their own. */
