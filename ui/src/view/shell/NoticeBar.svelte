@@ -7,6 +7,7 @@
   import { notices } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { runs } from "../session/runs";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
 
   const condition = $derived(onScreen.condition);
   const notice = $derived(notices.current);
@@ -35,7 +36,7 @@
 {/if}
 {#if notice}
   <div class="page-bar raised {notice.tone}" role={notice.tone === "bad" ? "alert" : "status"}>
-    <span>{notice.sentence}</span>
+    <span><WholeFlags text={notice.sentence} /></span>
     {#if notice.action}
       <button class="btn" type="button" onclick={takeAction}>{notice.action.label}</button>
     {/if}
