@@ -13,7 +13,7 @@ export async function playLongRun(browser, url) {
   await setSpeed(page, 100);
   await page.waitForFunction((min) => Number(/event ([\d,]+)/.exec(document.querySelector(".position").innerText)[1].replaceAll(",", "")) > min, eventsMin, { timeout: 0 });
   await button(page, "Pause").click();
-  await page.getByRole("button", { name: "Charts" }).click();
+  await page.getByRole("tab", { name: "Messages" }).click();
   const zoomOut = page.getByRole("button", { name: "Zoom out" });
   while (await zoomOut.isEnabled()) await zoomOut.click();
   await page.waitForTimeout(1_000);

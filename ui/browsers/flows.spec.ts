@@ -149,6 +149,7 @@ test("commands are read as phones write them, and a near miss is one Enter away"
 test("an animation ends with what the picture shows", async ({ served, tab }, info) => {
   await openSimulation(tab, served);
   await tab.click("button", "Pause");
+  await tab.click("button", "More controls");
   await tab.click("button", "First event");
   await tab.send("until S1 leads");
   await tab.shows(/paused: S1 leads/);

@@ -28,6 +28,7 @@
   import TopBar from "./view/topBar/TopBar.svelte";
   import RegionBar from "./view/stageArea/RegionBar.svelte";
   import Stage from "./view/stage/Stage.svelte";
+  import { besideStage } from "./view/timeline/activeTab.svelte";
   import PlaybackControls from "./view/timeline/PlaybackControls.svelte";
   import TimelinePanel from "./view/timeline/TimelinePanel.svelte";
   import LazyComponent, { loadingKey, type Loading } from "./view/widgets/LazyComponent.svelte";
@@ -47,6 +48,7 @@
   let playbackHeight = $state(0);
   const detailsOpen = $derived(reference.shown !== "none" || sharedSelection.selected.kind !== "none");
   const showsInspector = $derived(contributions.shows("details") || contributions.shows("events") || (activity.guided && reference.shown !== "none"));
+  const atSide = $derived(contributions.shows("timeline") && !presenting.isOn ? besideStage() : "nothing");
   /** What cannot be seen of another program's cluster, which takes no commands. */
   const hidden = $derived(onScreen.hello?.live?.hidden);
 
@@ -68,7 +70,7 @@
 <svelte:head><title>{activity.title && `${activity.title} – `}{pageTitle}</title></svelte:head>
 <svelte:window {onkeydown} onclickcapture={(event) => (tapped = event.target)} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} {onpaste} />
 
-<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:opening class:wide={showsInspector && !listing} style:--playback-height="{playbackHeight}px">
+<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:low={atSide !== "nothing"} class:timeline-at-side={atSide === "timeline"} class:opening class:wide={showsInspector && !listing} style:--playback-height="{playbackHeight}px">
   <div class="bar">
     <TopBar>
       <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
@@ -197,6 +199,7 @@
           {/if}
         </div>
         {#if contributions.shows("events")}<div class="events"><EventList /></div>{/if}
+        {#if atSide === "logs"}<div class="logs">{@render logs()}</div>{/if}
       </aside>
     {/if}
   {/if}
@@ -346,6 +349,13 @@
     }
   }
 
+  /* The loop of a store stands upright where it lacks the width to lie flat. */
+  @media (max-width: 1180px) {
+    .stage-area:not(.most):has(> :global(.inside)) {
+      --stage-min: 400px;
+    }
+  }
+
   .stage-area.two {
     min-height: calc(var(--stage-min) + 3rem);
     display: grid;
@@ -388,6 +398,26 @@
 
   .inspector.folded {
     grid-template-rows: auto minmax(0, 1fr);
+  }
+
+  :global([data-text]) .app.low:not(.lesson) {
+    grid-template-columns: 252px minmax(0, 1fr) min(35vw, 31rem);
+  }
+
+  .timeline-at-side {
+    grid-template-areas:
+      "bar bar bar"
+      "cluster stage inspector"
+      "cluster stage timeline";
+
+    .timeline {
+      border-left: 1px solid var(--line);
+    }
+  }
+
+  .inspector > .logs {
+    min-width: 0;
+    border-top: 1px solid var(--line);
   }
 
   .details {
@@ -443,7 +473,8 @@
       contain: size;
     }
 
-    .playback-controls {
+    .playback-controls,
+    .timeline-at-side .timeline {
       position: sticky;
       bottom: 0;
       background: var(--panel);

@@ -48,14 +48,35 @@ test("every answer is in view with the command line, at every size and with the 
 });
 
 test.describe("before anybody has used a panel", () => {
-  test.use({ everythingOpen: false });
+  test.use({ everythingOpen: false, panels: {} });
+
+  test("the first screen has the logs and few controls, and remembers what the user folds and unfolds", async ({ playground, page }) => {
+    await playground.open();
+    await playground.elect();
+    const controls = await page.locator("button, input, select, a[href]").evaluateAll((all) =>
+      all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li")).map((e) => e.ariaLabel ?? e.textContent),
+    );
+    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(40);
+    for (const size of ["normal", "larger", "largest"]) {
+      for (const [width, height] of [[1440, 900], [1280, 720]]) {
+        await page.setViewportSize({ width, height });
+        for (const part of [playground.logs, playground.stage, playground.button("Play")]) await expect(part).toBeInViewport({ ratio: 0.99 });
+      }
+      await playground.button(`Text size: ${size}`).click();
+    }
+    await playground.button("Charts").click();
+    await playground.button("More controls").click();
+    await page.reload();
+    await expect(playground.button("Tick")).toBeEnabled();
+    await expect(playground.button("Charts")).toHaveAttribute("aria-expanded", "false");
+  });
 
   test("the page shows what matters, opens panels when they are in use, and suggests what to try", async ({ playground, page }) => {
     await playground.open();
     await playground.until("a store leads");
     const leader = await playground.leaderName();
     const folded = (name: RegExp) => expect(page.getByRole("button", { name })).toHaveAttribute("aria-expanded", "false");
-    for (const name of [/^Workloads$/, /^Network and disks$/, /^Faults$/, /^Leader$/, /^Charts$/]) await folded(name);
+    for (const name of [/^Workloads$/, /^Network and disks$/, /^Faults$/, /^Leader$/, /^More controls$/]) await folded(name);
     await expect(playground.events.getByRole("listitem").first()).toContainText(`${leader} becomes leader`);
     await playground.until("2 s pass");
     await playground.button("Play").click();

@@ -167,7 +167,7 @@ export async function violations(page: Page, about: { part?: string; but?: strin
 }
 
 const openPreferences = {
-  panels: { workloads: true, network: true, faults: true, leader: true, charts: true },
+  panels: { workloads: true, network: true, faults: true, leader: true, charts: true, more: true },
   eventGroups: ["roles", "regions", "snapshots", "messages", "heartbeats", "log", "disk", "client", "faults"],
 };
 
@@ -199,6 +199,8 @@ interface Options {
   firstVisit: boolean;
   /** All panels are open, and the list has every event in detail. That makes each action take half as long again. */
   everythingOpen: boolean;
+  /** Otherwise, the panels that the user has opened or folded. */
+  panels: Readonly<Record<string, boolean>>;
   /** The page loads all of its parts when it is idle, which takes dozens of requests, and not only those that it needs. */
   preloads: boolean;
   /** Matches the errors and warnings in the console that the test provokes. Any other one fails it. */
@@ -217,6 +219,7 @@ interface Fixtures {
 export const test = base.extend<Options & Fixtures>({
   firstVisit: [false, { option: true }],
   everythingOpen: [false, { option: true }],
+  panels: [{ charts: false, more: true }, { option: true }],
   preloads: [false, { option: true }],
   expectedErrors: [undefined, { option: true }],
   // Playwright requires the braces.
@@ -231,9 +234,9 @@ export const test = base.extend<Options & Fixtures>({
       await installClock(context);
       if (!preloads) await context.addInitScript(() => (window.requestIdleCallback = () => 0));
     }),
-  context: async ({ context, prepare, firstVisit, everythingOpen }, use) => {
+  context: async ({ context, prepare, firstVisit, everythingOpen, panels }, use) => {
     await prepare(context);
-    const preferences = JSON.stringify(everythingOpen ? openPreferences : {});
+    const preferences = JSON.stringify(everythingOpen ? openPreferences : { panels });
     // A blank tab has no storage.
     const choose = (chosen: string) => origin === "null" || (localStorage.getItem("raftplay") ?? localStorage.setItem("raftplay", chosen));
     if (!firstVisit) await context.addInitScript(choose, preferences);

@@ -83,7 +83,7 @@ export function usePage(): void {
     notices.current = null;
     preferences.reducedMotion = true;
     preferences.setEventGroups(null);
-    preferences.panels = {};
+    preferences.panels = { charts: false, more: true };
     app = mount(App, { target: document.body });
     await settle();
   });

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { t, tc } from "../../i18n";
+  import { t } from "../../i18n";
   import { addStore, crashStore, restartStore } from "../../model/actions/builders";
   import { describeRole, describeStore, storeName } from "../../model/describe";
   import { displayRole, type DisplayRole } from "../../model/members";
@@ -91,9 +91,7 @@
       {#if onScreen.capabilities.has(Capability.ADD_STORES)}
         <button class="btn" type="button" disabled={!canAdd} onclick={() => void commands.act(addStore())}>{t("Add store")}</button>
       {/if}
-      <button class="btn" type="button" disabled={!canCrash || !chosen} title={chosen ? undefined : t("Select a store first")} onclick={() => chosen && toggle(chosen)}>
-        {chosen ? crashLabel(chosen) : tc("verb", "Crash")}
-      </button>
+      {#if chosen}<button class="btn" type="button" disabled={!canCrash} onclick={() => toggle(chosen)}>{crashLabel(chosen)}</button>{/if}
     </div>
   {/if}
 </section>
@@ -120,6 +118,12 @@
     background: var(--raised);
     box-shadow: inset 2px 0 0 var(--focus);
     border-radius: 0 0.45rem 0.45rem 0;
+  }
+
+  @media (hover: hover) {
+    li:not(:hover, :focus-within, .selected) > :global([aria-haspopup]) {
+      opacity: 0;
+    }
   }
 
   .name {

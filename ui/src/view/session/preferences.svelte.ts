@@ -4,6 +4,8 @@ import { sharedStorage } from "../../source/storage";
 
 export type Theme = "dark" | "light";
 export type TextSize = "normal" | "larger" | "largest";
+const timelineTabs = ["logs", "messages", "clients", "metrics"] as const;
+export type TimelineTab = (typeof timelineTabs)[number];
 
 const storageKey = "raftplay";
 
@@ -12,12 +14,13 @@ interface SavedPreferences {
   textSize?: TextSize;
   keysOff?: boolean;
   panels?: Panels;
+  chart?: TimelineTab;
   eventGroups?: readonly EventGroup[];
 }
 
 /** Whether the user has opened or folded a panel. Those not listed open by themselves when they are in use. */
 type Panels = Readonly<Partial<Record<FoldingPanel, boolean>>>;
-export type FoldingPanel = "workloads" | "network" | "faults" | "leader" | "charts";
+export type FoldingPanel = "workloads" | "network" | "faults" | "leader" | "charts" | "more";
 
 const loadPreferences = () => sharedStorage.json<SavedPreferences>(storageKey);
 
@@ -38,6 +41,7 @@ class Preferences {
   keysOff = $state(false);
   reducedMotion = $state(false);
   panels = $state.raw<Panels>({});
+  chart = $state<TimelineTab>();
   /** The types of events in the list; null for those that matter. */
   eventGroups = $state.raw<ReadonlySet<EventGroup> | null>(null);
 
@@ -48,6 +52,7 @@ class Preferences {
     if (before.textSize === "larger" || before.textSize === "largest") this.textSize = before.textSize;
     this.keysOff = before.keysOff === true;
     if (typeof before.panels === "object" && before.panels !== null) this.panels = before.panels;
+    this.chart = timelineTabs.find((tab) => tab === before.chart);
     if (Array.isArray(before.eventGroups)) this.eventGroups = new Set(eventGroups.filter((g) => before.eventGroups!.includes(g)));
     const reduced = matchMedia("(prefers-reduced-motion: reduce)");
     this.reducedMotion = reduced.matches;
@@ -74,6 +79,11 @@ class Preferences {
   setPanel(name: FoldingPanel, open: boolean | undefined): void {
     this.panels = { ...this.panels, [name]: open };
     this.#save({ panels: { ...loadPreferences().panels, [name]: open } });
+  }
+
+  setChart(chart: TimelineTab): void {
+    this.chart = chart;
+    this.#save({ chart });
   }
 
   setEventGroups(groups: ReadonlySet<EventGroup> | null): void {

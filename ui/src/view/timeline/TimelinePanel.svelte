@@ -8,11 +8,11 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { dialogs } from "../session/dialogs.svelte";
-  import { preferences } from "../session/preferences.svelte";
+  import { preferences, type TimelineTab } from "../session/preferences.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import { activeTab, showChart, type TimelineTab } from "./activeTab.svelte";
+  import { activeTab, besideStage, showChart } from "./activeTab.svelte";
   import { isChartOpen } from "./chart/isChartOpen";
   import { timelineWindow } from "./chart/timeWindow.svelte";
 
@@ -33,6 +33,8 @@
   const shown = $derived(tabs.some((t) => t.tab === activeTab.shown) ? activeTab.shown : "messages");
 
   const open = $derived(isChartOpen());
+  const beside = $derived(besideStage());
+  const offersChecks = $derived(contributions.activity.guided || preferences.panels.more || (open && shown === "clients"));
 
   // During playback, the charts are drawn again when the playhead has moved visibly, and otherwise a few times a second.
   let drawn = { nowMicros: -Infinity, cluster: onScreen.cluster, history: onScreen.history, run: onScreen.run };
@@ -86,10 +88,10 @@
   }
 </script>
 
-<div class="panel" class:with-verdict={shown === "clients" && historyCheck.state.kind !== "none"} class:tall={shown === "metrics"}>
+<div class="panel" class:narrow={beside === "timeline"} class:with-verdict={shown === "clients" && historyCheck.state.kind !== "none"} class:tall={shown === "metrics"}>
   <div class="head" class:open>
     {#if !contributions.activity.guided}
-      <button class="fold" type="button" aria-label={t("Charts")} aria-expanded={open} onclick={() => preferences.setPanel("charts", !open)}><ChevronRight aria-hidden="true" /></button>
+      <button class="fold" type="button" aria-label={t("Charts")} aria-expanded={open} onclick={() => (open ? preferences.setPanel("charts", false) : showChart(shown))}><ChevronRight aria-hidden="true" /></button>
     {/if}
     <div class="tabs" role="tablist" aria-label={t("Charts")}>
       {#each tabs as { tab, name } (tab)}
@@ -112,14 +114,14 @@
         <LazyComponent wanted load={() => import("./operations/OperationsLegend.svelte")} />
       </div>
     {/if}
-    {#if !onScreen.lacks(Capability.GET_HISTORY)}<button
+    {#if offersChecks && !onScreen.lacks(Capability.GET_HISTORY)}<button
       class="check-button"
       type="button"
       aria-disabled={!running || historyCheck.state.kind === "working"}
       title={running ? t("Checks whether the client operations are linearizable") : notRunning}
       onclick={() => running && historyCheck.state.kind !== "working" && checkHistory()}>{t("Check linearizability")}</button
     >{/if}
-    {#if !onScreen.lacks(Capability.CHECK_RECOVERY)}<button
+    {#if offersChecks && !onScreen.lacks(Capability.CHECK_RECOVERY)}<button
       class="check-button"
       type="button"
       aria-disabled={!running}
@@ -127,7 +129,7 @@
       onclick={() => running && (dialogs.recovery = true)}>{t("Will it recover?")}</button
     >{/if}
   </div>
-  <div class="chart" class:logs={shown === "logs"} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open}>
+  <div class="chart" class:logs={shown === "logs"} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open || beside === "logs"}>
     {#if shown === "messages"}
       <LazyComponent wanted={open} load={() => import("./messages/MessageDiagram.svelte")}>
         {#snippet children(MessageDiagram)}<MessageDiagram {...content} />{/snippet}
@@ -135,7 +137,7 @@
     {:else if !open}
       <!-- The charts of clients and metrics take time to draw. -->
     {:else if shown === "logs"}
-      {@render logs()}
+      {#if beside !== "logs"}{@render logs()}{/if}
     {:else if shown === "metrics" && contributions.activity.metrics}
       <LazyComponent wanted load={contributions.activity.metrics} />
     {:else}
@@ -252,6 +254,15 @@
   .legend {
     display: flex;
     align-items: center;
+  }
+
+  .narrow .legend,
+  .narrow.with-verdict .operations {
+    display: none;
+  }
+
+  .narrow.with-verdict .chart > :global(*) {
+    flex: 1;
   }
 
   /* There is no room for both; an operation's details have the same information. */

@@ -1,18 +1,27 @@
-import { preferences } from "../session/preferences.svelte";
+import { preferences, type TimelineTab } from "../session/preferences.svelte";
+import { isChartUnfolded, roomForLogs, shownChart } from "./chart/isChartOpen";
 
-export type TimelineTab = "logs" | "messages" | "clients" | "metrics";
-
-/** The selected tab, which other views can change. */
-export const activeTab = $state<{ shown: TimelineTab }>({ shown: "messages" });
+/** The selected tab. */
+export const activeTab = {
+  get shown(): TimelineTab {
+    return shownChart();
+  },
+};
 
 /** Selects a tab, and unfolds the charts. */
 export function showChart(tab: TimelineTab): void {
-  activeTab.shown = tab;
+  preferences.setChart(tab);
   preferences.setPanel("charts", true);
 }
 
-export function areLogsOpen(): boolean {
-  return activeTab.shown === "logs" && preferences.panels.charts === true;
+const logsOpen = $derived(activeTab.shown === "logs" && isChartUnfolded());
+
+export const areLogsOpen = (): boolean => logsOpen;
+
+/** A low window has the table of logs next to the stage; with large text, the whole timeline. */
+export function besideStage(): "nothing" | "logs" | "timeline" {
+  if (roomForLogs() !== "beside") return "nothing";
+  return preferences.textSize !== "normal" ? "timeline" : logsOpen ? "logs" : "nothing";
 }
 
 export function toggleLogs(): void {

@@ -95,6 +95,17 @@
     flex-shrink: 0;
   }
 
+  /* With large text, the buttons move closer together, and then to another row. */
+  :global(:is([data-text="larger"], [data-text="largest"])) header {
+    flex-wrap: wrap;
+    gap: 0.25rem;
+    padding-inline: 0.5rem;
+
+    .special {
+      min-width: auto;
+    }
+  }
+
   @media (max-width: 640px) {
     header {
       padding-inline: 0.7rem;

@@ -7,13 +7,14 @@
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { millisPerUpdate } from "../../../source/pageUpdates";
   import { preferences } from "../../session/preferences.svelte";
+  import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import { playback } from "../../session/playback";
   import { animateAlone } from "../../widgets/animateAlone";
   import { keepTime, microsAt, type RunningTime } from "../../stage/messages/messageMotion";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ChartTooltip from "../chart/ChartTooltip.svelte";
-  import { isChartOpen } from "../chart/isChartOpen";
+  import { isChartOpen, shownChart } from "../chart/isChartOpen";
   import { movePlayhead } from "../chart/movePlayhead";
   import { timeToX, xToTime, type ChartFrame } from "../chart/timeAxis";
   import { timelineWindow } from "../chart/timeWindow.svelte";
@@ -78,7 +79,7 @@
   /** The times that the charts show, unless they show everything. */
   const range = $derived.by(() => {
     const { fromMicros, toMicros } = timelineWindow.window;
-    return isChartOpen() && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
+    return isChartOpen() && (contributions.activity.guided || shownChart() !== "logs") && timelineWindow.canZoomOut ? { left: x(fromMicros), width: Math.max(3, x(toMicros) - x(fromMicros)) } : null;
   });
 
   const leader = $derived(leaderAt(scene, onScreen.nowMicros));
