@@ -176,6 +176,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await drop(teacher, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
   for (const page of [teacher, student]) await expect(change(page)).toContainText("m2 took over from m1");
   const at = (page: Page, event: number) => expect(page.getByText(`event ${event} of 53`)).toBeVisible();
+  await button(teacher, "More controls").click();
   await button(teacher, "First event").click();
   for (const page of [teacher, student]) await at(page, 1);
 
@@ -265,6 +266,7 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await own.getByLabel("Keep everybody at what you show").check();
   await expect(bar(student)).toContainText("Following your teacher");
   await expect(button(student, "Try it yourself")).toBeHidden();
+  await button(teacher, "More controls").click();
   await button(teacher, "Reset").click();
   await expect(teacher.getByText("t = 0.000 s")).toBeVisible();
   await own.getByLabel("Ask the class whenever a store asks for a vote").check();
