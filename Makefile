@@ -106,6 +106,11 @@ baseline: need-go $(modules) ## record what a release offers and writes, for the
 browsers: $(raftplay) $(modules) ## play the page's main flows in Firefox and WebKit
 	@.ci/browsers
 
+.PHONY: slides
+slides: $(raftplay) $(modules) ## check that every scene and every step of a lesson can be read in Present, at three sizes and in both languages
+	@.ci/need chromium cjk_fonts
+	RAFTPLAY_SLIDES=1 npm --prefix ui run e2e -- slides.spec.ts
+
 .PHONY: proto
 proto: need-go $(modules) ## generate Go and TypeScript code from the schema
 	cd core/pb && ../../ui/node_modules/.bin/buf generate && ../../ui/node_modules/.bin/buf generate --template buf.gen.rpc.yaml

@@ -1,7 +1,7 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
- *  --long for a long session, --page for the rest. */
+ *  --long for a long session, --present for Present, --page for the rest. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { commonArgs, executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
-import { coldStart, pauseFrames, playback } from "./page.mjs";
+import { coldStart, pauseFrames, playback, presentation } from "./page.mjs";
 import { median, medians, printRow } from "./table.mjs";
 import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
@@ -92,6 +92,13 @@ async function measureLogs(browser, url) {
   await longRun.context().close();
 }
 
+async function measurePresent(browser, url) {
+  const { droppedPercent, stillPercent, workMillisP95 } = await medians(rounds, () => presentation(browser, url));
+  printRow("Present at 1920×1080: dropped frames (%)", droppedPercent.toFixed(1), "under 1", droppedPercent < 1);
+  printRow("the same, only frames in which nothing moved (%)", stillPercent.toFixed(1));
+  printRow("the same, main-thread work per frame, p95 (ms)", workMillisP95.toFixed(1));
+}
+
 async function measureFirstVisit(browser) {
   // The network decides these times, so they vary little.
   const { clickMillis, wasmMillis, megabytes, share, later } = await medians(3, async () => {
@@ -120,6 +127,7 @@ try {
   if (wants("slow")) await measureSlowPlayback(browser, url);
   if (wants("jumps")) await measureJumps(browser, url);
   if (wants("logs")) await measureLogs(browser, url);
+  if (wants("present")) await measurePresent(browser, url);
   if (wants("long")) await measureLongSession(browser, url);
 } finally {
   await browser.close();

@@ -111,6 +111,25 @@ export async function playback(browser, url, slowdown = 1, tab = "") {
   return summarize(trace.traceEvents);
 }
 
+/** Measures ten seconds of Figure 8 in Present, with each press as soon as the picture has stopped. */
+export async function presentation(browser, url) {
+  const page = await openPage(browser, `${url}?present`);
+  await page.setViewportSize({ width: 1920, height: 1080 });
+  await page.getByText("No store leads.").waitFor();
+  await button(page, "Scenes").click();
+  await page.getByRole("button", { name: /^Figure 8/ }).click();
+  await page.getByRole("heading", { name: /three of five disks/ }).waitFor();
+  await page.waitForTimeout(settleMillis);
+  await browser.startTracing(page, { categories });
+  for (const until = Date.now() + traceMillis; Date.now() < until; ) {
+    await page.keyboard.press("PageDown");
+    await page.waitForFunction(() => !document.querySelector("[aria-busy=true]"), null, { polling: 300 });
+  }
+  const trace = JSON.parse((await browser.stopTracing()).toString());
+  await page.context().close();
+  return summarize(trace.traceEvents);
+}
+
 function summarize(events) {
   const main = mainThread(events);
   const mainEvents = events.filter((e) => e.pid === main.pid && e.tid === main.tid);

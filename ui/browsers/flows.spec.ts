@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect } from "@playwright/test";
+import { slideProblems } from "../tests/slideProblems";
 import { test } from "./fixtures";
 import { responses } from "./probe";
 import type { Tab } from "./tab";
@@ -192,4 +193,20 @@ test("the live cluster takes a put, and shows its metrics", async ({ served, tab
   await expect.poll(() => tab.text("list", "Responses")).toMatch(new RegExp(`get ${key}\\W*Oslo`));
   await tab.click("tab", "Metrics");
   await tab.find("figure", /Commands/);
+});
+
+test("the split vote is presented", async ({ served, tab }) => {
+  await tab.open(`${served}?present`);
+  await tab.find("heading", "No store leads.");
+  await tab.click("button", "Scenes");
+  await tab.click("button", /^Split vote/);
+  for (const caption of [/^Two stores ask/, /hears from S2 first/]) {
+    await tab.find("heading", caption);
+    await tab.click("button", "Forward");
+  }
+  await tab.find("heading", /Nobody leads term 2/);
+  expect(await tab.evaluate(slideProblems)).toEqual([]);
+  await tab.click("button", "Leave Present");
+  await tab.find("button", /^S4 on the stage.*voted S3/);
+  await tab.find("textbox", "Command");
 });

@@ -5,6 +5,8 @@ export async function slideProblems(): Promise<string[]> {
     before = slide.innerHTML;
     await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
   }
+  // Stores may still be sliding to their places.
+  for (const animation of document.getAnimations()) if (animation.effect?.getTiming().iterations !== Infinity) animation.finish();
 
   const problems: string[] = [];
   const isShown = (element: Element) => element.checkVisibility({ opacityProperty: true, visibilityProperty: true });
@@ -19,9 +21,9 @@ export async function slideProblems(): Promise<string[]> {
     const size = parseFloat(getComputedStyle(element).fontSize) * Math.hypot(matrix.a, matrix.b);
     if (size < innerHeight / (stores > 5 ? 60 : 40) - 0.01) problems.push(`too small, ${size.toFixed(1)} px: ${text}`);
     const box = element
-      .closest(".log-box, th, button, svg, .slide-logs, .caption, .aside, .status, .figure, body")!
+      .closest(".log-box, th, button, svg, .slide-logs, .caption, .aside, .status, .figure, [role=dialog], body")!
       .getBoundingClientRect();
-    const part = (element.closest(".slide-logs, .aside, .figure") ?? slide).getBoundingClientRect();
+    const part = (element.closest(".slide-logs, .aside, .figure, [role=dialog]") ?? slide).getBoundingClientRect();
     range.selectNode(node);
     for (const { left, right, top, bottom } of range.getClientRects()) {
       // A line's box is higher than its letters.

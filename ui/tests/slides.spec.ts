@@ -1,4 +1,4 @@
-/** Every scene and every step of every lesson in Present. `make slides` looks at each on all six screens, and `make test` on one of them. */
+/** Every scene and every step of every lesson in Present. `make slides` looks at all of them on six screens, and `make test` at a sample. */
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
 import { expect, test } from "./playground";
@@ -14,6 +14,11 @@ const sizes = [
 ];
 const screens = ["en", "zh-CN"].flatMap((language) => sizes.map((viewport) => ({ language, viewport })));
 const clicksMax = 12;
+/** The fullest slides, by screen: two runs, two sets of voters, and the inside of a store. */
+const sample: Record<string, string[]> = {
+  "1024 en": ["07-healthy-leader", "Two majorities"],
+  "1280 zh-CN": ["26-deposed-leader", "Waiting for the sync"],
+};
 
 /** Adds the slide's problems to a list, and keeps a picture of them. */
 async function look(page: Page, place: string, found: string[]): Promise<void> {
@@ -23,15 +28,16 @@ async function look(page: Page, place: string, found: string[]): Promise<void> {
   await page.screenshot({ path: test.info().outputPath(`${place}.png`) });
 }
 
-for (const [number, { language, viewport }] of screens.entries()) {
-  const isHere = (at: number) => Boolean(process.env.RAFTPLAY_SLIDES) || at % screens.length === number;
+for (const { language, viewport } of screens) {
+  const chosen = process.env.RAFTPLAY_SLIDES ? [...lessons, ...scenes] : sample[`${viewport.width} ${language}`];
+  if (!chosen) continue;
 
   test.describe(`at ${viewport.width}×${viewport.height} in ${language}`, () => {
     test.use({ viewport });
 
     test("a remote leads through the lessons, and all of their slides can be read", async ({ page }) => {
       const found: string[] = [];
-      for (const name of lessons.filter((_, at) => isHere(at))) {
+      for (const name of chosen.filter((name) => !scenes.includes(name))) {
         const title = await page.title();
         await page.goto(`./?present&lang=${language}#learn/${name}`);
         await page.waitForFunction(
@@ -52,7 +58,7 @@ for (const [number, { language, viewport }] of screens.entries()) {
       const found: string[] = [];
       await page.goto(`./?present&lang=${language}`);
       await page.locator("[data-store-id]").first().waitFor();
-      for (const [at, title] of [...scenes.entries()].filter(([at]) => isHere(at))) {
+      for (const [at, title] of [...scenes.entries()].filter(([, title]) => chosen.includes(title))) {
         await page.getByRole("button", { name: /^(Scenes|场景)$/ }).click();
         const scene = page.getByRole("dialog").getByRole("listitem").nth(at);
         const note = await scene.locator("span").innerText();

@@ -1,6 +1,6 @@
 /** The captions of Present, the votes on the stage, and the elections that the page says have no winner. */
 import { shownVote } from "../../src/model/election";
-import { cutText, formatBytes, toSentence } from "../../src/model/format";
+import { cutText, formatBytes, withFullStop } from "../../src/model/format";
 import type { HistoryEvent } from "../../src/model/history/history";
 import { linkState } from "../../src/model/linkState";
 import { hasQuorum, isJoint, majorities, quorum, voters } from "../../src/model/members";
@@ -54,7 +54,7 @@ export class CaptionContext {
 
   /** Reports whether a sentence is that of the list of events, which has claims of its own. */
   isListed(sentence: string): boolean {
-    return this.has(({ event }) => toSentence(cutText(event.description, 200)) === sentence);
+    return this.has(({ event }) => withFullStop(cutText(event.description, 200)) === sentence);
   }
 
   disks(index: number, term: number | undefined, cluster = this.end): number[] {
@@ -163,9 +163,13 @@ const electionForms = [
     "roleChanged",
     all(stands, ({ was }) => was.role === Role.PRE_CANDIDATE),
   ),
-  each("{store}'s election timer runs out, so it starts term {n} and asks for votes.", "roleChanged", all(stands, timedOut)),
   each(
-    "Election timers are random, and {store}'s runs out first: it starts term {n} and asks for votes.",
+    "{store}'s election timer runs out, so it starts term {n}, votes for itself and asks the others.",
+    "roleChanged",
+    all(stands, timedOut),
+  ),
+  each(
+    "Election timers are random, and {store}'s runs out first: it starts term {n}, votes for itself and asks the others.",
     "roleChanged",
     all(stands, timedOut),
   ),
@@ -321,14 +325,13 @@ const replicationForms = [
     ({ is }, [name], c) => hasNamed(is, name, c) && is.applied >= parseInt(name),
   ),
   forms("{store} commits entry {…}.", ([store, entry], c) => commits(entry, store, c, false)),
-  forms("A majority has entry {…} on disk, so {store} commits it.", ([entry, store], c) => commits(entry, store, c, true)),
   forms(
     "A majority has entry {…}, which is from {store}'s own term.",
     ([entry, store], c) =>
       commits(entry, store, c, true) &&
       c.has(({ is }) => is?.storeId === id(store) && is.role === Role.LEADER && is.term === c.named.term, Infinity),
   ),
-  forms("So {store} commits it, and all entries before it.", ([store], c) => c.peer(store)!.commit >= c.named.index),
+  forms("So {store} commits it[|, and all entries before it].", ([store], c) => c.peer(store)!.commit >= c.named.index),
   each(
     "{stores} drop[s|] the entries up to {n}, and keep[s|] only their result.",
     "logCompacted",

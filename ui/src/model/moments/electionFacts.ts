@@ -3,7 +3,8 @@ import { t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { storeName } from "../describe/names";
-import { compareLogs, describeFailedElection, runningPeers, spell } from "../election";
+import { describeFailedElection, spell } from "../describe/failedElection";
+import { compareLogs, runningPeers } from "../election";
 import { joinSentences } from "../format";
 import type { HistoryEvent } from "../history/history";
 import { hasQuorum, majorities } from "../members";
@@ -88,14 +89,17 @@ function campaign(was: Peer, is: Peer, input: HistoryEvent | undefined, cluster:
   const others = runningPeers(cluster, is.regionId).filter((peer) => peer !== is);
   if (input?.kind === "ticked" && others.every((peer) => peer.term < term) && others.some(({ role }) => role === Role.CANDIDATE)) {
     return fact("first", ({ stores }) =>
-      t("Election timers are random, and {store}'s runs out first: it starts term {term} and asks for votes.", { store: stores, term }),
+      t("Election timers are random, and {store}'s runs out first: it starts term {term}, votes for itself and asks the others.", {
+        store: stores,
+        term,
+      }),
     );
   }
   return hasTimedOut
     ? fact("timeout", ({ count, stores }) =>
         tn(
           count,
-          "{stores}'s election timer runs out, so it starts term {term} and asks for votes.",
+          "{stores}'s election timer runs out, so it starts term {term}, votes for itself and asks the others.",
           "The election timers of {stores} run out together, so they each ask for votes in term {term}.",
           { stores, term },
         ),

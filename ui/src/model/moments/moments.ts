@@ -7,7 +7,8 @@ import { joinSentences } from "../format";
 import { firstSeq, lastSeq, stateAt, type History } from "../history/history";
 import { eventContext, HistoryEvent } from "../history/historyEvent";
 import { applyEvent } from "../reducer/clusterReducer";
-import type { Cluster, Entry } from "../state";
+import { storesWithEntry } from "../regions";
+import type { Cluster } from "../state";
 import { electionFacts, failedElectionFact } from "./electionFacts";
 import { subjectOf, type Fact, type FactFinder } from "./fact";
 import { faultFact, loopFacts } from "./storeFacts";
@@ -78,8 +79,12 @@ export class Moment {
   }
 
   /** The entries that the caption is about. */
-  get entries(): Entry[] {
-    return [...this.#topics.values()].flatMap(({ fact }) => fact.entry ?? []);
+  entriesIn(regionId: number): { storeId: number; index: number }[] {
+    return [...this.#topics.values()].flatMap(({ fact: { entry, isOnlyTheirs }, storeIds }) => {
+      if (!entry) return [];
+      const ids = isOnlyTheirs ? [...storeIds] : storesWithEntry(this.end, regionId, entry).map(({ id }) => id);
+      return ids.map((storeId) => ({ storeId, index: entry.index }));
+    });
   }
 
   /** Adds a fact, unless it begins another moment. Reports whether it has. */

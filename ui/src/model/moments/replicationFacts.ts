@@ -2,7 +2,8 @@
 import { t, tn } from "../../i18n";
 import { EntryType, Role, SnapshotStage } from "../../pb/sessionpb/v1/event_pb";
 import { describeResponse, formatRequest, storeName } from "../describe";
-import { runningPeers, spell } from "../election";
+import { spell } from "../describe/failedElection";
+import { runningPeers } from "../election";
 import { cutText, formatBytes, formatList, joinSentences, withFullStop } from "../format";
 import { hasQuorum, majorities, type Majority } from "../members";
 import { findEntry, findPeerOn, listPeers } from "../regions";
@@ -166,7 +167,7 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
       ),
       wasCommitted ? t("It was committed, so this must never happen.") : isSafe && t("It was never committed."),
     ]);
-  return { phase: "copy", topic: `replace ${term} ${index}`, entry: findEntry(peer, index), say };
+  return { phase: "copy", topic: `replace ${term} ${index}`, entry: findEntry(peer, index), isOnlyTheirs: true, say };
 }
 
 function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
@@ -187,10 +188,10 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
   }
   const say: Fact["say"] = ({ stores }) => {
     const values = { store: stores, entry: nameEntry(entry) };
-    if (!hasQuorum(disksWith(cluster, is, entry))) return t("{store} commits {entry}.", values);
-    return term === is.term && (findEntry(is, was.commit + 1)?.term ?? term) < term
+    if (term < is.term || !hasQuorum(disksWith(cluster, is, entry))) return t("{store} commits {entry}.", values);
+    return (findEntry(is, was.commit + 1)?.term ?? term) < term
       ? t("A majority has {entry}, which is from {store}'s own term. So {store} commits it, and all entries before it.", values)
-      : t("A majority has {entry} on disk, so {store} commits it.", values);
+      : t("A majority has {entry}, which is from {store}'s own term. So {store} commits it.", values);
   };
   return { phase: "commit", topic: `commit ${is.storeId}`, entry, say };
 }

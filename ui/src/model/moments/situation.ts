@@ -4,15 +4,24 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { listStores, storeName } from "../describe/names";
 import { runningPeers } from "../election";
 import { joinSentences } from "../format";
-import type { Cluster } from "../state";
+import { hasQuorum, majorities, votersAll } from "../members";
+import type { Cluster, Peer } from "../state";
 
 export function describeSituation(cluster: Cluster, regionId: number): string {
   const peers = runningPeers(cluster, regionId);
   const leaders = peers.filter(({ role }) => role === Role.LEADER);
   const down = cluster.stores.flatMap(({ id, up, outOfReach }) => (up || outOfReach ? [] : id));
+  const hasMajority = ({ region }: Peer): boolean =>
+    hasQuorum(
+      majorities(
+        region,
+        votersAll(region).filter((id) => !down.includes(id)),
+      ),
+    );
   return joinSentences([
     ...leaders.map(({ storeId, term }) => t("{store} leads term {term}.", { store: storeName(storeId), term })),
     leaders.length === 0 && t("No store leads."),
     down.length > 0 && tn(down.length, "{stores} is down.", "{stores} are down.", { stores: listStores(down) }),
+    down.length > 0 && peers.length > 0 && !peers.some(hasMajority) && t("Too few are left for a majority."),
   ]);
 }

@@ -2,7 +2,7 @@
 import { fromCore, t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { listStores } from "../describe/names";
-import { cutText, toSentence } from "../format";
+import { cutText, withFullStop } from "../format";
 import { isInteresting } from "../history/interestingEvents";
 import { movesLoop } from "../inside/movesLoop";
 import { changedLinks, findSides } from "../linkState";
@@ -14,7 +14,7 @@ const describedLengthMax = 200;
 
 /** In the words of the list of events. */
 function described(phase: Phase, { event }: Change): Fact {
-  return { phase, topic: `event ${event.seq}`, say: () => toSentence(cutText(event.description, describedLengthMax)) };
+  return { phase, topic: `event ${event.seq}`, say: () => withFullStop(cutText(event.description, describedLengthMax)) };
 }
 
 const fault = (topic: string, say: Fact["say"]): Fact => ({ phase: "fault", topic, say });

@@ -96,6 +96,17 @@ describe("playback of a live cluster", () => {
     expect(page.eventsSkipped).toEqual([]);
   });
 
+  it.each([Pace.STORY, Pace.FIXED, Pace.INSTANT])("stops just after an event at pace %i, however far the cluster is ahead", (pace) => {
+    const page = watching();
+    page.watch(1000);
+    page.ask({ case: "pause", value: {} });
+    const untilSeq = page.seq + 5;
+    page.watch(6000);
+    page.ask({ case: "play", value: { pace, speedPpm: 50_000_000n, untilSeq: BigInt(untilSeq) } });
+    page.watch(3000);
+    expect([page.seq, page.standing.paused]).toEqual([untilSeq, true]);
+  });
+
   it("shows a message that took half a millisecond for a third of a second", () => {
     const page = watching();
     page.watch(2000);

@@ -368,6 +368,7 @@ export class Simulation implements Source {
       if (frames !== this.#firstFrames) return;
       this.#travel = new TimeTravel(this.#viewer);
       for (const first of frames.splice(0)) this.#travel.record(...first);
+      this.#viewer.update({});
     });
   }
 

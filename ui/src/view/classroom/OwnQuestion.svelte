@@ -2,6 +2,7 @@
 <script lang="ts">
   import { t, tn } from "../../i18n";
   import AnswerList from "../learn/AnswerList.svelte";
+  import { presenting } from "../navigation/presenting.svelte";
   import { extensions } from "../session/extensions";
   import { classroom } from "./classroom.svelte";
   import { questionText } from "./voteQuestion";
@@ -34,7 +35,7 @@
 
 <section aria-label={t("Question")}>
   <h2>{questionText(own)}</h2>
-  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} onchoose={(index) => classroom.choose(index)} />
+  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} compact={presenting.isOn && !asksForStore} onchoose={(index) => classroom.choose(index)} />
 </section>
 
 <style>

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { msg, t, tc } from "../../i18n";
-  import { describeFailedElection } from "../../model/election";
+  import { describeFailedElection } from "../../model/describe/failedElection";
   import { formatSeconds } from "../../model/format";
   import { groupsInDetail, matters } from "../../model/history/eventFilter";
   import { eventGroups, type EventGroup, type HistoryEvent } from "../../model/history/history";
@@ -63,7 +63,7 @@
   const found = $derived.by(() => {
     const wanted = text.trim().toLowerCase();
     if (!choosing || !wanted) return null;
-    return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter((e) => e.description.toLowerCase().includes(wanted));
+    return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter(({ description, context: { failedElection } }) => (description + (failedElection ? describeFailedElection(failedElection) : "")).toLowerCase().includes(wanted));
   });
   const items = $derived(found?.slice(0, shownMax) ?? listed);
   const total = $derived(found?.length ?? eventList.total(eventList.seq));

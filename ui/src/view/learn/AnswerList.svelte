@@ -17,10 +17,14 @@
     onchoose: (index: number) => void;
     /** The answers are names, in small boxes without letters. */
     brief?: boolean;
+    /** Votes take no lines of their own: they are numbers beside each answer, and a bar behind it. */
+    compact?: boolean;
     linked?: boolean | "neutral";
   }
 
-  const { answers, chosen, right = -1, disabled, results, onchoose, brief = false, linked = false }: Props = $props();
+  const { answers, chosen, right = -1, disabled, results, onchoose, brief = false, compact = false, linked = false }: Props = $props();
+
+  const sum = (votes: readonly number[]): number => votes.reduce((total, n) => total + n, 0);
 
   function describeVotes(votes: number, total: number, round: number): string {
     if (brief) return tn(votes, "{count} vote", "{count} votes");
@@ -32,11 +36,13 @@
 <div role="group" class:brief aria-label={t("Answers")}>
   {#each answers as { index, text }, at (index)}
     {@const wrong = right >= 0 && index !== right && index === chosen}
-    <button class="answer" class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
+    {@const latest = compact ? results.at(-1) : undefined}
+    <button class="answer" class:tallied={latest} style:--share={latest && `${(100 * latest[index]) / Math.max(1, sum(latest))}%`} class:right={index === right} class:wrong type="button" aria-pressed={chosen === index} disabled={disabled(index)} onclick={() => onchoose(index)}>
       {#if !brief}<span class="muted" aria-hidden="true">{String.fromCharCode(65 + at)}</span>{/if}<span><LessonText {text} inline onButton {linked} /></span>
       {#if index === right}<Check class="good" role="img" aria-label={t("Right answer")} />{:else if wrong}<X class="bad" role="img" aria-label={t("Wrong answer")} />{/if}
-      {#each results as votes, round}
-        {@const total = votes.reduce((sum, n) => sum + n, 0)}
+      {#if latest}<b class="nowrap" title={tn(latest[index], "{count} vote", "{count} votes")}>{results.map((votes) => votes[index]).join(" → ")}</b>{/if}
+      {#each compact ? [] : results as votes, round}
+        {@const total = sum(votes)}
         <span class="votes" style:--share="{(100 * votes[index]) / Math.max(1, total)}%">
           {describeVotes(votes[index], total, round)}
         </span>
@@ -82,6 +88,11 @@
 
   .answer.wrong {
     --mark: var(--bad);
+  }
+
+  .answer.tallied {
+    grid-auto-flow: column;
+    background: linear-gradient(color-mix(in srgb, var(--focus) 25%, var(--panel)) 0 0) no-repeat 0 0 / var(--share) 100% var(--panel);
   }
 
   .answer > :global(svg) {

@@ -2,7 +2,8 @@
 <script lang="ts">
   import { tick, untrack } from "svelte";
   import { t, tc } from "../../i18n";
-  import { isForTeachers, type Question } from "../../lesson/lesson";
+  import { answerOrder } from "../../lesson/answerOrder";
+  import { isForTeachers } from "../../lesson/lesson";
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { onScreen } from "../session/onScreen.svelte";
@@ -23,8 +24,7 @@
   const title = $derived(learn.lesson?.title || learn.item?.title || decodeName(learn.name));
   const mistake = $derived(learn.player?.mistake ?? learn.lesson?.mistakes[0] ?? null);
 
-  /** The same order in every language, so that a class can vote by letter, but not the author's order. */
-  const answers = $derived(original?.question ? shuffle(original.question) : []);
+  const answers = $derived(original?.question ? answerOrder(original.question) : []);
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
   /** The lesson, if its author has dropped it on this page. */
@@ -33,17 +33,6 @@
   /** Otherwise, the look of the answers would show which of them name something that exists. */
   const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
   const answersExist = $derived(namedInAnswers.every((thing) => lookOf(thing, onScreen.cluster, onScreen.regionId)));
-
-  function shuffle({ text, answers }: Question): readonly number[] {
-    let state = [...text].reduce((hash, c) => (Math.imul(hash, 31) + c.charCodeAt(0)) | 0, 7) >>> 0;
-    const order = answers.map((_, index) => index);
-    for (let i = order.length - 1; i > 0; i--) {
-      state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-      const j = Math.floor((state / 2 ** 32) * (i + 1));
-      [order[i], order[j]] = [order[j], order[i]];
-    }
-    return order;
-  }
 
   /** On a small screen, what has just appeared is below the fold of the card. */
   function reveal(part: HTMLElement): void {

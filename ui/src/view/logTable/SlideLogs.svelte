@@ -97,9 +97,9 @@
   </table>
   {#if hasKey}
     <p>
-      <span><i class="log-box entry committed"></i>{t("committed")}</span>
-      <span><i class="log-box entry"></i>{t("not committed")}</span>
       <span>t1 = {t("term {term}", { term: 1 })}</span>
+      <span><i class="log-box entry committed"></i>{t("committed")}</span>
+      <span><i class="log-box entry"></i>{t("not known here to be committed")}</span>
     </p>
   {/if}
 </div>
@@ -148,12 +148,13 @@
   }
 
   .note {
-    font-size: min(1em, 1rem);
+    font: min(1em, 1rem) var(--font);
     text-align: left;
   }
 
-  .pointed-at {
-    background: color-mix(in srgb, #ffc400 60%, var(--bg));
+  /* Any colour would look like that of a term. */
+  .pointed-at > .log-box:not(.absent) {
+    outline: 0.14em solid var(--text);
   }
 
   td .log-box {

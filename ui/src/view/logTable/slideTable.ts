@@ -27,7 +27,7 @@ function label(cell: Cell, characters: number): string {
 
 /** indexes: the entries that have to be shown, as far as there is room for them. */
 export function layoutSlideTable(logs: readonly StoreLog[], room: number, indexes: readonly number[], isReported: boolean): SlideTable {
-  const nameWidth = 0.4 + 0.75 * Math.max(2, ...logs.map((log) => countColumns(shortStoreName(log.storeId))));
+  const nameWidth = 0.5 + 0.75 * Math.max(2, ...logs.map((log) => countColumns(shortStoreName(log.storeId))));
   const termDigits = String(Math.max(1, ...logs.map((log) => log.entries.at(-1)?.term ?? 0))).length;
   const layout = (columns: number, characters: number): SlideTable => {
     const table = buildTable(logs, chooseColumns(logs, { columns, elidedWidth: 0.4 }, { indexes }), isReported);
@@ -38,7 +38,7 @@ export function layoutSlideTable(logs: readonly StoreLog[], room: number, indexe
     });
     return { ...table, labels, nameWidth, widths, width: widths.reduce((sum, width) => sum + width, nameWidth) };
   };
-  for (let columns = Math.min(columnsMax, newestIndex(logs)); columns > 1; columns -= 0.5) {
+  for (let columns = Math.min(columnsMax, newestIndex(logs)); columns >= 1; columns -= 0.5) {
     for (const characters of [12, 7]) {
       const table = layout(columns, characters);
       if (table.width <= room) return table;

@@ -3,6 +3,7 @@ import { untrack } from "svelte";
 import { t } from "../../i18n";
 import type { SceneRun } from "../../lesson/sceneLesson";
 import { joinSentences } from "../../model/format";
+import { presenting } from "../navigation/presenting.svelte";
 import { ShownMoment, translateNote } from "../present/shownMoment.svelte";
 import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
@@ -29,7 +30,7 @@ export async function openScene({ run, keySeq, opened }: SceneRun, note: string)
     );
     $effect(() => (isScene ? extensions.use({ scene: { note, seq, keySeq } }) : queueMicrotask(end)));
     $effect(() => {
-      if (!isScene || onScreen.playing || onScreen.seq !== keySeq || keySeq === seq) return;
+      if (!isScene || onScreen.playing || onScreen.seq !== keySeq || presenting.isOn || keySeq === seq) return;
       const sentence = shown.caption;
       untrack(() => (notices.current = { ...offer, tone: "info", sentence }));
     });

@@ -4,6 +4,7 @@
   import { t } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
   import { joinSentences } from "../../model/format";
+  import { listPeers } from "../../model/regions";
   import type { Cluster } from "../../model/state";
   import { learn } from "../learn/learn.svelte";
   import LessonText from "../learn/LessonText.svelte";
@@ -54,12 +55,18 @@
   const { step } = $derived(learn);
 
   // The caption.
+  const noticeBefore = notices.current;
+  /** An offer, such as to restore a run, waits until Present is left. */
+  const notice = $derived.by(() => {
+    const { current } = notices;
+    return current?.tone === "bad" || (current !== noticeBefore && !current?.action) ? current : null;
+  });
   const problem = $derived.by(() => {
     const { condition } = onScreen;
     if ("sentence" in condition) return condition.sentence;
     const { connection } = liveConnection;
     if ((isLive() || router.route.kind === "live") && "sentence" in connection) return connection.sentence;
-    return coreStatus.problem || (notices.current?.tone === "bad" ? notices.current.sentence : activity.guided ? learn.error : "");
+    return coreStatus.problem || notice?.sentence || (activity.guided ? learn.error : "");
   });
   const lessonText = $derived.by(() => {
     const { player } = learn;
@@ -74,6 +81,8 @@
     return captionBefore;
   });
   const pointsAt = $derived(lessonText !== null || moments.isMoving || moments.standstill ? focus.pointsAt : shown.pointsAt);
+  /** etcd does not show its logs. */
+  const hasLogs = $derived(onScreen.isSimulated || listPeers(onScreen.cluster, onScreen.regionId).some(({ firstIndex }) => firstIndex > 0));
   const showsProgress = $derived(learn.player?.lesson.steps.some(({ text }) => /\*match\*/i.test(text)) ?? false);
   const aside = $derived(OwnQuestion || step?.question ? "question" : step?.task || step?.notes.length ? "note" : null);
 
@@ -89,7 +98,7 @@
   $effect(() => void (future && untrack(() => moments.cancel())));
 
   function dismissProblem(): void {
-    if (notices.current?.tone === "bad") notices.current = null;
+    if (notice) notices.current = null;
   }
 
   function forward(): void {
@@ -168,7 +177,7 @@
 >
   <div
     class="caption"
-    class:bad={problem}
+    class:bad={problem && notice?.tone !== "info"}
     class:muted={moments.isMoving}
     aria-live={activity.guided || onScreen.playing ? "off" : "polite"}
     {@attach fitFont(1.6)}
@@ -177,7 +186,7 @@
       {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}{caption}{/if}
     </h1>
   </div>
-  <div class="picture" class:wide={compared || sharedSelection.opened > 0} data-aside={aside}>
+  <div class="picture" class:wide={!hasLogs || compared || sharedSelection.opened > 0} data-aside={aside}>
     {#key activity}
       {#if sharedSelection.opened > 0}
         <div class="figure"><OpenedStore presenting /></div>
@@ -185,7 +194,7 @@
         <div class="figure two">{@render run(compared.ownTitle)}{@render run(compared.title, compared.cluster)}</div>
       {:else}
         <div class="figure"><SlideStage onaction={act} /><CoreProgress /></div>
-        {@render logs(onScreen.cluster)}
+        {#if hasLogs}{@render logs(onScreen.cluster)}{/if}
       {/if}
     {/key}
     {#if aside}

@@ -90,6 +90,7 @@
 
   /* The partition tool takes its place. */
   .covered {
+    height: 4.3rem;
     visibility: hidden;
   }
 

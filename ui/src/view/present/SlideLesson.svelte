@@ -22,6 +22,7 @@
       chosen={classVote?.follows ? classVote.chosen : answer}
       right={answer < 0 ? -1 : answers.findIndex(({ right }) => right)}
       disabled={() => learn.starting || answer >= 0}
+      compact
       results={classVote?.results ?? []}
       onchoose={(index) => learn.choose(index)}
     />

@@ -44,7 +44,8 @@ export class LookAhead {
       if (seq < events.lastSeq) await new Promise((resolve) => setTimeout(resolve));
       else if (!copy || !(await runFurther(copy, timeMicros, nowMicros))) {
         const last = reader.settledAfter(from, true);
-        return last ? { seq: last.seq, events } : null;
+        const hasClients = copy && reader.cluster.config?.workloads.length;
+        return last || hasClients ? { seq: last?.seq ?? seq, events } : null;
       }
     }
     return null;

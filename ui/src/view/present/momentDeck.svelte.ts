@@ -1,5 +1,6 @@
 /** Forward and Back in a run without a lesson: from one moment that matters to the next. */
 import { t } from "../../i18n";
+import { storeName } from "../../model/describe/names";
 import { momentBefore, momentMicrosMax } from "../../model/moments/moments";
 import { SourceKind } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";
@@ -36,9 +37,16 @@ export class MomentDeck implements Deck {
   readonly standstill = $derived.by(() => {
     if (this.#state === "waiting") return t("The picture will stop when something happens.");
     if (this.#lastInstant !== nameInstant()) return "";
-    return onScreen.isSimulated
-      ? t("Nothing changes in the next {seconds} seconds, unless you act.", { seconds: restSeconds })
-      : t("Nothing more happens in this recording.");
+    const { opened } = viewpoint();
+    const values = { seconds: restSeconds, store: storeName(opened) };
+    if (!onScreen.isSimulated) {
+      return opened > 0
+        ? t("{store} writes nothing more in this recording.", values)
+        : t("Nothing more of note happens in this recording.");
+    }
+    return opened > 0
+      ? t("{store} has nothing to write in the next {seconds} seconds, unless you act.", values)
+      : t("Nothing changes in the next {seconds} seconds, unless you act.", values);
   });
 
   async forward(): Promise<void> {
@@ -48,6 +56,8 @@ export class MomentDeck implements Deck {
     [this.#state, this.#isHurried, this.#targetSeq] = ["moving", preferences.reducedMotion, 0];
     try {
       await playback.paused();
+      // Just after the page has loaded, the part that keeps the events may still be on its way.
+      await until(() => onScreen.run.events !== null);
       const found = isLive() ? await this.#await(signal) : await this.#lookAhead.find(onScreen.seq, viewpoint(), signal);
       if (signal.aborted) return;
       const opening = contributions.of("scene")?.seq ?? 0;
@@ -108,7 +118,7 @@ export class MomentDeck implements Deck {
       while (!signal.aborted && onScreen.seq < leg.untilSeq) {
         const from = onScreen.seq;
         await commands.request({ case: "play", value: this.#isHurried ? jumpTo(to.seq) : leg });
-        await untilPaused();
+        await until(() => !onScreen.playing);
         if (onScreen.seq === from) return;
       }
     }
@@ -120,11 +130,11 @@ export class MomentDeck implements Deck {
   }
 }
 
-async function untilPaused(): Promise<void> {
+async function until(holds: () => boolean): Promise<void> {
   let stop = (): void => {};
   await new Promise<void>((resolve) => {
     stop = $effect.root(() => {
-      $effect(() => void (onScreen.playing || resolve()));
+      $effect(() => void (holds() && resolve()));
     });
   });
   stop();

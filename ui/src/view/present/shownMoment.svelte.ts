@@ -3,7 +3,6 @@ import { catalog } from "../../i18n";
 import type { Part } from "../../lesson/lesson";
 import { MomentReader, type Viewpoint } from "../../model/moments/moments";
 import { describeSituation } from "../../model/moments/situation";
-import { storesWithEntry } from "../../model/regions";
 import { contributions } from "../session/contributions.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -49,14 +48,8 @@ export class ShownMoment {
   readonly caption = $derived(translateNote(this.note) || (this.#latest.moment?.caption ?? this.situation));
   /** As text, which stays equal while the run goes on. */
   readonly #pointsAt = $derived.by(() => {
-    const cells = (this.#latest.moment?.entries ?? []).flatMap((entry) =>
-      storesWithEntry(onScreen.cluster, onScreen.regionId, entry).map(({ id }): Part => ({
-        kind: "entry",
-        index: entry.index,
-        storeId: id,
-      })),
-    );
-    return JSON.stringify(cells);
+    const entries = this.#latest.moment?.entriesIn(onScreen.regionId) ?? [];
+    return JSON.stringify(entries.map((entry): Part => ({ kind: "entry", ...entry })));
   });
   /** The entries that the caption is about. */
   readonly pointsAt = $derived(JSON.parse(this.#pointsAt) as Part[]);

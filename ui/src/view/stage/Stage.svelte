@@ -317,7 +317,7 @@
   <svg viewBox="0 0 {width} {height}" role="group" aria-label={t("Stores and links")}>
     <SvgDefs {id} />
 
-    {#if partition && layout.cells.length > 0}<PartitionBoundary {partition} {placements} {layout} />{/if}
+    {#if partition && layout.cells.length > 0}<PartitionBoundary {partition} {placements} {layout} hasWords={!onSlide || voterSets.length === 0} />{/if}
     <g class:dimmed={focus.dimsLinks}>
       <LinkLayer
         {links}

@@ -78,7 +78,7 @@ const clientRowHeight = 46;
 
 export function layoutStage(count: number, width: number, height: number, options: LayoutOptions = {}): Layout {
   const { top = margin, bottom = margin, valueLines = 0, hasClient = false, sides = [] } = options;
-  const inset = width > 600 ? 2 * margin : margin;
+  const inset = width > 600 ? 2 * margin : options.isTight && width < 330 ? 3 : margin;
   const { area, client } = divideStage({ x: inset, y: top, width: width - 2 * inset, height: height - top - bottom }, hasClient);
   const radiusMax = Math.max(50, 0.078 * Math.min(width, height * 1.15));
   const figuresByMode = (options.isTight ? (["tight", "small"] as const) : (["full", "medium", "small"] as const)).map((mode) =>

@@ -1,7 +1,7 @@
-<!-- An arrow from each voter to the store that it has chosen. -->
+<!-- An arrow from each voter to the store that it has chosen. It is dotted until that store has counted the vote. -->
 <script lang="ts">
   import { shownVote } from "../../../model/election";
-  import { listPeers } from "../../../model/regions";
+  import { findPeerOn, listPeers } from "../../../model/regions";
   import type { Cluster } from "../../../model/state";
   import { curvePath, pointOnCurve } from "../layout/geometry";
   import { subcurve } from "./linkAppearance";
@@ -19,7 +19,11 @@
 {#each listPeers(cluster, regionId).filter((peer) => isUp.has(shownVote(cluster, peer) || -1)) as { storeId, vote } (storeId)}
   {@const curve = curves.between(storeId, vote)}
   {@const { x, y, degrees } = pointOnCurve(curve, 1)}
-  <path class="line" d={curvePath(subcurve(curve, 0, 1 - 8 / Math.max(16, curve.length)))} />
+  <path
+    class="line"
+    class:uncounted={!findPeerOn(cluster, vote, regionId)?.votes.includes(storeId)}
+    d={curvePath(subcurve(curve, 0, 1 - 8 / Math.max(16, curve.length)))}
+  />
   <path d="M-11 -5.5L0 0L-11 5.5Z" transform="translate({x} {y}) rotate({degrees})" />
 {/each}
 
@@ -33,5 +37,9 @@
     fill: none;
     stroke: var(--vote);
     stroke-width: 2;
+  }
+
+  .uncounted {
+    stroke-dasharray: 2 5;
   }
 </style>

@@ -29,6 +29,7 @@
     reducedMotion: boolean;
     /** Whether Tab reaches this message; arrow keys move from there. */
     tabbable: boolean;
+    /** It is no control, and has no number that could run into other text. */
     passive: boolean;
     onselect: () => void;
   }
@@ -144,7 +145,7 @@
     {/if}
     <circle class="halo" r={size + 6} />
     <path class="shape" d={shapePath(shape.shape, size)} />
-    {#if count > 0}
+    {#if count > 0 && !passive}
       <text class="count" y="4.3" font-size="12">{text}</text>
     {/if}
     {#if held}

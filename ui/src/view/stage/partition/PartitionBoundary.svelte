@@ -14,8 +14,10 @@
     /** By store id. */
     placements: ReadonlyMap<number, StorePlacement>;
     layout: Layout;
+    /** There is room for words on the boundary. */
+    hasWords: boolean;
   }
-  const { partition, placements, layout }: Props = $props();
+  const { partition, placements, layout, hasWords }: Props = $props();
 
   const { sides, oneWay } = $derived(partition);
   const pad = $derived(layout.isTight ? 1 : 6);
@@ -53,9 +55,9 @@
 <g role="img" aria-label={label}>
   {#each sides as side (side[0])}<rect {...groundOf(side)} rx={layout.mode === "small" ? 12 : 26} />{/each}
   {#each layout.boundaries as { x, y, width, height }, at (at)}<path d="M{x} {y}l{width} {height}" />{/each}
-  {#if upright}
+  {#if upright && hasWords}
     {#each upright as character, at (at)}<text class="upright" x={first.x} y={first.y + 17 + 14 * at}>{character}</text>{/each}
-  {:else}
+  {:else if hasWords}
     <text transform={labelAt} y="4" {...squeeze(canvasTheme.measure(words, 12, "bold"), first.width + first.height - 6)}>{words}</text>
   {/if}
 </g>

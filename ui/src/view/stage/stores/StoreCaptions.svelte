@@ -8,12 +8,12 @@
   import type { Selection } from "../../../model/selection";
   import type { Cluster, KeyRecord } from "../../../model/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
-  import { centerInside, squeeze } from "../../widgets/fitText";
+  import { centerInside, fitText, squeeze } from "../../widgets/fitText";
   import StoreValues from "./StoreValues.svelte";
   import type { Slide } from "../../widgets/animateAlone";
   import type { Layout } from "../layout/stageLayout";
   import type { StageFocus } from "../layout/stageFocus";
-  import { linesAbove, smallCaption, storeAppearance } from "./storeAppearance";
+  import { linesAbove, smallCaption, storeAppearance, type StoreAppearance } from "./storeAppearance";
 
   interface Props {
     focus: StageFocus;
@@ -40,6 +40,11 @@
       return [{ store, peer, placement, appearance }];
     }),
   );
+
+  /** Between close figures there is room for one short line. The last one is about what goes on at present. */
+  function shorten(lines: readonly string[], { snapshotFraction, roleTextShort }: StoreAppearance): string {
+    return snapshotFraction === null ? fitText(lines.at(-1) ?? "", 20) : roleTextShort;
+  }
 </script>
 
 <g aria-hidden="true">
@@ -53,8 +58,11 @@
         >
       {/if}
       {#if placement.above}
-        {@const above = linesAbove(store, appearance, nowMicros, owners?.get(store.id)).join(" · ")}
-        <text class:dimmed class="above" class:vote={appearance.votedFor > 0 || appearance.isCandidate} {...centerInside(placement.x, canvasTheme.measure(above, 13), width)} y={placement.y - layout.edge - 4}>{above}</text>
+        {@const lines = linesAbove(store, appearance, nowMicros, owners?.get(store.id))}
+        {@const above = layout.isTight ? shorten(lines, appearance) : lines.join(" · ")}
+        {@const aboveWidth = canvasTheme.measure(above, 13)}
+        {@const room = layout.isTight ? placement.block.width : Infinity}
+        <text class:dimmed class="above" class:vote={appearance.votedFor > 0 || appearance.isCandidate} {...squeeze(aboveWidth, room)} {...centerInside(placement.x, Math.min(aboveWidth, room), width)} y={placement.y - layout.edge - 4}>{above}</text>
       {/if}
       {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
       {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}

@@ -1,0 +1,185 @@
+/** What a lecturer does in Present. slides.spec.ts has the layout of all scenes and lessons. */
+import type { Page } from "@playwright/test";
+import { whileTimePasses } from "./clock";
+import { test as withServer } from "./devices";
+import { drop, etcdLogs, expect, test, violations } from "./playground";
+import { slideProblems } from "./slideProblems";
+
+const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
+const caption = (page: Page) => page.getByRole("main").getByRole("heading", { level: 1 });
+const projector = { width: 1024, height: 768 };
+
+/** Returns the caption of the slide that a key leads to, which must be readable. */
+async function press(page: Page, key = "PageDown"): Promise<string> {
+  await page.keyboard.press(key);
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+  return caption(page).innerText();
+}
+
+/** Returns the captions on the way. */
+async function forwardTo(page: Page, last: RegExp, clicksMax = 12): Promise<string[]> {
+  const captions = [await press(page)];
+  while (!last.test(captions.at(-1)!) && captions.length < clicksMax) captions.push(await press(page));
+  expect(captions.at(-1), captions.join("\n")).toMatch(last);
+  return captions;
+}
+
+async function openScene(page: Page, title: string): Promise<void> {
+  await button(page, "Scenes").click();
+  await button(page, new RegExp(`^${title}`)).click();
+}
+
+async function choose(page: Page, store: RegExp, action: string): Promise<void> {
+  await button(page, store).first().click();
+  await page.getByRole("menuitem", { name: action, exact: true }).click();
+}
+
+test.use({ viewport: projector });
+
+test.describe("with motion", () => {
+  test.use({ contextOptions: { reducedMotion: "no-preference" } });
+
+  test("the split vote stops at its tie, and a remote leads from there and through Figure 8 to their ends", async ({
+    playground,
+    page,
+  }) => {
+    const tie = "S2 and S3 have two votes each, and need three. Nobody leads term 2.";
+    await playground.open();
+    await openScene(page, "Split vote");
+    await page.getByText("Press Play.").waitFor();
+    await playground.button("Play").click();
+    await whileTimePasses(page, () => page.getByRole("status").getByText(tie).waitFor());
+    await expect(playground.events).toContainText(tie);
+    await expect(button(page, /^S4 on the stage.*voted S3/)).toBeVisible();
+    await expect(playground.logs).toBeVisible();
+
+    await playground.button("Present").click();
+    await expect(caption(page)).toHaveText(tie);
+    await expect(page).toHaveURL(/\?present$/);
+    expect(await violations(page)).toEqual([]);
+    expect(await press(page, "PageUp")).toMatch(/^S5 hears from S2 first/);
+    expect(await press(page, "PageUp")).toMatch(/^Two stores ask for votes/);
+    expect(await forwardTo(page, /^S5 leads term 3. S1 is down. Nothing changes/)).toContain(tie);
+
+    await openScene(page, "Figure 8");
+    await expect(playground.logs.getByText("t1 Oslo")).toHaveCount(3);
+    await forwardTo(page, /^S5 leads term 4. Nothing changes/);
+    await expect(playground.logs.getByText("t1 Oslo")).toHaveCount(0);
+    await page.keyboard.press("Escape");
+    await expect(playground.store(/^S5, leader, term 4/)).toBeVisible();
+    await expect(page).not.toHaveURL(/present/);
+  });
+});
+
+test("a lecturer writes, cuts and crashes by pointing, and starts no branch with that", async ({ playground, page }) => {
+  await page.goto("./?present");
+  await expect(caption(page)).toHaveText("No store leads.");
+  await forwardTo(page, /Nothing changes/);
+  await playground.button("Write").click();
+  await expect(caption(page)).toContainText("Kyoto");
+  await forwardTo(page, /answers “put city Kyoto”: ok/);
+  await choose(page, /on the stage, leader/, "Cut off");
+  await expect(caption(page)).toContainText("The network splits");
+  await playground.button("Repair").click();
+  await playground.button("Partition…").click();
+  await page.getByRole("checkbox", { name: "S2" }).check();
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+  await playground.button("Cut").click();
+  await expect(caption(page)).toContainText("S2 can no longer reach");
+  await choose(page, /on the stage, leader/, "Crash");
+  await expect(caption(page)).toContainText(/The leader S\d crashes/);
+  await forwardTo(page, /a majority, so it leads/);
+  await page.keyboard.press("Escape");
+  // With more than one branch, it has their number.
+  await expect(playground.button("Branches")).toHaveText("");
+});
+
+for (const stores of [3, 9]) {
+  test(`a lesson of one's own with ${stores} stores fits on a slide`, async ({ page }) => {
+    await page.goto("./?present");
+    await caption(page).getByText("No store leads.").waitFor();
+    const steps = ["put city Kyoto\n1 s", "partition S1 S2\n@S1 put river Amazon\n0.5 s", "timeout S3\n60 ms"];
+    const text = `# Mine\n\nAll of it.\n\n~~~scene\nstores ${stores}\nuntil a store leads\n~~~\n\nFirst.\n${steps.map((script, at) => `\n---\n\nStep ${at}.\n\n~~~\n${script}\n~~~\n`).join("")}`;
+    await drop(page, [{ name: "mine.md", text }]);
+    await expect(caption(page)).toHaveText("First.");
+    expect(await page.evaluate(slideProblems)).toEqual([]);
+    await forwardTo(page, /Step 2/);
+  });
+}
+
+test("the logs of etcd are told from moment to moment", async ({ playground, page }) => {
+  await playground.open();
+  await drop(page, etcdLogs("leader-killed", ["m1", "m2", "m3"]));
+  await page.waitForURL(/#recording/);
+  await playground.button("Present").click();
+  await caption(page).waitFor();
+  await forwardTo(page, /Nothing more of note happens in this recording/, 30);
+  expect(await press(page, "PageUp")).not.toContain("Nothing more");
+});
+
+withServer.describe("with a server", () => {
+  withServer.use({ stores: 3 });
+
+  withServer("the picture of a live cluster waits for the next moment, and stops there", async ({ device }) => {
+    const page = await device({ viewport: projector });
+    await page.goto("./?present#live");
+    await button(page, /on the stage, leader/).waitFor();
+    await button(page, "Pause").click();
+    await choose(page, /on the stage, follower/, "Crash");
+    // On a busy machine, an election may come first.
+    for (; ; await page.keyboard.press("PageDown")) {
+      await page.locator("main[aria-busy=false]").getByRole("button", { name: "Play" }).waitFor();
+      if ((await caption(page).innerText()).includes("is down, or out of reach")) break;
+    }
+    await expect(button(page, /on the stage, down/)).toBeVisible();
+    await expect(page.getByRole("main").getByText(/ behind$/)).toBeVisible();
+  });
+
+  withServer("phones get the caption and the logs, and the slide shows the votes", async ({ device }) => {
+    const teacher = await device({ viewport: projector });
+    await teacher.goto("./");
+    await button(teacher, "Classroom").click();
+    await button(teacher, "Open a class").click();
+    const code = await teacher
+      .getByRole("dialog")
+      .getByText(/^[A-Z]{5}$/)
+      .innerText();
+    await button(teacher, "Close").click();
+    const phone = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+    await phone.goto(`./#class=${code}`);
+    await openScene(teacher, "Figure 8");
+    await expect(phone.getByText(/^An entry is on three of five disks/)).toBeInViewport();
+    await teacher.keyboard.press("f");
+    await caption(teacher).waitFor();
+    await expect(phone.getByText(await press(teacher))).toBeInViewport();
+    await expect(phone.getByRole("table", { name: "Logs" })).toBeInViewport({ ratio: 0.99 });
+
+    await teacher.evaluate(() => (location.hash = "learn/12-figure-8/4"));
+    const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
+    await answers(phone).first().click();
+    await teacher.getByRole("main").getByText("1 has answered").waitFor();
+    await teacher.keyboard.press("PageDown");
+    await button(teacher, "Vote again").click();
+    await teacher.getByRole("main").getByText("0 have answered").waitFor();
+    await answers(phone).last().click();
+    await teacher.getByRole("main").getByText("1 has answered").waitFor();
+    await teacher.keyboard.press("PageDown");
+    await expect(answers(teacher).last()).toContainText("0 → 1");
+    await expect(teacher.getByRole("img", { name: "Right answer" })).toBeHidden();
+    await press(teacher);
+    await expect(teacher.getByRole("img", { name: "Right answer" })).toBeVisible();
+  });
+});
+
+test("the docs' picture of Present", { tag: "@picture" }, async ({ page }) => {
+  await page.setViewportSize({ width: 1024, height: 576 });
+  await page.goto("./?present");
+  await caption(page).getByText("No store leads.").waitFor();
+  await openScene(page, "Split vote");
+  await caption(page)
+    .getByText(/^Two stores/)
+    .waitFor();
+  await forwardTo(page, /Nobody leads/);
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path: "../docs/present.png" });
+});
