@@ -41,7 +41,7 @@ for (const { language, viewport } of screens) {
         const title = await page.title();
         await page.goto(`./?present&lang=${language}#learn/${name}`);
         await page.waitForFunction(
-          (before) => document.title !== before && /^1 \//.test(document.querySelector<HTMLElement>(".slide .status")?.innerText ?? ""),
+          (before) => document.title !== before && /^1 \//.test(document.querySelector<HTMLElement>("footer .status")?.innerText ?? ""),
           title,
         );
         for (let click = 0; ; click++) {
