@@ -382,11 +382,14 @@ func TestStoresContinueWithTheFoldersOfEarlierVersions(t *testing.T) {
 				streams[command.call] = stream
 			}
 			var got *raftcmdpb.RaftCommandResponse
-			eventually(t, fmt.Sprint("S1 remains the leader during ", command.request), func() bool {
+			eventually(t, fmt.Sprint("the stores have caught up, and S1 remains the leader during ", command.request), func() bool {
 				must(t, stream.Send(command.request))
 				response, err := stream.Recv()
 				must(t, err)
 				got = meaning(response.GetResponse())
+				if s := got.GetStatus().GetStats(); s.GetStarting() || s.GetSnapshotsSending()+s.GetSnapshotsReceiving() > 0 {
+					return false // The stores were at rest when their statistics were recorded.
+				}
 				e := got.GetHeader().GetError()
 				if e.GetNotLeader() == nil && e.GetQuorumAtRisk() == nil {
 					return true
