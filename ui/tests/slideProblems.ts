@@ -40,6 +40,8 @@ export async function slideProblems(): Promise<string[]> {
     }
   }
 
+  const error = slide.querySelector(".caption.bad");
+  if (error) problems.push(`an error: ${error.textContent}`);
   const { scrollWidth, scrollHeight } = document.documentElement;
   if (scrollWidth > innerWidth || scrollHeight > innerHeight) problems.push("the page scrolls");
   const controls = [...document.querySelectorAll("button, a, input, select, summary, [role=button], [tabindex='0']")];

@@ -66,11 +66,13 @@ export function listedTexts(list: Catalog): LessonText[] {
   return texts;
 }
 
-/** The list in the page's language. What a teacher has added stays as it is written. */
-export function translateCatalog(list: Catalog): Catalog {
-  const { list: translations } = catalog();
-  return mapTexts(list, (text) => (Object.hasOwn(translations, text) && translations[text]) || text);
+/** A title or note of the list in the page's language. What a teacher has added stays as it is written. */
+export function translateListed(text: string): string {
+  const { list } = catalog();
+  return (Object.hasOwn(list, text) && list[text]) || text;
 }
+
+export const translateCatalog = (list: Catalog): Catalog => mapTexts(list, translateListed);
 
 /** All elements of a tree, in the order of the text. */
 function elements(nodes: readonly RichNode[]): RichElement[] {

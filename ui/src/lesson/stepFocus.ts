@@ -43,12 +43,16 @@ function textsAtFirst({ text, question }: Step): string[] {
   return [text, ...(question ? [question.text, ...question.answers.map((answer) => answer.text)] : [])];
 }
 
+/** Those who only ask for the answer get the feedback of the right one. */
+export function feedbackTo({ question }: Step, answer: number): string {
+  const answers = answer < 0 ? [] : (question?.answers ?? []);
+  return (answers[answer] ?? answers.find(({ right }) => right))?.feedback ?? "";
+}
+
 /** What the words name that the reader sees. Feedback and hints count only once they are shown. */
 export function namedAt(lesson: Lesson, { stepIndex, answer, hints }: Reading, written = writtenInLesson(lesson)): Named[] {
   const step = lesson.steps[stepIndex];
-  const answers = answer < 0 ? [] : (step.question?.answers ?? []);
-  const feedback = (answers[answer] ?? answers.find(({ right }) => right))?.feedback ?? "";
-  return namedIn([...textsAtFirst(step), feedback, ...(step.task?.hints.slice(0, hints) ?? [])], lesson, written);
+  return namedIn([...textsAtFirst(step), feedbackTo(step, answer), ...(step.task?.hints.slice(0, hints) ?? [])], lesson, written);
 }
 
 function isInLogs(part: Part | Named): boolean {
@@ -77,6 +81,7 @@ export function panelsAt(lesson: Lesson, stepIndex: number, opening = false): Se
   for (const step of steps) {
     const { shows, script, scene, task, typed } = step;
     for (const { name } of shows) panels.add(name);
+    if (panels.has("progress")) panels.add("logs");
     if (task || typed || [...script, ...(scene?.script ?? [])].some(isClientRequest)) panels.add("commands");
     if (!isOpened && !panels.has("logs") && isAboutLogs(step, lesson)) panels.add("logs");
   }

@@ -25,6 +25,7 @@
   import { playback } from "../session/playback";
   import { showRegion } from "../session/showRegion";
   import Rich from "../widgets/Rich.svelte";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ResponseList from "./ResponseList.svelte";
 
@@ -318,7 +319,7 @@
     <div class="answers">
       {#if error}
         <p id="command-wrong">
-          <span class="bad" role="alert">{error}</span>
+          <span class="bad" role="alert"><WholeFlags text={error} /></span>
           <span class="muted offer" aria-live="polite">{#if offer}<Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no"  class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>{/if}</span>
         </p>
       {:else if confirmation}

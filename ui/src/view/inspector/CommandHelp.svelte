@@ -7,6 +7,7 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import WholeFlags from "../widgets/WholeFlags.svelte";
 
   const manual = $derived(commandManual((capability) => !onScreen.lacks(capability)));
   const task = $derived(contributions.focus.step?.task);
@@ -24,8 +25,8 @@
     <h3>{group.title}</h3>
     <dl>
       {#each group.commands as help (help.usage)}
-        <dt class="mono" translate="no">{help.usage}</dt>
-        <dd class="muted">{help.does}</dd>
+        <dt class="mono" translate="no"><WholeFlags text={help.usage} /></dt>
+        <dd class="muted"><WholeFlags text={help.does} /></dd>
       {/each}
     </dl>
   {/each}
@@ -44,8 +45,8 @@
     <h3>{t("Not available here")}</h3>
     <dl>
       {#each manual.refused as { reason, usages } (reason)}
-        <dt class="muted">{reason}</dt>
-        <dd class="mono muted" translate="no">{usages.join(" · ")}</dd>
+        <dt class="muted"><WholeFlags text={reason} /></dt>
+        <dd class="mono muted" translate="no"><WholeFlags text={usages.join(" · ")} /></dd>
       {/each}
     </dl>
   {/if}

@@ -11,7 +11,7 @@
   import { noSelection, type Selection } from "../../model/selection";
   import LogCell from "./LogCell.svelte";
   import LogFooter from "./LogFooter.svelte";
-  import { indexesOfLesson, isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable } from "./tableLayout";
+  import { indexesOfLesson, isPointedAt, isNarrow, labelColumn, labelProgressColumn, labelStatus, layoutTable } from "./tableLayout";
   import { joinFacts, joinSentences, withFullStop } from "../../model/format";
 
   interface Props {
@@ -80,10 +80,6 @@
     place !== null && (place.storeId === storeId || place.storeId === 0) && covers(cell, place.index);
   const findRow = (place: Place | null): Row | undefined => rows.find((row) => row.storeId === place?.storeId);
   const findCell = (place: Place | null): Cell | undefined => findRow(place)?.cells.find((cell) => covers(cell, place?.index ?? 0));
-  const isLogPointedAt = (storeId: number): boolean =>
-    pointsAt.some((part) => part.kind === "store" && part.storeId === storeId && (part.part === "log" || part.part === "disk"));
-  const isPointedAt = (storeId: number, cell: Cell): boolean =>
-    isLogPointedAt(storeId) || pointsAt.some((part) => part.kind === "entry" && isAt(part, storeId, cell));
 
   const keepTabStop = keepEqual<Place>();
   const tabStop = $derived.by((): Place => {
@@ -260,7 +256,7 @@
             <th
               scope="row"
               class="role-{row.role}"
-              class:pointed-at={isLogPointedAt(storeId)}
+              class:pointed-at={isPointedAt(pointsAt, storeId)}
               class:hovered={hovered.kind === "store" && hovered.id === storeId}
               class:selected={selection.kind === "store" && selection.id === storeId}
               tabindex={tabStop.storeId === storeId && tabStop.index === 0 ? 0 : -1}
@@ -279,7 +275,7 @@
                 isHovered={hovered.kind === "value"
                   ? writesValue(cell.entry, hovered.text)
                   : cell.entry !== null && isAt(hoveredEntry, storeId, cell)}
-                isPointedAt={isPointedAt(storeId, cell)}
+                isPointedAt={isPointedAt(pointsAt, storeId, cell)}
               />
             {/each}
             {#if columns.length > 0 && row.cells.at(-1)?.kind !== "note"}<td aria-hidden="true"></td>{/if}

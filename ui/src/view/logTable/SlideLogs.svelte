@@ -3,7 +3,6 @@
   import { t } from "../../i18n";
   import type { Named, Part } from "../../lesson/lesson";
   import { shortStoreName } from "../../model/describe/names";
-  import type { Cell } from "../../model/logTable/logTable";
   import { readLogs, type StoreLog } from "../../model/logTable/storeLogs";
   import type { Cluster } from "../../model/state";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
@@ -11,7 +10,7 @@
   import { termColour } from "../widgets/termColour";
   import "./entryLooks.css";
   import { layoutSlideTable } from "./slideTable";
-  import { indexesOfLesson } from "./tableLayout";
+  import { indexesOfLesson, isPointedAt } from "./tableLayout";
 
   interface Props {
     cluster: Cluster;
@@ -40,13 +39,6 @@
   const hasKey = $derived(table.columns.length > 0 && height > fontMin * (1.7 * lines + keyHeight));
   const lineHeight = $derived((height - (hasKey ? fontMin * keyHeight : 0)) / lines);
   const font = $derived(Math.min(fontMax, width / (table.width + progressWidth), lineHeight / rowMin, Math.max(fontMin, lineHeight / 1.8)));
-
-  const isPointedAt = (storeId: number, { first, entry }: Cell): boolean =>
-    pointsAt.some((part) =>
-      part.kind === "entry"
-        ? entry && part.index === first && (part.storeId === 0 || part.storeId === storeId)
-        : part.kind === "store" && part.storeId === storeId && (part.part === "log" || part.part === "disk"),
-    );
 </script>
 
 <div class="slide-logs" bind:contentRect={box}>
@@ -72,7 +64,7 @@
               </td>
             {:else}
               <td
-                class:pointed-at={isPointedAt(storeId, cell)}
+                class:pointed-at={isPointedAt(pointsAt, storeId, cell)}
                 class:log-match={showsProgress && cell.matchAfter}
                 class:log-next={showsProgress && cell.nextAfter}
                 aria-label={cell.text}

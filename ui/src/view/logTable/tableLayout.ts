@@ -40,6 +40,15 @@ export function indexesOfLesson(logs: readonly StoreLog[], parts: readonly (Part
   return parts.flatMap((part) => (part.kind === "entry" ? part.index : part.kind === "value" ? indexesOfValue(logs, part.text) : []));
 }
 
+/** Reports whether a lesson or a caption points at a store's whole log, or at that cell of it. */
+export function isPointedAt(pointsAt: readonly Part[], storeId: number, cell?: Cell): boolean {
+  return pointsAt.some((part) =>
+    part.kind === "entry"
+      ? cell && (part.storeId === 0 || part.storeId === storeId) && part.index >= cell.first && part.index <= cell.last
+      : part.kind === "store" && part.storeId === storeId && (part.part === "log" || part.part === "disk"),
+  );
+}
+
 export function layoutTable(logs: readonly StoreLog[], width: number, wanted: Wanted = {}, isReported = false): TableLayout {
   const narrow = isNarrow(width);
   const newest = newestIndex(logs);

@@ -1,10 +1,11 @@
 /** Puts a scene on the stage: it opens what the scene speaks of, and has Play stop at its key moment, with a sentence about that. */
 import { untrack } from "svelte";
 import { t } from "../../i18n";
+import { translateListed } from "../../lesson/catalog";
 import type { SceneRun } from "../../lesson/sceneLesson";
 import { joinSentences } from "../../model/format";
 import { presenting } from "../navigation/presenting.svelte";
-import { ShownMoment, translateNote } from "../present/shownMoment.svelte";
+import { ShownMoment } from "../present/shownMoment.svelte";
 import { extensions } from "../session/extensions";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
@@ -15,7 +16,7 @@ import { areLogsOpen, toggleLogs } from "../timeline/activeTab.svelte";
 /** note: in the language of the list of scenes. */
 export async function openScene({ run, keySeq, opened }: SceneRun, note: string): Promise<void> {
   const { signal, runNumber: runBefore } = onScreen;
-  await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([translateNote(note), t("Press Play.")]) });
+  await runs.reset(run, { restorePosition: true, keepPrevious: true, sentence: joinSentences([translateListed(note), t("Press Play.")]) });
   const { runNumber, seq, status } = onScreen;
   if (signal.aborted || runNumber === runBefore) return;
   sharedSelection.opened = opened;

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { onMount, tick, untrack } from "svelte";
   import { t } from "../../i18n";
+  import { feedbackTo } from "../../lesson/stepFocus";
   import type { Action } from "../../model/actions/builders";
   import { joinSentences } from "../../model/format";
   import { listPeers } from "../../model/regions";
@@ -71,8 +72,7 @@
   const lessonText = $derived.by(() => {
     const { player } = learn;
     if (!step || !player || (player.wandered && !step.task)) return null;
-    const answers = player.answer < 0 ? [] : (step.question?.answers ?? []);
-    return (answers[player.answer] ?? answers.find(({ right }) => right))?.feedback || step.text;
+    return feedbackTo(step, player.answer) || step.text;
   });
   /** On the way to a moment, the previous caption stays. */
   let captionBefore = "";
@@ -83,7 +83,7 @@
   const pointsAt = $derived(lessonText !== null || moments.isMoving || moments.standstill ? focus.pointsAt : shown.pointsAt);
   /** etcd does not show its logs. */
   const hasLogs = $derived(onScreen.isSimulated || listPeers(onScreen.cluster, onScreen.regionId).some(({ firstIndex }) => firstIndex > 0));
-  const showsProgress = $derived(learn.player?.lesson.steps.some(({ text }) => /\*match\*/i.test(text)) ?? false);
+  const showsProgress = $derived(focus.panels?.has("progress") ?? false);
   const aside = $derived(OwnQuestion || step?.question ? "question" : step?.task || step?.notes.length ? "note" : null);
 
   // A run waits for Forward. Only a live cluster goes on.
@@ -119,11 +119,12 @@
     if (isLive()) liveConnection.skipToPresent();
   }
 
-  function act(action: Action): void {
+  const act = (action: Action): void => void commands.act(action, true);
+
+  function beforeAct(): Promise<void> | undefined {
     dismissProblem();
-    void commands.act(action, true);
-    // It happens in a live cluster's present, which a picture that has stopped would not show.
-    if (isLive() && !onScreen.playing) void playback.newest().then(() => moments.forward());
+    // An action happens in a live cluster's present. The picture must get there first, or it could skip the action's own events.
+    return isLive() && (moments.isMoving || !onScreen.playing) ? moments.awaitFromPresent() : undefined;
   }
 
   function key(event: KeyboardEvent): boolean {
@@ -144,7 +145,7 @@
   // Also after a scene has opened, when Space would press Scenes again.
   $effect(() => void (onScreen.runNumber && slide.focus()));
   onMount(() => {
-    const remove = extensions.use({ key });
+    const remove = extensions.use({ key, beforeAct });
     return () => {
       remove();
       // Space would press the button again, where the user wants to play.

@@ -31,6 +31,7 @@
   <p role="status" class:good={learn.player?.solved} class:bad={learn.lost}>
     {#if learn.player?.solved}{t("Solved.")}
     {:else if learn.lost}{learn.lost}
+    {:else if learn.player?.wandered && !lessonDeck.solution}<LessonText text={learn.timeStatus} inline />
     {:else if step.task.solution.length > 0 && !learn.player?.running}{t("Try it, or press Forward to see a solution.")}{/if}
   </p>
   {#if lessonDeck.solution}<p class="mono" translate="no">{lessonDeck.solution}</p>{/if}

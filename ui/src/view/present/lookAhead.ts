@@ -27,12 +27,15 @@ export interface Destination {
 export const nameFuture = (): string => `${onScreen.runNumber} ${onScreen.status?.branchId} ${onScreen.status?.actions}`;
 
 export class LookAhead {
+  /** The last search ended because the copy did not start or run, so nothing is known about the future. */
+  hasFailed = false;
   #copy: { readonly future: string; readonly simulation: Promise<Simulation | null> } | null = null;
 
   /** Resolves with null if the run has no further moment so far, or the signal has ended the search. */
   async find(from: number, viewpoint: Viewpoint, signal: AbortSignal): Promise<Destination | null> {
     const { nowMicros } = onScreen;
     const copy = await this.#copyOfRun();
+    this.hasFailed = this.#copy !== null && !copy;
     let reader: MomentReader | undefined;
     while (!signal.aborted) {
       const events = copy?.events ?? onScreen.knownEvents;
@@ -42,7 +45,7 @@ export class LookAhead {
       const moment = reader.settledAfter(from, false);
       if (moment || seq > from + searchedEventsMax) return { seq: moment?.seq ?? seq, events };
       if (seq < events.lastSeq) await new Promise((resolve) => setTimeout(resolve));
-      else if (!copy || !(await runFurther(copy, timeMicros, nowMicros))) {
+      else if (!copy || !(await this.#runFurther(copy, timeMicros, nowMicros))) {
         const last = reader.settledAfter(from, true);
         const hasClients = copy && reader.cluster.config?.workloads.length;
         return last || hasClients ? { seq: last?.seq ?? seq, events } : null;
@@ -58,20 +61,21 @@ export class LookAhead {
 
   async #copyOfRun(): Promise<Simulation | null> {
     const future = nameFuture();
-    const known = this.#copy?.future === future && (await this.#copy.simulation)?.events;
+    const known = !this.hasFailed && this.#copy?.future === future && (await this.#copy.simulation)?.events;
     if (!known || known.lastSeq < onScreen.seq || known.startSeq > onScreen.seq) {
       this.stop();
       this.#copy = runs.simulation && { future, simulation: runs.simulation.fork(new StateViewer()) };
     }
     return this.#copy?.simulation ?? null;
   }
-}
 
-/** Lets a simulation pass the time of its last event. Reports whether it has, and is not at rest. */
-async function runFurther(copy: Simulation, lastMicros: number, fromMicros: number): Promise<boolean> {
-  const { nowMicros, actionsAhead } = copy.known!.state.status!;
-  const reached = Math.max(lastMicros, Number(nowMicros));
-  if (reached - fromMicros > restSeconds * 1e6 && actionsAhead === 0) return false;
-  const until = BigInt(Math.round(reached + Math.max(strideMicrosMin, reached - fromMicros)));
-  return (await copy.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros: until } }))?.failure === "";
+  /** Lets a simulation pass the time of its last event. Reports whether it has, and is not at rest. */
+  async #runFurther(copy: Simulation, lastMicros: number, fromMicros: number): Promise<boolean> {
+    const { nowMicros, actionsAhead } = copy.known!.state.status!;
+    const reached = Math.max(lastMicros, Number(nowMicros));
+    if (reached - fromMicros > restSeconds * 1e6 && actionsAhead === 0) return false;
+    const until = BigInt(Math.round(reached + Math.max(strideMicrosMin, reached - fromMicros)));
+    this.hasFailed = (await copy.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros: until } }))?.failure !== "";
+    return !this.hasFailed;
+  }
 }

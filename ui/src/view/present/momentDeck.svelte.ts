@@ -5,6 +5,7 @@ import { momentBefore, momentMicrosMax } from "../../model/moments/moments";
 import { SourceKind } from "../../pb/sessionpb/v1/session_pb";
 import { commands } from "../session/commands";
 import { contributions } from "../session/contributions.svelte";
+import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { speeds, speedToProto } from "../session/playbackSpeeds";
@@ -44,8 +45,9 @@ export class MomentDeck implements Deck {
         ? t("{store} writes nothing more in this recording.", values)
         : t("Nothing more of note happens in this recording.");
     }
-    return opened > 0
-      ? t("{store} has nothing to write in the next {seconds} seconds, unless you act.", values)
+    if (opened > 0) return t("{store} has nothing to write in the next {seconds} seconds, unless you act.", values);
+    return onScreen.regions.length > 1
+      ? t("Nothing changes in this region in the next {seconds} seconds, unless you act.", values)
       : t("Nothing changes in the next {seconds} seconds, unless you act.", values);
   });
 
@@ -62,6 +64,8 @@ export class MomentDeck implements Deck {
       if (signal.aborted) return;
       const opening = contributions.of("scene")?.seq ?? 0;
       if (found) await this.#travel(opening > onScreen.seq ? { ...found, seq: Math.min(opening, found.seq) } : found, signal);
+      else if (this.#lookAhead.hasFailed)
+        notices.error(t("The simulation could not look ahead. Your run is unchanged: try again, or press Play."));
       else this.#lastInstant = nameInstant();
     } finally {
       if (!signal.aborted) this.#state = "still";
@@ -76,6 +80,13 @@ export class MomentDeck implements Deck {
     const before = momentBefore(events, wasAtEnd ? seq + 1 : seq, viewpoint())?.seq ?? Math.max(1, events.startSeq);
     const opening = contributions.of("scene")?.seq ?? 0;
     await playback.seek(opening < seq ? Math.max(opening, before) : before);
+  }
+
+  /** Resolves when the picture shows a live cluster's present. It then goes on to the next moment. */
+  async awaitFromPresent(): Promise<void> {
+    this.cancel();
+    await playback.newest();
+    void this.forward();
   }
 
   /** Stays where the picture is. */
@@ -96,6 +107,7 @@ export class MomentDeck implements Deck {
     for (let from = onScreen.seq; !signal.aborted; await pass()) {
       const searched = onScreen.knownEvents?.lastSeq ?? from;
       if (await this.#lookAhead.find(from, viewpoint(), signal)) {
+        this.#state = "moving";
         await playback.paused();
         await pass();
         return this.#lookAhead.find(from, viewpoint(), signal);

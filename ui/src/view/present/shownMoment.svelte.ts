@@ -1,5 +1,5 @@
 /** The caption of the instant that the page shows. */
-import { catalog } from "../../i18n";
+import { translateListed } from "../../lesson/catalog";
 import type { Part } from "../../lesson/lesson";
 import { MomentReader, type Viewpoint } from "../../model/moments/moments";
 import { describeSituation } from "../../model/moments/situation";
@@ -11,12 +11,6 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 const continuedEventsMax = 3_000;
 
 export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened: sharedSelection.opened });
-
-/** A scene's note in the page's language. */
-export function translateNote(note: string): string {
-  const { list } = catalog();
-  return (Object.hasOwn(list, note) && list[note]) || note;
-}
 
 export class ShownMoment {
   #reader: MomentReader | null = null;
@@ -45,7 +39,7 @@ export class ShownMoment {
   readonly situation = $derived(
     onScreen.cluster.stores.length > 0 ? describeSituation(onScreen.cluster, onScreen.regionId) : contributions.words.starting,
   );
-  readonly caption = $derived(translateNote(this.note) || (this.#latest.moment?.caption ?? this.situation));
+  readonly caption = $derived(translateListed(this.note) || (this.#latest.moment?.caption ?? this.situation));
   /** As text, which stays equal while the run goes on. */
   readonly #pointsAt = $derived.by(() => {
     const entries = this.#latest.moment?.entriesIn(onScreen.regionId) ?? [];

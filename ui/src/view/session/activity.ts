@@ -66,6 +66,8 @@ export interface Contribution {
 export interface Handlers {
   /** Why an action is not allowed at present, in a sentence; "" if it is. All are asked. */
   admit?(action: Action): string;
+  /** An action that is allowed waits for this. */
+  beforeAct?(): Promise<void> | undefined;
   /** Carries out an action. send: gives it to the activity's source. */
   act?(action: Action, send: () => Promise<Reply | null>): Promise<Reply | null>;
   /** These report whether they have dealt with a key, or with a press on a store. */

@@ -33,6 +33,8 @@ class Commands {
       this.#notice = notices.current;
       return null;
     }
+    const preparing = current.last("beforeAct")?.();
+    if (preparing) await preparing;
     const before = onScreen.seq;
     const { activity } = current;
     const send = () => current.send({ case: "act", value: { action } });
