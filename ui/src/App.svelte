@@ -401,7 +401,7 @@
   }
 
   :global([data-text]) .app.low:not(.lesson) {
-    grid-template-columns: 252px minmax(0, 1fr) min(35vw, 31rem);
+    grid-template-columns: max(252px, 17.5rem) minmax(0, 1fr) min(35vw, 31rem);
   }
 
   .timeline-at-side {

@@ -7,6 +7,7 @@ import { slideProblems } from "./slideProblems";
 
 const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: typeof name === "string" });
 const caption = (page: Page) => page.getByRole("main").getByRole("heading", { level: 1 });
+const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
 const projector = { width: 1024, height: 768 };
 
 /** Returns the caption of the slide that a key leads to, which must be readable. */
@@ -30,6 +31,11 @@ async function openScene(page: Page, title: string): Promise<void> {
 }
 
 async function choose(page: Page, store: RegExp, action: string): Promise<void> {
+  // As for the keyboard's focus. This must not move the drawing.
+  await button(page, store)
+    .first()
+    .evaluate((figure) => figure.scrollIntoView({ inline: "start" }));
+  expect(await page.locator("main .stage").evaluate((stage) => stage.scrollLeft + stage.scrollTop)).toBe(0);
   await button(page, store).first().click();
   await page.getByRole("menuitem", { name: action, exact: true }).click();
 }
@@ -149,13 +155,22 @@ withServer.describe("with a server", () => {
     await phone.goto(`./#class=${code}`);
     await openScene(teacher, "Figure 8");
     await expect(phone.getByText(/^An entry is on three of five disks/)).toBeInViewport();
+    await button(teacher, "Tools").click();
+    await teacher.getByLabel("Your question").fill("Which store leads next?");
+    await button(teacher, "Ask the class").click();
+    await button(teacher, "Close").click();
     await teacher.keyboard.press("f");
-    await caption(teacher).waitFor();
+    await answers(phone).last().click();
+    await teacher.getByRole("main").getByText("1 has answered").waitFor();
+    await teacher.keyboard.press("PageDown");
+    await expect(answers(teacher).last()).toHaveText(/S5\s*1/);
+    expect(await teacher.evaluate(slideProblems)).toEqual([]);
+    await teacher.keyboard.press("PageDown");
+    await expect(answers(teacher)).toHaveCount(0);
     await expect(phone.getByText(await press(teacher))).toBeInViewport();
     await expect(phone.getByRole("table", { name: "Logs" })).toBeInViewport({ ratio: 0.99 });
 
     await teacher.evaluate(() => (location.hash = "learn/12-figure-8/4"));
-    const answers = (page: Page) => page.getByRole("group", { name: "Answers" }).getByRole("button");
     await answers(phone).first().click();
     await teacher.getByRole("main").getByText("1 has answered").waitFor();
     await teacher.keyboard.press("PageDown");

@@ -25,7 +25,9 @@ export async function slideProblems(): Promise<string[]> {
       .getBoundingClientRect();
     const part = (element.closest(".slide-logs, .aside, .figure, [role=dialog]") ?? slide).getBoundingClientRect();
     range.selectNode(node);
-    for (const { left, right, top, bottom } of range.getClientRects()) {
+    // A range does not know that a text was squeezed into a length.
+    const isSqueezed = element.hasAttribute("textLength") && element.childElementCount === 0;
+    for (const { left, right, top, bottom } of (isSqueezed ? element : range).getClientRects()) {
       // A line's box is higher than its letters.
       const inset = matrix.b === 0 ? (bottom - top) / 5 : 0;
       const line = { text, node, left: left + 1, right: right - 1, top: top + inset, bottom: bottom - inset };

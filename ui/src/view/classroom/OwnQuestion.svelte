@@ -35,7 +35,7 @@
 
 <section aria-label={t("Question")}>
   <h2>{questionText(own)}</h2>
-  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} compact={presenting.isOn && !asksForStore} onchoose={(index) => classroom.choose(index)} />
+  <AnswerList answers={answers.map((text, index) => ({ index, text }))} chosen={classroom.vote} disabled={() => !canVote} results={question.results} brief={asksForStore} compact={presenting.isOn} onchoose={(index) => classroom.choose(index)} />
 </section>
 
 <style>

@@ -66,7 +66,9 @@ class ByHand {
     if (!request) return;
     const voter = storeName(request.to);
     if (!isInFlight(request) || (await commands.act(deliverMessage(request.id))) === null) return;
-    const own = await this.#waitForAnswer(request);
+    const { runNumber } = onScreen;
+    const own = await this.#waitForAnswer(request, runNumber);
+    if (onScreen.runNumber !== runNumber) return;
     if (!own) {
       notices.inform(t("{voter} does not answer: it has heard from a leader recently, or knows a newer term.", { voter }));
       return;
@@ -83,9 +85,9 @@ class ByHand {
     notices.current = { tone: isRight ? "info" : "bad", sentence };
   }
 
-  async #waitForAnswer(request: Message): Promise<Message | null> {
+  async #waitForAnswer(request: Message, runNumber: number): Promise<Message | null> {
     const isAnswer = (m: Message) => m.id > request.id && m.from === request.to && m.to === request.from && isResponse(m);
-    for (let i = 0; i < answerEventsMax; i++) {
+    for (let i = 0; i < answerEventsMax && onScreen.runNumber === runNumber; i++) {
       const answer = onScreen.cluster.messages.find(isAnswer);
       if (answer) return answer;
       await commands.request({ case: "step", value: { unit: StepUnit.EVENT } });

@@ -113,11 +113,13 @@
 
   .brief .answer {
     display: block;
+    padding-inline: 0.2rem;
     text-align: center;
   }
 
-  .brief .votes {
+  .brief :is(.votes, b) {
     display: block;
+    padding-inline: 0;
   }
 
   .votes {

@@ -7,6 +7,7 @@
   import { decodeName } from "../../lesson/lessonAddress";
   import { lookOf, namedIn } from "../../lesson/stepFocus";
   import { onScreen } from "../session/onScreen.svelte";
+  import { preferences } from "../session/preferences.svelte";
   import AnswerList from "./AnswerList.svelte";
   import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
@@ -98,6 +99,7 @@
             right={waitsForAnswer ? -1 : step.question.answers.findIndex((a) => a.right)}
             disabled={(index) => (follows ? !classVote?.open : learn.starting || (!waitsForAnswer && learn.player?.answer !== index))}
             results={classVote?.results ?? []}
+            compact={preferences.textSize !== "normal"}
             linked={!waitsForAnswer || (answersExist && "neutral")}
             onchoose={(index) => learn.choose(index)}
           />

@@ -43,7 +43,6 @@
   speedPpm={onScreen.speedPpm}
   pointsAt={focus.pointsAt}
   named={focus.named}
-  notes={contributions.of("notes")}
   owners={contributions.of("owners")}
   ownOperations={contributions.activity.operations}
   showsKeys={focus.panels?.has("keys")}

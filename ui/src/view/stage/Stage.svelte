@@ -431,8 +431,10 @@
     position: relative;
     width: 100%;
     height: 100%;
+    min-width: 0;
     min-height: 0;
-    overflow: hidden;
+    /* With "hidden", a store that gets the focus could scroll the drawing out of its place. */
+    overflow: clip;
     background: var(--bg);
     outline: none;
     /* A layer of its own: when something changes here, the rest of the page is not painted again. */

@@ -64,7 +64,11 @@
         {@const room = layout.isTight ? placement.block.width : Infinity}
         <text class:dimmed class="above" class:vote={appearance.votedFor > 0 || appearance.isCandidate} {...squeeze(aboveWidth, room)} {...centerInside(placement.x, Math.min(aboveWidth, room), width)} y={placement.y - layout.edge - 4}>{above}</text>
       {/if}
-      {#if notes?.get(store.id)}<text class="note" x={placement.x + layout.edge * 0.75} y={placement.y + layout.edge * 0.75 + 10}>{notes.get(store.id)}</text>{/if}
+      {#if notes?.get(store.id)}
+        {@const note = notes.get(store.id)!}
+        {@const [length, aside] = [canvasTheme.measure(note, 16, "bold"), layout.edge * 0.75]}
+        <text class="note" x={placement.x + (placement.x + aside + length < width ? aside : -aside - length)} y={placement.y + aside + 4}>{note}</text>
+      {/if}
       {#if peer && !peer.uninitialized}<StoreValues {peer} isUp={store.up} {keys} box={placement.values} {layout} {hovered} {onpoint} />{/if}
     </g>
   {/each}

@@ -6,10 +6,11 @@ import { preferences, type TimelineTab } from "../../session/preferences.svelte"
 /** As in theme.css. */
 const zooms = { normal: 1, larger: 1.15, largest: 1.35 };
 
-/** Where the playground can have its logs without scrolling. The widths and the stage's heights are those of App.svelte. */
+/** Where the page can have its logs without scrolling. The widths and the stage's heights are those of App.svelte. */
 export function roomForLogs(): "below" | "beside" | "none" {
   const [width = 0, height = 0] = [innerWidth.current, innerHeight.current];
-  if (!contributions.activity.ownsRun || contributions.of("beside") || width <= 860) return "none";
+  const { card, explanation } = contributions.activity;
+  if (card || explanation || contributions.of("beside") || width <= 860) return "none";
   const stores = Math.max(5, onScreen.cluster.stores.length);
   const [stage, bars, rows] = [stores > 8 ? 440 : stores > 5 ? 380 : 290, width > 1180 ? 300 : 340, 22 * stores];
   if ((stage + bars + rows) * zooms[preferences.textSize] <= height) return "below";
@@ -19,8 +20,8 @@ export function roomForLogs(): "below" | "beside" | "none" {
 /** Preferences that have unfolded the charts, and name none, mean the messages. */
 export const shownChart = (): TimelineTab => preferences.chart ?? (preferences.panels.charts ? "messages" : "logs");
 
-/** Until the user chooses, the logs are shown where there is room. */
-export const isChartUnfolded = (): boolean => preferences.panels.charts ?? roomForLogs() !== "none";
+/** Until the user chooses, the playground shows its logs where there is room. */
+export const isChartUnfolded = (): boolean => preferences.panels.charts ?? (contributions.activity.ownsRun === true && roomForLogs() !== "none");
 
 /** A lesson shows the charts that it is about. */
 export function isChartOpen(): boolean {
