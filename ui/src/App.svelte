@@ -410,6 +410,10 @@
       "cluster stage inspector"
       "cluster stage timeline";
 
+    .inspector {
+      overflow: clip;
+    }
+
     .timeline {
       border-left: 1px solid var(--line);
     }

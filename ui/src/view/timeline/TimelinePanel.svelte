@@ -261,6 +261,17 @@
     display: none;
   }
 
+  /* Beside the stage, the charts of metrics are stacked. */
+  .narrow.tall .chart:not([hidden]) {
+    height: 24dvh;
+
+    > :global(*) {
+      display: grid;
+      grid-auto-rows: 8.5rem;
+      overflow-y: auto;
+    }
+  }
+
   .narrow.with-verdict .chart > :global(*) {
     flex: 1;
   }
