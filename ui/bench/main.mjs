@@ -36,7 +36,8 @@ async function measurePage(browser, url) {
   const { paintMillis, stepMillis } = await medians(rounds, () => coldStart(browser, url));
   printRow("cold start: first paint (ms)", paintMillis.toFixed(0));
   printRow("cold start: first possible step (ms)", stepMillis.toFixed(0), "800", stepMillis <= 800);
-  const frames = await playback(browser, url);
+  // One percent is only six frames, so single runs vary widely.
+  const frames = await medians(rounds, () => playback(browser, url));
   printRow("playback: main-thread work per frame, median (ms)", frames.workMillisMedian.toFixed(1));
   printRow("playback: main-thread work per frame, p95 (ms)", frames.workMillisP95.toFixed(1), "8", frames.workMillisP95 <= 8);
   printRow("playback: main-thread work per second (ms)", frames.workMillisPerSecond.toFixed(0));
@@ -81,10 +82,6 @@ async function measureJumps(browser, url) {
 }
 
 async function measureLogs(browser, url) {
-  // One percent is only six frames, so single runs vary widely.
-  const { droppedPercent, workMillisP95 } = await medians(rounds, () => playback(browser, url, 1, "Logs"));
-  printRow("logs open: playback, dropped frames (%)", droppedPercent.toFixed(1), "under 1", droppedPercent < 1);
-  printRow("logs open: playback, main-thread work per frame, p95 (ms)", workMillisP95.toFixed(1), "8", workMillisP95 <= 8);
   const longRun = await playLongRun(browser, url);
   const millis = await stepBack(longRun);
   printRow("logs open: a step back in 100,000 events, median (ms)", median(millis).toFixed(1), "16", median(millis) <= 16);

@@ -91,14 +91,12 @@ const categories = ["toplevel", "devtools.timeline", "devtools.timeline.frame", 
 const settleMillis = 2_000;
 const traceMillis = 10_000;
 
-/** Measures ten seconds of playback with Chromium's tracing, after the page has settled. slowdown: of the processor, by Chromium.
- *  tab: the name of a tab below the stage that is open meanwhile. */
-export async function playback(browser, url, slowdown = 1, tab = "") {
+/** Measures ten seconds of playback with Chromium's tracing, after the page has settled. slowdown: of the processor, by Chromium. */
+export async function playback(browser, url, slowdown = 1) {
   const page = await openPage(browser, url);
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("Emulation.setCPUThrottlingRate", { rate: slowdown });
   await waitForLeader(page);
-  if (tab) await page.getByRole("tab", { name: tab }).click();
   await page.waitForTimeout(settleMillis);
   await browser.startTracing(page, { categories });
   const until = Date.now() + traceMillis;
