@@ -28,7 +28,9 @@ func (s *State) missesWrite(read *operation, answer content) bool {
 	isExplained := !s.hasWorkloads && (!answer.exists || len(sources) > 0)
 	return slices.ContainsFunc(confirmed, func(write *operation) bool {
 		// The value that was read may have been written again.
-		mayFollow := func(source *operation) bool { return !source.confirmedBefore(write) && !source.hasLowerIndex(write) }
+		mayFollow := func(source *operation) bool {
+			return (write.repeated || !source.confirmedBefore(write)) && !source.hasLowerIndex(write)
+		}
 		return !slices.ContainsFunc(sources, mayFollow) && (isExplained || read.hasLowerIndex(write))
 	})
 }

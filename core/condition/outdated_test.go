@@ -17,7 +17,7 @@ var outdatedCases []byte
 type access struct {
 	Value         string // "": the key is deleted, or not found
 	Region, Index uint64 // the region is 1 unless it is given
-	// Outcome is "" for an ok, "late" for an ok after the read has begun, "open" or "compare failed".
+	// Outcome is "" for an ok, "late" for an ok after the read has begun, "repeated" for the ok of an earlier attempt, "open" or "compare failed".
 	Outcome string
 }
 
@@ -42,6 +42,7 @@ func TestThePageAgreesOnWhichAnswersAreOutdated(t *testing.T) {
 		}
 		end := func(id int, a access, responses ...*raftcmdpb.Response) {
 			response := &raftcmdpb.RaftCommandResponse{Header: &raftcmdpb.ResponseHeader{RegionId: cmp.Or(a.Region, 1), Index: a.Index}, Responses: responses}
+			response.Header.RepeatedResponse = a.Outcome == "repeated"
 			if a.Outcome == "compare failed" {
 				response.CompareFailed = &raftcmdpb.CompareFailed{}
 			}

@@ -119,6 +119,8 @@ type operation struct {
 	err        *errorpb.Error
 	// regionID and index are where the response says that it was applied or read.
 	regionID, index uint64
+	// repeated is set if an earlier attempt was applied, possibly long before this one began.
+	repeated bool
 	// entries are where the command is in logs.
 	entries []logEntry
 }
@@ -384,6 +386,7 @@ func (s *State) endOperation(id uint64, response *raftcmdpb.RaftCommandResponse,
 		}
 		h := response.GetHeader()
 		op.ended, op.endedMicros, op.err, op.regionID, op.index = s.seq, micros, h.GetError(), h.GetRegionId(), h.GetIndex()
+		op.repeated = h.GetRepeatedResponse()
 		op.ok = op.err == nil && response.CompareFailed == nil
 		s.answered = op
 		if op.err.GetTimeout() != nil {

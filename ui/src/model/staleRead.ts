@@ -54,8 +54,10 @@ export function findMissedWrite(read: Operation, operations: readonly Operation[
     const missed = writes.findLast(({ operation: write, pair }) => {
       if (!endedBefore(write, read) || isSame(pair.value, value)) return false;
       const isBehind = (o: Operation): boolean => hasLowerIndex(o, write);
+      // A repeated response is that of an earlier attempt, which may have been applied long before this one began.
+      const isEarlier = (o: Operation): boolean => !write.response?.header?.repeatedResponse && endedBefore(o, write);
       // The value that was read may have been written again.
-      if (!sources.every(({ operation: o }) => endedBefore(o, write) || isBehind(o) || o.startedMicros > read.endedMicros)) return false;
+      if (!sources.every(({ operation: o }) => isEarlier(o) || isBehind(o) || o.startedMicros > read.endedMicros)) return false;
       return isBehind(read) || (areAll && (value === null || sources.length > 0));
     });
     if (missed) return missed.pair;

@@ -87,6 +87,8 @@ describe("an answer", () => {
     const readId = firstId + writes.length;
     const operations = writes.map(({ value, index = 0, outcome }: { value: string; index?: number; outcome?: string }, at) => {
       const written = write(firstId + at, value, BigInt(index), value ? {} : { request: deleteCity });
+      if (outcome === "repeated")
+        return operation(written.id, written.request, { header: { ...written.response!.header!, repeatedResponse: true } });
       if (outcome === "late") return { ...written, endedMicros: readId * 1e6 + 10_000 };
       return outcome ? operation(written.id, written.request, outcome === "open" ? null : { compareFailed: {} }) : written;
     });
