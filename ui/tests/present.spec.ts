@@ -95,6 +95,11 @@ test("a lecturer writes, cuts and crashes by pointing, and starts no branch with
   await choose(page, /on the stage, leader/, "Crash");
   await expect(caption(page)).toContainText(/The leader S\d crashes/);
   await forwardTo(page, /a majority, so it leads/);
+  await choose(page, /on the stage, leader/, "Crash");
+  await expect(caption(page)).toContainText("crashes before its disk has synced entry 3");
+  await choose(page, /on the stage, follower/, "Crash");
+  await expect(button(page, /on the stage, down/)).toHaveCount(3);
+  await forwardTo(page, /Too few stores are left for a majority/);
   await page.keyboard.press("Escape");
   // With more than one branch, it has their number.
   await expect(playground.button("Branches")).toHaveText("");

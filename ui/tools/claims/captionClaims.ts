@@ -318,7 +318,7 @@ const replicationForms = [
     Infinity,
   ),
   forms("It was committed, so this must never happen.", (_, c) => isCommitted(c)),
-  forms("It was never committed.", (_, c) => !isCommitted(c)),
+  forms("The lost entry was never committed.", (_, c) => !isCommitted(c)),
   each(
     "{stores} hear[s|] from the leader that entry {…} is committed, and appl[ies|y] it.",
     "applied",

@@ -12,8 +12,8 @@ export interface Fact {
   readonly topic: string;
   /** The entry that it is about. */
   readonly entry?: Entry;
-  /** Only in the logs of its own stores, and not in all that have it. */
-  readonly isOnlyTheirs?: boolean;
+  /** The entry is highlighted only in the logs of the stores that the sentence names. */
+  readonly highlightsOnlyNamed?: boolean;
   /** It is left out if its moment has anything else to say. */
   readonly isMinor?: boolean;
   /** end: the cluster at the end of the moment. */

@@ -80,9 +80,9 @@ export class Moment {
 
   /** The entries that the caption is about. */
   entriesIn(regionId: number): { storeId: number; index: number }[] {
-    return [...this.#topics.values()].flatMap(({ fact: { entry, isOnlyTheirs }, storeIds }) => {
+    return [...this.#topics.values()].flatMap(({ fact: { entry, highlightsOnlyNamed }, storeIds }) => {
       if (!entry) return [];
-      const ids = isOnlyTheirs ? [...storeIds] : storesWithEntry(this.end, regionId, entry).map(({ id }) => id);
+      const ids = highlightsOnlyNamed ? [...storeIds] : storesWithEntry(this.end, regionId, entry).map(({ id }) => id);
       return ids.map((storeId) => ({ storeId, index: entry.index }));
     });
   }

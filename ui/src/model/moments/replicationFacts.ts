@@ -165,9 +165,9 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
         "{stores} lose {entry}: where logs differ, the leader's wins.",
         { stores, entry: nameEntry(entry) },
       ),
-      wasCommitted ? t("It was committed, so this must never happen.") : isSafe && t("It was never committed."),
+      wasCommitted ? t("It was committed, so this must never happen.") : isSafe && t("The lost entry was never committed."),
     ]);
-  return { phase: "copy", topic: `replace ${term} ${index}`, entry: findEntry(peer, index), isOnlyTheirs: true, say };
+  return { phase: "copy", topic: `replace ${term} ${index}`, entry: findEntry(peer, index), highlightsOnlyNamed: true, say };
 }
 
 function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {

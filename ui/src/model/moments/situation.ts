@@ -22,6 +22,6 @@ export function describeSituation(cluster: Cluster, regionId: number): string {
     ...leaders.map(({ storeId, term }) => t("{store} leads term {term}.", { store: storeName(storeId), term })),
     leaders.length === 0 && t("No store leads."),
     down.length > 0 && tn(down.length, "{stores} is down.", "{stores} are down.", { stores: listStores(down) }),
-    down.length > 0 && peers.length > 0 && !peers.some(hasMajority) && t("Too few are left for a majority."),
+    down.length > 0 && peers.length > 0 && !peers.some(hasMajority) && t("Too few stores are left for a majority."),
   ]);
 }

@@ -12,7 +12,8 @@
   import { preferences } from "../session/preferences.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
-  import { activeTab, showChart } from "../timeline/activeTab.svelte";
+  import { showChart } from "../timeline/activeTab.svelte";
+  import { shownChart } from "../timeline/chart/isChartOpen";
   import WorkloadFields from "./WorkloadFields.svelte";
 
   const workloads = $derived(onScreen.config?.workloads ?? []);
@@ -61,7 +62,7 @@
 {/if}
 <div class="links">
   {#if total > 0}<button class="as-link" type="button" disabled={!canChange} onclick={() => change([])}>{t("Stop all")}</button>{/if}
-  {#if anyOperation && !(activeTab.shown === "clients" && preferences.panels.charts)}<button class="as-link" type="button" onclick={() => showChart("clients")}>{t("Show chart")}</button>{/if}
+  {#if anyOperation && !(shownChart() === "clients" && preferences.panels.charts)}<button class="as-link" type="button" onclick={() => showChart("clients")}>{t("Show chart")}</button>{/if}
 </div>
 
 <style>

@@ -12,8 +12,8 @@
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import { activeTab, besideStage, showChart } from "./activeTab.svelte";
-  import { isChartOpen } from "./chart/isChartOpen";
+  import { besideStage, showChart } from "./activeTab.svelte";
+  import { isChartOpen, shownChart } from "./chart/isChartOpen";
   import { timelineWindow } from "./chart/timeWindow.svelte";
 
   /** logs: the table of logs, for its tab. */
@@ -30,7 +30,7 @@
     { tab: "clients", name: t("Clients") },
     ...(contributions.activity.metrics ? [{ tab: "metrics", name: t("Metrics") } as const] : []),
   ]);
-  const shown = $derived(tabs.some((t) => t.tab === activeTab.shown) ? activeTab.shown : "messages");
+  const shown = $derived(tabs.some((t) => t.tab === shownChart()) ? shownChart() : "messages");
 
   const open = $derived(isChartOpen());
   const beside = $derived(besideStage());

@@ -1,20 +1,13 @@
 import { preferences, type TimelineTab } from "../session/preferences.svelte";
 import { isChartUnfolded, roomForLogs, shownChart } from "./chart/isChartOpen";
 
-/** The selected tab. */
-export const activeTab = {
-  get shown(): TimelineTab {
-    return shownChart();
-  },
-};
-
 /** Selects a tab, and unfolds the charts. */
 export function showChart(tab: TimelineTab): void {
   preferences.setChart(tab);
   preferences.setPanel("charts", true);
 }
 
-const logsOpen = $derived(activeTab.shown === "logs" && isChartUnfolded());
+const logsOpen = $derived(shownChart() === "logs" && isChartUnfolded());
 
 export const areLogsOpen = (): boolean => logsOpen;
 

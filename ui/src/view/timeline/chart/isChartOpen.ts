@@ -17,7 +17,7 @@ export function roomForLogs(): "below" | "beside" | "none" {
   return width > 1180 ? "beside" : "none";
 }
 
-/** Preferences that have unfolded the charts, and name none, mean the messages. */
+/** The selected tab. Earlier versions saved only that the charts were open, and showed the messages. */
 export const shownChart = (): TimelineTab => preferences.chart ?? (preferences.panels.charts ? "messages" : "logs");
 
 /** Until the user chooses, the playground shows its logs where there is room. */
