@@ -149,6 +149,7 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 		added = append(added, c.GetPeer())
 	}
 	p.region = regionAfterConfChange(before, p.log.confState, added)
+	recordMoves(before, p.region, req.GetAdmin().GetChangePeers().GetChanges())
 	resp = p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_ChangePeers{
 		ChangePeers: &raftcmdpb.ChangePeersResponse{Region: p.region}}})
 	if o := p.s.cfg.Observer; o != nil {

@@ -140,6 +140,28 @@ func regionAfterConfChange(region *metapb.Region, conf *raftpb.ConfState, added 
 	return next
 }
 
+// recordMoves keeps in a region what a balance has to know later, since there is no coordinator to remember it: which peers belong to
+// an unfinished move, and which stores were emptied on purpose. A change that names a peer without a move takes that peer over.
+func recordMoves(before, next *metapb.Region, changes []*raftcmdpb.PeerChange) {
+	for _, member := range next.GetPeers() {
+		from := region.Peer(before, member.GetId()).GetMovesFromStore()
+		if !isVoter(member) || region.PeerOn(next, from) != nil {
+			member.MovesFromStore = from
+		}
+	}
+	for _, c := range changes {
+		if c.GetType() == raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE {
+			if id := findMember(before, c.GetPeer()).GetStoreId(); c.GetDrains() && !slices.Contains(next.DrainedStores, id) {
+				next.DrainedStores = append(next.DrainedStores, id)
+			}
+		} else if member := findMember(next, c.GetPeer()); member != nil {
+			member.MovesFromStore = c.GetMovesFromStore()
+			// A learner may be removed again without ever having voted.
+			next.DrainedStores = slices.DeleteFunc(next.DrainedStores, func(id uint64) bool { return id == member.GetStoreId() && isVoter(member) })
+		}
+	}
+}
+
 func peerRole(conf *raftpb.ConfState, id uint64) metapb.PeerRole {
 	joint := len(conf.GetVotersOutgoing()) > 0
 	outgoing := slices.Contains(conf.GetVotersOutgoing(), id)

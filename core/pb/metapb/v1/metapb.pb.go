@@ -80,12 +80,14 @@ func (x PeerRole) Number() protoreflect.EnumNumber {
 
 // Peer is a replica of a region on a store. Peer ids are never reused.
 type Peer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	StoreId       uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
-	Role          PeerRole               `protobuf:"varint,3,opt,name=role,proto3,enum=metapb.v1.PeerRole" json:"role,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	StoreId uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	Role    PeerRole               `protobuf:"varint,3,opt,name=role,proto3,enum=metapb.v1.PeerRole" json:"role,omitempty"`
+	// Set while a balance moves the replica on that store here. A learner without it is an operator's.
+	MovesFromStore uint64 `protobuf:"varint,4,opt,name=moves_from_store,json=movesFromStore,proto3" json:"moves_from_store,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Peer) String() string {
@@ -123,6 +125,13 @@ func (x *Peer) GetRole() PeerRole {
 		return x.Role
 	}
 	return PeerRole_PEER_ROLE_UNSPECIFIED
+}
+
+func (x *Peer) GetMovesFromStore() uint64 {
+	if x != nil {
+		return x.MovesFromStore
+	}
+	return 0
 }
 
 // RegionEpoch is the version of a region's members and range. Requests carry it, so that outdated ones are detected.
@@ -176,7 +185,9 @@ type Region struct {
 	RegionEpoch *RegionEpoch           `protobuf:"bytes,4,opt,name=region_epoch,json=regionEpoch,proto3" json:"region_epoch,omitempty"`
 	Peers       []*Peer                `protobuf:"bytes,5,rep,name=peers,proto3" json:"peers,omitempty"`
 	// The configuration is joint: decisions need a majority of both the old and the new voters.
-	Joint         bool `protobuf:"varint,6,opt,name=joint,proto3" json:"joint,omitempty"`
+	Joint bool `protobuf:"varint,6,opt,name=joint,proto3" json:"joint,omitempty"`
+	// The stores that lost their replica of this region because they were being emptied, and have had no voter since.
+	DrainedStores []uint64 `protobuf:"varint,7,rep,packed,name=drained_stores,json=drainedStores,proto3" json:"drained_stores,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -239,25 +250,34 @@ func (x *Region) GetJoint() bool {
 	return false
 }
 
+func (x *Region) GetDrainedStores() []uint64 {
+	if x != nil {
+		return x.DrainedStores
+	}
+	return nil
+}
+
 var File_metapb_v1_metapb_proto protoreflect.FileDescriptor
 
 const file_metapb_v1_metapb_proto_rawDesc = "" +
 	"\n" +
-	"\x16metapb/v1/metapb.proto\x12\tmetapb.v1\"Z\n" +
+	"\x16metapb/v1/metapb.proto\x12\tmetapb.v1\"\x84\x01\n" +
 	"\x04Peer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12'\n" +
-	"\x04role\x18\x03 \x01(\x0e2\x13.metapb.v1.PeerRoleR\x04role\"B\n" +
+	"\x04role\x18\x03 \x01(\x0e2\x13.metapb.v1.PeerRoleR\x04role\x12(\n" +
+	"\x10moves_from_store\x18\x04 \x01(\x04R\x0emovesFromStore\"B\n" +
 	"\vRegionEpoch\x12\x19\n" +
 	"\bconf_ver\x18\x01 \x01(\x04R\aconfVer\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x04R\aversion\"\xc6\x01\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\"\xed\x01\n" +
 	"\x06Region\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1b\n" +
 	"\tstart_key\x18\x02 \x01(\fR\bstartKey\x12\x17\n" +
 	"\aend_key\x18\x03 \x01(\fR\x06endKey\x129\n" +
 	"\fregion_epoch\x18\x04 \x01(\v2\x16.metapb.v1.RegionEpochR\vregionEpoch\x12%\n" +
 	"\x05peers\x18\x05 \x03(\v2\x0f.metapb.v1.PeerR\x05peers\x12\x14\n" +
-	"\x05joint\x18\x06 \x01(\bR\x05joint*\xaa\x01\n" +
+	"\x05joint\x18\x06 \x01(\bR\x05joint\x12%\n" +
+	"\x0edrained_stores\x18\a \x03(\x04R\rdrainedStores*\xaa\x01\n" +
 	"\bPeerRole\x12\x19\n" +
 	"\x15PEER_ROLE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fPEER_ROLE_VOTER\x10\x01\x12\x15\n" +

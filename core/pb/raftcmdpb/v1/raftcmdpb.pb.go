@@ -518,7 +518,11 @@ type PeerChange struct {
 	Type  PeerChangeType         `protobuf:"varint,1,opt,name=type,proto3,enum=raftcmdpb.v1.PeerChangeType" json:"type,omitempty"`
 	// An existing member is identified by its store or its id. The id of a new peer must never have been used; 0: the
 	// store allocates one.
-	Peer          *v1.Peer `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
+	Peer *v1.Peer `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
+	// Becomes the peer's moves_from_store.
+	MovesFromStore uint64 `protobuf:"varint,3,opt,name=moves_from_store,json=movesFromStore,proto3" json:"moves_from_store,omitempty"`
+	// With a removal: the peer's store joins the region's drained_stores.
+	Drains        bool `protobuf:"varint,4,opt,name=drains,proto3" json:"drains,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -551,6 +555,20 @@ func (x *PeerChange) GetPeer() *v1.Peer {
 		return x.Peer
 	}
 	return nil
+}
+
+func (x *PeerChange) GetMovesFromStore() uint64 {
+	if x != nil {
+		return x.MovesFromStore
+	}
+	return 0
+}
+
+func (x *PeerChange) GetDrains() bool {
+	if x != nil {
+		return x.Drains
+	}
+	return false
 }
 
 // ChangePeersRequest changes the members of a region (Raft paper, section 6; raft's ConfChangeV2).
@@ -2387,11 +2405,13 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\vcompact_log\x18\x03 \x01(\v2\x1f.raftcmdpb.v1.CompactLogRequestH\x00R\n" +
 	"compactLog\x12N\n" +
 	"\x0ftransfer_leader\x18\x04 \x01(\v2#.raftcmdpb.v1.TransferLeaderRequestH\x00R\x0etransferLeaderB\t\n" +
-	"\arequest\"c\n" +
+	"\arequest\"\xa5\x01\n" +
 	"\n" +
 	"PeerChange\x120\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1c.raftcmdpb.v1.PeerChangeTypeR\x04type\x12#\n" +
-	"\x04peer\x18\x02 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\"\xbd\x01\n" +
+	"\x04peer\x18\x02 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\x12(\n" +
+	"\x10moves_from_store\x18\x03 \x01(\x04R\x0emovesFromStore\x12\x16\n" +
+	"\x06drains\x18\x04 \x01(\bR\x06drains\"\xbd\x01\n" +
 	"\x12ChangePeersRequest\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.raftcmdpb.v1.PeerChangeR\achanges\x12<\n" +
 	"\n" +

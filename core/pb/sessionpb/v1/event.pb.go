@@ -380,6 +380,189 @@ func (x SnapshotStage) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
+type BalanceStage int32
+
+const (
+	// There is nothing to show: the result was dismissed.
+	BalanceStage_BALANCE_STAGE_UNSPECIFIED BalanceStage = 0
+	// The result of a dry run.
+	BalanceStage_BALANCE_STAGE_PLANNED BalanceStage = 1
+	BalanceStage_BALANCE_STAGE_MOVING  BalanceStage = 2
+	BalanceStage_BALANCE_STAGE_WAITING BalanceStage = 3
+	// With keep: there is nothing to move at present.
+	BalanceStage_BALANCE_STAGE_WATCHING BalanceStage = 4
+	BalanceStage_BALANCE_STAGE_DONE     BalanceStage = 5
+	BalanceStage_BALANCE_STAGE_STOPPED  BalanceStage = 6
+	BalanceStage_BALANCE_STAGE_FAILED   BalanceStage = 7
+)
+
+// Enum value maps for BalanceStage.
+var (
+	BalanceStage_name = map[int32]string{
+		0: "BALANCE_STAGE_UNSPECIFIED",
+		1: "BALANCE_STAGE_PLANNED",
+		2: "BALANCE_STAGE_MOVING",
+		3: "BALANCE_STAGE_WAITING",
+		4: "BALANCE_STAGE_WATCHING",
+		5: "BALANCE_STAGE_DONE",
+		6: "BALANCE_STAGE_STOPPED",
+		7: "BALANCE_STAGE_FAILED",
+	}
+	BalanceStage_value = map[string]int32{
+		"BALANCE_STAGE_UNSPECIFIED": 0,
+		"BALANCE_STAGE_PLANNED":     1,
+		"BALANCE_STAGE_MOVING":      2,
+		"BALANCE_STAGE_WAITING":     3,
+		"BALANCE_STAGE_WATCHING":    4,
+		"BALANCE_STAGE_DONE":        5,
+		"BALANCE_STAGE_STOPPED":     6,
+		"BALANCE_STAGE_FAILED":      7,
+	}
+)
+
+func (x BalanceStage) Enum() *BalanceStage {
+	p := new(BalanceStage)
+	*p = x
+	return p
+}
+
+func (x BalanceStage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (BalanceStage) Descriptor() protoreflect.EnumDescriptor {
+	return file_sessionpb_v1_event_proto_enumTypes[7].Descriptor()
+}
+
+func (BalanceStage) Type() protoreflect.EnumType {
+	return &file_sessionpb_v1_event_proto_enumTypes[7]
+}
+
+func (x BalanceStage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+type BalanceMoveKind int32
+
+const (
+	BalanceMoveKind_BALANCE_MOVE_KIND_UNSPECIFIED BalanceMoveKind = 0
+	BalanceMoveKind_BALANCE_MOVE_KIND_REPLICA     BalanceMoveKind = 1
+	BalanceMoveKind_BALANCE_MOVE_KIND_LEADER      BalanceMoveKind = 2
+	// Removes the learner on to_store, whose move cannot be finished.
+	BalanceMoveKind_BALANCE_MOVE_KIND_UNDO BalanceMoveKind = 3
+)
+
+// Enum value maps for BalanceMoveKind.
+var (
+	BalanceMoveKind_name = map[int32]string{
+		0: "BALANCE_MOVE_KIND_UNSPECIFIED",
+		1: "BALANCE_MOVE_KIND_REPLICA",
+		2: "BALANCE_MOVE_KIND_LEADER",
+		3: "BALANCE_MOVE_KIND_UNDO",
+	}
+	BalanceMoveKind_value = map[string]int32{
+		"BALANCE_MOVE_KIND_UNSPECIFIED": 0,
+		"BALANCE_MOVE_KIND_REPLICA":     1,
+		"BALANCE_MOVE_KIND_LEADER":      2,
+		"BALANCE_MOVE_KIND_UNDO":        3,
+	}
+)
+
+func (x BalanceMoveKind) Enum() *BalanceMoveKind {
+	p := new(BalanceMoveKind)
+	*p = x
+	return p
+}
+
+func (x BalanceMoveKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (BalanceMoveKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_sessionpb_v1_event_proto_enumTypes[8].Descriptor()
+}
+
+func (BalanceMoveKind) Type() protoreflect.EnumType {
+	return &file_sessionpb_v1_event_proto_enumTypes[8]
+}
+
+func (x BalanceMoveKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+type BalanceReason int32
+
+const (
+	BalanceReason_BALANCE_REASON_UNSPECIFIED BalanceReason = 0
+	// The store takes no part, because it is down or cut off.
+	BalanceReason_BALANCE_REASON_STORE_DOWN BalanceReason = 1
+	// The store takes no part yet, because it has only just come back.
+	BalanceReason_BALANCE_REASON_STORE_RESTARTED BalanceReason = 2
+	// The store takes no part, because it was emptied on purpose, or is being emptied, and is not named.
+	BalanceReason_BALANCE_REASON_STORE_DRAINED BalanceReason = 3
+	BalanceReason_BALANCE_REASON_NO_LEADER     BalanceReason = 4
+	// The regions have a voter on the store, which is down or cut off, or has only just come back.
+	BalanceReason_BALANCE_REASON_VOTER_DOWN BalanceReason = 5
+	// The regions' voter on the store lacks committed entries.
+	BalanceReason_BALANCE_REASON_VOTER_BEHIND BalanceReason = 6
+	// Somebody else is changing the regions' members.
+	BalanceReason_BALANCE_REASON_CHANGING BalanceReason = 7
+	// Several attempts in a row have not moved the regions.
+	BalanceReason_BALANCE_REASON_STUCK BalanceReason = 8
+	// The regions keep their learner on the store, which no balance has added. Their voters may still move.
+	BalanceReason_BALANCE_REASON_LEARNER BalanceReason = 9
+)
+
+// Enum value maps for BalanceReason.
+var (
+	BalanceReason_name = map[int32]string{
+		0: "BALANCE_REASON_UNSPECIFIED",
+		1: "BALANCE_REASON_STORE_DOWN",
+		2: "BALANCE_REASON_STORE_RESTARTED",
+		3: "BALANCE_REASON_STORE_DRAINED",
+		4: "BALANCE_REASON_NO_LEADER",
+		5: "BALANCE_REASON_VOTER_DOWN",
+		6: "BALANCE_REASON_VOTER_BEHIND",
+		7: "BALANCE_REASON_CHANGING",
+		8: "BALANCE_REASON_STUCK",
+		9: "BALANCE_REASON_LEARNER",
+	}
+	BalanceReason_value = map[string]int32{
+		"BALANCE_REASON_UNSPECIFIED":     0,
+		"BALANCE_REASON_STORE_DOWN":      1,
+		"BALANCE_REASON_STORE_RESTARTED": 2,
+		"BALANCE_REASON_STORE_DRAINED":   3,
+		"BALANCE_REASON_NO_LEADER":       4,
+		"BALANCE_REASON_VOTER_DOWN":      5,
+		"BALANCE_REASON_VOTER_BEHIND":    6,
+		"BALANCE_REASON_CHANGING":        7,
+		"BALANCE_REASON_STUCK":           8,
+		"BALANCE_REASON_LEARNER":         9,
+	}
+)
+
+func (x BalanceReason) Enum() *BalanceReason {
+	p := new(BalanceReason)
+	*p = x
+	return p
+}
+
+func (x BalanceReason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (BalanceReason) Descriptor() protoreflect.EnumDescriptor {
+	return file_sessionpb_v1_event_proto_enumTypes[9].Descriptor()
+}
+
+func (BalanceReason) Type() protoreflect.EnumType {
+	return &file_sessionpb_v1_event_proto_enumTypes[9]
+}
+
+func (x BalanceReason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
 // Event is one change in the cluster, identified by its sequence number.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -433,6 +616,7 @@ type Event struct {
 	//	*Event_StoreStateReported
 	//	*Event_OperationSent
 	//	*Event_FoundInLog
+	//	*Event_BalanceProgress
 	Body          isEvent_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -849,6 +1033,15 @@ func (x *Event) GetFoundInLog() *FoundInLog {
 	return nil
 }
 
+func (x *Event) GetBalanceProgress() *BalanceProgress {
+	if x != nil {
+		if x, ok := x.Body.(*Event_BalanceProgress); ok {
+			return x.BalanceProgress
+		}
+	}
+	return nil
+}
+
 type isEvent_Body interface {
 	isEvent_Body()
 }
@@ -1013,6 +1206,10 @@ type Event_FoundInLog struct {
 	FoundInLog *FoundInLog `protobuf:"bytes,44,opt,name=found_in_log,json=foundInLog,proto3,oneof"`
 }
 
+type Event_BalanceProgress struct {
+	BalanceProgress *BalanceProgress `protobuf:"bytes,45,opt,name=balance_progress,json=balanceProgress,proto3,oneof"`
+}
+
 func (*Event_RunStarted) isEvent_Body() {}
 
 func (*Event_Ticked) isEvent_Body() {}
@@ -1092,6 +1289,8 @@ func (*Event_StoreStateReported) isEvent_Body() {}
 func (*Event_OperationSent) isEvent_Body() {}
 
 func (*Event_FoundInLog) isEvent_Body() {}
+
+func (*Event_BalanceProgress) isEvent_Body() {}
 
 // RunStarted is the first event of a run, with the bootstrapped cluster.
 type RunStarted struct {
@@ -3578,6 +3777,225 @@ func (x *TransferStarted) GetToPeer() uint64 {
 	return 0
 }
 
+// BalanceProgress is the whole state of a balance. It replaces the one before.
+type BalanceProgress struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Request *Balance               `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
+	Stage   BalanceStage           `protobuf:"varint,2,opt,name=stage,proto3,enum=sessionpb.v1.BalanceStage" json:"stage,omitempty"`
+	// Splits and faults change the total.
+	MovesDone  uint32 `protobuf:"varint,3,opt,name=moves_done,json=movesDone,proto3" json:"moves_done,omitempty"`
+	MovesTotal uint32 `protobuf:"varint,4,opt,name=moves_total,json=movesTotal,proto3" json:"moves_total,omitempty"`
+	// About how much has been copied, and how much has not.
+	BytesDone uint64 `protobuf:"varint,5,opt,name=bytes_done,json=bytesDone,proto3" json:"bytes_done,omitempty"`
+	BytesLeft uint64 `protobuf:"varint,6,opt,name=bytes_left,json=bytesLeft,proto3" json:"bytes_left,omitempty"`
+	// PLANNED: the plan. MOVING: the moves in progress.
+	Moves []*BalanceMove `protobuf:"bytes,7,rep,name=moves,proto3" json:"moves,omitempty"`
+	// WAITING: what it waits for. Otherwise what it leaves alone.
+	Notes []*BalanceNote `protobuf:"bytes,8,rep,name=notes,proto3" json:"notes,omitempty"`
+	// After the plan, the stores that take part differ by at most one in replicas and in leaders.
+	Even bool `protobuf:"varint,9,opt,name=even,proto3" json:"even,omitempty"`
+	// FAILED, or WAITING without notes: why, as a clause.
+	Problem       string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalanceProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *BalanceProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_event_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *BalanceProgress) GetRequest() *Balance {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *BalanceProgress) GetStage() BalanceStage {
+	if x != nil {
+		return x.Stage
+	}
+	return BalanceStage_BALANCE_STAGE_UNSPECIFIED
+}
+
+func (x *BalanceProgress) GetMovesDone() uint32 {
+	if x != nil {
+		return x.MovesDone
+	}
+	return 0
+}
+
+func (x *BalanceProgress) GetMovesTotal() uint32 {
+	if x != nil {
+		return x.MovesTotal
+	}
+	return 0
+}
+
+func (x *BalanceProgress) GetBytesDone() uint64 {
+	if x != nil {
+		return x.BytesDone
+	}
+	return 0
+}
+
+func (x *BalanceProgress) GetBytesLeft() uint64 {
+	if x != nil {
+		return x.BytesLeft
+	}
+	return 0
+}
+
+func (x *BalanceProgress) GetMoves() []*BalanceMove {
+	if x != nil {
+		return x.Moves
+	}
+	return nil
+}
+
+func (x *BalanceProgress) GetNotes() []*BalanceNote {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *BalanceProgress) GetEven() bool {
+	if x != nil {
+		return x.Even
+	}
+	return false
+}
+
+func (x *BalanceProgress) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+type BalanceMove struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Kind      BalanceMoveKind        `protobuf:"varint,1,opt,name=kind,proto3,enum=sessionpb.v1.BalanceMoveKind" json:"kind,omitempty"`
+	RegionId  uint64                 `protobuf:"varint,2,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	FromStore uint64                 `protobuf:"varint,3,opt,name=from_store,json=fromStore,proto3" json:"from_store,omitempty"`
+	ToStore   uint64                 `protobuf:"varint,4,opt,name=to_store,json=toStore,proto3" json:"to_store,omitempty"`
+	// About how much it copies.
+	SizeBytes     uint64 `protobuf:"varint,5,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalanceMove) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *BalanceMove) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_event_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *BalanceMove) GetKind() BalanceMoveKind {
+	if x != nil {
+		return x.Kind
+	}
+	return BalanceMoveKind_BALANCE_MOVE_KIND_UNSPECIFIED
+}
+
+func (x *BalanceMove) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *BalanceMove) GetFromStore() uint64 {
+	if x != nil {
+		return x.FromStore
+	}
+	return 0
+}
+
+func (x *BalanceMove) GetToStore() uint64 {
+	if x != nil {
+		return x.ToStore
+	}
+	return 0
+}
+
+func (x *BalanceMove) GetSizeBytes() uint64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+// BalanceNote is a reason with the store and the regions that it is about.
+type BalanceNote struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reason        BalanceReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=sessionpb.v1.BalanceReason" json:"reason,omitempty"`
+	StoreId       uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	RegionIds     []uint64               `protobuf:"varint,3,rep,packed,name=region_ids,json=regionIds,proto3" json:"region_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalanceNote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *BalanceNote) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_event_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *BalanceNote) GetReason() BalanceReason {
+	if x != nil {
+		return x.Reason
+	}
+	return BalanceReason_BALANCE_REASON_UNSPECIFIED
+}
+
+func (x *BalanceNote) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *BalanceNote) GetRegionIds() []uint64 {
+	if x != nil {
+		return x.RegionIds
+	}
+	return nil
+}
+
 // StoreState is the complete state of a store.
 type StoreState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3612,7 +4030,7 @@ func (x *StoreState) String() string {
 }
 
 func (x *StoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3766,7 +4184,7 @@ func (x *PeerState) String() string {
 }
 
 func (x *PeerState) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3930,8 +4348,10 @@ type Keyframe struct {
 	Operations []*Operation `protobuf:"bytes,7,rep,name=operations,proto3" json:"operations,omitempty"`
 	// The reasons of all AssumptionViolated events so far.
 	ViolatedAssumptions []string `protobuf:"bytes,8,rep,name=violated_assumptions,json=violatedAssumptions,proto3" json:"violated_assumptions,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Of a simulation: the last event of this kind.
+	Balance       *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Keyframe) String() string {
@@ -3939,7 +4359,7 @@ func (x *Keyframe) String() string {
 }
 
 func (x *Keyframe) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4006,11 +4426,18 @@ func (x *Keyframe) GetViolatedAssumptions() []string {
 	return nil
 }
 
+func (x *Keyframe) GetBalance() *BalanceProgress {
+	if x != nil {
+		return x.Balance
+	}
+	return nil
+}
+
 var File_sessionpb_v1_event_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\x81\x16\n" +
+	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xcd\x16\n" +
 	"\x05Event\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -4060,7 +4487,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x14store_state_reported\x18* \x01(\v2 .sessionpb.v1.StoreStateReportedH\x00R\x12storeStateReported\x12D\n" +
 	"\x0eoperation_sent\x18+ \x01(\v2\x1b.sessionpb.v1.OperationSentH\x00R\roperationSent\x12<\n" +
 	"\ffound_in_log\x18, \x01(\v2\x18.sessionpb.v1.FoundInLogH\x00R\n" +
-	"foundInLogB\x06\n" +
+	"foundInLog\x12J\n" +
+	"\x10balance_progress\x18- \x01(\v2\x1d.sessionpb.v1.BalanceProgressH\x00R\x0fbalanceProgressB\x06\n" +
 	"\x04body\"l\n" +
 	"\n" +
 	"RunStarted\x12,\n" +
@@ -4312,7 +4740,36 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x0fTransferStarted\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12\x17\n" +
-	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\xe7\x04\n" +
+	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\x82\x03\n" +
+	"\x0fBalanceProgress\x12/\n" +
+	"\arequest\x18\x01 \x01(\v2\x15.sessionpb.v1.BalanceR\arequest\x120\n" +
+	"\x05stage\x18\x02 \x01(\x0e2\x1a.sessionpb.v1.BalanceStageR\x05stage\x12\x1d\n" +
+	"\n" +
+	"moves_done\x18\x03 \x01(\rR\tmovesDone\x12\x1f\n" +
+	"\vmoves_total\x18\x04 \x01(\rR\n" +
+	"movesTotal\x12\x1d\n" +
+	"\n" +
+	"bytes_done\x18\x05 \x01(\x04R\tbytesDone\x12\x1d\n" +
+	"\n" +
+	"bytes_left\x18\x06 \x01(\x04R\tbytesLeft\x12/\n" +
+	"\x05moves\x18\a \x03(\v2\x19.sessionpb.v1.BalanceMoveR\x05moves\x12/\n" +
+	"\x05notes\x18\b \x03(\v2\x19.sessionpb.v1.BalanceNoteR\x05notes\x12\x12\n" +
+	"\x04even\x18\t \x01(\bR\x04even\x12\x18\n" +
+	"\aproblem\x18\n" +
+	" \x01(\tR\aproblem\"\xb6\x01\n" +
+	"\vBalanceMove\x121\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1d.sessionpb.v1.BalanceMoveKindR\x04kind\x12\x1b\n" +
+	"\tregion_id\x18\x02 \x01(\x04R\bregionId\x12\x1d\n" +
+	"\n" +
+	"from_store\x18\x03 \x01(\x04R\tfromStore\x12\x19\n" +
+	"\bto_store\x18\x04 \x01(\x04R\atoStore\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x05 \x01(\x04R\tsizeBytes\"|\n" +
+	"\vBalanceNote\x123\n" +
+	"\x06reason\x18\x01 \x01(\x0e2\x1b.sessionpb.v1.BalanceReasonR\x06reason\x12\x19\n" +
+	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
+	"\n" +
+	"region_ids\x18\x03 \x03(\x04R\tregionIds\"\xe7\x04\n" +
 	"\n" +
 	"StoreState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x0e\n" +
@@ -4360,7 +4817,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\runinitialized\x18\x12 \x01(\bR\runinitialized\x12,\n" +
 	"\x12lease_until_micros\x18\x13 \x01(\x03R\x10leaseUntilMicros\x12\x1d\n" +
 	"\n" +
-	"size_bytes\x18\x14 \x01(\x04R\tsizeBytes\"\xd0\x02\n" +
+	"size_bytes\x18\x14 \x01(\x04R\tsizeBytes\"\x89\x03\n" +
 	"\bKeyframe\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -4372,7 +4829,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\n" +
 	"operations\x18\a \x03(\v2\x17.sessionpb.v1.OperationR\n" +
 	"operations\x121\n" +
-	"\x14violated_assumptions\x18\b \x03(\tR\x13violatedAssumptions*\x88\x01\n" +
+	"\x14violated_assumptions\x18\b \x03(\tR\x13violatedAssumptions\x127\n" +
+	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance*\x88\x01\n" +
 	"\n" +
 	"HoldReason\x12\x1b\n" +
 	"\x17HOLD_REASON_UNSPECIFIED\x10\x00\x12\x14\n" +
@@ -4416,10 +4874,35 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x16SNAPSHOT_STAGE_STARTED\x10\x01\x12\x1a\n" +
 	"\x16SNAPSHOT_STAGE_SENDING\x10\x02\x12\x17\n" +
 	"\x13SNAPSHOT_STAGE_DONE\x10\x03\x12\x19\n" +
-	"\x15SNAPSHOT_STAGE_FAILED\x10\x04B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
+	"\x15SNAPSHOT_STAGE_FAILED\x10\x04*\xe6\x01\n" +
+	"\fBalanceStage\x12\x1d\n" +
+	"\x19BALANCE_STAGE_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15BALANCE_STAGE_PLANNED\x10\x01\x12\x18\n" +
+	"\x14BALANCE_STAGE_MOVING\x10\x02\x12\x19\n" +
+	"\x15BALANCE_STAGE_WAITING\x10\x03\x12\x1a\n" +
+	"\x16BALANCE_STAGE_WATCHING\x10\x04\x12\x16\n" +
+	"\x12BALANCE_STAGE_DONE\x10\x05\x12\x19\n" +
+	"\x15BALANCE_STAGE_STOPPED\x10\x06\x12\x18\n" +
+	"\x14BALANCE_STAGE_FAILED\x10\a*\x8d\x01\n" +
+	"\x0fBalanceMoveKind\x12!\n" +
+	"\x1dBALANCE_MOVE_KIND_UNSPECIFIED\x10\x00\x12\x1d\n" +
+	"\x19BALANCE_MOVE_KIND_REPLICA\x10\x01\x12\x1c\n" +
+	"\x18BALANCE_MOVE_KIND_LEADER\x10\x02\x12\x1a\n" +
+	"\x16BALANCE_MOVE_KIND_UNDO\x10\x03*\xc5\x02\n" +
+	"\rBalanceReason\x12\x1e\n" +
+	"\x1aBALANCE_REASON_UNSPECIFIED\x10\x00\x12\x1d\n" +
+	"\x19BALANCE_REASON_STORE_DOWN\x10\x01\x12\"\n" +
+	"\x1eBALANCE_REASON_STORE_RESTARTED\x10\x02\x12 \n" +
+	"\x1cBALANCE_REASON_STORE_DRAINED\x10\x03\x12\x1c\n" +
+	"\x18BALANCE_REASON_NO_LEADER\x10\x04\x12\x1d\n" +
+	"\x19BALANCE_REASON_VOTER_DOWN\x10\x05\x12\x1f\n" +
+	"\x1bBALANCE_REASON_VOTER_BEHIND\x10\x06\x12\x1b\n" +
+	"\x17BALANCE_REASON_CHANGING\x10\a\x12\x18\n" +
+	"\x14BALANCE_REASON_STUCK\x10\b\x12\x1a\n" +
+	"\x16BALANCE_REASON_LEARNER\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
-var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_sessionpb_v1_event_proto_goTypes = []any{
 	(HoldReason)(0),                // 0: sessionpb.v1.HoldReason
 	(LossReason)(0),                // 1: sessionpb.v1.LossReason
@@ -4428,180 +4911,195 @@ var file_sessionpb_v1_event_proto_goTypes = []any{
 	(PeerOrigin)(0),                // 4: sessionpb.v1.PeerOrigin
 	(RegionChangeReason)(0),        // 5: sessionpb.v1.RegionChangeReason
 	(SnapshotStage)(0),             // 6: sessionpb.v1.SnapshotStage
-	(*Event)(nil),                  // 7: sessionpb.v1.Event
-	(*RunStarted)(nil),             // 8: sessionpb.v1.RunStarted
-	(*Ticked)(nil),                 // 9: sessionpb.v1.Ticked
-	(*PeerTimer)(nil),              // 10: sessionpb.v1.PeerTimer
-	(*Message)(nil),                // 11: sessionpb.v1.Message
-	(*MessageHeld)(nil),            // 12: sessionpb.v1.MessageHeld
-	(*MessageRescheduled)(nil),     // 13: sessionpb.v1.MessageRescheduled
-	(*MessageSent)(nil),            // 14: sessionpb.v1.MessageSent
-	(*MessageDelivered)(nil),       // 15: sessionpb.v1.MessageDelivered
-	(*MessageLost)(nil),            // 16: sessionpb.v1.MessageLost
-	(*RoleChanged)(nil),            // 17: sessionpb.v1.RoleChanged
-	(*LogEntry)(nil),               // 18: sessionpb.v1.LogEntry
-	(*WriteStarted)(nil),           // 19: sessionpb.v1.WriteStarted
-	(*PeerWrite)(nil),              // 20: sessionpb.v1.PeerWrite
-	(*Written)(nil),                // 21: sessionpb.v1.Written
-	(*Synced)(nil),                 // 22: sessionpb.v1.Synced
-	(*Committed)(nil),              // 23: sessionpb.v1.Committed
-	(*Applied)(nil),                // 24: sessionpb.v1.Applied
-	(*KeyChange)(nil),              // 25: sessionpb.v1.KeyChange
-	(*ProgressChanged)(nil),        // 26: sessionpb.v1.ProgressChanged
-	(*Operation)(nil),              // 27: sessionpb.v1.Operation
-	(*OperationStarted)(nil),       // 28: sessionpb.v1.OperationStarted
-	(*OperationSent)(nil),          // 29: sessionpb.v1.OperationSent
-	(*OperationEnded)(nil),         // 30: sessionpb.v1.OperationEnded
-	(*StoreCrashed)(nil),           // 31: sessionpb.v1.StoreCrashed
-	(*StoreStarted)(nil),           // 32: sessionpb.v1.StoreStarted
-	(*TimedOut)(nil),               // 33: sessionpb.v1.TimedOut
-	(*ElectionTimeoutSet)(nil),     // 34: sessionpb.v1.ElectionTimeoutSet
-	(*SettingsChanged)(nil),        // 35: sessionpb.v1.SettingsChanged
-	(*StorePaused)(nil),            // 36: sessionpb.v1.StorePaused
-	(*StoreResumed)(nil),           // 37: sessionpb.v1.StoreResumed
-	(*FaultScheduled)(nil),         // 38: sessionpb.v1.FaultScheduled
-	(*ClockSet)(nil),               // 39: sessionpb.v1.ClockSet
-	(*DiskCorrupted)(nil),          // 40: sessionpb.v1.DiskCorrupted
-	(*AssumptionViolated)(nil),     // 41: sessionpb.v1.AssumptionViolated
-	(*Violation)(nil),              // 42: sessionpb.v1.Violation
-	(*StoreStopped)(nil),           // 43: sessionpb.v1.StoreStopped
-	(*StoreStateReported)(nil),     // 44: sessionpb.v1.StoreStateReported
-	(*FoundInLog)(nil),             // 45: sessionpb.v1.FoundInLog
-	(*StoreAdded)(nil),             // 46: sessionpb.v1.StoreAdded
-	(*PeerCreated)(nil),            // 47: sessionpb.v1.PeerCreated
-	(*PeerDestroyed)(nil),          // 48: sessionpb.v1.PeerDestroyed
-	(*RegionChanged)(nil),          // 49: sessionpb.v1.RegionChanged
-	(*LogCompacted)(nil),           // 50: sessionpb.v1.LogCompacted
-	(*SnapshotProgress)(nil),       // 51: sessionpb.v1.SnapshotProgress
-	(*SnapshotRestored)(nil),       // 52: sessionpb.v1.SnapshotRestored
-	(*TransferStarted)(nil),        // 53: sessionpb.v1.TransferStarted
-	(*StoreState)(nil),             // 54: sessionpb.v1.StoreState
-	(*PeerState)(nil),              // 55: sessionpb.v1.PeerState
-	(*Keyframe)(nil),               // 56: sessionpb.v1.Keyframe
-	(*Config)(nil),                 // 57: sessionpb.v1.Config
-	(MessageType)(0),               // 58: sessionpb.v1.MessageType
-	(*v1.PeerProgress)(nil),        // 59: raftcmdpb.v1.PeerProgress
-	(*v1.RaftCommandRequest)(nil),  // 60: raftcmdpb.v1.RaftCommandRequest
-	(*v1.RaftCommandResponse)(nil), // 61: raftcmdpb.v1.RaftCommandResponse
-	(CrashDurability)(0),           // 62: sessionpb.v1.CrashDurability
-	(*Network)(nil),                // 63: sessionpb.v1.Network
-	(*Disk)(nil),                   // 64: sessionpb.v1.Disk
-	(*Link)(nil),                   // 65: sessionpb.v1.Link
-	(*Filter)(nil),                 // 66: sessionpb.v1.Filter
-	(*StoreDisk)(nil),              // 67: sessionpb.v1.StoreDisk
-	(*Workload)(nil),               // 68: sessionpb.v1.Workload
-	(DiskFault)(0),                 // 69: sessionpb.v1.DiskFault
-	(CrashMoment)(0),               // 70: sessionpb.v1.CrashMoment
-	(*Clock)(nil),                  // 71: sessionpb.v1.Clock
-	(*v11.Region)(nil),             // 72: metapb.v1.Region
+	(BalanceStage)(0),              // 7: sessionpb.v1.BalanceStage
+	(BalanceMoveKind)(0),           // 8: sessionpb.v1.BalanceMoveKind
+	(BalanceReason)(0),             // 9: sessionpb.v1.BalanceReason
+	(*Event)(nil),                  // 10: sessionpb.v1.Event
+	(*RunStarted)(nil),             // 11: sessionpb.v1.RunStarted
+	(*Ticked)(nil),                 // 12: sessionpb.v1.Ticked
+	(*PeerTimer)(nil),              // 13: sessionpb.v1.PeerTimer
+	(*Message)(nil),                // 14: sessionpb.v1.Message
+	(*MessageHeld)(nil),            // 15: sessionpb.v1.MessageHeld
+	(*MessageRescheduled)(nil),     // 16: sessionpb.v1.MessageRescheduled
+	(*MessageSent)(nil),            // 17: sessionpb.v1.MessageSent
+	(*MessageDelivered)(nil),       // 18: sessionpb.v1.MessageDelivered
+	(*MessageLost)(nil),            // 19: sessionpb.v1.MessageLost
+	(*RoleChanged)(nil),            // 20: sessionpb.v1.RoleChanged
+	(*LogEntry)(nil),               // 21: sessionpb.v1.LogEntry
+	(*WriteStarted)(nil),           // 22: sessionpb.v1.WriteStarted
+	(*PeerWrite)(nil),              // 23: sessionpb.v1.PeerWrite
+	(*Written)(nil),                // 24: sessionpb.v1.Written
+	(*Synced)(nil),                 // 25: sessionpb.v1.Synced
+	(*Committed)(nil),              // 26: sessionpb.v1.Committed
+	(*Applied)(nil),                // 27: sessionpb.v1.Applied
+	(*KeyChange)(nil),              // 28: sessionpb.v1.KeyChange
+	(*ProgressChanged)(nil),        // 29: sessionpb.v1.ProgressChanged
+	(*Operation)(nil),              // 30: sessionpb.v1.Operation
+	(*OperationStarted)(nil),       // 31: sessionpb.v1.OperationStarted
+	(*OperationSent)(nil),          // 32: sessionpb.v1.OperationSent
+	(*OperationEnded)(nil),         // 33: sessionpb.v1.OperationEnded
+	(*StoreCrashed)(nil),           // 34: sessionpb.v1.StoreCrashed
+	(*StoreStarted)(nil),           // 35: sessionpb.v1.StoreStarted
+	(*TimedOut)(nil),               // 36: sessionpb.v1.TimedOut
+	(*ElectionTimeoutSet)(nil),     // 37: sessionpb.v1.ElectionTimeoutSet
+	(*SettingsChanged)(nil),        // 38: sessionpb.v1.SettingsChanged
+	(*StorePaused)(nil),            // 39: sessionpb.v1.StorePaused
+	(*StoreResumed)(nil),           // 40: sessionpb.v1.StoreResumed
+	(*FaultScheduled)(nil),         // 41: sessionpb.v1.FaultScheduled
+	(*ClockSet)(nil),               // 42: sessionpb.v1.ClockSet
+	(*DiskCorrupted)(nil),          // 43: sessionpb.v1.DiskCorrupted
+	(*AssumptionViolated)(nil),     // 44: sessionpb.v1.AssumptionViolated
+	(*Violation)(nil),              // 45: sessionpb.v1.Violation
+	(*StoreStopped)(nil),           // 46: sessionpb.v1.StoreStopped
+	(*StoreStateReported)(nil),     // 47: sessionpb.v1.StoreStateReported
+	(*FoundInLog)(nil),             // 48: sessionpb.v1.FoundInLog
+	(*StoreAdded)(nil),             // 49: sessionpb.v1.StoreAdded
+	(*PeerCreated)(nil),            // 50: sessionpb.v1.PeerCreated
+	(*PeerDestroyed)(nil),          // 51: sessionpb.v1.PeerDestroyed
+	(*RegionChanged)(nil),          // 52: sessionpb.v1.RegionChanged
+	(*LogCompacted)(nil),           // 53: sessionpb.v1.LogCompacted
+	(*SnapshotProgress)(nil),       // 54: sessionpb.v1.SnapshotProgress
+	(*SnapshotRestored)(nil),       // 55: sessionpb.v1.SnapshotRestored
+	(*TransferStarted)(nil),        // 56: sessionpb.v1.TransferStarted
+	(*BalanceProgress)(nil),        // 57: sessionpb.v1.BalanceProgress
+	(*BalanceMove)(nil),            // 58: sessionpb.v1.BalanceMove
+	(*BalanceNote)(nil),            // 59: sessionpb.v1.BalanceNote
+	(*StoreState)(nil),             // 60: sessionpb.v1.StoreState
+	(*PeerState)(nil),              // 61: sessionpb.v1.PeerState
+	(*Keyframe)(nil),               // 62: sessionpb.v1.Keyframe
+	(*Config)(nil),                 // 63: sessionpb.v1.Config
+	(MessageType)(0),               // 64: sessionpb.v1.MessageType
+	(*v1.PeerProgress)(nil),        // 65: raftcmdpb.v1.PeerProgress
+	(*v1.RaftCommandRequest)(nil),  // 66: raftcmdpb.v1.RaftCommandRequest
+	(*v1.RaftCommandResponse)(nil), // 67: raftcmdpb.v1.RaftCommandResponse
+	(CrashDurability)(0),           // 68: sessionpb.v1.CrashDurability
+	(*Network)(nil),                // 69: sessionpb.v1.Network
+	(*Disk)(nil),                   // 70: sessionpb.v1.Disk
+	(*Link)(nil),                   // 71: sessionpb.v1.Link
+	(*Filter)(nil),                 // 72: sessionpb.v1.Filter
+	(*StoreDisk)(nil),              // 73: sessionpb.v1.StoreDisk
+	(*Workload)(nil),               // 74: sessionpb.v1.Workload
+	(DiskFault)(0),                 // 75: sessionpb.v1.DiskFault
+	(CrashMoment)(0),               // 76: sessionpb.v1.CrashMoment
+	(*Clock)(nil),                  // 77: sessionpb.v1.Clock
+	(*v11.Region)(nil),             // 78: metapb.v1.Region
+	(*Balance)(nil),                // 79: sessionpb.v1.Balance
 }
 var file_sessionpb_v1_event_proto_depIdxs = []int32{
-	8,   // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
-	9,   // 1: sessionpb.v1.Event.ticked:type_name -> sessionpb.v1.Ticked
-	14,  // 2: sessionpb.v1.Event.message_sent:type_name -> sessionpb.v1.MessageSent
-	15,  // 3: sessionpb.v1.Event.message_delivered:type_name -> sessionpb.v1.MessageDelivered
-	16,  // 4: sessionpb.v1.Event.message_lost:type_name -> sessionpb.v1.MessageLost
-	17,  // 5: sessionpb.v1.Event.role_changed:type_name -> sessionpb.v1.RoleChanged
-	19,  // 6: sessionpb.v1.Event.write_started:type_name -> sessionpb.v1.WriteStarted
-	21,  // 7: sessionpb.v1.Event.written:type_name -> sessionpb.v1.Written
-	22,  // 8: sessionpb.v1.Event.synced:type_name -> sessionpb.v1.Synced
-	23,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
-	24,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
-	26,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
-	28,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
-	30,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
-	31,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
-	32,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
-	33,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
-	35,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
-	42,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
-	43,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
-	34,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
-	46,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
-	47,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
-	48,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
-	49,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
-	50,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
-	51,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
-	52,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
-	53,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
-	12,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
-	13,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
-	36,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
-	37,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
-	38,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
-	39,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
-	40,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
-	41,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
-	44,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
-	29,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
-	45,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
-	57,  // 40: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
-	54,  // 41: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
-	10,  // 42: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
-	58,  // 43: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
-	0,   // 44: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
-	0,   // 45: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
-	11,  // 46: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
-	1,   // 47: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
-	2,   // 48: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
-	2,   // 49: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
-	10,  // 50: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
-	3,   // 51: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
-	20,  // 52: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
-	18,  // 53: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
-	3,   // 54: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
-	25,  // 55: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
-	59,  // 56: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
-	60,  // 57: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	61,  // 58: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	27,  // 59: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
-	61,  // 60: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	54,  // 61: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
-	62,  // 62: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
-	54,  // 63: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
-	10,  // 64: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
-	63,  // 65: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
-	64,  // 66: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
-	65,  // 67: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
-	66,  // 68: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
-	67,  // 69: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
-	68,  // 70: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
-	69,  // 71: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
-	70,  // 72: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	62,  // 73: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	71,  // 74: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
-	54,  // 75: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
-	54,  // 76: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
-	54,  // 77: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
-	55,  // 78: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
-	4,   // 79: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
-	72,  // 80: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
-	72,  // 81: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
-	5,   // 82: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
-	6,   // 83: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
-	55,  // 84: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
-	55,  // 85: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
-	19,  // 86: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
-	51,  // 87: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
-	69,  // 88: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
-	70,  // 89: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	62,  // 90: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	72,  // 91: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
-	2,   // 92: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
-	10,  // 93: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
-	59,  // 94: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
-	18,  // 95: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
-	25,  // 96: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
-	57,  // 97: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
-	54,  // 98: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
-	11,  // 99: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
-	27,  // 100: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
-	101, // [101:101] is the sub-list for method output_type
-	101, // [101:101] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	11,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
+	12,  // 1: sessionpb.v1.Event.ticked:type_name -> sessionpb.v1.Ticked
+	17,  // 2: sessionpb.v1.Event.message_sent:type_name -> sessionpb.v1.MessageSent
+	18,  // 3: sessionpb.v1.Event.message_delivered:type_name -> sessionpb.v1.MessageDelivered
+	19,  // 4: sessionpb.v1.Event.message_lost:type_name -> sessionpb.v1.MessageLost
+	20,  // 5: sessionpb.v1.Event.role_changed:type_name -> sessionpb.v1.RoleChanged
+	22,  // 6: sessionpb.v1.Event.write_started:type_name -> sessionpb.v1.WriteStarted
+	24,  // 7: sessionpb.v1.Event.written:type_name -> sessionpb.v1.Written
+	25,  // 8: sessionpb.v1.Event.synced:type_name -> sessionpb.v1.Synced
+	26,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
+	27,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
+	29,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
+	31,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
+	33,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
+	34,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
+	35,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
+	36,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
+	38,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
+	45,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
+	46,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
+	37,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
+	49,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
+	50,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
+	51,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
+	52,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
+	53,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
+	54,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
+	55,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
+	56,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
+	15,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
+	16,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
+	39,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
+	40,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
+	41,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
+	42,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
+	43,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
+	44,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
+	47,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
+	32,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
+	48,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
+	57,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
+	63,  // 41: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
+	60,  // 42: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
+	13,  // 43: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
+	64,  // 44: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
+	0,   // 45: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
+	0,   // 46: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
+	14,  // 47: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
+	1,   // 48: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
+	2,   // 49: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
+	2,   // 50: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
+	13,  // 51: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
+	3,   // 52: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
+	23,  // 53: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
+	21,  // 54: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
+	3,   // 55: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
+	28,  // 56: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
+	65,  // 57: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
+	66,  // 58: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	67,  // 59: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	30,  // 60: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
+	67,  // 61: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	60,  // 62: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
+	68,  // 63: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
+	60,  // 64: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
+	13,  // 65: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
+	69,  // 66: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
+	70,  // 67: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
+	71,  // 68: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
+	72,  // 69: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
+	73,  // 70: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
+	74,  // 71: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
+	75,  // 72: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
+	76,  // 73: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	68,  // 74: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	77,  // 75: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
+	60,  // 76: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
+	60,  // 77: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
+	60,  // 78: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
+	61,  // 79: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
+	4,   // 80: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
+	78,  // 81: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
+	78,  // 82: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
+	5,   // 83: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
+	6,   // 84: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
+	61,  // 85: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
+	79,  // 86: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
+	7,   // 87: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
+	58,  // 88: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
+	59,  // 89: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
+	8,   // 90: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
+	9,   // 91: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
+	61,  // 92: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
+	22,  // 93: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
+	54,  // 94: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
+	75,  // 95: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
+	76,  // 96: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	68,  // 97: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	78,  // 98: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
+	2,   // 99: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
+	13,  // 100: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
+	65,  // 101: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
+	21,  // 102: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
+	28,  // 103: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
+	63,  // 104: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
+	60,  // 105: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
+	14,  // 106: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
+	30,  // 107: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
+	57,  // 108: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
+	109, // [109:109] is the sub-list for method output_type
+	109, // [109:109] is the sub-list for method input_type
+	109, // [109:109] is the sub-list for extension type_name
+	109, // [109:109] is the sub-list for extension extendee
+	0,   // [0:109] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_event_proto_init() }
@@ -4652,14 +5150,15 @@ func file_sessionpb_v1_event_proto_init() {
 		(*Event_StoreStateReported)(nil),
 		(*Event_OperationSent)(nil),
 		(*Event_FoundInLog)(nil),
+		(*Event_BalanceProgress)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_event_proto_rawDesc), len(file_sessionpb_v1_event_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   50,
+			NumEnums:      10,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

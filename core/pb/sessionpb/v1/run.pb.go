@@ -406,6 +406,7 @@ type Action struct {
 	//	*Action_Heal
 	//	*Action_ReplaceStore
 	//	*Action_ReverseVote
+	//	*Action_Balance
 	Action        isAction_Action `protobuf_oneof:"action"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -689,6 +690,15 @@ func (x *Action) GetReverseVote() *ReverseVote {
 	return nil
 }
 
+func (x *Action) GetBalance() *Balance {
+	if x != nil {
+		if x, ok := x.Action.(*Action_Balance); ok {
+			return x.Balance
+		}
+	}
+	return nil
+}
+
 type isAction_Action interface {
 	isAction_Action()
 }
@@ -797,6 +807,10 @@ type Action_ReverseVote struct {
 	ReverseVote *ReverseVote `protobuf:"bytes,29,opt,name=reverse_vote,json=reverseVote,proto3,oneof"`
 }
 
+type Action_Balance struct {
+	Balance *Balance `protobuf:"bytes,30,opt,name=balance,proto3,oneof"`
+}
+
 func (*Action_Propose) isAction_Action() {}
 
 func (*Action_CrashStore) isAction_Action() {}
@@ -848,6 +862,8 @@ func (*Action_Heal) isAction_Action() {}
 func (*Action_ReplaceStore) isAction_Action() {}
 
 func (*Action_ReverseVote) isAction_Action() {}
+
+func (*Action_Balance) isAction_Action() {}
 
 // Propose sends a command to a store. If the header has no request id, the run's client assigns one to commands that
 // write. If it has no region, the command goes to the region that holds its first key, or to the first region if it
@@ -1772,6 +1788,75 @@ func (x *ReplaceStore) GetWithStoreId() uint64 {
 	return 0
 }
 
+// Balance spreads replicas and leaders over the stores that are up; see core/balance. It takes over from a balance in progress, and
+// inherits its keep. In a live cluster, it continues without the viewer.
+type Balance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Stores that get replicas although they were emptied.
+	WithStoreIds []uint64 `protobuf:"varint,1,rep,packed,name=with_store_ids,json=withStoreIds,proto3" json:"with_store_ids,omitempty"`
+	// Stores to empty. They may be down.
+	WithoutStoreIds []uint64 `protobuf:"varint,2,rep,packed,name=without_store_ids,json=withoutStoreIds,proto3" json:"without_store_ids,omitempty"`
+	// Only reports the plan. It is refused while a balance is in progress.
+	DryRun bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Goes on until it is stopped.
+	Keep bool `protobuf:"varint,4,opt,name=keep,proto3" json:"keep,omitempty"`
+	// Stops the balance in progress, or else dismisses the last result. The other fields are ignored.
+	Stop          bool `protobuf:"varint,5,opt,name=stop,proto3" json:"stop,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Balance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Balance) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_run_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Balance) GetWithStoreIds() []uint64 {
+	if x != nil {
+		return x.WithStoreIds
+	}
+	return nil
+}
+
+func (x *Balance) GetWithoutStoreIds() []uint64 {
+	if x != nil {
+		return x.WithoutStoreIds
+	}
+	return nil
+}
+
+func (x *Balance) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *Balance) GetKeep() bool {
+	if x != nil {
+		return x.Keep
+	}
+	return false
+}
+
+func (x *Balance) GetStop() bool {
+	if x != nil {
+		return x.Stop
+	}
+	return false
+}
+
 var File_sessionpb_v1_run_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_run_proto_rawDesc = "" +
@@ -1816,7 +1901,7 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\n" +
 	"now_micros\x18\x05 \x01(\x03R\tnowMicros\x12!\n" +
 	"\factions_done\x18\x06 \x01(\rR\vactionsDone\x12\x17\n" +
-	"\aby_time\x18\a \x01(\bR\x06byTime\"\xc8\r\n" +
+	"\aby_time\x18\a \x01(\bR\x06byTime\"\xfb\r\n" +
 	"\x06Action\x12\x1d\n" +
 	"\n" +
 	"after_step\x18\x01 \x01(\x04R\tafterStep\x12\x1b\n" +
@@ -1852,7 +1937,8 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\rset_workloads\x18\x1a \x01(\v2\x1a.sessionpb.v1.SetWorkloadsH\x00R\fsetWorkloads\x12(\n" +
 	"\x04heal\x18\x1b \x01(\v2\x12.sessionpb.v1.HealH\x00R\x04heal\x12A\n" +
 	"\rreplace_store\x18\x1c \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12>\n" +
-	"\freverse_vote\x18\x1d \x01(\v2\x19.sessionpb.v1.ReverseVoteH\x00R\vreverseVoteB\b\n" +
+	"\freverse_vote\x18\x1d \x01(\v2\x19.sessionpb.v1.ReverseVoteH\x00R\vreverseVote\x121\n" +
+	"\abalance\x18\x1e \x01(\v2\x15.sessionpb.v1.BalanceH\x00R\abalanceB\b\n" +
 	"\x06action\"v\n" +
 	"\aPropose\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12:\n" +
@@ -1934,9 +2020,15 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\tstore_ids\x18\x01 \x03(\x04R\bstoreIds\"M\n" +
 	"\fReplaceStore\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\"\n" +
-	"\rwith_store_id\x18\x02 \x01(\x04R\vwithStoreIdB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
+	"\rwith_store_id\x18\x02 \x01(\x04R\vwithStoreId\"\x9c\x01\n" +
+	"\aBalance\x12$\n" +
+	"\x0ewith_store_ids\x18\x01 \x03(\x04R\fwithStoreIds\x12*\n" +
+	"\x11without_store_ids\x18\x02 \x03(\x04R\x0fwithoutStoreIds\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x12\n" +
+	"\x04keep\x18\x04 \x01(\bR\x04keep\x12\x12\n" +
+	"\x04stop\x18\x05 \x01(\bR\x04stopB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
-var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_sessionpb_v1_run_proto_goTypes = []any{
 	(*Config)(nil),                // 0: sessionpb.v1.Config
 	(*RaftOptions)(nil),           // 1: sessionpb.v1.RaftOptions
@@ -1968,32 +2060,33 @@ var file_sessionpb_v1_run_proto_goTypes = []any{
 	(*SetWorkloads)(nil),          // 27: sessionpb.v1.SetWorkloads
 	(*Heal)(nil),                  // 28: sessionpb.v1.Heal
 	(*ReplaceStore)(nil),          // 29: sessionpb.v1.ReplaceStore
-	(*Network)(nil),               // 30: sessionpb.v1.Network
-	(*Disk)(nil),                  // 31: sessionpb.v1.Disk
-	(*Link)(nil),                  // 32: sessionpb.v1.Link
-	(*Filter)(nil),                // 33: sessionpb.v1.Filter
-	(*StoreDisk)(nil),             // 34: sessionpb.v1.StoreDisk
-	(*StoreClock)(nil),            // 35: sessionpb.v1.StoreClock
-	(*Workload)(nil),              // 36: sessionpb.v1.Workload
-	(Bug)(0),                      // 37: sessionpb.v1.Bug
-	(*v1.RaftCommandRequest)(nil), // 38: raftcmdpb.v1.RaftCommandRequest
-	(CrashDurability)(0),          // 39: sessionpb.v1.CrashDurability
-	(CrashMoment)(0),              // 40: sessionpb.v1.CrashMoment
-	(PartitionKind)(0),            // 41: sessionpb.v1.PartitionKind
-	(*PartitionGroup)(nil),        // 42: sessionpb.v1.PartitionGroup
-	(DiskFault)(0),                // 43: sessionpb.v1.DiskFault
-	(*Clock)(nil),                 // 44: sessionpb.v1.Clock
+	(*Balance)(nil),               // 30: sessionpb.v1.Balance
+	(*Network)(nil),               // 31: sessionpb.v1.Network
+	(*Disk)(nil),                  // 32: sessionpb.v1.Disk
+	(*Link)(nil),                  // 33: sessionpb.v1.Link
+	(*Filter)(nil),                // 34: sessionpb.v1.Filter
+	(*StoreDisk)(nil),             // 35: sessionpb.v1.StoreDisk
+	(*StoreClock)(nil),            // 36: sessionpb.v1.StoreClock
+	(*Workload)(nil),              // 37: sessionpb.v1.Workload
+	(Bug)(0),                      // 38: sessionpb.v1.Bug
+	(*v1.RaftCommandRequest)(nil), // 39: raftcmdpb.v1.RaftCommandRequest
+	(CrashDurability)(0),          // 40: sessionpb.v1.CrashDurability
+	(CrashMoment)(0),              // 41: sessionpb.v1.CrashMoment
+	(PartitionKind)(0),            // 42: sessionpb.v1.PartitionKind
+	(*PartitionGroup)(nil),        // 43: sessionpb.v1.PartitionGroup
+	(DiskFault)(0),                // 44: sessionpb.v1.DiskFault
+	(*Clock)(nil),                 // 45: sessionpb.v1.Clock
 }
 var file_sessionpb_v1_run_proto_depIdxs = []int32{
 	1,  // 0: sessionpb.v1.Config.raft:type_name -> sessionpb.v1.RaftOptions
-	30, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
-	31, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
-	32, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
-	33, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
-	34, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
-	35, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
-	36, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
-	37, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
+	31, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
+	32, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
+	33, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
+	34, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
+	35, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
+	36, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
+	37, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
+	38, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
 	0,  // 9: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
 	3,  // 10: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
 	4,  // 11: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
@@ -2022,23 +2115,24 @@ var file_sessionpb_v1_run_proto_depIdxs = []int32{
 	28, // 34: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
 	29, // 35: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
 	18, // 36: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
-	38, // 37: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	39, // 38: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
-	40, // 39: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
-	30, // 40: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
-	31, // 41: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
-	32, // 42: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
-	41, // 43: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
-	42, // 44: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
-	33, // 45: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
-	43, // 46: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
-	44, // 47: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
-	36, // 48: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
-	49, // [49:49] is the sub-list for method output_type
-	49, // [49:49] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	30, // 37: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
+	39, // 38: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	40, // 39: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
+	41, // 40: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
+	31, // 41: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
+	32, // 42: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
+	33, // 43: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
+	42, // 44: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
+	43, // 45: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
+	34, // 46: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
+	44, // 47: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
+	45, // 48: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
+	37, // 49: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
+	50, // [50:50] is the sub-list for method output_type
+	50, // [50:50] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_run_proto_init() }
@@ -2074,6 +2168,7 @@ func file_sessionpb_v1_run_proto_init() {
 		(*Action_Heal)(nil),
 		(*Action_ReplaceStore)(nil),
 		(*Action_ReverseVote)(nil),
+		(*Action_Balance)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2081,7 +2176,7 @@ func file_sessionpb_v1_run_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_run_proto_rawDesc), len(file_sessionpb_v1_run_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -112,6 +112,8 @@ const (
 	Capability_CAPABILITY_WATCH Capability = 25
 	// get_inside shows what waits inside a store.
 	Capability_CAPABILITY_GET_INSIDE Capability = 26
+	// Replicas and leaders can be spread over the stores.
+	Capability_CAPABILITY_BALANCE Capability = 27
 )
 
 // Enum value maps for Capability.
@@ -144,6 +146,7 @@ var (
 		24: "CAPABILITY_READ",
 		25: "CAPABILITY_WATCH",
 		26: "CAPABILITY_GET_INSIDE",
+		27: "CAPABILITY_BALANCE",
 	}
 	Capability_value = map[string]int32{
 		"CAPABILITY_UNSPECIFIED":      0,
@@ -173,6 +176,7 @@ var (
 		"CAPABILITY_READ":             24,
 		"CAPABILITY_WATCH":            25,
 		"CAPABILITY_GET_INSIDE":       26,
+		"CAPABILITY_BALANCE":          27,
 	}
 )
 
@@ -2945,7 +2949,9 @@ type LiveStatus struct {
 	// The replacement in progress, or the last one if it has failed, or was finished within the last minute.
 	Replacement *Replacement `protobuf:"bytes,5,opt,name=replacement,proto3" json:"replacement,omitempty"`
 	// What the stores report. A replica may be listed more than once.
-	LostReplicas  []*LostReplicas `protobuf:"bytes,6,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
+	LostReplicas []*LostReplicas `protobuf:"bytes,6,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
+	// The balance that a viewer has started, or its result. A plan lists only its first 100 moves.
+	Balance       *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3004,6 +3010,13 @@ func (x *LiveStatus) GetReplacement() *Replacement {
 func (x *LiveStatus) GetLostReplicas() []*LostReplicas {
 	if x != nil {
 		return x.LostReplicas
+	}
+	return nil
+}
+
+func (x *LiveStatus) GetBalance() *BalanceProgress {
+	if x != nil {
+		return x.Balance
 	}
 	return nil
 }
@@ -3767,7 +3780,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\factionsAhead\x12,\n" +
 	"\x12messages_in_flight\x18\v \x01(\rR\x10messagesInFlight\x12\x18\n" +
 	"\aactions\x18\f \x01(\rR\aactions\x12,\n" +
-	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\"\xa1\x02\n" +
+	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\"\xda\x02\n" +
 	"\n" +
 	"LiveStatus\x12@\n" +
 	"\vunreachable\x18\x01 \x03(\v2\x1e.sessionpb.v1.StoreUnreachableR\vunreachable\x12\x18\n" +
@@ -3775,7 +3788,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x06events\x18\x03 \x01(\x04R\x06events\x12!\n" +
 	"\fevents_shown\x18\x04 \x01(\x04R\veventsShown\x12;\n" +
 	"\vreplacement\x18\x05 \x01(\v2\x19.sessionpb.v1.ReplacementR\vreplacement\x12?\n" +
-	"\rlost_replicas\x18\x06 \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\"\x7f\n" +
+	"\rlost_replicas\x18\x06 \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\x127\n" +
+	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance\"\x7f\n" +
 	"\fLostReplicas\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1d\n" +
 	"\n" +
@@ -3835,7 +3849,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x17SOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SOURCE_KIND_SIMULATION\x10\x01\x12\x14\n" +
 	"\x10SOURCE_KIND_LIVE\x10\x02\x12\x19\n" +
-	"\x15SOURCE_KIND_RECORDING\x10\x03*\xe8\x05\n" +
+	"\x15SOURCE_KIND_RECORDING\x10\x03*\x80\x06\n" +
 	"\n" +
 	"Capability\x12\x1a\n" +
 	"\x16CAPABILITY_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -3865,7 +3879,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x19CAPABILITY_REPLACE_STORES\x10\x17\x12\x13\n" +
 	"\x0fCAPABILITY_READ\x10\x18\x12\x14\n" +
 	"\x10CAPABILITY_WATCH\x10\x19\x12\x19\n" +
-	"\x15CAPABILITY_GET_INSIDE\x10\x1a*[\n" +
+	"\x15CAPABILITY_GET_INSIDE\x10\x1a\x12\x16\n" +
+	"\x12CAPABILITY_BALANCE\x10\x1b*[\n" +
 	"\n" +
 	"ViewerRole\x12\x1b\n" +
 	"\x17VIEWER_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -3963,6 +3978,7 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*Action)(nil),                 // 60: sessionpb.v1.Action
 	(*Operation)(nil),              // 61: sessionpb.v1.Operation
 	(*v1.RaftCommandResponse)(nil), // 62: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),        // 63: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	19, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
@@ -4026,20 +4042,21 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	48, // 58: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
 	47, // 59: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
 	46, // 60: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	15, // 61: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	50, // 62: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	12, // 63: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	55, // 64: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	56, // 65: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	11, // 66: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	59, // 67: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	52, // 68: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	25, // 69: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	63, // 61: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	15, // 62: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	50, // 63: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	12, // 64: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	55, // 65: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	56, // 66: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	11, // 67: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	59, // 68: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	52, // 69: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	25, // 70: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	71, // [71:71] is the sub-list for method output_type
+	71, // [71:71] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }

@@ -876,7 +876,11 @@ type DescribeResponse struct {
 	// What an operator should see to on this store, such as "the disk has been writing for 12s".
 	Problems []string `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The store has more regions, from this id on: request them with from_region_id. 0: these were the last.
-	NextRegionId  uint64 `protobuf:"varint,7,opt,name=next_region_id,json=nextRegionId,proto3" json:"next_region_id,omitempty"`
+	NextRegionId uint64 `protobuf:"varint,7,opt,name=next_region_id,json=nextRegionId,proto3" json:"next_region_id,omitempty"`
+	// The store keeps moves_from_store and drained_stores in its regions. Those of 0.2 and earlier do not.
+	RecordsMoves bool `protobuf:"varint,8,opt,name=records_moves,json=recordsMoves,proto3" json:"records_moves,omitempty"`
+	// The caller's token is a viewer's.
+	ReadOnly      bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -944,6 +948,20 @@ func (x *DescribeResponse) GetNextRegionId() uint64 {
 		return x.NextRegionId
 	}
 	return 0
+}
+
+func (x *DescribeResponse) GetRecordsMoves() bool {
+	if x != nil {
+		return x.RecordsMoves
+	}
+	return false
+}
+
+func (x *DescribeResponse) GetReadOnly() bool {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return false
 }
 
 type StoreAddress struct {
@@ -1743,7 +1761,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x03 \x01(\x04R\x04term\"7\n" +
 	"\x0fDescribeRequest\x12$\n" +
-	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\"\x88\x02\n" +
+	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\"\xca\x02\n" +
 	"\x10DescribeResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -1752,7 +1770,9 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x06stores\x18\x04 \x03(\v2\x16.rpcpb.v1.StoreAddressR\x06stores\x12.\n" +
 	"\aregions\x18\x05 \x03(\v2\x14.rpcpb.v1.RegionInfoR\aregions\x12\x1a\n" +
 	"\bproblems\x18\x06 \x03(\tR\bproblems\x12$\n" +
-	"\x0enext_region_id\x18\a \x01(\x04R\fnextRegionId\"W\n" +
+	"\x0enext_region_id\x18\a \x01(\x04R\fnextRegionId\x12#\n" +
+	"\rrecords_moves\x18\b \x01(\bR\frecordsMoves\x12\x1b\n" +
+	"\tread_only\x18\t \x01(\bR\breadOnly\"W\n" +
 	"\fStoreAddress\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +

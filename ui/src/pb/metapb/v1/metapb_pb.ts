@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file metapb/v1/metapb.proto.
  */
 export const file_metapb_v1_metapb: GenFile = /*@__PURE__*/
-  fileDesc("ChZtZXRhcGIvdjEvbWV0YXBiLnByb3RvEgltZXRhcGIudjEiRwoEUGVlchIKCgJpZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIhCgRyb2xlGAMgASgOMhMubWV0YXBiLnYxLlBlZXJSb2xlIjAKC1JlZ2lvbkVwb2NoEhAKCGNvbmZfdmVyGAEgASgEEg8KB3ZlcnNpb24YAiABKAQilQEKBlJlZ2lvbhIKCgJpZBgBIAEoBBIRCglzdGFydF9rZXkYAiABKAwSDwoHZW5kX2tleRgDIAEoDBIsCgxyZWdpb25fZXBvY2gYBCABKAsyFi5tZXRhcGIudjEuUmVnaW9uRXBvY2gSHgoFcGVlcnMYBSADKAsyDy5tZXRhcGIudjEuUGVlchINCgVqb2ludBgGIAEoCCqqAQoIUGVlclJvbGUSGQoVUEVFUl9ST0xFX1VOU1BFQ0lGSUVEEAASEwoPUEVFUl9ST0xFX1ZPVEVSEAESFQoRUEVFUl9ST0xFX0xFQVJORVIQAhIcChhQRUVSX1JPTEVfSU5DT01JTkdfVk9URVIQAxIcChhQRUVSX1JPTEVfREVNT1RJTkdfVk9URVIQBBIbChdQRUVSX1JPTEVfTEVBVklOR19WT1RFUhAFQiNaIXJhZnRwbGF5L2NvcmUvcGIvbWV0YXBiL3YxO21ldGFwYmIGcHJvdG8z");
+  fileDesc("ChZtZXRhcGIvdjEvbWV0YXBiLnByb3RvEgltZXRhcGIudjEiYQoEUGVlchIKCgJpZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIhCgRyb2xlGAMgASgOMhMubWV0YXBiLnYxLlBlZXJSb2xlEhgKEG1vdmVzX2Zyb21fc3RvcmUYBCABKAQiMAoLUmVnaW9uRXBvY2gSEAoIY29uZl92ZXIYASABKAQSDwoHdmVyc2lvbhgCIAEoBCKtAQoGUmVnaW9uEgoKAmlkGAEgASgEEhEKCXN0YXJ0X2tleRgCIAEoDBIPCgdlbmRfa2V5GAMgASgMEiwKDHJlZ2lvbl9lcG9jaBgEIAEoCzIWLm1ldGFwYi52MS5SZWdpb25FcG9jaBIeCgVwZWVycxgFIAMoCzIPLm1ldGFwYi52MS5QZWVyEg0KBWpvaW50GAYgASgIEhYKDmRyYWluZWRfc3RvcmVzGAcgAygEKqoBCghQZWVyUm9sZRIZChVQRUVSX1JPTEVfVU5TUEVDSUZJRUQQABITCg9QRUVSX1JPTEVfVk9URVIQARIVChFQRUVSX1JPTEVfTEVBUk5FUhACEhwKGFBFRVJfUk9MRV9JTkNPTUlOR19WT1RFUhADEhwKGFBFRVJfUk9MRV9ERU1PVElOR19WT1RFUhAEEhsKF1BFRVJfUk9MRV9MRUFWSU5HX1ZPVEVSEAVCI1ohcmFmdHBsYXkvY29yZS9wYi9tZXRhcGIvdjE7bWV0YXBiYgZwcm90bzM");
 
 /**
  * Peer is a replica of a region on a store. Peer ids are never reused.
@@ -34,6 +34,13 @@ export type Peer = Message<"metapb.v1.Peer"> & {
    * @generated from field: metapb.v1.PeerRole role = 3;
    */
   role: PeerRole;
+
+  /**
+   * Set while a balance moves the replica on that store here. A learner without it is an operator's.
+   *
+   * @generated from field: uint64 moves_from_store = 4;
+   */
+  movesFromStore: bigint;
 };
 
 /**
@@ -109,6 +116,13 @@ export type Region = Message<"metapb.v1.Region"> & {
    * @generated from field: bool joint = 6;
    */
   joint: boolean;
+
+  /**
+   * The stores that lost their replica of this region because they were being emptied, and have had no voter since.
+   *
+   * @generated from field: repeated uint64 drained_stores = 7;
+   */
+  drainedStores: bigint[];
 };
 
 /**
