@@ -90,7 +90,7 @@ func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
 	}
 	switch a := action.GetAction().(type) {
 	case *sessionpb.Action_Propose:
-		operationID, err = w.propose(a.Propose.GetStoreId(), a.Propose.GetRequest(), a.Propose.GetRetry())
+		operationID, err = w.propose(a.Propose)
 	case *sessionpb.Action_CrashStore:
 		err = w.crashStore(a.CrashStore)
 	case *sessionpb.Action_RestartStore:

@@ -89,6 +89,15 @@ func (c *clients) add(op *operation) {
 	c.queues = append(c.queues, timeoutQueue{timeoutMicros: timeoutMicros, open: []*operation{op}})
 }
 
+// extend postpones an operation's timeout.
+func (c *clients) extend(op *operation, micros int64) {
+	for i := range c.queues {
+		c.queues[i].open = slices.DeleteFunc(c.queues[i].open, func(o *operation) bool { return o == op })
+	}
+	op.due += micros
+	c.add(op)
+}
+
 // nextToTimeOut returns the operation that times out first, or nil.
 func (c *clients) nextToTimeOut() *operation {
 	var next *operation
@@ -145,17 +154,17 @@ func (c *clients) known() []*operation {
 }
 
 // propose sends a command from the user to a store. The caller must not change the request afterwards; its header is copied.
-func (w *World) propose(storeID uint64, given *raftcmdpb.RaftCommandRequest, retry bool) (operationID uint64, err error) {
-	request := withOwnHeader(given)
+func (w *World) propose(p *sessionpb.Propose) (operationID uint64, err error) {
+	request := withOwnHeader(p.GetRequest())
 	h := request.Header
-	if retry {
-		return w.startUserCommand(request)
+	if p.GetRetry() {
+		return w.startUserCommand(request, p.GetFollowKey())
 	}
-	m, err := w.route(storeID, request)
+	m, err := w.route(p.GetStoreId(), request)
 	if err != nil {
 		return 0, err
 	}
-	needsID := h.Client == 0 && given.GetAdmin() == nil && raftcmdpb.IsWrite(request)
+	needsID := h.Client == 0 && request.GetAdmin() == nil && raftcmdpb.IsWrite(request)
 	if needsID {
 		h.Client, h.Sequence = userClientID, w.clients.sequence+1
 	}
@@ -257,6 +266,11 @@ func (w *World) timeOutOperation(op *operation) {
 	w.inspector.Touch()
 	waited := w.now - op.started
 	if op.command != nil && !op.isAttempt() {
+		if op.command.overtaken {
+			op.command.overtaken = false
+			w.clients.extend(op, w.commandTimeoutMicros())
+			return
+		}
 		w.endOperation(op, op.command.failed(op.command.timeoutError(w, waited)))
 		return
 	}

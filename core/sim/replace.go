@@ -98,7 +98,7 @@ func (w *World) continueReplacement() {
 	case step.Admin != nil:
 		of := status.GetDetail().GetRegion()
 		id, err := w.startUserCommand(&raftcmdpb.RaftCommandRequest{
-			Header: &raftcmdpb.RequestHeader{RegionId: of.GetId(), RegionEpoch: of.GetRegionEpoch()}, Admin: step.Admin})
+			Header: &raftcmdpb.RequestHeader{RegionId: of.GetId(), RegionEpoch: of.GetRegionEpoch()}, Admin: step.Admin}, false)
 		if err == nil {
 			r.change = w.clients.find(id)
 		}

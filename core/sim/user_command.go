@@ -21,6 +21,8 @@ type userCommand struct {
 	// session gives a write its request id, by which the stores recognize a retry; nil for other commands.
 	session *userSession
 	read    *region.RangeRead // nil unless the command is one seek or scan
+	// followsKey is Propose.follow_key, for a command to which that applies.
+	followsKey bool
 
 	attempt  *operation // nil while the command waits
 	attempts uint32     // since the last success
@@ -29,6 +31,8 @@ type userCommand struct {
 	retryAt  int64
 	// uncertain is set once an attempt may have been applied, or may still be.
 	uncertain bool
+	// overtaken is set when a change of the region has outdated an attempt. The region works, so the command's time is extended.
+	overtaken bool
 	lastError *errorpb.Error
 }
 
@@ -60,7 +64,7 @@ func (c *clients) takeSession() (*userSession, error) {
 }
 
 // startUserCommand starts a command whose header has no request id.
-func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest) (operationID uint64, err error) {
+func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest, followKey bool) (operationID uint64, err error) {
 	if _, err := w.targetStore(0, FirstRegionID); err != nil {
 		return 0, err
 	}
@@ -68,6 +72,8 @@ func (w *World) startUserCommand(given *raftcmdpb.RaftCommandRequest) (operation
 		return 0, err
 	}
 	c := &userCommand{given: given, read: region.NewRangeRead(given, storeLimits().ScanPairsMax)}
+	hasKey := len(given.GetRequests()) > 0 || given.GetAdmin().GetSplit() != nil
+	c.followsKey = followKey && hasKey && given.GetHeader().GetRegionId() == 0
 	if raftcmdpb.IsWrite(given) {
 		if c.session, err = w.clients.takeSession(); err != nil {
 			return 0, err
@@ -108,9 +114,12 @@ func (c *userCommand) newRequest() *raftcmdpb.RaftCommandRequest {
 func (c *userCommand) nextAttempt(w *World) (*machine, *raftcmdpb.RaftCommandRequest) {
 	request := c.newRequest()
 	h := request.GetHeader()
-	if c.read != nil {
+	switch {
+	case c.read != nil:
 		h.RegionId = w.newestRegion(c.read.Holds).GetId()
-	} else if h.RegionId == 0 {
+	case c.followsKey:
+		h.RegionId = w.currentRegionAt(raftcmdpb.RoutingKey(request))
+	case h.RegionId == 0:
 		h.RegionId = w.regionOf(request)
 	}
 	if c.regionID = h.RegionId; h.RegionId == 0 || needsLeader(request) && w.LeaderOf(h.RegionId) == 0 {
@@ -128,6 +137,16 @@ func (c *userCommand) nextAttempt(w *World) (*machine, *raftcmdpb.RaftCommandReq
 		request.Requests = []*raftcmdpb.Request{c.read.Next(c.region)}
 	}
 	return m, request
+}
+
+// currentRegionAt returns the id of the region that has a key, or 0 if no running store knows that region.
+func (w *World) currentRegionAt(key []byte) uint64 {
+	id := w.regionAt(key).GetId()
+	// A store that has missed a split still takes the key for part of the old region.
+	if id == 0 || !region.Contains(w.newestRegion(func(r *metapb.Region) bool { return r.GetId() == id }), key) {
+		return 0
+	}
+	return id
 }
 
 // needsLeader reports whether only the leader of a region can execute a command.
@@ -164,15 +183,22 @@ func (w *World) sendWaitingCommands() {
 	}
 }
 
-// moveTo records which store has the command, or that it waits for a leader.
+// moveTo records which store and region have the command, or that it waits for a leader.
 func (c *userCommand) moveTo(w *World, storeID uint64) {
-	if c.op.toStore == storeID {
+	var newRegion uint64
+	// A seek or scan may cover several regions, and is shown with the first.
+	if c.followsKey && c.read == nil && c.regionID != 0 && c.regionID != c.op.request.Header.RegionId {
+		newRegion = c.regionID
+		c.op.request = withOwnHeader(c.op.request) // earlier events share the header
+		c.op.request.Header.RegionId = newRegion
+	}
+	if c.op.toStore == storeID && newRegion == 0 {
 		return
 	}
 	c.op.toStore = storeID
 	if w.observed {
 		w.emit(storeID, &sessionpb.Event{Body: &sessionpb.Event_OperationSent{
-			OperationSent: &sessionpb.OperationSent{Id: c.op.id, ToStore: storeID}}})
+			OperationSent: &sessionpb.OperationSent{Id: c.op.id, ToStore: storeID, RegionId: newRegion}}})
 	}
 }
 
@@ -227,6 +253,9 @@ func (c *userCommand) onError(w *World, e *errorpb.Error, response *raftcmdpb.Ra
 		}
 		w.endOperation(c.op, response)
 		return
+	}
+	if c.followsKey && e.GetStaleEpoch() != nil {
+		c.attempts, c.overtaken = 0, true
 	}
 	c.retryAt = w.now + backoffMicros(c.attempts)
 	w.queue.add(scheduledEvent{due: c.retryAt, kind: eventCommandRetry, store: noStore})

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/core"
 	"raftplay/core/check/history"
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -218,4 +219,73 @@ func TestHistoryOfRetriedCommandsIsLinearizable(t *testing.T) {
 			c.t.Errorf("%d of %d succeed; %s", ok, len(h.GetOperations()), v.GetMessage())
 		}
 	})
+}
+
+func (c *cluster) followKey(request *raftcmdpb.RaftCommandRequest) uint64 {
+	c.t.Helper()
+	return c.act(sim.NewAction(&sessionpb.Propose{Retry: true, FollowKey: true, Request: request}))
+}
+
+// commandsAt returns a command of each kind for a key, after a split there.
+func commandsAt(key string) []*raftcmdpb.RaftCommandRequest {
+	return []*raftcmdpb.RaftCommandRequest{
+		split(key).GetPropose().GetRequest(), sim.NewCommand(deleteRequest(key)), sim.NewCommand(putRequest(key, "v")),
+		sim.NewCommand(getRequest(key)), sim.NewCommand(seekRequest(key)),
+	}
+}
+
+func TestCommandsFollowTheirKeysThroughSplits(t *testing.T) {
+	for _, keys := range []string{"bcdefghijklmnopqrstu", "tsrqponmlk", "mdtbxfq"} {
+		for _, apart := range []int64{0, 30_000, 130_000} {
+			t.Run(fmt.Sprintf("%s, %d µs apart", keys, apart), func(t *testing.T) {
+				c := newCluster(t, sim.DefaultConfig(), func(v *sessionpb.Violation) { t.Error(v) })
+				var operations []uint64
+				for _, key := range keys {
+					for _, request := range commandsAt(string(key)) {
+						operations = append(operations, c.followKey(request))
+					}
+					c.pass(apart)
+				}
+				c.must("all responses", 60*second, func() bool { return len(c.answers) == len(operations) })
+				for _, op := range c.w.Keyframe().GetOperations() {
+					request, h := op.GetRequest(), op.GetResponse().GetHeader()
+					if h.GetError() != nil || raftcmdpb.IsWriteOrAdmin(request) && request.GetHeader().GetRegionId() != h.GetRegionId() {
+						t.Errorf("%v ends with %v", request, h)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestCommandWaitsWhileNoRunningStoreHasItsKey(t *testing.T) {
+	onCluster(t, membersOf(2, 1), func(c *cluster) {
+		_, right := c.mustSplit("m")
+		c.mustChange(right.GetId(), addVoter(2))
+		c.mustTransfer(right.GetId(), 2)
+		c.mustChange(right.GetId(), removePeer(1))
+		c.mustBeGone(1, right.GetId())
+		c.crash(2)
+		operation := c.followKey(sim.NewCommand(putRequest("x", "v")))
+		c.pass(second)
+		c.restart(2)
+		if answer := c.wait(operation); reason(answer) != "" {
+			c.t.Errorf("the put ends with %v", answer)
+		}
+	})
+}
+
+// The hash is what the release 856c14b4 prints for this run. Its page bound each split to a region.
+func TestRunWithoutFollowKeyRepeatsAsReleased(t *testing.T) {
+	run := &sessionpb.Run{Version: core.Version, Config: sim.DefaultConfig(), NowMicros: 8 * second, ByTime: true}
+	for i, key := range "bdfhjl" {
+		requests := commandsAt(string(key))
+		requests[0].Header = &raftcmdpb.RequestHeader{RegionId: uint64(i % 2)}
+		for _, request := range requests {
+			run.Actions = append(run.Actions, sim.NewAction(&sessionpb.Propose{Retry: true, Request: request}))
+		}
+	}
+	if got, want := hashOf(t, run), "ffdf4553d3c6c7d8c4fe7ac5d530a0e540d41663c497833c28c3f4e262924b88"; got != want {
+		t.Errorf("the hash is %s, want %s", got, want)
+	}
 }

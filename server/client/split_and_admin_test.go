@@ -3,6 +3,7 @@ package client_test
 import (
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -66,6 +67,22 @@ func TestCommandsFollowASplit(t *testing.T) {
 		if !errors.As(err, &refused) || !strings.Contains(err.Error(), `"b" and "h" lie in different regions`) {
 			t.Errorf("a command over two regions: %v", err)
 		}
+	})
+}
+
+func TestConcurrentSplitsFollowTheirKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, c := startInMemory(t, clienttest.Options{})
+		ctx := testContext(t)
+		var splits sync.WaitGroup
+		for _, at := range strings.Fields("b d f h j l n p r t") {
+			splits.Go(func() {
+				if _, right, err := c.Split(ctx, []byte(at)); err != nil || string(right.GetStartKey()) != at {
+					t.Errorf("split at %s: %v, %v", at, right, err)
+				}
+			})
+		}
+		splits.Wait()
 	})
 }
 

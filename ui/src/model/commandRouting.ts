@@ -1,5 +1,6 @@
 /** Chooses where a command is sent: to the region that holds its key, and to that region's leader. */
 import type { RaftCommandRequest } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { forRegion } from "./actions/regionRequests";
 import { findLeader, findRegionByKey, type RegionView } from "./regions";
 import type { Cluster } from "./state";
 
@@ -21,6 +22,11 @@ export function routeCommand(
   const holder = key ? findRegionByKey(regions, key) : undefined;
   const regionId = regionRequested || (holder?.id ?? regionSelected);
   return { regionId, storeId: findLeader(cluster, regionId)?.storeId ?? 0 };
+}
+
+/** A command with a key gets no region unless the user has named one: the client finds it for each attempt, since a split may come first. */
+export function addressed(request: RaftCommandRequest, regionRequested: number, regionSelected: number): RaftCommandRequest {
+  return forRegion(request, regionRequested || (firstKey(request) ? 0 : regionSelected));
 }
 
 /** The key that determines the command's region; null if it names none. */

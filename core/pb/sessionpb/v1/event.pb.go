@@ -2619,12 +2619,14 @@ func (x *OperationStarted) GetOperation() *Operation {
 	return nil
 }
 
-// OperationSent: the client sends the operation to another store than before, or waits for a leader.
+// OperationSent: the client sends the operation to another store or region than before, or waits for a leader.
 type OperationSent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// 0: the client waits for a leader.
-	ToStore       uint64 `protobuf:"varint,2,opt,name=to_store,json=toStore,proto3" json:"to_store,omitempty"`
+	ToStore uint64 `protobuf:"varint,2,opt,name=to_store,json=toStore,proto3" json:"to_store,omitempty"`
+	// The region that has the command's key now, if that has changed; see Propose.follow_key.
+	RegionId      uint64 `protobuf:"varint,3,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2655,6 +2657,13 @@ func (x *OperationSent) GetId() uint64 {
 func (x *OperationSent) GetToStore() uint64 {
 	if x != nil {
 		return x.ToStore
+	}
+	return 0
+}
+
+func (x *OperationSent) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
 	}
 	return 0
 }
@@ -4632,10 +4641,11 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	" \x01(\x04R\bendedSeq\x12\x1b\n" +
 	"\tany_store\x18\v \x01(\bR\banyStore\"I\n" +
 	"\x10OperationStarted\x125\n" +
-	"\toperation\x18\x01 \x01(\v2\x17.sessionpb.v1.OperationR\toperation\":\n" +
+	"\toperation\x18\x01 \x01(\v2\x17.sessionpb.v1.OperationR\toperation\"W\n" +
 	"\rOperationSent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
-	"\bto_store\x18\x02 \x01(\x04R\atoStore\"_\n" +
+	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12\x1b\n" +
+	"\tregion_id\x18\x03 \x01(\x04R\bregionId\"_\n" +
 	"\x0eOperationEnded\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12=\n" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\xe2\x01\n" +

@@ -875,7 +875,10 @@ type Propose struct {
 	Request *v1.RaftCommandRequest `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`
 	// The client waits for a leader, retries the command until it knows the outcome, and continues a seek or scan in the
 	// next region. Excludes store_id. A live cluster's client always does so without store_id.
-	Retry         bool `protobuf:"varint,3,opt,name=retry,proto3" json:"retry,omitempty"`
+	Retry bool `protobuf:"varint,3,opt,name=retry,proto3" json:"retry,omitempty"`
+	// With retry, for a command that has a key and names no region: it waits until a running store has its key, and a split
+	// costs it neither a backoff nor its time. Runs of version 0.2 lack this. A live cluster ignores it.
+	FollowKey     bool `protobuf:"varint,4,opt,name=follow_key,json=followKey,proto3" json:"follow_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -913,6 +916,13 @@ func (x *Propose) GetRequest() *v1.RaftCommandRequest {
 func (x *Propose) GetRetry() bool {
 	if x != nil {
 		return x.Retry
+	}
+	return false
+}
+
+func (x *Propose) GetFollowKey() bool {
+	if x != nil {
+		return x.FollowKey
 	}
 	return false
 }
@@ -1939,11 +1949,13 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\rreplace_store\x18\x1c \x01(\v2\x1a.sessionpb.v1.ReplaceStoreH\x00R\freplaceStore\x12>\n" +
 	"\freverse_vote\x18\x1d \x01(\v2\x19.sessionpb.v1.ReverseVoteH\x00R\vreverseVote\x121\n" +
 	"\abalance\x18\x1e \x01(\v2\x15.sessionpb.v1.BalanceH\x00R\abalanceB\b\n" +
-	"\x06action\"v\n" +
+	"\x06action\"\x95\x01\n" +
 	"\aPropose\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12:\n" +
 	"\arequest\x18\x02 \x01(\v2 .raftcmdpb.v1.RaftCommandRequestR\arequest\x12\x14\n" +
-	"\x05retry\x18\x03 \x01(\bR\x05retry\"\n" +
+	"\x05retry\x18\x03 \x01(\bR\x05retry\x12\x1d\n" +
+	"\n" +
+	"follow_key\x18\x04 \x01(\bR\tfollowKey\"\n" +
 	"\n" +
 	"\bAddStore\"\x99\x01\n" +
 	"\n" +

@@ -24,7 +24,8 @@ function action(init: MessageInitShape<typeof ActionSchema>["action"]): Action {
 
 /** With store 0, the client looks for the leader and retries; otherwise the command is sent once. */
 export function propose(storeId: number, request: RaftCommandRequest): Action {
-  return action({ case: "propose", value: { storeId: BigInt(storeId), request, retry: storeId === 0 } });
+  const retry = storeId === 0;
+  return action({ case: "propose", value: { storeId: BigInt(storeId), request, retry, followKey: retry && !request.header?.regionId } });
 }
 
 export interface Crash {

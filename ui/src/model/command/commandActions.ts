@@ -1,9 +1,7 @@
 /** Turns a parsed command into the actions that carry it out. */
 import { addStore, propose, setWorkloads, type Action } from "../actions/builders";
-import { forRegion } from "../actions/regionRequests";
 import { withClients } from "../actions/workloadSettings";
-import { routeCommand } from "../commandRouting";
-import { listRegions } from "../regions";
+import { addressed } from "../commandRouting";
 import type { Cluster } from "../state";
 import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
 import type { ParsedCommand } from "./parseCommand";
@@ -19,11 +17,8 @@ export function commandActions(parsed: ParsedCommand, cluster: Cluster, regionSe
     }
     case "propose": {
       const { storeId, regionId, request, addStores } = parsed;
-      // The client finds the region of a key itself, and continues a seek or scan in the next region unless one is named.
-      const named = regionId > 0 || request.requests.length === 0;
-      const target = routeCommand(cluster, listRegions(cluster), request, regionId, regionSelected);
       const added = Array.from({ length: addStores }, addStore);
-      return [...added, propose(storeId, named ? forRegion(request, target.regionId) : request)];
+      return [...added, propose(storeId, addressed(request, regionId, regionSelected))];
     }
     default:
       return [];

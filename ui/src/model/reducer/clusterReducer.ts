@@ -1,4 +1,5 @@
 /** The reducer: (cluster, event) → cluster. A pure function; every view shows its result. */
+import { forRegion } from "../actions/regionRequests";
 import type { Event, Keyframe, PeerTimer, RoleChanged, StoreState } from "../../pb/sessionpb/v1/event_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
@@ -110,7 +111,12 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
           }
         : cluster;
     case "operationSent":
-      return withOperation(cluster, Number(body.value.id), (o) => ({ ...o, toStore: Number(body.value.toStore), triedStore: o.toStore || o.triedStore }));
+      return withOperation(cluster, Number(body.value.id), (o) => ({
+        ...o,
+        request: body.value.regionId ? forRegion(o.request, Number(body.value.regionId)) : o.request,
+        toStore: Number(body.value.toStore),
+        triedStore: body.value.regionId ? undefined : o.toStore || o.triedStore,
+      }));
     case "operationEnded":
       return withOperation(cluster, Number(body.value.id), (o) => ({ ...o, response: body.value.response ?? null, endedMicros: timeMicros }));
     case "storeStopped":

@@ -4,10 +4,9 @@
   import { waitCommand } from "../../lesson/offeredCommands";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
-  import { forRegion } from "../../model/actions/regionRequests";
   import { withClients } from "../../model/actions/workloadSettings";
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
-  import { routeCommand, type CommandTarget } from "../../model/commandRouting";
+  import { addressed, routeCommand, type CommandTarget } from "../../model/commandRouting";
   import { storeName, describeWorkloads } from "../../model/describe";
   import { joinSentences, toSentence } from "../../model/format";
   import { suggestCommand } from "../../model/command/suggestion";
@@ -139,9 +138,7 @@
       showRegion(regionId);
       confirmation = t("Now showing region {region}.", { region: regionId });
     }
-    // The client finds the region of a key itself, and continues a seek or scan in the next region unless one is named.
-    const named = parsed.regionId > 0 || parsed.request.requests.length === 0;
-    await showOutcome(commands.act(propose(parsed.storeId, named ? forRegion(parsed.request, regionId) : parsed.request)));
+    await showOutcome(commands.act(propose(parsed.storeId, addressed(parsed.request, parsed.regionId, regionId))));
   }
 
   const suggestion = $derived(

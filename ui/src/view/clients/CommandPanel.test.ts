@@ -102,3 +102,9 @@ test("a store is replaced one step after the other", async () => {
   expect(stores()[5]).toMatch(/^S6, follower/);
   expect(items("Responses").join()).toMatch(/change promote S6 remove S3.*add learner S6/);
 });
+
+test("commands that are typed while time stands still follow their keys", async () => {
+  for (const line of ["split b", "split d", "split f", "put g 1"]) await send(line);
+  await until("4 commands succeed or the answer is an error");
+  expect(new Set(items("Responses").map((text) => /#\d+/.exec(text)?.[0])).size).toBe(4);
+});

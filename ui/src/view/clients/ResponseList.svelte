@@ -4,7 +4,7 @@
   import { create } from "@bufbuild/protobuf";
   import { untrack } from "svelte";
   import { t } from "../../i18n";
-  import type { CommandTarget } from "../../model/commandRouting";
+  import { addressed, type CommandTarget } from "../../model/commandRouting";
   import { describeResponse, formatCommand, storeName, type ResponseDescription } from "../../model/describe";
   import { formatDuration } from "../../model/format";
   import type { Operation } from "../../model/state";
@@ -21,7 +21,7 @@
     /** What the page itself said about the last line. It takes the place of a response that was there before. */
     message: string;
     /** Returns the store to which a command for a region is sent. */
-    route: (regionId: number) => CommandTarget;
+    route: (regionId: number, request?: RaftCommandRequest) => CommandTarget;
     onsend: (storeId: number, request: RaftCommandRequest) => void;
   }
 
@@ -69,17 +69,14 @@
 
   function describeTarget(operation: Operation): string {
     // A live cluster does not say where its client is.
-    const storeId = operation.toStore || (onScreen.isSimulated ? 0 : route(Number(operation.request.header?.regionId ?? 0n)).storeId);
+    const storeId = operation.toStore || (onScreen.isSimulated ? 0 : route(Number(operation.request.header?.regionId ?? 0n), operation.request).storeId);
     return storeId > 0 ? `→ ${storeName(storeId)}` : t("waiting for a leader");
   }
 
   /** A new request, which gets its own sequence number. */
   function sendAgain(operation: Operation, storeId: number, regionId = 0): void {
-    const header = create(RequestHeaderSchema, {
-      regionId: BigInt(regionId) || operation.request.header?.regionId,
-      readMode: operation.request.header?.readMode,
-    });
-    onsend(storeId, { ...operation.request, header });
+    const header = create(RequestHeaderSchema, { readMode: operation.request.header?.readMode });
+    onsend(storeId, addressed({ ...operation.request, header }, regionId, Number(operation.request.header?.regionId ?? 0n)));
   }
 
   function sendToRegion(operation: Operation, regionId: number): void {
