@@ -88,6 +88,12 @@ var forms = []form{
 	{words: "two stores are a voter/learner/member", of: membership},
 	{words: "the configuration is joint", holds: func(p *phrase) bool { return p.region().GetJoint() }},
 
+	{words: "two stores lead two regions", holds: leadRegions},
+	{words: "two stores have two replicas", holds: haveReplicas},
+	{words: "region 3 has a leader", holds: func(p *phrase) bool { return p.regions()[p.index] }},
+	{words: "two regions have a leader", holds: regionsHaveLeaders},
+	{words: "the balance is done", holds: balanceIsDone},
+
 	{words: "S1 sends S1 an append/append-response/vote/vote-response/pre-vote/pre-vote-response/snapshot/heartbeat/heartbeat-response", holds: isSent},
 	{words: "two messages are lost", of: messagesLost},
 
@@ -289,6 +295,26 @@ func failedPutIsGone(p *phrase) bool {
 		}
 	}
 	return false
+}
+
+func leadRegions(p *phrase) bool { return p.havePeers(leads) }
+
+func haveReplicas(p *phrase) bool {
+	return p.havePeers(func(_ *sessionpb.StoreState, of *sessionpb.PeerState) bool { return !of.Uninitialized })
+}
+
+func regionsHaveLeaders(p *phrase) bool {
+	n := 0
+	for _, hasLeader := range p.regions() {
+		if hasLeader {
+			n++
+		}
+	}
+	return p.countsRegions(n)
+}
+
+func balanceIsDone(p *phrase) bool {
+	return p.balance == sessionpb.BalanceStage_BALANCE_STAGE_DONE || p.balance == sessionpb.BalanceStage_BALANCE_STAGE_WATCHING
 }
 
 // isSent relies on the order of the words, which is that of sessionpb.MessageType.

@@ -288,6 +288,34 @@ func (p *phrase) are(given storeSet) bool {
 	return wanted&^given == 0
 }
 
+// havePeers reports whether the phrase's stores each have as many peers of a kind as it asks for.
+func (p *phrase) havePeers(counts func(*sessionpb.StoreState, *sessionpb.PeerState) bool) bool {
+	var found storeSet
+	for _, s := range p.Stores {
+		n := 0
+		for _, of := range s.Peers {
+			if counts(s, of) {
+				n++
+			}
+		}
+		if p.countsRegions(n) {
+			found |= 1 << s.Id
+		}
+	}
+	if p.howMany.compare == all { // not only the members of the first region
+		return found == p.storesWith(up)|p.storesWith(down)
+	}
+	return p.are(found)
+}
+
+// countsRegions reports whether n regions are as many as the phrase asks for.
+func (p *phrase) countsRegions(n int) bool {
+	if p.count.compare == all {
+		return n == len(p.regions())
+	}
+	return p.count.is(n)
+}
+
 // largest returns the largest of the sets that belong to the stores.
 func (p *phrase) largest(of func(*sessionpb.StoreState) storeSet) (largest storeSet) {
 	for _, s := range p.Stores {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// firstRegion is the region that conditions are about.
+	// firstRegion is the region that conditions are about, unless they speak of regions or replicas.
 	firstRegion = 1
 	storesMax   = 9
 	typesMax    = 32
@@ -90,6 +90,7 @@ type State struct {
 	answered *operation
 	// disagreements are pairs of reads.
 	disagreements []disagreement
+	balance       sessionpb.BalanceStage
 }
 
 type candidacy struct {
@@ -169,7 +170,7 @@ func (s *State) AdvanceTo(micros int64) { s.micros = micros }
 
 // NewState returns the state at a keyframe.
 func NewState(k *sessionpb.Keyframe) *State {
-	s := &State{seq: k.GetSeq(), micros: k.GetTimeMicros()}
+	s := &State{seq: k.GetSeq(), micros: k.GetTimeMicros(), balance: k.GetBalance().GetStage()}
 	s.begin(k.GetStores(), k.GetConfig())
 	for _, op := range k.GetOperations() {
 		s.startOperation(op)
@@ -304,6 +305,8 @@ func (s *State) Event(e *sessionpb.Event) {
 		if b.LogCompacted.RegionId == firstRegion {
 			v[compacted] = s.seq
 		}
+	case *sessionpb.Event_BalanceProgress:
+		s.balance = b.BalanceProgress.Stage
 	case *sessionpb.Event_Violation:
 		s.totals[violations]++
 	case *sessionpb.Event_OperationStarted:
@@ -494,6 +497,22 @@ func (s *State) region() (newest *metapb.Region) {
 		}
 	}
 	return newest
+}
+
+func leads(s *sessionpb.StoreState, p *sessionpb.PeerState) bool {
+	return s.Up && p.Role == sessionpb.Role_ROLE_LEADER
+}
+
+// regions returns for each region's id whether it has a leader.
+func (s *State) regions() map[uint64]bool {
+	hasLeader := map[uint64]bool{}
+	for _, of := range s.Stores {
+		for _, p := range of.Peers {
+			id := p.Region.GetId()
+			hasLeader[id] = hasLeader[id] || leads(of, p)
+		}
+	}
+	return hasLeader
 }
 
 // members returns the stores with a voter or a learner of the first region.
