@@ -25,6 +25,7 @@ const commandNames: Readonly<Partial<Record<ActionCase, readonly string[]>>> = {
   corruptDisk: ["disk"],
   heal: ["heal"],
   addStore: ["add"],
+  balance: ["balance"],
   setWorkloads: ["clients"],
   holdMessage: ["hold"],
   releaseMessage: ["release"],

@@ -5,7 +5,7 @@
  */
 import type { PeerRole } from "../pb/metapb/v1/metapb_pb";
 import type { RaftCommandRequest, RaftCommandResponse, ProgressState } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
-import type { Role, EntryType, HoldReason, LossReason } from "../pb/sessionpb/v1/event_pb";
+import type { BalanceProgress, Role, EntryType, HoldReason, LossReason } from "../pb/sessionpb/v1/event_pb";
 import type { CrashDurability, CrashMoment, DiskFault, MessageType } from "../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../pb/sessionpb/v1/run_pb";
 
@@ -27,6 +27,8 @@ export interface Cluster {
   readonly violations: readonly Violation[];
   /** The store of each peer, by peer id. */
   readonly peerStores: ReadonlyMap<number, number>;
+  /** A simulation's latest balance. That of a live cluster is in its status. */
+  readonly balance?: BalanceProgress;
 }
 
 export const noCluster: Cluster = {

@@ -13,6 +13,7 @@ import {
   messageStatus,
   storeName,
 } from "../../src/model/describe";
+import { listBalanceDetails } from "../../src/model/describe/balance";
 import { findCommitBlockers } from "../../src/model/describe/commitBlockers";
 import { describeLoss, describeVoter } from "../../src/model/describe/quorum";
 import { redundancy } from "../../src/model/describe/redundancy";
@@ -28,9 +29,10 @@ import { noCluster, type Cluster, type Peer } from "../../src/model/state";
 import type { Question, Step } from "../../src/model/why/answer";
 import { eventsOf, Past } from "../../src/model/why/past";
 import { questionsAbout } from "../../src/model/why/questions";
-import type { Event } from "../../src/pb/sessionpb/v1/event_pb";
+import type { BalanceProgress, Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { describeCrashLoss } from "../../src/view/stage/menuActions";
 import { storeLines } from "../../src/view/stage/tooltip/tooltipText";
+import { balanceForms } from "./balanceClaims";
 import { CaptionContext, captionForms, compareElections, compareVotes } from "./captionClaims";
 import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
@@ -47,7 +49,7 @@ import { compareTables, tableForms } from "./tableClaims";
 import { whyForms, type Moment } from "./whyClaims";
 import { crashForms, logForms, redundancyForms, regionForms, storeForms, titleForms } from "./storeClaims";
 
-const allForms = { captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
+const allForms = { balance: balanceForms, captions: captionForms, events: eventForms, reads: readForms, entries: commitForms, messages: [...contentForms, ...fateForms], stores: [...titleForms, ...storeForms, ...crashForms, ...logForms], table: tableForms, regions: [...redundancyForms, ...regionForms], answers: whyForms, quorums: [...voterForms, ...lossForms] };
 
 /** Entries around these are explained on every store. */
 const entriesExplained = 2;
@@ -113,7 +115,8 @@ export class Checker {
       const shown = new HistoryEvent(event, context);
       this.#log.push({ event: shown, before });
       this.#causality.add({ event: shown, before });
-      this.#checkSentences("events", `event ${event.seq}`, [shown.description], forms, { truth, event, before, message: context.message, applied: applied.get(Number(event.seq)), sameStep });
+      if (event.body.case === "balanceProgress") this.#checkBalance(shown, event.body.value, after);
+      else this.#checkSentences("events", `event ${event.seq}`, [shown.description], forms, { truth, event, before, message: context.message, applied: applied.get(Number(event.seq)), sameStep });
       const confirmation = confirmationOf(before, event);
       if (confirmation) this.#confirmations.push(confirmation);
       if (event.body.case === "operationEnded" && event.body.value.response && context.operation && context.operation.startedMicros >= this.#joinedMicros) {
@@ -188,6 +191,12 @@ export class Checker {
         this.#checkSentences("captions", `event ${seq} in region ${regionId}`, own, captionForms, context);
       }
     }
+  }
+
+  #checkBalance({ seq, description }: HistoryEvent, progress: BalanceProgress, cluster: Cluster): void {
+    // A problem is in the core's own words.
+    const clauses = [...description.split("; "), ...listBalanceDetails(progress)].filter((clause) => !progress.problem.includes(clause));
+    this.#checkSentences("balance", `event ${seq}`, [...new Set(clauses)], balanceForms, { progress, cluster });
   }
 
   #checkQuorums(): void {

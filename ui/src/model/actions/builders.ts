@@ -14,7 +14,7 @@ import {
   type PartitionKind,
   type Workload,
 } from "../../pb/sessionpb/v1/fault_pb";
-import { ActionSchema, type Action, type Config } from "../../pb/sessionpb/v1/run_pb";
+import { ActionSchema, type Action, type BalanceSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
 
 export type { Action };
 
@@ -84,6 +84,11 @@ export function addStore(): Action {
 /** Moves all regions from a store to another one, one after the other; with 0, stops that. */
 export function replaceStore(storeId: number, withStoreId: number): Action {
   return action({ case: "replaceStore", value: { storeId: BigInt(storeId), withStoreId: BigInt(withStoreId) } });
+}
+
+/** Spreads replicas and leaders over the stores. */
+export function balance(how: MessageInitShape<typeof BalanceSchema> = {}): Action {
+  return action({ case: "balance", value: how });
 }
 
 // Messages.

@@ -1,4 +1,5 @@
 /** Completions for a partly typed command line. */
+import { completeBalance } from "./balanceCommand";
 import { completeCondition } from "./conditions";
 import { readFlags } from "./keyCommands";
 import { nextStoreId, type CommandLimits } from "./limits";
@@ -25,6 +26,7 @@ export const commandNames: readonly string[] = [
   "transfer",
   "compact",
   "replace",
+  "balance",
   "status",
   "clients",
   "recover",
@@ -82,6 +84,7 @@ export function completeCommand(line: string, limits: CommandLimits): readonly s
     return fits(completeCondition(words.slice(name === "until" ? 1 : 2), stores));
   }
   if (name === "pause" && before.length === 1) return fits([...stores, "when"]);
+  if (name === "balance") return fits(completeBalance(before, word, stores));
   if (word.startsWith("--")) {
     if (name === "crash") return fits(["--keep"]);
     if (name === "restart") return fits(["--wiped"]);

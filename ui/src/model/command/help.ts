@@ -88,6 +88,10 @@ const helpSections = (): readonly HelpSection[] => [
     commands: [
       ["add store", t("adds an empty store"), Capability.ADD_STORES],
       ["replace S3 --with S6", t("moves all regions from S3, which may be down, to S6, one after the other; replace S3 off stops that"), Capability.REPLACE_STORES],
+      ["balance", t("spreads replicas and leaders evenly over the stores that are up"), Capability.BALANCE],
+      ["balance dry run", t("only shows which moves that would take"), Capability.BALANCE],
+      ["balance without S3", t("also empties S3, which then stays empty until you type balance with S3"), Capability.BALANCE],
+      ["balance keep", t("goes on after splits and new stores; balance off stops any balance"), Capability.BALANCE],
       ["status S2", t("shows what S2 itself knows about the region"), Capability.READ],
       ["timeout S3", t("makes the election timer of S3 fire now"), Capability.TIME_OUT_STORES],
       ["crash S2", t("crashes S2, which loses all unsynced writes")],

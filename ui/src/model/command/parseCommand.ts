@@ -9,6 +9,7 @@
  *   change add S6 remove S2 [--explicit] [--force]                     several at once
  *   @S2 … · #2 … · region 2 …                                          to that store, for that region
  *   add store · replace S3 --with S6 · replace S3 off · timeout S3 · status [S2] · help
+ *   balance [with S4] [without S3] [dry run] [keep] · balance off       spreads replicas and leaders
  *   clients registers 4 · clients off · recover                        workload clients, recovery check
  *   cut S1 S2 · cut S1 > S2 · clog · repair · loss 20% S1 > S2 · latency 50ms …     links, both ways or one
  *   partition S1 S2 | S3 S4 S5 · partition S1 > others · ring · bridge S3 · heal [S1 …]
@@ -22,6 +23,7 @@ import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { addStore, timeOutStore } from "../actions/builders";
+import { parseBalance } from "./balanceCommand";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseKeyCommand } from "./keyCommands";
 import { nextStoreId, parseRegionId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
@@ -91,6 +93,9 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
       return { kind: "help" };
     case "clients":
       return { kind: "clients", ...parseWorkloadCommand(words.slice(1), limits.clientsMax) };
+    case "balance":
+      if (storeId || regionId) throw new CommandSyntaxError(t("balance is for the whole cluster, so it takes no @store or #region"));
+      return parseBalance(words.slice(1), limits);
     case "recover":
       if (words.length > 1) throw new CommandSyntaxError(t("recover takes no arguments"));
       return { kind: "recover" };

@@ -9,6 +9,7 @@ import { formatBytes, formatDuration, formatList, formatSize, joinClauses, withD
 import { isJoint, memberOn } from "../members";
 import { describeKeyRange, findPeer, regionFromProto } from "../regions";
 import type { Entry, Message, Operation, Peer, Region, Store } from "../state";
+import { summarizeBalance } from "./balance";
 import { describeScheduledFault, describeClockChange, describeCorruption, describeCrash, describeHold, describeReschedule, linkLabel } from "./faults";
 import { messageDetail, messageSubject, messageTitle, messageTypeLabel, oneMessageLabel } from "./messages";
 import { clientName, describeMembers, listMembers, progressStateLabel, roleLabel, storeName, storeNames } from "./names";
@@ -132,6 +133,8 @@ export function describeEvent(event: Event, context: EventContext): string {
       return t("{store} logs: {line}", { store: who, line: body.value.text });
     case "storeStateReported":
       return describeStoreReport(who, body.value);
+    case "balanceProgress":
+      return summarizeBalance(body.value);
     case "storeAdded":
       return body.value.store?.peers.length ? t("{store} joins the cluster", { store: who }) : t("{store} joins the cluster without any peers", { store: who });
     case "peerCreated": {

@@ -4,7 +4,19 @@ import type { HistoryEvent } from "../history/history";
 import type { Cluster, Entry } from "../state";
 
 export type Phase =
-  "fault" | "pre-vote" | "campaign" | "vote" | "step down" | "outcome" | "request" | "copy" | "commit" | "learn" | "snapshot" | "loop";
+  | "fault"
+  | "pre-vote"
+  | "campaign"
+  | "vote"
+  | "step down"
+  | "outcome"
+  | "request"
+  | "copy"
+  | "commit"
+  | "learn"
+  | "snapshot"
+  | "balance"
+  | "loop";
 
 export interface Fact {
   readonly phase: Phase;

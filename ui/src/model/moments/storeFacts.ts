@@ -40,6 +40,8 @@ export function faultFact(change: Change): Fact | undefined {
       };
     case "regionChanged":
       return findPeerOn(before, event.storeId, regionId)?.role === Role.LEADER ? described("commit", change) : undefined;
+    case "balanceProgress":
+      return { ...described("balance", change), topic: "balance" };
     case "transferStarted":
       return described("request", change);
     case "timedOut":

@@ -29,6 +29,7 @@ export function clusterFromKeyframe(keyframe: Keyframe): Cluster {
       operations: keyframe.operations.map(operationFromProto),
       violations: [],
       peerStores: new Map(),
+      balance: keyframe.balance,
     },
     keyframe.stores,
   );
@@ -166,6 +167,8 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       };
       return { ...cluster, config };
     }
+    case "balanceProgress":
+      return { ...cluster, balance: body.value };
     case "storeAdded":
       return body.value.store ? withAddedStore(cluster, body.value.store, timeMicros) : cluster;
     case "peerCreated":

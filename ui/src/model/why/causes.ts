@@ -14,7 +14,7 @@ interface Subject {
 }
 
 /** Events that nothing before them has caused: they come from clocks, clients and users. */
-const firstCauses: ReadonlySet<EventKind> = new Set<EventKind>(["runStarted", "ticked", "timedOut", "operationStarted", "storeStarted", "storePaused", "storeResumed", "storeAdded", "settingsChanged", "messageRescheduled", "faultScheduled", "clockSet", "diskCorrupted", "electionTimeoutSet", "storeStateReported"]);
+const firstCauses: ReadonlySet<EventKind> = new Set<EventKind>(["runStarted", "ticked", "timedOut", "operationStarted", "storeStarted", "storePaused", "storeResumed", "storeAdded", "balanceProgress", "settingsChanged", "messageRescheduled", "faultScheduled", "clockSet", "diskCorrupted", "electionTimeoutSet", "storeStateReported"]);
 
 /**
  * Returns null for a first cause, and undefined if the cause is not known. Steps that say nothing new are left out. A write may be

@@ -204,7 +204,7 @@
           }
           if (!(await showOutcome(commands.act(action)))) return;
         }
-        confirmation = toSentence(parsed.description);
+        confirmation = parsed.description && toSentence(parsed.description);
         break;
       case "propose":
         await sendProposal(parsed);

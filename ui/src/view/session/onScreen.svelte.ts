@@ -42,6 +42,9 @@ class OnScreen {
   region = $derived<RegionView | undefined>(this.regions.find((r) => r.id === current.regionChosen) ?? this.regions[0]);
   regionId = $derived(this.region?.id ?? 1);
 
+  /** The balance in progress, or its result until that is dismissed. */
+  balance = $derived([this.status?.live?.balance, this.cluster.balance].find((progress) => progress?.stage));
+
   /** How many runs the source has begun. */
   runsBegun = $state(0);
   /** Increases with each run that begins. A run that is replayed after a failure is still the same. */

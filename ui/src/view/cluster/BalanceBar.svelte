@@ -1,0 +1,96 @@
+<!-- Starts and stops a balance, and says how far it is. -->
+<script lang="ts">
+  import { t } from "../../i18n";
+  import { balance } from "../../model/actions/builders";
+  import { isBalancing, listBalanceDetails, summarizeBalance } from "../../model/describe/balance";
+  import { toSentence } from "../../model/format";
+  import { BalanceStage } from "../../pb/sessionpb/v1/event_pb";
+  import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+
+  const progress = $derived(onScreen.balance);
+  const running = $derived(progress !== undefined && isBalancing(progress));
+  const keeps = $derived(running && progress?.request?.keep === true);
+  const isPlan = $derived(progress?.stage === BalanceStage.PLANNED);
+  const details = $derived(progress ? listBalanceDetails(progress) : []);
+  const hasControls = $derived(onScreen.can(Capability.BALANCE) && !contributions.activity.guided);
+
+  const stop = () => void commands.act(balance({ stop: true }));
+
+  /** A balance that is running, or a plan that is shown, keeps the stores that it names. */
+  function start(keep: boolean): void {
+    const named = running || isPlan ? progress?.request : undefined;
+    void commands.act(balance({ withStoreIds: named?.withStoreIds, withoutStoreIds: named?.withoutStoreIds, keep }));
+  }
+
+  /** The switch shows the cluster's state, so it does not move if the action is refused. */
+  function onchange({ currentTarget }: { currentTarget: HTMLInputElement }): void {
+    currentTarget.checked = keeps;
+    if (keeps) stop();
+    else start(true);
+  }
+</script>
+
+{#if hasControls || progress}
+  <div class="balance" role="group" aria-label={t("Balancing")}>
+    {#if hasControls}
+      <button class="btn" type="button" onclick={() => (running ? stop() : start(false))}>
+        {running ? t("Stop balancing") : t("Balance")}
+      </button>
+      <label><input type="checkbox" role="switch" checked={keeps} {onchange} /> {t("Keep balanced")}</label>
+    {/if}
+    <div class="text" class:bad={progress?.stage === BalanceStage.FAILED}>
+      {#if !progress}
+        <span class="muted">
+          {onScreen.can(Capability.ADD_STORES)
+            ? t("Spreads replicas and leaders, also to stores that you add.")
+            : t("Spreads replicas and leaders, also to stores that you start with {command}.", { command: "raftplay store --join" })}
+        </span>
+      {:else if details.length > (isPlan ? 0 : 1)}
+        <details open={isPlan}>
+          <summary>{toSentence(summarizeBalance(progress))}</summary>
+          <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+          <ul tabindex="0" aria-label={t("Details of balancing")}>
+            {#each details as detail, at (at)}<li>{toSentence(detail)}</li>{/each}
+          </ul>
+        </details>
+      {:else}
+        {toSentence(summarizeBalance(progress))}
+      {/if}
+    </div>
+    {#if hasControls && progress && !running}<button class="as-link" type="button" onclick={stop}>{t("Dismiss")}</button>{/if}
+  </div>
+{/if}
+
+<style>
+  .balance {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    gap: 2px 12px;
+    padding: 4px 12px;
+  }
+  label {
+    white-space: nowrap;
+  }
+  input {
+    vertical-align: middle;
+  }
+  .text {
+    flex: 1 1 16em;
+    min-width: 0;
+    overflow-wrap: anywhere;
+  }
+  summary {
+    cursor: pointer;
+  }
+  ul {
+    max-height: 5em;
+    margin: 0;
+    padding-left: 1em;
+    overflow-y: auto;
+    list-style: none;
+  }
+</style>
