@@ -158,7 +158,7 @@ describe("completeCommand offers", () => {
     ["pause ", ["S1", "S2", "S3", "when"]],
     ["until two st", ["stores"]],
     ["until all stores f", ["follow"]],
-    ["pause when S2 leads ", ["then", "and", "for"]],
+    ["pause when S2 leads ", ["two", "then", "and", "for"]],
     ["until S2 leads then a leader ", ["has"]],
     ["until entry 12 is on S2's d", ["disk"]],
   ])("%s", (line, words) => expect(completeCommand(line, limits)).toEqual(words));
