@@ -28,6 +28,7 @@ var uiMayImport = map[string][]string{
 	// These get what they show as props; see TestPicturesCannotReachTheSession.
 	"view/inside":          {"i18n", "lesson", "model", "view/stage/layout", "view/stage/messages", "view/widgets"},
 	"view/logTable":        {"i18n", "lesson", "model", "pb", "view/widgets"},
+	"view/regionMap":       {"i18n", "lesson", "model", "view/widgets"},
 	"view/stage":           {"i18n", "lesson", "model", "pb", "view/widgets"},
 	"view/stage/client":    {"i18n", "model", "view/stage/layout", "view/stage/links", "view/widgets"},
 	"view/stage/layout":    {"lesson", "model"},
@@ -52,7 +53,7 @@ var uiMayImport = map[string][]string{
 		"view/shell", "view/stage", "view/widgets"},
 	"view/compare": {"i18n", "model", "pb", "source", "view/session", "view/session/extensions", "view/session/playback",
 		"view/session/runs", "view/stage", "view/widgets"},
-	"view/export": {"i18n", "model", "pb", "source", "view/inside", "view/logTable", "view/navigation", "view/session",
+	"view/export": {"i18n", "model", "pb", "source", "view/inside", "view/logTable", "view/navigation", "view/regionMap", "view/session",
 		"view/session/playback", "view/session/runs", "view/stage", "view/stageArea", "view/timeline", "view/widgets"},
 	"view/findings": {"i18n", "model", "pb", "source", "view/navigation", "view/recording", "view/session",
 		"view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
@@ -72,7 +73,7 @@ var uiMayImport = map[string][]string{
 	"view/session":   {"i18n", "lesson", "model", "pb", "source"},
 	"view/shell": {"i18n", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
 		"view/session/extensions", "view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
-	"view/stageArea": {"i18n", "model", "pb", "source", "view/inside", "view/session", "view/widgets"},
+	"view/stageArea": {"i18n", "model", "pb", "source", "view/inside", "view/regionMap", "view/session", "view/widgets"},
 	"view/timeline": {"i18n", "model", "pb", "source", "view/checks", "view/compare", "view/session", "view/session/playback",
 		"view/session/runs", "view/stage/messages", "view/widgets"},
 	"view/topBar": {"i18n", "model", "pb", "source", "view/checks", "view/navigation", "view/session",
@@ -107,7 +108,7 @@ func uiRow(name string) string {
 
 // Another layout can place these, because nothing that they may import, directly or through others, is the page's state.
 func TestPicturesCannotReachTheSession(t *testing.T) {
-	reached := []string{"view/stage", "view/logTable", "view/inside", "view/widgets"}
+	reached := []string{"view/stage", "view/logTable", "view/regionMap", "view/inside", "view/widgets"}
 	for i := 0; i < len(reached); i++ {
 		for row, may := range uiMayImport {
 			if !within(row, reached[i]) {

@@ -29,6 +29,7 @@
   import RegionBar from "./view/stageArea/RegionBar.svelte";
   import Stage from "./view/stage/Stage.svelte";
   import { besideStage } from "./view/timeline/activeTab.svelte";
+  import { isMapBeside } from "./view/timeline/chart/isChartOpen";
   import PlaybackControls from "./view/timeline/PlaybackControls.svelte";
   import TimelinePanel from "./view/timeline/TimelinePanel.svelte";
   import LazyComponent, { loadingKey, type Loading } from "./view/widgets/LazyComponent.svelte";
@@ -49,6 +50,7 @@
   const detailsOpen = $derived(reference.shown !== "none" || sharedSelection.selected.kind !== "none");
   const showsInspector = $derived(contributions.shows("details") || contributions.shows("events") || (activity.guided && reference.shown !== "none"));
   const atSide = $derived(contributions.shows("timeline") && !presenting.isOn ? besideStage() : "nothing");
+  const mapBeside = $derived(showsInspector && isMapBeside());
   /** What cannot be seen of another program's cluster, which takes no commands. */
   const hidden = $derived(onScreen.hello?.live?.hidden);
 
@@ -70,7 +72,7 @@
 <svelte:head><title>{activity.title && `${activity.title} – `}{pageTitle}</title></svelte:head>
 <svelte:window {onkeydown} onclickcapture={(event) => (tapped = event.target)} ondragover={(e) => e.dataTransfer?.types.includes("Files") && e.preventDefault()} {ondrop} {onpaste} />
 
-<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:low={atSide !== "nothing"} class:timeline-at-side={atSide === "timeline"} class:opening class:wide={showsInspector && !listing} style:--playback-height="{playbackHeight}px">
+<div class="app" class:comparing={Beside} class:embedded={address.embedded} class:lesson={card} class:listing class:map-beside={mapBeside} class:low={atSide !== "nothing"} class:timeline-at-side={atSide === "timeline"} class:opening class:wide={showsInspector && !listing} style:--playback-height="{playbackHeight}px">
   <div class="bar">
     <TopBar>
       <LazyComponent wanted load={() => import("./view/classroom/ClassroomButton.svelte")} />
@@ -116,6 +118,10 @@
   </LazyComponent>
 {/snippet}
 
+{#snippet map()}
+  <LazyComponent wanted={onScreen.regions.length > 1} load={() => import("./view/stageArea/MapPanel.svelte")} />
+{/snippet}
+
 {#snippet panels()}
   {#if !card}
     <aside class="cluster" class:explained={Explanation} aria-label={t("Cluster")}>
@@ -126,6 +132,7 @@
   {/if}
   {#if !listing}
     <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
+      {#if !mapBeside && (contributions.shows("map") || contributions.shows("details"))}{@render map()}{/if}
       {#if contributions.shows("details")}<RegionBar onchoose={choose} />{/if}
       <div class="stage-area" class:two={Beside} class:many={onScreen.cluster.stores.length > 5} class:most={onScreen.cluster.stores.length > 8}>
         {#if sharedSelection.opened > 0}
@@ -181,6 +188,7 @@
     {/if}
     {#if showsInspector}
       <aside class="inspector" class:folded={!detailsOpen && !card && !preferences.panels.leader} aria-label={t("Inspector and events")}>
+        {#if mapBeside}<div class="map">{@render map()}</div>{/if}
         <div class="details" class:open={detailsOpen}>
           {#if detailsOpen}
             <button class="btn icon close" class:wanted={reference.shown !== "none"} type="button" aria-label={t("Close details")} onclick={closeDetails}><X aria-hidden="true" /></button>
@@ -390,18 +398,28 @@
   .inspector {
     grid-area: inspector;
     display: grid;
-    grid-template-rows: minmax(0, 1.4fr) minmax(0, 1fr);
+    grid-template-rows: var(--map-row,) minmax(0, 1.4fr) minmax(0, 1fr);
     min-width: 0;
     border-left: 1px solid var(--line);
     background: var(--panel);
   }
 
   .inspector.folded {
-    grid-template-rows: auto minmax(0, 1fr);
+    grid-template-rows: var(--map-row,) auto minmax(0, 1fr);
   }
 
   :global([data-text]) .app.low:not(.lesson) {
     grid-template-columns: max(252px, 17.5rem) minmax(0, 1fr) min(35vw, 31rem);
+  }
+
+  .app.map-beside,
+  :global([data-text]) .app.map-beside:not(.lesson) {
+    grid-template-columns: max(252px, 17.5rem) minmax(0, 1fr) min(35vw, 42rem);
+    --map-row: fit-content(75%);
+  }
+
+  .map {
+    overflow: hidden auto;
   }
 
   .timeline-at-side {

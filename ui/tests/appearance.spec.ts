@@ -30,7 +30,7 @@ async function divided(playground: Playground): Promise<void> {
   await playground.until("0.5 s pass");
   await expect(playground.regions.getByRole("button", { name: /^Region 2, .*, leader S/ })).toBeVisible();
   await playground.run("split t", "ok");
-  await expect(playground.regions.getByRole("listitem")).toHaveCount(3);
+  await expect(playground.regions.getByRole("button")).toHaveCount(3);
   await playground.order("add store");
   await expect(playground.stores.getByRole("listitem")).toHaveCount(6);
   for (const line of ["#2 put nut 4", "#2 compact", "#2 add learner S7"]) await playground.run(line, "ok");

@@ -27,7 +27,7 @@ export class Playground {
     this.events = page.getByRole("list", { name: "Events" });
     this.answers = page.getByRole("list", { name: "Responses" });
     this.command = page.getByRole("textbox", { name: "Command" });
-    this.regions = page.getByRole("list", { name: "Regions" });
+    this.regions = page.getByRole("table", { name: "Regions" });
     this.logs = page.getByRole("table", { name: "Logs" });
     this.stage = page.getByRole("main", { name: "Stage" });
   }

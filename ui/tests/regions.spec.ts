@@ -19,7 +19,7 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await expect(playground.command).toHaveValue("");
   await settle();
   await expect(playground.newest()).toContainText("ok: region 1 up to m, region 2 from m on");
-  await expect(playground.regions.getByRole("listitem")).toHaveCount(2);
+  await expect(playground.regions.getByRole("button")).toHaveCount(2);
   await playground.regions.getByRole("button", { name: /^Region 2, from m on/ }).click();
   await expect(playground.leader()).toHaveCount(1);
   await playground.button("Leader").click();

@@ -131,7 +131,7 @@ export type Part =
 /** Something in the picture that a step's text names. */
 export type Named = Extract<Part, { kind: "store" | "entry" }> | { readonly kind: "value"; readonly text: string };
 
-export const panelNames = ["timeline", "events", "checks", "details", "keys", "clients", "logs", "inside", "stage", "progress"] as const;
+export const panelNames = ["timeline", "events", "checks", "details", "keys", "clients", "logs", "inside", "stage", "progress", "map"] as const;
 export type PanelName = (typeof panelNames)[number];
 
 export interface Panel {

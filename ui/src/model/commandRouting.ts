@@ -30,7 +30,7 @@ export function addressed(request: RaftCommandRequest, regionRequested: number, 
 }
 
 /** The key that determines the command's region; null if it names none. */
-function firstKey(request: RaftCommandRequest): Uint8Array | null {
+export function firstKey(request: RaftCommandRequest): Uint8Array | null {
   const first = request.requests[0]?.request;
   if (first?.case) return first.case === "scan" ? first.value.startKey : first.value.key;
   return request.admin?.request.case === "split" ? request.admin.request.value.splitKey : null;

@@ -75,7 +75,7 @@ test("a live cluster", async ({ page, playground, program, server }) => {
     await playground.ask(command, response);
   }
   await playground.order("split m");
-  await expect(playground.regions.getByRole("listitem")).toHaveCount(2);
+  await expect(page.getByRole("button", { name: /^Region \d+, / })).toHaveCount(2);
   await playground.order("cut S1 S2");
   await playground.order("crash S3");
   await expect(playground.store(/^S3, down/)).toBeVisible();

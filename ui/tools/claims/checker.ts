@@ -90,7 +90,7 @@ export class Checker {
     if (frame.events.length > 0) this.#checkCaptions(Number(frame.events[0].seq));
     const replicas = redundancy(this.#cluster, listRegions(this.#cluster));
     if (replicas) this.#checkSentences("regions", "the regions", [replicas.label], redundancyForms, truth);
-    for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view)], regionForms, truth);
+    for (const view of listRegions(this.#cluster)) this.#checkSentences("regions", `region ${view.id}`, [describeRegion(view.region, view.leader?.storeId ?? 0)], regionForms, truth);
   }
 
   /** A viewer begins to watch, and knows nothing but this state. */

@@ -152,7 +152,7 @@ function describeMoment(cluster: Cluster): (string | undefined)[] {
     label,
     detail,
     describeCluster(cluster, 1),
-    ...regions.map(words.describeRegion),
+    ...regions.map(({ region, leader }) => words.describeRegion(region, leader?.storeId ?? 0)),
     ...cluster.messages.flatMap((m) => [words.messageTitle(m), words.messageDetail(m), words.messageStatus(cluster, m, timeMicros)]),
     ...cluster.operations.flatMap((o) => [
       words.describeOperation(o, timeMicros, true),

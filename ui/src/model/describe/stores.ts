@@ -1,8 +1,8 @@
 /** Sentences about a store: what it has of a region, its log, and what it knows about the members. */
 import { fromCore, t, tc, tn } from "../../i18n";
 import { displayRole } from "../members";
-import { findPeer, describeKeyRange, type RegionView } from "../regions";
-import type { Cluster, Peer, Store } from "../state";
+import { findPeer, describeKeyRange } from "../regions";
+import type { Cluster, Peer, Region, Store } from "../state";
 import { describeMembers, displayRoleLabel, storeName } from "./names";
 import { joinFacts, withRemark } from "../format";
 
@@ -70,12 +70,12 @@ export function describeMemberProblem(cluster: Cluster, regionId: number, storeI
   return !peer ? t("has no peer") : peer.uninitialized ? t("waits for a snapshot") : "";
 }
 
-/** "Region 2, m to t, leader S3, voters S1, S2, S3, epoch 5.2". */
-export function describeRegion({ id, region, leader }: RegionView): string {
+/** "Region 2, m to t, leader S3, voters S1, S2, S3, epoch 5.2". leader: its store, or 0. */
+export function describeRegion(region: Region, leader: number): string {
   return joinFacts([
-    t("Region {region}", { region: id }),
+    t("Region {region}", { region: region.id }),
     describeKeyRange(region),
-    leader ? t("leader {store}", { store: storeName(leader.storeId) }) : t("no leader"),
+    leader ? t("leader {store}", { store: storeName(leader) }) : t("no leader"),
     describeMembers(region),
     t("epoch {epoch}", { epoch: `${region.confVer}.${region.version}` }),
   ]);

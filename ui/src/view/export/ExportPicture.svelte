@@ -1,4 +1,4 @@
-<!-- A picture of the stage, the opened store or the timeline at the instant that the page shows. -->
+<!-- A picture of the stage, the opened store, the map or the timeline at the instant that the page shows. -->
 <script lang="ts">
   import { t, tc } from "../../i18n";
   import { describeLeadership } from "../../model/describe/summary";
@@ -11,6 +11,7 @@
   import { download } from "../widgets/download";
   import { prepareInsideFigures } from "./insideFigures";
   import { drawLogs, readTheme, stackFigures } from "./logsFigure";
+  import { drawMap } from "./mapFigure";
   import { drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
   import { StageFigure, type StageComponent } from "./stageFigure.svelte";
   import { drawTimeline } from "./timelineFigure";
@@ -20,9 +21,12 @@
   const when = () => onScreen.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
 
   const { opened } = sharedSelection;
-  let subject = $state<"stage" | "inside" | "timeline">(opened ? "inside" : "stage");
+  let subject = $state<"stage" | "inside" | "map" | "timeline">(opened ? "inside" : "stage");
   let theme = $state<Theme>(preferences.theme);
   let format = $state<"png" | "svg">("png");
+  const hasMap = onScreen.regions.length > 1;
+  const isReported = !onScreen.isSimulated;
+  let withMap = $state(hasMap);
   let withLogs = $state(true);
   let caption = $state(joinFacts([describeLeadership(cluster, regionId), when()]));
   let message = $state("");
@@ -36,7 +40,12 @@
       figure = drawTimeline({ ...shown, summary, history: onScreen.history }, theme);
       return;
     }
+    if (subject === "map") {
+      figure = drawMap(cluster, readTheme(theme), { isReported });
+      return;
+    }
     const chosen = theme;
+    const map = withMap && subject === "stage" && drawMap(cluster, readTheme(theme), { isReported, regionId });
     const logs = withLogs && readLogs(cluster, regionId);
     const isInside = subject === "inside";
     const stopped = new AbortController();
@@ -45,7 +54,7 @@
       const drawInside = isInside && (await prepareInsideFigures([cluster], opened, regionId, chosen));
       if (stopped.signal.aborted) return;
       const stage = drawInside ? null : new StageFigure(Stage, chosen);
-      const upper = drawInside ? drawInside(0) : stage!.draw(shown);
+      const upper = drawInside ? drawInside(0) : map ? stackFigures(map, stage!.draw(shown)) : stage!.draw(shown);
       figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined })) : upper;
       stage?.remove();
     });
@@ -73,11 +82,12 @@
 <div class="preview">{#if picture}<img src={pictureUrl(picture)} width={picture.width} height={picture.height} alt={figure?.description} />{/if}</div>
 <div class="fields">
   <label class="wide">{t("Caption")} <input class="field" bind:value={caption} /></label>
-  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}<option value="timeline">{t("Timeline")}</option></select></label>
+  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}{#if hasMap}<option value="map">{t("Regions")}</option>{/if}<option value="timeline">{t("Timeline")}</option></select></label>
   <label>{t("Colours")} <select class="field" bind:value={theme}><option value="light">{t("Light")}</option><option value="dark">{t("Dark")}</option></select></label>
   <label>{t("Format")} <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>
-{#if subject !== "timeline"}<label><input type="checkbox" bind:checked={withLogs} /> {subject === "stage" ? t("Logs below the stage") : t("Logs below the store")}</label>{/if}
+{#if hasMap && subject === "stage"}<label><input type="checkbox" bind:checked={withMap} /> {t("Regions above the stage")}</label>{/if}
+{#if subject === "stage" || subject === "inside"}<label><input type="checkbox" bind:checked={withLogs} /> {subject === "stage" ? t("Logs below the stage") : t("Logs below the store")}</label>{/if}
 {#if message}<p role="status">{message}</p>{/if}
 <div class="button-row end">
   <button class="btn" type="button" title={t("A text for people who cannot see the picture")} onclick={() => void copyDescription()}>{t("Copy description")}</button>

@@ -1,9 +1,11 @@
 /** An animation of the stage, drawn frame by frame next to the one on the page. */
 import { formatSeconds } from "../../model/format";
 import { readLogs } from "../../model/logTable/storeLogs";
+import { listRegions } from "../../model/regions";
 import type { Theme } from "../session/preferences.svelte";
 import { prepareInsideFigures } from "./insideFigures";
 import { drawLogs, readTheme, stackFigures } from "./logsFigure";
+import { drawMap } from "./mapFigure";
 import { drawPicture, paintPicture, type AnimationEncoder, type Picture } from "./picture";
 import { StageFigure, type StageComponent } from "./stageFigure.svelte";
 import type { Instant } from "./stretch";
@@ -42,8 +44,10 @@ export async function drawAnimation(
   const canvas = document.createElement("canvas");
   const themeValues = readTheme(theme);
   const rowsReserved = Math.max(...instants.map((instant) => instant.cluster.stores.length));
+  const hasMap = !drawInside && instants.some(({ cluster }) => listRegions(cluster).length > 1);
   const draw = (instant: Instant, millis: number): Picture => {
-    const figure = drawInside ? drawInside(instants.indexOf(instant)) : (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
+    const main = drawInside ? drawInside(instants.indexOf(instant)) : (instant === instants.at(-1) ? still : stage).draw({ ...instant, regionId }, millis);
+    const figure = hasMap ? stackFigures(drawMap(instant.cluster, themeValues, { isReported, regionId, rowsReserved }), main) : main;
     const logs = withLogs && drawLogs(readLogs(instant.cluster, regionId), figure.width, themeValues, { rowsReserved, isReported });
     return drawPicture(logs ? stackFigures(figure, logs) : figure, caption, formatSeconds(instant.nowMicros));
   };

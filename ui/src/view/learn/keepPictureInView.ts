@@ -22,7 +22,7 @@ function scrollToPicture({ pointsAt, shows, task, typed }: Step, card: HTMLEleme
   const banner = [...panels, ...shows.map(({ name }) => name)].includes("checks") ? box(".banner") : undefined;
   const bottom = Math.max(picture!.bottom, ...pointed);
   const hidden = bottom - (isCardBelow ? cardTop : innerHeight);
-  const room = (banner ?? stage).top;
+  const room = (banner ?? box("main .map-panel") ?? stage).top;
   const distance = Math.max(-scrollY, Math.min(room, hidden));
   // The card covers the command line completely, or not at all.
   const line = isCardBelow ? box(".guided form") : undefined;

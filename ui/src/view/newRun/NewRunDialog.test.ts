@@ -51,7 +51,7 @@ test("a new run takes its members, its split size and its compaction", async () 
   await send("clients registers 0");
   for (const key of ["a", "b", "c"]) expect(await ask(`put ${key} ${"x".repeat(120)}`)).toContain("ok");
   await until("2 s pass");
-  expect(items("Regions").length).toBeGreaterThan(1);
+  expect(findAll("button", /^Region/, find("table", "Regions")).length).toBeGreaterThan(1);
 });
 
 test("a new run starts without the faults and the selection of the previous one", async () => {

@@ -25,6 +25,7 @@
   import { keyAction } from "../shell/keyboardShortcuts";
   import CoreProgress from "../stageArea/CoreProgress.svelte";
   import OpenedStore from "../stageArea/OpenedStore.svelte";
+  import ShownMap from "../stageArea/ShownMap.svelte";
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import { fitFont } from "./fitFont";
   import { lessonDeck } from "./lessonDeck.svelte";
@@ -85,6 +86,9 @@
   const hasLogs = $derived(onScreen.isSimulated || listPeers(onScreen.cluster, onScreen.regionId).some(({ firstIndex }) => firstIndex > 0));
   const showsProgress = $derived(focus.panels?.has("progress") ?? false);
   const aside = $derived(OwnQuestion || step?.question ? "question" : step?.task || step?.notes.length ? "note" : null);
+  const hasMap = $derived(onScreen.regions.length > 1 && contributions.shows("map"));
+  /** Otherwise the map takes the place of the logs. */
+  const hasRoomForBoth = $derived(!aside && onScreen.cluster.stores.length <= 6 && contributions.shows("logs"));
 
   // A run waits for Forward. Only a live cluster goes on.
   const hasBegun = $derived(onScreen.seq > 0);
@@ -187,7 +191,7 @@
       {#if problem}{problem}{:else if lessonText !== null}<LessonText text={lessonText} linked onButton />{:else}{caption}{/if}
     </h1>
   </div>
-  <div class="picture" class:wide={!hasLogs || compared || sharedSelection.opened > 0} data-aside={aside}>
+  <div class="picture" class:wide={!(hasLogs || hasMap) || compared || sharedSelection.opened > 0} data-aside={aside}>
     {#key activity}
       {#if sharedSelection.opened > 0}
         <div class="figure"><OpenedStore presenting /></div>
@@ -195,7 +199,8 @@
         <div class="figure two">{@render run(compared.ownTitle)}{@render run(compared.title, compared.cluster)}</div>
       {:else}
         <div class="figure"><SlideStage onaction={act} /><CoreProgress /></div>
-        {#if hasLogs}{@render logs(onScreen.cluster)}{/if}
+        {#if hasMap}<ShownMap isOnSlide />{/if}
+        {#if hasLogs && (!hasMap || hasRoomForBoth)}{@render logs(onScreen.cluster)}{/if}
       {/if}
     {/key}
     {#if aside}

@@ -1,18 +1,14 @@
-<!--
-  The key space divided into regions, with each region's keys, leader and members. It also selects the region that the
-  page shows.
--->
+<!-- The keys, leader and members of the region on the stage. -->
 <script lang="ts">
   import { msg, t, tc } from "../../i18n";
   import { regionActions, type MenuAction } from "../../model/actions/membershipActions";
-  import { describeRegion, storeName, storeNames } from "../../model/describe";
-  import { formatBytes, formatSize } from "../../model/format";
+  import { storeName, storeNames } from "../../model/describe";
+  import { formatSize } from "../../model/format";
   import { isJoint, learners, voters } from "../../model/members";
   import { describeKeyRange, peerSizeBytes } from "../../model/regions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { onScreen } from "../session/onScreen.svelte";
-  import { showRegion } from "../session/showRegion";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
   import Rich from "../widgets/Rich.svelte";
@@ -24,10 +20,9 @@
 
   const { onchoose }: Props = $props();
 
-  const all = $derived(onScreen.regions);
-  const severalRegions = $derived(all.length > 1);
+  const severalRegions = $derived(onScreen.regions.length > 1);
   const shown = $derived(onScreen.region);
-  const size = $derived(shown?.leader ? peerSizeBytes(shown.leader) : null);
+  const size = $derived(shown?.leader && onScreen.isSimulated ? peerSizeBytes(shown.leader) : null);
   const joint = $derived(shown !== undefined && isJoint(shown.region));
 
   const actions = $derived(onScreen.can(Capability.CHANGE_REGIONS) ? regionActions(onScreen.cluster, onScreen.regionId) : []);
@@ -36,26 +31,6 @@
 
 <section class="regions" aria-label={t("Regions")}>
   {#if shown}
-    {#if severalRegions}
-      <!-- svelte-ignore a11y_no_redundant_roles -->
-      <ol role="list" aria-label={t("Regions")}>
-        {#each all as view (view.id)}
-          <li>
-            <button
-              type="button"
-              aria-pressed={view.id === onScreen.regionId}
-              aria-label={describeRegion(view)}
-              title={describeRegion(view)}
-              onclick={() => showRegion(view.id)}
-            >
-              <span class="band" class:leaderless={!view.leader} style:background-color={view.leader ? `var(--store-${((view.leader.storeId - 1) % 9) + 1})` : null}></span>
-              <span class="mono muted ellipsis">{view.region.start.length > 0 ? formatBytes(view.region.start, 12) : t("first key")}</span>
-              <span class="name ellipsis"><b>{t("region {region}", { region: view.id })}</b> · {view.leader ? storeName(view.leader.storeId) : t("no leader")}</span>
-            </button>
-          </li>
-        {/each}
-      </ol>
-    {/if}
     <div class="property-list">
       <p>
         {#if severalRegions || !onScreen.cluster.stores[0]?.name}
@@ -97,59 +72,6 @@
     container: regions / inline-size;
     border-bottom: 1px solid var(--line);
     background: var(--panel);
-  }
-
-  ol {
-    display: flex;
-    gap: 3px;
-    padding: 0.45rem 0.8rem 0.1rem;
-    overflow-x: auto;
-    scrollbar-width: thin;
-  }
-
-  li {
-    flex: 1 1 0;
-    min-width: 6.6rem;
-  }
-
-  ol button {
-    position: relative;
-    display: flex;
-    flex-direction: column;
-    width: 100%;
-    padding: 0.45rem 0.5rem 0.25rem;
-    border-radius: 0.3rem;
-    background: var(--raised);
-    text-align: left;
-    line-height: 1.3;
-    white-space: nowrap;
-  }
-
-  ol button:hover {
-    background: var(--hover);
-  }
-
-  ol button[aria-pressed="true"] {
-    box-shadow: inset 0 0 0 1.5px var(--focus);
-  }
-
-  ol button:focus-visible {
-    outline-offset: -2px;
-  }
-
-  .band {
-    position: absolute;
-    inset: 0 0 auto;
-    height: 4px;
-    border-radius: 0.3rem 0.3rem 0 0;
-  }
-
-  .band.leaderless {
-    background: repeating-linear-gradient(90deg, var(--down) 0 5px, transparent 5px 9px);
-  }
-
-  .name b {
-    font-weight: 600;
   }
 
   .property-list {
