@@ -149,6 +149,9 @@
   th,
   td {
     padding: var(--px);
+    border: 0;
+    color: inherit;
+    font: inherit;
     text-align: left;
   }
 
@@ -161,8 +164,8 @@
     color: var(--muted);
   }
 
-  thead th {
-    font-weight: 400;
+  tbody th {
+    font-weight: 600;
   }
 
   tbody {

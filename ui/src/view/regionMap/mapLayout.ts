@@ -45,9 +45,9 @@ export const healthLooks: Readonly<Record<Health, Look>> = {
 export const isStopped = ({ health }: MapColumn): boolean => health === "noLeader" || health === "noQuorum";
 
 /** Of leaders, replicas and size. */
-export const totalWidths = [40, 52, 64];
+export const totalWidths = [38, 55, 66];
 const columnWidthMin = 9;
-const columnWidthMax = 72;
+const columnWidthMax = 96;
 /** More cells take too long to lay out and paint within a frame. */
 const cellsMax = 900;
 const letter = 12 * letterWidth;
