@@ -54,6 +54,7 @@ var importRules = []importRule{
 	{folder: "core/pb", others: []string{protobuf}},
 	{folder: "core/engine", own: []string{"core/pb"}, others: []string{btree}},
 	{folder: "core/region", own: []string{"core/pb"}},
+	{folder: "core/balance", own: []string{"core/pb", "core/region"}},
 	{folder: "core/store", own: []string{"core/pb", "core/engine", "core/region"}, others: []string{raft, protobuf, btree}},
 	// The store's messages and roles are raft's own types.
 	{folder: "core/event/record", own: []string{"core/store", "core/pb"}, others: []string{raft, protobuf}},
@@ -62,7 +63,7 @@ var importRules = []importRule{
 	// The simulator and its generated runs draw from the same kind of streams.
 	{folder: "core/random"},
 	{folder: "core/sim/generate", own: []string{"core/sim", "core/random", "core/pb"}, others: []string{protobuf}},
-	{folder: "core/sim", own: []string{"core/random", "core/event/record", "core/store", "core/engine", "core/region", "core/pb"}, others: []string{raft, protobuf}},
+	{folder: "core/sim", own: []string{"core/balance", "core/random", "core/event/record", "core/store", "core/engine", "core/region", "core/pb"}, others: []string{raft, protobuf}},
 	{folder: "core/check/history", own: []string{"core/pb"}, others: []string{protobuf, "github.com/anishathalye/porcupine"}},
 	{folder: "core/check", own: []string{"core/pb"}, others: []string{protobuf}},
 	{folder: "core/export/tla", own: []string{"core/pb"}, others: []string{raft}},
@@ -159,7 +160,7 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{"core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region", words}},
 	// The file that `raftplay ctl export` writes.

@@ -28,7 +28,7 @@ const (
 
 // foldersWithTexts make sentences that the page shows.
 var foldersWithTexts = strings.Fields(`
-	core/check core/check/history core/condition core/etcdlog core/event core/event/record core/export core/pb/sessionpb/v1 core/region core/session
+	core/balance core/check core/check/history core/condition core/etcdlog core/event core/event/record core/export core/pb/sessionpb/v1 core/region core/session
 	core/sim core/store wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
 	server/client server/cluster server/disk server/etcd server/gateway server/health server/node

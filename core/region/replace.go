@@ -30,8 +30,8 @@ type ImpossibleReplacement struct{ reason string }
 
 func (e *ImpossibleReplacement) Error() string { return e.reason }
 
-// unreachableMicrosMax is how long a leader may lose contact with the new store before the replacement waits for it.
-const unreachableMicrosMax = 5_000_000
+// UnreachableMicrosMax is how long a leader may lose contact with the new store before the replacement waits for it.
+const UnreachableMicrosMax = 5_000_000
 
 // Next decides how a region continues from its leader's status. before is the previous status, or nil. number is the region's
 // position in the order of the work: it spreads the leaders over the stores.
@@ -42,8 +42,7 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 	isVoter := func(p *metapb.Peer) bool { return p != nil && p.GetRole() != metapb.PeerRole_PEER_ROLE_LEARNER }
 	voters := len(Voters(current)[0])
 	change := func(message string, changes ...*raftcmdpb.PeerChange) (ReplaceStep, error) {
-		return ReplaceStep{Message: message, Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{
-			ChangePeers: &raftcmdpb.ChangePeersRequest{Changes: changes}}}}, nil
+		return changeStep(message, changes...), nil
 	}
 	switch {
 	case from == nil && to != nil && !isVoter(to) && isVoter(PeerOn(before.GetRegion(), r.From)):
@@ -55,6 +54,8 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 		// Raft leaves most joint configurations by itself, and then refuses this command.
 		return ReplaceStep{Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{
 			ChangePeers: &raftcmdpb.ChangePeersRequest{LeaveJoint: true}}}}, nil
+	case !isVoter(from) && from.GetMovesFromStore() != 0:
+		return RemovalStep(from), nil // an unfinished move of a balance needs no successor
 	case isVoter(from) && isVoter(to) && voters%2 == 1:
 		// With an odd number of voters, the region would survive one failure less without this one.
 		return ReplaceStep{}, &ImpossibleReplacement{
@@ -62,10 +63,7 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 	}
 	leads := isVoter(from) && status.GetLeader().GetStoreId() == r.From
 	if able := possibleLeaders(detail, r.From); leads && len(able) > 0 {
-		successor := able[number%len(able)]
-		return ReplaceStep{Message: fmt.Sprintf("transferring the leadership from S%d to S%d", r.From, successor.GetStoreId()),
-			Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_TransferLeader{
-				TransferLeader: &raftcmdpb.TransferLeaderRequest{Peer: successor}}}}, nil
+		return TransferStep(from, able[number%len(able)]), nil
 	}
 	if to == nil {
 		return change(fmt.Sprintf("copying the data to S%d", r.To),
@@ -89,7 +87,24 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 	case isVoter(from) && !isVoter(to):
 		return change(caughtUp, promote, remove)
 	}
-	return change(fmt.Sprintf("removing the replica on S%d", r.From), remove)
+	return RemovalStep(from), nil
+}
+
+// RemovalStep removes a member.
+func RemovalStep(member *metapb.Peer) ReplaceStep {
+	return changeStep(fmt.Sprintf("removing the replica on S%d", member.GetStoreId()), peerChange(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, member))
+}
+
+// TransferStep asks a leader to hand over to another voter.
+func TransferStep(leader, successor *metapb.Peer) ReplaceStep {
+	return ReplaceStep{Message: fmt.Sprintf("transferring the leadership from S%d to S%d", leader.GetStoreId(), successor.GetStoreId()),
+		Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_TransferLeader{
+			TransferLeader: &raftcmdpb.TransferLeaderRequest{Peer: successor}}}}
+}
+
+func changeStep(message string, changes ...*raftcmdpb.PeerChange) ReplaceStep {
+	return ReplaceStep{Message: message, Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_ChangePeers{
+		ChangePeers: &raftcmdpb.ChangePeersRequest{Changes: changes}}}}
 }
 
 func peerChange(kind raftcmdpb.PeerChangeType, peer *metapb.Peer) *raftcmdpb.PeerChange {
@@ -103,7 +118,7 @@ func hasCaughtUp(detail *raftcmdpb.RegionDetail, learner *metapb.Peer, committed
 		if down.GetPeer().GetId() != learner.GetId() {
 			continue
 		}
-		if down.GetDownMicros() > unreachableMicrosMax {
+		if down.GetDownMicros() > UnreachableMicrosMax {
 			return false, fmt.Sprintf("waiting for S%d, which the region's leader cannot reach", learner.GetStoreId())
 		}
 		return false, ""

@@ -71,6 +71,7 @@ func (s *Session) hello() *sessionpb.Hello {
 			sessionpb.Capability_CAPABILITY_ADD_STORES,
 			sessionpb.Capability_CAPABILITY_CHANGE_REGIONS,
 			sessionpb.Capability_CAPABILITY_REPLACE_STORES,
+			sessionpb.Capability_CAPABILITY_BALANCE,
 			sessionpb.Capability_CAPABILITY_CHECK_RECOVERY,
 			sessionpb.Capability_CAPABILITY_CHANGE_LINKS,
 			sessionpb.Capability_CAPABILITY_FAIL_DISKS,

@@ -54,6 +54,8 @@ func ValidateAction(a *sessionpb.Action) error {
 			return errors.Join(storeID(a.ReplaceStore.GetStoreId()), storeID(with))
 		}
 		return storeID(a.ReplaceStore.GetStoreId())
+	case *sessionpb.Action_Balance:
+		return cmp.Or(validateStores(a.Balance.GetWithStoreIds(), storesMax), validateStores(a.Balance.GetWithoutStoreIds(), storesMax))
 	case *sessionpb.Action_TimeOutStore:
 		return storeID(a.TimeOutStore.GetStoreId())
 	case *sessionpb.Action_SetNetwork:
@@ -121,6 +123,8 @@ func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
 		err = w.addStore()
 	case *sessionpb.Action_ReplaceStore:
 		err = w.replaceStore(a.ReplaceStore.GetStoreId(), a.ReplaceStore.GetWithStoreId())
+	case *sessionpb.Action_Balance:
+		err = w.startBalance(a.Balance)
 	case *sessionpb.Action_SetNetwork:
 		w.configure(func(next *sessionpb.Config) { next.Network = a.SetNetwork.GetNetwork() })
 	case *sessionpb.Action_SetDisk:
@@ -146,6 +150,7 @@ func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
 		w.reportViolatedAssumptions(action)
 	}
 	w.continueReplacement()
+	w.continueBalance()
 	w.sendWaitingCommands()
 	w.publish()
 	return operationID, err

@@ -13,7 +13,7 @@ import (
 func (w *World) Keyframe() *sessionpb.Keyframe {
 	k := &sessionpb.Keyframe{
 		Seq: w.seq, Step: w.steps, TimeMicros: w.now, Config: w.config, Stores: w.storeStates(),
-		ViolatedAssumptions: slices.Clone(w.violatedAssumptions),
+		ViolatedAssumptions: slices.Clone(w.violatedAssumptions), Balance: w.balanceProgress,
 	}
 	for _, f := range w.network.byID() {
 		k.Messages = append(k.Messages, f.messageSent().GetMessageSent().Message)

@@ -24,6 +24,9 @@ type machine struct {
 	starts        uint64
 	// outbox is nil unless the store is up, and works as a live one.
 	outbox *store.Outbox
+	// replaced means that the user has begun to replace the store. Live clusters record that in their regions, but here it would change the
+	// hashes of saved runs.
+	replaced bool
 
 	// write is the batch that the disk works on; there is at most one.
 	write write

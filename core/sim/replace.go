@@ -12,11 +12,45 @@ import (
 // after the other, and each in the steps of region.Replacement. Every change of a region is a command of the user.
 type storeReplacement struct {
 	region.Replacement
-	number   int    // of the current region, from 1
-	regionID uint64 // 0 between two regions
+	regionMove       // its region is 0 between two regions
+	number     int   // of the current region, from 1
+	lookAt     int64 // when to look at the region again
+}
+
+// regionMove carries out the steps of a replacement or a balance in one region.
+type regionMove struct {
+	regionID uint64
 	before   *raftcmdpb.RegionDetail
 	change   *operation // the last one, or nil
-	lookAt   int64      // when to look at the region again
+}
+
+func (m *regionMove) isChanging() bool { return m.change != nil && !m.change.ended }
+
+func (m *regionMove) wasRefused() bool {
+	e := m.change.failure()
+	return e != nil && !isRetryable(e)
+}
+
+// take sends a step's command, if it has one, for the epoch in the status that it follows from.
+func (m *regionMove) take(w *World, status *raftcmdpb.StatusResponse, step region.ReplaceStep) {
+	m.before, m.change = status.GetDetail(), nil
+	if step.Admin == nil {
+		return
+	}
+	id, err := w.startUserCommand(&raftcmdpb.RaftCommandRequest{
+		Header: &raftcmdpb.RequestHeader{RegionId: m.regionID, RegionEpoch: m.before.GetRegion().GetRegionEpoch()}, Admin: step.Admin}, false)
+	if err == nil {
+		m.change = w.clients.find(id)
+	}
+}
+
+// leaderStatus returns a region's status, or nil if it has no leader that would respond.
+func (w *World) leaderStatus(regionID uint64) *raftcmdpb.StatusResponse {
+	leader := w.machine(w.LeaderOf(regionID))
+	if leader == nil || leader.paused {
+		return nil
+	}
+	return leader.store.LeaderStatus(regionID)
 }
 
 // replaceStore starts a replacement, or with store 0 as the new one stops it.
@@ -48,7 +82,8 @@ func (w *World) replaceStore(from, with uint64) error {
 			return fmt.Errorf("region %d: %w; choose a store without a replica of it", r.GetId(), err)
 		}
 	}
-	w.replacement = next
+	w.replacement, w.machine(from).replaced = next, true
+	w.interruptBalance()
 	return nil
 }
 
@@ -66,10 +101,10 @@ func (r *storeReplacement) nextRegion(w *World) *metapb.Region {
 // ends when no region lists the old store any more, or when a change is refused; the user sees the response.
 func (w *World) continueReplacement() {
 	r := w.replacement
-	if r == nil || w.now < r.lookAt || r.change != nil && !r.change.ended {
+	if r == nil || w.now < r.lookAt || r.isChanging() {
 		return
 	}
-	if e := r.change.failure(); e != nil && !isRetryable(e) {
+	if r.wasRefused() {
 		w.replacement = nil
 		return
 	}
@@ -83,24 +118,16 @@ func (w *World) continueReplacement() {
 		r.regionID, r.before = next.GetId(), nil
 		r.number++
 	}
-	leader := w.machine(w.LeaderOf(r.regionID))
-	if leader == nil || leader.paused {
+	status := w.leaderStatus(r.regionID)
+	if status == nil {
 		return
 	}
-	status := leader.store.LeaderStatus(r.regionID)
-	step, err := r.Next(status, r.before, r.number)
-	r.before = status.GetDetail()
-	switch {
+	switch step, err := r.Next(status, r.before, r.number); {
 	case err != nil:
 		w.replacement = nil // somebody has changed the members since the start
 	case step.Done:
 		r.regionID = 0
-	case step.Admin != nil:
-		of := status.GetDetail().GetRegion()
-		id, err := w.startUserCommand(&raftcmdpb.RaftCommandRequest{
-			Header: &raftcmdpb.RequestHeader{RegionId: of.GetId(), RegionEpoch: of.GetRegionEpoch()}, Admin: step.Admin}, false)
-		if err == nil {
-			r.change = w.clients.find(id)
-		}
+	default:
+		r.take(w, status, step)
 	}
 }

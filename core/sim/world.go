@@ -42,6 +42,8 @@ type World struct {
 	// workloadClients are by number - 1. When the workloads change, they continue with the new ones.
 	workloadClients []*workloadClient
 	replacement     *storeReplacement // in progress, or nil
+	balancing       *balancing        // likewise
+	balanceProgress *sessionpb.BalanceProgress
 	lastWriteID     uint64
 	// lastIDs are the largest region and peer ids in use.
 	lastIDs [store.PeerID + 1]uint64
@@ -235,6 +237,7 @@ func (w *World) Step() bool {
 		w.machines[w.last.store].deliverNextCommand()
 	}
 	w.continueReplacement()
+	w.continueBalance()
 	w.sendWaitingCommands()
 	w.publish()
 	return true

@@ -3804,7 +3804,9 @@ type BalanceProgress struct {
 	// After the plan, the stores that take part differ by at most one in replicas and in leaders.
 	Even bool `protobuf:"varint,9,opt,name=even,proto3" json:"even,omitempty"`
 	// FAILED, or WAITING without notes: why, as a clause.
-	Problem       string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
+	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
+	// The move that has just been finished, if that is the news.
+	Moved         *BalanceMove `protobuf:"bytes,11,opt,name=moved,proto3" json:"moved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3893,6 +3895,13 @@ func (x *BalanceProgress) GetProblem() string {
 		return x.Problem
 	}
 	return ""
+}
+
+func (x *BalanceProgress) GetMoved() *BalanceMove {
+	if x != nil {
+		return x.Moved
+	}
+	return nil
 }
 
 type BalanceMove struct {
@@ -4750,7 +4759,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x0fTransferStarted\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12\x17\n" +
-	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\x82\x03\n" +
+	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\xb3\x03\n" +
 	"\x0fBalanceProgress\x12/\n" +
 	"\arequest\x18\x01 \x01(\v2\x15.sessionpb.v1.BalanceR\arequest\x120\n" +
 	"\x05stage\x18\x02 \x01(\x0e2\x1a.sessionpb.v1.BalanceStageR\x05stage\x12\x1d\n" +
@@ -4766,7 +4775,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x05notes\x18\b \x03(\v2\x19.sessionpb.v1.BalanceNoteR\x05notes\x12\x12\n" +
 	"\x04even\x18\t \x01(\bR\x04even\x12\x18\n" +
 	"\aproblem\x18\n" +
-	" \x01(\tR\aproblem\"\xb6\x01\n" +
+	" \x01(\tR\aproblem\x12/\n" +
+	"\x05moved\x18\v \x01(\v2\x19.sessionpb.v1.BalanceMoveR\x05moved\"\xb6\x01\n" +
 	"\vBalanceMove\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.sessionpb.v1.BalanceMoveKindR\x04kind\x12\x1b\n" +
 	"\tregion_id\x18\x02 \x01(\x04R\bregionId\x12\x1d\n" +
@@ -5086,30 +5096,31 @@ var file_sessionpb_v1_event_proto_depIdxs = []int32{
 	7,   // 87: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
 	58,  // 88: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
 	59,  // 89: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
-	8,   // 90: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
-	9,   // 91: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
-	61,  // 92: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
-	22,  // 93: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
-	54,  // 94: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
-	75,  // 95: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
-	76,  // 96: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	68,  // 97: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	78,  // 98: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
-	2,   // 99: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
-	13,  // 100: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
-	65,  // 101: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
-	21,  // 102: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
-	28,  // 103: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
-	63,  // 104: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
-	60,  // 105: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
-	14,  // 106: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
-	30,  // 107: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
-	57,  // 108: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
-	109, // [109:109] is the sub-list for method output_type
-	109, // [109:109] is the sub-list for method input_type
-	109, // [109:109] is the sub-list for extension type_name
-	109, // [109:109] is the sub-list for extension extendee
-	0,   // [0:109] is the sub-list for field type_name
+	58,  // 90: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
+	8,   // 91: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
+	9,   // 92: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
+	61,  // 93: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
+	22,  // 94: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
+	54,  // 95: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
+	75,  // 96: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
+	76,  // 97: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	68,  // 98: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	78,  // 99: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
+	2,   // 100: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
+	13,  // 101: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
+	65,  // 102: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
+	21,  // 103: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
+	28,  // 104: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
+	63,  // 105: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
+	60,  // 106: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
+	14,  // 107: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
+	30,  // 108: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
+	57,  // 109: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
+	110, // [110:110] is the sub-list for method output_type
+	110, // [110:110] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_event_proto_init() }
