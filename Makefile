@@ -130,8 +130,8 @@ hash: $(raftplay) bin/seeds.wasm ## print a busy run's hash, natively and in was
 	@echo "wasm $$(.ci/exec-wasm bin/seeds.wasm $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
 
 .PHONY: swarm
-swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [LIVE=1]
-	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(LIVE),--live)
+swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [LIVE=1] [BALANCE=1]
+	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(LIVE),--live) $(if $(BALANCE),--balance)
 
 .PHONY: claims
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]

@@ -13,6 +13,10 @@ func actionName(a *sessionpb.Action) (name string, fault bool) {
 		return adminName(b.Propose.GetRequest().GetAdmin()), false
 	case *sessionpb.Action_AddStore:
 		return "store added", false
+	case *sessionpb.Action_Balance:
+		if !b.Balance.GetStop() {
+			return balanceName, false
+		}
 	case *sessionpb.Action_CrashStore:
 		return crashNames[b.CrashStore.GetMoment()] + durabilityNames[b.CrashStore.GetDurability()], true
 	case *sessionpb.Action_RestartStore:

@@ -29,7 +29,12 @@ type Line struct {
 // name.
 func (c Coverage) Lines(unsafe bool) []Line {
 	var lines []Line
-	for _, name := range expectedNames(unsafe) {
+	names := expectedNames(unsafe)
+	if c[balanceName] > 0 {
+		names = slices.AppendSeq(append(names, balanceName), maps.Values(moveNames))
+		slices.Sort(names)
+	}
+	for _, name := range names {
 		lines = append(lines, Line{name, c[name]})
 	}
 	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(min(a.Count, 1), min(b.Count, 1)) })
@@ -57,6 +62,10 @@ func (c Coverage) countEvent(e *sessionpb.Event) {
 		}
 		if b.StoreCrashed.GetBatchesKept() > 0 {
 			c["crash that keeps a batch that was not synced"]++
+		}
+	case *sessionpb.Event_BalanceProgress:
+		if m := b.BalanceProgress.GetMoved(); m != nil {
+			c[moveNames[m.GetKind()]]++
 		}
 	case *sessionpb.Event_StoreStopped:
 		c["store stops for a reason of its own"]++

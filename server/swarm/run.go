@@ -19,13 +19,19 @@ type Options struct {
 	Unsafe bool
 	// Live lets the stores work as live ones do; see sessionpb.RaftOptions.
 	Live bool
+	// Balance adds balances to the faults. A seed then stands for another run.
+	Balance bool
 	// Bugs are planted in every store.
 	Bugs []sessionpb.Bug
 }
 
 // Plan returns the run of a seed.
 func (o *Options) Plan(seed uint64) *sessionpb.Run {
-	run := generate.SwarmRun(seed, o.Unsafe)
+	plan := generate.SwarmRun
+	if o.Balance {
+		plan = generate.BalanceRun
+	}
+	run := plan(seed, o.Unsafe)
 	run.Config.Bugs, run.Config.Raft.Live = o.Bugs, o.Live
 	return run
 }

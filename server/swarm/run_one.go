@@ -6,6 +6,7 @@ import (
 
 	"raftplay/core/check"
 	"raftplay/core/check/history"
+	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -27,7 +28,7 @@ type Result struct {
 
 // Failure is one violation that was found.
 type Failure struct {
-	// Check is the name of a check of core/check, or "linearizability", "recovery", "panic" or "run".
+	// Check is the name of a check of core/check, or "linearizability", "recovery", "balance", "panic" or "run".
 	Check   string
 	Message string
 	// Seq and Micros are the event at which the failure was found and its time, or 0 if it was found after the end.
@@ -40,6 +41,7 @@ func (f Failure) String() string { return f.Check + ": " + f.Message }
 const (
 	checkHistory  = "linearizability"
 	checkRecovery = "recovery"
+	checkBalance  = "balance"
 	checkPanic    = "panic"
 	checkRun      = "run"
 )
@@ -65,6 +67,7 @@ type seedRun struct {
 	Result
 	player   *sim.Player
 	recorder *history.Collector
+	balances balanceCheck
 	leaders  map[uint64]uint64 // by region, the store of the last leader
 }
 
@@ -74,7 +77,7 @@ func (t *seedRun) fail(check, message string) {
 }
 
 func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
-	t.leaders = map[uint64]uint64{}
+	t.leaders, t.balances.regions = map[uint64]uint64{}, map[regionVersion]*metapb.Region{}
 	checks := check.New(func(v *sessionpb.Violation) { t.player.World.Report(v) })
 	if t.player, err = sim.NewPlayer(run, checks, t); err != nil {
 		return err
@@ -99,6 +102,11 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 	w := t.player.World
 	if err := t.checkRecovers(w, run.GetConfig().GetSeed()); err != nil {
 		return err
+	}
+	if w.Balance() != nil && len(t.Failures) == 0 {
+		if err := checkFinishes(w); err != nil {
+			t.fail(checkBalance, err.Error())
+		}
 	}
 	t.Events, t.Micros = w.Seq(), w.Now()
 	for _, c := range checks.Cases() {
@@ -130,6 +138,9 @@ func (t *seedRun) checkLinearizability() {
 func (t *seedRun) Event(e *sessionpb.Event) {
 	t.recorder.Event(e)
 	t.Coverage.countEvent(e)
+	if err := t.balances.event(e); err != nil {
+		t.Failures = append(t.Failures, Failure{Check: checkBalance, Message: err.Error(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})
+	}
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_Violation:
 		t.Failures = append(t.Failures, Failure{

@@ -19,10 +19,20 @@ const swarmMicros = 60_000_000
 // half of the kinds of faults, so that many seeds together meet every combination (Groce et al., "Swarm Testing", 2012).
 // Faults that begin near the end of the run stay. unsafe adds faults that Raft does not promise to survive.
 func SwarmRun(seed uint64, unsafe bool) *sessionpb.Run {
-	x := &swarmRun{regionRun: regionRun{busyRun: busyRun{draw: random.New(seed, "swarm")}}, unsafe: unsafe}
+	x := newSwarmRun(seed, "swarm", unsafe)
+	return x.finish(x.drawFaults())
+}
+
+func newSwarmRun(seed uint64, stream string, unsafe bool) *swarmRun {
+	x := &swarmRun{regionRun: regionRun{busyRun: busyRun{draw: random.New(seed, stream)}}, unsafe: unsafe}
 	x.configure(seed)
 	x.drawWorkloads()
-	x.addEpisodes(x.drawFaults())
+	return x
+}
+
+// finish adds episodes of the given kinds, and returns the run.
+func (x *swarmRun) finish(kinds []func()) *sessionpb.Run {
+	x.addEpisodes(kinds)
 	slices.SortStableFunc(x.actions, func(a, b *sessionpb.Action) int { return cmp.Compare(a.GetAtMicros(), b.GetAtMicros()) })
 	return &sessionpb.Run{Config: x.config, Actions: x.actions, NowMicros: swarmMicros, ByTime: true}
 }

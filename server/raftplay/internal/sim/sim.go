@@ -47,6 +47,7 @@ type runFlags struct {
 	recover  bool
 	unsafe   bool
 	live     bool
+	balance  bool
 	bugs     []string
 	workload []string
 	events   bool
@@ -78,6 +79,9 @@ func runCommand(p *cli.Program) *cobra.Command {
 			if o.duration < 0 || o.duration > sessionpb.RunMicrosMax*time.Microsecond {
 				return fmt.Errorf("--for must be 0s to 1,000 hours, not %v", o.duration)
 			}
+			if o.balance && !o.swarm {
+				return errors.New("--balance requires --swarm")
+			}
 			if o.live && !o.swarm {
 				return errors.New("--live requires --swarm")
 			}
@@ -102,6 +106,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.recover, "recover", false, "at the end, heal a random quorum of stores and check that every region works again")
 	flags.BoolVar(&o.unsafe, "unsafe", false, "with --swarm: include faults that Raft does not tolerate")
 	flags.BoolVar(&o.live, "live", false, "with --swarm: "+liveUsage)
+	flags.BoolVar(&o.balance, "balance", false, "with --swarm: "+balanceUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; raftplay sim swarm --help lists them")
 	flags.StringSliceVar(&o.workload, "workload", nil,
 		"`kinds` of simulated clients: registers, sets, counters or bank, optionally with their number, as in bank:8")
@@ -135,7 +140,7 @@ func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 	case o.regions:
 		run = generate.RegionRun(o.seed)
 	case o.swarm:
-		return (&swarm.Options{Unsafe: o.unsafe, Live: o.live}).Plan(o.seed), nil
+		return (&swarm.Options{Unsafe: o.unsafe, Live: o.live, Balance: o.balance}).Plan(o.seed), nil
 	default:
 		run = &sessionpb.Run{Config: sim.DefaultConfig(), NowMicros: o.duration.Microseconds(), ByTime: true}
 		run.Config.Seed, run.Config.Stores = o.seed, o.stores

@@ -22,6 +22,8 @@ import (
 // seedsMax bounds --seeds to a few days of work.
 const seedsMax = 10_000_000
 
+const balanceUsage = "split the regions and balance them during the faults"
+
 const liveUsage = "join and delay messages, send snapshots and compact logs as live stores do"
 
 // swarmFlags holds the flags of `raftplay sim swarm`.
@@ -63,6 +65,7 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.IntVar(&o.Workers, "workers", 0, "`number` of concurrent runs; 0 means one for each core, which is also the most")
 	flags.BoolVar(&o.Unsafe, "unsafe", false, "include faults that Raft does not tolerate")
 	flags.BoolVar(&o.Live, "live", false, liveUsage)
+	flags.BoolVar(&o.Balance, "balance", false, balanceUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(), ", "))
 	flags.BoolVar(&o.coverage, "coverage", false, "print how often each fault and each case of the checks occurred; the command fails if one never did")
 	flags.BoolVar(&o.minimize, "minimize", false, "shorten each failed run and write it to a file")
@@ -150,6 +153,9 @@ func (o *swarmFlags) replay(seed uint64) string {
 	command := fmt.Sprintf("raftplay sim run --swarm --seed %d", seed)
 	if o.Unsafe {
 		command += " --unsafe"
+	}
+	if o.Balance {
+		command += " --balance"
 	}
 	if o.Live {
 		command += " --live"
