@@ -53,6 +53,8 @@ type Checker struct {
 	reported []reportedViolation
 	// runStartedSeq is 0 if the event RunStarted was not seen. Otherwise all stores are known.
 	runStartedSeq uint64
+	// writesBehind is set if the stores work as live ones, whose batches may lack the results of the latest commands.
+	writesBehind bool
 	// cases counts how often each case occurred. Rewind does not change it.
 	cases [casesEnd]uint64
 
@@ -78,7 +80,7 @@ func (c *Checker) Event(e *sessionpb.Event) {
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_RunStarted:
 		c.forget()
-		c.runStartedSeq = c.seq
+		c.runStartedSeq, c.writesBehind = c.seq, b.RunStarted.GetConfig().GetRaft().GetLive()
 		for _, s := range b.RunStarted.GetStores() {
 			c.storeStarted(s, false)
 		}

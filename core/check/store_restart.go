@@ -124,7 +124,7 @@ func (c *Checker) compareWithSynced(p *peer, state *sessionpb.PeerState, before 
 		c.cases[caseRestartWithVote]++
 	}
 	c.compareHardState(p, durable, now, before.syncedSeq, before.downSeq)
-	if now.applied < durable.applied {
+	if now.applied < durable.applied && !c.writesBehind {
 		c.reportRegression(p, "applied index", durable.applied, now.applied, before.syncedSeq, before.downSeq)
 	}
 	if durable.log.known && durable.log.last > 0 {

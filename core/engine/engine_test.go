@@ -221,3 +221,22 @@ func TestBatchesAreVisitedInOrderAndTheLastWins(t *testing.T) {
 		t.Fatalf("a is %q, %v", value, found)
 	}
 }
+
+func TestAnOverlayVisitsTheLastWriteOfEachKeyInOrder(t *testing.T) {
+	for _, readBetween := range []bool{false, true} {
+		o := engine.NewOverlay(engine.NewMemory())
+		for i := range 100 {
+			o.Put([]byte{"dcba"[i%4]}, fmt.Append(nil, i))
+		}
+		if readBetween {
+			_, _, _ = o.Get([]byte("a"))
+		}
+		o.Delete([]byte("b"))
+		o.Put([]byte("c"), nil)
+		got := ""
+		o.VisitWrites(func(key, value []byte) { got += fmt.Sprintf("%s=%s,%t ", key, value, value != nil) })
+		if want := "a=99,true b=,false c=,true d=96,true "; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

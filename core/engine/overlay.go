@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/tidwall/btree"
@@ -23,7 +25,10 @@ type Overlay struct {
 
 type keyRange struct{ from, to string }
 
-type write struct{ key, value []byte }
+type write struct {
+	key, value []byte
+	order      int
+}
 
 var _ Reader = (*Overlay)(nil)
 
@@ -35,12 +40,12 @@ func (o *Overlay) Put(key, value []byte) {
 	if value == nil {
 		value = []byte{}
 	}
-	o.unsorted = append(o.unsorted, write{key, value})
+	o.unsorted = append(o.unsorted, write{key, value, len(o.unsorted)})
 }
 
 // Delete removes key in the overlay, which owns it from then on.
 func (o *Overlay) Delete(key []byte) {
-	o.unsorted = append(o.unsorted, write{key, nil})
+	o.unsorted = append(o.unsorted, write{key, nil, len(o.unsorted)})
 }
 
 // DeleteRange removes the keys in [from, to) in the overlay. to must not be empty.
@@ -64,6 +69,9 @@ func (o *Overlay) DeleteRange(from, to []byte) {
 
 // sortWrites moves the unsorted writes into writes.
 func (o *Overlay) sortWrites() {
+	if len(o.unsorted) == 0 {
+		return // several goroutines may read a snapshot
+	}
 	for i := range o.unsorted {
 		o.writes.Set(string(o.unsorted[i].key), o.unsorted[i].value)
 	}
@@ -79,6 +87,39 @@ func (o *Overlay) clearUnsorted() {
 	}
 	o.unsorted = o.unsorted[:0]
 }
+
+// VisitWrites visits the last write of each key, in binary order, with a nil value for a deletion. The overlay must have neither range
+// deletions nor copies.
+func (o *Overlay) VisitWrites(visit func(key, value []byte)) {
+	if o.writes.Len() > 0 {
+		o.sortWrites()
+		o.writes.Scan(func(key string, value []byte) bool {
+			visit([]byte(key), value)
+			return true
+		})
+		return
+	}
+	// Sorting in place allocates nothing.
+	slices.SortFunc(o.unsorted, func(a, b write) int { return cmp.Or(bytes.Compare(a.key, b.key), a.order-b.order) })
+	for i, w := range o.unsorted {
+		if i+1 == len(o.unsorted) || !bytes.Equal(w.key, o.unsorted[i+1].key) {
+			visit(w.key, w.value)
+		}
+	}
+}
+
+// Snapshot returns the overlay's current writes on top of a snapshot of its base, which it then owns. The overlay must have no copies.
+func (o *Overlay) Snapshot(base Snapshot) Snapshot {
+	o.sortWrites()
+	return overlaySnapshot{&Overlay{base: base, writes: *o.writes.Copy(), removed: slices.Clone(o.removed)}, base}
+}
+
+type overlaySnapshot struct {
+	Reader
+	base Snapshot
+}
+
+func (s overlaySnapshot) Close() { s.base.Close() }
 
 // Reset discards the overlay's writes.
 func (o *Overlay) Reset() {

@@ -12,8 +12,8 @@ import (
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// Applying an entry adds its writes to the batch of the Ready that is being built. The result depends only on the entry and the
-// replicated state (keys, client sessions and region), so it is the same on every replica.
+// Applying an entry adds its writes to the batch of the Ready that is being built, or in a live store of a later one (write_behind.go).
+// The result depends only on the entry and the replicated state (keys, client sessions and region), so it is the same on every replica.
 
 // applyState says how far the replicated state has come. It is written in the same batch as that state, so after a crash both are
 // at the same entry, and the entries after it are applied again.
@@ -47,6 +47,7 @@ func (p *peer) refreshApplyState() {
 }
 
 func (p *peer) putApplyState(batch *engine.Batch) {
+	p.flushResults(batch)
 	batch.Put(p.applied.key, encodeApplyState(p.applied.encodedRest, p.applied.index, p.sessions.floor))
 }
 
@@ -62,7 +63,7 @@ func (p *peer) applyCommitted(rd *raft.Ready, ready *Ready) {
 			return
 		}
 	}
-	p.putApplyState(ready.Batch)
+	p.finishApplying(ready.Batch)
 }
 
 // entriesToApply returns only committed entries. Another leader may replace any other, and applying cannot be undone.
@@ -81,6 +82,7 @@ func (p *peer) apply(e *raftpb.Entry, ready *Ready) {
 	var resp *response
 	switch {
 	case e.GetType() == raftpb.EntryConfChangeV2:
+		p.writeThrough(ready.Batch)
 		resp = p.applyConfChange(e, ready)
 	case len(e.GetData()) > 0:
 		p.s.commandsApplied++
@@ -105,9 +107,11 @@ func (p *peer) applyCommand(e *raftpb.Entry, ready *Ready) (*response, []KeyChan
 			return invalidRequest(fmt.Errorf("entry %d is not a valid command", e.GetIndex())), nil
 		}
 	}
-	switch admin := req.GetAdmin().GetRequest().(type) {
-	case nil:
+	if req.GetAdmin().GetRequest() == nil {
 		return p.applyRequests(req, e, ready.Batch)
+	}
+	p.writeThrough(ready.Batch)
+	switch admin := req.GetAdmin().GetRequest().(type) {
 	case *raftcmdpb.AdminRequest_Split:
 		return p.applySplit(req, e, ready), nil
 	case *raftcmdpb.AdminRequest_CompactLog:
@@ -137,7 +141,7 @@ func (p *peer) applyRequests(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry,
 		resp.Responses, changes = p.execute(req, e.GetIndex(), batch, a.responses[:0])
 	}
 	if once {
-		p.sessions.record(h.GetClient(), h.GetSequence(), resp, batch)
+		p.sessions.record(h.GetClient(), h.GetSequence(), resp, func(key, value []byte) { p.writeResult(batch, key, value) })
 	}
 	return resp, changes
 }

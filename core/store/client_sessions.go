@@ -130,15 +130,15 @@ func (c *clientSessions) checkDuplicate(h *raftcmdpb.RequestHeader) *response {
 }
 
 // record stores a command's response and evicts the sessions with the lowest ids above the limit. The caller writes floor,
-// which is part of the apply state.
-func (c *clientSessions) record(client, sequence uint64, resp *response, batch *engine.Batch) {
+// which is part of the apply state. write gets a nil value for a deletion.
+func (c *clientSessions) record(client, sequence uint64, resp *response, write func(key, value []byte)) {
 	stored := encodeClientRecord(sequence, resp)
 	c.set(clientSession{client, sequence, stored})
-	batch.Put(clientKey(c.regionID, client), stored)
+	write(clientKey(c.regionID, client), stored)
 	for len(c.records) > c.limit {
 		oldest := c.records[0].client
 		c.records = slices.Delete(c.records, 0, 1)
-		batch.Delete(clientKey(c.regionID, oldest))
+		write(clientKey(c.regionID, oldest), nil)
 		c.floor = max(c.floor, oldest)
 	}
 }

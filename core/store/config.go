@@ -110,10 +110,14 @@ type Limits struct {
 	SnapshotWindowBytes   int    // unacknowledged chunks of one snapshot; see snapshot_window.go
 	SnapshotsReceivingMax int    // snapshots that a store receives at the same time
 	SnapshotBatchBytesMax int    // a snapshot that is installed through memory, if the engine is an engine.Copier
+	WriteBehindBytesMax   int    // results of applied commands that are not written yet, per region; see write_behind.go
 }
 
 // LiveChunkBytes is the size of a live store's chunks.
 const LiveChunkBytes = 256 << 10
+
+// writeBehindBytesMin holds several commands, however small the chunks of a simulation are.
+const writeBehindBytesMin = 512
 
 // Live returns the limits of a store on a real network and disk. Its sizes are multiples of a chunk, so that a simulation with small
 // chunks reaches them with little data.
@@ -122,6 +126,7 @@ func (l Limits) Live(chunkBytes int) Limits {
 	l.MessageBytesMax, l.InflightBytesMax, l.LogBytesMax = chunk, 16*chunk, 64*chunk
 	l.SnapshotChunkBytes, l.SnapshotWindowBytes, l.SnapshotBatchBytesMax = chunkBytes, 24*chunkBytes, 4*chunkBytes
 	l.SnapshotsReceivingMax, l.SnapshotBytesMax = 2, math.MaxInt
+	l.WriteBehindBytesMax = max(chunkBytes/4, writeBehindBytesMin)
 	return l
 }
 

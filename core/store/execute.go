@@ -9,11 +9,10 @@ import (
 )
 
 // This file is the state machine: gets, seeks, scans, puts, deletes and compares on the keys of one region. It reads through the
-// overlay, and so sees all that is applied, including what the outstanding batch has not written yet.
+// overlay, and so sees all that is applied, including what has not been written yet.
 
 // execute executes a command's requests in order, each one seeing the writes of those before it, and appends their responses.
 func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *engine.Batch, responses []*raftcmdpb.Response) ([]*raftcmdpb.Response, []KeyChange) {
-	overlay := p.s.overlay
 	responses = slices.Grow(responses, len(req.GetRequests()))
 	var changes []KeyChange
 	watched := p.s.cfg.Observer != nil
@@ -26,19 +25,17 @@ func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *e
 		switch r := r.GetRequest().(type) {
 		case *raftcmdpb.Request_Put:
 			key, stored := encodePair(index, r.Put.GetKey(), r.Put.GetValue())
-			overlay.Put(key, stored)
 			p.size.add(len(key) + len(stored))
-			batch.Put(key, stored)
+			p.writeResult(batch, key, stored)
 			if watched {
 				changes = append(changes, KeyChange{Key: r.Put.GetKey(), Value: r.Put.GetValue()})
 			}
 			responses = append(responses, putResponse)
 		case *raftcmdpb.Request_Delete:
 			key := dataKey(r.Delete.GetKey())
-			_, found := p.mustRead(overlay.Get(key))
+			_, found := p.mustRead(p.behind.overlay.Get(key))
 			if found {
-				overlay.Delete(key)
-				batch.Delete(key)
+				p.writeResult(batch, key, nil)
 				if watched {
 					changes = append(changes, KeyChange{Key: r.Delete.GetKey(), Deleted: true})
 				}
@@ -55,7 +52,7 @@ func (p *peer) execute(req *raftcmdpb.RaftCommandRequest, index uint64, batch *e
 // failedCompare returns the first compare that does not hold, or nil.
 func (p *peer) failedCompare(compares []*raftcmdpb.Compare) *raftcmdpb.CompareFailed {
 	for i, c := range compares {
-		stored, found := p.mustRead(p.s.overlay.Get(dataKey(c.GetKey())))
+		stored, found := p.mustRead(p.behind.overlay.Get(dataKey(c.GetKey())))
 		var value []byte
 		if found {
 			_, value = decodeValue(stored)
@@ -81,23 +78,23 @@ func (p *peer) executeRead(r any, scanBytes *int) *raftcmdpb.Response {
 	switch r := r.(type) {
 	case *raftcmdpb.Request_Get:
 		resp := &raftcmdpb.GetResponse{}
-		if stored, found := p.mustRead(p.s.overlay.Get(dataKey(r.Get.GetKey()))); found {
+		if stored, found := p.mustRead(p.behind.overlay.Get(dataKey(r.Get.GetKey()))); found {
 			resp.Found = true
 			_, resp.Value = decodeValue(stored)
 		}
 		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Get{Get: resp}}
 	case *raftcmdpb.Request_Seek:
 		resp := &raftcmdpb.SeekResponse{}
-		p.scan(p.s.overlay.Ascend, r.Seek.GetKey(), nil, func(key, value []byte) bool {
+		p.scan(p.behind.overlay.Ascend, r.Seek.GetKey(), nil, func(key, value []byte) bool {
 			resp.Found, resp.Key, resp.Value = true, key, value
 			return false
 		})
 		return &raftcmdpb.Response{Response: &raftcmdpb.Response_Seek{Seek: resp}}
 	case *raftcmdpb.Request_Scan:
 		resp := &raftcmdpb.ScanResponse{}
-		walk := p.s.overlay.Ascend
+		walk := p.behind.overlay.Ascend
 		if r.Scan.GetReverse() {
-			walk = p.s.overlay.Descend
+			walk = p.behind.overlay.Descend
 		}
 		p.scan(walk, r.Scan.GetStartKey(), r.Scan.GetEndKey(), func(key, value []byte) bool {
 			if len(resp.Pairs) == int(r.Scan.GetLimit()) || scanBytes != nil && *scanBytes <= 0 && len(resp.Pairs) > 0 {

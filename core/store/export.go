@@ -27,7 +27,7 @@ func (s *Store) Export(key []byte) *RegionExport {
 	if p == nil {
 		return nil
 	}
-	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: s.cfg.Engine.(engine.Snapshotter).Snapshot()}
+	return &RegionExport{Region: p.region, Index: p.applied.index, Term: p.applied.term, engineSnapshot: p.engineSnapshot()}
 }
 
 // Chunks returns the region's pairs in ascending order, in chunks of about bytesMax.

@@ -108,6 +108,7 @@ func (z *hibernation) isStoreLive(storeID uint64, ticks int) bool {
 }
 
 func (p *peer) hibernate() {
+	p.flushSoon()
 	p.idle.hibernating = true
 	p.s.hibernation.awakeDirty = true
 	p.s.hibernation.addHibernating(p, 1)

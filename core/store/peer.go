@@ -30,6 +30,7 @@ type peer struct {
 	proposals proposalQueue
 	ready     peerReady
 	applied   applyState
+	behind    writeBehind
 	sessions  *clientSessions
 	reads     readQueue
 	lease     lease
@@ -59,6 +60,7 @@ func openPeer(s *Store, state *raftserverpb.RegionLocalState) (*peer, error) {
 func newPeer(s *Store, r *metapb.Region, id uint64, life lifeCycle, log *raftLog, apply *raftserverpb.RaftApplyState) (*peer, error) {
 	p := &peer{s: s, id: id, region: r, life: life, log: log, logSize: logSize{uncounted: apply.GetAppliedIndex()}}
 	log.createSnapshot = p.createSnapshot
+	p.openWriteBehind()
 	err := p.openApplyState(apply)
 	if err != nil {
 		return nil, err
@@ -121,6 +123,7 @@ func (p *peer) tick() {
 	p.tickIncomingSnapshot()
 	p.tickSize()
 	p.tickCompaction()
+	p.tickWriteBehind()
 	p.tickIdleness()
 	p.tickActivity()
 	p.afterStep()

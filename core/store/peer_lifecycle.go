@@ -208,6 +208,7 @@ func (p *peer) leaveTombstone(batch *engine.Batch) {
 // deleteState deletes the peer's log, states, client sessions, staged pairs and, if it is initialized, the users' pairs.
 func (p *peer) deleteState(batch *engine.Batch) {
 	regionID := p.region.GetId()
+	p.flushResults(batch)
 	p.deleteRange(batch, raftKey(regionID, 0), raftKey(regionID, 0xff))
 	p.log.deleteTo(p.log.raftState.LastIndex, batch) // entries of this batch are not in the engine yet
 	batch.Delete(p.log.stateKey)

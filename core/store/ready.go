@@ -38,7 +38,7 @@ type PeerWrite struct {
 type roundStage uint8
 
 const (
-	// takingInputs: the engine has everything that the peers have appended and applied, and the overlay is empty.
+	// takingInputs: the engine has everything that the peers have appended, and applied but not held back. The overlay is empty.
 	takingInputs roundStage = iota
 	// buildingReady: Ready is running, and peers may be partly updated. Only an Observer can see this stage.
 	buildingReady
@@ -150,6 +150,7 @@ func (p *peer) appendToReady(ready *Ready) bool {
 	hasWork := p.writeInitialState(ready)
 	hasWork = p.writeStagedPairs(ready) || hasWork
 	hasWork = p.removeFirstEntry(ready) || hasWork
+	hasWork = p.flushIfDue(ready.Batch) || hasWork
 	p.requestReadIndex()
 	p.log.forgetConflict()
 	if !p.rn.HasReady() {
@@ -198,7 +199,8 @@ func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
 	p.ready.transientLeader = 0
 }
 
-// writeRaftState writes the raft state, unless only the commit index moved and the apply state implies it (see openLog).
+// writeRaftState writes the raft state, unless only the commit index moved and the apply state implies it (see openLog). If a
+// crash loses both, the peer learns the commit index again.
 func (p *peer) writeRaftState(ready *Ready) {
 	rd, hard := &p.ready.rd, &p.log.raftState
 	moved := len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot)

@@ -66,7 +66,7 @@ func (p *peer) scanRegion(scan *regionScan, visit func(key []byte) bool) (done b
 		from = scan.next
 	}
 	done = true
-	p.must(p.s.overlay.Ascend(from, to, func(key, value []byte) bool {
+	p.must(p.behind.overlay.Ascend(from, to, func(key, value []byte) bool {
 		if done = p.s.scanBudget.spend(len(key) + len(value)); !done {
 			scan.next = key
 			return false

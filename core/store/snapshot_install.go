@@ -35,6 +35,7 @@ func (p *peer) restoreSnapshot(s *raftpb.Snapshot, ready *Ready) {
 		panic(fmt.Sprintf("region %d: raft restores a snapshot that was not received: %v", p.region.GetId(), err))
 	}
 	batch, meta := ready.Batch, s.GetMetadata()
+	p.flushResults(batch)
 	p.deleteOldPairs(batch, state.GetRegion())
 	p.initialize(state.GetRegion())
 	p.sessions.deleteAll(batch)

@@ -97,7 +97,7 @@ func (p *peer) createSnapshot() (*raftpb.Snapshot, error) {
 func (s *Store) pinSnapshots() {
 	for _, o := range s.snapshots.active {
 		if o.engineSnapshot == nil {
-			o.engineSnapshot = s.cfg.Engine.(engine.Snapshotter).Snapshot()
+			o.engineSnapshot = o.peer.engineSnapshot()
 		}
 	}
 }

@@ -137,7 +137,7 @@ func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revisi
 		return nil
 	}
 	from, to := regionBounds(p.region)
-	return p.s.overlay.Ascend(from, to, func(key, stored []byte) bool {
+	return p.behind.overlay.Ascend(from, to, func(key, stored []byte) bool {
 		revision, value := decodeValue(stored)
 		return visit(key[1:], value, revision)
 	})

@@ -40,7 +40,7 @@
 //   - Peers that come and go: peer_lifecycle.go, conf_change.go, members.go, stale_peer.go.
 //   - Many regions: region_index.go, split.go, region_size.go.
 //   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_receive.go, snapshot_install.go.
-//   - Real networks and disks: outbox.go, quickest_follower.go, snapshot_window.go, log_size.go.
+//   - Real networks and disks: outbox.go, quickest_follower.go, snapshot_window.go, log_size.go, write_behind.go.
 //   - What comes from outside: message.go, message_validation.go, request_validation.go, errors.go, config.go.
 //   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
 //   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go.
@@ -83,6 +83,7 @@ type Store struct {
 	// memberStores are the stores with members of any region, in ascending order, if this tick has needed them.
 	memberStores []uint64
 
+	stopping        bool // from PrepareStop on
 	stopped         bool
 	commandsApplied uint64
 }
@@ -189,6 +190,15 @@ func (s *Store) Propose(req *raftcmdpb.RaftCommandRequest, callback Callback) {
 	cmd := command{req, callback}
 	if resp := s.propose(&cmd); resp != nil {
 		s.queueResponse(cmd, resp)
+	}
+}
+
+// PrepareStop lets each Ready from now on write all that is applied, so that the next start has nothing to apply again. Calling it is
+// optional.
+func (s *Store) PrepareStop() {
+	s.stopping = true
+	for _, id := range s.regionIDs {
+		s.peers[id].flushSoon()
 	}
 }
 

@@ -76,6 +76,7 @@ func (l *loop) beginGracefulStop() {
 	if l == nil || l.stopping != nil {
 		return
 	}
+	l.store.PrepareStop()
 	l.stopping = &gracefulStop{
 		deadline:  l.n.now() + l.n.cfg.Limits.DrainTimeout.Microseconds(),
 		transfers: map[uint64]*leaderTransfer{}, transferringStores: map[uint64]bool{},
