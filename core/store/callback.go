@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3/raftpb"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -165,6 +167,11 @@ func (p *peer) forgetProposals() { p.proposals = p.bugCallbackTwice(proposalQueu
 // pendingCommands returns how many commands wait for an entry or as reads.
 func (p *peer) pendingCommands() int {
 	return len(p.proposals.waiting) + len(p.reads.queued) + len(p.reads.pending)
+}
+
+// hasProposals reports whether any command waits for its entry.
+func (s *Store) hasProposals() bool {
+	return slices.ContainsFunc(s.hibernation.awake, func(p *peer) bool { return len(p.proposals.waiting) > 0 })
 }
 
 // dueResponse is a command whose response is known.

@@ -23,7 +23,7 @@ type Outbox struct {
 	joined   []joinedMessage // the memory is reused
 	held     map[recipient]heldMessage
 	quickest quickestFollowers
-	// period counts the periods that have ended. timing is set while one runs, and commands if one has arrived in it.
+	// period counts the periods that have ended. timing is set while one runs, and commands if one was in progress in it.
 	period           int
 	timing, commands bool
 }
@@ -54,7 +54,7 @@ func (o *Outbox) StartPeriod() bool {
 	if o.timing || len(o.held)+len(o.quickest) == 0 {
 		return false
 	}
-	o.timing, o.commands = true, false
+	o.timing, o.commands = true, o.s.hasProposals()
 	return true
 }
 

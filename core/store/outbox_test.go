@@ -106,3 +106,20 @@ func TestACommitIndexWaitsForTheNextMessageButNotForLong(t *testing.T) {
 	}
 	wantSent("MsgApp to 2 at 20 commit 19")
 }
+
+func TestACommitIndexKeepsWaitingWhileACommandIsInProgress(t *testing.T) {
+	c := newLiveCluster(t)
+	o, wantSent := testOutbox(t)
+	o.s = c.stores[1]
+	commit := appendOf(2, 5, 5, 5)
+	commit.ConfVer, commit.Version = 1, 1
+	o.Send([]Message{commit})
+	c.start(1, commandOf(put("k", "v")))
+	o.StartPeriod()
+	o.EndPeriod()
+	wantSent()
+	c.settle()
+	o.StartPeriod()
+	o.EndPeriod()
+	wantSent("MsgApp to 2 at 5 commit 5")
+}
