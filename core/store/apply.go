@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/engine"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -203,9 +202,4 @@ func (c *CommandCache) decode(e *raftpb.Entry) (*raftcmdpb.RaftCommandRequest, e
 		*slot = cachedCommand{data: data, request: request}
 	}
 	return request, err
-}
-
-func decodeCommand(data []byte) (*raftcmdpb.RaftCommandRequest, error) {
-	request := &raftcmdpb.RaftCommandRequest{}
-	return request, proto.Unmarshal(data, request)
 }

@@ -66,12 +66,17 @@ func copyEntry(dst, src *raftpb.Entry) {
 
 // Encode returns the message as it is sent between processes.
 func (m Message) Encode() (*raftserverpb.RaftMessage, error) {
-	rm := &raftserverpb.RaftMessage{
-		RegionId:    m.RegionID,
-		FromPeer:    &metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore},
-		ToPeer:      &metapb.Peer{Id: m.ToPeer, StoreId: m.ToStore},
-		RegionEpoch: &metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version},
+	all := &struct { // one allocation
+		message  raftserverpb.RaftMessage
+		from, to metapb.Peer
+		epoch    metapb.RegionEpoch
+	}{
+		from:  metapb.Peer{Id: m.FromPeer, StoreId: m.FromStore},
+		to:    metapb.Peer{Id: m.ToPeer, StoreId: m.ToStore},
+		epoch: metapb.RegionEpoch{ConfVer: m.ConfVer, Version: m.Version},
 	}
+	rm := &all.message
+	rm.RegionId, rm.FromPeer, rm.ToPeer, rm.RegionEpoch = m.RegionID, &all.from, &all.to, &all.epoch
 	switch extra := m.Extra.(type) {
 	case nil:
 		data, err := proto.Marshal(m.Raft)
@@ -135,8 +140,8 @@ func Decode(rm *raftserverpb.RaftMessage) (Message, error) {
 	if m.Extra != nil && len(rm.GetMessage()) == 0 {
 		return m, nil
 	}
-	m.Raft = &raftpb.Message{}
-	if err := proto.Unmarshal(rm.GetMessage(), m.Raft); err != nil {
+	var err error
+	if m.Raft, err = decodeRaftMessage(rm.GetMessage()); err != nil {
 		return Message{}, fmt.Errorf("the raft message cannot be parsed: %w", err)
 	}
 	return m, nil

@@ -41,7 +41,7 @@
 //   - Many regions: region_index.go, split.go, region_size.go.
 //   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_receive.go, snapshot_install.go.
 //   - Real networks and disks: outbox.go, quickest_follower.go, snapshot_window.go, log_size.go, write_behind.go.
-//   - What comes from outside: message.go, message_validation.go, request_validation.go, errors.go, config.go.
+//   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
 //   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
 //   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go.
 //

@@ -67,9 +67,11 @@ func (b *appendBacklog) removeFirst() {
 	}
 }
 
+// addressBytes is about what an envelope adds to a raft message.
+const addressBytes = 32
+
 // approximateBytes returns the size of a message that is no snapshot chunk.
 func approximateBytes(envelope *rpcpb.MessageEnvelope) int {
-	const addressBytes = 32
 	return addressBytes + len(envelope.GetMessage().GetMessage())
 }
 

@@ -99,7 +99,7 @@ func (c *connection) openStream(ctx context.Context, link rpcpb.LinkServiceClien
 	timeout := c.t.cfg.Limits.ConnectTimeout
 	timer := time.AfterFunc(timeout, func() { end(fmt.Errorf("S%d did not respond within %v", c.storeID, timeout)) })
 	defer timer.Stop()
-	carrier, err := link.Carry(ctx)
+	carrier, err := link.Carry(ctx, grpc.ForceCodecV2(codec))
 	if err == nil {
 		err = sendHeader(carrier, &rpcpb.CarryRequest{Header: c.header})
 	}

@@ -203,7 +203,7 @@ func checkMessage(from *sender, toStore uint64, envelope *rpcpb.MessageEnvelope,
 		return "it has no id"
 	case m == nil:
 		return "it is empty"
-	case proto.Size(envelope) > bytesMax:
+	case sizeBytes(envelope, bytesMax) > bytesMax:
 		return fmt.Sprintf("it has %d bytes; the limit is %d", proto.Size(envelope), bytesMax)
 	case m.GetFromPeer().GetStoreId() != from.storeID:
 		return fmt.Sprintf("it is from S%d, on a stream from S%d", m.GetFromPeer().GetStoreId(), from.storeID)
@@ -257,6 +257,7 @@ func ServerOptions(limits Limits) []grpc.ServerOption {
 	l := limits.withDefaults()
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(max(l.MessageBytesMax, l.BatchBytesMax) + requestOverheadBytes),
+		grpc.ForceServerCodecV2(codec),
 		grpc.InitialWindowSize(streamWindowBytes),
 		grpc.InitialConnWindowSize(connectionWindowBytes),
 		grpc.ConnectionTimeout(handshakeTimeout),

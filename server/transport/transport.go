@@ -8,8 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/protobuf/proto"
-
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -64,7 +62,7 @@ func (t *Transport) Send(toStore uint64, envelope *rpcpb.MessageEnvelope) error 
 	case r == nil:
 		return fmt.Errorf("the address of S%d is unknown", toStore)
 	}
-	bytes := proto.Size(envelope)
+	bytes := sizeBytes(envelope, t.cfg.Limits.MessageBytesMax)
 	if bytes > t.cfg.Limits.MessageBytesMax {
 		r.dropped.Add(1)
 		return fmt.Errorf("the message has %d bytes; the limit is %d", bytes, t.cfg.Limits.MessageBytesMax)
