@@ -87,7 +87,7 @@ wasm: $(wasm) $(wasm_js) $(tools) $(store) $(openings) ## build what runs in the
 ui: $(site) ## build the page into static/dist
 
 .PHONY: bench
-bench: $(raftplay) bin/bench bin/bench.wasm bin/bench-live bin/bench-etcd ## measure speed and size, and print a table
+bench: $(raftplay) bin/bench bin/bench.wasm bin/bench-live bin/bench-etcd bin/bench-dragonboat ## measure speed and size, and print a table
 	@.ci/bench
 
 .PHONY: lint
@@ -271,6 +271,8 @@ bin/bench.wasm: $(core_files) $(wildcard server/bench/core/*.go) go.mod go.sum |
 bin/bench-live: $(go_files) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/bench/live
 
-# This is a separate module, so that nothing else depends on etcd.
-bin/bench-etcd: $(wildcard server/bench/etcd/*) | need-go
-	cd server/bench/etcd && $(go_build) -tags= -o ../../../$@ .
+# These are separate modules, so that nothing else depends on etcd or dragonboat.
+bin/bench-etcd: $(wildcard server/bench/etcd/*)
+bin/bench-dragonboat: $(wildcard server/bench/dragonboat/*)
+bin/bench-etcd bin/bench-dragonboat: bin/bench-%: | need-go
+	cd server/bench/$* && $(go_build) -tags= -o ../../../$@ .

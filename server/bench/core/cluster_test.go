@@ -1,6 +1,9 @@
 package main
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestRawAndSimulatedClusterSendTheSameMessages(t *testing.T) {
 	const commands = 200
@@ -19,6 +22,23 @@ func TestRawAndSimulatedClusterSendTheSameMessages(t *testing.T) {
 	}
 	if len(w.recorder.bytes) == 0 {
 		t.Error("nothing was recorded")
+	}
+}
+
+func TestALiveStoreWritesFewerKeysForEachPut(t *testing.T) {
+	for _, c := range []struct {
+		live    bool
+		clients int
+		want    string
+	}{
+		{false, 1, "5.0 keys, 2.0 batches"}, // entry, raft state, pair, client record and apply state
+		{true, 1000, "4.0 keys, 1.0 batches"},
+		{true, 1, "3.0 keys, 1.0 batches"},
+	} {
+		cost := countPutCost(c.live, c.clients)
+		if got := fmt.Sprintf("%.1f keys, %.1f batches", cost.keys, cost.batches); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
 	}
 }
 

@@ -27,6 +27,7 @@ func main() {
 		printMessages(rounds, *length, native, "", "100")
 		printLogs(min(rounds, 5))
 		printRegions(rounds, *length)
+		printPutCosts()
 		printSwarm(min(rounds, 3))
 	}
 }

@@ -19,14 +19,22 @@ type storeCluster struct {
 	messages []store.Message
 	lastID   uint64
 	now      int64
-	// transport, if set, transforms each message on its way, as encoding and decoding do.
+	// transport, if set, copies each message on its way, as encoding and decoding do.
 	transport func(store.Message) store.Message
+	// outboxes is nil unless the stores send as live ones do.
+	outboxes []*store.Outbox
+	// keys and batches count what all stores have written.
+	keys, batches int
 }
 
 const tickMicros = 100_000
 
 // newStoreCluster returns stores of which the first few hold region 1, with S1 as its leader.
 func newStoreCluster(stores, members, hibernateAfterTicks int) *storeCluster {
+	return newLimitedCluster(stores, members, hibernateAfterTicks, store.DefaultConfig().Limits)
+}
+
+func newLimitedCluster(stores, members, hibernateAfterTicks int, limits store.Limits) *storeCluster {
 	f := &storeCluster{lastID: 1000}
 	region := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
 	for id := uint64(1); id <= uint64(members); id++ {
@@ -43,12 +51,19 @@ func newStoreCluster(stores, members, hibernateAfterTicks int) *storeCluster {
 		cfg.StoreID, cfg.Engine, cfg.Now = id, e, func() int64 { return f.now }
 		cfg.DrawElectionTicks = func(uint64) int { return 15 + int(id) }
 		cfg.AllocateID = func(store.IDKind) uint64 { f.lastID++; return f.lastID }
-		cfg.RegionBytesMax, cfg.HibernateAfterTicks = 0, hibernateAfterTicks
+		cfg.RegionBytesMax, cfg.HibernateAfterTicks, cfg.Limits = 0, hibernateAfterTicks, limits
 		f.stores, f.engines = append(f.stores, mustGet(store.Open(cfg))), append(f.engines, e)
 	}
 	must(f.stores[0].Campaign(1))
 	f.runUntilIdle()
 	return f
+}
+
+// useOutboxes lets the stores send as live ones do under load: what is held back waits for the next message.
+func (f *storeCluster) useOutboxes() {
+	for _, s := range f.stores {
+		f.outboxes = append(f.outboxes, store.NewOutbox(s, func(m *store.Message) { f.messages = append(f.messages, *m) }))
+	}
 }
 
 // runUntilIdle runs until no store has work and no message is on its way.
@@ -62,8 +77,10 @@ func (f *storeCluster) runUntilIdle() {
 			return
 		}
 		for _, m := range mail {
-			if m = m.Clone(); f.transport != nil {
+			if f.transport != nil {
 				m = f.transport(m)
+			} else {
+				m = m.Clone()
 			}
 			_ = f.stores[m.ToStore-1].Step(m) // outdated messages are refused
 		}
@@ -77,7 +94,13 @@ func (f *storeCluster) processReady(i int) {
 		if must(e.Write(rd.Batch)); rd.MustSync {
 			must(e.Sync())
 		}
-		f.messages = append(append(f.messages, rd.Messages...), rd.MessagesAfterSync...)
+		f.keys, f.batches = f.keys+rd.Batch.Len(), f.batches+min(rd.Batch.Len(), 1)
+		if f.outboxes != nil {
+			f.outboxes[i].Send(rd.Messages)
+			f.outboxes[i].Send(rd.MessagesAfterSync)
+		} else {
+			f.messages = append(append(f.messages, rd.Messages...), rd.MessagesAfterSync...)
+		}
 		s.Advance()
 	}
 }

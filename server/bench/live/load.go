@@ -2,23 +2,18 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"text/tabwriter"
-	"time"
-
-	"raftplay/server/client"
 )
 
-// result is one measurement, as `raftplay bench` and bench-etcd print it.
+// result is one measurement, as `raftplay bench`, bench-etcd and bench-dragonboat print it.
 type result struct {
 	System    string  `json:"system"`
 	Op        string  `json:"op"`
@@ -143,14 +138,14 @@ func medians(of []result) result {
 		return result{}
 	}
 	m := of[0]
-	m.PerSecond = float64(median(of, func(f result) int { return int(f.PerSecond) }))
-	m.P50Micros = int64(median(of, func(f result) int { return int(f.P50Micros) }))
-	m.P99Micros = int64(median(of, func(f result) int { return int(f.P99Micros) }))
+	m.PerSecond = median(of, func(f result) float64 { return f.PerSecond })
+	m.P50Micros = median(of, func(f result) int64 { return f.P50Micros })
+	m.P99Micros = median(of, func(f result) int64 { return f.P99Micros })
 	return m
 }
 
-func median(of []result, value func(result) int) int {
-	var values []int
+func median[T any, V cmp.Ordered](of []T, value func(T) V) V {
+	var values []V
 	for _, f := range of {
 		values = append(values, value(f))
 	}
@@ -160,47 +155,10 @@ func median(of []result, value func(result) int) int {
 
 func millis(micros int64) string { return fmt.Sprintf("%.1f ms", float64(micros)/1000) }
 
-const pacedValueBytes = 128
-
-// measurePaced sends puts at a fixed rate from 64 clients, so that their cost can be compared on a machine that is not idle.
-func measurePaced(ctx context.Context, endpoints []string, rate int, length time.Duration) ([]result, error) {
-	const clients = viewersClients
-	c, err := client.Open(client.Config{Endpoints: endpoints})
-	if err != nil {
-		return nil, err
+// unless returns the note for a target that is not met.
+func unless(met bool) string {
+	if met {
+		return ""
 	}
-	defer c.Close()
-	var work sync.WaitGroup
-	var failures atomic.Uint64
-	latencies := make([][]int64, clients)
-	began := time.Now()
-	pause := time.Second * time.Duration(clients) / time.Duration(rate)
-	for i := range clients {
-		work.Go(func() {
-			value := make([]byte, pacedValueBytes)
-			// A client that is late sends without a pause until it has caught up.
-			for due := began.Add(pause * time.Duration(i) / time.Duration(clients)); due.Before(began.Add(length)); due = due.Add(pause) {
-				time.Sleep(time.Until(due))
-				sent := time.Now()
-				if err := c.Put(ctx, fmt.Appendf(nil, "bench-%05d", rand.IntN(benchKeys)), value); err != nil {
-					failures.Add(1)
-					if ctx.Err() != nil {
-						return
-					}
-					continue
-				}
-				latencies[i] = append(latencies[i], time.Since(sent).Microseconds())
-			}
-		})
-	}
-	work.Wait()
-	took := time.Since(began)
-	all := slices.Sorted(slices.Values(slices.Concat(latencies...)))
-	if len(all) == 0 {
-		return nil, fmt.Errorf("none of %d puts was answered", failures.Load())
-	}
-	return []result{{
-		System: "raftplay", Op: "put", Clients: clients, PerSecond: float64(len(all)) / took.Seconds(),
-		P50Micros: all[len(all)/2], P99Micros: all[len(all)*99/100], Errors: failures.Load(),
-	}}, nil
+	return ", missed"
 }

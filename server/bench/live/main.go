@@ -1,6 +1,8 @@
 // Command live measures a live cluster of real processes on this machine: puts and gets in comparison with etcd, puts over many
-// regions, the cost of viewers, the start of a store with much data, the memory of an idle cluster, imports of backups, snapshots
-// on slow links, and the growth of memory and disks. It starts and stops all processes itself and prints tables.
+// regions in comparison with dragonboat, balancing, the cost of viewers, the start of a store with much data, the memory of an idle
+// cluster, imports of backups, snapshots on slow links, and the growth of memory and disks.
+//
+// It starts and stops all processes itself and prints tables.
 package main
 
 import (
@@ -18,12 +20,13 @@ import (
 // plan holds the flags.
 type plan struct {
 	raftplay, etcd, earlier string
+	dragonboat              string
 	clients                 string
 	length                  time.Duration
 	rounds                  int
 	gigabyte                bool
-	// only names the single part to measure, if set. rate is the number of puts a second while the cost of viewers is measured;
-	// 0 means as many as possible.
+	// only names the single part to measure, if set. rate is the number of puts a second for viewers and balance; 0 means
+	// their defaults.
 	only    string
 	rate    int
 	viewers []int
@@ -35,17 +38,19 @@ func main() {
 	var p plan
 	flag.StringVar(&p.raftplay, "raftplay", "bin/raftplay", "raftplay binary to measure")
 	flag.StringVar(&p.etcd, "etcd", "", "bench-etcd binary; without it, only raftplay is measured")
+	flag.StringVar(&p.dragonboat, "dragonboat", "", "bench-dragonboat binary, with which puts over many regions are compared")
 	flag.StringVar(&p.earlier, "earlier", "", "raftplay binary of an earlier version, with which puts and gets are compared")
 	flag.StringVar(&p.clients, "clients", "1,64,256", "numbers of concurrent clients, each measured separately")
 	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
 	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, viewers, idle, import, links, memory or disk")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewers, idle, import, links, memory or disk")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
-	flag.IntVar(&p.rate, "rate", 0, "puts per second while the cost of viewers is measured (default as many as possible)")
+	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers (default as many as possible) and balance (default %d)", balanceRate))
 	flag.IntVar(&p.keys, "keys", 50_000, "keys of the smaller backup that is imported; the larger one has ten times as many")
 	flag.Parse()
+	p.rounds = max(p.rounds, 1)
 	for count := range strings.SplitSeq(*counts, ",") {
 		n, err := strconv.Atoi(count)
 		if err != nil || n < 0 {
@@ -69,6 +74,7 @@ func run(ctx context.Context, p plan) error {
 	}{
 		{"load", compareWithEtcd}, {"regions", measureRegions}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports},
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
+		{"balance", measureBalance},
 	}
 	known := p.only == ""
 	for _, part := range parts {
