@@ -74,6 +74,9 @@ func (w *World) reportBalance(p *sessionpb.BalanceProgress) {
 	}
 }
 
+// mayBeOf02 reports whether version 0.2 could have made the run so far.
+func (w *World) mayBeOf02() bool { return w.balanceProgress == nil && !w.config.Raft.Live }
+
 // Balance returns the state of the last balance, or nil. It must not be modified.
 func (w *World) Balance() *sessionpb.BalanceProgress { return w.balanceProgress }
 

@@ -91,7 +91,7 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.AllocateID = m.w.newID
 	cfg.Incarnation = m.starts
 	cfg.CommandCache = &m.w.commands
-	cfg.Bugs = m.bugs
+	cfg.Bugs, cfg.Repeats02 = m.bugs, m.w.mayBeOf02
 	return cfg
 }
 

@@ -54,6 +54,9 @@ type Config struct {
 
 	// Bugs are the faults planted in this store.
 	Bugs Bugs
+	// Repeats02 may be nil. While it returns true, the store does without the corrections in stale_peer.go that would change the hash of
+	// a run of version 0.2.
+	Repeats02 func() bool
 
 	// CommandCache may be shared by stores that run in one goroutine; see there. It may be nil.
 	CommandCache *CommandCache

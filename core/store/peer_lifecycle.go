@@ -45,6 +45,7 @@ type lifeCycle struct {
 	removalReason string
 	removedBy     removalEntry
 	removedAt     *metapb.RegionEpoch
+	membersAt     uint64 // the conf_ver of the members that the peer knew last
 }
 
 // removalEntry identifies the conf change entry that removed a peer; zero if unknown.
@@ -148,7 +149,7 @@ func (p *peer) writeInitialState(ready *Ready) bool {
 func (p *peer) putRegionState(batch *engine.Batch, state raftserverpb.PeerState) {
 	p.s.put(batch, regionKey(p.region.GetId()), encode(&raftserverpb.RegionLocalState{
 		State: state, Region: p.region, PeerId: p.id,
-		CreatedBy: p.life.createdBy, RemovedIndex: p.life.removedBy.index, RemovedTerm: p.life.removedBy.term,
+		CreatedBy: p.life.createdBy, RemovedIndex: p.life.removedBy.index, RemovedTerm: p.life.removedBy.term, MembersConfVer: p.life.membersAt,
 	}))
 }
 
@@ -182,6 +183,9 @@ func (p *peer) destroyIfRemoved(batch *engine.Batch) bool {
 // destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch.
 func (p *peer) destroy(batch *engine.Batch, reason string) {
 	s, regionID := p.s, p.region.GetId()
+	if p.initialized() && !s.repeats02() {
+		p.life.membersAt = p.confVer()
+	}
 	p.deleteState(batch)
 	s.remove(p)
 	p.failPending(func(outcome errorpb.Outcome) *response { return regionNotFound(outcome, s.cfg.StoreID, regionID) })

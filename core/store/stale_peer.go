@@ -32,12 +32,26 @@ func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *rafts
 	if !needsMembershipReply(m) || m.FromPeer == 0 || m.FromStore == 0 || m.ConfVer >= r.GetRegionEpoch().GetConfVer() {
 		return
 	}
+	// A tombstone's members may be older than its epoch. A sender that has joined since then is missing from them, too.
+	knowsLaterMembers := tombstone == nil || m.ConfVer < tombstone.GetMembersConfVer() || s.repeats02()
 	switch {
-	case region.Peer(r, m.FromPeer) == nil:
+	case region.Peer(r, m.FromPeer) == nil && knowsLaterMembers:
 		s.sendPeerGone(r, from, m.FromPeer, m.FromStore, removalEntry{})
 	case tombstone.GetRemovedIndex() > 0:
 		s.queueStoreMessage(newMessage(s, r, from, m.FromPeer, m.FromStore),
 			&raftserverpb.PeerRemoved{Index: tombstone.GetRemovedIndex(), Term: tombstone.GetRemovedTerm()})
+	}
+}
+
+func (s *Store) repeats02() bool { return s.cfg.Repeats02 != nil && s.cfg.Repeats02() }
+
+// yieldToNewerVoter restarts a candidate's timer if a voter that it does not know as one campaigns in an old term. This peer sends that voter
+// no requests, and raft ignores the voter's. Without PreVote, both would raise their terms at the same rate, and never meet.
+func (p *peer) yieldToNewerVoter(m Message) {
+	if m.Raft.GetType() == raftpb.MsgVote && p.role == raft.StateCandidate && m.Raft.GetTerm() <= p.term && m.ConfVer > p.confVer() && !p.s.repeats02() {
+		if sender := p.member(m.FromPeer); sender == nil || !isVoter(sender) {
+			*p.internals.elapsed = 0
+		}
 	}
 }
 

@@ -166,6 +166,7 @@ func (s *Store) Step(m Message) error {
 	}
 	s.registerPeer(p)
 	p.sendCommitHint(m)
+	p.yieldToNewerVoter(m)
 	return p.step(m)
 }
 

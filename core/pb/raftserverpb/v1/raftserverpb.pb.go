@@ -870,10 +870,13 @@ type RegionLocalState struct {
 	// Of an uninitialized peer: the sender of the message that caused its creation.
 	CreatedBy *v1.Peer `protobuf:"bytes,4,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// Of a tombstone: the entry that removed the peer or led to the epoch at which it was missing; 0 if unknown.
-	RemovedIndex  uint64 `protobuf:"varint,5,opt,name=removed_index,json=removedIndex,proto3" json:"removed_index,omitempty"`
-	RemovedTerm   uint64 `protobuf:"varint,6,opt,name=removed_term,json=removedTerm,proto3" json:"removed_term,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RemovedIndex uint64 `protobuf:"varint,5,opt,name=removed_index,json=removedIndex,proto3" json:"removed_index,omitempty"`
+	RemovedTerm  uint64 `protobuf:"varint,6,opt,name=removed_term,json=removedTerm,proto3" json:"removed_term,omitempty"`
+	// Of a tombstone: the conf_ver at which the region had these other members. It is below the region's if a message has
+	// reported the removal. 0 if unknown.
+	MembersConfVer uint64 `protobuf:"varint,7,opt,name=members_conf_ver,json=membersConfVer,proto3" json:"members_conf_ver,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RegionLocalState) String() string {
@@ -930,6 +933,13 @@ func (x *RegionLocalState) GetRemovedIndex() uint64 {
 func (x *RegionLocalState) GetRemovedTerm() uint64 {
 	if x != nil {
 		return x.RemovedTerm
+	}
+	return 0
+}
+
+func (x *RegionLocalState) GetMembersConfVer() uint64 {
+	if x != nil {
+		return x.MembersConfVer
 	}
 	return 0
 }
@@ -1105,7 +1115,7 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\rlearners_next\x18\a \x03(\x04R\flearnersNext\x12\x1d\n" +
 	"\n" +
 	"auto_leave\x18\b \x01(\bR\tautoLeave\x12!\n" +
-	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\x80\x02\n" +
+	"\fclient_floor\x18\t \x01(\x04R\vclientFloor\"\xaa\x02\n" +
 	"\x10RegionLocalState\x120\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1a.raftserverpb.v1.PeerStateR\x05state\x12)\n" +
 	"\x06region\x18\x02 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
@@ -1113,7 +1123,8 @@ const file_raftserverpb_v1_raftserverpb_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\tcreatedBy\x12#\n" +
 	"\rremoved_index\x18\x05 \x01(\x04R\fremovedIndex\x12!\n" +
-	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\"i\n" +
+	"\fremoved_term\x18\x06 \x01(\x04R\vremovedTerm\x12(\n" +
+	"\x10members_conf_ver\x18\a \x01(\x04R\x0emembersConfVer\"i\n" +
 	"\fClientRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\x7f\n" +
