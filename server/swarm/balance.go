@@ -14,8 +14,9 @@ import (
 	"raftplay/core/sim"
 )
 
-// balanceCheck holds the balances of a run to their promises.
-type balanceCheck struct {
+// BalanceCheck is an observer that holds the balances of a run to their promises.
+type BalanceCheck struct {
+	failure *Failure                 // the first
 	moves   []*sessionpb.BalanceMove // in progress
 	regions map[regionVersion]*metapb.Region
 }
@@ -30,12 +31,32 @@ var moveNames = map[sessionpb.BalanceMoveKind]string{
 	sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_UNDO:    "balance undoes a move",
 }
 
-func (c *balanceCheck) remember(r *metapb.Region) {
+// Event implements sim.Observer.
+func (c *BalanceCheck) Event(e *sessionpb.Event) {
+	if err := c.check(e); err != nil && c.failure == nil {
+		c.failure = &Failure{Check: checkBalance, Message: err.Error(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()}
+	}
+}
+
+// Finish returns the first failure, or nil. If the run has had a balance, it continues with another one.
+func (c *BalanceCheck) Finish(w *sim.World) *Failure {
+	if c.failure == nil && w.Balance() != nil {
+		if err := checkFinishes(w); err != nil {
+			return &Failure{Check: checkBalance, Message: err.Error()}
+		}
+	}
+	return c.failure
+}
+
+func (c *BalanceCheck) remember(r *metapb.Region) {
+	if c.regions == nil {
+		c.regions = map[regionVersion]*metapb.Region{}
+	}
 	c.regions[regionVersion{r.GetId(), r.GetRegionEpoch().GetConfVer()}] = r
 }
 
-// event checks each change of members that a balance asks for, against the region for which it was made.
-func (c *balanceCheck) event(e *sessionpb.Event) error {
+// check checks each change of members that a balance asks for, against the region for which it was made.
+func (c *BalanceCheck) check(e *sessionpb.Event) error {
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_BalanceProgress:
 		c.moves = b.BalanceProgress.GetMoves()

@@ -6,7 +6,6 @@ import (
 
 	"raftplay/core/check"
 	"raftplay/core/check/history"
-	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -67,7 +66,7 @@ type seedRun struct {
 	Result
 	player   *sim.Player
 	recorder *history.Collector
-	balances balanceCheck
+	balances BalanceCheck
 	leaders  map[uint64]uint64 // by region, the store of the last leader
 }
 
@@ -77,9 +76,9 @@ func (t *seedRun) fail(check, message string) {
 }
 
 func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
-	t.leaders, t.balances.regions = map[uint64]uint64{}, map[regionVersion]*metapb.Region{}
+	t.leaders = map[uint64]uint64{}
 	checks := check.New(func(v *sessionpb.Violation) { t.player.World.Report(v) })
-	if t.player, err = sim.NewPlayer(run, checks, t); err != nil {
+	if t.player, err = sim.NewPlayer(run, checks, t, &t.balances); err != nil {
 		return err
 	}
 	t.player.OnAction = func(a *sessionpb.Action, err error) {
@@ -103,10 +102,8 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 	if err := t.checkRecovers(w, run.GetConfig().GetSeed()); err != nil {
 		return err
 	}
-	if w.Balance() != nil && len(t.Failures) == 0 {
-		if err := checkFinishes(w); err != nil {
-			t.fail(checkBalance, err.Error())
-		}
+	if failure := t.balances.Finish(w); failure != nil {
+		t.Failures = append(t.Failures, *failure)
 	}
 	t.Events, t.Micros = w.Seq(), w.Now()
 	for _, c := range checks.Cases() {
@@ -138,9 +135,6 @@ func (t *seedRun) checkLinearizability() {
 func (t *seedRun) Event(e *sessionpb.Event) {
 	t.recorder.Event(e)
 	t.Coverage.countEvent(e)
-	if err := t.balances.event(e); err != nil {
-		t.Failures = append(t.Failures, Failure{Check: checkBalance, Message: err.Error(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})
-	}
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_Violation:
 		t.Failures = append(t.Failures, Failure{

@@ -170,7 +170,8 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	}
 	out := bufio.NewWriter(p.Stdout)
 	t, hasher, recorder := newRunStats(), sim.NewHasher(), history.NewCollector()
-	observers := []sim.Observer{hasher, t, recorder}
+	var balances swarm.BalanceCheck
+	observers := []sim.Observer{hasher, t, recorder, &balances}
 	if until != nil {
 		observers = append(observers, until)
 	}
@@ -203,6 +204,9 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	if o.recover || o.swarm {
 		if err := s.recover(player.World, run.GetConfig().GetSeed()); err != nil {
 			return errors.Join(err, out.Flush())
+		}
+		if failure := balances.Finish(player.World); failure != nil {
+			t.Violations = append(t.Violations, failure.String())
 		}
 		s.Violations = append([]string{}, t.Violations...)
 	}
