@@ -92,7 +92,7 @@ var importRules = []importRule{
 	{folder: commands + "bench", own: []string{cli, commands + "connect", "core/pb", "server/client", "server/latency", wait}, others: []string{cobra}},
 	{folder: commands + "cert", own: []string{cli, "server/transport", input}, others: []string{cobra}},
 	{folder: commands + "ctl", own: []string{
-		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform, wait,
+		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform, wait, errtext, words,
 	}, others: []string{cobra}},
 	{folder: commands + "explain", own: []string{cli, commands + "notation", "core/etcdlog", input}, others: []string{cobra}},
 	{folder: commands + "serve", own: []string{
@@ -165,7 +165,7 @@ var importRules = []importRule{
 	{folder: "server/health", own: []string{"core/pb", "core/region", words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
-	{folder: "server/gateway", own: []string{"core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait, bounds}, others: []string{protobuf, timeRate}},
+	{folder: "server/gateway", own: []string{"core/balance", "core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait, bounds}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
 	{folder: "server/raftwatch", own: []string{"core/event", "core/pb", "core/store", "server/api", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},

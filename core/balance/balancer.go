@@ -124,9 +124,14 @@ func (b *Balancer) wait(nowMicros int64) bool {
 	return nowMicros-b.waitingSince < b.patienceMicros
 }
 
+// MayPass reports whether a note is about trouble, and not about what an operator has chosen.
+func MayPass(n *sessionpb.BalanceNote) bool {
+	return n.Reason != storeDrained && n.Reason != keepsLearner
+}
+
 // accepts reports whether a note is no reason to wait.
 func (b *Balancer) accepts(n *sessionpb.BalanceNote) bool {
-	return n.Reason == storeDrained || n.Reason == keepsLearner || n.Reason == stuck ||
+	return !MayPass(n) || n.Reason == stuck ||
 		slices.ContainsFunc(b.accepted, func(old *sessionpb.BalanceNote) bool {
 			return old.Reason == n.Reason && old.StoreId == n.StoreId && (n.StoreId != 0 || len(n.RegionIds) <= len(old.RegionIds))
 		})

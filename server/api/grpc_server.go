@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/auth"
@@ -191,10 +192,16 @@ var errStopping = status.Error(codes.Unavailable, "the store is stopping")
 
 // Describe implements rpcpb.CommandServiceServer.
 func (s *Server) Describe(ctx context.Context, request *rpcpb.DescribeRequest) (*rpcpb.DescribeResponse, error) {
-	if _, err := s.authorize(ctx); err != nil {
+	granted, err := s.authorize(ctx)
+	if err != nil {
 		return nil, err
 	}
-	return s.store.Describe(request.GetFromRegionId()), nil
+	d := s.store.Describe(request.GetFromRegionId())
+	if granted < auth.Operate {
+		d = proto.CloneOf(d)
+		d.ReadOnly = true
+	}
+	return d, nil
 }
 
 // callerRole returns what the caller may do, or an Unauthenticated error.

@@ -192,6 +192,8 @@ type StoreInfo struct {
 	Err     error  // why it does not respond, or nil
 	// Problems are what the store reports about itself, such as a slow disk.
 	Problems []string
+
+	recordsMoves, readOnly bool
 }
 
 // describe adds what a store at the address has responded.
@@ -200,6 +202,7 @@ func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 		d, err = nil, fmt.Errorf("S%d uses this address now", d.GetStoreId())
 	}
 	s.Version, s.Problems, s.Err = d.GetVersion(), d.GetProblems(), err
+	s.recordsMoves, s.readOnly = d.GetRecordsMoves(), d.GetReadOnly()
 }
 
 // Stores asks every store, and returns all whose ids are known, sorted by id.
@@ -225,6 +228,16 @@ func (c *Client) Stores(ctx context.Context) ([]StoreInfo, error) {
 }
 
 var errNotAnsweredYet = errors.New("it has not answered yet")
+
+// awaitDescription gives a store that is slower than the others more time than a discovery does.
+func (c *Client) awaitDescription(ctx context.Context, info *StoreInfo) {
+	if errors.Is(info.Err, errNotAnsweredYet) {
+		conn, err := c.connTo(info.Address)
+		if info.Err = err; err == nil {
+			info.describe(conn.describe(ctx))
+		}
+	}
+}
 
 // RegionInfo is a region and its leader, which is nil if unknown.
 type RegionInfo struct {

@@ -100,14 +100,9 @@ func inParallel(n, atOnce int, do func(i int)) {
 	work.Wait()
 }
 
-// storeHealth asks a store for its load. One that is slower than the others gets more time than a discovery gives it.
+// storeHealth asks a store for its load.
 func (c *Client) storeHealth(ctx context.Context, info StoreInfo) StoreHealth {
-	if errors.Is(info.Err, errNotAnsweredYet) {
-		conn, err := c.connTo(info.Address)
-		if info.Err = err; err == nil {
-			info.describe(conn.describe(ctx))
-		}
-	}
+	c.awaitDescription(ctx, &info)
 	s := StoreHealth{StoreInfo: info}
 	if s.Err == nil {
 		s.Load, s.Err = c.StoreStats(ctx, s.ID)

@@ -8,10 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/core/region"
-	"raftplay/server/health"
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/words"
 )
@@ -46,10 +44,6 @@ type InvalidReplacement struct{ Reason string }
 func (e *InvalidReplacement) Error() string { return e.Reason }
 
 const (
-	// regionPatience is how long ReplaceStore tries in vain to move a region before it goes on with the others.
-	regionPatience = 5 * time.Second
-	// replaceAttemptTimeout bounds one request to a region's leader.
-	replaceAttemptTimeout = time.Second
 	// movesMax is how many regions are moved at a time. The stores decide how many snapshots they send at once.
 	movesMax = 16
 	// bytesReportInterval is the least time between two reports that are only about bytes.
@@ -65,7 +59,7 @@ const (
 func (c *Client) ReplaceStore(ctx context.Context, from, to uint64, report func(ReplaceProgress)) (moved int, err error) {
 	r := &replacement{
 		c: c, from: from, to: to, report: report, moves: map[uint64]*move{0: {}}, bytesReportedAt: time.Now(),
-		locked: make(chan struct{}, 1),
+		reportLock: make(reportLock, 1),
 	}
 	if err := r.checkStores(ctx); err != nil {
 		return 0, err
@@ -80,18 +74,12 @@ type replacement struct {
 	from, to uint64
 	report   func(ReplaceProgress)
 
-	// While regions are being moved, the token in locked guards the rest, and moves gets no new keys. It is held during report, which may wait.
-	// A mutex would then stop the clock of testing/synctest.
-	locked               chan struct{}
+	// While regions are being moved, reportLock guards the rest, and moves gets no new keys.
+	reportLock
 	moved, total         int
 	moves                map[uint64]*move // by region; 0 is the whole cluster
 	bytesDone, bytesLeft uint64           // of all moves
 	bytesReportedAt      time.Time
-}
-
-func (r *replacement) lock() (unlock func()) {
-	r.locked <- struct{}{}
-	return func() { <-r.locked }
 }
 
 // move is the progress of one region.
@@ -121,30 +109,12 @@ func (r *replacement) sayLocked(regionID uint64, waiting bool, message string) {
 	}
 }
 
-// newMember returns what a leader knows of the replica on the new store, or nil.
-func (r *replacement) newMember(leader *raftcmdpb.RegionDetail) *raftcmdpb.PeerProgress {
-	for _, member := range leader.GetProgress() {
-		if member.GetPeerId() == region.PeerOn(leader.GetRegion(), r.to).GetId() {
-			return member
-		}
-	}
-	return nil
-}
-
 // countBytes takes from a leader's status how much of its region has been copied. It reports the sums from time to time.
 func (r *replacement) countBytes(leader *raftcmdpb.RegionDetail) {
-	member := r.newMember(leader)
-	backlog := health.BacklogOf(leader, member.GetPeerId())
-	done, left := uint64(0), leader.GetSizeBytes()
-	switch {
-	case backlog.GetBytesDone() > 0:
-		done, left = backlog.GetBytesDone(), backlog.GetBytesLeft()
-	case member.GetMatch() > 0 && health.LagOf(leader, member).Snapshots == 0:
-		done, left = leader.GetSizeBytes(), backlog.GetBytesLeft()
-	}
+	done, left := bytesCopied(leader, r.to)
 	defer r.lock()()
 	r.setBytes(r.moves[leader.GetRegion().GetId()], done, left)
-	if member != nil && r.bytesLeft > 0 && time.Since(r.bytesReportedAt) >= bytesReportInterval {
+	if progressOn(leader, r.to) != nil && r.bytesLeft > 0 && time.Since(r.bytesReportedAt) >= bytesReportInterval {
 		r.bytesReportedAt = time.Now()
 		r.sayLocked(0, false, r.describeBytes())
 	}
@@ -210,19 +180,10 @@ func (r *replacement) checkStores(ctx context.Context) error {
 func (r *replacement) findStore(ctx context.Context, stores []StoreInfo, id uint64) (answers bool, store *StoreInfo) {
 	for i := range stores {
 		if stores[i].ID == id {
-			return r.answers(ctx, stores[i]), &stores[i]
+			return r.c.answers(ctx, stores[i]), &stores[i]
 		}
 	}
 	return false, nil
-}
-
-// answers reports whether a store answers. One that is slower than the others gets more time than a discovery gives it.
-func (r *replacement) answers(ctx context.Context, store StoreInfo) bool {
-	if !errors.Is(store.Err, errNotAnsweredYet) {
-		return store.Err == nil
-	}
-	_, err := r.c.StoreStats(ctx, store.ID)
-	return err == nil
 }
 
 // remaining returns the known regions that list the old store, in key order.
@@ -312,7 +273,7 @@ func (r *replacement) plan(ctx context.Context, ids []uint64) {
 		r.moves[id].number = r.moved + i + 1
 	}
 	inParallel(len(added), healthChecksMax, func(i int) {
-		if status, err := r.leaderStatus(ctx, added[i]); err == nil {
+		if status, err := r.c.leaderStatus(ctx, added[i]); err == nil {
 			r.countBytes(status.GetDetail())
 		}
 	})
@@ -337,112 +298,20 @@ func (r *replacement) unfinished(cause error) error {
 	return errtext.New(text+"; repeat the command to continue", cause)
 }
 
-// errMoveLater is the error of a region that cannot be moved at present. The reason has been reported.
-var errMoveLater = errors.New("the region cannot be moved at present")
-
 // moveRegion moves one region, and returns when it does not list the old store any more. replaced reports whether the new
 // store took its place: somebody else may have changed the members meanwhile.
 func (r *replacement) moveRegion(ctx context.Context, regionID uint64) (replaced bool, err error) {
-	succeeded, wait, before := time.Now(), r.c.cfg.BackoffMin, (*raftcmdpb.RegionDetail)(nil)
-	var beforeAt time.Time
-	for {
-		hopeless := false
-		status, err := r.leaderStatus(ctx, regionID)
-		if err == nil {
-			var step region.ReplaceStep
-			step, err = region.Replacement{From: r.from, To: r.to}.Next(status, before, r.moves[regionID].number)
-			if err != nil || step.Done {
-				return before != nil && region.PeerOn(status.GetDetail().GetRegion(), r.to) != nil, err
-			}
+	next := func(status *raftcmdpb.StatusResponse, before *raftcmdpb.RegionDetail) (region.ReplaceStep, error) {
+		step, err := region.Replacement{From: r.from, To: r.to}.Next(status, before, r.moves[regionID].number)
+		replaced = before != nil && region.PeerOn(status.GetDetail().GetRegion(), r.to) != nil
+		if err == nil && !step.Done {
 			r.countBytes(status.GetDetail())
-			// Under continuing writes, the learner never has the latest entry. It gets a normal lag to reach the commit index in before.
-			if r.newMember(before).GetState() != raftcmdpb.ProgressState_PROGRESS_STATE_REPLICATE || time.Since(beforeAt) > health.NormalLag-pollInterval {
-				before, beforeAt = status.GetDetail(), time.Now()
-			}
-			if step.Message != "" {
-				r.say(regionID, step.Waiting, step.Message)
-			}
-			if step.Waiting {
-				return false, errMoveLater
-			}
-			if step.Admin != nil {
-				wait = r.c.cfg.BackoffMin
-				err = r.execute(ctx, status.GetDetail().GetRegion(), step.Admin)
-			}
-		} else if ctx.Err() == nil && !isPermanent(err) {
-			err, hopeless = r.explainNoLeader(ctx, regionID)
 		}
-		failing := time.Since(succeeded)
-		switch {
-		case ctx.Err() != nil:
-			return false, ctx.Err()
-		case err == nil:
-			succeeded = time.Now()
-		case isPermanent(err) || isInvalid(err):
-			return false, err
-		case hopeless || failing > replaceAttemptTimeout:
-			r.say(regionID, true, err.Error())
+		for _, change := range step.Admin.GetChangePeers().GetChanges() {
+			change.Drains = change.GetPeer().GetStoreId() == r.from
 		}
-		if hopeless || failing > regionPatience && err != nil {
-			return false, errMoveLater
-		}
-		if err := r.c.sleep(ctx, wait); err != nil {
-			return false, err
-		}
-		wait = min(2*wait, r.c.cfg.BackoffMax, pollInterval)
+		return step, err
 	}
-}
-
-// isInvalid reports whether a store refuses a command whatever the state of the region, as it does without an operator's token.
-func isInvalid(err error) bool {
-	var refused *NotApplied
-	return errors.As(err, &refused) && refused.StoreError.GetInvalidRequest() != nil
-}
-
-// leaderStatus returns a region's status from its leader.
-func (r *replacement) leaderStatus(ctx context.Context, regionID uint64) (*raftcmdpb.StatusResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, replaceAttemptTimeout)
-	defer cancel()
-	status, err := r.c.Status(ctx, regionID)
-	if err == nil {
-		r.c.regions.add(status.GetDetail().GetRegion(), status.GetLeader().GetStoreId(), status.GetDetail().GetTerm())
-	}
-	return status, err
-}
-
-// execute executes an admin command, unless the region has changed since the command was made.
-func (r *replacement) execute(ctx context.Context, of *metapb.Region, admin *raftcmdpb.AdminRequest) error {
-	ctx, cancel := context.WithTimeout(ctx, regionPatience)
-	defer cancel()
-	_, err := r.c.Do(ctx, &raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{RegionId: of.GetId(), RegionEpoch: of.GetRegionEpoch()}, Admin: admin})
-	return err
-}
-
-// explainNoLeader returns why a region has no leader, and whether it needs somebody's help to get one.
-func (r *replacement) explainNoLeader(ctx context.Context, regionID uint64) (reason error, hopeless bool) {
-	stores, err := r.c.Stores(ctx)
-	if err != nil {
-		return fmt.Errorf("waiting for the cluster: %w", err), false
-	}
-	answers := map[uint64]bool{}
-	route, _ := r.c.regions.byID(regionID)
-	for _, s := range stores {
-		if region.PeerOn(route.region, s.ID) != nil {
-			answers[s.ID] = r.answers(ctx, s)
-		}
-	}
-	missing, needed, voters := health.LostVoters(route.region, func(storeID uint64) bool { return !answers[storeID] })
-	if needed == 0 {
-		return errors.New("waiting until the region has a leader"), false
-	}
-	are, restart := "do", fmt.Sprintf("start %d of them again", needed)
-	switch {
-	case len(missing) == 1:
-		are, restart = "does", "start it again"
-	case needed == 1:
-		restart = "start one of them again"
-	}
-	return fmt.Errorf("the region has lost its quorum, because %d of its %d voters, %s, %s not answer: %s to continue",
-		len(missing), voters, words.List(words.Stores(missing)), are, restart), true
+	err = r.c.moveRegion(ctx, regionID, r.to, next, func(waiting bool, message string) { r.say(regionID, waiting, message) })
+	return replaced, err
 }

@@ -77,6 +77,10 @@ func (r clientCluster) ReplaceStore(ctx context.Context, from, to uint64, report
 	return r.c.ReplaceStore(ctx, from, to, report)
 }
 
+func (r clientCluster) Balance(ctx context.Context, request *sessionpb.Balance, report func(*sessionpb.BalanceProgress)) error {
+	return r.c.Balance(ctx, request, report)
+}
+
 func (r clientCluster) Do(ctx context.Context, storeID uint64, request *raftcmdpb.RaftCommandRequest) (*raftcmdpb.RaftCommandResponse, error) {
 	var answer *raftcmdpb.RaftCommandResponse
 	var err error

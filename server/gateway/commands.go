@@ -82,6 +82,10 @@ func (s *Session) act(id uint64, a *sessionpb.Action) {
 		s.refuse(id, "you can only watch this cluster")
 	case proposes:
 		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) { return s.propose(ctx, p) })
+	case a.GetBalance() != nil:
+		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) {
+			return &sessionpb.ActResult{}, s.g.balancer.act(ctx, a.GetBalance())
+		})
 	case replaces:
 		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) {
 			if r.GetWithStoreId() == 0 {

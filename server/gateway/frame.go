@@ -80,13 +80,13 @@ func (s *Session) appendEvents(d *EncodedFrame, until uint64) {
 func (s *Session) status(now int64) *sessionpb.Status {
 	w := s.w
 	unreachable := w.unreachable()
-	s.unreachable, s.replacement = unreachableText(unreachable), s.g.replacer.shown()
+	s.unreachable, s.replacement, s.balance = unreachableText(unreachable), s.g.replacer.shown(), s.g.balancer.shown()
 	status := &sessionpb.Status{
 		NowMicros: max(now, w.merger.lastMicros), Seq: s.seq, HeadSeq: s.seq, Playing: true, SpeedPpm: secondMicros,
 		MessagesInFlight: uint32(len(w.merger.inFlight.byKey)),
 		Live: &sessionpb.LiveStatus{
 			Unreachable: unreachable, Viewers: uint32(s.g.Viewers()), Events: s.budget.lastEvents, EventsShown: s.budget.lastShown,
-			Replacement: s.replacement, LostReplicas: w.metrics.lostReplicas(),
+			Replacement: s.replacement, Balance: s.balance, LostReplicas: w.metrics.lostReplicas(),
 		},
 	}
 	if s.needsKeyframe || s.keyframeRequested {

@@ -41,6 +41,7 @@ type Gateway struct {
 	// operating serializes operator actions.
 	operating sync.Mutex
 	replacer  *storeReplacer
+	balancer  *balancer
 }
 
 // Open creates a gateway. It does not contact the cluster before the first viewer attaches.
@@ -54,7 +55,7 @@ func Open(cfg Config) (*Gateway, error) {
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Gateway{
 		cfg: cfg, limits: cfg.Limits.withDefaults(), log: cfg.Logger, opened: cfg.Now(), sessions: map[*Session]struct{}{},
-		replacer: newStoreReplacer(cfg.Cluster, cfg.Now),
+		replacer: newStoreReplacer(cfg.Cluster, cfg.Now), balancer: &balancer{cluster: cfg.Cluster, now: cfg.Now},
 	}, nil
 }
 
@@ -193,6 +194,7 @@ func (g *Gateway) Close() error {
 	g.mu.Unlock()
 	g.watches.Wait()
 	g.replacer.close()
+	g.balancer.close()
 	return nil
 }
 

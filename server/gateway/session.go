@@ -64,8 +64,9 @@ type Session struct {
 	overflows   []time.Time
 	lastFrame   time.Time
 	commands    *rate.Limiter
-	unreachable string                 // the unreachable stores that the viewer was last told about
-	replacement *sessionpb.Replacement // that the viewer was last told about
+	unreachable string                     // the unreachable stores that the viewer was last told about
+	replacement *sessionpb.Replacement     // that the viewer was last told about
+	balance     *sessionpb.BalanceProgress // likewise
 }
 
 func newSession(g *Gateway, w *watch, role sessionpb.ViewerRole, of *eventFilter) *Session {
@@ -244,5 +245,5 @@ func (s *Session) ready() bool {
 		return true
 	}
 	return s.nextPoint < w.metrics.pointsMade || s.helloVersion != w.helloVersion+1 || s.unreachable != unreachableText(w.unreachable()) ||
-		s.replacement != s.g.replacer.shown()
+		s.replacement != s.g.replacer.shown() || s.balance != s.g.balancer.shown()
 }

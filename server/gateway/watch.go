@@ -258,6 +258,9 @@ func helloFor(original *sessionpb.Hello, role sessionpb.ViewerRole, cfg *Config)
 	case role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR:
 		hello.Capabilities = append(hello.Capabilities,
 			sessionpb.Capability_CAPABILITY_PROPOSE, sessionpb.Capability_CAPABILITY_CHANGE_REGIONS, sessionpb.Capability_CAPABILITY_REPLACE_STORES)
+		if _, can := cfg.Cluster.(balanceable); can {
+			hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_BALANCE)
+		}
 		if cfg.Operator != nil {
 			hello.Capabilities = append(hello.Capabilities,
 				sessionpb.Capability_CAPABILITY_CRASH_STORES, sessionpb.Capability_CAPABILITY_CHANGE_LINKS)

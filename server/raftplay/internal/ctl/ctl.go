@@ -8,6 +8,7 @@
 //	keys.go      get, put, delete, seek and scan
 //	admin.go     split, peer, transfer and compact
 //	replace.go   replace
+//	balance.go   balance
 //	status.go    status, health and ok-to-stop
 //	backup.go    export and import
 //	encoding.go  keys and values in arguments and output
@@ -62,10 +63,11 @@ func Command(p *cli.Program) *cobra.Command {
 			"  raftplay ctl split m                  # split the region at key m\n" +
 			"  raftplay ctl transfer 2               # make store 2 the leader\n" +
 			"  raftplay ctl replace 3 --with 4       # move all regions from store 3 to store 4\n" +
+			"  raftplay ctl balance                  # spread replicas and leaders over the stores\n" +
 			"  raftplay ctl status --endpoints 10.0.0.1:7000,10.0.0.2:7000",
 	},
 		o.getCommand(), o.putCommand(), o.deleteCommand(), o.seekCommand(), o.scanCommand(),
-		o.splitCommand(), o.peerCommand(), o.transferCommand(), o.compactCommand(), o.replaceCommand(),
+		o.splitCommand(), o.peerCommand(), o.transferCommand(), o.compactCommand(), o.replaceCommand(), o.balanceCommand(),
 		o.statusCommand(), o.healthCommand(), o.okToStopCommand(), o.exportCommand(), o.importCommand(),
 	)
 	flags := command.PersistentFlags()

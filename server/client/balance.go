@@ -1,0 +1,191 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"raftplay/core/balance"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
+	"raftplay/server/internal/words"
+)
+
+const (
+	// balancePatience is how long a store may take to restart, or a region to elect a leader, before a balance plans without them.
+	balancePatience = 10 * time.Second
+	// balanceLookInterval is the pause of a balance that has nothing to do.
+	balanceLookInterval = 500 * time.Millisecond
+	// regionsPerMove keeps the share of the regions that are moving small, and with it that of the commands that have to wait.
+	regionsPerMove = 16
+)
+
+// Balance spreads replicas and leaders over the stores that are up; see package balance. It can be interrupted and repeated, and run
+// beside another one.
+//
+// report gets each new state, from one goroutine at a time. The last one says how the balance has ended: the end of ctx stops it.
+// An error means that it has not begun, and nothing has moved.
+func (c *Client) Balance(ctx context.Context, request *sessionpb.Balance, report func(*sessionpb.BalanceProgress)) error {
+	b := &balancing{
+		c: c, request: request, report: report, began: time.Now(),
+		reportLock: make(reportLock, 1), Balancer: balance.New(request, balancePatience.Microseconds()),
+	}
+	for {
+		if err := b.look(ctx); err != nil {
+			return err
+		}
+		if b.publish(); !balance.InProgress(b.last) {
+			return nil
+		}
+		pause := balanceLookInterval
+		if tasks := b.Queued(); tasks > 0 && b.runTasks(ctx, tasks) {
+			pause = 0
+		}
+		if c.sleep(ctx, pause) != nil || ctx.Err() != nil {
+			b.Stop()
+			b.publish()
+			return nil
+		}
+	}
+}
+
+// balancing is one call of Balance.
+type balancing struct {
+	c       *Client
+	request *sessionpb.Balance
+	report  func(*sessionpb.BalanceProgress)
+	began   time.Time
+	// seen is the cluster as it was when the leaders were last asked.
+	seen   balance.Cluster
+	seenAt time.Time
+
+	// While tasks run, reportLock guards the rest.
+	reportLock
+	*balance.Balancer
+	last       *sessionpb.BalanceProgress
+	reportedAt time.Time
+}
+
+func (b *balancing) nowMicros() int64 { return time.Since(b.began).Microseconds() }
+
+func (b *balancing) publish() {
+	if p := b.Progress(); !proto.Equal(p, b.last) {
+		b.last, b.reportedAt = p, time.Now()
+		b.report(p)
+	}
+}
+
+// look lets the Balancer see the cluster.
+func (b *balancing) look(ctx context.Context) error {
+	stores, err := b.stores(ctx)
+	if err == nil && !b.c.regions.coverAllKeys() {
+		stores, err = b.stores(ctx) // a region may have been split while the stores described theirs
+	}
+	routes := b.c.regions.all()
+	switch {
+	case err != nil:
+	case !b.c.regions.coverAllKeys():
+		err = errors.New("some regions are only on stores that do not answer")
+	case b.isUnchanged(stores, routes):
+		return nil
+	default:
+		b.seen, b.seenAt = balance.Cluster{Stores: stores, Regions: b.regions(ctx, stores, routes)}, time.Now()
+	}
+	switch {
+	case ctx.Err() != nil && b.last == nil:
+		return ctx.Err()
+	case ctx.Err() != nil:
+		b.Stop() // a look that was cut short finds trouble that does not exist
+		return nil
+	case err != nil:
+		return b.Fail(b.nowMicros(), err)
+	}
+	return b.Look(b.nowMicros(), balance.Cluster{Stores: slices.Clone(stores), Regions: b.seen.Regions})
+}
+
+// stores asks all stores how they are, which also updates the known regions.
+func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err error) {
+	infos, err := b.c.Stores(ctx)
+	if err != nil {
+		return nil, err
+	}
+	inParallel(len(infos), healthChecksMax, func(i int) { b.c.awaitDescription(ctx, &infos[i]) })
+	var old []uint64
+	for _, s := range infos {
+		if s.readOnly && !b.request.GetDryRun() {
+			return nil, errors.New("a viewer's token allows only reading and watching: a balance needs an operator's token")
+		}
+		if s.Err == nil && !s.recordsMoves {
+			old = append(old, s.ID)
+		}
+		stores = append(stores, balance.Store{ID: s.ID, Up: s.Err == nil})
+	}
+	if len(old) > 0 {
+		return nil, fmt.Errorf("an older version of raftplay, which cannot record moves, runs on %s: upgrade all stores first", words.List(words.Stores(old)))
+	}
+	return stores, nil
+}
+
+// isUnchanged reports whether a balance that has nothing to do can spare the leaders its questions, for which they measure their regions.
+func (b *balancing) isUnchanged(stores []balance.Store, routes []regionRoute) bool {
+	mayPass := slices.ContainsFunc(b.last.GetNotes(), balance.MayPass) && time.Since(b.seenAt) > balancePatience
+	return b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WATCHING && !mayPass && slices.Equal(stores, b.seen.Stores) &&
+		slices.EqualFunc(routes, b.seen.Regions, func(now regionRoute, then balance.Region) bool {
+			return region.CompareEpochs(now.region, then.Region) == 0 && now.leader == then.Status.GetLeader().GetStoreId()
+		})
+}
+
+// regions asks the leaders of all regions that can have one.
+func (b *balancing) regions(ctx context.Context, stores []balance.Store, routes []regionRoute) []balance.Region {
+	isUp := func(id uint64) bool { return slices.Contains(stores, balance.Store{ID: id, Up: true}) }
+	regions := make([]balance.Region, len(routes))
+	inParallel(len(routes), healthChecksMax, func(i int) {
+		regions[i].Region = routes[i].region
+		if !region.HasQuorum(routes[i].region, isUp) {
+			return
+		}
+		asking, cancel := context.WithTimeout(ctx, electionPatience)
+		defer cancel()
+		if status, err := b.c.Status(asking, routes[i].region.GetId()); err == nil {
+			regions[i] = balance.Region{Region: status.GetDetail().GetRegion(), Status: status}
+		}
+	})
+	return regions
+}
+
+// runTasks carries out a plan, and reports whether all of it has succeeded.
+func (b *balancing) runTasks(ctx context.Context, tasks int) (succeeded bool) {
+	succeeded = true
+	inParallel(tasks, min(1+len(b.seen.Regions)/regionsPerMove, movesMax), func(int) {
+		unlock := b.lock()
+		task := b.Take()
+		for more := task != nil; more; {
+			b.publish()
+			unlock()
+			err := b.move(ctx, task)
+			unlock = b.lock()
+			more, succeeded = b.Finish(task, err == nil), succeeded && err == nil
+		}
+		b.publish()
+		unlock()
+	})
+	return succeeded
+}
+
+func (b *balancing) move(ctx context.Context, task *balance.Task) error {
+	m := task.Move()
+	next := func(status *raftcmdpb.StatusResponse, before *raftcmdpb.RegionDetail) (region.ReplaceStep, error) {
+		defer b.lock()()
+		done, _ := bytesCopied(status.GetDetail(), m.GetToStore())
+		if b.Copied(task, done); time.Since(b.reportedAt) >= bytesReportInterval {
+			b.publish()
+		}
+		return task.Next(b.nowMicros(), status, before)
+	}
+	return b.c.moveRegion(ctx, m.GetRegionId(), m.GetToStore(), next, func(bool, string) {}) // the next plan says what is wrong
+}
