@@ -134,6 +134,20 @@ func (p *peer) measureSize() bool {
 	return true
 }
 
+// MeasureSize returns the size of a region's pairs as they are stored. With begin, it measures them again, unless the region is large and
+// little was written to it. Ticks continue a measurement that is not done.
+func (s *Store) MeasureSize(regionID uint64, begin bool) (bytes uint64, done bool) {
+	p := s.peers[regionID]
+	if p == nil || !p.initialized() {
+		return 0, true
+	}
+	size := &p.size
+	if size.stale || size.measuring != nil || begin && size.halving == nil && (size.bytes < costlyRegionBytes || size.bytesAdded == 0 || size.bytesAdded >= size.bytes/16) {
+		p.measureSize()
+	}
+	return size.bytes, size.measuring == nil
+}
+
 // sizeBytes returns the region's size as far as it is known.
 func (p *peer) sizeBytes() uint64 {
 	known := p.size.approximate()

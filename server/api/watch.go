@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -88,7 +89,13 @@ func sendEvents(ctx context.Context, rpc grpc.BidiStreamingServer[rpcpb.WatchReq
 // applyWatchRequests passes the watcher's requests to the store until ctx is done.
 func applyWatchRequests(ctx context.Context, w Watcher, first *rpcpb.WatchRequest, requests <-chan *rpcpb.WatchRequest) {
 	limit, pauseMicros := first.GetEventsPerSecondMax(), int64(0)
+	selector, selects := w.(interface{ SelectRegions(*rpcpb.RegionSelection) })
+	var selection *rpcpb.RegionSelection
 	for request := first; ; {
+		if request != nil && selects && !proto.Equal(request.Selection, selection) {
+			selection = request.Selection
+			selector.SelectRegions(selection)
+		}
 		if request != nil && (request.GetEventsPerSecondMax() != limit || request.GetPauseMicros() != pauseMicros) {
 			limit, pauseMicros = request.GetEventsPerSecondMax(), request.GetPauseMicros()
 			w.LimitRate(limit, time.Duration(min(max(pauseMicros, 0), pauseMicrosMax))*time.Microsecond)

@@ -24,6 +24,7 @@ type WatchStream struct {
 	mu                 sync.Mutex // held while sending
 	eventsPerSecondMax uint32
 	pause              time.Duration
+	selection          *rpcpb.RegionSelection
 }
 
 // Watch streams the events of a store, at most eventsPerSecondMax; 0 means the store's own limit. The stream ends with ctx,
@@ -98,11 +99,20 @@ func (w *WatchStream) LimitRate(eventsPerSecondMax uint32, pause time.Duration) 
 	return w.send(&rpcpb.WatchRequest{})
 }
 
+// SelectRegions lets the store leave out the states and events of other regions. nil selects all.
+func (w *WatchStream) SelectRegions(selection *rpcpb.RegionSelection) error {
+	w.mu.Lock()
+	w.selection = selection
+	w.mu.Unlock()
+	return w.send(&rpcpb.WatchRequest{})
+}
+
 // send sends a request with the current limits. If the stream has ended, Recv returns the reason.
 func (w *WatchStream) send(request *rpcpb.WatchRequest) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	request.EventsPerSecondMax, request.PauseMicros = w.eventsPerSecondMax, w.pause.Microseconds()
+	request.Selection = w.selection
 	if err := w.stream.Send(request); err != nil && err != io.EOF {
 		return err
 	}

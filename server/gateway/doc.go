@@ -17,6 +17,11 @@
 // viewers can be shown, all viewers are shown the same part of each second, and the stores are asked for no more than that
 // (sampling.go).
 //
+// # Many regions
+//
+// Beside the events, viewers get an overview of all regions each second (overview.go). In a cluster of many regions, the stores send
+// states and events only for those that viewers show (selection.go).
+//
 // # Locks
 //
 // A watch is everything above, from the first viewer to the last. Its mutex is held only for moments, and never while waiting for a

@@ -42,6 +42,7 @@ func (s *Session) nextFrame() *EncodedFrame {
 	}
 	if !s.needsKeyframe {
 		s.appendEvents(d, s.attachRequestedKeyframe(d))
+		d.frame.Overview, s.overview = w.overview.after(s.overview), w.overview.number
 	}
 	d.frame.Metrics, s.nextPoint = w.metrics.after(s.nextPoint)
 	d.frame.Status = s.status(now)

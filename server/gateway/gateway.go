@@ -158,6 +158,9 @@ func (g *Gateway) detach(s *Session) {
 // removeSession removes a session. The caller holds the mutex.
 func (g *Gateway) removeSession(s *Session) {
 	delete(g.sessions, s)
+	s.w.mu.Lock()
+	delete(s.w.interests, s)
+	s.w.mu.Unlock()
 	if s.onlyWatches {
 		g.watchers--
 	}

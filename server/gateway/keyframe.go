@@ -109,6 +109,9 @@ func (w *watch) takeKeyframe(number uint64) {
 	}
 	k.states = sync.OnceValue(func() []byte { return appendProto(nil, &sessionpb.Keyframe{Stores: k.stores}) })
 	k.whole = sync.OnceValue(func() []byte { return slices.Concat(appendProto(nil, k.message(0, nil)), k.states()) })
+	if w.latest == nil {
+		w.overview.publish(k.timeMicros)
+	}
 	w.latest = k
 }
 

@@ -61,6 +61,7 @@ type Session struct {
 	// phase, from 0 to 1, is when within an interval the viewer gets its frame if an event wakes all viewers at once.
 	phase       float64
 	nextPoint   uint64 // of the metrics
+	overview    uint64 // the number of the last one sent
 	overflows   []time.Time
 	lastFrame   time.Time
 	commands    *rate.Limiter
@@ -78,6 +79,7 @@ func newSession(g *Gateway, w *watch, role sessionpb.ViewerRole, of *eventFilter
 	}
 	w.mu.Lock()
 	s.afterRound, s.budget.window = w.requestKeyframe(), w.window.number
+	w.interests[s] = nil
 	w.mu.Unlock()
 	return s
 }
@@ -119,6 +121,7 @@ func (s *Session) Handle(ctx context.Context, request *sessionpb.Request) *Encod
 		for _, c := range request.GetCommands() {
 			s.command(c)
 		}
+		s.showRegion(request.GetShownRegionId())
 		s.wait(ctx)
 	}
 	if wait.IsClosed(s.ended) {

@@ -95,21 +95,26 @@ func (w *watch) runStream(storeID uint64) error {
 	}
 }
 
-// sendRequests sends the event rates and the requests for state reports. If sending fails, Recv fails too and reports it.
+// sendRequests sends the event rates, the selected regions and the requests for state reports. If sending fails, Recv fails too and reports it.
 func (w *watch) sendRequests(ctx context.Context, storeID uint64, stream Stream) {
 	w.mu.Lock()
 	c := w.connections[storeID]
 	w.mu.Unlock()
 	sent := storeRate{}
+	selector, selects := stream.(regionSelector)
+	var selected *rpcpb.RegionSelection
 	for {
 		w.mu.Lock()
-		show, wanted := c.stateRequestID, c.rate
+		show, wanted, selection := c.stateRequestID, c.rate, w.selection
 		c.stateRequestID = 0
 		w.mu.Unlock()
 		if sent != wanted && stream.LimitRate(wanted.perSecond, wanted.pause) != nil {
 			return
 		}
-		sent = wanted
+		if selects && selected != selection && selector.SelectRegions(selection) != nil {
+			return
+		}
+		sent, selected = wanted, selection
 		if show != 0 && stream.RequestState(show) != nil {
 			return
 		}
@@ -147,7 +152,12 @@ func (w *watch) onResponse(storeID uint64, response *rpcpb.WatchResponse) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.g.micros()
+	w.overview.update(storeID, response)
+	if response.GetReplicas() != nil && w.selection == nil {
+		w.updateSelection()
+	}
 	for _, observed := range response.GetEvents() {
+		w.keepSelected(observed.GetEvent())
 		w.merger.observe(storeID, observed, now)
 	}
 	if m := response.GetMetrics(); m != nil {
@@ -169,6 +179,7 @@ func (w *watch) onDisconnect(storeID uint64, err error) {
 	if c.hello != nil {
 		w.merger.disconnected(storeID, reason, w.g.micros())
 		w.metrics.forget(storeID)
+		w.overview.forget(storeID)
 	}
 	c.hello, c.failure = nil, reason
 	w.endWaitFor(storeID)

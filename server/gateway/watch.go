@@ -52,6 +52,11 @@ type watch struct {
 
 	window samplingWindow
 
+	overview overview
+	// interests has all viewers, with nil before their first request. selection is what the stores are asked for; nil: all regions.
+	interests map[*Session]*viewerInterest
+	selection *rpcpb.RegionSelection
+
 	// changed is closed and replaced when there is news for every viewer: a keyframe, metrics, or a hello. eventsAdded is
 	// closed and replaced when there are new events, at most once per advanceInterval, because waking a viewer costs more than
 	// handing it an event.
@@ -69,6 +74,7 @@ func startWatch(g *Gateway) *watch {
 		log:     newEventLog(g.limits.LogEventsMax, g.limits.LogBytesMax),
 		metrics: newClusterMetrics(now), connections: map[uint64]*storeConnection{}, changed: make(chan struct{}), eventsAdded: make(chan struct{}),
 		roundMicros: now - g.limits.RoundInterval.Microseconds(), window: samplingWindow{startedMicros: now},
+		overview: newOverview(), interests: map[*Session]*viewerInterest{},
 	}
 	w.merger.onEvent, w.merger.onStateReported = w.log.append, func(of *sessionpb.StoreState, _ uint64) { w.endWaitFor(of.GetId()) }
 	w.merger.lastMicros = now
@@ -108,6 +114,8 @@ func (w *watch) advance() {
 	w.advanceRound(now)
 	w.eventsPending = w.eventsPending || w.log.next != before
 	if metered {
+		w.overview.publish(now)
+		w.updateSelection()
 		w.notifyAll()
 	}
 }

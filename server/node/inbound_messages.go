@@ -74,7 +74,7 @@ func (l *loop) step(in *inboundMessage) {
 		return
 	}
 	l.n.stats.messagesRefused.Add(1)
-	l.events.retract(built)
+	l.events.retract(built, in.message.RegionID)
 	l.events.messageRefused(in, err)
 	l.n.log.Debug("a message was refused", "from", in.fromStore, "region", in.message.RegionID, "reason", err)
 }

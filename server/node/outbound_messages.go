@@ -46,7 +46,7 @@ func (s *sender) toTransport(m *store.Message) {
 	}
 	if err != nil {
 		l.n.stats.messagesUnsent.Add(1)
-		l.events.messageUnsent(s.lastID, err)
+		l.events.messageUnsent(m, s.lastID, err)
 		l.n.Unreachable(m.ToStore)
 	}
 }

@@ -27,6 +27,11 @@ type eventPublisher struct {
 	// count is how many events the iteration has had, and built are those that were built.
 	count int
 	built []builtEvent
+	// unselected is how many more it has had in regions that no watcher has selected. regionID is that of the last event counted.
+	unselected, regionID uint64
+	// hidesWrite: the write in progress is only about such regions.
+	hidesWrite bool
+	replicas   *replicaReporter // while watched
 
 	ticker      *time.Ticker // runs while watched
 	nextState   int64        // on the node's clock: the earliest time
@@ -37,6 +42,7 @@ type eventPublisher struct {
 type builtEvent struct {
 	observed *rpcpb.ObservedEvent
 	bytes    int
+	regionID uint64
 }
 
 const (
@@ -48,17 +54,24 @@ const (
 func (p *eventPublisher) init(l *loop) {
 	p.l = l
 	p.recorder = record.Recorder{
-		Wanted: p.countEvent, Add: func(e *sessionpb.Event) { p.add(e) }, Entries: &p.entries,
+		Wanted: p.countEvent, WantedIn: p.countEventIn, Add: func(e *sessionpb.Event) { p.add(e) }, Entries: &p.entries,
 		PeerState: func(regionID uint64) *sessionpb.PeerState { return p.peerState(regionID, stateBytesMax) },
 	}
 }
 
 // countEvent counts an event, and reports whether to build it. Without watchers it does nothing.
-func (p *eventPublisher) countEvent() bool {
+func (p *eventPublisher) countEvent() bool { return p.countEventIn(anyRegion) }
+
+func (p *eventPublisher) countEventIn(regionID uint64) bool {
 	if !p.watched {
 		return false
 	}
+	if !p.isSelected(regionID) {
+		p.unselected++
+		return false
+	}
 	p.count++
+	p.regionID = regionID
 	return p.building
 }
 
@@ -66,13 +79,13 @@ func (p *eventPublisher) countEvent() bool {
 func (p *eventPublisher) add(e *sessionpb.Event) *rpcpb.ObservedEvent {
 	e.TimeMicros = p.wall()
 	observed := &rpcpb.ObservedEvent{Event: e}
-	p.built = append(p.built, builtEvent{observed, eventBytes(e)})
+	p.built = append(p.built, builtEvent{observed, eventBytes(e), p.regionID})
 	return observed
 }
 
 // retract takes back the event that was added first after built had this length.
-func (p *eventPublisher) retract(built int) {
-	if !p.watched {
+func (p *eventPublisher) retract(built int, regionID uint64) {
+	if !p.watched || !p.isSelected(regionID) {
 		return
 	}
 	p.count--
@@ -102,7 +115,7 @@ func eventBytes(e *sessionpb.Event) int {
 func (p *eventPublisher) wall() int64 { return p.l.n.startedAt.UnixMicro() + p.l.n.now() }
 
 func (p *eventPublisher) messageSent(m *store.Message, id uint64) {
-	if p.countEvent() {
+	if p.countEventIn(m.RegionID) {
 		e := record.MessageSent(m)
 		message := e.GetMessageSent().Message
 		message.Id, message.SentMicros = id, p.wall()
@@ -110,21 +123,21 @@ func (p *eventPublisher) messageSent(m *store.Message, id uint64) {
 	}
 }
 
-func (p *eventPublisher) messageUnsent(id uint64, err error) {
-	if p.countEvent() {
+func (p *eventPublisher) messageUnsent(m *store.Message, id uint64, err error) {
+	if p.countEventIn(m.RegionID) {
 		p.add(messageLost(id, sessionpb.LossReason_LOSS_REASON_UNSENT, err))
 	}
 }
 
 func (p *eventPublisher) messageDelivered(m *inboundMessage) {
-	if p.countEvent() {
+	if p.countEventIn(m.message.RegionID) {
 		observed := p.add(record.MessageDelivered(m.id, false))
 		observed.FromStore, observed.FromIncarnation = m.fromStore, m.fromIncarnation
 	}
 }
 
 func (p *eventPublisher) messageRefused(m *inboundMessage, err error) {
-	if p.countEvent() {
+	if p.countEventIn(m.message.RegionID) {
 		observed := p.add(messageLost(m.id, sessionpb.LossReason_LOSS_REASON_REFUSED, err))
 		observed.FromStore, observed.FromIncarnation = m.fromStore, m.fromIncarnation
 	}
@@ -136,13 +149,17 @@ func messageLost(id uint64, reason sessionpb.LossReason, err error) *sessionpb.E
 }
 
 func (p *eventPublisher) writeStarted(id uint64, rd *store.Ready) {
-	if p.countEvent() {
+	p.hidesWrite = p.watched && !p.wantsAll() && !slices.ContainsFunc(rd.Writes, func(w store.PeerWrite) bool { return p.isSelected(w.RegionID) })
+	if !p.hidesWrite && p.countEvent() {
 		p.add(record.WriteStarted(id, rd, &p.entries))
 	}
 }
 
 // writeDone follows a write to the engine, which has synced it by then if it had to be.
 func (p *eventPublisher) writeDone(id uint64, synced bool) {
+	if p.hidesWrite {
+		return
+	}
 	if p.countEvent() {
 		p.add(record.Written(id))
 	}
@@ -151,8 +168,19 @@ func (p *eventPublisher) writeDone(id uint64, synced bool) {
 	}
 }
 
+// regionOf returns the region that a command's events are about. What is typed on a page is always shown.
+func regionOf(c *command) uint64 {
+	if c.request.GetHeader().GetInteractive() {
+		return anyRegion
+	}
+	return c.request.GetHeader().GetRegionId()
+}
+
 func (p *eventPublisher) operationStarted(c *command) {
-	if p.countEvent() {
+	if p.watched && len(c.request.GetRequests()) > 0 {
+		p.replicas.commands[c.request.GetHeader().GetRegionId()]++
+	}
+	if p.countEventIn(regionOf(c)) {
 		p.add(&sessionpb.Event{Body: &sessionpb.Event_OperationStarted{OperationStarted: &sessionpb.OperationStarted{
 			Operation: &sessionpb.Operation{
 				Id: c.operation, ToStore: p.l.n.cfg.Store.StoreID, Request: truncateRequest(c.request, c.bytes), StartedMicros: p.wall(),
@@ -161,7 +189,7 @@ func (p *eventPublisher) operationStarted(c *command) {
 }
 
 func (p *eventPublisher) operationEnded(c *command, response *raftcmdpb.RaftCommandResponse) {
-	if p.countEvent() {
+	if p.countEventIn(regionOf(c)) {
 		p.add(&sessionpb.Event{Body: &sessionpb.Event_OperationEnded{OperationEnded: &sessionpb.OperationEnded{
 			Id: c.operation, Response: truncateResponse(response)}}})
 	}
@@ -171,6 +199,7 @@ func (p *eventPublisher) operationEnded(c *command, response *raftcmdpb.RaftComm
 func (p *eventPublisher) tick() {
 	if p.watched {
 		p.recorder.Tick(p.regions())
+		p.replicas.measure()
 	} else {
 		p.l.store.Tick()
 	}
@@ -213,17 +242,21 @@ func (p *eventPublisher) publish() {
 	p.watchers = open
 	for _, w := range p.watchers {
 		stats.eventsLeftOut.Add(w.addEvents(p.built, p.count, now))
+		w.unselected += p.unselected
+		w.applySelection()
 	}
 	stats.events.Add(uint64(p.count))
 	clear(p.built)
-	p.built, p.count = p.built[:0], 0
+	p.built, p.count, p.unselected = p.built[:0], 0, 0
 	p.observe(len(p.watchers) > 0)
 	p.publishState(now)
 	if len(p.watchers) > 0 && now >= p.nextMetrics {
 		p.nextMetrics = now + metricsMicros
 		metrics := p.l.n.metrics(p.wall())
 		metrics.LostReplicas = p.l.monitor.lostReplicas(p.regions())
+		p.replicas.collect()
 		for _, w := range p.watchers {
+			w.setReplicas(p.replicas.last)
 			w.setMetrics(metrics)
 		}
 	}
@@ -238,11 +271,13 @@ func (p *eventPublisher) observe(watched bool) {
 	p.watched = watched
 	if watched {
 		p.recorder.Observe(p.l.store)
+		p.replicas = newReplicaReporter(p.l)
+		p.replicas.collect()
 		p.ticker = time.NewTicker(publishPeriod)
 	} else {
 		p.l.store.SetObserver(nil)
 		p.ticker.Stop()
-		p.ticker = nil
+		p.ticker, p.replicas = nil, nil
 	}
 }
 
@@ -268,6 +303,9 @@ func (p *eventPublisher) publishState(now int64) {
 	state, incomplete := p.storeState(bytesMax)
 	wall, bytes := p.wall(), proto.Size(state)
 	for _, w := range due {
+		if w.gap.first {
+			w.setReplicas(p.replicas.last)
+		}
 		w.addState(state, bytes, incomplete, wall, now)
 	}
 }
@@ -297,21 +335,16 @@ const (
 func (p *eventPublisher) storeState(bytesMax int) (state *sessionpb.StoreState, incomplete string) {
 	state = &sessionpb.StoreState{Id: p.l.n.cfg.Store.StoreID, Up: true, Snapshots: record.Snapshots(p.l.store)}
 	if w := &p.l.write; w.busy {
+		p.hidesWrite = false
 		state.Writes = append(state.Writes, record.WriteStarted(w.id, &w.ready, &p.entries).GetWriteStarted())
 	}
 	for _, id := range p.regions() {
 		state.Peers = append(state.Peers, p.peerState(id, bytesMax))
 	}
-	if all := len(p.l.store.RegionIDs()); len(state.Peers) < all {
+	if all := len(p.l.store.RegionIDs()); len(state.Peers) < all && p.wantsAll() {
 		incomplete = fmt.Sprintf("only %d of the store's %d regions are shown", len(state.Peers), all)
 	}
 	return state, incomplete
-}
-
-// regions returns those that states and ticks include.
-func (p *eventPublisher) regions() []uint64 {
-	ids := p.l.store.RegionIDs()
-	return ids[:min(len(ids), p.l.n.cfg.Limits.StateRegionsMax)]
 }
 
 // peerState returns a region's peer, within the region's share of what a state may include.

@@ -27,6 +27,7 @@ type Watcher struct {
 	// stateRequest is the id of the last RequestState without an answer, or 0.
 	stateRequest atomic.Uint64
 	closed       atomic.Bool
+	nextSelected atomic.Pointer[regionSet]
 	// ready and full each have room for one signal: that something is queued, and that it fills a response.
 	ready, full wait.Signal
 	responded   time.Time // when Next last returned a response
@@ -39,8 +40,13 @@ type Watcher struct {
 	metrics   *rpcpb.StoreMetrics
 	endReason string // until Next returns it
 	ended     bool
+	// replicas is nil once sentReplicas, which Next has returned, are the same.
+	replicas, sentReplicas replicaReports
 
-	gap watcherGap // the loop's
+	// These belong to the loop. unselected counts the events of other regions since these were selected.
+	gap        watcherGap
+	selected   *regionSet
+	unselected uint64
 }
 
 // responsePeriod is the least time between two responses, unless one is full: each is sent by itself and wakes its receiver.
@@ -57,7 +63,7 @@ func (n *Node) Watch(eventsPerSecondMax uint32) (*Watcher, error) {
 		n.watchers.Add(-1)
 		return nil, fmt.Errorf("%w: the limit is %d", ErrWatchersMax, n.cfg.Limits.WatchersMax)
 	}
-	w := &Watcher{n: n, ready: wait.NewSignal(), full: wait.NewSignal(), hello: n.hello()}
+	w := &Watcher{n: n, ready: wait.NewSignal(), full: wait.NewSignal(), hello: n.hello(), sentReplicas: replicaReports{}}
 	w.gap = watcherGap{open: true, first: true, reason: "the viewer has just connected"}
 	w.LimitRate(eventsPerSecondMax, 0)
 	if !n.runOnLoop(func(l *loop) { l.addWatcher(w) }) {
@@ -132,6 +138,12 @@ func (w *Watcher) take() *rpcpb.WatchResponse {
 	defer w.mu.Unlock()
 	r := &rpcpb.WatchResponse{Hello: w.hello, Metrics: w.metrics}
 	w.hello, w.metrics = nil, nil
+	if w.replicas != nil {
+		var complete bool
+		if r.Replicas, complete = w.sentReplicas.update(w.replicas); complete {
+			w.replicas = nil
+		}
+	}
 	for bytes := 0; w.head < len(w.queue) && len(r.Events) < responseEventsMax; w.head++ {
 		next := &w.queue[w.head]
 		if bytes += next.bytes; bytes > responseBytesMax && len(r.Events) > 0 {
@@ -149,7 +161,7 @@ func (w *Watcher) take() *rpcpb.WatchResponse {
 		// A watcher that is always a little behind never empties the queue.
 		w.queue, w.head = append(w.queue[:0], w.queue[w.head:]...), 0
 	}
-	if r.Hello == nil && r.Metrics == nil && len(r.Events) == 0 && r.EndReason == "" {
+	if r.Hello == nil && r.Metrics == nil && r.Replicas == nil && len(r.Events) == 0 && r.EndReason == "" {
 		return nil
 	}
 	return r
@@ -197,6 +209,13 @@ func (w *Watcher) setMetrics(metrics *rpcpb.StoreMetrics) {
 	w.ready.Notify()
 }
 
+// setReplicas has the next response report how the replicas have changed.
+func (w *Watcher) setReplicas(replicas replicaReports) {
+	w.mu.Lock()
+	w.replicas = replicas
+	w.mu.Unlock()
+}
+
 // end queues the reason why the store stopped.
 func (w *Watcher) end(reason string) {
 	w.mu.Lock()
@@ -237,6 +256,8 @@ func (w *Watcher) window() (micros int64, eventsMax int) {
 // addEvents queues the first of an iteration's events that fit, and returns how many of all are left out. There were count events,
 // which are not built if no watcher wants them.
 func (w *Watcher) addEvents(events []builtEvent, count int, now int64) (leftOut uint64) {
+	selected := w.selectedOf(events)
+	events, count = selected, count-len(events)+len(selected)
 	if count == 0 || w.gap.first {
 		return 0
 	}
@@ -309,7 +330,7 @@ func (w *Watcher) addState(state *sessionpb.StoreState, bytes int, incomplete st
 		StateRequestId: w.stateRequest.Swap(0),
 	}
 	w.mu.Lock()
-	w.queue = append(w.queue, builtEvent{observed, bytes})
+	w.queue = append(w.queue, builtEvent{observed, bytes, anyRegion})
 	w.bytes += bytes
 	w.mu.Unlock()
 	switch {

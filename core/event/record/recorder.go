@@ -18,6 +18,8 @@ import (
 type Recorder struct {
 	// Wanted is called once for each event, before it is built, and reports whether to build it.
 	Wanted func() bool
+	// WantedIn, if it is set, is called instead for the events of one region, except for the progress of snapshots.
+	WantedIn func(regionID uint64) bool
 	// Add takes an event that was built.
 	Add func(*sessionpb.Event)
 	// PeerState returns a region's peer as an event includes it.
@@ -43,9 +45,16 @@ func (r *Recorder) Observe(s *store.Store) {
 	}
 }
 
+func (r *Recorder) wantedIn(regionID uint64) bool {
+	if r.WantedIn != nil {
+		return r.WantedIn(regionID)
+	}
+	return r.Wanted()
+}
+
 // RoleChanged implements store.Observer.
 func (r *Recorder) RoleChanged(c store.RoleChange) {
-	if r.Wanted() {
+	if r.wantedIn(c.RegionID) {
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_RoleChanged{RoleChanged: &sessionpb.RoleChanged{
 			RegionId: c.RegionID, Role: roles[c.Role], RoleBefore: roles[c.RoleBefore],
 			Term: c.Term, TermBefore: c.TermBefore, Vote: c.Vote, Leader: c.Leader,
@@ -56,7 +65,7 @@ func (r *Recorder) RoleChanged(c store.RoleChange) {
 
 // Committed implements store.Observer.
 func (r *Recorder) Committed(regionID, before, index uint64) {
-	if !r.Wanted() {
+	if !r.wantedIn(regionID) {
 		return
 	}
 	e := &eventOf[sessionpb.Event_Committed, sessionpb.Committed]{}
@@ -68,7 +77,7 @@ func (r *Recorder) Committed(regionID, before, index uint64) {
 
 // Applied implements store.Observer.
 func (r *Recorder) Applied(a store.AppliedEntry) {
-	if !r.Wanted() {
+	if !r.wantedIn(a.RegionID) {
 		return
 	}
 	e := &struct {
@@ -97,7 +106,7 @@ func (r *Recorder) Applied(a store.AppliedEntry) {
 
 // PeerCreated implements store.Observer.
 func (r *Recorder) PeerCreated(c store.PeerCreated) {
-	if !r.Wanted() {
+	if !r.wantedIn(c.RegionID) {
 		return
 	}
 	origin := sessionpb.PeerOrigin_PEER_ORIGIN_MESSAGE
@@ -111,7 +120,7 @@ func (r *Recorder) PeerCreated(c store.PeerCreated) {
 // PeerDestroyed implements store.Observer.
 func (r *Recorder) PeerDestroyed(regionID, peerID uint64, reason string) {
 	delete(r.progress, regionID)
-	if r.Wanted() {
+	if r.wantedIn(regionID) {
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_PeerDestroyed{PeerDestroyed: &sessionpb.PeerDestroyed{
 			RegionId: regionID, PeerId: peerID, Reason: reason}}})
 	}
@@ -119,7 +128,7 @@ func (r *Recorder) PeerDestroyed(regionID, peerID uint64, reason string) {
 
 // RegionChanged implements store.Observer.
 func (r *Recorder) RegionChanged(c store.RegionChange) {
-	if !r.Wanted() {
+	if !r.wantedIn(c.Region.GetId()) {
 		return
 	}
 	reason := sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE
@@ -132,7 +141,7 @@ func (r *Recorder) RegionChanged(c store.RegionChange) {
 
 // LogCompacted implements store.Observer.
 func (r *Recorder) LogCompacted(regionID, firstBefore, first uint64) {
-	if r.Wanted() {
+	if r.wantedIn(regionID) {
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_LogCompacted{LogCompacted: &sessionpb.LogCompacted{
 			RegionId: regionID, FirstIndex: first, FirstIndexBefore: firstBefore}}})
 	}
@@ -147,7 +156,7 @@ func (r *Recorder) SnapshotProgress(p store.SnapshotProgress) {
 
 // SnapshotRestored implements store.Observer.
 func (r *Recorder) SnapshotRestored(regionID uint64) {
-	if r.Wanted() {
+	if r.wantedIn(regionID) {
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_SnapshotRestored{SnapshotRestored: &sessionpb.SnapshotRestored{
 			Peer: r.PeerState(regionID)}}})
 	}
@@ -155,7 +164,7 @@ func (r *Recorder) SnapshotRestored(regionID uint64) {
 
 // TransferStarted implements store.Observer.
 func (r *Recorder) TransferStarted(regionID uint64, to *metapb.Peer) {
-	if r.Wanted() {
+	if r.wantedIn(regionID) {
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_TransferStarted{TransferStarted: &sessionpb.TransferStarted{
 			RegionId: regionID, ToStore: to.GetStoreId(), ToPeer: to.GetId()}}})
 	}
@@ -181,7 +190,7 @@ func (r *Recorder) Tick(regionIDs []uint64) {
 
 // ProgressChanged records what has changed in the leader's view of a region's peers, if the store leads it.
 func (r *Recorder) ProgressChanged(regionID uint64) {
-	if r.diffProgress(regionID); len(r.changed) == 0 || !r.Wanted() {
+	if r.diffProgress(regionID); len(r.changed) == 0 || !r.wantedIn(regionID) {
 		return
 	}
 	e := &eventOf[sessionpb.Event_ProgressChanged, sessionpb.ProgressChanged]{}

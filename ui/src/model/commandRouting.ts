@@ -21,7 +21,7 @@ export function routeCommand(
   const key = request ? firstKey(request) : null;
   const holder = key ? findRegionByKey(regions, key) : undefined;
   const regionId = regionRequested || (holder?.id ?? regionSelected);
-  return { regionId, storeId: findLeader(cluster, regionId)?.storeId ?? 0 };
+  return { regionId, storeId: (findLeader(cluster, regionId) ?? regions.find(({ id }) => id === regionId)?.leader)?.storeId ?? 0 };
 }
 
 /** A command with a key gets no region unless the user has named one: the client finds it for each attempt, since a split may come first. */

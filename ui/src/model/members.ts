@@ -9,9 +9,11 @@ export function isJoint(region: Region): boolean {
   );
 }
 
+export const isVoter = ({ role }: Member): boolean => role === PeerRole.VOTER || role === PeerRole.INCOMING_VOTER;
+
 /** Stores with a voter of the current configuration, or of the new half of a joint one. */
 export function voters(region: Region): readonly number[] {
-  return region.members.filter((m) => m.role === PeerRole.VOTER || m.role === PeerRole.INCOMING_VOTER).map((m) => m.storeId);
+  return region.members.filter(isVoter).map((m) => m.storeId);
 }
 
 /** Stores with a voter of the old half of a joint configuration; empty if it is not joint. */

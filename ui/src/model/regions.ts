@@ -44,6 +44,7 @@ export function findLeader(cluster: Cluster, regionId: number): Peer | undefined
 }
 
 export function listRegions(cluster: Cluster): readonly RegionView[] {
+  if (cluster.allRegions) return cluster.allRegions;
   const found = new Map<number, { best: Peer; leader: Peer | undefined }>();
   for (const store of cluster.stores) {
     for (const peer of store.peers) {

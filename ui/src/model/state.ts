@@ -8,6 +8,8 @@ import type { RaftCommandRequest, RaftCommandResponse, ProgressState } from "../
 import type { BalanceProgress, Role, EntryType, HoldReason, LossReason } from "../pb/sessionpb/v1/event_pb";
 import type { CrashDurability, CrashMoment, DiskFault, MessageType } from "../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../pb/sessionpb/v1/run_pb";
+import type { RegionStatus } from "./regionMap/regionStatus";
+import type { RegionView } from "./regions";
 
 export interface Cluster {
   /** The last event applied; 0 before the first. */
@@ -27,6 +29,12 @@ export interface Cluster {
   readonly violations: readonly Violation[];
   /** The store of each peer, by peer id. */
   readonly peerStores: ReadonlyMap<number, number>;
+  /** Of a live cluster: what its stores have last reported about all regions, in key order. See regionMap/overview.ts. */
+  readonly overview?: readonly RegionStatus[];
+  /** All regions, if there are so many that `stores` has the peers of only a few. */
+  readonly allRegions?: readonly RegionView[];
+  /** Nothing but the overview is known of the region on the stage. */
+  readonly lacksDetails?: boolean;
   /** A simulation's latest balance. That of a live cluster is in its status. */
   readonly balance?: BalanceProgress;
 }

@@ -43,6 +43,8 @@ export interface RunPosition {
 
 /** The events that a source has kept, and the state at any of them. */
 export interface KnownEvents {
+  /** Adds what a live cluster has reported about all its regions at a time. regionId: the one on the stage; 0 for the first. */
+  withOverview?(cluster: Cluster, micros: number, regionId: number): Cluster;
   readonly summary: RunSummary;
   /** The event before the first one. Its state is known. */
   readonly startSeq: number;

@@ -12,7 +12,8 @@ package sessionpb
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	v1 "raftplay/core/pb/raftcmdpb/v1"
+	v1 "raftplay/core/pb/metapb/v1"
+	v11 "raftplay/core/pb/raftcmdpb/v1"
 	reflect "reflect"
 	unsafe "unsafe"
 )
@@ -468,8 +469,11 @@ type Request struct {
 	Attach *Attach `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`
 	// Simulations only: a list of branches in the response leaves out the actions that the viewer has; see Branch.
 	OmitKnownActions bool `protobuf:"varint,5,opt,name=omit_known_actions,json=omitKnownActions,proto3" json:"omit_known_actions,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Live clusters only, in every request: the region that the viewer shows. If there are many, the states and events of the others may
+	// then be left out; see RegionOverview. 0: the viewer needs all.
+	ShownRegionId uint64 `protobuf:"varint,6,opt,name=shown_region_id,json=shownRegionId,proto3" json:"shown_region_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Request) String() string {
@@ -521,6 +525,13 @@ func (x *Request) GetOmitKnownActions() bool {
 		return x.OmitKnownActions
 	}
 	return false
+}
+
+func (x *Request) GetShownRegionId() uint64 {
+	if x != nil {
+		return x.ShownRegionId
+	}
+	return 0
 }
 
 // Attach opens a session with a live cluster.
@@ -647,7 +658,9 @@ type Frame struct {
 	// Watches whose condition has become true in this frame.
 	WatchesMet []*WatchMet `protobuf:"bytes,10,rep,name=watches_met,json=watchesMet,proto3" json:"watches_met,omitempty"`
 	// For each action carried out since the keyframe, or since the previous frame, the last event before it.
-	ActionSeqs    []uint64 `protobuf:"varint,11,rep,packed,name=action_seqs,json=actionSeqs,proto3" json:"action_seqs,omitempty"`
+	ActionSeqs []uint64 `protobuf:"varint,11,rep,packed,name=action_seqs,json=actionSeqs,proto3" json:"action_seqs,omitempty"`
+	// Live clusters of several regions only: about once a second, if it has changed.
+	Overview      *RegionOverview `protobuf:"bytes,12,opt,name=overview,proto3" json:"overview,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -745,6 +758,82 @@ func (x *Frame) GetActionSeqs() []uint64 {
 	return nil
 }
 
+func (x *Frame) GetOverview() *RegionOverview {
+	if x != nil {
+		return x.Overview
+	}
+	return nil
+}
+
+// RegionOverview has a few facts about every region of a live cluster.
+type RegionOverview struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	TimeMicros int64                  `protobuf:"varint,1,opt,name=time_micros,json=timeMicros,proto3" json:"time_micros,omitempty"`
+	// How many there are. 0: there is no overview from now on, because a store of an earlier version has connected.
+	Regions uint32 `protobuf:"varint,2,opt,name=regions,proto3" json:"regions,omitempty"`
+	// Those that are new or have changed since the previous overview; all in the first one of a connection or recording.
+	Changed []*v1.Region `protobuf:"bytes,3,rep,name=changed,proto3" json:"changed,omitempty"`
+	// Varints, because a browser cannot decode thousands of messages within a frame. For each region, ordered by start key and id: the
+	// leader's store or 0; the term; the size in bytes plus 1, or 0 if unknown; the commands of the last second; and for each of its
+	// peers 0 if it works, 1 if it is behind, 2 if it needs a snapshot, 3 if the leader does not hear it, 4 if its store is unreachable.
+	Table []byte `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"`
+	// States and events may leave out the regions that no viewer shows.
+	Selective     bool `protobuf:"varint,5,opt,name=selective,proto3" json:"selective,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegionOverview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *RegionOverview) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *RegionOverview) GetTimeMicros() int64 {
+	if x != nil {
+		return x.TimeMicros
+	}
+	return 0
+}
+
+func (x *RegionOverview) GetRegions() uint32 {
+	if x != nil {
+		return x.Regions
+	}
+	return 0
+}
+
+func (x *RegionOverview) GetChanged() []*v1.Region {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
+func (x *RegionOverview) GetTable() []byte {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+func (x *RegionOverview) GetSelective() bool {
+	if x != nil {
+		return x.Selective
+	}
+	return false
+}
+
 // Gap stands for events that a viewer did not receive.
 type Gap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -760,7 +849,7 @@ func (x *Gap) String() string {
 }
 
 func (x *Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[4]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -816,7 +905,7 @@ func (x *MetricsPoint) String() string {
 }
 
 func (x *MetricsPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[5]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1024,7 @@ func (x *MemberMetrics) String() string {
 }
 
 func (x *MemberMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[6]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1105,7 @@ func (x *RoundTrip) String() string {
 }
 
 func (x *RoundTrip) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[7]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1149,7 @@ func (x *Hello) String() string {
 }
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[8]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1228,7 @@ func (x *LiveCluster) String() string {
 }
 
 func (x *LiveCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[9]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1288,7 @@ func (x *LiveStore) String() string {
 }
 
 func (x *LiveStore) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[10]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1346,7 @@ func (x *Limits) String() string {
 }
 
 func (x *Limits) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[11]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1385,7 +1474,7 @@ func (x *Command) String() string {
 }
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[12]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1775,7 @@ func (x *Reset) String() string {
 }
 
 func (x *Reset) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[13]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1817,7 @@ func (x *Step) String() string {
 }
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[14]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1867,7 @@ func (x *Play) String() string {
 }
 
 func (x *Play) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[15]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +1917,7 @@ func (x *Pause) String() string {
 }
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[16]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1852,7 +1941,7 @@ func (x *SetWatches) String() string {
 }
 
 func (x *SetWatches) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[17]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1893,7 +1982,7 @@ func (x *Watch) String() string {
 }
 
 func (x *Watch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[18]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +2052,7 @@ func (x *WatchMet) String() string {
 }
 
 func (x *WatchMet) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[19]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +2098,7 @@ func (x *Act) String() string {
 }
 
 func (x *Act) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[20]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2132,7 @@ func (x *Seek) String() string {
 }
 
 func (x *Seek) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2175,7 @@ func (x *GetHash) String() string {
 }
 
 func (x *GetHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2197,7 @@ func (x *ExportRun) String() string {
 }
 
 func (x *ExportRun) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,7 +2220,7 @@ func (x *SwitchBranch) String() string {
 }
 
 func (x *SwitchBranch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2249,7 @@ func (x *GetKeyframe) String() string {
 }
 
 func (x *GetKeyframe) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2272,7 @@ func (x *GetHistory) String() string {
 }
 
 func (x *GetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2300,7 @@ func (x *CheckRecovery) String() string {
 }
 
 func (x *CheckRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2350,7 @@ func (x *Reply) String() string {
 }
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2485,7 @@ func (x *GetInside) String() string {
 }
 
 func (x *GetInside) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2443,7 +2532,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2574,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2542,7 +2631,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2696,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2763,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2747,7 +2836,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2770,7 +2859,7 @@ type ActResult struct {
 	// The operation started by a proposal; 0 for other actions.
 	OperationId uint64 `protobuf:"varint,1,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
 	// Live clusters only: the response to the proposed command.
-	Response      *v1.RaftCommandResponse `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
+	Response      *v11.RaftCommandResponse `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2780,7 +2869,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2887,7 @@ func (x *ActResult) GetOperationId() uint64 {
 	return 0
 }
 
-func (x *ActResult) GetResponse() *v1.RaftCommandResponse {
+func (x *ActResult) GetResponse() *v11.RaftCommandResponse {
 	if x != nil {
 		return x.Response
 	}
@@ -2835,7 +2924,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3050,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3039,7 +3128,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3102,7 +3191,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3183,7 +3272,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3231,7 +3320,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3297,7 +3386,8 @@ type RecordingSegment struct {
 	Keyframe *Keyframe              `protobuf:"bytes,1,opt,name=keyframe,proto3" json:"keyframe,omitempty"`
 	Events   []*Event               `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
 	// What is missing between the previous segment and this one, if known.
-	Gap           *Gap `protobuf:"bytes,3,opt,name=gap,proto3" json:"gap,omitempty"`
+	Gap           *Gap              `protobuf:"bytes,3,opt,name=gap,proto3" json:"gap,omitempty"`
+	Overviews     []*RegionOverview `protobuf:"bytes,4,rep,name=overviews,proto3" json:"overviews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3307,7 +3397,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,6 +3429,13 @@ func (x *RecordingSegment) GetGap() *Gap {
 	return nil
 }
 
+func (x *RecordingSegment) GetOverviews() []*RegionOverview {
+	if x != nil {
+		return x.Overviews
+	}
+	return nil
+}
+
 type Work struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Description   string                 `protobuf:"bytes,1,opt,name=description,proto3" json:"description,omitempty"`
@@ -3353,7 +3450,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3509,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3599,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,13 +3635,14 @@ var File_sessionpb_v1_session_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\n" +
-	"\x1asessionpb/v1/session.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xe4\x01\n" +
+	"\x1asessionpb/v1/session.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\x8c\x02\n" +
 	"\aRequest\x121\n" +
 	"\bcommands\x18\x01 \x03(\v2\x15.sessionpb.v1.CommandR\bcommands\x12%\n" +
 	"\x0eelapsed_micros\x18\x02 \x01(\x03R\relapsedMicros\x12#\n" +
 	"\rbudget_micros\x18\x03 \x01(\x03R\fbudgetMicros\x12,\n" +
 	"\x06attach\x18\x04 \x01(\v2\x14.sessionpb.v1.AttachR\x06attach\x12,\n" +
-	"\x12omit_known_actions\x18\x05 \x01(\bR\x10omitKnownActions\"\x87\x01\n" +
+	"\x12omit_known_actions\x18\x05 \x01(\bR\x10omitKnownActions\x12&\n" +
+	"\x0fshown_region_id\x18\x06 \x01(\x04R\rshownRegionId\"\x87\x01\n" +
 	"\x06Attach\x12)\n" +
 	"\x10protocol_version\x18\x01 \x01(\rR\x0fprotocolVersion\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12<\n" +
@@ -3554,7 +3652,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"region_ids\x18\x01 \x03(\x04R\tregionIds\x12\x1b\n" +
 	"\tstore_ids\x18\x02 \x03(\x04R\bstoreIds\x12>\n" +
 	"\rexclude_types\x18\x03 \x03(\x0e2\x19.sessionpb.v1.MessageTypeR\fexcludeTypes\x12#\n" +
-	"\rexclude_ticks\x18\x04 \x01(\bR\fexcludeTicks\"\xf8\x03\n" +
+	"\rexclude_ticks\x18\x04 \x01(\bR\fexcludeTicks\"\xb2\x04\n" +
 	"\x05Frame\x12)\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.sessionpb.v1.HelloR\x05hello\x122\n" +
 	"\bkeyframe\x18\x02 \x01(\v2\x16.sessionpb.v1.KeyframeR\bkeyframe\x12+\n" +
@@ -3570,7 +3668,15 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x03(\v2\x16.sessionpb.v1.WatchMetR\n" +
 	"watchesMet\x12\x1f\n" +
 	"\vaction_seqs\x18\v \x03(\x04R\n" +
-	"actionSeqs\"5\n" +
+	"actionSeqs\x128\n" +
+	"\boverview\x18\f \x01(\v2\x1c.sessionpb.v1.RegionOverviewR\boverview\"\xac\x01\n" +
+	"\x0eRegionOverview\x12\x1f\n" +
+	"\vtime_micros\x18\x01 \x01(\x03R\n" +
+	"timeMicros\x12\x18\n" +
+	"\aregions\x18\x02 \x01(\rR\aregions\x12+\n" +
+	"\achanged\x18\x03 \x03(\v2\x11.metapb.v1.RegionR\achanged\x12\x14\n" +
+	"\x05table\x18\x04 \x01(\fR\x05table\x12\x1c\n" +
+	"\tselective\x18\x05 \x01(\bR\tselective\"5\n" +
 	"\x03Gap\x12\x16\n" +
 	"\x06events\x18\x01 \x01(\x04R\x06events\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xd0\x03\n" +
@@ -3819,11 +3925,12 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\bsegments\x18\x04 \x03(\v2\x1e.sessionpb.v1.RecordingSegmentR\bsegments\x124\n" +
 	"\ametrics\x18\x05 \x03(\v2\x1a.sessionpb.v1.MetricsPointR\ametrics\x12\x14\n" +
 	"\x05notes\x18\x06 \x03(\tR\x05notes\x12\x16\n" +
-	"\x06answer\x18\a \x01(\fR\x06answer\"\x98\x01\n" +
+	"\x06answer\x18\a \x01(\fR\x06answer\"\xd4\x01\n" +
 	"\x10RecordingSegment\x122\n" +
 	"\bkeyframe\x18\x01 \x01(\v2\x16.sessionpb.v1.KeyframeR\bkeyframe\x12+\n" +
 	"\x06events\x18\x02 \x03(\v2\x13.sessionpb.v1.EventR\x06events\x12#\n" +
-	"\x03gap\x18\x03 \x01(\v2\x11.sessionpb.v1.GapR\x03gap\"R\n" +
+	"\x03gap\x18\x03 \x01(\v2\x11.sessionpb.v1.GapR\x03gap\x12:\n" +
+	"\toverviews\x18\x04 \x03(\v2\x1c.sessionpb.v1.RegionOverviewR\toverviews\"R\n" +
 	"\x04Work\x12 \n" +
 	"\vdescription\x18\x01 \x01(\tR\vdescription\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12\x14\n" +
@@ -3913,150 +4020,155 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x16VERDICT_KIND_UNDECIDED\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_sessionpb_v1_session_proto_goTypes = []any{
-	(SourceKind)(0),                // 0: sessionpb.v1.SourceKind
-	(Capability)(0),                // 1: sessionpb.v1.Capability
-	(ViewerRole)(0),                // 2: sessionpb.v1.ViewerRole
-	(StepUnit)(0),                  // 3: sessionpb.v1.StepUnit
-	(Pace)(0),                      // 4: sessionpb.v1.Pace
-	(Future)(0),                    // 5: sessionpb.v1.Future
-	(VerdictKind)(0),               // 6: sessionpb.v1.VerdictKind
-	(*Request)(nil),                // 7: sessionpb.v1.Request
-	(*Attach)(nil),                 // 8: sessionpb.v1.Attach
-	(*EventFilter)(nil),            // 9: sessionpb.v1.EventFilter
-	(*Frame)(nil),                  // 10: sessionpb.v1.Frame
-	(*Gap)(nil),                    // 11: sessionpb.v1.Gap
-	(*MetricsPoint)(nil),           // 12: sessionpb.v1.MetricsPoint
-	(*MemberMetrics)(nil),          // 13: sessionpb.v1.MemberMetrics
-	(*RoundTrip)(nil),              // 14: sessionpb.v1.RoundTrip
-	(*Hello)(nil),                  // 15: sessionpb.v1.Hello
-	(*LiveCluster)(nil),            // 16: sessionpb.v1.LiveCluster
-	(*LiveStore)(nil),              // 17: sessionpb.v1.LiveStore
-	(*Limits)(nil),                 // 18: sessionpb.v1.Limits
-	(*Command)(nil),                // 19: sessionpb.v1.Command
-	(*Reset)(nil),                  // 20: sessionpb.v1.Reset
-	(*Step)(nil),                   // 21: sessionpb.v1.Step
-	(*Play)(nil),                   // 22: sessionpb.v1.Play
-	(*Pause)(nil),                  // 23: sessionpb.v1.Pause
-	(*SetWatches)(nil),             // 24: sessionpb.v1.SetWatches
-	(*Watch)(nil),                  // 25: sessionpb.v1.Watch
-	(*WatchMet)(nil),               // 26: sessionpb.v1.WatchMet
-	(*Act)(nil),                    // 27: sessionpb.v1.Act
-	(*Seek)(nil),                   // 28: sessionpb.v1.Seek
-	(*GetHash)(nil),                // 29: sessionpb.v1.GetHash
-	(*ExportRun)(nil),              // 30: sessionpb.v1.ExportRun
-	(*SwitchBranch)(nil),           // 31: sessionpb.v1.SwitchBranch
-	(*GetKeyframe)(nil),            // 32: sessionpb.v1.GetKeyframe
-	(*GetHistory)(nil),             // 33: sessionpb.v1.GetHistory
-	(*CheckRecovery)(nil),          // 34: sessionpb.v1.CheckRecovery
-	(*Reply)(nil),                  // 35: sessionpb.v1.Reply
-	(*GetInside)(nil),              // 36: sessionpb.v1.GetInside
-	(*History)(nil),                // 37: sessionpb.v1.History
-	(*RecoveryResult)(nil),         // 38: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),         // 39: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                // 40: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),             // 41: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),             // 42: sessionpb.v1.HashResult
-	(*ActResult)(nil),              // 43: sessionpb.v1.ActResult
-	(*Status)(nil),                 // 44: sessionpb.v1.Status
-	(*LiveStatus)(nil),             // 45: sessionpb.v1.LiveStatus
-	(*LostReplicas)(nil),           // 46: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),            // 47: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),       // 48: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),              // 49: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),       // 50: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                   // 51: sessionpb.v1.Work
-	(*Branch)(nil),                 // 52: sessionpb.v1.Branch
-	(*BranchList)(nil),             // 53: sessionpb.v1.BranchList
-	(MessageType)(0),               // 54: sessionpb.v1.MessageType
-	(*Keyframe)(nil),               // 55: sessionpb.v1.Keyframe
-	(*Event)(nil),                  // 56: sessionpb.v1.Event
-	(*Config)(nil),                 // 57: sessionpb.v1.Config
-	(*ReplaceStore)(nil),           // 58: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                    // 59: sessionpb.v1.Run
-	(*Action)(nil),                 // 60: sessionpb.v1.Action
-	(*Operation)(nil),              // 61: sessionpb.v1.Operation
-	(*v1.RaftCommandResponse)(nil), // 62: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),        // 63: sessionpb.v1.BalanceProgress
+	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
+	(Capability)(0),                 // 1: sessionpb.v1.Capability
+	(ViewerRole)(0),                 // 2: sessionpb.v1.ViewerRole
+	(StepUnit)(0),                   // 3: sessionpb.v1.StepUnit
+	(Pace)(0),                       // 4: sessionpb.v1.Pace
+	(Future)(0),                     // 5: sessionpb.v1.Future
+	(VerdictKind)(0),                // 6: sessionpb.v1.VerdictKind
+	(*Request)(nil),                 // 7: sessionpb.v1.Request
+	(*Attach)(nil),                  // 8: sessionpb.v1.Attach
+	(*EventFilter)(nil),             // 9: sessionpb.v1.EventFilter
+	(*Frame)(nil),                   // 10: sessionpb.v1.Frame
+	(*RegionOverview)(nil),          // 11: sessionpb.v1.RegionOverview
+	(*Gap)(nil),                     // 12: sessionpb.v1.Gap
+	(*MetricsPoint)(nil),            // 13: sessionpb.v1.MetricsPoint
+	(*MemberMetrics)(nil),           // 14: sessionpb.v1.MemberMetrics
+	(*RoundTrip)(nil),               // 15: sessionpb.v1.RoundTrip
+	(*Hello)(nil),                   // 16: sessionpb.v1.Hello
+	(*LiveCluster)(nil),             // 17: sessionpb.v1.LiveCluster
+	(*LiveStore)(nil),               // 18: sessionpb.v1.LiveStore
+	(*Limits)(nil),                  // 19: sessionpb.v1.Limits
+	(*Command)(nil),                 // 20: sessionpb.v1.Command
+	(*Reset)(nil),                   // 21: sessionpb.v1.Reset
+	(*Step)(nil),                    // 22: sessionpb.v1.Step
+	(*Play)(nil),                    // 23: sessionpb.v1.Play
+	(*Pause)(nil),                   // 24: sessionpb.v1.Pause
+	(*SetWatches)(nil),              // 25: sessionpb.v1.SetWatches
+	(*Watch)(nil),                   // 26: sessionpb.v1.Watch
+	(*WatchMet)(nil),                // 27: sessionpb.v1.WatchMet
+	(*Act)(nil),                     // 28: sessionpb.v1.Act
+	(*Seek)(nil),                    // 29: sessionpb.v1.Seek
+	(*GetHash)(nil),                 // 30: sessionpb.v1.GetHash
+	(*ExportRun)(nil),               // 31: sessionpb.v1.ExportRun
+	(*SwitchBranch)(nil),            // 32: sessionpb.v1.SwitchBranch
+	(*GetKeyframe)(nil),             // 33: sessionpb.v1.GetKeyframe
+	(*GetHistory)(nil),              // 34: sessionpb.v1.GetHistory
+	(*CheckRecovery)(nil),           // 35: sessionpb.v1.CheckRecovery
+	(*Reply)(nil),                   // 36: sessionpb.v1.Reply
+	(*GetInside)(nil),               // 37: sessionpb.v1.GetInside
+	(*History)(nil),                 // 38: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 39: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 40: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 41: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 42: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 43: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 44: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 45: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 46: sessionpb.v1.LiveStatus
+	(*LostReplicas)(nil),            // 47: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 48: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 49: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 50: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 51: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 52: sessionpb.v1.Work
+	(*Branch)(nil),                  // 53: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 54: sessionpb.v1.BranchList
+	(MessageType)(0),                // 55: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 56: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 57: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 58: metapb.v1.Region
+	(*Config)(nil),                  // 59: sessionpb.v1.Config
+	(*ReplaceStore)(nil),            // 60: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                     // 61: sessionpb.v1.Run
+	(*Action)(nil),                  // 62: sessionpb.v1.Action
+	(*Operation)(nil),               // 63: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 64: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 65: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
-	19, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
+	20, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	8,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	9,  // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	54, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
-	15, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	55, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	56, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
-	35, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	44, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	53, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
-	12, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
-	11, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
-	26, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
-	13, // 13: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
-	14, // 14: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
-	0,  // 15: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
-	1,  // 16: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	57, // 17: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
-	18, // 18: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
-	16, // 19: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
-	17, // 20: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
-	2,  // 21: sessionpb.v1.LiveCluster.role:type_name -> sessionpb.v1.ViewerRole
-	20, // 22: sessionpb.v1.Command.reset:type_name -> sessionpb.v1.Reset
-	21, // 23: sessionpb.v1.Command.step:type_name -> sessionpb.v1.Step
-	22, // 24: sessionpb.v1.Command.play:type_name -> sessionpb.v1.Play
-	23, // 25: sessionpb.v1.Command.pause:type_name -> sessionpb.v1.Pause
-	27, // 26: sessionpb.v1.Command.act:type_name -> sessionpb.v1.Act
-	28, // 27: sessionpb.v1.Command.seek:type_name -> sessionpb.v1.Seek
-	29, // 28: sessionpb.v1.Command.get_hash:type_name -> sessionpb.v1.GetHash
-	30, // 29: sessionpb.v1.Command.export_run:type_name -> sessionpb.v1.ExportRun
-	31, // 30: sessionpb.v1.Command.switch_branch:type_name -> sessionpb.v1.SwitchBranch
-	32, // 31: sessionpb.v1.Command.get_keyframe:type_name -> sessionpb.v1.GetKeyframe
-	33, // 32: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
-	34, // 33: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
-	9,  // 34: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	58, // 35: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	24, // 36: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	53, // 37: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	36, // 38: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	59, // 39: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	3,  // 40: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 41: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	25, // 42: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	60, // 43: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 44: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	42, // 45: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	59, // 46: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	43, // 47: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	37, // 48: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	38, // 49: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	61, // 50: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	39, // 51: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 52: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	41, // 53: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 54: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	62, // 55: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	51, // 56: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	45, // 57: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	48, // 58: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	47, // 59: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	46, // 60: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	63, // 61: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	15, // 62: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	50, // 63: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	12, // 64: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	55, // 65: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	56, // 66: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	11, // 67: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	59, // 68: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	52, // 69: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	25, // 70: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	71, // [71:71] is the sub-list for method output_type
-	71, // [71:71] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	55, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	16, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
+	56, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	57, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	36, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
+	45, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	54, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	13, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
+	12, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
+	27, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
+	11, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
+	58, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	14, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
+	15, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
+	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
+	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
+	59, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	19, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
+	17, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
+	18, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
+	2,  // 23: sessionpb.v1.LiveCluster.role:type_name -> sessionpb.v1.ViewerRole
+	21, // 24: sessionpb.v1.Command.reset:type_name -> sessionpb.v1.Reset
+	22, // 25: sessionpb.v1.Command.step:type_name -> sessionpb.v1.Step
+	23, // 26: sessionpb.v1.Command.play:type_name -> sessionpb.v1.Play
+	24, // 27: sessionpb.v1.Command.pause:type_name -> sessionpb.v1.Pause
+	28, // 28: sessionpb.v1.Command.act:type_name -> sessionpb.v1.Act
+	29, // 29: sessionpb.v1.Command.seek:type_name -> sessionpb.v1.Seek
+	30, // 30: sessionpb.v1.Command.get_hash:type_name -> sessionpb.v1.GetHash
+	31, // 31: sessionpb.v1.Command.export_run:type_name -> sessionpb.v1.ExportRun
+	32, // 32: sessionpb.v1.Command.switch_branch:type_name -> sessionpb.v1.SwitchBranch
+	33, // 33: sessionpb.v1.Command.get_keyframe:type_name -> sessionpb.v1.GetKeyframe
+	34, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
+	35, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
+	9,  // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
+	60, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	25, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
+	54, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	37, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	61, // 41: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	3,  // 42: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 43: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	26, // 44: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	62, // 45: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 46: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	43, // 47: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	61, // 48: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	44, // 49: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	38, // 50: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	39, // 51: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	63, // 52: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	40, // 53: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 54: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	42, // 55: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 56: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	64, // 57: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	52, // 58: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	46, // 59: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	49, // 60: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	48, // 61: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	47, // 62: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	65, // 63: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	16, // 64: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	51, // 65: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	13, // 66: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	56, // 67: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	57, // 68: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	12, // 69: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	11, // 70: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	61, // 71: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	53, // 72: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	26, // 73: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	74, // [74:74] is the sub-list for method output_type
+	74, // [74:74] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -4067,7 +4179,7 @@ func file_sessionpb_v1_session_proto_init() {
 	file_sessionpb_v1_event_proto_init()
 	file_sessionpb_v1_fault_proto_init()
 	file_sessionpb_v1_run_proto_init()
-	file_sessionpb_v1_session_proto_msgTypes[12].OneofWrappers = []any{
+	file_sessionpb_v1_session_proto_msgTypes[13].OneofWrappers = []any{
 		(*Command_Reset_)(nil),
 		(*Command_Step)(nil),
 		(*Command_Play)(nil),
@@ -4086,7 +4198,7 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_SetBranches)(nil),
 		(*Command_GetInside)(nil),
 	}
-	file_sessionpb_v1_session_proto_msgTypes[28].OneofWrappers = []any{
+	file_sessionpb_v1_session_proto_msgTypes[29].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
 		(*Reply_Run)(nil),
 		(*Reply_Act)(nil),
@@ -4099,7 +4211,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   47,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1252,7 +1252,9 @@ type WatchRequest struct {
 	// limit is reached, no events are sent until this long after the current second began, or until a state report is
 	// requested, which starts a new second. 0: the limit applies to each tenth of a second, and the state is reported
 	// after each tenth in which it was reached.
-	PauseMicros   int64 `protobuf:"varint,3,opt,name=pause_micros,json=pauseMicros,proto3" json:"pause_micros,omitempty"`
+	PauseMicros int64 `protobuf:"varint,3,opt,name=pause_micros,json=pauseMicros,proto3" json:"pause_micros,omitempty"`
+	// If set, states and events may leave out other regions, and heartbeats between stores. A state report follows each change.
+	Selection     *RegionSelection `protobuf:"bytes,4,opt,name=selection,proto3" json:"selection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1294,6 +1296,43 @@ func (x *WatchRequest) GetPauseMicros() int64 {
 	return 0
 }
 
+func (x *WatchRequest) GetSelection() *RegionSelection {
+	if x != nil {
+		return x.Selection
+	}
+	return nil
+}
+
+type RegionSelection struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RegionIds     []uint64               `protobuf:"varint,1,rep,packed,name=region_ids,json=regionIds,proto3" json:"region_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegionSelection) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *RegionSelection) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *RegionSelection) GetRegionIds() []uint64 {
+	if x != nil {
+		return x.RegionIds
+	}
+	return nil
+}
+
 type WatchResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only in the first response.
@@ -1302,7 +1341,9 @@ type WatchResponse struct {
 	// Sent once a second.
 	Metrics *StoreMetrics `protobuf:"bytes,3,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	// Set if the store has shut down and the stream ends: the reason.
-	EndReason     string `protobuf:"bytes,4,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
+	EndReason string `protobuf:"bytes,4,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
+	// Sent no later than the first event, and then once a second. Stores of earlier versions send none.
+	Replicas      *ReplicaChanges `protobuf:"bytes,5,opt,name=replicas,proto3" json:"replicas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1312,7 +1353,7 @@ func (x *WatchResponse) String() string {
 }
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1351,6 +1392,142 @@ func (x *WatchResponse) GetEndReason() string {
 	return ""
 }
 
+func (x *WatchResponse) GetReplicas() *ReplicaChanges {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+// ReplicaChanges says how the initialized replicas of a store differ from what the stream has reported so far.
+type ReplicaChanges struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Reports          []*ReplicaReport       `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
+	RemovedRegionIds []uint64               `protobuf:"varint,2,rep,packed,name=removed_region_ids,json=removedRegionIds,proto3" json:"removed_region_ids,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ReplicaChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ReplicaChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ReplicaChanges) GetReports() []*ReplicaReport {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
+func (x *ReplicaChanges) GetRemovedRegionIds() []uint64 {
+	if x != nil {
+		return x.RemovedRegionIds
+	}
+	return nil
+}
+
+type ReplicaReport struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Region *v12.Region            `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
+	Term   uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	// 0: the replica knows no leader.
+	LeaderStore uint64 `protobuf:"varint,3,opt,name=leader_store,json=leaderStore,proto3" json:"leader_store,omitempty"`
+	// Reads and writes that it has received in the last second.
+	Commands uint64 `protobuf:"varint,4,opt,name=commands,proto3" json:"commands,omitempty"`
+	// The rest is only reported by a leader. The size is unset until it has been measured.
+	SizeBytes *uint64 `protobuf:"varint,5,opt,name=size_bytes,json=sizeBytes,proto3,oneof" json:"size_bytes,omitempty"`
+	// Members that it has not heard from for an election timeout, that lack committed data beyond a normal lag, and that need a snapshot.
+	SilentStores   []uint64 `protobuf:"varint,6,rep,packed,name=silent_stores,json=silentStores,proto3" json:"silent_stores,omitempty"`
+	BehindStores   []uint64 `protobuf:"varint,7,rep,packed,name=behind_stores,json=behindStores,proto3" json:"behind_stores,omitempty"`
+	SnapshotStores []uint64 `protobuf:"varint,8,rep,packed,name=snapshot_stores,json=snapshotStores,proto3" json:"snapshot_stores,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReplicaReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *ReplicaReport) GetRegion() *v12.Region {
+	if x != nil {
+		return x.Region
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *ReplicaReport) GetLeaderStore() uint64 {
+	if x != nil {
+		return x.LeaderStore
+	}
+	return 0
+}
+
+func (x *ReplicaReport) GetCommands() uint64 {
+	if x != nil {
+		return x.Commands
+	}
+	return 0
+}
+
+func (x *ReplicaReport) GetSizeBytes() uint64 {
+	if x != nil && x.SizeBytes != nil {
+		return *x.SizeBytes
+	}
+	return 0
+}
+
+func (x *ReplicaReport) GetSilentStores() []uint64 {
+	if x != nil {
+		return x.SilentStores
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetBehindStores() []uint64 {
+	if x != nil {
+		return x.BehindStores
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetSnapshotStores() []uint64 {
+	if x != nil {
+		return x.SnapshotStores
+	}
+	return nil
+}
+
 type WatchHello struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId   uint64                 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
@@ -1370,7 +1547,7 @@ func (x *WatchHello) String() string {
 }
 
 func (x *WatchHello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1625,7 @@ func (x *RaftTiming) String() string {
 }
 
 func (x *RaftTiming) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1699,7 @@ func (x *ObservedEvent) String() string {
 }
 
 func (x *ObservedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1767,7 @@ func (x *StoreMetrics) String() string {
 }
 
 func (x *StoreMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,17 +1975,36 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\x12\x1d\n" +
 	"\n" +
 	"takes_more\x18\x03 \x01(\bR\ttakesMore\x12,\n" +
-	"\x04more\x18\x04 \x03(\v2\x18.rpcpb.v1.StreamResponseR\x04more\"\x8e\x01\n" +
+	"\x04more\x18\x04 \x03(\v2\x18.rpcpb.v1.StreamResponseR\x04more\"\xc7\x01\n" +
 	"\fWatchRequest\x12(\n" +
 	"\x10state_request_id\x18\x01 \x01(\x04R\x0estateRequestId\x121\n" +
 	"\x15events_per_second_max\x18\x02 \x01(\rR\x12eventsPerSecondMax\x12!\n" +
-	"\fpause_micros\x18\x03 \x01(\x03R\vpauseMicros\"\xbd\x01\n" +
+	"\fpause_micros\x18\x03 \x01(\x03R\vpauseMicros\x127\n" +
+	"\tselection\x18\x04 \x01(\v2\x19.rpcpb.v1.RegionSelectionR\tselection\"0\n" +
+	"\x0fRegionSelection\x12\x1d\n" +
+	"\n" +
+	"region_ids\x18\x01 \x03(\x04R\tregionIds\"\xf3\x01\n" +
 	"\rWatchResponse\x12*\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rpcpb.v1.WatchHelloR\x05hello\x12/\n" +
 	"\x06events\x18\x02 \x03(\v2\x17.rpcpb.v1.ObservedEventR\x06events\x120\n" +
 	"\ametrics\x18\x03 \x01(\v2\x16.rpcpb.v1.StoreMetricsR\ametrics\x12\x1d\n" +
 	"\n" +
-	"end_reason\x18\x04 \x01(\tR\tendReason\"\xf8\x01\n" +
+	"end_reason\x18\x04 \x01(\tR\tendReason\x124\n" +
+	"\breplicas\x18\x05 \x01(\v2\x18.rpcpb.v1.ReplicaChangesR\breplicas\"q\n" +
+	"\x0eReplicaChanges\x121\n" +
+	"\areports\x18\x01 \x03(\v2\x17.rpcpb.v1.ReplicaReportR\areports\x12,\n" +
+	"\x12removed_region_ids\x18\x02 \x03(\x04R\x10removedRegionIds\"\xb3\x02\n" +
+	"\rReplicaReport\x12)\n" +
+	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12!\n" +
+	"\fleader_store\x18\x03 \x01(\x04R\vleaderStore\x12\x1a\n" +
+	"\bcommands\x18\x04 \x01(\x04R\bcommands\x12\"\n" +
+	"\n" +
+	"size_bytes\x18\x05 \x01(\x04H\x00R\tsizeBytes\x88\x01\x01\x12#\n" +
+	"\rsilent_stores\x18\x06 \x03(\x04R\fsilentStores\x12#\n" +
+	"\rbehind_stores\x18\a \x03(\x04R\fbehindStores\x12'\n" +
+	"\x0fsnapshot_stores\x18\b \x03(\x04R\x0esnapshotStoresB\r\n" +
+	"\v_size_bytes\"\xf8\x01\n" +
 	"\n" +
 	"WatchHello\x12\x1d\n" +
 	"\n" +
@@ -1868,7 +2064,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05Watch\x12\x16.rpcpb.v1.WatchRequest\x1a\x17.rpcpb.v1.WatchResponse(\x010\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(Refusal)(0),                    // 0: rpcpb.v1.Refusal
 	(*StoreIdentity)(nil),           // 1: rpcpb.v1.StoreIdentity
@@ -1895,20 +2091,23 @@ var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(*StreamRequest)(nil),           // 22: rpcpb.v1.StreamRequest
 	(*StreamResponse)(nil),          // 23: rpcpb.v1.StreamResponse
 	(*WatchRequest)(nil),            // 24: rpcpb.v1.WatchRequest
-	(*WatchResponse)(nil),           // 25: rpcpb.v1.WatchResponse
-	(*WatchHello)(nil),              // 26: rpcpb.v1.WatchHello
-	(*RaftTiming)(nil),              // 27: rpcpb.v1.RaftTiming
-	(*ObservedEvent)(nil),           // 28: rpcpb.v1.ObservedEvent
-	(*StoreMetrics)(nil),            // 29: rpcpb.v1.StoreMetrics
-	(*v1.RaftMessage)(nil),          // 30: raftserverpb.v1.RaftMessage
-	(*v11.Pair)(nil),                // 31: raftcmdpb.v1.Pair
-	(*v12.Region)(nil),              // 32: metapb.v1.Region
-	(*v12.Peer)(nil),                // 33: metapb.v1.Peer
-	(*v11.RaftCommandRequest)(nil),  // 34: raftcmdpb.v1.RaftCommandRequest
-	(*v11.RaftCommandResponse)(nil), // 35: raftcmdpb.v1.RaftCommandResponse
-	(*v13.Event)(nil),               // 36: sessionpb.v1.Event
-	(*v13.MemberMetrics)(nil),       // 37: sessionpb.v1.MemberMetrics
-	(*v13.LostReplicas)(nil),        // 38: sessionpb.v1.LostReplicas
+	(*RegionSelection)(nil),         // 25: rpcpb.v1.RegionSelection
+	(*WatchResponse)(nil),           // 26: rpcpb.v1.WatchResponse
+	(*ReplicaChanges)(nil),          // 27: rpcpb.v1.ReplicaChanges
+	(*ReplicaReport)(nil),           // 28: rpcpb.v1.ReplicaReport
+	(*WatchHello)(nil),              // 29: rpcpb.v1.WatchHello
+	(*RaftTiming)(nil),              // 30: rpcpb.v1.RaftTiming
+	(*ObservedEvent)(nil),           // 31: rpcpb.v1.ObservedEvent
+	(*StoreMetrics)(nil),            // 32: rpcpb.v1.StoreMetrics
+	(*v1.RaftMessage)(nil),          // 33: raftserverpb.v1.RaftMessage
+	(*v11.Pair)(nil),                // 34: raftcmdpb.v1.Pair
+	(*v12.Region)(nil),              // 35: metapb.v1.Region
+	(*v12.Peer)(nil),                // 36: metapb.v1.Peer
+	(*v11.RaftCommandRequest)(nil),  // 37: raftcmdpb.v1.RaftCommandRequest
+	(*v11.RaftCommandResponse)(nil), // 38: raftcmdpb.v1.RaftCommandResponse
+	(*v13.Event)(nil),               // 39: sessionpb.v1.Event
+	(*v13.MemberMetrics)(nil),       // 40: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 41: sessionpb.v1.LostReplicas
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	4,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
@@ -1920,51 +2119,55 @@ var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	0,  // 6: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
 	7,  // 7: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
 	9,  // 8: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
-	30, // 9: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
+	33, // 9: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
 	7,  // 10: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
 	9,  // 11: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
 	15, // 12: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
-	31, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	32, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
+	34, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	35, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
 	18, // 15: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
 	19, // 16: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
-	32, // 17: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
-	33, // 18: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
-	34, // 19: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	35, // 20: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	34, // 21: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	35, // 17: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
+	36, // 18: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
+	37, // 19: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	38, // 20: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	37, // 21: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
 	22, // 22: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
-	35, // 23: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	38, // 23: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
 	23, // 24: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
-	26, // 25: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	28, // 26: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	29, // 27: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	18, // 28: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	27, // 29: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	36, // 30: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	37, // 31: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	38, // 32: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	8,  // 33: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	11, // 34: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	5,  // 35: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	16, // 36: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	20, // 37: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	22, // 38: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	13, // 39: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	24, // 40: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	10, // 41: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	12, // 42: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	6,  // 43: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	17, // 44: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	21, // 45: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	23, // 46: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	14, // 47: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	25, // 48: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	41, // [41:49] is the sub-list for method output_type
-	33, // [33:41] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	25, // 25: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
+	29, // 26: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	31, // 27: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	32, // 28: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	27, // 29: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
+	28, // 30: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
+	35, // 31: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
+	18, // 32: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	30, // 33: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	39, // 34: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	40, // 35: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	41, // 36: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	8,  // 37: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	11, // 38: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
+	5,  // 39: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	16, // 40: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	20, // 41: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	22, // 42: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	13, // 43: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	24, // 44: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	10, // 45: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	12, // 46: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	6,  // 47: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	17, // 48: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	21, // 49: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	23, // 50: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	14, // 51: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	26, // 52: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	45, // [45:53] is the sub-list for method output_type
+	37, // [37:45] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
@@ -1972,13 +2175,14 @@ func file_rpcpb_v1_rpc_proto_init() {
 	if File_rpcpb_v1_rpc_proto != nil {
 		return
 	}
+	file_rpcpb_v1_rpc_proto_msgTypes[27].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpcpb_v1_rpc_proto_rawDesc), len(file_rpcpb_v1_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   29,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

@@ -1,9 +1,10 @@
 /** Whether the regions have all their replicas. */
 import { t } from "../../i18n";
 import { storeNames } from "./names";
-import { voters } from "../members";
+import { isVoter, voters } from "../members";
+import type { RegionStatus, ReplicaState } from "../regionMap/regionStatus";
 import { findPeer, type RegionView } from "../regions";
-import type { Cluster } from "../state";
+import type { Cluster, Region } from "../state";
 import { formatSize, joinClauses, withDetail } from "../format";
 import type { LostReplicas } from "../../pb/sessionpb/v1/session_pb";
 
@@ -32,6 +33,7 @@ export interface Shortage {
  * behind, and they have `reported` those.
  */
 export function lackingReplicas(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[] = []): readonly Shortage[] {
+  if (cluster.allRegions) return lackingInOverview(cluster.overview!, regions);
   const named = new Set(reported.flatMap(({ storeId, regionIds }) => regionIds.map((id) => `${id} ${storeId}`)));
   const usual = usualVoters(regions);
   return regions.flatMap((view) => {
@@ -41,8 +43,21 @@ export function lackingReplicas(cluster: Cluster, regions: readonly RegionView[]
   });
 }
 
+function lackingInOverview(overview: readonly RegionStatus[], regions: readonly RegionView[]): readonly Shortage[] {
+  const usual = failuresSurvived(usualVoters(regions));
+  const works = (state: ReplicaState): boolean => state === "leader" || state === "follower";
+  const shortages: Shortage[] = [];
+  overview.forEach(({ region, replicas }, at) => {
+    const lost = replicas.every(works) ? [] : region.members.filter((m, i) => isVoter(m) && !works(replicas[i])).map((m) => m.storeId);
+    if (lost.length > 0 || failuresSurvived(countVoters(region)) < usual) shortages.push({ view: regions[at], lost });
+  });
+  return shortages;
+}
+
+const countVoters = ({ members }: Region): number => members.reduce((sum, member) => sum + Number(isVoter(member)), 0);
+
 function votersSorted(regions: readonly RegionView[]): readonly number[] {
-  return regions.map((r) => voters(r.region).length).sort((a, b) => a - b);
+  return regions.map((r) => countVoters(r.region)).sort((a, b) => a - b);
 }
 
 function usualVoters(regions: readonly RegionView[]): number {
@@ -54,14 +69,15 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[], rep
   if (regions.length === 0) return null;
   const counts = votersSorted(regions);
   const usual = usualVoters(regions);
-  const missing = lackingReplicas(cluster, regions, reported).map(({ view, lost }) =>
+  const missing = lackingReplicas(cluster, regions, reported);
+  const details = missing.slice(0, detailsMax).map(({ view, lost }) =>
     lost.length > 0
       ? t("region {region}: {stores}", { region: view.id, stores: storeNames(lost) })
       : t("region {region}: only {voters} of {usual} voters", { region: view.id, voters: voters(view.region).length, usual }),
   );
   const total = regions.length;
   if (missing.length > 0) {
-    const values = { regions: joinClauses(missing.slice(0, detailsMax)), more: missing.length - detailsMax };
+    const values = { regions: joinClauses(details), more: missing.length - detailsMax };
     return {
       full: false,
       label: leaderlessLabel(cluster, regions, reported) ?? lackingLabel(missing.length, total, reported),
@@ -82,7 +98,9 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[], rep
 function leaderlessLabel(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[]): string | null {
   const cutOff = reported.filter((r) => !r.behind);
   const affected = new Set(cutOff.flatMap((r) => r.regionIds.map(Number)));
-  const leaderless = lackingReplicas(cluster, regions, cutOff).filter(({ view, lost }) => affected.has(view.id) && lost.length > failuresSurvived(voters(view.region).length)).length;
+  const leaderless = cluster.allRegions
+    ? cluster.overview!.filter(({ health }) => health === "noLeader" || health === "noQuorum").length
+    : lackingReplicas(cluster, regions, cutOff).filter(({ view, lost }) => affected.has(view.id) && lost.length > failuresSurvived(voters(view.region).length)).length;
   if (leaderless === 0) return null;
   return regions.length > 1 ? t("No leader in {leaderless} of {total} regions", { leaderless, total: regions.length }) : t("The region has no leader");
 }

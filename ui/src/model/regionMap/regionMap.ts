@@ -95,12 +95,12 @@ function rankOf({ health, replicas }: RegionStatus): number {
   return healths.indexOf(health) * replicaStates.length + replicas.reduce((worst, s) => Math.min(worst, stateRanks[s]), stateRanks.none);
 }
 
-function buildRows({ stores }: Cluster, groups: readonly (readonly RegionStatus[])[], isReported: boolean): MapRow[] {
+function buildRows({ stores, allRegions }: Cluster, groups: readonly (readonly RegionStatus[])[], isReported: boolean): MapRow[] {
   const emptyCell = (): MapCell => ({ state: "none", inState: 0, leaders: 0, replicas: 0, percent: null });
   // An unknown size is NaN, and so is every sum with it.
   const rows = new Map(stores.map((store) => [store.id, { store, cells: groups.map(emptyCell), bytes: 0, isComplete: true }]));
   const transfers = stores.flatMap(({ up, snapshots }) => (up ? snapshots : []));
-  const mayHaveMore = (store: Store): boolean => isReported && (!store.up || mayOmitPeers(store));
+  const mayHaveMore = (store: Store): boolean => isReported && (!store.up || (!allRegions && mayOmitPeers(store)));
 
   groups.forEach((group, column) => {
     for (const { region, replicas, leader, sizeBytes } of group) {

@@ -53,8 +53,11 @@ export const mayOmitPeers = (store: Store): boolean => store.peers.length >= rep
 
 /** In key order. isReported: the stores are real, so their states have only some keys, and are not from the same instant. */
 export function readRegions(cluster: Cluster, isReported: boolean): readonly RegionStatus[] {
+  const { overview, allRegions } = cluster;
+  if (overview && allRegions) return overview;
+  const reports = new Map(overview?.map((status) => [status.region.id, status]));
   const views = listRegions(cluster);
-  const commands = countCommands(cluster, views);
+  const commands = overview ? new Map(overview.map((status) => [status.region.id, status.commands])) : countCommands(cluster, views);
   const faultOf = findFaults(cluster);
   const peers = new Map(cluster.stores.map((store) => [store.id, new Map(store.peers.map((peer) => [peer.regionId, peer]))]));
 
@@ -66,6 +69,9 @@ export function readRegions(cluster: Cluster, isReported: boolean): readonly Reg
     const progress = leader?.progress.find((p) => p.peerId === peerId);
     if (peer?.uninitialized || progress?.state === ProgressState.SNAPSHOT) return "snapshot";
     if (peer?.peerId !== peerId) return "lagging";
+    const report = reports.get(id);
+    const reported = report?.leader === leader?.storeId && report?.replicas[report.region.members.findIndex((m) => m.peerId === peerId)];
+    if (reported === "lagging" || reported === "cutOff") return reported;
     if (leader && peer.lastIndex < leader.commit) {
       if (progress?.state === ProgressState.PROBE || (!isReported && !catchesUpSoon(cluster, leader, peer))) return "lagging";
     }
@@ -77,13 +83,13 @@ export function readRegions(cluster: Cluster, isReported: boolean): readonly Reg
     const leader = view.leader?.storeId ?? 0;
     const replicas = region.members.map((member) => faultOf(member.storeId, leader) ?? stateOf(view, member));
     const [newest] = [...peers.values()].flatMap((of) => of.get(id) ?? []).sort((a, b) => b.applied - a.applied);
-    const sizeBytes = isReported ? null : peerSizeBytes(newest);
+    const sizeBytes = isReported ? (reports.get(id)?.sizeBytes ?? null) : peerSizeBytes(newest);
     return { region, leader, replicas, health: healthOf(region, leader, replicas), sizeBytes, commands: commands.get(id) ?? 0 };
   });
 }
 
 /** Returns a function that says what keeps a store from working with a leader, if anything. */
-function findFaults({ stores, config }: Cluster): (storeId: number, leader: number) => ReplicaState | undefined {
+export function findFaults({ stores, config }: Cluster): (storeId: number, leader: number) => ReplicaState | undefined {
   const byId = new Map(stores.map((store) => [store.id, store]));
   const blocked = changedLinks(config?.links ?? []).filter(({ cut, clogged }) => cut || clogged);
   const apart = new Set(blocked.flatMap(({ from, to }) => [linkKey(from, to), linkKey(to, from)]));

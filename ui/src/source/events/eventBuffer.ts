@@ -10,8 +10,9 @@ import { RunSummary } from "../../model/history/runSummary";
 import { clusterFromKeyframe } from "../../model/reducer/clusterReducer";
 import { noCluster, type Cluster } from "../../model/state";
 import { KeyframeSchema, LossReason, type Event, type Keyframe, type Message } from "../../pb/sessionpb/v1/event_pb";
-import { FrameSchema, type Gap, type RecordingSegment } from "../../pb/sessionpb/v1/session_pb";
+import { FrameSchema, type Gap, type RecordingSegment, type RegionOverview } from "../../pb/sessionpb/v1/session_pb";
 import { createGapEvents } from "./gapEvents";
+import { Overviews } from "./overviews";
 import { SavedStates } from "./savedStates";
 import type { KnownEvents } from "../source";
 
@@ -50,6 +51,7 @@ export class EventBuffer implements KnownEvents {
   #events: Event[] = [];
   #keyframes: KeyframeMark[] = [];
   #states = new SavedStates(noCluster);
+  readonly #overviews = new Overviews();
   #inFlight = new Map<bigint, Message>();
   #offsets: IdOffsets = { seq: 0, micros: 0, message: 0n, operation: 0n };
   /** The next keyframe starts a connection, whose numbers may start again. */
@@ -169,6 +171,16 @@ export class EventBuffer implements KnownEvents {
     this.#dropOldest();
   }
 
+  addOverview(received: RegionOverview, isFirst = false): void {
+    const micros = Number(received.timeMicros) + this.#offsets.micros;
+    // One that comes with the first state holds from the start.
+    this.#overviews.add(received, isFirst ? 0 : micros);
+  }
+
+  withOverview(cluster: Cluster, micros: number, regionId: number): Cluster {
+    return this.#overviews.at(micros)?.addTo(cluster, regionId) ?? cluster;
+  }
+
   /** The state just after an event in the buffer, or before the first one. */
   clusterAt(seq: number): Cluster {
     if (this.#keyframes.length === 0) return noCluster;
@@ -184,7 +196,7 @@ export class EventBuffer implements KnownEvents {
    * The buffer's contents for a recording: each keyframe, from the last one before event fromSeq on, with the events
    * after it.
    */
-  segmentsFrom(fromSeq = -1): { keyframe: Keyframe; events: Event[]; gap: Gap | undefined }[] {
+  segmentsFrom(fromSeq = -1): { keyframe: Keyframe; events: Event[]; gap: Gap | undefined; overviews?: RegionOverview[] }[] {
     const from = Math.max(0, this.#keyframes.findLastIndex((mark) => mark.seq <= fromSeq));
     return this.#keyframes.slice(from).flatMap((mark, i) => {
       const next = this.#keyframes[from + i + 1];
@@ -192,6 +204,11 @@ export class EventBuffer implements KnownEvents {
       const through = next ? next.seq - next.gapEvents : this.lastSeq;
       return [{ keyframe: mark.keyframe, events: this.eventsBetween(mark.seq, through), gap: mark.gap ?? undefined }];
     });
+  }
+
+  /** The same with the overviews, which are all in the first segment. */
+  recordFrom(fromSeq?: number): ReturnType<EventBuffer["segmentsFrom"]> {
+    return this.segmentsFrom(fromSeq).map((s, i) => (i > 0 ? s : { ...s, overviews: this.#overviews.encodeFrom(Number(s.keyframe.timeMicros)) }));
   }
 
   encodeThrough(seq: number): Uint8Array[] | null {
@@ -203,12 +220,13 @@ export class EventBuffer implements KnownEvents {
   /** Adds the contents of a recording. */
   addSegments(segments: readonly RecordingSegment[]): void {
     let last = -1n;
-    for (const { keyframe, events, gap } of segments) {
+    for (const { keyframe, events, gap, overviews } of segments) {
       if (!keyframe) continue;
       // A keyframe that directly follows the last event only serves as a starting point.
       if (gap || keyframe.seq !== last) this.beginConnection();
       this.addKeyframe(keyframe, gap ?? null);
       this.addEvents(events);
+      for (const overview of overviews) this.addOverview(overview);
       last = events.at(-1)?.seq ?? keyframe.seq;
     }
   }
@@ -334,6 +352,7 @@ export class EventBuffer implements KnownEvents {
     const cluster = this.clusterAt(seq);
     this.#events = this.#events.slice(seq + 1 - this.firstSeq);
     this.#states.startAt(cluster);
+    this.#overviews.startAt(cluster.timeMicros);
     this.summary = this.summary.lastSeq > seq ? this.summary.between(cluster, this.summary.end) : new RunSummary(cluster);
     this.summary.operations = withoutAbandoned(this.summary.operations, cluster);
     this.#keyframes = marks;

@@ -20,6 +20,8 @@ import type { CommandInit, KnownEvents, Source, Viewer } from "../source";
 export const metricsMax = 900;
 /** Requests a keyframe after this many events, because the buffer can only drop events up to a keyframe. */
 const keyframeEvents = 10_000;
+/** The same for the bytes of overviews. */
+const keyframeOverviewBytes = 200_000;
 
 /** The reason given for the gap when the event filter changes. */
 const filterChangedReason = msg("the event filter was changed").text;
@@ -61,6 +63,8 @@ export class LiveCluster implements Source {
   /** Commands that change the event filter. The keyframe that comes with the reply replaces the buffer's state. */
   #filterCommands = new Set<bigint>();
   #connections = 0;
+  /** Since the last keyframe. */
+  #overviewBytes = 0;
   readonly knownPosition = null;
 
   /** past: what happened before this page was connected. */
@@ -118,6 +122,11 @@ export class LiveCluster implements Source {
     return reply.failure;
   }
 
+  /** In a cluster of many regions, the server then sends the details of this one. */
+  showRegion(regionId: number): void {
+    this.#socket.shownRegionId = BigInt(regionId);
+  }
+
   skipToPresent(): void {
     this.playback.skipToPresent();
   }
@@ -135,7 +144,7 @@ export class LiveCluster implements Source {
 
   /** The events since a moment as a file, or all events if that moment has been dropped. */
   saveRecording(from: RecordingStart | null = null): Promise<Blob> {
-    const segments = this.playback.buffer.segmentsFrom(from?.seq);
+    const segments = this.playback.buffer.recordFrom(from?.seq);
     const metrics = from?.point ? this.#metrics.slice(this.#metrics.indexOf(from.point) + 1) : this.#metrics;
     const wallMicros = BigInt(Math.round(Date.now() * 1000 - this.playback.liveMicros));
     return encodeRecording({ version: this.#hello?.version ?? "", hello: this.#hello!, wallMicros, segments, metrics });
@@ -196,7 +205,9 @@ export class LiveCluster implements Source {
       this.#listener.metricsReceived(this.#metrics);
     }
     for (const reply of frame.replies) this.#onReply(reply);
-    if (this.playback.buffer.eventsSinceKeyframe > keyframeEvents && !this.#awaitsKeyframe) void this.#requestKeyframe();
+    this.#overviewBytes = frame.keyframe ? 0 : this.#overviewBytes + (frame.overview?.table.length ?? 0);
+    const isDue = this.playback.buffer.eventsSinceKeyframe > keyframeEvents || this.#overviewBytes > keyframeOverviewBytes;
+    if (isDue && !this.#awaitsKeyframe) void this.#requestKeyframe();
   }
 
   async #requestKeyframe(): Promise<void> {

@@ -40,6 +40,8 @@ export class ServerConnection {
   readonly #listener: ServerConnectionListener;
   /** Sent with each attach. Whoever changes it while attached has to send it to the server. */
   eventFilter: EventFilterInit;
+  /** Sent with each request. */
+  shownRegionId = 1n;
   #filterSent: EventFilterInit = {};
   #socket: WatchedSocket<ArrayBuffer> | null = null;
   #queued: Command[] = [];
@@ -113,7 +115,7 @@ export class ServerConnection {
   }
 
   #request(request: MessageInitShape<typeof RequestSchema>): void {
-    this.#socket?.send(toBinary(RequestSchema, create(RequestSchema, request)) as Uint8Array<ArrayBuffer>);
+    this.#socket?.send(toBinary(RequestSchema, { ...create(RequestSchema, request), shownRegionId: this.shownRegionId }) as Uint8Array<ArrayBuffer>);
   }
 
   #receive(data: ArrayBuffer): void {

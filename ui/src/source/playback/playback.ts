@@ -121,6 +121,7 @@ export class Playback {
     const fresh = this.buffer.empty;
     if (frame.keyframe) this.buffer.addKeyframe(frame.keyframe, frame.gap ?? null);
     this.buffer.addEvents(frame.events);
+    if (frame.overview) this.buffer.addOverview(frame.overview, fresh);
     if (frame.status) {
       this.#status = frame.status.live;
       this.#work = frame.status.work;

@@ -141,7 +141,7 @@ export class RecordingSource implements Source {
   get saved(): Recording {
     const { version, hello, wallMicros, metrics, notes } = this.#recording;
     const answer = this.answer ? toBinary(AnswerSchema, this.answer) : undefined;
-    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, answer, segments: this.playback.buffer.segmentsFrom() });
+    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, answer, segments: this.playback.buffer.recordFrom() });
   }
 
   get events(): KnownEvents | null {

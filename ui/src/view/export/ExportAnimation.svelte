@@ -52,7 +52,8 @@
     const controller = new AbortController();
     working = controller;
     try {
-      const animation = await drawAnimation(Stage, instants, { format, theme, regionId, caption, opened, withLogs, isReported: onScreen.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
+      const shown = instants.map((at) => ({ ...at, cluster: events.withOverview?.(at.cluster, at.nowMicros, regionId) ?? at.cluster }));
+      const animation = await drawAnimation(Stage, shown, { format, theme, regionId, caption, opened, withLogs, isReported: onScreen.hello?.live !== undefined }, controller.signal, (frames) => (done = frames));
       if (animation) download(animation, animation.type, `raftplay-${cluster.seq}.${format}`);
       else error = format === "mp4" ? t("This browser cannot encode MP4 (H.264) videos. Choose another format.") : t("This browser cannot encode WebM (VP8 or VP9) videos. Choose another format.");
     } catch (thrown) {

@@ -1,5 +1,6 @@
 <!-- The state of the connection, the delay of playback, and which events are not shown. -->
 <script lang="ts">
+  import { untrack } from "svelte";
   import { fromCore, t, tc, tn } from "../../i18n";
   import { replaceStore } from "../../model/actions/builders";
   import { storeName } from "../../model/describe";
@@ -41,7 +42,12 @@
 
   const isOfClass = $derived(contributions.of("owners") !== undefined);
   const replacement = $derived(live?.replacement);
-  const replicas = $derived(redundancy(onScreen.cluster, onScreen.regions, live?.lostReplicas));
+  // Thousands of regions are only counted again when their overview changes.
+  const overview = $derived(onScreen.cluster.allRegions && onScreen.cluster.overview);
+  const replicas = $derived.by(() => {
+    const { cluster, regions } = overview ? untrack(() => ({ cluster: onScreen.cluster, regions: onScreen.regions })) : onScreen;
+    return redundancy(cluster, regions, overview ? [] : live?.lostReplicas);
+  });
 
   /** Alarms of etcd, and members that are out of reach. With these, nothing is said about replicas. */
   const problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));

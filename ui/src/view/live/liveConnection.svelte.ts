@@ -60,7 +60,11 @@ class LiveConnection {
   enter(live: LiveCluster, url: string, signal: AbortSignal): void {
     this.#live = live;
     this.url = url;
+    const stopFollowing = $effect.root(() => {
+      $effect(() => live.showRegion(onScreen.regionId));
+    });
     signal.addEventListener("abort", () => {
+      stopFollowing();
       live.stop();
       this.#live = this.eventsSkipped = this.recordingStart = null;
       this.explained = this.connectDialogOpen = this.filterDialogOpen = false;

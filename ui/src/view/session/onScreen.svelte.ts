@@ -12,6 +12,7 @@
 import { nameStores } from "../../model/describe/names";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { listRegions, type RegionView } from "../../model/regions";
+import type { Cluster } from "../../model/state";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
 import { current } from "./current.svelte";
@@ -19,7 +20,12 @@ import { speedIndexDefault } from "./playbackSpeeds";
 
 class OnScreen {
   // The parts of the state. Each frame changes few of them, and Svelte only looks at what depends on those.
-  cluster = $state.raw(noSessionState.cluster);
+  /** What the events say, without the overview of a live cluster. */
+  reduced = $state.raw(noSessionState.cluster);
+  cluster: Cluster = $derived.by(() => {
+    const { reduced } = this;
+    return this.knownEvents?.withOverview?.(reduced, this.nowMicros, current.regionChosen) ?? reduced;
+  });
   history = $state.raw(noSessionState.history);
   checkResults = $state.raw(noSessionState.checkResults);
   branches = $state.raw(noSessionState.branches);
@@ -97,8 +103,8 @@ export function writeState(state: SessionState): void {
   let { cluster } = state;
   const stores = cluster.stores.filter((s) => s.up || !current.last("hasLeft")?.(s.id));
   if (stores.length < cluster.stores.length) cluster = { ...cluster, stores };
-  if (cluster.stores !== onScreen.cluster.stores) nameStores(cluster.stores);
-  Object.assign(writableScreen, { cluster, history, checkResults, status, branches, hello, runsBegun: runs });
+  if (cluster.stores !== onScreen.reduced.stores) nameStores(cluster.stores);
+  Object.assign(writableScreen, { reduced: cluster, history, checkResults, status, branches, hello, runsBegun: runs });
   writableScreen.nowMicros = Number(status?.nowMicros ?? 0n);
   writableScreen.playing = status?.playing ?? false;
   writableScreen.speedPpm = Number(status?.speedPpm ?? 0n);

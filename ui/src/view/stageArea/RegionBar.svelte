@@ -38,7 +38,9 @@
           <span><Rich message={severalRegions ? msg("<term>Region {region}</term> {range}", values) : msg("<term>Region {region}</term> holds all keys", values)}>{#snippet term(words)}<GlossaryTerm of="region" label={words} />{/snippet}</Rich></span>
         {/if}
         {#if severalRegions}<span class="on-stage"><span class="muted">{termName("leader")}</span> {shown.leader ? storeName(shown.leader.storeId) : tc("no leader", "none")}</span>{/if}
-        {#if joint}
+        {#if onScreen.cluster.lacksDetails}
+          <span class="wait">{t("only its roles are known at this instant")}</span>
+        {:else if joint}
           <span class="wait"><GlossaryTerm of="joint" /></span>
           {#if leave}
             <button class="as-link" type="button" onclick={() => onchoose(leave)}>{leave.name}</button>

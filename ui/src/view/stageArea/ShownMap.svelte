@@ -18,6 +18,9 @@
   const cluster = $derived.by(() => {
     const { cluster, playing, status } = onScreen;
     if (status && playing && performance.now() - drawnMillis < drawMillis) return drawn;
+    // Thousands of regions are only laid out again when their overview changes.
+    if (playing && cluster.allRegions && cluster.overview === drawn.overview && !cluster.stores.some((s) => s.snapshots.length > 0))
+      return drawn;
     drawnMillis = performance.now();
     return (drawn = cluster);
   });

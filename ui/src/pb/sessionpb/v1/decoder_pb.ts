@@ -11,7 +11,7 @@ import type { Applied, Committed, Event, KeyChange, LogEntry, Message, MessageDe
 import { EventSchema, KeyframeSchema } from "./event_pb";
 import { fromBinary } from "@bufbuild/protobuf";
 import type { Frame } from "./session_pb";
-import { BranchListSchema, FrameSchema, GapSchema, HelloSchema, MetricsPointSchema, ReplySchema, StatusSchema, WatchMetSchema } from "./session_pb";
+import { BranchListSchema, FrameSchema, GapSchema, HelloSchema, MetricsPointSchema, RegionOverviewSchema, ReplySchema, StatusSchema, WatchMetSchema } from "./session_pb";
 
 class Reader extends BinaryReader {
   /** False after a field that none of these functions reads. protobuf-es then decodes the whole event. */
@@ -670,6 +670,9 @@ function readFrame(reader: Reader, end: number): Frame {
         break;
       case 90:
         for (const last = reader.uint32() + reader.pos; reader.pos < last; ) message.actionSeqs.push(reader.uint64() as bigint);
+        break;
+      case 98:
+        message.overview = fromBinary(RegionOverviewSchema, reader.bytes());
         break;
       default:
         reader.pos = end;

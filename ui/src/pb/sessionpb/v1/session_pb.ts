@@ -7,6 +7,8 @@
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { Region } from "../../metapb/v1/metapb_pb";
+import { file_metapb_v1_metapb } from "../../metapb/v1/metapb_pb";
 import type { RaftCommandResponse } from "../../raftcmdpb/v1/raftcmdpb_pb";
 import { file_raftcmdpb_v1_raftcmdpb } from "../../raftcmdpb/v1/raftcmdpb_pb";
 import type { BalanceProgress, Event, Keyframe, Operation } from "./event_pb";
@@ -21,7 +23,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file sessionpb/v1/session.proto.
  */
 export const file_sessionpb_v1_session: GenFile = /*@__PURE__*/
-  fileDesc("ChpzZXNzaW9ucGIvdjEvc2Vzc2lvbi5wcm90bxIMc2Vzc2lvbnBiLnYxIqMBCgdSZXF1ZXN0EicKCGNvbW1hbmRzGAEgAygLMhUuc2Vzc2lvbnBiLnYxLkNvbW1hbmQSFgoOZWxhcHNlZF9taWNyb3MYAiABKAMSFQoNYnVkZ2V0X21pY3JvcxgDIAEoAxIkCgZhdHRhY2gYBCABKAsyFC5zZXNzaW9ucGIudjEuQXR0YWNoEhoKEm9taXRfa25vd25fYWN0aW9ucxgFIAEoCCJiCgZBdHRhY2gSGAoQcHJvdG9jb2xfdmVyc2lvbhgBIAEoDRINCgV0b2tlbhgCIAEoCRIvCgxldmVudF9maWx0ZXIYAyABKAsyGS5zZXNzaW9ucGIudjEuRXZlbnRGaWx0ZXIifQoLRXZlbnRGaWx0ZXISEgoKcmVnaW9uX2lkcxgBIAMoBBIRCglzdG9yZV9pZHMYAiADKAQSMAoNZXhjbHVkZV90eXBlcxgDIAMoDjIZLnNlc3Npb25wYi52MS5NZXNzYWdlVHlwZRIVCg1leGNsdWRlX3RpY2tzGAQgASgIIpQDCgVGcmFtZRIiCgVoZWxsbxgBIAEoCzITLnNlc3Npb25wYi52MS5IZWxsbxIoCghrZXlmcmFtZRgCIAEoCzIWLnNlc3Npb25wYi52MS5LZXlmcmFtZRIjCgZldmVudHMYAyADKAsyEy5zZXNzaW9ucGIudjEuRXZlbnQSJAoHcmVwbGllcxgEIAMoCzITLnNlc3Npb25wYi52MS5SZXBseRIkCgZzdGF0dXMYBSABKAsyFC5zZXNzaW9ucGIudjEuU3RhdHVzEi0KC2JyYW5jaF9saXN0GAYgASgLMhguc2Vzc2lvbnBiLnYxLkJyYW5jaExpc3QSKwoHbWV0cmljcxgHIAMoCzIaLnNlc3Npb25wYi52MS5NZXRyaWNzUG9pbnQSDgoGY2xvc2VkGAggASgJEh4KA2dhcBgJIAEoCzIRLnNlc3Npb25wYi52MS5HYXASKwoLd2F0Y2hlc19tZXQYCiADKAsyFi5zZXNzaW9ucGIudjEuV2F0Y2hNZXQSEwoLYWN0aW9uX3NlcXMYCyADKAQiJQoDR2FwEg4KBmV2ZW50cxgBIAEoBBIOCgZyZWFzb24YAiABKAkitAIKDE1ldHJpY3NQb2ludBITCgt0aW1lX21pY3JvcxgBIAEoAxITCgtzcGFuX21pY3JvcxgCIAEoAxIQCghhbnN3ZXJlZBgDIAEoBBIPCgdhcHBsaWVkGAQgASgEEhoKEmxhdGVuY3lfcDUwX21pY3JvcxgFIAEoAxIaChJsYXRlbmN5X3A5OV9taWNyb3MYBiABKAMSFgoObGVhZGVyX2NoYW5nZXMYByABKAQSFwoPc3luY19wNTBfbWljcm9zGAggASgDEhcKD3N5bmNfcDk5X21pY3JvcxgJIAEoAxIOCgZldmVudHMYCiABKAQSFwoPZXZlbnRzX2xlZnRfb3V0GAsgASgEEiwKB21lbWJlcnMYDCADKAsyGy5zZXNzaW9ucGIudjEuTWVtYmVyTWV0cmljcyLmAQoNTWVtYmVyTWV0cmljcxIQCghzdG9yZV9pZBgBIAEoBBIWCg5kYXRhYmFzZV9ieXRlcxgCIAEoBBIbChNkYXRhYmFzZV9ieXRlc191c2VkGAMgASgEEhoKEmRhdGFiYXNlX2J5dGVzX21heBgEIAEoBBIQCghwcm9ibGVtcxgFIAMoCRIXCg9zeW5jX3A5OV9taWNyb3MYBiABKAMSGQoRY29tbWl0X3A5OV9taWNyb3MYByABKAMSLAoLcm91bmRfdHJpcHMYCCADKAsyFy5zZXNzaW9ucGIudjEuUm91bmRUcmlwIjEKCVJvdW5kVHJpcBIQCgh0b19zdG9yZRgBIAEoBBISCgpwOTlfbWljcm9zGAIgASgDIo4CCgVIZWxsbxIYChBwcm90b2NvbF92ZXJzaW9uGAEgASgNEi0KC3NvdXJjZV9raW5kGAIgASgOMhguc2Vzc2lvbnBiLnYxLlNvdXJjZUtpbmQSDwoHdmVyc2lvbhgDIAEoCRIuCgxjYXBhYmlsaXRpZXMYBCADKA4yGC5zZXNzaW9ucGIudjEuQ2FwYWJpbGl0eRIsCg5jb25maWdfZGVmYXVsdBgFIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJAoGbGltaXRzGAYgASgLMhQuc2Vzc2lvbnBiLnYxLkxpbWl0cxInCgRsaXZlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkxpdmVDbHVzdGVyIpQBCgtMaXZlQ2x1c3RlchISCgpjbHVzdGVyX2lkGAEgASgEEicKBnN0b3JlcxgCIAMoCzIXLnNlc3Npb25wYi52MS5MaXZlU3RvcmUSEAoIZW1iZWRkZWQYAyABKAgSJgoEcm9sZRgEIAEoDjIYLnNlc3Npb25wYi52MS5WaWV3ZXJSb2xlEg4KBmhpZGRlbhgFIAEoCSI/CglMaXZlU3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDwoHYWRkcmVzcxgCIAEoCRIPCgd2ZXJzaW9uGAMgASgJIr4CCgZMaW1pdHMSEgoKc3RvcmVzX21heBgBIAEoDRIaChJsYXRlbmN5X21pY3Jvc19taW4YAiABKAMSGgoSbGF0ZW5jeV9taWNyb3NfbWF4GAMgASgDEhQKDGxvc3NfcHBtX21heBgEIAEoDRIXCg9kaXNrX21pY3Jvc19tYXgYBSABKAMSFQoNa2V5X2J5dGVzX21heBgGIAEoDRIXCg92YWx1ZV9ieXRlc19tYXgYByABKA0SFAoMcmVxdWVzdHNfbWF4GAggASgNEhMKC2NsaWVudHNfbWF4GAkgASgNEiIKGmVsZWN0aW9uX3RpbWVvdXRfdGlja3NfbWF4GAogASgNEhgKEHJlZ2lvbl9ieXRlc19taW4YCyABKAQSIAoYc25hcHNob3RfY2h1bmtfYnl0ZXNfbWluGAwgASgNIqIGCgdDb21tYW5kEgoKAmlkGAEgASgEEiQKBXJlc2V0GAIgASgLMhMuc2Vzc2lvbnBiLnYxLlJlc2V0SAASIgoEc3RlcBgDIAEoCzISLnNlc3Npb25wYi52MS5TdGVwSAASIgoEcGxheRgEIAEoCzISLnNlc3Npb25wYi52MS5QbGF5SAASJAoFcGF1c2UYBSABKAsyEy5zZXNzaW9ucGIudjEuUGF1c2VIABIgCgNhY3QYBiABKAsyES5zZXNzaW9ucGIudjEuQWN0SAASIgoEc2VlaxgHIAEoCzISLnNlc3Npb25wYi52MS5TZWVrSAASKQoIZ2V0X2hhc2gYCCABKAsyFS5zZXNzaW9ucGIudjEuR2V0SGFzaEgAEi0KCmV4cG9ydF9ydW4YCSABKAsyFy5zZXNzaW9ucGIudjEuRXhwb3J0UnVuSAASMwoNc3dpdGNoX2JyYW5jaBgKIAEoCzIaLnNlc3Npb25wYi52MS5Td2l0Y2hCcmFuY2hIABIxCgxnZXRfa2V5ZnJhbWUYCyABKAsyGS5zZXNzaW9ucGIudjEuR2V0S2V5ZnJhbWVIABIvCgtnZXRfaGlzdG9yeRgMIAEoCzIYLnNlc3Npb25wYi52MS5HZXRIaXN0b3J5SAASNQoOY2hlY2tfcmVjb3ZlcnkYDSABKAsyGy5zZXNzaW9ucGIudjEuQ2hlY2tSZWNvdmVyeUgAEjUKEHNldF9ldmVudF9maWx0ZXIYDiABKAsyGS5zZXNzaW9ucGIudjEuRXZlbnRGaWx0ZXJIABIzCg1yZXBsYWNlX3N0b3JlGA8gASgLMhouc2Vzc2lvbnBiLnYxLlJlcGxhY2VTdG9yZUgAEi8KC3NldF93YXRjaGVzGBAgASgLMhguc2Vzc2lvbnBiLnYxLlNldFdhdGNoZXNIABIwCgxzZXRfYnJhbmNoZXMYESABKAsyGC5zZXNzaW9ucGIudjEuQnJhbmNoTGlzdEgAEi0KCmdldF9pbnNpZGUYEiABKAsyFy5zZXNzaW9ucGIudjEuR2V0SW5zaWRlSABCCQoHY29tbWFuZCJBCgVSZXNldBIeCgNydW4YASABKAsyES5zZXNzaW9ucGIudjEuUnVuEhgKEHJlc3RvcmVfcG9zaXRpb24YAiABKAgiUgoEU3RlcBIkCgR1bml0GAEgASgOMhYuc2Vzc2lvbnBiLnYxLlN0ZXBVbml0EhAKCHN0b3JlX2lkGAIgASgEEhIKCm5vd19taWNyb3MYAyABKAMiZQoEUGxheRIgCgRwYWNlGAEgASgOMhIuc2Vzc2lvbnBiLnYxLlBhY2USEQoJc3BlZWRfcHBtGAIgASgDEhUKDWZsaWdodF9taWNyb3MYAyABKAMSEQoJdW50aWxfc2VxGAQgASgEIgcKBVBhdXNlIjIKClNldFdhdGNoZXMSJAoHd2F0Y2hlcxgBIAMoCzITLnNlc3Npb25wYi52MS5XYXRjaCJrCgVXYXRjaBIKCgJpZBgBIAEoDRIRCgljb25kaXRpb24YAiABKAkSEQoJYWZ0ZXJfc2VxGAMgASgEEg0KBXBhdXNlGAQgASgIEg0KBWFnYWluGAUgASgIEhIKCm1pY3Jvc19tYXgYBiABKAMiNAoIV2F0Y2hNZXQSCgoCaWQYASABKA0SCwoDc2VxGAIgASgEEg8KB2V4cGlyZWQYAyABKAgiKwoDQWN0EiQKBmFjdGlvbhgBIAEoCzIULnNlc3Npb25wYi52MS5BY3Rpb24iTQoEU2VlaxILCgNzZXEYASABKAQSEgoKbm93X21pY3JvcxgCIAEoAxIkCgZmdXR1cmUYAyABKA4yFC5zZXNzaW9ucGIudjEuRnV0dXJlIgkKB0dldEhhc2giCwoJRXhwb3J0UnVuIiEKDFN3aXRjaEJyYW5jaBIRCglicmFuY2hfaWQYASABKA0iDQoLR2V0S2V5ZnJhbWUiDAoKR2V0SGlzdG9yeSI2Cg1DaGVja1JlY292ZXJ5EgwKBHNlZWQYASABKAQSFwoPd2l0aG91dF9oZWFsaW5nGAIgASgIIpcCCgVSZXBseRISCgpjb21tYW5kX2lkGAEgASgEEg8KB2ZhaWx1cmUYAiABKAkSKAoEaGFzaBgDIAEoCzIYLnNlc3Npb25wYi52MS5IYXNoUmVzdWx0SAASIAoDcnVuGAQgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bkgAEiYKA2FjdBgFIAEoCzIXLnNlc3Npb25wYi52MS5BY3RSZXN1bHRIABIoCgdoaXN0b3J5GAYgASgLMhUuc2Vzc2lvbnBiLnYxLkhpc3RvcnlIABIwCghyZWNvdmVyeRgHIAEoCzIcLnNlc3Npb25wYi52MS5SZWNvdmVyeVJlc3VsdEgAEg8KB2luc2lkZXMYCCADKAxCCAoGcmVzdWx0IkYKCUdldEluc2lkZRIQCghzdG9yZV9pZBgBIAEoBBIRCglmcm9tX3N0ZXAYAiABKAQSFAoMdGhyb3VnaF9zdGVwGAMgASgEIkoKB0hpc3RvcnkSKwoKb3BlcmF0aW9ucxgBIAMoCzIXLnNlc3Npb25wYi52MS5PcGVyYXRpb24SEgoKbm93X21pY3JvcxgCIAEoAyJ1Cg5SZWNvdmVyeVJlc3VsdBIQCghyZWNvdmVycxgBIAEoCBIPCgdtZXNzYWdlGAIgASgJEhEKCXN0b3JlX2lkcxgDIAMoBBItCgdyZWdpb25zGAQgAygLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvblJlY292ZXJ5Im8KDlJlZ2lvblJlY292ZXJ5EhEKCXJlZ2lvbl9pZBgBIAEoBBIOCgZzZXJ2ZXMYAiABKAgSFAoMYWZ0ZXJfbWljcm9zGAMgASgDEg4KBnJlYXNvbhgEIAEoCRIUCgxsZWFkZXJfc3RvcmUYBSABKAQilgEKB1ZlcmRpY3QSJwoEa2luZBgBIAEoDjIZLnNlc3Npb25wYi52MS5WZXJkaWN0S2luZBIPCgdtZXNzYWdlGAIgASgJEg8KB2NoZWNrZWQYAyABKA0SEAoIbGVmdF9vdXQYBCABKA0SLgoMa2V5X3ZlcmRpY3RzGAUgAygLMhguc2Vzc2lvbnBiLnYxLktleVZlcmRpY3QirwEKCktleVZlcmRpY3QSDAoEa2V5cxgBIAMoDBInCgRraW5kGAIgASgOMhkuc2Vzc2lvbnBiLnYxLlZlcmRpY3RLaW5kEg8KB21lc3NhZ2UYAyABKAkSFQoNb3BlcmF0aW9uX2lkcxgEIAMoBBIhChlsb25nZXN0X2xpbmVhcml6YXRpb25faWRzGAUgAygEEg8KB2NoZWNrZWQYBiABKA0SDgoGc3RhdGVzGAcgASgEIhoKCkhhc2hSZXN1bHQSDAoEaGFzaBgBIAEoCSJWCglBY3RSZXN1bHQSFAoMb3BlcmF0aW9uX2lkGAEgASgEEjMKCHJlc3BvbnNlGAIgASgLMiEucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVzcG9uc2UipQIKBlN0YXR1cxISCgpub3dfbWljcm9zGAEgASgDEgsKA3NlcRgCIAEoBBIQCghoZWFkX3NlcRgDIAEoBBINCgVzdGVwcxgEIAEoBBIPCgdwbGF5aW5nGAUgASgIEhQKDGZhc3RfZm9yd2FyZBgGIAEoCBIRCglzcGVlZF9wcG0YByABKAMSEQoJYnJhbmNoX2lkGAggASgNEiAKBHdvcmsYCSABKAsyEi5zZXNzaW9ucGIudjEuV29yaxIVCg1hY3Rpb25zX2FoZWFkGAogASgNEhoKEm1lc3NhZ2VzX2luX2ZsaWdodBgLIAEoDRIPCgdhY3Rpb25zGAwgASgNEiYKBGxpdmUYDSABKAsyGC5zZXNzaW9ucGIudjEuTGl2ZVN0YXR1cyKLAgoKTGl2ZVN0YXR1cxIzCgt1bnJlYWNoYWJsZRgBIAMoCzIeLnNlc3Npb25wYi52MS5TdG9yZVVucmVhY2hhYmxlEg8KB3ZpZXdlcnMYAiABKA0SDgoGZXZlbnRzGAMgASgEEhQKDGV2ZW50c19zaG93bhgEIAEoBBIuCgtyZXBsYWNlbWVudBgFIAEoCzIZLnNlc3Npb25wYi52MS5SZXBsYWNlbWVudBIxCg1sb3N0X3JlcGxpY2FzGAYgAygLMhouc2Vzc2lvbnBiLnYxLkxvc3RSZXBsaWNhcxIuCgdiYWxhbmNlGAwgASgLMh0uc2Vzc2lvbnBiLnYxLkJhbGFuY2VQcm9ncmVzcyJYCgxMb3N0UmVwbGljYXMSEAoIc3RvcmVfaWQYASABKAQSEgoKcmVnaW9uX2lkcxgCIAMoBBIOCgZiZWhpbmQYAyABKAgSEgoKYnl0ZXNfbGVmdBgEIAEoBCKmAQoLUmVwbGFjZW1lbnQSEAoIc3RvcmVfaWQYASABKAQSFQoNd2l0aF9zdG9yZV9pZBgCIAEoBBIVCg1yZWdpb25zX21vdmVkGAMgASgNEg8KB3JlZ2lvbnMYBCABKA0SDwoHcHJvYmxlbRgFIAEoCRINCgVlbmRlZBgGIAEoCBISCgpieXRlc19kb25lGAcgASgEEhIKCmJ5dGVzX2xlZnQYCCABKAQiNAoQU3RvcmVVbnJlYWNoYWJsZRIQCghzdG9yZV9pZBgBIAEoBBIOCgZyZWFzb24YAiABKAki0wEKCVJlY29yZGluZxIPCgd2ZXJzaW9uGAEgASgJEiIKBWhlbGxvGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkhlbGxvEhMKC3dhbGxfbWljcm9zGAMgASgDEjAKCHNlZ21lbnRzGAQgAygLMh4uc2Vzc2lvbnBiLnYxLlJlY29yZGluZ1NlZ21lbnQSKwoHbWV0cmljcxgFIAMoCzIaLnNlc3Npb25wYi52MS5NZXRyaWNzUG9pbnQSDQoFbm90ZXMYBiADKAkSDgoGYW5zd2VyGAcgASgMIoEBChBSZWNvcmRpbmdTZWdtZW50EigKCGtleWZyYW1lGAEgASgLMhYuc2Vzc2lvbnBiLnYxLktleWZyYW1lEiMKBmV2ZW50cxgCIAMoCzITLnNlc3Npb25wYi52MS5FdmVudBIeCgNnYXAYAyABKAsyES5zZXNzaW9ucGIudjEuR2FwIjgKBFdvcmsSEwoLZGVzY3JpcHRpb24YASABKAkSDAoEZG9uZRgCIAEoBBINCgV0b3RhbBgDIAEoBCLDAQoGQnJhbmNoEgoKAmlkGAEgASgNEhEKCXBhcmVudF9pZBgCIAEoDRIQCghmb3JrX3NlcRgDIAEoBBITCgtmb3JrX21pY3JvcxgEIAEoAxIPCgdhY3Rpb25zGAUgASgNEhAKCGhlYWRfc2VxGAYgASgEEh4KA3J1bhgHIAEoCzIRLnNlc3Npb25wYi52MS5SdW4SFQoNYWN0aW9uc19rbm93bhgIIAEoDRIZChFhY3Rpb25zX29mX3BhcmVudBgJIAEoDSJtCgpCcmFuY2hMaXN0EiYKCGJyYW5jaGVzGAEgAygLMhQuc2Vzc2lvbnBiLnYxLkJyYW5jaBIRCglicmFuY2hfaWQYAiABKA0SJAoHd2F0Y2hlcxgDIAMoCzITLnNlc3Npb25wYi52MS5XYXRjaCp2CgpTb3VyY2VLaW5kEhsKF1NPVVJDRV9LSU5EX1VOU1BFQ0lGSUVEEAASGgoWU09VUkNFX0tJTkRfU0lNVUxBVElPThABEhQKEFNPVVJDRV9LSU5EX0xJVkUQAhIZChVTT1VSQ0VfS0lORF9SRUNPUkRJTkcQAyqABgoKQ2FwYWJpbGl0eRIaChZDQVBBQklMSVRZX1VOU1BFQ0lGSUVEEAASEwoPQ0FQQUJJTElUWV9TVEVQEAESEwoPQ0FQQUJJTElUWV9QTEFZEAISFgoSQ0FQQUJJTElUWV9HT19CQUNLEAMSFgoSQ0FQQUJJTElUWV9QUk9QT1NFEAQSGwoXQ0FQQUJJTElUWV9DUkFTSF9TVE9SRVMQBRIfChtDQVBBQklMSVRZX0NPTlRST0xfTUVTU0FHRVMQBhIeChpDQVBBQklMSVRZX1RJTUVfT1VUX1NUT1JFUxAHEh0KGUNBUEFCSUxJVFlfQ0hBTkdFX05FVFdPUksQCBIaChZDQVBBQklMSVRZX0NIQU5HRV9ESVNLEAkSFAoQQ0FQQUJJTElUWV9SRVNFVBAKEhkKFUNBUEFCSUxJVFlfRVhQT1JUX1JVThALEhkKFUNBUEFCSUxJVFlfQUREX1NUT1JFUxAMEh0KGUNBUEFCSUxJVFlfQ0hBTkdFX1JFR0lPTlMQDRIbChdDQVBBQklMSVRZX0NIQU5HRV9MSU5LUxAOEhkKFUNBUEFCSUxJVFlfRkFJTF9ESVNLUxAPEhsKF0NBUEFCSUxJVFlfUEFVU0VfU1RPUkVTEBASHAoYQ0FQQUJJTElUWV9DSEFOR0VfQ0xPQ0tTEBESGAoUQ0FQQUJJTElUWV9XT1JLTE9BRFMQEhIaChZDQVBBQklMSVRZX0dFVF9ISVNUT1JZEBMSHQoZQ0FQQUJJTElUWV9DSEVDS19SRUNPVkVSWRAUEhUKEUNBUEFCSUxJVFlfUkVDT1JEEBUSHAoYQ0FQQUJJTElUWV9GSUxURVJfRVZFTlRTEBYSHQoZQ0FQQUJJTElUWV9SRVBMQUNFX1NUT1JFUxAXEhMKD0NBUEFCSUxJVFlfUkVBRBAYEhQKEENBUEFCSUxJVFlfV0FUQ0gQGRIZChVDQVBBQklMSVRZX0dFVF9JTlNJREUQGhIWChJDQVBBQklMSVRZX0JBTEFOQ0UQGypbCgpWaWV3ZXJSb2xlEhsKF1ZJRVdFUl9ST0xFX1VOU1BFQ0lGSUVEEAASFgoSVklFV0VSX1JPTEVfVklFV0VSEAESGAoUVklFV0VSX1JPTEVfT1BFUkFUT1IQAiq1AQoIU3RlcFVuaXQSGQoVU1RFUF9VTklUX1VOU1BFQ0lGSUVEEAASEwoPU1RFUF9VTklUX0VWRU5UEAESHwobU1RFUF9VTklUX0VWRU5UX0VYQ0VQVF9USUNLEAISEgoOU1RFUF9VTklUX1RJQ0sQAxIVChFTVEVQX1VOSVRfTUVTU0FHRRAEEhkKFVNURVBfVU5JVF9JTlRFUkVTVElORxAFEhIKDlNURVBfVU5JVF9USU1FEAYqTgoEUGFjZRIUChBQQUNFX1VOU1BFQ0lGSUVEEAASDgoKUEFDRV9TVE9SWRABEg4KClBBQ0VfRklYRUQQAhIQCgxQQUNFX0lOU1RBTlQQAypYCgZGdXR1cmUSFgoSRlVUVVJFX1VOU1BFQ0lGSUVEEAASDwoLRlVUVVJFX0tFRVAQARIRCg1GVVRVUkVfQlJBTkNIEAISEgoORlVUVVJFX0RJU0NBUkQQAyqBAQoLVmVyZGljdEtpbmQSHAoYVkVSRElDVF9LSU5EX1VOU1BFQ0lGSUVEEAASHQoZVkVSRElDVF9LSU5EX0xJTkVBUklaQUJMRRABEhkKFVZFUkRJQ1RfS0lORF9WSU9MQVRFRBACEhoKFlZFUkRJQ1RfS0lORF9VTkRFQ0lERUQQA0IpWidyYWZ0cGxheS9jb3JlL3BiL3Nlc3Npb25wYi92MTtzZXNzaW9ucGJiBnByb3RvMw", [file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_event, file_sessionpb_v1_fault, file_sessionpb_v1_run]);
+  fileDesc("ChpzZXNzaW9ucGIvdjEvc2Vzc2lvbi5wcm90bxIMc2Vzc2lvbnBiLnYxIrwBCgdSZXF1ZXN0EicKCGNvbW1hbmRzGAEgAygLMhUuc2Vzc2lvbnBiLnYxLkNvbW1hbmQSFgoOZWxhcHNlZF9taWNyb3MYAiABKAMSFQoNYnVkZ2V0X21pY3JvcxgDIAEoAxIkCgZhdHRhY2gYBCABKAsyFC5zZXNzaW9ucGIudjEuQXR0YWNoEhoKEm9taXRfa25vd25fYWN0aW9ucxgFIAEoCBIXCg9zaG93bl9yZWdpb25faWQYBiABKAQiYgoGQXR0YWNoEhgKEHByb3RvY29sX3ZlcnNpb24YASABKA0SDQoFdG9rZW4YAiABKAkSLwoMZXZlbnRfZmlsdGVyGAMgASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVyIn0KC0V2ZW50RmlsdGVyEhIKCnJlZ2lvbl9pZHMYASADKAQSEQoJc3RvcmVfaWRzGAIgAygEEjAKDWV4Y2x1ZGVfdHlwZXMYAyADKA4yGS5zZXNzaW9ucGIudjEuTWVzc2FnZVR5cGUSFQoNZXhjbHVkZV90aWNrcxgEIAEoCCLEAwoFRnJhbWUSIgoFaGVsbG8YASABKAsyEy5zZXNzaW9ucGIudjEuSGVsbG8SKAoIa2V5ZnJhbWUYAiABKAsyFi5zZXNzaW9ucGIudjEuS2V5ZnJhbWUSIwoGZXZlbnRzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLkV2ZW50EiQKB3JlcGxpZXMYBCADKAsyEy5zZXNzaW9ucGIudjEuUmVwbHkSJAoGc3RhdHVzGAUgASgLMhQuc2Vzc2lvbnBiLnYxLlN0YXR1cxItCgticmFuY2hfbGlzdBgGIAEoCzIYLnNlc3Npb25wYi52MS5CcmFuY2hMaXN0EisKB21ldHJpY3MYByADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg4KBmNsb3NlZBgIIAEoCRIeCgNnYXAYCSABKAsyES5zZXNzaW9ucGIudjEuR2FwEisKC3dhdGNoZXNfbWV0GAogAygLMhYuc2Vzc2lvbnBiLnYxLldhdGNoTWV0EhMKC2FjdGlvbl9zZXFzGAsgAygEEi4KCG92ZXJ2aWV3GAwgASgLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvbk92ZXJ2aWV3InwKDlJlZ2lvbk92ZXJ2aWV3EhMKC3RpbWVfbWljcm9zGAEgASgDEg8KB3JlZ2lvbnMYAiABKA0SIgoHY2hhbmdlZBgDIAMoCzIRLm1ldGFwYi52MS5SZWdpb24SDQoFdGFibGUYBCABKAwSEQoJc2VsZWN0aXZlGAUgASgIIiUKA0dhcBIOCgZldmVudHMYASABKAQSDgoGcmVhc29uGAIgASgJIrQCCgxNZXRyaWNzUG9pbnQSEwoLdGltZV9taWNyb3MYASABKAMSEwoLc3Bhbl9taWNyb3MYAiABKAMSEAoIYW5zd2VyZWQYAyABKAQSDwoHYXBwbGllZBgEIAEoBBIaChJsYXRlbmN5X3A1MF9taWNyb3MYBSABKAMSGgoSbGF0ZW5jeV9wOTlfbWljcm9zGAYgASgDEhYKDmxlYWRlcl9jaGFuZ2VzGAcgASgEEhcKD3N5bmNfcDUwX21pY3JvcxgIIAEoAxIXCg9zeW5jX3A5OV9taWNyb3MYCSABKAMSDgoGZXZlbnRzGAogASgEEhcKD2V2ZW50c19sZWZ0X291dBgLIAEoBBIsCgdtZW1iZXJzGAwgAygLMhsuc2Vzc2lvbnBiLnYxLk1lbWJlck1ldHJpY3Mi5gEKDU1lbWJlck1ldHJpY3MSEAoIc3RvcmVfaWQYASABKAQSFgoOZGF0YWJhc2VfYnl0ZXMYAiABKAQSGwoTZGF0YWJhc2VfYnl0ZXNfdXNlZBgDIAEoBBIaChJkYXRhYmFzZV9ieXRlc19tYXgYBCABKAQSEAoIcHJvYmxlbXMYBSADKAkSFwoPc3luY19wOTlfbWljcm9zGAYgASgDEhkKEWNvbW1pdF9wOTlfbWljcm9zGAcgASgDEiwKC3JvdW5kX3RyaXBzGAggAygLMhcuc2Vzc2lvbnBiLnYxLlJvdW5kVHJpcCIxCglSb3VuZFRyaXASEAoIdG9fc3RvcmUYASABKAQSEgoKcDk5X21pY3JvcxgCIAEoAyKOAgoFSGVsbG8SGAoQcHJvdG9jb2xfdmVyc2lvbhgBIAEoDRItCgtzb3VyY2Vfa2luZBgCIAEoDjIYLnNlc3Npb25wYi52MS5Tb3VyY2VLaW5kEg8KB3ZlcnNpb24YAyABKAkSLgoMY2FwYWJpbGl0aWVzGAQgAygOMhguc2Vzc2lvbnBiLnYxLkNhcGFiaWxpdHkSLAoOY29uZmlnX2RlZmF1bHQYBSABKAsyFC5zZXNzaW9ucGIudjEuQ29uZmlnEiQKBmxpbWl0cxgGIAEoCzIULnNlc3Npb25wYi52MS5MaW1pdHMSJwoEbGl2ZRgHIAEoCzIZLnNlc3Npb25wYi52MS5MaXZlQ2x1c3RlciKUAQoLTGl2ZUNsdXN0ZXISEgoKY2x1c3Rlcl9pZBgBIAEoBBInCgZzdG9yZXMYAiADKAsyFy5zZXNzaW9ucGIudjEuTGl2ZVN0b3JlEhAKCGVtYmVkZGVkGAMgASgIEiYKBHJvbGUYBCABKA4yGC5zZXNzaW9ucGIudjEuVmlld2VyUm9sZRIOCgZoaWRkZW4YBSABKAkiPwoJTGl2ZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEg8KB2FkZHJlc3MYAiABKAkSDwoHdmVyc2lvbhgDIAEoCSK+AgoGTGltaXRzEhIKCnN0b3Jlc19tYXgYASABKA0SGgoSbGF0ZW5jeV9taWNyb3NfbWluGAIgASgDEhoKEmxhdGVuY3lfbWljcm9zX21heBgDIAEoAxIUCgxsb3NzX3BwbV9tYXgYBCABKA0SFwoPZGlza19taWNyb3NfbWF4GAUgASgDEhUKDWtleV9ieXRlc19tYXgYBiABKA0SFwoPdmFsdWVfYnl0ZXNfbWF4GAcgASgNEhQKDHJlcXVlc3RzX21heBgIIAEoDRITCgtjbGllbnRzX21heBgJIAEoDRIiChplbGVjdGlvbl90aW1lb3V0X3RpY2tzX21heBgKIAEoDRIYChByZWdpb25fYnl0ZXNfbWluGAsgASgEEiAKGHNuYXBzaG90X2NodW5rX2J5dGVzX21pbhgMIAEoDSKiBgoHQ29tbWFuZBIKCgJpZBgBIAEoBBIkCgVyZXNldBgCIAEoCzITLnNlc3Npb25wYi52MS5SZXNldEgAEiIKBHN0ZXAYAyABKAsyEi5zZXNzaW9ucGIudjEuU3RlcEgAEiIKBHBsYXkYBCABKAsyEi5zZXNzaW9ucGIudjEuUGxheUgAEiQKBXBhdXNlGAUgASgLMhMuc2Vzc2lvbnBiLnYxLlBhdXNlSAASIAoDYWN0GAYgASgLMhEuc2Vzc2lvbnBiLnYxLkFjdEgAEiIKBHNlZWsYByABKAsyEi5zZXNzaW9ucGIudjEuU2Vla0gAEikKCGdldF9oYXNoGAggASgLMhUuc2Vzc2lvbnBiLnYxLkdldEhhc2hIABItCgpleHBvcnRfcnVuGAkgASgLMhcuc2Vzc2lvbnBiLnYxLkV4cG9ydFJ1bkgAEjMKDXN3aXRjaF9icmFuY2gYCiABKAsyGi5zZXNzaW9ucGIudjEuU3dpdGNoQnJhbmNoSAASMQoMZ2V0X2tleWZyYW1lGAsgASgLMhkuc2Vzc2lvbnBiLnYxLkdldEtleWZyYW1lSAASLwoLZ2V0X2hpc3RvcnkYDCABKAsyGC5zZXNzaW9ucGIudjEuR2V0SGlzdG9yeUgAEjUKDmNoZWNrX3JlY292ZXJ5GA0gASgLMhsuc2Vzc2lvbnBiLnYxLkNoZWNrUmVjb3ZlcnlIABI1ChBzZXRfZXZlbnRfZmlsdGVyGA4gASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVySAASMwoNcmVwbGFjZV9zdG9yZRgPIAEoCzIaLnNlc3Npb25wYi52MS5SZXBsYWNlU3RvcmVIABIvCgtzZXRfd2F0Y2hlcxgQIAEoCzIYLnNlc3Npb25wYi52MS5TZXRXYXRjaGVzSAASMAoMc2V0X2JyYW5jaGVzGBEgASgLMhguc2Vzc2lvbnBiLnYxLkJyYW5jaExpc3RIABItCgpnZXRfaW5zaWRlGBIgASgLMhcuc2Vzc2lvbnBiLnYxLkdldEluc2lkZUgAQgkKB2NvbW1hbmQiQQoFUmVzZXQSHgoDcnVuGAEgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bhIYChByZXN0b3JlX3Bvc2l0aW9uGAIgASgIIlIKBFN0ZXASJAoEdW5pdBgBIAEoDjIWLnNlc3Npb25wYi52MS5TdGVwVW5pdBIQCghzdG9yZV9pZBgCIAEoBBISCgpub3dfbWljcm9zGAMgASgDImUKBFBsYXkSIAoEcGFjZRgBIAEoDjISLnNlc3Npb25wYi52MS5QYWNlEhEKCXNwZWVkX3BwbRgCIAEoAxIVCg1mbGlnaHRfbWljcm9zGAMgASgDEhEKCXVudGlsX3NlcRgEIAEoBCIHCgVQYXVzZSIyCgpTZXRXYXRjaGVzEiQKB3dhdGNoZXMYASADKAsyEy5zZXNzaW9ucGIudjEuV2F0Y2giawoFV2F0Y2gSCgoCaWQYASABKA0SEQoJY29uZGl0aW9uGAIgASgJEhEKCWFmdGVyX3NlcRgDIAEoBBINCgVwYXVzZRgEIAEoCBINCgVhZ2FpbhgFIAEoCBISCgptaWNyb3NfbWF4GAYgASgDIjQKCFdhdGNoTWV0EgoKAmlkGAEgASgNEgsKA3NlcRgCIAEoBBIPCgdleHBpcmVkGAMgASgIIisKA0FjdBIkCgZhY3Rpb24YASABKAsyFC5zZXNzaW9ucGIudjEuQWN0aW9uIk0KBFNlZWsSCwoDc2VxGAEgASgEEhIKCm5vd19taWNyb3MYAiABKAMSJAoGZnV0dXJlGAMgASgOMhQuc2Vzc2lvbnBiLnYxLkZ1dHVyZSIJCgdHZXRIYXNoIgsKCUV4cG9ydFJ1biIhCgxTd2l0Y2hCcmFuY2gSEQoJYnJhbmNoX2lkGAEgASgNIg0KC0dldEtleWZyYW1lIgwKCkdldEhpc3RvcnkiNgoNQ2hlY2tSZWNvdmVyeRIMCgRzZWVkGAEgASgEEhcKD3dpdGhvdXRfaGVhbGluZxgCIAEoCCKXAgoFUmVwbHkSEgoKY29tbWFuZF9pZBgBIAEoBBIPCgdmYWlsdXJlGAIgASgJEigKBGhhc2gYAyABKAsyGC5zZXNzaW9ucGIudjEuSGFzaFJlc3VsdEgAEiAKA3J1bhgEIAEoCzIRLnNlc3Npb25wYi52MS5SdW5IABImCgNhY3QYBSABKAsyFy5zZXNzaW9ucGIudjEuQWN0UmVzdWx0SAASKAoHaGlzdG9yeRgGIAEoCzIVLnNlc3Npb25wYi52MS5IaXN0b3J5SAASMAoIcmVjb3ZlcnkYByABKAsyHC5zZXNzaW9ucGIudjEuUmVjb3ZlcnlSZXN1bHRIABIPCgdpbnNpZGVzGAggAygMQggKBnJlc3VsdCJGCglHZXRJbnNpZGUSEAoIc3RvcmVfaWQYASABKAQSEQoJZnJvbV9zdGVwGAIgASgEEhQKDHRocm91Z2hfc3RlcBgDIAEoBCJKCgdIaXN0b3J5EisKCm9wZXJhdGlvbnMYASADKAsyFy5zZXNzaW9ucGIudjEuT3BlcmF0aW9uEhIKCm5vd19taWNyb3MYAiABKAMidQoOUmVjb3ZlcnlSZXN1bHQSEAoIcmVjb3ZlcnMYASABKAgSDwoHbWVzc2FnZRgCIAEoCRIRCglzdG9yZV9pZHMYAyADKAQSLQoHcmVnaW9ucxgEIAMoCzIcLnNlc3Npb25wYi52MS5SZWdpb25SZWNvdmVyeSJvCg5SZWdpb25SZWNvdmVyeRIRCglyZWdpb25faWQYASABKAQSDgoGc2VydmVzGAIgASgIEhQKDGFmdGVyX21pY3JvcxgDIAEoAxIOCgZyZWFzb24YBCABKAkSFAoMbGVhZGVyX3N0b3JlGAUgASgEIpYBCgdWZXJkaWN0EicKBGtpbmQYASABKA4yGS5zZXNzaW9ucGIudjEuVmVyZGljdEtpbmQSDwoHbWVzc2FnZRgCIAEoCRIPCgdjaGVja2VkGAMgASgNEhAKCGxlZnRfb3V0GAQgASgNEi4KDGtleV92ZXJkaWN0cxgFIAMoCzIYLnNlc3Npb25wYi52MS5LZXlWZXJkaWN0Iq8BCgpLZXlWZXJkaWN0EgwKBGtleXMYASADKAwSJwoEa2luZBgCIAEoDjIZLnNlc3Npb25wYi52MS5WZXJkaWN0S2luZBIPCgdtZXNzYWdlGAMgASgJEhUKDW9wZXJhdGlvbl9pZHMYBCADKAQSIQoZbG9uZ2VzdF9saW5lYXJpemF0aW9uX2lkcxgFIAMoBBIPCgdjaGVja2VkGAYgASgNEg4KBnN0YXRlcxgHIAEoBCIaCgpIYXNoUmVzdWx0EgwKBGhhc2gYASABKAkiVgoJQWN0UmVzdWx0EhQKDG9wZXJhdGlvbl9pZBgBIAEoBBIzCghyZXNwb25zZRgCIAEoCzIhLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlc3BvbnNlIqUCCgZTdGF0dXMSEgoKbm93X21pY3JvcxgBIAEoAxILCgNzZXEYAiABKAQSEAoIaGVhZF9zZXEYAyABKAQSDQoFc3RlcHMYBCABKAQSDwoHcGxheWluZxgFIAEoCBIUCgxmYXN0X2ZvcndhcmQYBiABKAgSEQoJc3BlZWRfcHBtGAcgASgDEhEKCWJyYW5jaF9pZBgIIAEoDRIgCgR3b3JrGAkgASgLMhIuc2Vzc2lvbnBiLnYxLldvcmsSFQoNYWN0aW9uc19haGVhZBgKIAEoDRIaChJtZXNzYWdlc19pbl9mbGlnaHQYCyABKA0SDwoHYWN0aW9ucxgMIAEoDRImCgRsaXZlGA0gASgLMhguc2Vzc2lvbnBiLnYxLkxpdmVTdGF0dXMiiwIKCkxpdmVTdGF0dXMSMwoLdW5yZWFjaGFibGUYASADKAsyHi5zZXNzaW9ucGIudjEuU3RvcmVVbnJlYWNoYWJsZRIPCgd2aWV3ZXJzGAIgASgNEg4KBmV2ZW50cxgDIAEoBBIUCgxldmVudHNfc2hvd24YBCABKAQSLgoLcmVwbGFjZW1lbnQYBSABKAsyGS5zZXNzaW9ucGIudjEuUmVwbGFjZW1lbnQSMQoNbG9zdF9yZXBsaWNhcxgGIAMoCzIaLnNlc3Npb25wYi52MS5Mb3N0UmVwbGljYXMSLgoHYmFsYW5jZRgMIAEoCzIdLnNlc3Npb25wYi52MS5CYWxhbmNlUHJvZ3Jlc3MiWAoMTG9zdFJlcGxpY2FzEhAKCHN0b3JlX2lkGAEgASgEEhIKCnJlZ2lvbl9pZHMYAiADKAQSDgoGYmVoaW5kGAMgASgIEhIKCmJ5dGVzX2xlZnQYBCABKAQipgEKC1JlcGxhY2VtZW50EhAKCHN0b3JlX2lkGAEgASgEEhUKDXdpdGhfc3RvcmVfaWQYAiABKAQSFQoNcmVnaW9uc19tb3ZlZBgDIAEoDRIPCgdyZWdpb25zGAQgASgNEg8KB3Byb2JsZW0YBSABKAkSDQoFZW5kZWQYBiABKAgSEgoKYnl0ZXNfZG9uZRgHIAEoBBISCgpieXRlc19sZWZ0GAggASgEIjQKEFN0b3JlVW5yZWFjaGFibGUSEAoIc3RvcmVfaWQYASABKAQSDgoGcmVhc29uGAIgASgJItMBCglSZWNvcmRpbmcSDwoHdmVyc2lvbhgBIAEoCRIiCgVoZWxsbxgCIAEoCzITLnNlc3Npb25wYi52MS5IZWxsbxITCgt3YWxsX21pY3JvcxgDIAEoAxIwCghzZWdtZW50cxgEIAMoCzIeLnNlc3Npb25wYi52MS5SZWNvcmRpbmdTZWdtZW50EisKB21ldHJpY3MYBSADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg0KBW5vdGVzGAYgAygJEg4KBmFuc3dlchgHIAEoDCKyAQoQUmVjb3JkaW5nU2VnbWVudBIoCghrZXlmcmFtZRgBIAEoCzIWLnNlc3Npb25wYi52MS5LZXlmcmFtZRIjCgZldmVudHMYAiADKAsyEy5zZXNzaW9ucGIudjEuRXZlbnQSHgoDZ2FwGAMgASgLMhEuc2Vzc2lvbnBiLnYxLkdhcBIvCglvdmVydmlld3MYBCADKAsyHC5zZXNzaW9ucGIudjEuUmVnaW9uT3ZlcnZpZXciOAoEV29yaxITCgtkZXNjcmlwdGlvbhgBIAEoCRIMCgRkb25lGAIgASgEEg0KBXRvdGFsGAMgASgEIsMBCgZCcmFuY2gSCgoCaWQYASABKA0SEQoJcGFyZW50X2lkGAIgASgNEhAKCGZvcmtfc2VxGAMgASgEEhMKC2ZvcmtfbWljcm9zGAQgASgDEg8KB2FjdGlvbnMYBSABKA0SEAoIaGVhZF9zZXEYBiABKAQSHgoDcnVuGAcgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bhIVCg1hY3Rpb25zX2tub3duGAggASgNEhkKEWFjdGlvbnNfb2ZfcGFyZW50GAkgASgNIm0KCkJyYW5jaExpc3QSJgoIYnJhbmNoZXMYASADKAsyFC5zZXNzaW9ucGIudjEuQnJhbmNoEhEKCWJyYW5jaF9pZBgCIAEoDRIkCgd3YXRjaGVzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLldhdGNoKnYKClNvdXJjZUtpbmQSGwoXU09VUkNFX0tJTkRfVU5TUEVDSUZJRUQQABIaChZTT1VSQ0VfS0lORF9TSU1VTEFUSU9OEAESFAoQU09VUkNFX0tJTkRfTElWRRACEhkKFVNPVVJDRV9LSU5EX1JFQ09SRElORxADKoAGCgpDYXBhYmlsaXR5EhoKFkNBUEFCSUxJVFlfVU5TUEVDSUZJRUQQABITCg9DQVBBQklMSVRZX1NURVAQARITCg9DQVBBQklMSVRZX1BMQVkQAhIWChJDQVBBQklMSVRZX0dPX0JBQ0sQAxIWChJDQVBBQklMSVRZX1BST1BPU0UQBBIbChdDQVBBQklMSVRZX0NSQVNIX1NUT1JFUxAFEh8KG0NBUEFCSUxJVFlfQ09OVFJPTF9NRVNTQUdFUxAGEh4KGkNBUEFCSUxJVFlfVElNRV9PVVRfU1RPUkVTEAcSHQoZQ0FQQUJJTElUWV9DSEFOR0VfTkVUV09SSxAIEhoKFkNBUEFCSUxJVFlfQ0hBTkdFX0RJU0sQCRIUChBDQVBBQklMSVRZX1JFU0VUEAoSGQoVQ0FQQUJJTElUWV9FWFBPUlRfUlVOEAsSGQoVQ0FQQUJJTElUWV9BRERfU1RPUkVTEAwSHQoZQ0FQQUJJTElUWV9DSEFOR0VfUkVHSU9OUxANEhsKF0NBUEFCSUxJVFlfQ0hBTkdFX0xJTktTEA4SGQoVQ0FQQUJJTElUWV9GQUlMX0RJU0tTEA8SGwoXQ0FQQUJJTElUWV9QQVVTRV9TVE9SRVMQEBIcChhDQVBBQklMSVRZX0NIQU5HRV9DTE9DS1MQERIYChRDQVBBQklMSVRZX1dPUktMT0FEUxASEhoKFkNBUEFCSUxJVFlfR0VUX0hJU1RPUlkQExIdChlDQVBBQklMSVRZX0NIRUNLX1JFQ09WRVJZEBQSFQoRQ0FQQUJJTElUWV9SRUNPUkQQFRIcChhDQVBBQklMSVRZX0ZJTFRFUl9FVkVOVFMQFhIdChlDQVBBQklMSVRZX1JFUExBQ0VfU1RPUkVTEBcSEwoPQ0FQQUJJTElUWV9SRUFEEBgSFAoQQ0FQQUJJTElUWV9XQVRDSBAZEhkKFUNBUEFCSUxJVFlfR0VUX0lOU0lERRAaEhYKEkNBUEFCSUxJVFlfQkFMQU5DRRAbKlsKClZpZXdlclJvbGUSGwoXVklFV0VSX1JPTEVfVU5TUEVDSUZJRUQQABIWChJWSUVXRVJfUk9MRV9WSUVXRVIQARIYChRWSUVXRVJfUk9MRV9PUEVSQVRPUhACKrUBCghTdGVwVW5pdBIZChVTVEVQX1VOSVRfVU5TUEVDSUZJRUQQABITCg9TVEVQX1VOSVRfRVZFTlQQARIfChtTVEVQX1VOSVRfRVZFTlRfRVhDRVBUX1RJQ0sQAhISCg5TVEVQX1VOSVRfVElDSxADEhUKEVNURVBfVU5JVF9NRVNTQUdFEAQSGQoVU1RFUF9VTklUX0lOVEVSRVNUSU5HEAUSEgoOU1RFUF9VTklUX1RJTUUQBipOCgRQYWNlEhQKEFBBQ0VfVU5TUEVDSUZJRUQQABIOCgpQQUNFX1NUT1JZEAESDgoKUEFDRV9GSVhFRBACEhAKDFBBQ0VfSU5TVEFOVBADKlgKBkZ1dHVyZRIWChJGVVRVUkVfVU5TUEVDSUZJRUQQABIPCgtGVVRVUkVfS0VFUBABEhEKDUZVVFVSRV9CUkFOQ0gQAhISCg5GVVRVUkVfRElTQ0FSRBADKoEBCgtWZXJkaWN0S2luZBIcChhWRVJESUNUX0tJTkRfVU5TUEVDSUZJRUQQABIdChlWRVJESUNUX0tJTkRfTElORUFSSVpBQkxFEAESGQoVVkVSRElDVF9LSU5EX1ZJT0xBVEVEEAISGgoWVkVSRElDVF9LSU5EX1VOREVDSURFRBADQilaJ3JhZnRwbGF5L2NvcmUvcGIvc2Vzc2lvbnBiL3YxO3Nlc3Npb25wYmIGcHJvdG8z", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_event, file_sessionpb_v1_fault, file_sessionpb_v1_run]);
 
 /**
  * Request carries a viewer's commands, and how much time has passed.
@@ -61,6 +63,14 @@ export type Request = Message<"sessionpb.v1.Request"> & {
    * @generated from field: bool omit_known_actions = 5;
    */
   omitKnownActions: boolean;
+
+  /**
+   * Live clusters only, in every request: the region that the viewer shows. If there are many, the states and events of the others may
+   * then be left out; see RegionOverview. 0: the viewer needs all.
+   *
+   * @generated from field: uint64 shown_region_id = 6;
+   */
+  shownRegionId: bigint;
 };
 
 /**
@@ -210,6 +220,13 @@ export type Frame = Message<"sessionpb.v1.Frame"> & {
    * @generated from field: repeated uint64 action_seqs = 11;
    */
   actionSeqs: bigint[];
+
+  /**
+   * Live clusters of several regions only: about once a second, if it has changed.
+   *
+   * @generated from field: sessionpb.v1.RegionOverview overview = 12;
+   */
+  overview?: RegionOverview | undefined;
 };
 
 /**
@@ -218,6 +235,55 @@ export type Frame = Message<"sessionpb.v1.Frame"> & {
  */
 export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/
   messageDesc(file_sessionpb_v1_session, 3);
+
+/**
+ * RegionOverview has a few facts about every region of a live cluster.
+ *
+ * @generated from message sessionpb.v1.RegionOverview
+ */
+export type RegionOverview = Message<"sessionpb.v1.RegionOverview"> & {
+  /**
+   * @generated from field: int64 time_micros = 1;
+   */
+  timeMicros: bigint;
+
+  /**
+   * How many there are. 0: there is no overview from now on, because a store of an earlier version has connected.
+   *
+   * @generated from field: uint32 regions = 2;
+   */
+  regions: number;
+
+  /**
+   * Those that are new or have changed since the previous overview; all in the first one of a connection or recording.
+   *
+   * @generated from field: repeated metapb.v1.Region changed = 3;
+   */
+  changed: Region[];
+
+  /**
+   * Varints, because a browser cannot decode thousands of messages within a frame. For each region, ordered by start key and id: the
+   * leader's store or 0; the term; the size in bytes plus 1, or 0 if unknown; the commands of the last second; and for each of its
+   * peers 0 if it works, 1 if it is behind, 2 if it needs a snapshot, 3 if the leader does not hear it, 4 if its store is unreachable.
+   *
+   * @generated from field: bytes table = 4;
+   */
+  table: Uint8Array;
+
+  /**
+   * States and events may leave out the regions that no viewer shows.
+   *
+   * @generated from field: bool selective = 5;
+   */
+  selective: boolean;
+};
+
+/**
+ * Describes the message sessionpb.v1.RegionOverview.
+ * Use `create(RegionOverviewSchema)` to create a new message.
+ */
+export const RegionOverviewSchema: GenMessage<RegionOverview> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 4);
 
 /**
  * Gap stands for events that a viewer did not receive.
@@ -243,7 +309,7 @@ export type Gap = Message<"sessionpb.v1.Gap"> & {
  * Use `create(GapSchema)` to create a new message.
  */
 export const GapSchema: GenMessage<Gap> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 4);
+  messageDesc(file_sessionpb_v1_session, 5);
 
 /**
  * MetricsPoint holds the metrics of a live cluster over one interval, usually a second.
@@ -330,7 +396,7 @@ export type MetricsPoint = Message<"sessionpb.v1.MetricsPoint"> & {
  * Use `create(MetricsPointSchema)` to create a new message.
  */
 export const MetricsPointSchema: GenMessage<MetricsPoint> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 5);
+  messageDesc(file_sessionpb_v1_session, 6);
 
 /**
  * MemberMetrics is what a member of an etcd cluster reports about itself. Latencies are those of the last seconds.
@@ -392,7 +458,7 @@ export type MemberMetrics = Message<"sessionpb.v1.MemberMetrics"> & {
  * Use `create(MemberMetricsSchema)` to create a new message.
  */
 export const MemberMetricsSchema: GenMessage<MemberMetrics> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 6);
+  messageDesc(file_sessionpb_v1_session, 7);
 
 /**
  * RoundTrip is the time that 99% of a member's probes of another one took at most.
@@ -416,7 +482,7 @@ export type RoundTrip = Message<"sessionpb.v1.RoundTrip"> & {
  * Use `create(RoundTripSchema)` to create a new message.
  */
 export const RoundTripSchema: GenMessage<RoundTrip> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 7);
+  messageDesc(file_sessionpb_v1_session, 8);
 
 /**
  * Hello is the first message of every source.
@@ -465,7 +531,7 @@ export type Hello = Message<"sessionpb.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 8);
+  messageDesc(file_sessionpb_v1_session, 9);
 
 /**
  * LiveCluster describes the cluster of a live session.
@@ -508,7 +574,7 @@ export type LiveCluster = Message<"sessionpb.v1.LiveCluster"> & {
  * Use `create(LiveClusterSchema)` to create a new message.
  */
 export const LiveClusterSchema: GenMessage<LiveCluster> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 9);
+  messageDesc(file_sessionpb_v1_session, 10);
 
 /**
  * @generated from message sessionpb.v1.LiveStore
@@ -535,7 +601,7 @@ export type LiveStore = Message<"sessionpb.v1.LiveStore"> & {
  * Use `create(LiveStoreSchema)` to create a new message.
  */
 export const LiveStoreSchema: GenMessage<LiveStore> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 10);
+  messageDesc(file_sessionpb_v1_session, 11);
 
 /**
  * Limits are the bounds of the values that a viewer may send.
@@ -613,7 +679,7 @@ export type Limits = Message<"sessionpb.v1.Limits"> & {
  * Use `create(LimitsSchema)` to create a new message.
  */
 export const LimitsSchema: GenMessage<Limits> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 11);
+  messageDesc(file_sessionpb_v1_session, 12);
 
 /**
  * @generated from message sessionpb.v1.Command
@@ -743,7 +809,7 @@ export type Command = Message<"sessionpb.v1.Command"> & {
  * Use `create(CommandSchema)` to create a new message.
  */
 export const CommandSchema: GenMessage<Command> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 12);
+  messageDesc(file_sessionpb_v1_session, 13);
 
 /**
  * Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
@@ -768,7 +834,7 @@ export type Reset = Message<"sessionpb.v1.Reset"> & {
  * Use `create(ResetSchema)` to create a new message.
  */
 export const ResetSchema: GenMessage<Reset> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 13);
+  messageDesc(file_sessionpb_v1_session, 14);
 
 /**
  * Step advances the simulation to the next event of a kind.
@@ -801,7 +867,7 @@ export type Step = Message<"sessionpb.v1.Step"> & {
  * Use `create(StepSchema)` to create a new message.
  */
 export const StepSchema: GenMessage<Step> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 14);
+  messageDesc(file_sessionpb_v1_session, 15);
 
 /**
  * @generated from message sessionpb.v1.Play
@@ -839,7 +905,7 @@ export type Play = Message<"sessionpb.v1.Play"> & {
  * Use `create(PlaySchema)` to create a new message.
  */
 export const PlaySchema: GenMessage<Play> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 15);
+  messageDesc(file_sessionpb_v1_session, 16);
 
 /**
  * @generated from message sessionpb.v1.Pause
@@ -852,7 +918,7 @@ export type Pause = Message<"sessionpb.v1.Pause"> & {
  * Use `create(PauseSchema)` to create a new message.
  */
 export const PauseSchema: GenMessage<Pause> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 16);
+  messageDesc(file_sessionpb_v1_session, 17);
 
 /**
  * SetWatches replaces all watches. A condition that cannot be parsed rejects the command, with a sentence.
@@ -871,7 +937,7 @@ export type SetWatches = Message<"sessionpb.v1.SetWatches"> & {
  * Use `create(SetWatchesSchema)` to create a new message.
  */
 export const SetWatchesSchema: GenMessage<SetWatches> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 17);
+  messageDesc(file_sessionpb_v1_session, 18);
 
 /**
  * Watch waits for a condition, which is evaluated after every event; see core/condition. It ends once it is met.
@@ -925,7 +991,7 @@ export type Watch = Message<"sessionpb.v1.Watch"> & {
  * Use `create(WatchSchema)` to create a new message.
  */
 export const WatchSchema: GenMessage<Watch> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 18);
+  messageDesc(file_sessionpb_v1_session, 19);
 
 /**
  * WatchMet reports that a watch has ended.
@@ -958,7 +1024,7 @@ export type WatchMet = Message<"sessionpb.v1.WatchMet"> & {
  * Use `create(WatchMetSchema)` to create a new message.
  */
 export const WatchMetSchema: GenMessage<WatchMet> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 19);
+  messageDesc(file_sessionpb_v1_session, 20);
 
 /**
  * Act performs an action now. If the viewer has gone back in time, this creates a branch.
@@ -979,7 +1045,7 @@ export type Act = Message<"sessionpb.v1.Act"> & {
  * Use `create(ActSchema)` to create a new message.
  */
 export const ActSchema: GenMessage<Act> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 20);
+  messageDesc(file_sessionpb_v1_session, 21);
 
 /**
  * Seek moves to the state after an event, back or forward. 0: the latest event known.
@@ -1010,7 +1076,7 @@ export type Seek = Message<"sessionpb.v1.Seek"> & {
  * Use `create(SeekSchema)` to create a new message.
  */
 export const SeekSchema: GenMessage<Seek> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 21);
+  messageDesc(file_sessionpb_v1_session, 22);
 
 /**
  * @generated from message sessionpb.v1.GetHash
@@ -1023,7 +1089,7 @@ export type GetHash = Message<"sessionpb.v1.GetHash"> & {
  * Use `create(GetHashSchema)` to create a new message.
  */
 export const GetHashSchema: GenMessage<GetHash> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 22);
+  messageDesc(file_sessionpb_v1_session, 23);
 
 /**
  * @generated from message sessionpb.v1.ExportRun
@@ -1036,7 +1102,7 @@ export type ExportRun = Message<"sessionpb.v1.ExportRun"> & {
  * Use `create(ExportRunSchema)` to create a new message.
  */
 export const ExportRunSchema: GenMessage<ExportRun> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 23);
+  messageDesc(file_sessionpb_v1_session, 24);
 
 /**
  * @generated from message sessionpb.v1.SwitchBranch
@@ -1053,7 +1119,7 @@ export type SwitchBranch = Message<"sessionpb.v1.SwitchBranch"> & {
  * Use `create(SwitchBranchSchema)` to create a new message.
  */
 export const SwitchBranchSchema: GenMessage<SwitchBranch> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 24);
+  messageDesc(file_sessionpb_v1_session, 25);
 
 /**
  * @generated from message sessionpb.v1.GetKeyframe
@@ -1066,7 +1132,7 @@ export type GetKeyframe = Message<"sessionpb.v1.GetKeyframe"> & {
  * Use `create(GetKeyframeSchema)` to create a new message.
  */
 export const GetKeyframeSchema: GenMessage<GetKeyframe> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 25);
+  messageDesc(file_sessionpb_v1_session, 26);
 
 /**
  * GetHistory returns all client operations so far, to be checked for linearizability.
@@ -1081,7 +1147,7 @@ export type GetHistory = Message<"sessionpb.v1.GetHistory"> & {
  * Use `create(GetHistorySchema)` to create a new message.
  */
 export const GetHistorySchema: GenMessage<GetHistory> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 26);
+  messageDesc(file_sessionpb_v1_session, 27);
 
 /**
  * CheckRecovery tests whether the cluster can recover. In a copy of the run, a quorum of stores is healed while all
@@ -1110,7 +1176,7 @@ export type CheckRecovery = Message<"sessionpb.v1.CheckRecovery"> & {
  * Use `create(CheckRecoverySchema)` to create a new message.
  */
 export const CheckRecoverySchema: GenMessage<CheckRecovery> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 27);
+  messageDesc(file_sessionpb_v1_session, 28);
 
 /**
  * @generated from message sessionpb.v1.Reply
@@ -1178,7 +1244,7 @@ export type Reply = Message<"sessionpb.v1.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 28);
+  messageDesc(file_sessionpb_v1_session, 29);
 
 /**
  * GetInside asks what the loop of a store holds during some steps of the current branch, in the past or in the future. It changes
@@ -1210,7 +1276,7 @@ export type GetInside = Message<"sessionpb.v1.GetInside"> & {
  * Use `create(GetInsideSchema)` to create a new message.
  */
 export const GetInsideSchema: GenMessage<GetInside> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 29);
+  messageDesc(file_sessionpb_v1_session, 30);
 
 /**
  * History holds client operations in the order in which they were started.
@@ -1236,7 +1302,7 @@ export type History = Message<"sessionpb.v1.History"> & {
  * Use `create(HistorySchema)` to create a new message.
  */
 export const HistorySchema: GenMessage<History> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 30);
+  messageDesc(file_sessionpb_v1_session, 31);
 
 /**
  * @generated from message sessionpb.v1.RecoveryResult
@@ -1272,7 +1338,7 @@ export type RecoveryResult = Message<"sessionpb.v1.RecoveryResult"> & {
  * Use `create(RecoveryResultSchema)` to create a new message.
  */
 export const RecoveryResultSchema: GenMessage<RecoveryResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 31);
+  messageDesc(file_sessionpb_v1_session, 32);
 
 /**
  * @generated from message sessionpb.v1.RegionRecovery
@@ -1313,7 +1379,7 @@ export type RegionRecovery = Message<"sessionpb.v1.RegionRecovery"> & {
  * Use `create(RegionRecoverySchema)` to create a new message.
  */
 export const RegionRecoverySchema: GenMessage<RegionRecovery> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 32);
+  messageDesc(file_sessionpb_v1_session, 33);
 
 /**
  * Verdict is the result of a linearizability check (Herlihy and Wing) by porcupine.
@@ -1355,7 +1421,7 @@ export type Verdict = Message<"sessionpb.v1.Verdict"> & {
  * Use `create(VerdictSchema)` to create a new message.
  */
 export const VerdictSchema: GenMessage<Verdict> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 33);
+  messageDesc(file_sessionpb_v1_session, 34);
 
 /**
  * KeyVerdict is the result for a set of keys that had to be checked together.
@@ -1408,7 +1474,7 @@ export type KeyVerdict = Message<"sessionpb.v1.KeyVerdict"> & {
  * Use `create(KeyVerdictSchema)` to create a new message.
  */
 export const KeyVerdictSchema: GenMessage<KeyVerdict> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 34);
+  messageDesc(file_sessionpb_v1_session, 35);
 
 /**
  * @generated from message sessionpb.v1.HashResult
@@ -1427,7 +1493,7 @@ export type HashResult = Message<"sessionpb.v1.HashResult"> & {
  * Use `create(HashResultSchema)` to create a new message.
  */
 export const HashResultSchema: GenMessage<HashResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 35);
+  messageDesc(file_sessionpb_v1_session, 36);
 
 /**
  * @generated from message sessionpb.v1.ActResult
@@ -1453,7 +1519,7 @@ export type ActResult = Message<"sessionpb.v1.ActResult"> & {
  * Use `create(ActResultSchema)` to create a new message.
  */
 export const ActResultSchema: GenMessage<ActResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 36);
+  messageDesc(file_sessionpb_v1_session, 37);
 
 /**
  * @generated from message sessionpb.v1.Status
@@ -1542,7 +1608,7 @@ export type Status = Message<"sessionpb.v1.Status"> & {
  * Use `create(StatusSchema)` to create a new message.
  */
 export const StatusSchema: GenMessage<Status> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 37);
+  messageDesc(file_sessionpb_v1_session, 38);
 
 /**
  * LiveStatus is the status of a live session.
@@ -1601,7 +1667,7 @@ export type LiveStatus = Message<"sessionpb.v1.LiveStatus"> & {
  * Use `create(LiveStatusSchema)` to create a new message.
  */
 export const LiveStatusSchema: GenMessage<LiveStatus> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 38);
+  messageDesc(file_sessionpb_v1_session, 39);
 
 /**
  * LostReplicas are voters on one store that would not help their regions to survive a failure.
@@ -1639,7 +1705,7 @@ export type LostReplicas = Message<"sessionpb.v1.LostReplicas"> & {
  * Use `create(LostReplicasSchema)` to create a new message.
  */
 export const LostReplicasSchema: GenMessage<LostReplicas> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 39);
+  messageDesc(file_sessionpb_v1_session, 40);
 
 /**
  * Replacement is the progress of ReplaceStore.
@@ -1700,7 +1766,7 @@ export type Replacement = Message<"sessionpb.v1.Replacement"> & {
  * Use `create(ReplacementSchema)` to create a new message.
  */
 export const ReplacementSchema: GenMessage<Replacement> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 40);
+  messageDesc(file_sessionpb_v1_session, 41);
 
 /**
  * @generated from message sessionpb.v1.StoreUnreachable
@@ -1724,7 +1790,7 @@ export type StoreUnreachable = Message<"sessionpb.v1.StoreUnreachable"> & {
  * Use `create(StoreUnreachableSchema)` to create a new message.
  */
 export const StoreUnreachableSchema: GenMessage<StoreUnreachable> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 41);
+  messageDesc(file_sessionpb_v1_session, 42);
 
 /**
  * Recording is the content of a recording file, which is gzipped: what a viewer received from a live cluster.
@@ -1781,7 +1847,7 @@ export type Recording = Message<"sessionpb.v1.Recording"> & {
  * Use `create(RecordingSchema)` to create a new message.
  */
 export const RecordingSchema: GenMessage<Recording> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 42);
+  messageDesc(file_sessionpb_v1_session, 43);
 
 /**
  * RecordingSegment is a state and the events that followed without a gap.
@@ -1805,6 +1871,11 @@ export type RecordingSegment = Message<"sessionpb.v1.RecordingSegment"> & {
    * @generated from field: sessionpb.v1.Gap gap = 3;
    */
   gap?: Gap | undefined;
+
+  /**
+   * @generated from field: repeated sessionpb.v1.RegionOverview overviews = 4;
+   */
+  overviews: RegionOverview[];
 };
 
 /**
@@ -1812,7 +1883,7 @@ export type RecordingSegment = Message<"sessionpb.v1.RecordingSegment"> & {
  * Use `create(RecordingSegmentSchema)` to create a new message.
  */
 export const RecordingSegmentSchema: GenMessage<RecordingSegment> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 43);
+  messageDesc(file_sessionpb_v1_session, 44);
 
 /**
  * @generated from message sessionpb.v1.Work
@@ -1839,7 +1910,7 @@ export type Work = Message<"sessionpb.v1.Work"> & {
  * Use `create(WorkSchema)` to create a new message.
  */
 export const WorkSchema: GenMessage<Work> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 44);
+  messageDesc(file_sessionpb_v1_session, 45);
 
 /**
  * Branch is one continuation of a run. It shares its past with its parent.
@@ -1907,7 +1978,7 @@ export type Branch = Message<"sessionpb.v1.Branch"> & {
  * Use `create(BranchSchema)` to create a new message.
  */
 export const BranchSchema: GenMessage<Branch> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 45);
+  messageDesc(file_sessionpb_v1_session, 46);
 
 /**
  * @generated from message sessionpb.v1.BranchList
@@ -1938,7 +2009,7 @@ export type BranchList = Message<"sessionpb.v1.BranchList"> & {
  * Use `create(BranchListSchema)` to create a new message.
  */
 export const BranchListSchema: GenMessage<BranchList> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 46);
+  messageDesc(file_sessionpb_v1_session, 47);
 
 /**
  * @generated from enum sessionpb.v1.SourceKind
