@@ -250,7 +250,7 @@ func TestWatcherThatNeverEmptiesItsQueueNeedsNoMoreMemory(t *testing.T) {
 	n.cfg.Limits = DefaultLimits()
 	w := &Watcher{n: n, ready: make(chan struct{}, 1)}
 	const eventBytes = 96
-	event := builtEvent{&rpcpb.ObservedEvent{Event: &sessionpb.Event{}}, eventBytes}
+	event := builtEvent{&rpcpb.ObservedEvent{Event: &sessionpb.Event{}}, eventBytes, anyRegion}
 	queued := 0
 	for range 300 {
 		added, _ := w.enqueue(slices.Repeat([]builtEvent{event}, responseEventsMax+3), 1<<30)

@@ -128,6 +128,14 @@ export async function presentation(browser, url) {
   return summarize(trace.traceEvents);
 }
 
+/** Measures ten seconds of a page that plays by itself. */
+export async function traceFrames(browser, page) {
+  await page.waitForTimeout(settleMillis);
+  await browser.startTracing(page, { categories });
+  await page.waitForTimeout(traceMillis);
+  return summarize(JSON.parse((await browser.stopTracing()).toString()).traceEvents);
+}
+
 function summarize(events) {
   const main = mainThread(events);
   const mainEvents = events.filter((e) => e.pid === main.pid && e.tid === main.tid);

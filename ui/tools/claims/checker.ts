@@ -39,6 +39,7 @@ import { commitForms } from "./commitClaims";
 import { eventForms } from "./eventClaims";
 import { matchForms, type Form } from "./forms";
 import { compareInside } from "./insideClaims";
+import { compareMap } from "./mapClaims";
 import { contentForms, fateForms } from "./messageClaims";
 import { lossForms, voterForms } from "./quorumClaims";
 import { confirmationOf, readForms, type Confirmation } from "./readClaims";
@@ -79,6 +80,7 @@ export class Checker {
     this.#checkEvents(frame.events);
     compareState(this.#cluster, truth, this.#noteOn("state"));
     compareTables(this.#cluster, truth, this.#noteOn("table"), (...claim) => this.#checkSentences("table", ...claim));
+    compareMap(this.#cluster, truth, this.#noteOn("map"));
     compareValues(this.#cluster, truth, this.#noteOn("stage"));
     if (situation.inside) compareInside(situation.inside, this.#noteOn("inside"));
     this.#checkStores();

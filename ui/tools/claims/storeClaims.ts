@@ -161,7 +161,7 @@ export const logForms: readonly Form<StoreContext>[] = [
 
 const memberPeer = ({ truth, regionId }: StoreContext, member: string) => truth.peer(parseStores(member)[0], regionId);
 
-/** A region in the bar above the stage. */
+/** A region's column in the map. */
 export const regionForms: readonly Form<Truth>[] = ["leader {store}", "no leader"].map((leads) => ({
   form: `Region {n}, {…}, ${leads}, {…}, epoch {n}.{n}`,
   check(args, truth) {
