@@ -211,7 +211,7 @@ func (n *Node) Isolate(isolated bool) { n.isolated.Store(isolated) }
 
 func (n *Node) describeWithoutRegions() *rpcpb.DescribeResponse {
 	return &rpcpb.DescribeResponse{
-		ClusterId: n.cfg.ClusterID, StoreId: n.cfg.Store.StoreID, Version: n.cfg.Version, Stores: n.addresses(),
+		ClusterId: n.cfg.ClusterID, StoreId: n.cfg.Store.StoreID, Version: n.cfg.Version, Stores: n.addresses(), RecordsMoves: true,
 	}
 }
 

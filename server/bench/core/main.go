@@ -15,11 +15,14 @@ func main() {
 	givenRounds := flag.Int("rounds", 5, "measurements of each kind, one after the other in turn")
 	length := flag.Duration("length", 700*time.Millisecond, "how long one measurement of messages takes")
 	onlyLogs := flag.Bool("logs", false, "only measure how logs are explained")
+	onlyPlans := flag.Bool("plans", false, "only measure how a balance is planned")
 	flag.Parse()
 	rounds := max(*givenRounds, 1)
 	switch {
 	case *onlyLogs:
 		printLogs(rounds)
+	case *onlyPlans:
+		printPlans(rounds)
 	case runtime.GOOS == "js":
 		debug.SetGCPercent(400) // as in wasm/heap_js.go
 		printMessages(rounds, *length, "wasm under Node", "50", "20")
@@ -28,6 +31,7 @@ func main() {
 		printLogs(min(rounds, 5))
 		printRegions(rounds, *length)
 		printPutCosts()
+		printPlans(rounds)
 		printSwarm(min(rounds, 3))
 	}
 }

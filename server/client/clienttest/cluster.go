@@ -31,6 +31,8 @@ type Options struct {
 	ClientSessionsMax int
 	// InMemory does without sockets, so that the cluster can run on the clock of testing/synctest. Clients then need Cluster.Dial.
 	InMemory bool
+	// OldStore describes itself as a store of version 0.2 does.
+	OldStore uint64
 }
 
 // Ticks are short for fast elections: a follower campaigns after 100 to 200 ms.

@@ -256,7 +256,7 @@ const describeRegionsMax = 1
 
 // Describe implements api.Store.
 func (ts *testStore) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
-	d := &rpcpb.DescribeResponse{ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Version: "test", RecordsMoves: true}
+	d := &rpcpb.DescribeResponse{ClusterId: ts.c.options.ClusterID, StoreId: ts.id, Version: "test", RecordsMoves: ts.id != ts.c.options.OldStore}
 	for _, other := range ts.c.stores {
 		if !other.hidden.Load() {
 			d.Stores = append(d.Stores, &rpcpb.StoreAddress{StoreId: other.id, Address: other.address})

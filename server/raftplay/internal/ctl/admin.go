@@ -101,9 +101,8 @@ func checkStoreKnown(ctx context.Context, c *client.Client, storeID uint64) erro
 	return cli.Usagef("there is no store S%d; the cluster has %s", storeID, strings.Join(names, ", "))
 }
 
-// storeID reads a store's id, also as ctl prints it: 3 or S3.
 func storeID(argument string) (uint64, error) {
-	id, err := strconv.ParseUint(strings.TrimPrefix(strings.ToUpper(strings.TrimSpace(argument)), "S"), 10, 64)
+	id, err := strconv.ParseUint(argument, 10, 64)
 	if err != nil || id == 0 {
 		return 0, fmt.Errorf("%q is not the ID of a store, which is a number from 1", argument)
 	}

@@ -100,9 +100,9 @@ func storeIDs(flag string, values []string) (ids []uint64, err error) {
 			return nil, fmt.Errorf("--%s names no store", flag)
 		}
 		for _, name := range names {
-			id, err := storeID(name)
+			id, err := storeID(strings.TrimPrefix(strings.ToUpper(name), "S"))
 			if err != nil {
-				return nil, fmt.Errorf("--%s: %w", flag, err)
+				return nil, fmt.Errorf("--%s: %q is not the ID of a store, such as 3 or S3", flag, name)
 			}
 			ids = append(ids, id)
 		}
