@@ -147,7 +147,7 @@ tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCa
 	TestStoresServeWhileTheirClocksJump TestIdleWebsocketsStayOpenBehindNginx TestAcknowledgedWritesSurviveDamagedFiles \
 	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfTheLatestRelease \
 	TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded TestReplaceCountsBytesAndFinishesUnderWritesOnASlowLink TestExportAndImportCrossASlowLinkOnce \
-	TestBalancesUnderLoadSurviveKills TestABalanceRefusesAStoreOfTheLatestRelease
+	TestBalancesUnderLoadSurviveKills TestABalanceAfterTheLatestRelease
 
 .PHONY: torture
 torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, strangers and damaged files: make torture CYCLES=200 [SEED=7]

@@ -43,6 +43,14 @@ func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *rafts
 	}
 }
 
+// LostReplicasIn02 reports whether version 0.2 or an earlier one has removed a replica from this store. They did not record why.
+func (s *Store) LostReplicasIn02() bool { return s.lostReplicasIn02 }
+
+// isTombstoneOf02 reports whether a tombstone has other members, but not their conf_ver.
+func isTombstoneOf02(state *raftserverpb.RegionLocalState, storeID uint64) bool {
+	return state.GetMembersConfVer() == 0 && slices.ContainsFunc(state.GetRegion().GetPeers(), func(p *metapb.Peer) bool { return p.GetStoreId() != storeID })
+}
+
 func (s *Store) repeats02() bool { return s.cfg.Repeats02 != nil && s.cfg.Repeats02() }
 
 // yieldToNewerVoter restarts a candidate's timer if a voter that it does not know as one campaigns in an old term. This peer sends that voter

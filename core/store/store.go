@@ -82,6 +82,8 @@ type Store struct {
 	scanBudget  scanBudget
 	// memberStores are the stores with members of any region, in ascending order, if this tick has needed them.
 	memberStores []uint64
+	// lostReplicasIn02 is set by Open.
+	lostReplicasIn02 bool
 
 	stopping        bool // from PrepareStop on
 	stopped         bool
@@ -124,6 +126,7 @@ func (s *Store) openPeers() error {
 	}
 	for _, state := range states {
 		if state.GetState() == raftserverpb.PeerState_PEER_STATE_TOMBSTONE {
+			s.lostReplicasIn02 = s.lostReplicasIn02 || isTombstoneOf02(state, s.cfg.StoreID)
 			continue
 		}
 		p, err := openPeer(s, state)

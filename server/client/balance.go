@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/balance"
+	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/region"
@@ -21,6 +22,8 @@ const (
 	balancePatience = 10 * time.Second
 	// balanceLookInterval is the pause of a balance that has nothing to do.
 	balanceLookInterval = 500 * time.Millisecond
+	// surveysMax bounds the attempts to see all regions at once. Those that are missed get into the next plan.
+	surveysMax = 4
 	// regionsPerMove keeps the share of the regions that are moving small, and with it that of the commands that have to wait.
 	regionsPerMove = 16
 )
@@ -82,19 +85,13 @@ func (b *balancing) publish() {
 
 // look lets the Balancer see the cluster.
 func (b *balancing) look(ctx context.Context) error {
-	stores, err := b.stores(ctx)
-	if err == nil && !b.c.regions.coverAllKeys() {
-		stores, err = b.stores(ctx) // a region may have been split while the stores described theirs
+	changed, err := b.survey(ctx)
+	// A region may have been split since the stores described theirs.
+	for tries := 1; tries < surveysMax && err == nil && !b.seesAllKeys() && b.c.sleep(ctx, pollInterval) == nil; tries++ {
+		changed, err = b.survey(ctx)
 	}
-	routes := b.c.regions.all()
-	switch {
-	case err != nil:
-	case !b.c.regions.coverAllKeys():
+	if err == nil && !b.seesAllKeys() && !b.c.regions.coverAllKeys() && slices.ContainsFunc(b.seen.Stores, func(s balance.Store) bool { return !s.Up }) {
 		err = errors.New("some regions are only on stores that do not answer")
-	case b.isUnchanged(stores, routes):
-		return nil
-	default:
-		b.seen, b.seenAt = balance.Cluster{Stores: stores, Regions: b.regions(ctx, stores, routes)}, time.Now()
 	}
 	switch {
 	case ctx.Err() != nil && b.last == nil:
@@ -104,8 +101,25 @@ func (b *balancing) look(ctx context.Context) error {
 		return nil
 	case err != nil:
 		return b.Fail(b.nowMicros(), err)
+	case !changed:
+		return nil
 	}
-	return b.Look(b.nowMicros(), balance.Cluster{Stores: slices.Clone(stores), Regions: b.seen.Regions})
+	return b.Look(b.nowMicros(), balance.Cluster{Stores: slices.Clone(b.seen.Stores), Regions: b.seen.Regions})
+}
+
+// survey brings seen up to date.
+func (b *balancing) survey(ctx context.Context) (changed bool, err error) {
+	stores, err := b.stores(ctx)
+	routes := b.c.regions.all()
+	if err != nil || b.isUnchanged(stores, routes) && b.seesAllKeys() {
+		return false, err
+	}
+	b.seen, b.seenAt = balance.Cluster{Stores: stores, Regions: b.regions(ctx, stores, routes)}, time.Now()
+	return true, nil
+}
+
+func (b *balancing) seesAllKeys() bool {
+	return coverAllKeys(b.seen.Regions, func(r balance.Region) *metapb.Region { return r.Region })
 }
 
 // stores asks all stores how they are, which also updates the known regions.
@@ -123,7 +137,7 @@ func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err err
 		if s.Err == nil && !s.recordsMoves {
 			old = append(old, s.ID)
 		}
-		stores = append(stores, balance.Store{ID: s.ID, Up: s.Err == nil})
+		stores = append(stores, balance.Store{ID: s.ID, Up: s.Err == nil, Drained: s.lostReplicasIn02})
 	}
 	if len(old) > 0 {
 		return nil, fmt.Errorf("an older version of raftplay, which cannot record moves, runs on %s: upgrade all stores first", words.List(words.Stores(old)))
@@ -142,7 +156,9 @@ func (b *balancing) isUnchanged(stores []balance.Store, routes []regionRoute) bo
 
 // regions asks the leaders of all regions that can have one.
 func (b *balancing) regions(ctx context.Context, stores []balance.Store, routes []regionRoute) []balance.Region {
-	isUp := func(id uint64) bool { return slices.Contains(stores, balance.Store{ID: id, Up: true}) }
+	isUp := func(id uint64) bool {
+		return slices.ContainsFunc(stores, func(s balance.Store) bool { return s.ID == id && s.Up })
+	}
 	regions := make([]balance.Region, len(routes))
 	inParallel(len(routes), healthChecksMax, func(i int) {
 		regions[i].Region = routes[i].region

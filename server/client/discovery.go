@@ -193,7 +193,7 @@ type StoreInfo struct {
 	// Problems are what the store reports about itself, such as a slow disk.
 	Problems []string
 
-	recordsMoves, readOnly bool
+	recordsMoves, readOnly, lostReplicasIn02 bool
 }
 
 // describe adds what a store at the address has responded.
@@ -202,7 +202,7 @@ func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 		d, err = nil, fmt.Errorf("S%d uses this address now", d.GetStoreId())
 	}
 	s.Version, s.Problems, s.Err = d.GetVersion(), d.GetProblems(), err
-	s.recordsMoves, s.readOnly = d.GetRecordsMoves(), d.GetReadOnly()
+	s.recordsMoves, s.readOnly, s.lostReplicasIn02 = d.GetRecordsMoves(), d.GetReadOnly(), d.GetLostReplicasIn02()
 }
 
 // Stores asks every store, and returns all whose ids are known, sorted by id.

@@ -192,14 +192,18 @@ func (r *regionCache) all() []regionRoute {
 func (r *regionCache) coverAllKeys() bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+	return coverAllKeys(r.routes, func(route regionRoute) *metapb.Region { return route.region })
+}
+
+func coverAllKeys[E any](sorted []E, regionOf func(E) *metapb.Region) bool {
 	var end []byte
-	for i, route := range r.routes {
-		if !bytes.Equal(route.region.GetStartKey(), end) || i > 0 && len(end) == 0 {
+	for i, e := range sorted {
+		if !bytes.Equal(regionOf(e).GetStartKey(), end) || i > 0 && len(end) == 0 {
 			return false
 		}
-		end = route.region.GetEndKey()
+		end = regionOf(e).GetEndKey()
 	}
-	return len(r.routes) > 0 && len(end) == 0
+	return len(sorted) > 0 && len(end) == 0
 }
 
 // stores returns the addresses of the known stores by id.

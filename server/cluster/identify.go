@@ -262,7 +262,7 @@ func (n nodeService) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
 	d := n.s.node.Describe(fromRegion)
 	return &rpcpb.DescribeResponse{ // d is shared
 		ClusterId: d.GetClusterId(), StoreId: d.GetStoreId(), Version: d.GetVersion(), Stores: d.GetStores(), Regions: d.GetRegions(),
-		NextRegionId: d.GetNextRegionId(), Problems: n.s.problems(), RecordsMoves: d.GetRecordsMoves(),
+		NextRegionId: d.GetNextRegionId(), Problems: n.s.problems(), RecordsMoves: d.GetRecordsMoves(), LostReplicasIn02: d.GetLostReplicasIn02(),
 	}
 }
 

@@ -221,6 +221,7 @@ func (l *loop) describe(fromRegion uint64) *rpcpb.DescribeResponse {
 		return l.description
 	}
 	d := l.n.describeWithoutRegions()
+	d.LostReplicasIn02 = l.store.LostReplicasIn02()
 	ids := l.store.RegionIDs()
 	first, _ := slices.BinarySearch(ids, fromRegion)
 	if ids = ids[first:]; len(ids) > describeRegionsMax {

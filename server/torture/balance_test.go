@@ -114,17 +114,35 @@ func spreadOver(t *testing.T, c *client.Client, stores []uint64) error {
 	return err
 }
 
-func TestABalanceRefusesAStoreOfTheLatestRelease(t *testing.T) {
+// The release replaces S3 with S4. A balance is refused until all stores are upgraded, and then leaves S3 empty.
+func TestABalanceAfterTheLatestRelease(t *testing.T) {
 	if *cyclesFlag == 0 {
 		t.Skip("it builds the release: run make torture")
 	}
 	f := startFleet(t, *seedFlag)
-	f.program = buildEarlier(t, "856c14b4")
-	id, err := f.startNew()
+	c, release := open(t, f.endpoints()), buildEarlier(t, "856c14b4")
+	_, _, err := c.Split(within(t), []byte("m"))
 	must(t, err)
-	f.members = append(f.members, id)
-	if output, err := f.balance(t, replaceWithin, "--without", "3"); err == nil || strings.Count(output, "\n") != 1 || !strings.Contains(output, "runs on S4") {
+	_, err = f.startNew()
+	must(t, err)
+	runAll := func(program string) {
+		f.program = program
+		for id := range f.addresses {
+			must(t, errors.Join(f.stop(id), f.start(id)))
+		}
+	}
+	runAll(release)
+	must(t, f.replace(t, 3, 4, t.Logf))
+	eventually(t, "an empty S3", func() bool {
+		stats, err := c.StoreStats(within(t), 3)
+		return err == nil && stats.GetRegions() == 0
+	})
+	if output, err := f.balance(t, replaceWithin, "--with", "3"); err == nil || strings.Count(output, "\n") != 1 || !strings.Contains(output, "an older version") {
 		t.Errorf("%v: %s", err, output)
 	}
-	must(t, spreadOver(t, open(t, f.endpoints()), []uint64{1, 2, 3}))
+	runAll(raftplay(t))
+	if output, err := f.balance(t, replaceWithin); err != nil || !strings.Contains(output, "--with 3 refills it") {
+		t.Errorf("%v: %s", err, output)
+	}
+	must(t, spreadOver(t, c, []uint64{1, 2, 4}))
 }

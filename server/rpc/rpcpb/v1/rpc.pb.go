@@ -880,9 +880,11 @@ type DescribeResponse struct {
 	// The store keeps moves_from_store and drained_stores in its regions. Those of 0.2 and earlier do not.
 	RecordsMoves bool `protobuf:"varint,8,opt,name=records_moves,json=recordsMoves,proto3" json:"records_moves,omitempty"`
 	// The caller's token is a viewer's.
-	ReadOnly      bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ReadOnly bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	// The store lost replicas while it ran 0.2 or earlier, so it may have been emptied on purpose without a record of that.
+	LostReplicasIn02 bool `protobuf:"varint,10,opt,name=lost_replicas_in02,json=lostReplicasIn02,proto3" json:"lost_replicas_in02,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *DescribeResponse) String() string {
@@ -960,6 +962,13 @@ func (x *DescribeResponse) GetRecordsMoves() bool {
 func (x *DescribeResponse) GetReadOnly() bool {
 	if x != nil {
 		return x.ReadOnly
+	}
+	return false
+}
+
+func (x *DescribeResponse) GetLostReplicasIn02() bool {
+	if x != nil {
+		return x.LostReplicasIn02
 	}
 	return false
 }
@@ -1938,7 +1947,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x03 \x01(\x04R\x04term\"7\n" +
 	"\x0fDescribeRequest\x12$\n" +
-	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\"\xca\x02\n" +
+	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\"\xf8\x02\n" +
 	"\x10DescribeResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -1949,7 +1958,9 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\bproblems\x18\x06 \x03(\tR\bproblems\x12$\n" +
 	"\x0enext_region_id\x18\a \x01(\x04R\fnextRegionId\x12#\n" +
 	"\rrecords_moves\x18\b \x01(\bR\frecordsMoves\x12\x1b\n" +
-	"\tread_only\x18\t \x01(\bR\breadOnly\"W\n" +
+	"\tread_only\x18\t \x01(\bR\breadOnly\x12,\n" +
+	"\x12lost_replicas_in02\x18\n" +
+	" \x01(\bR\x10lostReplicasIn02\"W\n" +
 	"\fStoreAddress\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
