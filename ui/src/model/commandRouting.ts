@@ -1,6 +1,6 @@
 /** Chooses where a command is sent: to the region that holds its key, and to that region's leader. */
-import type { RaftCommandRequest } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { forRegion } from "./actions/regionRequests";
+import { clone, create } from "@bufbuild/protobuf";
+import { RaftCommandRequestSchema, RequestHeaderSchema, type RaftCommandRequest } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { findLeader, findRegionByKey, type RegionView } from "./regions";
 import type { Cluster } from "./state";
 
@@ -34,4 +34,12 @@ export function firstKey(request: RaftCommandRequest): Uint8Array | null {
   const first = request.requests[0]?.request;
   if (first?.case) return first.case === "scan" ? first.value.startKey : first.value.key;
   return request.admin?.request.case === "split" ? request.admin.request.value.splitKey : null;
+}
+
+/** Returns the same request for another region. */
+export function forRegion(request: RaftCommandRequest, regionId: number): RaftCommandRequest {
+  const copy = clone(RaftCommandRequestSchema, request);
+  copy.header ??= create(RequestHeaderSchema);
+  copy.header.regionId = BigInt(regionId);
+  return copy;
 }

@@ -7,8 +7,9 @@ import { storeName } from "../describe/names";
 import { isJoint, memberOn, voters } from "../members";
 import { findLeader, listRegions } from "../regions";
 import type { Cluster, Peer } from "../state";
+import { forRegion } from "../commandRouting";
 import { propose, replaceStore, type Action } from "./builders";
-import { addLearner, addVoter, changePeers, compactLog, demotePeer, forRegion, leaveJoint, promotePeer, removePeer, transferLeader } from "./regionRequests";
+import { addLearner, addVoter, changePeers, compactLog, demotePeer, leaveJoint, promotePeer, removePeer, transferLeader } from "./regionRequests";
 
 export interface MenuAction {
   readonly name: string;

@@ -1,12 +1,11 @@
 /** Requests that change a region. The caller sets the region in the header, see forRegion. */
-import { clone, create, type MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import {
   ConfTransition,
   PeerChangeSchema,
   PeerChangeType,
   RaftCommandRequestSchema,
-  RequestHeaderSchema,
   type AdminRequestSchema,
   type PeerChange,
   type RaftCommandRequest,
@@ -66,12 +65,4 @@ export function removePeer(storeId: number): PeerChange {
 /** role: the member's present role. Stores ignore it, but it tells a promotion from an addition; see formatRequest. */
 function change(type: PeerChangeType, storeId: number, role = PeerRole.UNSPECIFIED): PeerChange {
   return create(PeerChangeSchema, { type, peer: { storeId: BigInt(storeId), role } });
-}
-
-/** Returns the same request for another region. */
-export function forRegion(request: RaftCommandRequest, regionId: number): RaftCommandRequest {
-  const copy = clone(RaftCommandRequestSchema, request);
-  copy.header ??= create(RequestHeaderSchema);
-  copy.header.regionId = BigInt(regionId);
-  return copy;
 }

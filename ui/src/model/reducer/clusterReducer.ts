@@ -1,10 +1,10 @@
 /** The reducer: (cluster, event) → cluster. A pure function; every view shows its result. */
-import { forRegion } from "../actions/regionRequests";
 import type { Event, Keyframe, PeerTimer, RoleChanged, StoreState } from "../../pb/sessionpb/v1/event_pb";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet, clockFromProto } from "../clock";
+import { forRegion } from "../commandRouting";
 import { withHold, withDueTime } from "../messagePosition";
 import type { Cluster, LostMessage, Message, Operation, Peer, Store, Timer } from "../state";
 import { mergeProgress, messageFromProto, operationFromProto, storeFromProto, timerFromProto, violationFromProto } from "./fromProto";
