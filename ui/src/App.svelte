@@ -120,6 +120,7 @@
 
 {#snippet map()}
   <LazyComponent wanted={onScreen.regions.length > 1} load={() => import("./view/stageArea/MapPanel.svelte")} />
+  <LazyComponent wanted={onScreen.regions.length > 1 || !!onScreen.balance} load={() => import("./view/cluster/BalanceBar.svelte")} />
 {/snippet}
 
 {#snippet panels()}

@@ -69,7 +69,7 @@ export const balanceForms: readonly Form<Context>[] = [
   headline(
     "Balancing: {n} of {n} moves done, {size} copied, {size} left",
     [Stage.MOVING],
-    (p) => p.movesDone < p.movesTotal && [p.movesDone, p.movesTotal, size(p.bytesDone), size(p.bytesLeft)],
+    (p) => p.movesDone <= p.movesTotal && [p.movesDone, p.movesTotal, size(p.bytesDone), size(p.bytesLeft)],
   ),
   headline("Balancing has to wait", [Stage.WAITING], (p) => (p.notes.length > 0 || p.problem !== "") && []),
   headline("Balancing found nothing to move", atRest, (p) => p.even && p.movesTotal === 0 && []),

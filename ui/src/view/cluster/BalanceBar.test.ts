@@ -1,0 +1,47 @@
+import { expect, test } from "vitest";
+import { alert, ask, click, elect, find, findAll, items, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+
+usePage();
+
+const bar = (): string => textOf(find("group", "Balancing"));
+const keep = () => find("switch", "Keep balanced") as HTMLInputElement;
+
+async function splitOnce(): Promise<void> {
+  await ask("split m");
+  await until("two regions have a leader for 1 s");
+}
+
+test("the button carries out the plan that is shown", async () => {
+  await splitOnce();
+  await click("Add store");
+  await send("balance without S2 dry run");
+  expect(items("Details of balancing")).toContain("A replica of region 2 moves from S2 to S6.");
+  await click("Balance");
+  await until("the balance is done and S2 has no replicas");
+  expect(bar()).toMatch(/Balanced in \d moves/);
+});
+
+test("the switch steps back in time", async () => {
+  await splitOnce();
+  const before = onScreen.seq;
+  await click(keep());
+  await until("the balance is done and two stores lead a region");
+  expect(keep().checked).toBe(true);
+  await playback.seek(before);
+  await settle();
+  expect(keep().checked).toBe(false);
+});
+
+test("with one region, the bar appears only for a balance that has begun", async () => {
+  await elect();
+  await send("balance without S2");
+  expect(alert()).toMatch(/too few stores/);
+  expect(findAll("group", "Balancing")).toEqual([]);
+  await send("balance");
+  await until("the balance is done");
+  expect(bar()).toContain("nothing to move");
+  await click("Dismiss");
+  expect(findAll("group", "Balancing")).toEqual([]);
+});
