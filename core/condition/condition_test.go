@@ -145,7 +145,26 @@ var states = []struct {
 	{"S3 is a member", func(k truth) bool { return k.member(3) != nil }},
 	{"S3 is a learner", func(k truth) bool { return k.member(3).GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER }},
 	{"S3 is a voter", func(k truth) bool { return k.member(3) != nil && k.member(3).Role != metapb.PeerRole_PEER_ROLE_LEARNER }},
+	{"S1 leads two regions", func(k truth) bool { return len(k.regionsLedBy(1)) >= 2 }},
+	{"region 2 has a leader", func(k truth) bool { return k.regionsLedBy(0)[2] }},
+	{"exactly two regions have a leader", func(k truth) bool { return len(k.regionsLedBy(0)) == 2 }},
+	{"S2 has two replicas", func(k truth) bool {
+		return len(slices.DeleteFunc(slices.Clone(k.Stores[1].Peers), (*sessionpb.PeerState).GetUninitialized)) >= 2
+	}},
 	{"event 300 happens", func(k truth) bool { return k.Seq >= 300 }},
+}
+
+// regionsLedBy returns the regions that a store leads, or with 0 any store.
+func (k truth) regionsLedBy(storeID uint64) map[uint64]bool {
+	led := map[uint64]bool{}
+	for _, s := range k.Stores {
+		for _, p := range s.Peers {
+			if s.Up && p.Role == sessionpb.Role_ROLE_LEADER && (storeID == 0 || s.Id == storeID) {
+				led[p.Region.Id] = true
+			}
+		}
+	}
+	return led
 }
 
 func (k truth) s2Campaigns() bool {
