@@ -63,6 +63,7 @@ export const voterForms: readonly Form<VoterContext>[] = [
   },
   { form: "{store}: could not lead: no majority can save its vote", check: ([store], c) => isNotElected(c, store) },
   { form: "{store}: reaches no majority", check: ([store], c) => isNotElected(c, store) },
+  { form: "{store}: does not know that it is a voter", check: ([store], c) => wrong(!votersAll(peerOf(c, store)!.region).includes(storeOf(c, store).id), "it does") },
   { form: "{store}: could lead", check: ([store], c) => wrong(storeOf(c, store).up && votersAll(peerOf(c, store)!.region).includes(storeOf(c, store).id), "it is no voter") },
   {
     form: "{store}: could not lead: its log is behind",

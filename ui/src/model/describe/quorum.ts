@@ -33,6 +33,7 @@ export function describeVoter(cluster: Cluster, regionId: number, storeId: numbe
   }
   if (!hasQuorum(majorities(peer.region, reached))) return t("reaches no majority");
   if (!hasQuorum(majorities(peer.region, saving))) return t("could not lead: no majority can save its vote");
+  if (!votersAll(peer.region).includes(storeId)) return t("does not know that it is a voter");
   return canWin(cluster, peer, saving) ? t("could lead") : t("could not lead: its log is behind");
 }
 
