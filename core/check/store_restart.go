@@ -158,7 +158,7 @@ func (c *Checker) reportLostEntries(p *peer, before *peerState, first, last uint
 }
 
 // monotonicState: term, commit index and applied index never decrease. After a crash this holds for the values that were
-// synced.
+// synced. Events do not show which applied index a store that writes behind has synced.
 const monotonicState = "monotonic state"
 
 // compareHardState checks that the term, vote and commit on disk do not go back.
