@@ -35,6 +35,9 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		return r.handleRegionChange()
 	case *errorpb.Error_RegionNotFound:
 		r.markStoreFailed(route, storeID)
+		if route.leader == storeID && len(route.region.GetPeers()) > 1 {
+			return retryNow // the leader's replica has moved, and the other members know who leads
+		}
 		r.guesses += len(route.region.GetPeers()) + 1 // forces a discovery, since the members have changed
 		return retryLater
 	case *errorpb.Error_StoreStopped, *errorpb.Error_Timeout, *errorpb.Error_StoreNotMatch:

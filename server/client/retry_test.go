@@ -182,3 +182,23 @@ func TestAForgottenSessionContinuesWithANewClientID(t *testing.T) {
 		}
 	})
 }
+
+func TestAWriteDoesNotWaitAfterTheLeadersReplicaHasMoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := startInMemory(t, clienttest.Options{Stores: 3})
+		must(t, c.Put(testContext(t), []byte("a"), []byte("1")))
+		operator, err := client.Open(client.Config{Endpoints: cluster.Endpoints(), Dial: cluster.Dial})
+		must(t, err)
+		defer operator.Close()
+		old := cluster.Leader(1)
+		cluster.Transfer(1, old%3+1)
+		_, err = operator.ChangePeers(testContext(t), 1, clienttest.Change(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, old))
+		must(t, err)
+		cluster.Eventually("the replica is gone", func() bool { return len(cluster.Data(old, 1)) == 0 })
+		began := time.Now()
+		must(t, c.Put(testContext(t), []byte("a"), []byte("2")))
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("the write has waited for %v", waited)
+		}
+	})
+}
