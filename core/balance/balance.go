@@ -47,6 +47,7 @@ func NewPlan(c Cluster, request *sessionpb.Balance) (*Plan, error) {
 		return nil, err
 	}
 	regions := make([]placement, len(c.Regions))
+	p.replicas.items, p.leaders.items = make([]*item, 0, len(regions)), make([]*item, 0, len(regions))
 	fewest := 0
 	for i, r := range c.Regions {
 		regions[i] = p.addReplicas(r)
@@ -214,7 +215,8 @@ func (p *planner) addReplicas(r Region) placement {
 	if place.begun.GetKind() == moveUndo {
 		gone = place.begun.GetToStore()
 	}
-	voters := item{price: int64(r.Status.GetDetail().GetSizeBytes()) + moveOverheadBytes, allowed: p.replicas.open}
+	voters := item{
+		home: make([]int, 0, 2*len(r.Region.GetPeers())), price: int64(r.Status.GetDetail().GetSizeBytes()) + moveOverheadBytes, allowed: p.replicas.open}
 	for _, member := range r.Region.GetPeers() {
 		switch id, number := member.GetStoreId(), p.numbers[member.GetStoreId()]; {
 		case id == gone:
@@ -226,7 +228,7 @@ func (p *planner) addReplicas(r Region) placement {
 			voters.home = append(voters.home, number)
 		}
 	}
-	voters.at = slices.Clone(voters.home)
+	voters.at = append(voters.home[len(voters.home):], voters.home...)
 	place.voters = voters
 	if place.fixed {
 		p.note(why, storeID, r.Region.GetId())
@@ -279,6 +281,7 @@ func (p *planner) addLeader(r *placement) {
 		return
 	}
 	it := &r.leader
+	it.allowed = make([]int, 0, len(r.voters.at))
 	it.home, it.price = []int{p.numbers[r.Status.GetLeader().GetStoreId()]}, 1
 	for _, number := range r.voters.at {
 		if p.stores[number].isOpen() && !r.fixed {

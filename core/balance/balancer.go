@@ -28,6 +28,7 @@ type Balancer struct {
 	moved                *sessionpb.BalanceMove // since the last Progress
 	movesDone, movesLeft uint32
 	bytesDone, bytesLeft uint64
+	rested               bool // the next move begins a new count
 }
 
 const (
@@ -74,8 +75,8 @@ func (b *Balancer) Look(nowMicros int64, c Cluster) error {
 	if b.stage == notStarted {
 		b.accepted = lastingTrouble(c, plan.Notes)
 	}
-	if b.stage == watching && len(plan.Moves) > 0 {
-		b.movesDone, b.bytesDone = 0, 0
+	if b.rested && len(plan.Moves) > 0 {
+		b.movesDone, b.bytesDone, b.rested = 0, 0, false
 	}
 	b.plan, b.notes, b.problem = plan, plan.Notes, ""
 	unreachable := unreachableStores(c)
@@ -187,7 +188,7 @@ func (b *Balancer) enqueue(c Cluster) {
 // the work that was asked for or begun.
 func (b *Balancer) conclude(c Cluster) {
 	if b.request.GetKeep() {
-		b.stage = watching
+		b.stage, b.rested = watching, true
 		b.seen.forgetAttempts(c)
 		return
 	}

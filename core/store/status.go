@@ -156,8 +156,12 @@ func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 		return p.notLeader(notApplied)
 	}
 	resp.Status.Detail = p.detail()
-	// Those who wait for snapshots ask often. Reading the region each time would slow the snapshots down.
-	if !p.s.sendsWindows() || len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 {
+	if req.GetStatus().GetContinueMeasuring() {
+		p.s.scanBudget = scanBudgetFull
+		_, done := p.s.MeasureSize(p.region.GetId(), false)
+		resp.Status.Detail.Measuring = !done
+	} else if !p.s.sendsWindows() || len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 {
+		// Those who wait for snapshots ask often. Reading the region each time would slow the snapshots down.
 		p.measureSize()
 	}
 	resp.Status.Detail.SizeBytes = p.sizeBytes()

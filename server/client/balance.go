@@ -22,6 +22,8 @@ const (
 	balancePatience = 10 * time.Second
 	// balanceLookInterval is the pause of a balance that has nothing to do.
 	balanceLookInterval = 500 * time.Millisecond
+	// measureTimeMax is how long a plan waits for the sizes of regions, of which measuresMax are read at a time.
+	measureTimeMax, measuresMax = 3 * time.Second, 2
 	// surveysMax bounds the attempts to see all regions at once. Those that are missed get into the next plan.
 	surveysMax = 4
 	// regionsPerMove keeps the share of the regions that are moving small, and with it that of the commands that have to wait.
@@ -92,6 +94,9 @@ func (b *balancing) look(ctx context.Context) error {
 	}
 	if err == nil && !b.seesAllKeys() && !b.c.regions.coverAllKeys() && slices.ContainsFunc(b.seen.Stores, func(s balance.Store) bool { return !s.Up }) {
 		err = errors.New("some regions are only on stores that do not answer")
+	}
+	if err == nil && changed {
+		b.measure(ctx)
 	}
 	switch {
 	case ctx.Err() != nil && b.last == nil:
@@ -172,6 +177,33 @@ func (b *balancing) regions(ctx context.Context, stores []balance.Store, routes 
 		}
 	})
 	return regions
+}
+
+// measure lets the leaders finish measuring their regions if any replica has to move. Left to itself, a leader takes seconds for that, and
+// until then a region that has just been split looks empty. Regions that take too long keep their estimates, as do all while the balance waits.
+func (b *balancing) measure(ctx context.Context) {
+	plan, err := balance.NewPlan(b.seen, b.request)
+	if err != nil || b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WAITING ||
+		!slices.ContainsFunc(plan.Moves, func(m *sessionpb.BalanceMove) bool {
+			return m.GetKind() == sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_REPLICA
+		}) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, measureTimeMax)
+	defer cancel()
+	inParallel(len(b.seen.Regions), measuresMax, func(i int) {
+		r := b.seen.Regions[i]
+		for more := r.Status != nil; more && ctx.Err() == nil; {
+			response, _ := b.c.callStore(ctx, r.Status.GetLeader().GetStoreId(), &raftcmdpb.RaftCommandRequest{
+				Header: &raftcmdpb.RequestHeader{RegionId: r.Region.GetId(), RegionEpoch: r.Region.GetRegionEpoch()},
+				Status: &raftcmdpb.StatusRequest{Type: raftcmdpb.StatusType_STATUS_TYPE_REGION_DETAIL, ContinueMeasuring: true},
+			})
+			detail := response.GetStatus().GetDetail()
+			if more = detail.GetMeasuring(); detail != nil {
+				r.Status.Detail.SizeBytes = detail.GetSizeBytes()
+			}
+		}
+	})
 }
 
 // runTasks carries out a plan, and reports whether all of it has succeeded.

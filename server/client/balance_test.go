@@ -168,3 +168,27 @@ func TestKeepFollowsSplitsAndLetsAnotherBalanceEmptyAStore(t *testing.T) {
 		must(t, <-ended)
 	})
 }
+
+// Each region has more pairs than a leader reads at a time.
+func TestAPlanHasTheSizesOfRegionsThatWereJustSplit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := clienttest.Start(t, clienttest.Options{Stores: 1, Spare: 1, InMemory: true})
+		c := open(t, client.Config{Endpoints: cluster.Endpoints(), Dial: cluster.Dial})
+		for batch := range 70 {
+			command := &raftcmdpb.RaftCommandRequest{}
+			for i := range 100 {
+				command.Requests = append(command.Requests, &raftcmdpb.Request{Request: &raftcmdpb.Request_Put{
+					Put: &raftcmdpb.PutRequest{Key: fmt.Appendf(nil, "%02d%02d", batch, i), Value: make([]byte, 100)}}})
+			}
+			_, err := c.Do(testContext(t), command)
+			must(t, err)
+		}
+		_, _, err := c.Split(testContext(t), []byte("30"))
+		must(t, err)
+		var plan *sessionpb.BalanceProgress
+		must(t, c.Balance(testContext(t), &sessionpb.Balance{DryRun: true}, func(p *sessionpb.BalanceProgress) { plan = p }))
+		if size := plan.GetBytesLeft(); size < 300_000 || size >= 400_000 {
+			t.Errorf("the plan does not move the 3,000 pairs of region 1: %v", plan)
+		}
+	})
+}

@@ -1896,10 +1896,13 @@ func (x *CompareFailed) GetValue() []byte {
 }
 
 type StatusRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          StatusType             `protobuf:"varint,1,opt,name=type,proto3,enum=raftcmdpb.v1.StatusType" json:"type,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Type  StatusType             `protobuf:"varint,1,opt,name=type,proto3,enum=raftcmdpb.v1.StatusType" json:"type,omitempty"`
+	// With REGION_DETAIL: instead of beginning to measure the region, the leader reads the next part for a measurement in
+	// progress, without waiting for its turn.
+	ContinueMeasuring bool `protobuf:"varint,2,opt,name=continue_measuring,json=continueMeasuring,proto3" json:"continue_measuring,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StatusRequest) String() string {
@@ -1923,6 +1926,13 @@ func (x *StatusRequest) GetType() StatusType {
 		return x.Type
 	}
 	return StatusType_STATUS_TYPE_UNSPECIFIED
+}
+
+func (x *StatusRequest) GetContinueMeasuring() bool {
+	if x != nil {
+		return x.ContinueMeasuring
+	}
+	return false
 }
 
 type StatusResponse struct {
@@ -2002,7 +2012,9 @@ type RegionDetail struct {
 	// Members that the leader has not heard from for longer than an election timeout.
 	DownPeers []*DownPeer `protobuf:"bytes,11,rep,name=down_peers,json=downPeers,proto3" json:"down_peers,omitempty"`
 	// Only from the leader on a live store: the members that lack committed entries.
-	Backlogs      []*Backlog `protobuf:"bytes,12,rep,name=backlogs,proto3" json:"backlogs,omitempty"`
+	Backlogs []*Backlog `protobuf:"bytes,12,rep,name=backlogs,proto3" json:"backlogs,omitempty"`
+	// Only with continue_measuring: size_bytes is not final yet.
+	Measuring     bool `protobuf:"varint,13,opt,name=measuring,proto3" json:"measuring,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2105,6 +2117,13 @@ func (x *RegionDetail) GetBacklogs() []*Backlog {
 		return x.Backlogs
 	}
 	return nil
+}
+
+func (x *RegionDetail) GetMeasuring() bool {
+	if x != nil {
+		return x.Measuring
+	}
+	return false
 }
 
 // Backlog is what a leader still has to send to a member.
@@ -2520,14 +2539,15 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	"\bposition\x18\x01 \x01(\rR\bposition\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
 	"\x05found\x18\x03 \x01(\bR\x05found\x12\x14\n" +
-	"\x05value\x18\x04 \x01(\fR\x05value\"=\n" +
+	"\x05value\x18\x04 \x01(\fR\x05value\"l\n" +
 	"\rStatusRequest\x12,\n" +
-	"\x04type\x18\x01 \x01(\x0e2\x18.raftcmdpb.v1.StatusTypeR\x04type\"\xc2\x01\n" +
+	"\x04type\x18\x01 \x01(\x0e2\x18.raftcmdpb.v1.StatusTypeR\x04type\x12-\n" +
+	"\x12continue_measuring\x18\x02 \x01(\bR\x11continueMeasuring\"\xc2\x01\n" +
 	"\x0eStatusResponse\x12'\n" +
 	"\x06leader\x18\x01 \x01(\v2\x0f.metapb.v1.PeerR\x06leader\x122\n" +
 	"\x06detail\x18\x02 \x01(\v2\x1a.raftcmdpb.v1.RegionDetailR\x06detail\x12.\n" +
 	"\x05stats\x18\x03 \x01(\v2\x18.raftcmdpb.v1.StoreStatsR\x05stats\x12#\n" +
-	"\x04peer\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\"\xc4\x03\n" +
+	"\x04peer\x18\x04 \x01(\v2\x0f.metapb.v1.PeerR\x04peer\"\xe2\x03\n" +
 	"\fRegionDetail\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
@@ -2545,7 +2565,8 @@ const file_raftcmdpb_v1_raftcmdpb_proto_rawDesc = "" +
 	" \x01(\x04R\tsizeBytes\x125\n" +
 	"\n" +
 	"down_peers\x18\v \x03(\v2\x16.raftcmdpb.v1.DownPeerR\tdownPeers\x121\n" +
-	"\bbacklogs\x18\f \x03(\v2\x15.raftcmdpb.v1.BacklogR\bbacklogs\"x\n" +
+	"\bbacklogs\x18\f \x03(\v2\x15.raftcmdpb.v1.BacklogR\bbacklogs\x12\x1c\n" +
+	"\tmeasuring\x18\r \x01(\bR\tmeasuring\"x\n" +
 	"\aBacklog\x12\x17\n" +
 	"\apeer_id\x18\x01 \x01(\x04R\x06peerId\x12\x1d\n" +
 	"\n" +

@@ -116,9 +116,12 @@ func (o *ctl) balance(ctx context.Context, c *client.Client, request *sessionpb.
 	var printed balanceLine
 	err := c.Balance(ctx, request, func(p *sessionpb.BalanceProgress) {
 		line := newBalanceLine(p)
-		isNews := line.Message != printed.Message || !slices.EqualFunc(line.Notes, printed.Notes, func(a, b balanceNote) bool { return a.Message == b.Message })
-		if p.GetStage() == last.GetStage() && p.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_MOVING {
-			isNews = describeCounts(p) != describeCounts(last)
+		isNews := line.Message != printed.Message
+		switch p.GetStage() {
+		case sessionpb.BalanceStage_BALANCE_STAGE_MOVING:
+			isNews = p.GetStage() != last.GetStage() || describeCounts(p) != describeCounts(last)
+		case sessionpb.BalanceStage_BALANCE_STAGE_WATCHING:
+			isNews = true
 		}
 		if last = p; isNews {
 			printed = line
@@ -204,6 +207,9 @@ func describeBalance(p *sessionpb.BalanceProgress) string {
 	case p.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WAITING:
 		return "waiting: " + cmp.Or(p.GetProblem(), describeWait(p.GetNotes()))
 	case p.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_STOPPED || p.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_FAILED:
+		if p.GetMovesTotal() == 0 {
+			return "stopped"
+		}
 		return "stopped after " + describeCounts(p)
 	case p.GetMovesTotal() == 0:
 		return "nothing to move: the cluster is " + state
