@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -19,10 +20,11 @@ type Task struct {
 	patienceMicros int64
 
 	// These are about the current move.
-	confVer    uint64 // at the last step
-	progressAt int64
-	arrived    bool // the new peer has been a member
-	bytesDone  uint64
+	confVer      uint64 // at the last step
+	progressAt   int64
+	arrived      bool   // the new peer has been a member
+	transferTerm uint64 // the only term in which it asks for a transfer
+	bytesDone    uint64
 }
 
 // errPlanAgain is the error of a move that no longer fits its region, or makes no progress.
@@ -36,6 +38,17 @@ func (t *Task) Move() *sessionpb.BalanceMove { return t.moves[0] }
 // Next is region.Replacement.Next for the current move. After an error, the move has failed. It has left the region in a state from which
 // any later balance can go on.
 func (t *Task) Next(nowMicros int64, status *raftcmdpb.StatusResponse, before *raftcmdpb.RegionDetail) (region.ReplaceStep, error) {
+	step, err := t.next(nowMicros, status, before)
+	if step.Admin.GetTransferLeader() != nil {
+		// Otherwise two balances would take the leadership from each other's choice again and again.
+		if t.transferTerm = cmp.Or(t.transferTerm, status.GetDetail().GetTerm()); t.transferTerm != status.GetDetail().GetTerm() {
+			return region.ReplaceStep{}, errPlanAgain
+		}
+	}
+	return step, err
+}
+
+func (t *Task) next(nowMicros int64, status *raftcmdpb.StatusResponse, before *raftcmdpb.RegionDetail) (region.ReplaceStep, error) {
 	m, leader := t.Move(), status.GetDetail()
 	current := leader.GetRegion()
 	to := region.PeerOn(current, m.GetToStore())

@@ -102,6 +102,10 @@ func TestBalancesAtTheSameTimeAllFinish(t *testing.T) {
 				both.Go(func() { balance(t, c, &sessionpb.Balance{WithoutStoreIds: drained}, nil) })
 				both.Wait()
 				wantBalanced(t, c, []uint64{1, 2, 3, 4, 5}[len(drained):]...)
+				regions, err := c.Regions(testContext(t))
+				if must(t, err); slices.ContainsFunc(regions, func(r client.RegionInfo) bool { return r.Term > 20 }) {
+					t.Errorf("they have fought over a leader: %v", regions)
+				}
 			})
 		}
 	}
