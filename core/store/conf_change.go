@@ -158,6 +158,7 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	p.storeMembers(ready.Batch)
 	p.resetActivity()
 	p.s.cancelSnapshots(p, "the receiver was removed from the region", isToNonMember)
+	p.syncRemoval(before, ready)
 	p.notifyRemovedPeers(before, removalEntry{index: e.GetIndex(), term: e.GetTerm()})
 	return resp
 }

@@ -144,6 +144,13 @@ func (s *Store) knownStores(p *peer) []uint64 {
 	return slices.DeleteFunc(known, func(id uint64) bool { return id == 0 || id == s.cfg.StoreID })
 }
 
+// syncRemoval makes it durable that a change has removed members. Raft would let a crash take the commit index back. This peer could then
+// need the vote of one that it has told to go, and whose tombstone does not know the entry.
+func (p *peer) syncRemoval(before *metapb.Region, ready *Ready) {
+	removes := slices.ContainsFunc(before.GetPeers(), func(old *metapb.Peer) bool { return p.member(old.GetId()) == nil })
+	ready.MustSync = ready.MustSync || removes && !p.s.repeats02()
+}
+
 // notifyRemovedPeers sends a message to the peers that a conf change removed, because they may never receive its entry.
 func (p *peer) notifyRemovedPeers(before *metapb.Region, by removalEntry) {
 	if p.role != raft.StateLeader {

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
+	"raftplay/core/region"
 )
 
 // S3 has missed the changes that put peer 104 in its place, so that peer is not among its members either.
@@ -43,4 +44,14 @@ func TestACandidateLetsAVoterThatItDoesNotKnowCatchUpWithItsTerm(t *testing.T) {
 			Type: raftpb.MsgVote.Enum(), From: new(100 + from), To: new(uint64(101)), Term: new(uint64(2)), LogTerm: new(uint64(1)), Index: new(uint64(9))}}))
 		wantEqual(t, "the elapsed ticks", s.ElectionTimer(1).Elapsed, elapsed)
 	}
+}
+
+func TestTheRemainingVoterOfTwoRemembersTheRemovalAfterACrash(t *testing.T) {
+	c := newCluster(t, 2)
+	c.elect(1)
+	remove := commandOf()
+	remove.Admin = region.RemovalStep(region.PeerOn(c.stores[1].Region(1), 2)).Admin
+	c.call(1, remove)
+	c.restart(1)
+	wantEqual(t, "the members", len(c.stores[1].Region(1).GetPeers()), 1)
 }
