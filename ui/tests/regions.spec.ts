@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "./playground";
+import { slideProblems } from "./slideProblems";
 
 test("a region's life by mouse and keyboard: split, learner, voter, leader, removal, compaction, snapshot", async ({ playground, page }) => {
   await playground.open();
@@ -104,4 +105,48 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   const file = await (await downloading).path();
   const output = JSON.parse(execFileSync("../bin/raftplay", ["sim", "run", "--actions", file, "--json"], { encoding: "utf8" }));
   expect(output.hash).toBe(await hash.textContent());
+});
+
+test("the map shows a crash, goes back in time, works by keyboard, and is in pictures and on slides", async ({ playground, page }) => {
+  await playground.open();
+  const leader = await playground.elect();
+  await expect(playground.regions).toHaveCount(0);
+  for (const store of ["S1", "S4", "S5"].filter((name) => name !== leader).slice(-2)) await playground.run(`remove ${store}`, "ok");
+  for (const key of "xrpmhdb") await playground.run(`split ${key}`, "ok");
+  await playground.until("1 s pass");
+  await playground.order("balance");
+  await playground.until("10 s pass");
+  for (const pair of ["city Kyoto", "country Japan", "river Nile"]) await playground.run(`put ${pair}`, "ok");
+  await playground.order("crash S2");
+  const leaderless = playground.regions.getByRole("button", { name: /no leader/ });
+  await expect(leaderless.first()).toBeVisible();
+
+  await playground.regions.getByRole("button", { pressed: true }).focus();
+  for (const key of ["Home", "ArrowRight", "Enter"]) await page.keyboard.press(key);
+  await expect(playground.regions.getByRole("button", { pressed: true })).toHaveAccessibleName(/, b to d, /);
+
+  await playground.button("Share").click();
+  const dialog = page.getByRole("dialog", { name: "Share this run" });
+  await dialog.getByText("Picture", { exact: true }).click();
+  await dialog.getByRole("combobox", { name: "Show" }).selectOption("Regions");
+  await expect(dialog.getByRole("img", { name: /^A map .* S2: down, leads 0, .* no leader\. .* next crash\.$/ })).toBeVisible();
+  // This is also the picture in docs/playground.md, which only changes on request.
+  if (process.env.RAFTPLAY_PICTURE) {
+    await dialog.getByRole("textbox", { name: "Caption" }).fill("");
+    await dialog.getByRole("combobox", { name: "Colours" }).selectOption("Light");
+    const [picture] = await Promise.all([page.waitForEvent("download"), playground.button("Download picture").click()]);
+    await picture.saveAs("../docs/map.png");
+  }
+  await page.keyboard.press("Escape");
+
+  await page.setViewportSize({ width: 1440, height: 900 });
+  await playground.button("Previous event").click();
+  await expect(leaderless).toHaveCount(0);
+  await playground.button("Present").click();
+  await expect(page.locator(".slide").getByRole("table", { name: "Regions" })).toBeVisible();
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+  await page.keyboard.press("Escape");
+
+  for (let added = 0; added < 4; added++) await playground.order("add store");
+  for (const table of [playground.regions, playground.logs]) await expect(table.getByRole("rowheader", { name: /^S9/ })).toBeInViewport({ ratio: 0.99 });
 });

@@ -98,7 +98,8 @@ export function formatCount(n: number): string {
 export function formatSize(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   if (bytes < 1024 * 1024) return `${formatTenths(bytes / 1024)} KiB`;
-  return `${formatTenths(bytes / 1024 / 1024)} MiB`;
+  if (bytes < 1024 ** 3) return `${formatTenths(bytes / 1024 ** 2)} MiB`;
+  return `${formatTenths(bytes / 1024 ** 3)} GiB`;
 }
 
 /** "S1, S2 and S3". */

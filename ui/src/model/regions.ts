@@ -3,14 +3,9 @@ import { t, tc } from "../i18n";
 import { PeerRole, type Region as PbRegion } from "../pb/metapb/v1/metapb_pb";
 import { Role } from "../pb/sessionpb/v1/event_pb";
 import { compareBytes, formatBytes } from "./format";
-import type { Cluster, Entry, Message, Peer, Region, SnapshotTransfer, Store } from "./state";
+import type { Cluster, Entry, Message, Peer, Region, RegionView, SnapshotTransfer, Store } from "./state";
 
-export interface RegionView {
-  readonly id: number;
-  /** As its leader knows it, or else the peer with the highest epoch. */
-  readonly region: Region;
-  readonly leader: Peer | undefined;
-}
+export type { RegionView };
 
 export function findPeer(store: Store | null | undefined, regionId: number): Peer | undefined {
   return store?.peers.find((p) => p.regionId === regionId);

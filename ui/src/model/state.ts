@@ -8,8 +8,6 @@ import type { RaftCommandRequest, RaftCommandResponse, ProgressState } from "../
 import type { BalanceProgress, Role, EntryType, HoldReason, LossReason } from "../pb/sessionpb/v1/event_pb";
 import type { CrashDurability, CrashMoment, DiskFault, MessageType } from "../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../pb/sessionpb/v1/run_pb";
-import type { RegionStatus } from "./regionMap/regionStatus";
-import type { RegionView } from "./regions";
 
 export interface Cluster {
   /** The last event applied; 0 before the first. */
@@ -59,6 +57,8 @@ export interface Store {
   readonly stoppedReason: string;
   /** By region id, ascending. */
   readonly peers: readonly Peer[];
+  /** How many replicas it has, if `peers` has only some of them. */
+  readonly peersTotal?: number;
   /** Writes that the disk has not finished. After `written`, the engine has them, but a crash still loses them. */
   readonly writes: readonly Write[];
   /** Snapshots that the store is sending, in the order in which they started. */
@@ -98,6 +98,45 @@ export interface Region {
   readonly version: number;
   /** By store id, ascending. */
   readonly members: readonly Member[];
+}
+
+export interface RegionView {
+  readonly id: number;
+  /** As its leader knows it, or else the peer with the highest epoch. */
+  readonly region: Region;
+  readonly leader: Peer | undefined;
+}
+
+/** What needs attention most comes first. A store that is no member of a region has "none". */
+export const replicaStates = [
+  "down",
+  "paused",
+  "cutOff",
+  "snapshot",
+  "lagging",
+  "unknown",
+  "learner",
+  "leader",
+  "follower",
+  "none",
+] as const;
+export type ReplicaState = (typeof replicaStates)[number];
+
+/** The worst comes first. noQuorum: a store still leads, but cannot commit. fragile: one more crash may take the quorum. */
+export const healths = ["noLeader", "noQuorum", "fragile", "unknown", "healthy"] as const;
+export type Health = (typeof healths)[number];
+
+export interface RegionStatus {
+  readonly region: Region;
+  /** The leader's store; 0 for none. */
+  readonly leader: number;
+  /** In the order of the region's members. */
+  readonly replicas: readonly ReplicaState[];
+  readonly health: Health;
+  /** Of its keys and values; null if unknown. */
+  readonly sizeBytes: number | null;
+  /** How many of the recent commands it has got. */
+  readonly commands: number;
 }
 
 export interface Member {

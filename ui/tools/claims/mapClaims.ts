@@ -2,8 +2,7 @@
 import { compareBytes } from "../../src/model/format";
 import { describeTroubles } from "../../src/model/regionMap/mapWords";
 import { buildMap } from "../../src/model/regionMap/regionMap";
-import type { Health, RegionStatus, ReplicaState } from "../../src/model/regionMap/regionStatus";
-import type { Cluster, Peer, Region } from "../../src/model/state";
+import type { Cluster, Health, Peer, Region, RegionStatus, ReplicaState } from "../../src/model/state";
 import { PeerRole } from "../../src/pb/metapb/v1/metapb_pb";
 import { ProgressState } from "../../src/pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";

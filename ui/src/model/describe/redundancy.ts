@@ -2,9 +2,8 @@
 import { t } from "../../i18n";
 import { storeNames } from "./names";
 import { isVoter, voters } from "../members";
-import type { RegionStatus, ReplicaState } from "../regionMap/regionStatus";
+import type { Cluster, Region, RegionStatus, ReplicaState } from "../state";
 import { findPeer, type RegionView } from "../regions";
-import type { Cluster, Region } from "../state";
 import { formatSize, joinClauses, withDetail } from "../format";
 import type { LostReplicas } from "../../pb/sessionpb/v1/session_pb";
 

@@ -24,8 +24,9 @@ export function describeStopped(store: Store): string {
 /** Why there is nothing to show of a region on a store; empty if there is. */
 export function describeMissingState(store: Store, peer: Peer | undefined, region: number): string {
   if (peer) return peer.uninitialized ? t("It has no data of region {region} yet. The leader has to send it a snapshot.", { region }) : "";
-  if (store.peers.length === 0) return t("It has no data.");
-  return tn(store.peers.length, "It has no peer of region {region}, but of {count} other region.", "It has no peer of region {region}, but of {count} other regions.", { region });
+  const others = store.peersTotal ?? store.peers.length;
+  if (others === 0) return t("It has no data.");
+  return tn(others, "It has no peer of region {region}, but of {count} other region.", "It has no peer of region {region}, but of {count} other regions.", { region });
 }
 
 /** Up to which entry a log is synced: "12", "none", "12 (a crash would lose 2 entries)". */

@@ -15,7 +15,7 @@ const messagesMax = 6;
 
 /** "S2 leads in term 3", "S4 is a candidate in term 5", "No store leads". */
 export function describeLeadership(cluster: Cluster, region: number): string {
-  const hasSeveral = cluster.stores.some((s) => s.peers.length > 1);
+  const hasSeveral = cluster.stores.some((s) => (s.peersTotal ?? s.peers.length) > 1);
   const leader = findLeader(cluster, region);
   if (leader) {
     const values = { store: storeName(leader.storeId), region, term: leader.term };

@@ -57,7 +57,7 @@ function readLog(store: Store, peer: Peer | undefined): StoreLog {
 
 function findLack(store: Store, peer: Peer | undefined): StoreLog["lack"] {
   // A store of a live cluster that has been down all along has said nothing about its peers.
-  if (!peer) return store.up || store.peers.length > 0 ? "no peer" : "not reported";
+  if (!peer) return store.up || (store.peersTotal ?? store.peers.length) > 0 ? "no peer" : "not reported";
   if (peer.uninitialized) return "uninitialized";
   // Even an empty log begins at index 1.
   return peer.firstIndex === 0 && peer.lastIndex === 0 ? "not reported" : null;

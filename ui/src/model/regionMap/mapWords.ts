@@ -4,7 +4,7 @@ import { describeRegion, storeName } from "../describe";
 import { formatCount, formatSize, joinFacts, joinSentences, toSentence, withDetail, withFullStop, withRemark } from "../format";
 import { describeKeyRange } from "../regions";
 import type { MapCell, MapColumn, MapRow, RegionMap } from "./regionMap";
-import { healths, type Health, type ReplicaState } from "./regionStatus";
+import { healths, type Health, type ReplicaState } from "../state";
 
 export const stateNames: Readonly<Record<ReplicaState, () => string>> = {
   leader: () => tc("glossary", "leader"),

@@ -5,8 +5,8 @@ import { PeerStateSchema, Role } from "../../pb/sessionpb/v1/event_pb";
 import { memberOn } from "../members";
 import { peerFromProto } from "../reducer/fromProto";
 import { findLeader, findPeer, type RegionView } from "../regions";
-import type { Cluster, Peer, Region } from "../state";
-import { findFaults, healthOf, type RegionStatus, type ReplicaState } from "./regionStatus";
+import type { Cluster, Peer, Region, RegionStatus, ReplicaState, Store } from "../state";
+import { findFaults, healthOf } from "./regionStatus";
 
 export interface ListedRegion {
   readonly received: PbRegion;
@@ -87,10 +87,16 @@ export class Overview {
   readonly encoded: EncodedOverview;
   #statuses: readonly ReportedStatus[] = [];
   #views: readonly RegionView[] = [];
+  /** By store. */
+  readonly #replicas = new Map<number, number>();
+  readonly #counted = new WeakMap<Store, Store>();
   #last: { readonly cluster: Cluster; readonly regionId: number; readonly result: Cluster } | undefined;
 
   constructor(encoded: EncodedOverview) {
     this.encoded = encoded;
+    for (const { region } of encoded.regions) {
+      for (const { storeId } of region.members) this.#replicas.set(storeId, (this.#replicas.get(storeId) ?? 0) + 1);
+    }
   }
 
   /** regionId: the one on the stage; 0 for the first. */
@@ -118,17 +124,12 @@ export class Overview {
     const hasData = (storeId: number): boolean =>
       !["lagging", "snapshot", undefined].includes(status.replicas[status.region.members.findIndex((m) => m.storeId === storeId)]);
     const lacksDetails = !cluster.stores.some((store) => store.up && findPeer(store, id));
-    const missing = cluster.stores.filter(
-      (store) => memberOn(region, store.id) && !findPeer(store, id) && (lacksDetails || hasData(store.id)),
-    );
-    const stores =
-      missing.length === 0
-        ? cluster.stores
-        : cluster.stores.map((store) =>
-            missing.includes(store)
-              ? { ...store, peers: [...store.peers, outlinePeer(status, store.id)].sort((a, b) => a.regionId - b.regionId) }
-              : store,
-          );
+    const stores = cluster.stores.map((known) => {
+      const store = this.#counted.get(known) ?? { ...known, peersTotal: this.#replicas.get(known.id) ?? 0 };
+      this.#counted.set(known, store);
+      if (!memberOn(region, store.id) || findPeer(store, id) || !(lacksDetails || hasData(store.id))) return store;
+      return { ...store, peers: [...store.peers, outlinePeer(status, store.id)].sort((a, b) => a.regionId - b.regionId) };
+    });
     const leader = findLeader({ ...cluster, stores }, id);
     const before = this.#last?.result;
     const isSame = before?.overview === this.#statuses && this.#last?.regionId === regionId && before.allRegions?.[at].leader === leader;

@@ -1,7 +1,7 @@
 /** The map: a row for each store, and columns of regions in key order. The page, Present and exported pictures all draw it. */
 import { compareBytes } from "../format";
-import type { Cluster, Store } from "../state";
-import { healths, mayOmitPeers, readRegions, replicaStates, type Health, type RegionStatus, type ReplicaState } from "./regionStatus";
+import { healths, replicaStates, type Cluster, type Health, type RegionStatus, type ReplicaState, type Store } from "../state";
+import { mayOmitPeers, readRegions } from "./regionStatus";
 
 export interface RegionMap {
   readonly columns: readonly MapColumn[];

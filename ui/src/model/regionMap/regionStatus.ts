@@ -7,39 +7,7 @@ import { firstKey } from "../commandRouting";
 import { changedLinks, linkKey } from "../linkState";
 import { quorum } from "../members";
 import { findRegionByKey, listRegions, peerSizeBytes, type RegionView } from "../regions";
-import type { Cluster, Member, Peer, Region, Store } from "../state";
-
-/** What needs attention most comes first. A store that is no member of a region has "none". */
-export const replicaStates = [
-  "down",
-  "paused",
-  "cutOff",
-  "snapshot",
-  "lagging",
-  "unknown",
-  "learner",
-  "leader",
-  "follower",
-  "none",
-] as const;
-export type ReplicaState = (typeof replicaStates)[number];
-
-/** The worst comes first. noQuorum: a store still leads, but cannot commit. fragile: one more crash may take the quorum. */
-export const healths = ["noLeader", "noQuorum", "fragile", "unknown", "healthy"] as const;
-export type Health = (typeof healths)[number];
-
-export interface RegionStatus {
-  readonly region: Region;
-  /** The leader's store; 0 for none. */
-  readonly leader: number;
-  /** In the order of the region's members. */
-  readonly replicas: readonly ReplicaState[];
-  readonly health: Health;
-  /** Of its keys and values; null if unknown. */
-  readonly sizeBytes: number | null;
-  /** How many of the recent commands it has got. */
-  readonly commands: number;
-}
+import type { Cluster, Health, Member, Peer, Region, RegionStatus, ReplicaState, Store } from "../state";
 
 /** A keyframe has this many, so the count is the same after a jump in time. */
 const recentCommands = 100;

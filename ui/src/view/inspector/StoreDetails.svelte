@@ -159,7 +159,7 @@
   <MembersTable {peer} />
 {/if}
 
-{#if store.peers.length > 1}
+{#if store.peers.length > 1 && store.peersTotal === undefined}
   <section aria-label={t("Regions on {store}", { store: storeName(store.id) })}>
     <h2>{t("Regions on {store}", { store: storeName(store.id) })}</h2>
     <table>

@@ -111,7 +111,7 @@
     </table>
     {#if shown >= 0}<div class="shown" style:left={px(nameWidth + shown * columnWidth)} style:width={px(columnWidth)}></div>{/if}
   </div>
-  <p class="legend">
+  <p class="legend" class:narrow={width < 600}>
     {#each layout.legend as { look, text, isTrouble }, i (i)}
       <span class:trouble={isTrouble}>
         {#if look}<MapBox {look} />{/if}{text}
@@ -244,6 +244,11 @@
       flex: none;
       width: 1.2em;
     }
+  }
+
+  /* What is below the map should not move whenever a region has an election. */
+  .narrow {
+    min-height: 2.25em;
   }
 
   .trouble {

@@ -4,8 +4,7 @@ import { shortStoreName } from "../../model/describe/names";
 import { formatBytes } from "../../model/format";
 import { describeTroubles, stateNames } from "../../model/regionMap/mapWords";
 import { buildMap, type MapCell, type MapColumn, type RegionMap } from "../../model/regionMap/regionMap";
-import { replicaStates, type Health, type ReplicaState } from "../../model/regionMap/regionStatus";
-import type { Cluster } from "../../model/state";
+import { replicaStates, type Cluster, type Health, type ReplicaState } from "../../model/state";
 import { columnWidth as letterWidth, countColumns, fitText } from "../widgets/fitText";
 
 /** States differ in shape too, and not only in colour. */
@@ -45,7 +44,7 @@ export const healthLooks: Readonly<Record<Health, Look>> = {
 export const isStopped = ({ health }: MapColumn): boolean => health === "noLeader" || health === "noQuorum";
 
 /** Of leaders, replicas and size. */
-export const totalWidths = [38, 55, 66];
+export const totalWidths = [38, 55, 70];
 const columnWidthMin = 9;
 const columnWidthMax = 96;
 /** More cells take too long to lay out and paint within a frame. */
