@@ -1,5 +1,6 @@
 <!-- A picture of the stage, the opened store, the map or the timeline at the instant that the page shows. -->
 <script lang="ts">
+  import { untrack } from "svelte";
   import { t, tc } from "../../i18n";
   import { describeLeadership } from "../../model/describe/summary";
   import { formatDecimal, joinFacts } from "../../model/format";
@@ -41,11 +42,12 @@
       return;
     }
     if (subject === "map") {
-      figure = drawMap(cluster, readTheme(theme), { isReported });
+      const values = readTheme(theme);
+      figure = untrack(() => drawMap(cluster, values, { isReported }));
       return;
     }
     const chosen = theme;
-    const map = withMap && subject === "stage" && drawMap(cluster, readTheme(theme), { isReported, regionId });
+    const showsMap = withMap;
     const logs = withLogs && readLogs(cluster, regionId);
     const isInside = subject === "inside";
     const stopped = new AbortController();
@@ -54,7 +56,7 @@
       const drawInside = isInside && (await prepareInsideFigures([cluster], opened, regionId, chosen));
       if (stopped.signal.aborted) return;
       const stage = drawInside ? null : new StageFigure(Stage, chosen);
-      const upper = drawInside ? drawInside(0) : map ? stackFigures(map, stage!.draw(shown)) : stage!.draw(shown);
+      const upper = drawInside ? drawInside(0) : showsMap ? stackFigures(drawMap(cluster, readTheme(chosen), { isReported, regionId }), stage!.draw(shown)) : stage!.draw(shown);
       figure = logs ? stackFigures(upper, drawLogs(logs, upper.width, readTheme(chosen), { isReported: onScreen.hello?.live !== undefined })) : upper;
       stage?.remove();
     });
