@@ -16,12 +16,7 @@ import (
 func (c *Client) Split(ctx context.Context, key []byte) (left, right *metapb.Region, err error) {
 	response, err := c.doAdmin(ctx, 0, &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{
 		Split: &raftcmdpb.SplitRequest{SplitKey: key}}})
-	left, right = response.GetSplit().GetLeft(), response.GetSplit().GetRight()
-	if err == nil {
-		c.regions.add(left, 0, 0)
-		c.regions.add(right, 0, 0)
-	}
-	return left, right, err
+	return response.GetSplit().GetLeft(), response.GetSplit().GetRight(), err
 }
 
 // ChangePeers changes the members of a region, and returns the region afterwards.

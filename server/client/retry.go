@@ -90,6 +90,11 @@ func (r *requestRunner) handleResponse(route regionRoute, storeID uint64, respon
 		if route.leader != storeID && r.req.GetHeader().GetReadMode() != raftcmdpb.ReadMode_READ_MODE_STALE && r.req.GetStatus() == nil {
 			r.c.regions.setLeader(route.region.GetId(), storeID)
 		}
+		if split := response.GetAdmin().GetSplit(); split != nil {
+			// The leader of the old region probably leads both.
+			r.c.regions.add(split.GetLeft(), storeID, 0)
+			r.c.regions.add(split.GetRight(), storeID, 0)
+		}
 		r.response = response
 		return done
 	}
