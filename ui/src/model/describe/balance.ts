@@ -51,8 +51,9 @@ export function describeBalance(progress: BalanceProgress): string {
 }
 
 /** Clauses for the problem, the moves and the notes, the most important first. */
-export function listBalanceDetails({ problem, moves, notes }: BalanceProgress): string[] {
-  const regionsFirst = notes.toSorted((a, b) => b.regionIds.length - a.regionIds.length);
+export function listBalanceDetails({ stage, problem, moves, notes }: BalanceProgress): string[] {
+  // Notes date from the plan, and may be outdated while it is carried out. The result has new ones.
+  const regionsFirst = stage === BalanceStage.MOVING ? [] : notes.toSorted((a, b) => b.regionIds.length - a.regionIds.length);
   return [fromCore(problem), ...moves.map(describeMove), ...regionsFirst.map(describeNote)].filter(Boolean);
 }
 

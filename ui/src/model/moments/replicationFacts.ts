@@ -197,10 +197,13 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
 }
 
 /** The user's own commands. */
-export function clientFact({ event: { kind, group, context }, after }: Change): Fact | undefined {
+export function clientFact({ event: { kind, group, context }, after, regionId }: Change): Fact | undefined {
   const operation = group === "client" && kind !== "operationSent" && after.operations.findLast(({ id }) => id === context.operation?.id);
   if (!operation) return undefined;
   const { id, request, response, toStore } = operation;
+  // The steps of a move would seem to be about the region on the stage. The balance has its own captions.
+  if (request.admin && after.balance?.moves.some((m) => m.regionId === request.header?.regionId && Number(m.regionId) !== regionId))
+    return undefined;
   const command = cutText(formatRequest(request), quotedLengthMax);
   if (!response)
     return {

@@ -190,11 +190,11 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
     case "snapshotRestored":
       return body.value.peer ? withPeerState(cluster, storeId, body.value.peer) : cluster;
     case "transferStarted":
-      // The timer restarts: the transfer must finish within one election timeout.
+      // The timer restarts: the transfer must finish within one election timeout. Raft ignores a repeated request.
       return withPeer(cluster, storeId, body.value.regionId, (peer) => ({
         ...peer,
         transferTo: Number(body.value.toStore),
-        timer: { ...peer.timer, elapsedTicks: 0 },
+        timer: peer.transferTo === Number(body.value.toStore) ? peer.timer : { ...peer.timer, elapsedTicks: 0 },
       }));
     case "diskCorrupted":
       return withPeer(cluster, storeId, body.value.regionId, (peer) => withCorruptedValue(peer, body.value));
