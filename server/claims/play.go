@@ -34,6 +34,9 @@ func play(seed uint64, emit func(*situation)) {
 	}()
 	draw := random.New(seed, "claims")
 	p := &position{run: generate.SwarmRun(seed, true)}
+	if seed%4 == 0 {
+		p.run = generate.BalanceRun(seed, true)
+	}
 	if draw.OneIn(8) {
 		p.run.Config.Bugs = []sessionpb.Bug{readBugs[draw.Below(uint64(len(readBugs)))]}
 	}

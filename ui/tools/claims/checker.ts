@@ -189,7 +189,7 @@ export class Checker {
       const { moments } = new MomentReader(events, first, { regionId, opened: 0, everyEntry: at > 0 }).readThrough(events, events.lastSeq);
       for (const { seq, end, sentences } of moments.filter((moment) => moment.seq >= first)) {
         const context = new CaptionContext(this.#log, regionId, end);
-        const own = sentences.flatMap((said) => (context.isListed(said) ? [] : said.split(/(?<=\.) (?=[A-Z])/)));
+        const own = sentences.flatMap((said) => (context.isListed(said) ? [] : said.split(/(?<!” ends with: .*)(?<=\.) (?=[A-Z])/)));
         this.#checkSentences("captions", `event ${seq} in region ${regionId}`, own, captionForms, context);
       }
     }

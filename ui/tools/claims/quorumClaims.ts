@@ -88,7 +88,8 @@ function survives(c: LossContext, index: number): boolean {
   const peers = listPeers(c.truth.now, c.regionId);
   const newest = findLeader(c.truth.now, c.regionId) ?? peers.reduce((a, b) => ((b.entries.at(-1)?.term ?? 0) - (a.entries.at(-1)?.term ?? 0) || b.lastIndex - a.lastIndex) > 0 ? b : a);
   const entry = findEntry(newest, index);
-  return !entry || hasEntry(leaderAfter(c), entry);
+  // A keyframe has only the end of a long log.
+  return !entry || index < (leaderAfter(c)?.entries[0]?.index ?? 0) || hasEntry(leaderAfter(c), entry);
 }
 
 const lastNow = (c: LossContext) => Math.max(...c.truth.now.stores.map((s) => (findLeader(c.truth.now, c.regionId) ?? findPeer(s, c.regionId))?.lastIndex ?? 0));
