@@ -243,7 +243,7 @@ func (p *eventPublisher) publish() {
 	for _, w := range p.watchers {
 		stats.eventsLeftOut.Add(w.addEvents(p.built, p.count, now))
 		w.unselected += p.unselected
-		w.applySelection()
+		w.applySelection(p.l.store)
 	}
 	stats.events.Add(uint64(p.count))
 	clear(p.built)

@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"raftplay/core/store"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -20,7 +21,12 @@ func (s *regionSet) has(regionID uint64) bool {
 	return found
 }
 
-// SelectRegions limits the watcher's states and events to some regions; nil selects all. The store's state follows.
+// hasMoreOf reports whether the set may have a region of a store that the other set lacks.
+func (s *regionSet) hasMoreOf(of *store.Store, other *regionSet) bool {
+	return s == nil || slices.ContainsFunc(s.ids, func(id uint64) bool { return !other.has(id) && of.Region(id) != nil })
+}
+
+// SelectRegions limits the watcher's states and events to some regions; nil selects all. The store's state follows if that changes it.
 func (w *Watcher) SelectRegions(selection *rpcpb.RegionSelection) {
 	var set *regionSet
 	if ids := selection.GetRegionIds(); selection != nil {
@@ -30,13 +36,13 @@ func (w *Watcher) SelectRegions(selection *rpcpb.RegionSelection) {
 	w.n.wake()
 }
 
-// applySelection begins a gap if the watcher has selected other regions, so that it gets their state before their events.
-func (w *Watcher) applySelection() {
+// applySelection begins a gap if the watcher has selected other regions of the store, so that it gets their state before their events.
+func (w *Watcher) applySelection(s *store.Store) {
 	next := w.nextSelected.Load()
 	if next == w.selected {
 		return
 	}
-	if !w.gap.first {
+	if !w.gap.first && (next.hasMoreOf(s, w.selected) || w.selected.hasMoreOf(s, next)) {
 		// Only after a gap with events does a watcher stop waiting for the ends of messages and commands.
 		w.gap = watcherGap{open: true, drain: true, reason: "other regions were selected", leftOut: max(1, w.gap.leftOut+w.unselected)}
 	}

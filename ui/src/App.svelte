@@ -416,7 +416,7 @@
   .app.map-beside,
   :global([data-text]) .app.map-beside:not(.lesson) {
     grid-template-columns: max(252px, 17.5rem) minmax(0, 1fr) min(35vw, 42rem);
-    --map-row: fit-content(75%);
+    --map-row: fit-content(80%);
   }
 
   .map {

@@ -1262,7 +1262,7 @@ type WatchRequest struct {
 	// requested, which starts a new second. 0: the limit applies to each tenth of a second, and the state is reported
 	// after each tenth in which it was reached.
 	PauseMicros int64 `protobuf:"varint,3,opt,name=pause_micros,json=pauseMicros,proto3" json:"pause_micros,omitempty"`
-	// If set, states and events may leave out other regions, and heartbeats between stores. A state report follows each change.
+	// If set, states and events may leave out other regions, and heartbeats between stores. A state report follows if it changes.
 	Selection     *RegionSelection `protobuf:"bytes,4,opt,name=selection,proto3" json:"selection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

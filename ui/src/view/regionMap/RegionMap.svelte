@@ -52,7 +52,7 @@
     <table aria-label={t("Regions")}>
       <colgroup>
         <col style:width={px(nameWidth)} />
-        {#each columns as column, i (i)}<col class:stopped={isStopped(column)} style:width={px(columnWidth)} />{/each}
+        <col span={columns.length} style:width={px(columnWidth)} />
         {#each totalWidths as total, i (i)}<col style:width={px(total)} />{/each}
       </colgroup>
       <thead>
@@ -63,7 +63,7 @@
           {/each}
           <th scope="row" colspan="3">{commandsName()}</th>
         </tr>
-        <tr class="keys mono" aria-hidden="true">
+        <tr class="keys" aria-hidden="true">
           <td></td>
           {#each layout.keys as { text, span }, i (i)}<td colspan={span} translate="no">{text}</td>{/each}
         </tr>
@@ -71,7 +71,7 @@
           <td></td>
           {#each columns as column, i (i)}
             {@const name = describeColumn(column)}
-            <th scope="col" title={name} onclick={() => show(i)}>
+            <th class:stopped={isStopped(column)} scope="col" title={name} onclick={() => show(i)}>
               {#if isOnSlide}
                 <span class="visually-hidden">{name}</span><MapBox look={healthLooks[column.health]} />
               {:else}
@@ -100,7 +100,9 @@
             {#each row.cells as cell, i (i)}
               {@const name = describeCell(cell, layout.isShared)}
               {@const { look, led, text } = lookOfCell(cell, layout)}
-              <td title={name} aria-label={name} onclick={() => show(i)}><MapBox {look} {led} {text} /></td>
+              <td class:stopped={isStopped(columns[i])} title={name} aria-label={name} onclick={() => show(i)}>
+                <MapBox {look} {led} {text} />
+              </td>
             {/each}
             {#each formatTotals(row) as total, i (i)}
               <td class="total" aria-label={total ? null : stateNames.unknown()}>{total ?? "?"}</td>
@@ -141,7 +143,7 @@
   table {
     width: 100%;
     border-spacing: 0;
-    font-size: 1em;
+    font: inherit;
     table-layout: fixed;
     white-space: nowrap;
   }
@@ -153,6 +155,7 @@
     color: inherit;
     font: inherit;
     text-align: left;
+    vertical-align: middle;
   }
 
   [title] {
@@ -196,7 +199,7 @@
 
   .keys {
     color: var(--text);
-    font-size: 1em;
+    font-family: var(--mono);
   }
 
   .bars span {

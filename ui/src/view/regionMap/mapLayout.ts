@@ -45,7 +45,7 @@ export const isStopped = ({ health }: MapColumn): boolean => health === "noLeade
 
 /** Of leaders, replicas and size. */
 export const totalWidths = [38, 55, 70];
-const columnWidthMin = 9;
+const columnWidthMin = 8;
 const columnWidthMax = 96;
 /** More cells take too long to lay out and paint within a frame. */
 const cellsMax = 900;
