@@ -53,13 +53,21 @@ func isTombstoneOf02(state *raftserverpb.RegionLocalState, storeID uint64) bool 
 
 func (s *Store) repeats02() bool { return s.cfg.Repeats02 != nil && s.cfg.Repeats02() }
 
-// yieldToNewerVoter restarts a candidate's timer if a voter that it does not know as one campaigns in an old term. This peer sends that voter
-// no requests, and raft ignores the voter's. Without PreVote, both would raise their terms at the same rate, and never meet.
+// yieldToNewerVoter lets a voter that this candidate does not know as one catch up with its term. The candidate sends that voter no
+// requests, and raft ignores messages of an old term, so without PreVote their terms might never meet. It therefore restarts its timer,
+// and tells a leader its term, as raft does with PreVote or CheckQuorum.
 func (p *peer) yieldToNewerVoter(m Message) {
-	if m.Raft.GetType() == raftpb.MsgVote && p.role == raft.StateCandidate && m.Raft.GetTerm() <= p.term && m.ConfVer > p.confVer() && !p.s.repeats02() {
-		if sender := p.member(m.FromPeer); sender == nil || !isVoter(sender) {
-			*p.internals.elapsed = 0
-		}
+	if p.role != raft.StateCandidate || m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) || p.s.repeats02() {
+		return
+	}
+	if sender := p.member(m.FromPeer); sender != nil && isVoter(sender) {
+		return
+	}
+	*p.internals.elapsed = 0
+	if m.Raft.GetType() == raftpb.MsgHeartbeat && m.Raft.GetTerm() < p.term && !p.s.cfg.PreVote && !p.s.cfg.CheckQuorum {
+		reply := newMessage(p.s, p.region, p.id, m.FromPeer, m.FromStore)
+		reply.Raft = &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(p.id), To: new(m.FromPeer), Term: new(p.term)}
+		p.s.queueStoreMessageAfterSync(reply, nil)
 	}
 }
 

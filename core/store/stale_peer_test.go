@@ -55,3 +55,18 @@ func TestTheRemainingVoterOfTwoRemembersTheRemovalAfterACrash(t *testing.T) {
 	c.restart(1)
 	wantEqual(t, "the members", len(c.stores[1].Region(1).GetPeers()), 1)
 }
+
+func TestACandidateTellsItsTermToALeaderThatItDoesNotKnow(t *testing.T) {
+	c := newCluster(t, 3)
+	c.configure = func(cfg *Config) { cfg.PreVote, cfg.CheckQuorum = false, false }
+	c.open(1)
+	for range 4 {
+		must(t, c.stores[1].Campaign(1))
+	}
+	must(t, c.stores[1].Step(Message{RegionID: 1, FromStore: 4, FromPeer: 104, ToStore: 1, ToPeer: 101, ConfVer: 3, Version: 1, Raft: &raftpb.Message{
+		Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(104)), To: new(uint64(101)), Term: new(uint64(2))}}))
+	c.handleReady(1)
+	if !slices.ContainsFunc(c.inFlight, func(m Message) bool { return m.ToStore == 4 && m.Raft.GetTerm() >= 4 }) {
+		t.Errorf("S1 has sent only %v", c.inFlight)
+	}
+}
