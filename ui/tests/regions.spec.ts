@@ -148,5 +148,6 @@ test("the map shows a crash, goes back in time, works by keyboard, and is in pic
   await page.keyboard.press("Escape");
 
   for (let added = 0; added < 4; added++) await playground.order("add store");
+  await playground.openLogs();
   for (const table of [playground.regions, playground.logs]) await expect(table.getByRole("rowheader", { name: /^S9/ })).toBeInViewport({ ratio: 0.99 });
 });
