@@ -1,6 +1,7 @@
 /** The regions of a cluster in key order, each as its leader knows it, or else the peer with the newest epoch. */
 import { t, tc } from "../i18n";
 import { PeerRole, type Region as PbRegion } from "../pb/metapb/v1/metapb_pb";
+import { ProgressState } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { Role } from "../pb/sessionpb/v1/event_pb";
 import { compareBytes, formatBytes } from "./format";
 import type { Cluster, Entry, Message, Peer, Region, RegionView, SnapshotTransfer, Store } from "./state";
@@ -85,6 +86,14 @@ export function messagesOfRegion(cluster: Cluster, regionId: number): readonly M
   const all = cluster.messages;
   const shown = (m: Message) => m.regionId === regionId || m.regionId === 0;
   return all.every(shown) ? all : all.filter(shown);
+}
+
+/**
+ * Reports whether a store follows a leader, as far as that one knows. The states of busy live stores are not from the same instant, so a
+ * store may lack a peer that its leader is about to remove.
+ */
+export function replicatesTo(leader: Peer | undefined, storeId: number): boolean {
+  return leader?.progress.some((p) => p.storeId === storeId && p.state === ProgressState.REPLICATE) ?? false;
 }
 
 /** The snapshot being sent to a store's peer of a region. */

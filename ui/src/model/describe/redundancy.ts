@@ -3,7 +3,7 @@ import { t } from "../../i18n";
 import { storeNames } from "./names";
 import { isVoter, voters } from "../members";
 import type { Cluster, Region, RegionStatus, ReplicaState } from "../state";
-import { findPeer, type RegionView } from "../regions";
+import { findPeer, replicatesTo, type RegionView } from "../regions";
 import { formatSize, joinClauses, withDetail } from "../format";
 import type { LostReplicas } from "../../pb/sessionpb/v1/session_pb";
 
@@ -37,7 +37,7 @@ export function lackingReplicas(cluster: Cluster, regions: readonly RegionView[]
   const usual = usualVoters(regions);
   return regions.flatMap((view) => {
     const all = voters(view.region);
-    const lost = all.filter((storeId) => !hasReplica(cluster, view.id, storeId) || named.has(`${view.id} ${storeId}`));
+    const lost = all.filter((storeId) => !hasReplica(cluster, view, storeId) || named.has(`${view.id} ${storeId}`));
     return lost.length > 0 || failuresSurvived(all.length) < failuresSurvived(usual) ? [{ view, lost }] : [];
   });
 }
@@ -123,8 +123,8 @@ function failuresSurvived(voters: number): number {
   return Math.floor((voters - 1) / 2);
 }
 
-function hasReplica(cluster: Cluster, regionId: number, storeId: number): boolean {
+function hasReplica(cluster: Cluster, { id, leader }: RegionView, storeId: number): boolean {
   const store = cluster.stores.find((s) => s.id === storeId);
-  const peer = findPeer(store, regionId);
-  return store?.up === true && peer !== undefined && !peer.uninitialized;
+  const peer = findPeer(store, id);
+  return store?.up === true && (peer ? !peer.uninitialized : cluster.overview !== undefined && replicatesTo(leader, storeId));
 }

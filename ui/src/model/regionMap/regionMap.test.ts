@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { put, region } from "../../../tools/testing/eventScript";
 import { PeerRole } from "../../pb/metapb/v1/metapb_pb";
 import { KeyframeSchema, OperationSchema, Role, SnapshotProgressSchema, type Keyframe } from "../../pb/sessionpb/v1/event_pb";
+import { PeerProgressSchema, ProgressState } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { ConfigSchema } from "../../pb/sessionpb/v1/run_pb";
 import { clusterFromKeyframe } from "../reducer/clusterReducer";
 import { describeCell, describeColumn } from "./mapWords";
@@ -55,6 +56,13 @@ test("learners do not help to survive a crash, and a joint configuration needs b
   expect(healths(mapOf(placed(3, [[1, 2, [3, PeerRole.LEARNER]]])))).toEqual(["fragile"]);
   const joint = [1, 2, [3, PeerRole.LEAVING_VOTER], [4, PeerRole.INCOMING_VOTER]] as const;
   expect([[], [3], [4]].flatMap((down) => healths(mapOf(placed(4, [joint], down))))).toEqual(["healthy", "fragile", "fragile"]);
+});
+
+test("a live store whose state is newer than its leader's raises no alarm for a peer that it has removed", () => {
+  const keyframe = placed(3, [first]);
+  const { peerId } = keyframe.stores[2].peers.pop()!;
+  keyframe.stores[0].peers[0].progress = [create(PeerProgressSchema, { peerId, state: ProgressState.REPLICATE })];
+  expect(healths(mapOf(keyframe, true))).toEqual(["healthy"]);
 });
 
 test("commands count for the region that has their key", () => {

@@ -6,7 +6,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { firstKey } from "../commandRouting";
 import { changedLinks, linkKey } from "../linkState";
 import { quorum } from "../members";
-import { findRegionByKey, listRegions, peerSizeBytes, type RegionView } from "../regions";
+import { findRegionByKey, listRegions, peerSizeBytes, replicatesTo, type RegionView } from "../regions";
 import type { Cluster, Health, Member, Peer, Region, RegionStatus, ReplicaState, Store } from "../state";
 
 /** A keyframe has this many, so the count is the same after a jump in time. */
@@ -36,11 +36,11 @@ export function readRegions(cluster: Cluster, isReported: boolean): readonly Reg
     if (store.logMissing || store.outOfReach || (!peer && isReported && mayOmitPeers(store))) return "unknown";
     const progress = leader?.progress.find((p) => p.peerId === peerId);
     if (peer?.uninitialized || progress?.state === ProgressState.SNAPSHOT) return "snapshot";
-    if (peer?.peerId !== peerId) return "lagging";
+    if (peer?.peerId !== peerId && !(isReported && replicatesTo(leader, storeId))) return "lagging";
     const report = reports.get(id);
     const reported = report?.leader === leader?.storeId && report?.replicas[report.region.members.findIndex((m) => m.peerId === peerId)];
     if (reported === "lagging" || reported === "cutOff") return reported;
-    if (leader && peer.lastIndex < leader.commit) {
+    if (leader && peer && peer.lastIndex < leader.commit) {
       if (progress?.state === ProgressState.PROBE || (!isReported && !catchesUpSoon(cluster, leader, peer))) return "lagging";
     }
     return role === PeerRole.LEARNER ? "learner" : "follower";

@@ -274,7 +274,7 @@
 </script>
 
 <section aria-label={t("Client")} class:guided={contributions.activity.guided}>
-  <div class="row" class:several={severalRegions}>
+  <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions}>
     <Chooser />
     <form
       onsubmit={(event) => {
@@ -371,7 +371,7 @@
   }
 
   .several .line input {
-    padding-right: 5.2rem;
+    padding-right: calc(4.6rem + var(--digits) * 0.6rem);
   }
 
   .target {

@@ -114,6 +114,6 @@ function labelKeys(columns: readonly MapColumn[], width: number): MapLayout["key
   const every = width >= 6 * letter ? 1 : Math.ceil(((needed + 0.6) * letter) / width);
   return texts.flatMap((text, i) => {
     const span = Math.min(every, texts.length - i);
-    return i % every === 0 ? [{ text: span < every ? "" : fitText(text, (span * width - 3) / letter), span }] : [];
+    return i % every === 0 ? [{ text: fitText(text, (span * width - 3) / letter), span }] : [];
   });
 }

@@ -17,7 +17,7 @@ function roomFor(tableHeight: number): "below" | "beside" | "none" {
   return width > 1180 ? "beside" : "none";
 }
 
-const mapHeight = (): number => (onScreen.regions.length > 1 ? 100 + Math.max(90, 13 * onScreen.cluster.stores.length) : 0);
+const mapHeight = (): number => (onScreen.regions.length > 1 ? 130 + Math.max(90, 13 * onScreen.cluster.stores.length) : 0);
 
 /** Otherwise the map is above the stage. */
 export const isMapBeside = (): boolean => mapHeight() > 0 && roomFor(mapHeight()) === "beside";
