@@ -27,7 +27,7 @@ const (
 	// surveysMax bounds the attempts to see all regions at once. Those that are missed get into the next plan.
 	surveysMax = 4
 	// regionsPerMove keeps the share of the regions that are moving small, and with it that of the commands that have to wait.
-	regionsPerMove = 16
+	regionsPerMove = 64
 )
 
 // Balance spreads replicas and leaders over the stores that are up; see package balance. It can be interrupted and repeated, and run
