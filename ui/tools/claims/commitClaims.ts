@@ -61,6 +61,11 @@ function deliveries(c: EntryContext, matches: (m: Message) => boolean): number[]
   return c.truth.future.flatMap((e) => (e.body.case === "messageDelivered" && wanted.has(Number(e.body.value.id)) ? [Number(e.timeMicros)] : []));
 }
 
+/** A message may reach a store that has stopped by then, or has deleted its peer. */
+function isGoneSoon(c: EntryContext, storeId: number): boolean {
+  return c.truth.stopsSoon(storeId) || c.truth.future.some((e) => e.body.case === "peerDestroyed" && Number(e.storeId) === storeId && Number(e.body.value.regionId) === c.regionId);
+}
+
 function firstDelivery(c: EntryContext, shown: string, matches: (m: Message) => boolean): string | null {
   if (c.truth.isTooLate(shown)) return null;
   const times = deliveries(c, matches);
@@ -176,7 +181,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
     form: "A message that says so reaches {store} in {time}.",
     check([store, time], c) {
       const id = Number(store.slice(1));
-      if (c.truth.isTooLate(time) || c.truth.stopsSoon(id)) return null;
+      if (c.truth.isTooLate(time) || isGoneSoon(c, id)) return null;
       const due = c.truth.future.find((e) => e.body.case === "committed" && Number(e.storeId) === id && Number(e.body.value.regionId) === c.regionId && Number(e.body.value.index) >= c.entry.index);
       const sent = deliveries(c, (m) => m.to === id && m.commit >= c.entry.index);
       return firstWrong(
@@ -191,7 +196,7 @@ export const commitForms: readonly Form<EntryContext>[] = [
     form: "A message that says so reaches {store} in {time}, and counts if {store} has entry {n} of term {n} by then.",
     check([store, time, , index, term], c) {
       const id = Number(store.slice(1));
-      if (c.truth.isTooLate(time) || c.truth.stopsSoon(id)) return null;
+      if (c.truth.isTooLate(time) || isGoneSoon(c, id)) return null;
       const sent = deliveries(c, (m) => m.to === id && m.commit >= c.entry.index && m.index === Number(index) && m.logTerm === Number(term));
       return firstWrong(
         wrong(isCommitted(c), "it is not committed"),

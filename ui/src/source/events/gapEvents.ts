@@ -25,7 +25,8 @@ export function createGapEvents(before: Cluster, keyframe: Keyframe, gap: Gap | 
   let eventsLeftOut = gap?.events ?? 0n;
   const reason = gap?.reason || reasonDefault;
   for (const store of keyframe.stores) {
-    add(store.id, { case: "storeStateReported", value: { store, eventsLeftOut, reason } });
+    // The reason is that of the gap, and must not read as why a store is down.
+    add(store.id, { case: "storeStateReported", value: { store, eventsLeftOut, reason: store.up || eventsLeftOut > 0n ? reason : "" } });
     eventsLeftOut = 0n;
   }
   const settings = settingsFromConfig(keyframe.config ?? {});

@@ -83,7 +83,7 @@
     vertical-align: middle;
   }
   .text {
-    flex: 1 1 16em;
+    flex: 1 1 20em;
     min-width: 0;
     overflow-wrap: anywhere;
   }
