@@ -27,8 +27,8 @@ type balanceMove struct {
 	leaderAt int64
 }
 
-// regionsPerMove makes a small balance easy to follow, with one region at a time, and a large one no slower.
-const regionsPerMove = 12
+// A balance of few regions moves one at a time, which is easy to follow. A larger one would then take minutes to watch.
+const inTurnMax, atOnceMax = 4, 16
 
 // electionMicros returns the shortest election timeout.
 func (w *World) electionMicros() int64 {
@@ -144,7 +144,9 @@ func (b *balancing) look(w *World) (err error) {
 	} else {
 		err = b.Look(w.now, w.clusterToBalance())
 	}
-	if b.atOnce = 1 + b.Queued()/regionsPerMove; b.Queued() == 0 {
+	if b.atOnce = 1; b.Queued() > inTurnMax {
+		b.atOnce = atOnceMax
+	} else if b.Queued() == 0 {
 		b.lookAt = w.now + w.electionMicros()/2
 	}
 	return err
