@@ -196,3 +196,17 @@ func TestAPlanHasTheSizesOfRegionsThatWereJustSplit(t *testing.T) {
 		}
 	})
 }
+
+func TestANewClientFindsRegionsThatItsEndpointDoesNotHave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster, c := splitCluster(t)
+		balance(t, c, &sessionpb.Balance{WithoutStoreIds: []uint64{1}}, nil)
+		synctest.Wait()
+		config := client.Config{Endpoints: cluster.Endpoints()[:1], Dial: cluster.Dial}
+		_, err := open(t, config).Status(testContext(t), 1)
+		must(t, err)
+		if regions, err := open(t, config).Regions(testContext(t)); len(regions) != 4 {
+			t.Errorf("%v, %v", regions, err)
+		}
+	})
+}

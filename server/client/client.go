@@ -31,7 +31,7 @@ type Config struct {
 	// ConnectTimeout is how long a store may take to accept a connection and describe itself. Default: 2 s.
 	ConnectTimeout time.Duration
 	// BackoffMin and BackoffMax bound the delay between attempts, which doubles and is partly random. Defaults: 10 ms and
-	// 500 ms.
+	// 500 ms. While a leader changes, the delay starts at an eighth of BackoffMin.
 	BackoffMin, BackoffMax time.Duration
 	// SessionsMax bounds the concurrent writes outside a Session of the caller. A region remembers 1,024 clients
 	// (store.Limits.ClientSessionsMax); with more sessions than that, it would forget some that are still in use.

@@ -248,7 +248,11 @@ type RegionInfo struct {
 
 // Regions asks every store, and returns the regions in key order.
 func (c *Client) Regions(ctx context.Context) ([]RegionInfo, error) {
-	if err := c.Discover(ctx); err != nil {
+	err := c.Discover(ctx)
+	if err == nil && !c.regions.coverAllKeys() {
+		err = c.Discover(ctx) // the rest may be on stores that the endpoints have only just named
+	}
+	if err != nil {
 		return nil, err
 	}
 	var regions []RegionInfo

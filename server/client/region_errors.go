@@ -16,7 +16,7 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 		leader := reason.NotLeader.GetLeader().GetStoreId()
 		if leader == 0 || leader == r.failedStore || leader == storeID {
 			cache.setLeader(route.region.GetId(), 0)
-			return retryLater
+			return retrySoon
 		}
 		cache.setLeader(route.region.GetId(), leader)
 		return retryNow
@@ -39,13 +39,15 @@ func (r *requestRunner) handleError(route regionRoute, storeID uint64, e *errorp
 			return retryNow // the leader's replica has moved, and the other members know who leads
 		}
 		r.guesses += len(route.region.GetPeers()) + 1 // forces a discovery, since the members have changed
-		return retryLater
+		return retrySoon
 	case *errorpb.Error_StoreStopped, *errorpb.Error_Timeout, *errorpb.Error_StoreNotMatch:
 		r.markStoreFailed(route, storeID)
 		return retryNow
 	case *errorpb.Error_StaleCommand:
 		return retryNow
-	case *errorpb.Error_ServerIsBusy, *errorpb.Error_LeaderTransferring:
+	case *errorpb.Error_LeaderTransferring:
+		return retrySoon
+	case *errorpb.Error_ServerIsBusy:
 		return retryLater
 	case *errorpb.Error_ConfChangePending:
 		if reason.ConfChangePending.GetJoint() {

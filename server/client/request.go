@@ -207,7 +207,9 @@ func (r *requestRunner) unknownRegionError(stores []storeDescription) error {
 	if id == 0 {
 		return fmt.Errorf("no store that responds knows the region of key %q", raftcmdpb.RoutingKey(r.req))
 	}
-	if slices.ContainsFunc(stores, func(s storeDescription) bool { return s.err != nil }) {
+	// A store is missing if it is slow, or if the others have only just named it.
+	missing := len(stores) < len(r.c.regions.addresses(r.c.cfg.Endpoints))
+	if missing || slices.ContainsFunc(stores, func(s storeDescription) bool { return s.err != nil }) {
 		return fmt.Errorf("no store that responds knows region %d", id)
 	}
 	return &unroutableError{message: fmt.Sprintf("there is no region %d", id)}

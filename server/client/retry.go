@@ -17,17 +17,21 @@ const (
 	done       retryDecision = iota
 	giveUp                   // another attempt would fail as well
 	retryNow                 // with what the response has taught: a leader, a region
+	retrySoon                // after a shorter backoff: a leader or a replica is moving, which takes a few round trips
 	retryLater               // after a backoff
 )
 
 // immediateRetriesMax bounds the consecutive attempts without a backoff.
 const immediateRetriesMax = 3
 
+// soonDivisor is how much shorter the first backoff of retrySoon is.
+const soonDivisor = 8
+
 // run executes the command: it repeats attempts until one is final or ctx ends.
 func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse, error) {
 	r.started = time.Now()
 	backoff, immediateRetries := wait.Backoff{Min: r.c.cfg.BackoffMin, Max: r.c.cfg.BackoffMax}, 0
-	for {
+	for first := true; ; {
 		next := r.attempt(ctx)
 		switch {
 		case next == done:
@@ -41,7 +45,10 @@ func (r *requestRunner) run(ctx context.Context) (*raftcmdpb.RaftCommandResponse
 			immediateRetries++
 			continue
 		}
-		immediateRetries = 0
+		if first && next == retrySoon {
+			backoff.Min /= soonDivisor
+		}
+		immediateRetries, first = 0, false
 		if r.ctxErr = r.c.sleep(ctx, backoff.Next(0)); r.ctxErr != nil {
 			return nil, r.finalError()
 		}
