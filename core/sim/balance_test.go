@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftplay/core/balance"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -122,5 +123,18 @@ func TestKeepFollowsSplitsAndNewStoresAndCopiesNothingForARestart(t *testing.T) 
 		c.restart(2)
 		c.pass(15 * second)
 		c.wantEach("3/1")
+	})
+}
+
+func TestASplitWaitsForTheJointConfigurationOfAMove(t *testing.T) {
+	forUnbalanced(t, 3, func(c *cluster) {
+		c.act(sim.NewAction(&sessionpb.Balance{}))
+		c.must("a joint configuration", 10*second, func() bool { return c.region(1).GetJoint() })
+		split := &raftcmdpb.RaftCommandRequest{Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_Split{
+			Split: &raftcmdpb.SplitRequest{SplitKey: []byte("a")}}}}
+		if answer := c.wait(c.followKey(split)); reason(answer) != "" {
+			c.t.Errorf("the split ends with %v", answer)
+		}
+		c.mustBalance(&sessionpb.Balance{})
 	})
 }

@@ -96,6 +96,8 @@ func rightRegionHint(right *metapb.Region) string {
 }
 
 func confChangePending(region *metapb.Region, joint bool) *response {
+	// Clients give up at a joint configuration, which may last. That of a balance ends by itself.
+	joint = joint && !isInMove(region)
 	reason := "already has a membership change in progress"
 	if joint {
 		reason = "has a joint configuration, which it must leave first"

@@ -162,6 +162,13 @@ func recordMoves(before, next *metapb.Region, changes []*raftcmdpb.PeerChange) {
 	}
 }
 
+// isInMove reports whether a region's joint configuration belongs to a move of a balance.
+func isInMove(r *metapb.Region) bool {
+	return slices.ContainsFunc(r.GetPeers(), func(p *metapb.Peer) bool {
+		return p.GetRole() == metapb.PeerRole_PEER_ROLE_INCOMING_VOTER && p.GetMovesFromStore() != 0
+	})
+}
+
 func peerRole(conf *raftpb.ConfState, id uint64) metapb.PeerRole {
 	joint := len(conf.GetVotersOutgoing()) > 0
 	outgoing := slices.Contains(conf.GetVotersOutgoing(), id)

@@ -155,7 +155,7 @@ func (b *balancing) isUnchanged(stores []balance.Store, routes []regionRoute) bo
 	mayPass := slices.ContainsFunc(b.last.GetNotes(), balance.MayPass) && time.Since(b.seenAt) > balancePatience
 	return b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WATCHING && !mayPass && slices.Equal(stores, b.seen.Stores) &&
 		slices.EqualFunc(routes, b.seen.Regions, func(now regionRoute, then balance.Region) bool {
-			return region.CompareEpochs(now.region, then.Region) == 0 && now.leader == then.Status.GetLeader().GetStoreId()
+			return region.CompareEpochs(now.region, then.Region) == 0 && (then.Status == nil || now.leader == then.Status.GetLeader().GetStoreId())
 		})
 }
 
