@@ -19,7 +19,7 @@ func (a *activity) forget() { a.peers = a.peers[:0] }
 // find out otherwise.
 func (p *peer) tickActivity() {
 	p.activity.ticksSinceLeader++
-	if p.role != raft.StateLeader && p.activity.ticksSinceLeader%(3*p.s.cfg.ElectionTicksMin) == 0 {
+	if p.activity.ticksSinceLeader%(3*p.s.cfg.ElectionTicksMin) == 0 && p.mayBeRemoved() {
 		p.checkStalePeer()
 	}
 }

@@ -123,6 +123,12 @@ func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) err
 	return err
 }
 
+// mayBeRemoved reports whether a peer that hears no leader has reason to ask. Without CheckQuorum, so has a leader whose members are
+// silent: it would never step down, and its keys would keep other regions from the store.
+func (p *peer) mayBeRemoved() bool {
+	return p.role != raft.StateLeader || !p.s.cfg.CheckQuorum && !p.s.repeats02() && slices.ContainsFunc(p.region.GetPeers(), p.isInactive)
+}
+
 // checkStalePeer asks all known stores whether this peer is still a member of its region.
 func (p *peer) checkStalePeer() {
 	for _, store := range p.s.knownStores(p) {

@@ -70,3 +70,18 @@ func TestACandidateTellsItsTermToALeaderThatItDoesNotKnow(t *testing.T) {
 		t.Errorf("S1 has sent only %v", c.inFlight)
 	}
 }
+
+func TestWithoutCheckQuorumALeaderThatHearsNobodyAsksWhetherItWasRemoved(t *testing.T) {
+	c, now, asked := newCluster(t, 3), int64(0), false
+	c.configure = func(cfg *Config) { cfg.CheckQuorum, cfg.Now = false, func() int64 { return now } }
+	c.open(1)
+	c.elect(1)
+	c.drop = func(m Message) bool {
+		_, checks := m.Extra.(*raftserverpb.CheckPeer)
+		asked = asked || checks && m.FromStore == 1
+		return true
+	}
+	now = 60_000_000
+	c.tick(3 * DefaultConfig().ElectionTicksMin)
+	wantEqual(t, "S1 has asked", asked, true)
+}
