@@ -38,6 +38,7 @@ type admission struct {
 	// callers are the addresses of members that have asked this store and know its folder, by id. They may not be among the initial stores.
 	callers  map[uint64]string
 	heard    map[uint64]uint64 // disk ids of all stores that have asked, by id
+	foreign  map[uint64]uint64 // those of which the log has warned
 	admitted chan struct{}     // closed when the store is a member
 	waiting  string            // what the store waits for
 	changed  chan struct{}     // closed when waiting changes
@@ -46,7 +47,8 @@ type admission struct {
 func newAdmission(s *Store, clusterID uint64) *admission {
 	return &admission{
 		s: s, bootstrap: newBootstrap(clusterID, s.cfg.StoreID, s.diskID, s.cfg.Peers.IDs()), news: wait.NewSignal(),
-		callers: map[uint64]string{}, heard: map[uint64]uint64{}, admitted: make(chan struct{}), changed: make(chan struct{}),
+		callers: map[uint64]string{}, heard: map[uint64]uint64{}, foreign: map[uint64]uint64{},
+		admitted: make(chan struct{}), changed: make(chan struct{}),
 	}
 }
 
@@ -64,7 +66,8 @@ func (a *admission) respond(caller *rpcpb.StoreIdentity) *rpcpb.IdentifyResponse
 		address := recordOf(caller, caller.GetStoreId()).GetAddress()
 		if known := recordOf(caller, a.s.cfg.StoreID).GetDiskId(); known == a.s.diskID {
 			a.callers[caller.GetStoreId()] = address
-		} else if known != 0 && a.heard[caller.GetStoreId()] != caller.GetDiskId() {
+		} else if known != 0 && a.foreign[caller.GetStoreId()] != caller.GetDiskId() {
+			a.foreign[caller.GetStoreId()] = caller.GetDiskId()
 			a.s.warnOfForeign(caller)
 		}
 	}
