@@ -148,8 +148,8 @@ var states = []struct {
 	{"S1 leads two regions", func(k truth) bool { return len(k.regionsLedBy(1)) >= 2 }},
 	{"region 2 has a leader", func(k truth) bool { return k.regionsLedBy(0)[2] }},
 	{"exactly two regions have a leader", func(k truth) bool { return len(k.regionsLedBy(0)) == 2 }},
-	{"S2 has two replicas", func(k truth) bool {
-		return len(slices.DeleteFunc(slices.Clone(k.Stores[1].Peers), (*sessionpb.PeerState).GetUninitialized)) >= 2
+	{"S1 has two replicas", func(k truth) bool {
+		return len(slices.DeleteFunc(slices.Clone(k.Stores[0].Peers), (*sessionpb.PeerState).GetUninitialized)) >= 2
 	}},
 	{"event 300 happens", func(k truth) bool { return k.Seq >= 300 }},
 }
