@@ -13,6 +13,7 @@ import (
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/gateway"
+	"raftplay/server/internal/ownraft/diagnosis"
 	"raftplay/server/internal/ownraft/rules"
 	"raftplay/server/internal/ownraft/trace"
 )
@@ -30,6 +31,9 @@ type Test struct {
 	// Violation may be nil.
 	Violation *rules.Violation
 	Coverage  rules.Coverage
+	// Handler names the function that has sent the wrong reply, with its file and line. Findings explain a test that has given up.
+	Handler  string
+	Findings []diagnosis.Finding
 	// Notes are sentences on what has limited the test.
 	Notes []string
 }

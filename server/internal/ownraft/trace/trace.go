@@ -11,6 +11,9 @@ import (
 type Trace struct {
 	Nodes  []string
 	Events []Event
+	// Lab is set if the nodes are called as a library, as in the lab of 6.5840. The trace then has no Operations, but every event from
+	// Proposed on, and each message has its Method.
+	Lab bool
 }
 
 // Add appends an event, and returns it with its number.
@@ -33,6 +36,7 @@ type Event struct {
 	Node      int
 	Message   *Message
 	Operation *Operation
+	Item      *Item
 	Text      string
 	Cut       []Link
 }
@@ -46,14 +50,32 @@ const (
 	Lost                           // Message, at its receiver
 	Called                         // Operation, at the node that was asked
 	Returned                       // Operation, at the node that answered, or after a timeout at the one that was asked
-	Printed                        // Text is a line of the node's log
+	Printed                        // Text is a line of the node's log, or of a log that all share
 	Killed                         // the node sends nothing until it is Restarted
-	Restarted
+	Restarted                      // Item, if it is known, has the index at which the state machine begins: that of the saved snapshot, or 0
 	Paused
 	Resumed
 	Partitioned // Cut replaces the links that were cut before
 	Announced   // Text says what the test does from here on
+
+	Proposed  // Item is a command that the node has accepted as leader; it may have sent the entry already
+	Reported  // Item has the term that the node has told the test, and whether it leads
+	Applied   // Item is a command that has reached the state machine, without its term
+	Restored  // Item is the end of a snapshot that has replaced the state machine
+	Compacted // Item has the index up to which the node may discard its log from here on
+	Saved     // the node is about to write something new to its disk
+	Stuck     // Text names a function of the node that was called here and has never returned
+	GaveUp    // Text is why the test has failed; it is the last event
 )
+
+// Item is what a node and its service tell each other. The first command has the Index 1. A program that hides entries of its own from
+// the service counts differently in its messages. A number that is not told is None.
+type Item struct {
+	Index, Term int
+	// Command is JSON, and the same text as in a message.
+	Command string
+	Leads   bool
+}
 
 // Link is one direction between two nodes.
 type Link struct{ From, To int }
@@ -65,6 +87,9 @@ type Message struct {
 	From, To int
 	// Text is the message as the program wrote it. Body is the JSON object in it that the program is free to shape.
 	Text, Body string
+	// Method is the name of the handler, for its requests and its replies, and Request is what a reply answers. Only a Lab has them.
+	Method  string
+	Request *Message
 	// RPC is what it means. The package dialect sets it.
 	RPC RPC
 	// Shape is a hash that the package dialect keeps here, so that it need not read the Body each time.
