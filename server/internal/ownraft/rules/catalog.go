@@ -1,5 +1,7 @@
 package rules
 
+import "slices"
+
 // Rule is something that every correct Raft does.
 type Rule struct {
 	// Name is for scripts, and never changes.
@@ -84,10 +86,44 @@ var (
 		Statement:   "While a majority is connected, it elects a leader, keeps it, and serves clients.",
 		Consequence: "The cluster is unavailable, although enough nodes are running.",
 	}
+	PersistFirst = &Rule{
+		Name: "persist-before-reply", Section: "Figure 2", Lesson: "13-before-sync",
+		Statement:   "A node persists a vote or an entry before it is counted: before the node replies, leads or commits.",
+		Consequence: "If the node crashes just then, it can vote twice in a term, or lose its copy of a committed entry.",
+	}
+	SurviveRestart = &Rule{
+		Name: "survive-restart", Section: "Figure 2", Lesson: "14-forgotten-vote",
+		Statement:   "A node persists its term, its vote and its log whenever they change, and reads them back when it restarts.",
+		Consequence: "A term can get two leaders, and committed entries can be lost.",
+	}
+	SnapshotForward = &Rule{
+		Name: "snapshot-moves-forward", Section: "§7", Lesson: "16-snapshot",
+		Statement:   "A snapshot never takes a node back: the node keeps what it has applied, and the entries that follow the snapshot.",
+		Consequence: "The service returns to an old state, or a committed entry loses one of its copies.",
+	}
+	ApplyInOrder = &Rule{
+		Name: "apply-in-order", Section: "§5.3", Lesson: "28-advance",
+		Statement:   "A node applies each entry once, in the order of the log. After a snapshot, it continues with the next entry.",
+		Consequence: "The service misses a command or runs one twice, so its state differs from that of the other nodes.",
+	}
+	ApplyCommitted = &Rule{
+		Name: "apply-only-committed", Section: "§5.3", Lesson: "02-write-done",
+		Statement:   "A node applies an entry only after it has learned that this very entry is committed.",
+		Consequence: "A leader can still replace the entry, but the service cannot undo the command.",
+	}
+	StateMachineSafety = &Rule{
+		Name: "state-machine-safety", Section: "§5.4.3", Lesson: "09-logs-disagree",
+		Statement:   "All nodes apply the same command at an index.",
+		Consequence: "The nodes' states differ for good, and a client's answer depends on which node it asks.",
+	}
 )
 
-// All lists the rules in the order of reports.
-var All = []*Rule{
-	OneVote, MajorityOfVotes, OneLeader, ElectionRestriction, RejectOldTerm, AdoptNewTerm, ConsistencyCheck, KeepAcknowledged,
-	MajorityOfCopies, CommitOwnTerm, LogMatching, LeaderCompleteness, Linearizability, Progress,
-}
+var (
+	onMessages = []*Rule{
+		OneVote, MajorityOfVotes, OneLeader, ElectionRestriction, RejectOldTerm, AdoptNewTerm, ConsistencyCheck, KeepAcknowledged,
+		MajorityOfCopies, CommitOwnTerm, LogMatching, LeaderCompleteness,
+	}
+	// All lists the rules for a program with clients, and Lab those for a lab, in the order of reports.
+	All = slices.Concat(onMessages, []*Rule{Linearizability, Progress})
+	Lab = slices.Concat(onMessages, []*Rule{PersistFirst, SurviveRestart, SnapshotForward, ApplyInOrder, ApplyCommitted, StateMachineSafety})
+)

@@ -40,14 +40,17 @@ const (
 	Figure8             Situation = "an uncommitted entry of an old term on a majority (Figure 8)"
 	OldLeaderRead       Situation = "a read at a deposed leader"
 	Restart             Situation = "a restart"
+	OldSnapshot         Situation = "a snapshot that ends before what its receiver has"
 )
 
 var situations = []Situation{
 	SecondCandidate, CandidateBehind, LateVote, OldRequest, HeartbeatAhead, OvertakenAppend, LogGrew, LateAcknowledgement, Figure8, OldLeaderRead, Restart,
+	OldSnapshot,
 }
 
 // Why a rule was off.
 const (
+	ignoredByUser      = "you have asked to ignore it"
 	noMessages         = "no message was seen to which it applies"
 	messagesUnclear    = "some messages were not understood"
 	answersUnclear     = "the replies were not understood"
@@ -83,11 +86,16 @@ func (c *coverage) can(rule *Rule, known bool, otherwise string) bool {
 // Arose reports whether a situation has arisen.
 func (c *Checker) Arose(s Situation) bool { return c.arose[s] }
 
-// Coverage returns what was checked on the messages. Add adds the other rules.
+// Coverage returns what was checked on the events. Add adds the rules on clients, which a lab does not have.
 func (c *Checker) Coverage() (result Coverage) {
-	for _, rule := range All {
+	applicable, foreign := onMessages, OldSnapshot
+	if c.lab {
+		applicable, foreign = Lab, OldLeaderRead
+	}
+	for _, rule := range applicable {
 		switch reason := c.reasons[rule]; {
-		case rule == Linearizability || rule == Progress:
+		case slices.Contains(c.ignored, rule):
+			result.Add(rule, ignoredByUser)
 		// These two reasons hold for the rest of a run.
 		case c.checked[rule] && reason != messagesUnclear && (reason != entriesUnclear || c.seesEntries()):
 			result.Add(rule, "")
@@ -100,6 +108,9 @@ func (c *Checker) Coverage() (result Coverage) {
 		}
 	}
 	for _, s := range situations {
+		if s == foreign {
+			continue
+		}
 		if c.arose[s] {
 			result.Arose = append(result.Arose, s)
 		} else {

@@ -26,6 +26,8 @@ const none = trace.None
 type Checker struct {
 	names      []string
 	emptyIndex int
+	lab        bool
+	ignored    []*Rule
 	nodes      []node
 	terms      map[int]*term
 	// led has the terms that have a leader, in ascending order.
@@ -116,6 +118,13 @@ func New(nodes []string, emptyIndex int) *Checker {
 	for range nodes {
 		c.nodes = append(c.nodes, node{state: unseen, restarted: none, newest: map[origin]*delivery{}, received: newReceived()})
 	}
+	return c
+}
+
+// NewFor returns a Checker for the events of a trace, which may be a lab's. The ignored rules are never reported.
+func NewFor(t *trace.Trace, emptyIndex int, ignored ...*Rule) *Checker {
+	c := New(t.Nodes, emptyIndex)
+	c.lab, c.ignored = t.Lab, ignored
 	return c
 }
 
@@ -210,7 +219,7 @@ func (c *Checker) log(p trace.Position) string {
 
 // report records a violation that the current event completes. If the node has restarted in between, that joins the evidence.
 func (c *Checker) report(v Violation) {
-	if c.violation != nil {
+	if c.violation != nil || slices.Contains(c.ignored, v.Rule) {
 		return
 	}
 	restarted := c.nodes[v.Node].restarted
