@@ -90,6 +90,9 @@ type Message struct {
 	// Method is the name of the handler, for its requests and its replies, and Request is what a reply answers. Only a Lab has them.
 	Method  string
 	Request *Message
+	// Zombie marks a request from a goroutine that has outlived its node's crash. It says nothing about that node, but its receiver
+	// cannot know. No reply reaches it.
+	Zombie bool
 	// RPC is what it means. The package dialect sets it.
 	RPC RPC
 	// Shape is a hash that the package dialect keeps here, so that it need not read the Body each time.
