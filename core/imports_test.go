@@ -141,7 +141,8 @@ var importRules = []importRule{
 	// The folder of --lessons.
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
 	// Somebody else's Raft. Its trace, dialect, rules and recording know nothing of processes or of Maelstrom.
-	{folder: ownraft + "recording", own: []string{ownraft + "rules", ownraft + "trace", "core", "server/gateway"}, others: []string{protobuf}},
+	{folder: ownraft + "diagnosis", own: []string{ownraft + "rules", ownraft + "trace", words}},
+	{folder: ownraft + "recording", own: []string{ownraft + "diagnosis", words, ownraft + "rules", ownraft + "trace", "core", "server/gateway"}, others: []string{protobuf}},
 	{folder: ownraft + "trace"},
 	{folder: ownraft + "report", own: []string{ownraft + "rules", ownraft + "trace"}},
 	{folder: ownraft + "process", own: []string{ownraft + "rules", ownraft + "tester", input, tempdir, wait}, others: []string{"golang.org/x/sys", timeRate}},
