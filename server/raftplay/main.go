@@ -41,8 +41,10 @@ import (
 var commands = []cli.Command{
 	bench.Command, cert.Command, ctl.Command, explain.Command, serve.Command, sim.Command, site.Command,
 	store.Command, store.RecoverCommand, trace.Command,
-	test.Page{URL: "http://" + serve.ListenDefault + "/", Show: serve.Recording}.Command,
+	testPage.Command, testPage.LabCommand,
 }
+
+var testPage = test.Page{URL: "http://" + serve.ListenDefault + "/", Show: serve.Recording}
 
 // commit is the one that this program was built from. The Makefile sets it.
 var commit = "unknown"

@@ -24,6 +24,8 @@ const (
 	Violated    Result = "violation"
 	Failed      Result = "error"
 	Interrupted Result = "interrupted"
+	// TestFailed means that a test of the course has failed, panicked or had a data race, and no rule was broken.
+	TestFailed Result = "failed"
 )
 
 // Report is a test's outcome. Its texts are as the nodes wrote them; the methods that write it make them safe for a terminal.
@@ -39,6 +41,7 @@ type Report struct {
 	Stderr []string `json:"stderr,omitempty"`
 	// Test is nil if none has begun.
 	*Test
+	*Lab
 }
 
 // Violation explains a broken rule.
@@ -65,6 +68,7 @@ type Evidence struct {
 	From     string `json:"from"`
 	To       string `json:"to,omitempty"`
 	Note     string `json:"note"`
+	Method   string `json:"method,omitempty"`
 	Message  string `json:"message,omitempty"`
 }
 
@@ -113,7 +117,7 @@ func (c Course) lesson(name string) Lesson {
 
 // New returns the report on a test, to which it adds the nodes, the coverage and warnings. The violation may be nil.
 func New(test Test, t *trace.Trace, v *rules.Violation, coverage rules.Coverage, course Course) *Report {
-	test.Nodes, test.Notes, test.Dialect = t.Nodes, neverNil(test.Notes), neverNil(test.Dialect)
+	test.Nodes, test.Notes, test.Dialect = neverNil(t.Nodes), neverNil(test.Notes), neverNil(test.Dialect)
 	test.Arose, test.NeverArose = neverNil(coverage.Arose), neverNil(coverage.NeverArose)
 	test.Warnings, test.Checked, test.Unchecked = []string{}, []string{}, []Unchecked{}
 	for _, rule := range coverage.Checked {
@@ -123,7 +127,9 @@ func New(test Test, t *trace.Trace, v *rules.Violation, coverage rules.Coverage,
 		test.Unchecked = append(test.Unchecked, Unchecked{off.Rule.Name, off.Reason})
 	}
 	if v == nil {
-		test.warn(t, coverage)
+		if !t.Lab {
+			test.warn(t, coverage)
+		}
 		return &Report{Result: Passed, Test: &test}
 	}
 	r := &Report{Result: Violated, Rule: &v.Rule.Name, Test: &test, Violation: &Violation{
@@ -135,6 +141,9 @@ func New(test Test, t *trace.Trace, v *rules.Violation, coverage rules.Coverage,
 	}
 	if v.Node != trace.None {
 		r.Node, r.Stderr = t.Nodes[v.Node], printed(t, v.Node, v.Seq)
+		return r
+	} else if t.Lab {
+		r.Stderr = printed(t, trace.None, v.Seq)
 		return r
 	}
 	for node, name := range t.Nodes {
@@ -148,6 +157,9 @@ func New(test Test, t *trace.Trace, v *rules.Violation, coverage rules.Coverage,
 func neverNil[T any](items []T) []T { return append([]T{}, items...) }
 
 func last(lines []string, n int) []string { return lines[max(0, len(lines)-n):] }
+
+// PartlyUnderstood is a warning.
+const PartlyUnderstood = "Some rules were off, because the messages were not fully understood; --dialect may help."
 
 func (t *Test) warn(run *trace.Trace, coverage rules.Coverage) {
 	add := func(format string, values ...any) {
@@ -167,7 +179,7 @@ func (t *Test) warn(run *trace.Trace, coverage rules.Coverage) {
 	if all := len(t.Checked) + len(t.Unchecked); len(t.Unchecked)*3 > all {
 		add("Only %d of %d rules were checked.", len(t.Checked), all)
 	} else if slices.ContainsFunc(coverage.Unchecked, rules.Unchecked.Unclear) {
-		add("Some rules were off, because the messages were not fully understood; --dialect may help.")
+		add(PartlyUnderstood)
 	}
 	// Followers may refuse requests, and faults take their share.
 	if t.Requests == 0 {
@@ -182,6 +194,7 @@ func evidence(t *trace.Trace, e trace.Event, note string) Evidence {
 	switch {
 	case e.Message != nil:
 		step.From, step.To, step.Message = t.Nodes[e.Message.From], t.Nodes[e.Message.To], e.Message.Text
+		step.Method = e.Message.Method
 	case e.Kind == trace.Called, e.Kind == trace.Returned && e.Operation.Reply == "":
 		step.From, step.To, step.Message = fmt.Sprint("c", e.Operation.Client), t.Nodes[e.Node], e.Operation.Request
 	case e.Kind == trace.Returned:
@@ -196,8 +209,11 @@ func evidence(t *trace.Trace, e trace.Event, note string) Evidence {
 func printed(t *trace.Trace, node, seq int) (lines []string) {
 	const linesMax, lateLinesMax, lateMillisMax = 20, 2, 5
 	late := 0
+	if t.Lab { // The nodes share a log, which takes the way of the messages.
+		node = trace.None
+	}
 	for _, e := range t.Events {
-		if late == lateLinesMax || (e.At-t.Events[seq].At).Milliseconds() > lateMillisMax {
+		if late == lateLinesMax || t.Lab && e.Seq > seq || (e.At-t.Events[seq].At).Milliseconds() > lateMillisMax {
 			break
 		}
 		if e.Kind == trace.Printed && e.Node == node {

@@ -30,7 +30,11 @@ const (
 
 // Screen returns the report on a test that has passed, or found a violation.
 func (r *Report) Screen() string {
-	for level := complete; ; level++ {
+	level := complete
+	if r.Lab != nil && r.Result != Passed {
+		level = countedRules
+	}
+	for ; ; level++ {
 		if s := r.layOut(level); s.rows <= rows || level == noDialect {
 			return s.String()
 		}
@@ -62,9 +66,14 @@ func (r *Report) LastLines() string {
 
 func (r *Report) layOut(level brevity) *screen {
 	s := &screen{}
-	if r.Violation != nil {
+	switch {
+	case r.Violation != nil:
 		r.layOutViolation(s, level)
-	} else {
+	case r.Result == TestFailed:
+		r.layOutFailure(s, level)
+	case r.Lab != nil:
+		r.layOutLabPass(s)
+	default:
 		r.layOutPass(s)
 	}
 	s.line("")
@@ -76,6 +85,9 @@ func (r *Report) layOut(level brevity) *screen {
 	r.layOutCoverage(s, level)
 	s.paragraphs("Note", r.Notes...)
 	s.unbroken("Dialect file", r.DialectFile)
+	if r.Lab != nil {
+		s.unbroken("Output", r.Output)
+	}
 	s.unbroken("Recording", r.Recording)
 	s.unbroken("Repeat", r.Repeat)
 	return s
@@ -102,32 +114,60 @@ func (t *Test) Figures() string {
 func seconds(micros int64) float64 { return float64(micros) / 1e6 }
 
 func (r *Report) layOutViolation(s *screen, level brevity) {
-	s.line("%s broke the rule %s after %.3f s.", cmp.Or(r.Node, "The cluster"), *r.Rule, seconds(r.AtMicros))
+	during := ""
+	if r.Lab != nil {
+		during = " of " + r.Course.title()
+	}
+	s.line("%s broke the rule %s after %.3f s%s.", cmp.Or(r.Node, "The cluster"), *r.Rule, seconds(r.AtMicros), during)
 	s.paragraphs("What", r.What)
+	if r.Lab != nil {
+		s.unbroken("Handler", r.Handler.String())
+	}
 	s.paragraphs("Rule", fmt.Sprintf("%s (Raft paper, %s)", r.Statement, r.Section))
 	s.paragraphs("Danger", r.Consequence)
-	s.paragraphs("Lesson", fmt.Sprintf(`"%s" in raftplay serve, at %s`, r.Lesson.Title, r.Lesson.Address))
+	s.lesson(r.Lesson)
 	s.line("")
-	room, logLines := 3*columns, 8
-	if level >= fewLogLines {
-		logLines = 4
+	s.evidence(r.Evidence, level)
+	if r.Lab != nil {
+		r.layOutVerdict(s)
 	}
+	r.layOutLog(s, level)
+}
+
+func (s *screen) lesson(l Lesson) {
+	s.paragraphs("Lesson", fmt.Sprintf(`"%s" in raftplay serve, at %s`, l.Title, l.Address))
+}
+
+func (s *screen) evidence(steps []Evidence, level brevity) {
+	room := 3 * columns
 	if level >= shortMessages {
 		room = 2 * columns
 	}
-	for _, e := range r.Evidence {
-		route := e.From
+	for _, e := range steps {
+		text := e.Note
 		if e.To != "" {
-			route += " → " + e.To
+			text = e.From + " → " + e.To + ": " + text
+		} else if e.From != "" && !strings.HasPrefix(text, e.From+" ") {
+			text = e.From + ": " + text
 		}
-		s.paragraphs(fmt.Sprintf("%.3f s", seconds(e.AtMicros)), route+": "+e.Note)
-		if e.Message != "" {
-			s.line("  %s", shortenMessage(e.Message, room-2))
+		s.paragraphs(fmt.Sprintf("%.3f s", seconds(e.AtMicros)), text)
+		if method := strings.TrimPrefix(e.Method+" ", " "); e.Message != "" {
+			s.line("  %s%s", method, shortenMessage(e.Message, room-2-len(method)))
 		}
+	}
+}
+
+func (r *Report) layOutLog(s *screen, level brevity) {
+	heading, lines := fmt.Sprintf("The stderr of %s at that moment:", cmp.Or(r.Node, "the nodes")), 8
+	if r.Lab != nil {
+		heading = fmt.Sprintf("The last lines that were printed by %.3f s:", seconds(r.logMicros()))
+	}
+	if level >= fewLogLines {
+		lines = 4
 	}
 	if len(r.Stderr) > 0 {
 		s.line("")
-		s.quote(fmt.Sprintf("The stderr of %s at that moment:", cmp.Or(r.Node, "the nodes")), last(r.Stderr, logLines))
+		s.quote(heading, last(r.Stderr, lines))
 	}
 }
 
@@ -137,6 +177,9 @@ func (r *Report) layOutCoverage(s *screen, level brevity) {
 		checked += ": " + strings.Join(r.Checked, ", ")
 	}
 	s.paragraphs("Checked", checked)
+	if r.Lab != nil && r.Result != Passed && level >= countedRules {
+		return // One test of the course is not meant to cover everything.
+	}
 	var reasons, situations []string
 	names := map[string][]string{}
 	for _, off := range r.Unchecked {

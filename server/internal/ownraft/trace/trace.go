@@ -75,6 +75,8 @@ type Item struct {
 	// Command is JSON, and the same text as in a message.
 	Command string
 	Leads   bool
+	// Unsaved is set if the node has Saved nothing while it accepted a command.
+	Unsaved bool
 }
 
 // Link is one direction between two nodes.

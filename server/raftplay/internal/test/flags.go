@@ -34,11 +34,9 @@ type options struct {
 	bin, workload                    string
 	nodeCount, testCount             int
 	nodes, nemesis                   []string
-	timeLimit, interval, latency     string
 	rate, concurrency, distribution  string
 	seed                             uint64
 	dialect, output, skeleton        string
-	json, open                       bool
 	logStderr, logSent, logDelivered bool
 }
 
@@ -51,19 +49,17 @@ func (o *options) define(flags *pflag.FlagSet) {
 	flags.StringVarP(&o.workload, "workload", "w", "lin-kv", "`name` of the workload; there is only one")
 	flags.IntVar(&o.nodeCount, "node-count", 0, "number of nodes, named n0, n1 and so on")
 	flags.StringSliceVar(&o.nodes, "nodes", []string{"n1", "n2", "n3", "n4", "n5"}, "`names` of the nodes, without --node-count")
-	flags.StringVar(&o.timeLimit, "time-limit", "", "`seconds` of faults and load (default about 30, or more for slow timers)")
+	flags.String("time-limit", "", "`seconds` of faults and load (default about 30, or more for slow timers)")
 	flags.StringVar(&o.rate, "rate", "", "`requests` a second from all clients together, or 0 for none (default: the test chooses)")
 	flags.StringVar(&o.concurrency, "concurrency", "", "number of `clients`; 4n is four for each node (default: the test chooses)")
-	flags.StringVar(&o.latency, "latency", "0", "mean `milliseconds` that a message between nodes takes, apart from faults")
+	flags.String("latency", "0", "mean `milliseconds` that a message between nodes takes, apart from faults")
 	flags.StringVar(&o.distribution, "latency-dist", "constant", "`distribution` of latencies: constant, uniform or exponential")
 	flags.StringSliceVar(&o.nemesis, "nemesis", nil, "`faults`: partition, delay, loss, kill, pause, or none (default partition,delay,loss)")
-	flags.StringVar(&o.interval, "nemesis-interval", "", "`seconds` between faults, and the length of a random one (default: depends on the program's timers)")
+	flags.String("nemesis-interval", "", "`seconds` between faults, and the length of a random one (default: depends on the program's timers)")
 	flags.IntVar(&o.testCount, "test-count", 1, "run this many tests with consecutive seeds, until one finds something")
 	flags.Uint64Var(&o.seed, "seed", 0, "seed of the faults and the requests (default: random)")
 	flags.StringVar(&o.dialect, "dialect", "", "`file` that corrects how messages are understood; each test saves one to start from")
 	flags.StringVar(&o.output, "output", "raftplay-tests", "`folder` in which each test gets a new one for its recording and logs")
-	flags.BoolVar(&o.json, "json", false, "print the report as one JSON object")
-	flags.BoolVar(&o.open, "open", false, "show the recording in a browser afterwards")
 	flags.BoolVar(&o.logStderr, "log-stderr", false, "print the nodes' standard error during the test")
 	flags.BoolVar(&o.logSent, "log-net-send", false, "print messages as they are sent")
 	flags.BoolVar(&o.logDelivered, "log-net-recv", false, "print messages as they are delivered")
@@ -88,9 +84,9 @@ func (o *options) config() (c tester.Config, err error) {
 		c.Seed = rand.Uint64N(seedDefaultMax)
 	}
 	err = cmp.Or(o.readNodes(&c), o.readLoad(&c), o.readFaults(&c),
-		o.readDuration(&c.TimeLimit, "time-limit", o.timeLimit, "s", time.Millisecond),
-		o.readDuration(&c.FaultInterval, "nemesis-interval", o.interval, "s", time.Millisecond),
-		o.readDuration(&c.Latency, "latency", o.latency, "ms", 0))
+		readDuration(o.flags, &c.TimeLimit, "time-limit", "s", time.Millisecond),
+		readDuration(o.flags, &c.FaultInterval, "nemesis-interval", "s", time.Millisecond),
+		readDuration(o.flags, &c.Latency, "latency", "ms", 0))
 	return c, err
 }
 
@@ -164,10 +160,11 @@ func (o *options) readFaults(c *tester.Config) error {
 }
 
 // readDuration reads a duration, or a bare number of units.
-func (o *options) readDuration(d *time.Duration, flag, text, unit string, low time.Duration) (err error) {
-	if !o.flags.Changed(flag) {
+func readDuration(flags *pflag.FlagSet, d *time.Duration, flag, unit string, low time.Duration) (err error) {
+	if !flags.Changed(flag) {
 		return nil
 	}
+	text := flags.Lookup(flag).Value.String()
 	if _, err := strconv.ParseFloat(word(text), 64); err == nil {
 		text = word(text) + unit
 	}
@@ -179,20 +176,25 @@ func (o *options) readDuration(d *time.Duration, flag, text, unit string, low ti
 
 // repeat returns the command that runs one test again.
 func (o *options) repeat(seed uint64, args []string) string {
-	words := []string{"raftplay", "test", "--seed", fmt.Sprint(seed)}
-	o.flags.Visit(func(f *pflag.Flag) {
+	words := append([]string{"raftplay", "test", "--seed", fmt.Sprint(seed)}, flagWords(o.flags, "seed", "test-count")...)
+	if len(args) > 0 {
+		words = append(append(words, "--"), args...)
+	}
+	return commandLine(words)
+}
+
+// flagWords returns the flags that were given with a value.
+func flagWords(flags *pflag.FlagSet, except ...string) (words []string) {
+	flags.Visit(func(f *pflag.Flag) {
 		switch kind := f.Value.Type(); {
-		case kind == "bool" || f.Name == "seed" || f.Name == "test-count" || f.Hidden:
+		case kind == "bool" || slices.Contains(except, f.Name) || f.Hidden:
 		case kind == "stringSlice":
 			words = append(words, "--"+f.Name, strings.Trim(f.Value.String(), "[]"))
 		default:
 			words = append(words, "--"+f.Name, f.Value.String())
 		}
 	})
-	if len(args) > 0 {
-		words = append(append(words, "--"), args...)
-	}
-	return commandLine(words)
+	return words
 }
 
 var plainWord = regexp.MustCompile(`^[\pL\pN_./:,+-][\pL\pN_./:,+=@-]*$`)

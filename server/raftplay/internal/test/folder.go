@@ -13,7 +13,6 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/internal/ownraft/recording"
 	"raftplay/server/internal/ownraft/report"
-	"raftplay/server/internal/ownraft/tester"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -26,8 +25,8 @@ type folder struct {
 }
 
 // createFolder creates a folder that has not existed, with an empty log for each node.
-func createFolder(parent string, started time.Time, config tester.Config) (*folder, error) {
-	name := filepath.Join(parent, fmt.Sprintf("%s-seed-%d", started.Format("20060102-150405"), config.Seed))
+func createFolder(parent string, started time.Time, label string, nodes []string) (*folder, error) {
+	name := filepath.Join(parent, started.Format("20060102-150405-")+label)
 	f := &folder{path: name}
 	err := os.MkdirAll(filepath.Dir(name), 0o777)
 	for n := 2; err == nil; n++ {
@@ -36,8 +35,8 @@ func createFolder(parent string, started time.Time, config tester.Config) (*fold
 		}
 		f.path, err = fmt.Sprint(name, "-", n), nil
 	}
-	for i := 0; i < len(config.Nodes) && err == nil; i++ {
-		log := &logFile{path: filepath.Join(f.path, config.Nodes[i]+".log")}
+	for i := 0; i < len(nodes) && err == nil; i++ {
+		log := &logFile{path: filepath.Join(f.path, nodes[i]+".log")}
 		log.file, err = os.Create(log.path)
 		f.files = append(f.files, log)
 	}

@@ -1,4 +1,4 @@
-// Package test is `raftplay test`, which tests somebody's own Raft.
+// Package test is `raftplay test` and `raftplay lab`, which test somebody's own Raft.
 package test
 
 import (
@@ -24,7 +24,6 @@ import (
 	"raftplay/server/internal/ownraft/report"
 	"raftplay/server/internal/ownraft/tester"
 	"raftplay/server/internal/ownraft/trace"
-	"raftplay/server/internal/parse"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -33,26 +32,17 @@ const dialectBytesMax = 64 << 10
 //go:embed skeleton/raft.py skeleton/raft.go
 var skeletons embed.FS
 
-// Page is what the command needs of `raftplay serve`.
-type Page struct {
-	// URL is where the page usually is.
-	URL string
-	// Show shows a recording until ctx is done.
-	Show func(ctx context.Context, p *cli.Program, r *sessionpb.Recording) error
-}
-
 // series is the tests of one command.
 type series struct {
 	options
-	p       *cli.Program
-	page    Page
+	printer
 	args    []string
 	program process.Program
 }
 
 // Command returns `raftplay test`.
 func (page Page) Command(p *cli.Program) *cobra.Command {
-	s := &series{p: p, page: page}
+	s := &series{printer: printer{p: p, page: page}}
 	command := &cobra.Command{
 		Use:   "test [flags] -- PROGRAM [ARGS...]",
 		Short: "Test your own Raft under faults, and name its first mistake",
@@ -68,38 +58,13 @@ func (page Page) Command(p *cli.Program) *cobra.Command {
 		},
 	}
 	s.define(command.Flags())
-	command.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		s.json = asksForJSON(p.Args)
+	s.defineOutput(command, func(err error) error {
 		if strings.HasPrefix(err.Error(), "unknown ") && !slices.Contains(p.Args, "--") {
 			err = fmt.Errorf("%w; if it is for your program, put -- before the program's arguments", err)
 		}
-		return s.refuse(err)
+		return err
 	})
 	return command
-}
-
-// asksForJSON is for a command line that could not be read to its end.
-func asksForJSON(args []string) (asks bool) {
-	for _, arg := range args {
-		if arg == "--" {
-			break
-		} else if name, value, hasValue := strings.Cut(arg, "="); name == "--json" {
-			is, _ := parse.Bool(value)
-			asks = is || !hasValue
-		}
-	}
-	return asks
-}
-
-// refuse reports an error from before a test. It returns nil for nil.
-func (s *series) refuse(err error) error {
-	if err == nil {
-		return nil
-	}
-	if s.json {
-		_ = (&report.Report{Result: report.Failed, Error: err.Error()}).WriteJSON(s.p.Stdout) // The Program notices.
-	}
-	return cli.Usagef("%s", report.Visible(err.Error()))
 }
 
 func (s *series) schedule() error {
@@ -128,25 +93,39 @@ func (s *series) readFiles(config *tester.Config) (err error) {
 	} else {
 		s.program, err = process.Find(s.args[0], s.args[1:])
 	}
-	if err != nil || s.dialect == "" {
-		return err
+	if err == nil {
+		config.Corrections, err = readDialect(s.dialect)
 	}
-	text, err := input.ReadText(s.dialect, dialectBytesMax)
+	return err
+}
+
+// readDialect returns nil for no path.
+func readDialect(path string) (*dialect.Corrections, error) {
+	if path == "" {
+		return nil, nil
+	}
+	text, err := input.ReadText(path, dialectBytesMax)
 	if err != nil {
-		return fmt.Errorf("--dialect: %w", err)
+		return nil, fmt.Errorf("--dialect: %w", err)
 	}
-	if config.Corrections, err = dialect.ParseCorrections(text); err != nil {
-		return fmt.Errorf("--dialect %s: %w", s.dialect, err)
+	corrections, err := dialect.ParseCorrections(text)
+	if err != nil {
+		return nil, fmt.Errorf("--dialect %s: %w", path, err)
 	}
-	return nil
+	return corrections, nil
+}
+
+// endOnHangup lets a command clean up when its terminal closes.
+func endOnHangup(ctx context.Context) (context.Context, func()) {
+	if signal.Ignored(syscall.SIGHUP) { // as it is under nohup
+		return ctx, func() {}
+	}
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
 func (s *series) run(ctx context.Context, config tester.Config) error {
-	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
-		var stop func()
-		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
-		defer stop()
-	}
+	ctx, stop := endOnHangup(ctx)
+	defer stop()
 	if err := s.readFiles(&config); err != nil {
 		return s.refuse(err)
 	}
@@ -167,9 +146,7 @@ func (s *series) run(ctx context.Context, config tester.Config) error {
 		}
 		verdict := s.print(r)
 		if s.open && ctx.Err() == nil && r.Messages+r.Requests > 0 {
-			if err := s.page.Show(ctx, s.p, recorded); err != nil {
-				s.p.Warnf("cannot show the recording: %v", err)
-			}
+			s.show(ctx, recorded)
 		}
 		return verdict
 	}
@@ -178,7 +155,7 @@ func (s *series) run(ctx context.Context, config tester.Config) error {
 // test runs one test and saves it. An error means that it has not begun.
 func (s *series) test(ctx context.Context, config tester.Config, number int) (*report.Report, *sessionpb.Recording, error) {
 	started := time.Now()
-	saved, err := createFolder(s.output, started, config)
+	saved, err := createFolder(s.output, started, fmt.Sprint("seed-", config.Seed), config.Nodes)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -261,24 +238,4 @@ func (o *options) logged(e trace.Event) (what, text string) {
 		return "recv", e.Operation.Request
 	}
 	return "", ""
-}
-
-// print prints a report, and returns the error that stands for its exit code.
-func (s *series) print(r *report.Report) error {
-	if s.json {
-		_ = r.WriteJSON(s.p.Stdout) // The Program notices.
-	} else if r.Error == "" {
-		fmt.Fprint(s.p.Stdout, r.Screen())
-	}
-	if r.Error != "" {
-		s.p.Warnf("%s", report.Visible(r.Error))
-		fmt.Fprint(s.p.Stderr, r.LastLines())
-	}
-	switch r.Result {
-	case report.Passed:
-		return nil
-	case report.Failed:
-		return cli.Usage(cli.ErrPrinted)
-	}
-	return cli.ErrPrinted
 }

@@ -1,0 +1,111 @@
+package lab
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"raftplay/server/internal/ownraft/diagnosis"
+	"raftplay/server/internal/ownraft/dialect"
+	"raftplay/server/internal/ownraft/lab/checkout"
+	"raftplay/server/internal/ownraft/lab/journal"
+	"raftplay/server/internal/ownraft/recording"
+	"raftplay/server/internal/ownraft/report"
+	"raftplay/server/internal/ownraft/rules"
+	"raftplay/server/internal/ownraft/trace"
+)
+
+// Analysis checks the runs of one lab.
+type Analysis struct {
+	Lab         *checkout.Lab
+	Corrections *dialect.Corrections
+	Ignored     []*rules.Rule
+	Course      report.Course
+}
+
+// Outcome is a run that has been checked.
+type Outcome struct {
+	Report *report.Report
+	// Recording is what one can be built from.
+	Recording recording.Test
+	Dialect   *dialect.Dialect
+	Skipped   bool
+}
+
+// Check reads and checks a run.
+func (a *Analysis) Check(e *Ended) (*Outcome, error) {
+	run, err := journal.Read(e.read(), a.Lab.Service, e.exit)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read what was recorded of %s: %w", e.Test, err)
+	}
+	t := run.Trace
+	d, checker := a.checkRules(t)
+	v, coverage := checker.Violation(), checker.Coverage()
+	var findings []diagnosis.Finding
+	// A data race ends no test, so it may not be why this one has given up.
+	if v == nil && run.Whole && (run.Crash == nil || journal.IsRace(run.Crash) && !strings.Contains(run.Said, "race detected")) {
+		findings = diagnosis.Explain(t, d.EmptyIndex())
+	}
+	lab := report.Lab{Course: report.Verdict{Test: e.Test, Run: e.Number, Passed: e.exit.Failure == "", Hung: e.hung, Said: run.Said}, Crash: run.Crash}
+	if i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return f.Name == diagnosis.NeverReturned }); i >= 0 {
+		call := t.Events[findings[i].Evidence[0].Seq]
+		lab.Handler, lab.Blocked = a.function(call), a.blocked(run.Stacks[call.Node])
+	} else if v != nil {
+		lab.Handler = a.handler(t, v)
+	}
+	r := report.New(report.Test{TimeMicros: run.Duration.Microseconds(), Notes: run.Notes, Dialect: d.Describe()}, t, v, coverage, a.Course)
+	r.AddLab(lab, t, findings, a.Course)
+	count(r.Test, t)
+	return &Outcome{Report: r, Dialect: d, Skipped: run.Skipped, Recording: recording.Test{
+		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,
+		Handler: lab.Handler.String(), Findings: findings, Notes: run.Notes,
+	}}, nil
+}
+
+// checkRules infers the dialect again if there is a violation, since its messages may be rare ones that a sample lacks.
+func (a *Analysis) checkRules(t *trace.Trace) (d *dialect.Dialect, checker *rules.Checker) {
+	const roundsMax = 3
+	var suspects []*trace.Message
+	for range roundsMax {
+		next := dialect.Infer(t, a.Corrections, suspects...)
+		if d != nil && next.Equal(d) {
+			break
+		}
+		d, checker = next, rules.NewFor(t, next.EmptyIndex(), a.Ignored...)
+		decoder := d.NewDecoder()
+		for _, e := range t.Events {
+			decoder.Event(e)
+			checker.Event(e)
+		}
+		if checker.Violation() == nil {
+			break
+		}
+		for _, e := range checker.Violation().Evidence {
+			if m := t.Events[e.Seq].Message; m != nil {
+				suspects = append(suspects, m)
+			}
+		}
+	}
+	return d, checker
+}
+
+// count adds the figures of a run, and a warning for each RPC that was not understood.
+func count(test *report.Test, t *trace.Trace) {
+	unknown := map[string]bool{}
+	for _, e := range t.Events {
+		switch e.Kind {
+		case trace.Sent:
+			if test.Messages++; e.Message.RPC.Kind == trace.Unknown {
+				unknown[e.Message.Method] = true
+			}
+		case trace.Proposed:
+			test.Requests++
+		case trace.Applied:
+			test.Served = max(test.Served, e.Item.Index)
+		}
+	}
+	for _, method := range slices.Sorted(maps.Keys(unknown)) {
+		test.Warnings = append(test.Warnings, fmt.Sprintf("Messages of %s were not understood, which has switched rules off; --dialect can name their fields.", method))
+	}
+}

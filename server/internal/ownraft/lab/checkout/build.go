@@ -1,0 +1,194 @@
+package checkout
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/version"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftplay/server/internal/ownraft/lab/journal"
+	"raftplay/server/internal/ownraft/lab/probe"
+	"raftplay/server/internal/ownraft/process"
+)
+
+// Lab is a lab whose tests have been built.
+type Lab struct {
+	// Dir is the folder of the student's Raft, and WorkDir its copy in which the tests run.
+	Dir, WorkDir string
+	// Program has all Tests, which are in the order of `go test`.
+	Program string
+	Tests   []string
+	Service journal.Service
+	// Functions are the student's, by name.
+	Functions map[string]Function
+}
+
+// CompileError is the compiler's refusal of the student's own files.
+type CompileError struct {
+	Dir   string
+	Lines []string
+}
+
+func (e *CompileError) Error() string { return fmt.Sprintf("Go cannot build the tests in %s", e.Dir) }
+
+// builder runs the go command.
+type builder struct {
+	*course
+	scratch, program, daemonPath string
+	env, flags                   []string
+}
+
+// Build builds the tests of the Raft in dir. All that it writes is in scratch or in Go's caches.
+func Build(ctx context.Context, dir, scratch string, race bool) (*Lab, error) {
+	root := filepath.Join(scratch, "checkout", "src")
+	b := &builder{scratch: scratch, program: filepath.Join(scratch, "raft.test.exe"), daemonPath: filepath.Join(scratch, "raft1d.exe")}
+	b.course = editCourse(dir, b.daemonPath)
+	if err := b.configure(ctx, race); err != nil {
+		return nil, err
+	}
+	if err := b.buildEdited(ctx); err != nil {
+		// Without the edits, the compiler's words are about the student's own text.
+		return nil, cmp.Or(b.build(ctx), err)
+	}
+	lab := &Lab{Dir: dir, WorkDir: filepath.Join(root, filepath.Base(dir)), Program: b.program, Service: b.service, Functions: b.functions}
+	for s, f := range functions(b.files...) {
+		if params := f.Type.Params.List; strings.HasSuffix(s.path, "_test.go") && f.Recv == nil && isTestName(f.Name.Name) &&
+			len(params) == 1 && lastName(params[0].Type) == "T" {
+			lab.Tests = append(lab.Tests, f.Name.Name)
+		}
+	}
+	copyData(dir, lab.WorkDir)
+	copyData(filepath.Dir(dir), root)
+	return lab, nil
+}
+
+func isTestName(name string) bool {
+	rest, is := strings.CutPrefix(name, "Test")
+	return is && (rest == "" || rest[0] < 'a' || rest[0] > 'z')
+}
+
+func (b *builder) configure(ctx context.Context, race bool) error {
+	if _, err := exec.LookPath("go"); err != nil {
+		return errors.New("there is no go on the PATH, and the lab's tests need it: install Go from https://go.dev/dl")
+	}
+	b.env = []string{"GOTMPDIR=" + b.scratch, "TMPDIR=" + b.scratch}
+	if b.labrpc == "labrpc" { // Until 2020, the lab is no module.
+		b.env = append(b.env, "GO111MODULE=off", "GOPATH="+filepath.Join(b.dir, "..", ".."))
+	} else if strings.HasPrefix(b.labrpc, ".") {
+		b.env = append(b.env, "GO111MODULE=off")
+	}
+	text, err := b.run(ctx, "env", "-json", "GOVERSION", "GOMOD", "GOFLAGS")
+	if err != nil {
+		return err
+	}
+	var env struct{ GOVERSION, GOMOD, GOFLAGS string }
+	_ = json.NewDecoder(strings.NewReader(text[max(0, strings.Index(text, "{")):])).Decode(&env) // Warnings may come first.
+	if env.GOVERSION == "" || version.IsValid(env.GOVERSION) && version.Compare(env.GOVERSION, "go1.16") < 0 {
+		return errors.New("the go on the PATH is too old to record the tests, which needs Go 1.16 or newer")
+	}
+	if b.flags = []string{"-trimpath=false"}; race {
+		b.flags = append(b.flags, "-race")
+	}
+	if strings.Contains(env.GOFLAGS, "-mod=mod") && filepath.Base(env.GOMOD) == "go.mod" { // That lets Go change these files.
+		for _, name := range []string{"go.mod", "go.sum"} {
+			copyFile(filepath.Join(env.GOMOD, "..", name), filepath.Join(b.scratch, "copy-"+name))
+		}
+		b.flags = append(b.flags, "-modfile", filepath.Join(b.scratch, "copy-go.mod"))
+	}
+	return nil
+}
+
+func (b *builder) buildEdited(ctx context.Context) error {
+	if err := b.unrecognized(); err != nil {
+		return err
+	}
+	overlay, err := b.writeOverlay()
+	if err != nil {
+		return fmt.Errorf("cannot write temporary files: %w", err)
+	}
+	err = b.build(ctx, "-overlay", overlay)
+	if refusal, ok := errors.AsType[*CompileError](err); ok {
+		first := max(0, slices.IndexFunc(refusal.Lines, func(line string) bool { return strings.Contains(line, ".go:") }))
+		words := strings.ReplaceAll(refusal.Lines[first], filepath.Join(b.scratch, "overlay"), "..")
+		return fmt.Errorf("the course's files were edited beyond recognition, as the recording does not fit them (%s); restore them from the course", words)
+	}
+	return err
+}
+
+// writeOverlay returns the file that tells Go which files to read instead of the course's.
+func (b *builder) writeOverlay() (path string, err error) {
+	root, replace := filepath.Dir(b.dir), map[string]string{}
+	add := func(original string, text []byte) {
+		replace[original] = filepath.Join(b.scratch, "overlay", strings.TrimPrefix(original, root))
+		err = cmp.Or(err, os.MkdirAll(filepath.Dir(replace[original]), 0o700), os.WriteFile(replace[original], text, 0o600))
+	}
+	for _, s := range b.files {
+		if len(s.edits) > 0 {
+			add(s.path, []byte(s.edited(b.labrpc+"/"+probeName)))
+		}
+	}
+	entries, _ := probe.Source.ReadDir(".")
+	for _, e := range entries {
+		text, _ := probe.Source.ReadFile(e.Name())
+		add(filepath.Join(root, "labrpc", probeName, e.Name()), text)
+	}
+	text, _ := json.Marshal(map[string]any{"Replace": replace})
+	path = filepath.Join(b.scratch, "overlay.json")
+	return path, cmp.Or(err, os.WriteFile(path, text, 0o600))
+}
+
+// build leaves out vet, which cannot enter a package that is only in an overlay.
+func (b *builder) build(ctx context.Context, flags ...string) error {
+	_, err := b.run(ctx, slices.Concat([]string{"test", "-c", "-vet=off", "-o", b.program}, b.flags, flags)...)
+	if err == nil && b.daemon != "" {
+		_, err = b.run(ctx, slices.Concat([]string{"build", "-o", b.daemonPath}, b.flags, flags, []string{b.daemon})...)
+	}
+	return err
+}
+
+func (b *builder) run(ctx context.Context, args ...string) (string, error) {
+	var out strings.Builder
+	command := exec.Command("go", args...)
+	command.Dir, command.Stdout, command.Stderr = b.dir, &out, &out
+	command.Env = append(command.Environ(), b.env...)
+	exit, err := process.RunCommand(ctx, command)
+	if err == nil && exit != "" {
+		err = &CompileError{b.dir, strings.Split(cmp.Or(strings.TrimSpace(out.String()), "go "+exit), "\n")}
+	}
+	return out.String(), err
+}
+
+// copyData copies folders and small files, as far as it can. A Raft may read its settings there, or expect a folder for its logs.
+func copyData(from, to string) {
+	const fileBytesMax, entriesMax = 64 << 10, 2000
+	entries := 0
+	_ = fs.WalkDir(os.DirFS(from), ".", func(path string, e fs.DirEntry, err error) error {
+		switch entries++; {
+		case entries > entriesMax:
+			return fs.SkipAll
+		case err != nil, e.IsDir() && e.Name() == ".git":
+			return fs.SkipDir
+		case e.IsDir():
+			_ = os.MkdirAll(filepath.Join(to, path), 0o700)
+		case !strings.HasSuffix(path, ".go"):
+			if info, err := os.Stat(filepath.Join(from, path)); err == nil && info.Mode().IsRegular() && info.Size() <= fileBytesMax {
+				copyFile(filepath.Join(from, path), filepath.Join(to, path))
+			}
+		}
+		return nil
+	})
+}
+
+func copyFile(from, to string) {
+	if text, err := os.ReadFile(from); err == nil {
+		_ = os.WriteFile(to, text, 0o600)
+	}
+}

@@ -1,0 +1,272 @@
+package checkout
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/types"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftplay/server/internal/ownraft/lab/journal"
+)
+
+// Function is a function of the student's.
+type Function struct {
+	File string
+	Line int
+}
+
+// course is the lab's files with calls of the probe. The edits go by what a file has, never by its year, as students mix those.
+type course struct {
+	dir   string
+	files []*source
+	// labrpc is that package's import path.
+	labrpc string
+	// daemon is the main file of a server, if each is a process.
+	daemon    string
+	service   journal.Service
+	functions map[string]Function
+	// found has what the edits have recognized.
+	found map[string]bool
+}
+
+// What cannot be recorded without.
+const (
+	requestType    = "the type reqMsg"
+	requestSent    = "the place where Call sends its request"
+	replyReceived  = "the place where Call receives from replyCh"
+	dispatchMethod = "the method Server.dispatch"
+	makeCalled     = "the place where the test assigns the result of Make"
+	applyReceived  = "the place where the test reads applyCh"
+)
+
+// editCourse edits the lab whose Raft is in dir. The servers' program, if there is one, will be at daemonPath.
+func editCourse(dir, daemonPath string) *course {
+	c := &course{dir: dir, functions: map[string]Function{}, found: map[string]bool{}}
+	root := filepath.Dir(dir)
+	raft, network := parsePackage(dir, true), parsePackage(filepath.Join(root, "labrpc"), false)
+	var tester []*source
+	if slices.ContainsFunc(raft, func(s *source) bool { return s.importOf("tester1") != "" }) {
+		tester = slices.Concat(parsePackage(filepath.Join(root, "tester1"), false), parsePackage(filepath.Join(root, "tester1", "sockrpc"), false))
+	}
+	c.files = slices.Concat(raft, network, tester)
+	c.editNetwork(network)
+	c.editTester(tester, daemonPath)
+	editPersister(c.files)
+	for _, s := range raft {
+		c.labrpc = cmp.Or(c.labrpc, s.importOf("labrpc"))
+		if drivesRaft(s) {
+			c.editTest(s)
+		} else if !strings.HasSuffix(s.path, "_test.go") {
+			c.listFunctions(s)
+		}
+	}
+	return c
+}
+
+// unrecognized returns an error if an edit that is needed has found no place.
+func (c *course) unrecognized() error {
+	for _, part := range []string{
+		requestType, requestSent, replyReceived, dispatchMethod, "Network.Enable", "Network.AddServer", "Network.DeleteServer", makeCalled, applyReceived,
+	} {
+		dir := filepath.Join(c.dir, "..", "labrpc")
+		if part == makeCalled || part == applyReceived {
+			dir = c.dir
+		}
+		if !c.found[part] {
+			return fmt.Errorf("the course's files in %s were edited beyond recognition, as raftplay cannot find %s; restore them from the course", dir, part)
+		}
+	}
+	return nil
+}
+
+// networkMethods has the number of parameters of each method that the probe also has.
+var networkMethods = map[string]int{"Enable": 2, "AddServer": 2, "DeleteServer": 1, "Reliable": 1, "LongReordering": 1, "Cleanup": 0}
+
+func (c *course) editNetwork(files []*source) {
+	for _, s := range files {
+		for spec := range all[*ast.TypeSpec](s.File) {
+			if fields, ok := spec.Type.(*ast.StructType); ok && spec.Name.Name == "reqMsg" {
+				s.insert(fields.Fields.Opening+1, "@RPC int64;")
+				c.found[requestType] = true
+			}
+		}
+		for literal := range all[*ast.CompositeLit](s.File) {
+			if lastName(literal.Type) == "reqMsg" && len(literal.Elts) > 0 {
+				if _, keyed := literal.Elts[0].(*ast.KeyValueExpr); !keyed {
+					s.insert(literal.Lbrace+1, "0,")
+				}
+			}
+		}
+	}
+	for s, f := range functions(files...) {
+		self, of := receiver(f)
+		switch count, hooked := networkMethods[f.Name.Name]; {
+		case of == "Network" && hooked && count == f.Type.Params.NumFields():
+			s.prepend(f.Body, "@.%s(%s)", f.Name.Name, names(f.Type.Params, nil))
+			c.found["Network."+f.Name.Name] = true
+		case of == "ClientEnd":
+			c.editCall(s, f)
+		case of == "Server" && f.Name.Name == "dispatch" && f.Type.Results.NumFields() == 1:
+			request := names(f.Type.Params, func(t ast.Expr) bool { return lastName(t) == "reqMsg" })
+			reply := cmp.Or(names(f.Type.Results, nil), probeName+"Reply")
+			s.replace(f.Type.Results.Pos(), f.Type.Results.End(), "(%s %s)", reply, types.ExprString(f.Type.Results.List[0].Type))
+			s.prepend(f.Body, "defer @.Handle(%s.@RPC, %s)(&%s.ok, &%[3]s.reply)", request, self, reply)
+			c.found[dispatchMethod] = request != ""
+		}
+	}
+}
+
+// editCall edits a method that sends a request and then waits on its replyCh.
+func (c *course) editCall(s *source, f *ast.FuncDecl) {
+	request := ""
+	for _, r := range receives(f) {
+		if channel, ok := r.channel.(*ast.SelectorExpr); ok && channel.Sel.Name == "replyCh" {
+			request = types.ExprString(channel.X)
+			s.insert(r.after, r.prefix+"@.Return(%s.@RPC, %s.ok);", request, types.ExprString(r.value))
+			c.found[replyReceived] = true
+		}
+	}
+	for node := range ast.Preorder(f) {
+		for _, statement := range statements(node) {
+			if sends(statement, request) {
+				s.insert(statement.Pos(), "%[1]s.@RPC = @.Request(%[1]s.endname, %[1]s.svcMeth, %[1]s.args);", request)
+				c.found[requestSent] = true
+			}
+		}
+	}
+}
+
+func sends(statement ast.Stmt, value string) bool {
+	if choice, ok := statement.(*ast.SelectStmt); ok {
+		return slices.ContainsFunc(choice.Body.List, func(clause ast.Stmt) bool { return sends(clause.(*ast.CommClause).Comm, value) })
+	}
+	send, ok := statement.(*ast.SendStmt)
+	return ok && types.ExprString(send.Value) == value
+}
+
+// editTester keeps the program and the sockets of servers that are processes in the test's own folder.
+func (c *course) editTester(files []*source, daemonPath string) {
+	for s, f := range functions(files...) {
+		switch {
+		case f.Name.Name == "path" && f.Recv == nil:
+			s.prepend(f.Body, "if true { return %q }", daemonPath)
+		case f.Name.Name == "SockName":
+			s.prepend(f.Body, `if true { return "socket-" + %s }`, names(f.Type.Params, nil)) // A full path could be too long.
+		}
+	}
+	if slices.ContainsFunc(files, func(s *source) bool { return s.importOf("exec") != "" }) && exists(c.dir, "..", "main", "raft1d.go") {
+		c.daemon = filepath.Join(c.dir, "..", "main", "raft1d.go")
+		return
+	}
+	for _, s := range files {
+		c.editRaftCalls(s)
+	}
+}
+
+// editPersister edits each method that takes bytes.
+func editPersister(files []*source) {
+	for s, f := range functions(files...) {
+		parts := names(f.Type.Params, func(t ast.Expr) bool { return types.ExprString(t) == "[]byte" })
+		if self, of := receiver(f); of == "Persister" && self != "" && parts != "" {
+			s.prepend(f.Body, "@.Save(%s, %s)", self, parts)
+		}
+	}
+}
+
+// drivesRaft reports whether a file of the Raft package has the course's tests or their service. A student's unit tests do not count.
+func drivesRaft(s *source) (drives bool) {
+	for _, f := range functions(s) {
+		if f.Name.Name == "Make" && f.Recv == nil {
+			return false
+		}
+		drives = drives || f.Name.Name == "cleanup" && s.importOf("testing") != ""
+	}
+	for call := range all[*ast.CallExpr](s.File) {
+		if strings.HasSuffix(s.path, "_test.go") {
+			drives = drives || lastName(call.Fun) == "cleanup"
+		} else {
+			drives = drives || isMake(call)
+		}
+	}
+	return drives
+}
+
+func isMake(call *ast.CallExpr) bool { return lastName(call.Fun) == "Make" && len(call.Args) >= 4 }
+
+func (c *course) editTest(s *source) {
+	channels := map[string]bool{}
+	for node := range ast.Preorder(s.File) {
+		if field, ok := node.(*ast.Field); ok && lastName(field.Type) == "ApplyMsg" {
+			for _, name := range field.Names {
+				channels[name.Name] = true
+			}
+		}
+		for _, statement := range statements(node) {
+			if applyCh := editMake(s, statement); applyCh != "" {
+				channels[applyCh], c.found[makeCalled] = true, true
+			}
+		}
+	}
+	for _, r := range receives(s.File) {
+		if channel := types.ExprString(r.channel); channels[channel] {
+			s.insert(r.after, r.prefix+"@.Apply(%s, %s);", channel, types.ExprString(r.value))
+			c.found[applyReceived] = true
+		}
+	}
+	for _, f := range functions(s) {
+		switch f.Name.Name {
+		case "cleanup":
+			s.prepend(f.Body, "@.Cleanup()")
+		case "ingestSnap":
+			c.service.LoadsSnapshot = true
+		}
+	}
+	c.editRaftCalls(s)
+}
+
+// editMake returns the apply channel if a statement makes a Raft.
+func editMake(s *source, statement ast.Stmt) (applyCh string) {
+	assign, ok := statement.(*ast.AssignStmt)
+	if !ok || lastName(assign.Lhs[0]) == "_" {
+		return ""
+	}
+	for call := range all[*ast.CallExpr](assign.Rhs[0]) {
+		if isMake(call) && call.Pos() == assign.Rhs[0].Pos() {
+			var args []string
+			for _, arg := range call.Args[:4] {
+				args = append(args, types.ExprString(arg))
+			}
+			s.insert(assign.Pos(), "@Made%d := @.Make(%s);", call.Pos(), strings.Join(args, ", "))
+			s.insert(assign.End(), "; @Made%d(%s)", call.Pos(), types.ExprString(assign.Lhs[0]))
+			return args[3]
+		}
+	}
+	return ""
+}
+
+// raftMethods has the number of arguments of each method that the probe calls for the test.
+var raftMethods = map[string]int{"Start": 1, "GetState": 0, "Snapshot": 2, "CondInstallSnapshot": 3, "Kill": 0}
+
+// editRaftCalls turns rf.Start(x) into probe.Start(rf, x).
+func (c *course) editRaftCalls(s *source) {
+	for call := range all[*ast.CallExpr](s.File) {
+		method, isMethod := call.Fun.(*ast.SelectorExpr)
+		if count, hooked := raftMethods[lastName(call.Fun)]; isMethod && hooked && count == len(call.Args) && s.importOf(lastName(method.X)) == "" {
+			s.insert(call.Pos(), "@.%s(", method.Sel.Name)
+			s.replace(method.X.End(), call.Lparen+1, ",")
+			c.service.AsksToInstall = c.service.AsksToInstall || method.Sel.Name == "CondInstallSnapshot"
+		}
+	}
+}
+
+// listFunctions notes Make and the methods of Raft.
+func (c *course) listFunctions(s *source) {
+	for _, f := range functions(s) {
+		if _, of := receiver(f); of == "Raft" || c.functions[f.Name.Name] == (Function{}) {
+			c.functions[f.Name.Name] = Function{s.path, s.lines.Line(f.Pos())}
+		}
+	}
+}

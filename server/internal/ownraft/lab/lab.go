@@ -1,0 +1,158 @@
+// Package lab runs the tests of the Raft lab of MIT's 6.5840, and judges each run.
+//
+// The package checkout builds them with the probe, which writes a journal. That becomes a trace, to which the dialect and the rules of
+// `raftplay test` apply.
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"raftplay/server/internal/ownraft/lab/checkout"
+	"raftplay/server/internal/ownraft/lab/journal"
+	"raftplay/server/internal/ownraft/lab/probe"
+	"raftplay/server/internal/ownraft/process"
+)
+
+const (
+	// TimeoutDefault is a little more than the 120 s after which the course fails a test.
+	TimeoutDefault = 130 * time.Second
+	// journalBytesMax ends a test that prints without end.
+	journalBytesMax = 1 << 30
+	// tickInterval is how exactly the time of a printed line is known.
+	tickInterval = 50 * time.Millisecond
+	// stepMax is the most that counts towards the timeout at once. The test is not to blame if the machine was suspended.
+	stepMax = time.Second
+)
+
+var errHung, errFlooded = errors.New("hung"), errors.New("flooded")
+
+// Job is one run of a test. The first has the Number 1.
+type Job struct {
+	Test   string
+	Number int
+}
+
+// Ended is a job whose processes have ended.
+type Ended struct {
+	Job
+	Started time.Time
+	Took    time.Duration
+	exit    journal.Exit
+	hung    bool
+	journal *os.File
+}
+
+func (e *Ended) read() io.Reader { return io.NewSectionReader(e.journal, 0, 1<<62) }
+
+// WriteOutput writes all that the test has printed.
+func (e *Ended) WriteOutput(to io.Writer) error { return journal.CopyOutput(to, e.read()) }
+
+// Series runs each test a number of times, in rounds.
+type Series struct {
+	Lab             *checkout.Lab
+	Tests           []string
+	Count, Parallel int
+	Timeout         time.Duration
+	// Scratch is a folder for temporary files.
+	Scratch string
+	// Began and Ended are called for each job. Calls of Ended never overlap, so that judging takes one core and one run's memory.
+	// The job's files are gone when it returns, and an error ends the series.
+	Began func(Job)
+	Ended func(*Ended) error
+}
+
+// Run returns when no process is left.
+func (s *Series) Run(ctx context.Context) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var jobs sync.WaitGroup
+	var judging sync.Mutex
+	slots := make(chan struct{}, s.Parallel)
+	for i := range s.Count * len(s.Tests) {
+		if slots <- struct{}{}; ctx.Err() != nil {
+			break
+		}
+		job := Job{s.Tests[i%len(s.Tests)], 1 + i/len(s.Tests)}
+		s.Began(job)
+		jobs.Go(func() {
+			defer func() { <-slots }()
+			ended, remove, err := s.run(ctx, job)
+			defer remove()
+			judging.Lock()
+			defer judging.Unlock()
+			if err == nil && ctx.Err() == nil {
+				err = s.Ended(ended)
+			}
+			if err != nil {
+				stop(err)
+			}
+		})
+	}
+	jobs.Wait()
+	return context.Cause(ctx)
+}
+
+func (s *Series) run(ctx context.Context, job Job) (e *Ended, remove func(), err error) {
+	e = &Ended{Job: job, Started: time.Now()}
+	folder, err := os.MkdirTemp(s.Scratch, "")
+	if err == nil {
+		e.journal, err = os.OpenFile(filepath.Join(folder, "journal"), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
+	}
+	remove = func() { _, _ = e.journal.Close(), os.RemoveAll(folder) }
+	if err != nil {
+		return nil, remove, fmt.Errorf("cannot record a test: %w", err)
+	}
+	// Go's own timeout is never reached. Its timer keeps a test that waits for ever from ending with "all goroutines are asleep".
+	command := exec.Command(s.Lab.Program, "-test.run=^"+job.Test+"$", "-test.v", "-test.paniconexit0", "-test.timeout=1000h")
+	command.Dir, command.Stdout, command.Stderr = s.Lab.WorkDir, e.journal, e.journal
+	command.Env = append(command.Environ(), probe.JournalVariable+"="+e.journal.Name(), "TMPDIR="+folder, "TMP="+folder)
+	if os.Getenv("VIS_FILE") == "" { // The course's own picture would be removed with the folder.
+		command.Env = append(command.Env, "VIS_ENABLE=never")
+	}
+	ctx, end := context.WithCancelCause(ctx)
+	var clock sync.WaitGroup
+	clock.Go(func() { end(s.keepTime(ctx, e.journal)) })
+	exit, err := process.RunCommand(ctx, command)
+	end(nil)
+	clock.Wait()
+	switch e.Took = time.Since(e.Started); {
+	case errors.Is(err, errHung):
+		e.hung, e.exit = true, journal.Exit{Forced: true, Failure: fmt.Sprintf("The test had not finished after %v s, and was ended.", s.Timeout.Seconds())}
+	case errors.Is(err, errFlooded):
+		e.exit = journal.Exit{Forced: true, Failure: "The test printed without end, and was ended."}
+	case err != nil:
+		return nil, remove, fmt.Errorf("cannot run %s: %w", job.Test, err)
+	case exit != "":
+		e.exit.Failure = "The test " + exit + "."
+	}
+	return e, remove, nil
+}
+
+// keepTime writes the time to a journal until ctx is done or the test must end.
+func (s *Series) keepTime(ctx context.Context, file *os.File) error {
+	ticks := time.Tick(tickInterval)
+	for left := s.Timeout; left > 0; {
+		now := time.Now()
+		if _, err := file.Write(probe.Record{Kind: probe.Tick, Nanos: now.UnixNano()}.Encode()); err != nil {
+			return err
+		}
+		if info, err := file.Stat(); err == nil && info.Size() > journalBytesMax {
+			return errFlooded
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticks:
+			left -= min(time.Since(now), stepMax)
+		}
+	}
+	return errHung
+}

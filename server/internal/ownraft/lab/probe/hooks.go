@@ -1,0 +1,204 @@
+package probe
+
+import (
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"reflect"
+	"runtime"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// Request returns the number of a new RPC.
+func Request(end interface{}, method string, args []byte) int64 {
+	rpc := nextRPC()
+	write(Record{Kind: Requested, ID: rpc, Name: name(end), A: int64(len(method)), Data: append([]byte(method), args...)})
+	return rpc
+}
+
+// Handle precedes a handler, and its result follows it. Calls between the test's processes have no number.
+func Handle(rpc int64, server interface{}) func(ok *bool, reply *[]byte) {
+	if rpc != 0 {
+		write(Record{Kind: Handling, ID: rpc, A: address(server)})
+	}
+	timer := time.AfterFunc(overdueAfter, writeGoroutines)
+	return func(ok *bool, reply *[]byte) {
+		if timer.Stop(); rpc != 0 && *ok {
+			write(Record{Kind: Handled, ID: rpc, Data: *reply})
+		}
+	}
+}
+
+// Return precedes the end of a Call.
+func Return(rpc int64, ok bool) { write(Record{Kind: Returned, ID: rpc, A: bit(ok)}) }
+
+// These precede the course's methods of the same names.
+
+func Enable(end interface{}, on bool) { write(Record{Kind: Enabled, Name: name(end), A: bit(on)}) }
+func AddServer(called, server interface{}) {
+	write(Record{Kind: ServerAdded, Name: name(called), ID: address(server)})
+}
+func DeleteServer(called interface{}) { write(Record{Kind: ServerDeleted, Name: name(called)}) }
+func Reliable(on bool)                { write(Record{Kind: Reliability, A: bit(on)}) }
+func LongReordering(on bool)          { write(Record{Kind: Reordering, A: bit(on)}) }
+func Cleanup()                        { write(Record{Kind: Finished}) }
+
+// Save precedes each method that writes to a persister.
+func Save(persister interface{}, parts ...[]byte) {
+	var sum int64
+	for _, part := range parts {
+		sum = sum*31 + int64(len(part))<<32 + int64(crc32.Checksum(part, checksumTable))
+	}
+	write(Record{Kind: Saved, ID: address(persister), A: sum})
+}
+
+var checksumTable = crc32.MakeTable(crc32.Castagnoli)
+
+// Make precedes the student's Make, and its result follows it.
+func Make(ends interface{}, me int, persister, applyCh interface{}) func(raft interface{}) {
+	var names []string
+	for list := reflect.ValueOf(ends); len(names) < list.Len(); {
+		names = append(names, fmt.Sprint(field(list.Index(len(names)), "endname")))
+	}
+	r := Record{Kind: Making, ID: address(applyCh), A: int64(me), B: address(persister), Name: strings.Join(names, "\n")}
+	if p, ok := persister.(interface{ ReadSnapshot() []byte }); ok && r.B != 0 {
+		r.Data = p.ReadSnapshot()
+	}
+	write(r)
+	returned := watch(applyCh, "Make")
+	return func(raft interface{}) {
+		returned()
+		write(Record{Kind: Made, ID: r.ID, A: address(raft)})
+	}
+}
+
+// Apply follows each receive from an apply channel.
+func Apply(applyCh, message interface{}) {
+	m := reflect.ValueOf(message)
+	if number(m, "SnapshotValid") != 0 {
+		write(Record{Kind: Offered, ID: address(applyCh), A: number(m, "SnapshotIndex"), B: number(m, "SnapshotTerm")})
+	} else if command := field(m, "Command"); command.IsValid() && number(m, "CommandValid") != 0 {
+		write(Record{Kind: Applied, ID: address(applyCh), A: number(m, "CommandIndex"), Data: asJSON(command.Interface())})
+	}
+}
+
+// These replace the test's calls of the student's methods.
+
+func Start(raft interface {
+	Start(interface{}) (int, int, bool)
+}, command interface{}) (index, term int, leads bool) {
+	defer watch(raft, "Start")()
+	called := time.Now().UnixNano()
+	if index, term, leads = raft.Start(command); leads {
+		write(Record{Kind: Proposed, ID: address(raft), A: int64(index), B: int64(term), C: called, Data: asJSON(command)})
+	}
+	return index, term, leads
+}
+
+func GetState(raft interface{ GetState() (int, bool) }) (term int, leads bool) {
+	defer watch(raft, "GetState")()
+	term, leads = raft.GetState()
+	write(Record{Kind: Reported, ID: address(raft), A: bit(leads), B: int64(term)})
+	return term, leads
+}
+
+func Snapshot(raft interface{ Snapshot(int, []byte) }, index int, snapshot []byte) {
+	defer watch(raft, "Snapshot")()
+	write(Record{Kind: Compacted, ID: address(raft), A: int64(index)})
+	raft.Snapshot(index, snapshot)
+}
+
+func CondInstallSnapshot(raft interface{ CondInstallSnapshot(int, int, []byte) bool }, term, index int, snapshot []byte) (ok bool) {
+	defer watch(raft, "CondInstallSnapshot")()
+	if ok = raft.CondInstallSnapshot(term, index, snapshot); ok {
+		write(Record{Kind: Installed, ID: address(raft), A: int64(index), B: int64(term)})
+	}
+	return ok
+}
+
+func Kill(raft interface{ Kill() }) {
+	defer watch(raft, "Kill")()
+	raft.Kill()
+}
+
+const (
+	overdueAfter   = time.Second
+	stacksInterval = 2 * time.Second
+	stacksBytesMax = 4 << 20
+)
+
+// watch records a call if it takes too long.
+func watch(object interface{}, function string) (returned func()) {
+	id, called := address(object), time.Now().UnixNano()
+	timer := time.AfterFunc(overdueAfter, func() {
+		write(Record{Kind: Overdue, ID: id, Name: function, A: called})
+		writeGoroutines()
+	})
+	return func() {
+		if !timer.Stop() {
+			write(Record{Kind: OverdueDone, ID: id, Name: function, A: called})
+		}
+	}
+}
+
+var stacksPeriod int64
+
+// writeGoroutines stops the process for a moment, so it does that rarely.
+func writeGoroutines() {
+	if period := time.Now().UnixNano() / int64(stacksInterval); atomic.SwapInt64(&stacksPeriod, period) != period {
+		stacks := make([]byte, stacksBytesMax)
+		write(Record{Kind: Goroutines, Data: stacks[:runtime.Stack(stacks, true)]})
+	}
+}
+
+func address(object interface{}) int64 {
+	if v := reflect.ValueOf(object); v.Kind() == reflect.Ptr || v.Kind() == reflect.Chan {
+		return int64(v.Pointer())
+	}
+	return 0
+}
+
+func field(v reflect.Value, name string) reflect.Value {
+	if v = reflect.Indirect(v); v.Kind() != reflect.Struct {
+		return reflect.Value{}
+	}
+	return v.FieldByName(name)
+}
+
+// number returns 0 for a field that is missing.
+func number(v reflect.Value, name string) int64 {
+	if v = field(v, name); v.Kind() == reflect.Bool {
+		return bit(v.Bool())
+	} else if wide := reflect.TypeOf(int64(0)); v.IsValid() && v.Type().ConvertibleTo(wide) {
+		return v.Convert(wide).Int()
+	}
+	return 0
+}
+
+func bit(is bool) int64 {
+	if is {
+		return 1
+	}
+	return 0
+}
+
+func name(value interface{}) string {
+	if text, ok := value.(string); ok {
+		return text
+	}
+	return fmt.Sprint(value)
+}
+
+// asJSON leaves out a command of the student's own type, which may be in use elsewhere.
+func asJSON(command interface{}) (text []byte) {
+	switch command := command.(type) {
+	case int:
+		text = strconv.AppendInt(nil, int64(command), 10)
+	case string, nil:
+		text, _ = json.Marshal(command)
+	}
+	return text
+}

@@ -1,0 +1,7 @@
+//go:build !race
+// +build !race
+
+package probe
+
+func hideFromRaceDetector() {}
+func showToRaceDetector()   {}

@@ -1,0 +1,8 @@
+package probe
+
+import "embed"
+
+// Source has the files that are added to a student's module.
+//
+//go:embed record.go hooks.go race.go race_off.go
+var Source embed.FS
