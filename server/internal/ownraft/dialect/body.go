@@ -85,6 +85,57 @@ func (b body) parse(json string) body {
 	return b[:0].expand(newField("", gjson.Parse(json)), 0)
 }
 
+// parseFlat is parse with a shortcut for the usual message of a lab: a compact object of simple values and lists of objects.
+func (b body) parseFlat(json string) body {
+	b = b[:0]
+	for rest := json; rest != "}"; {
+		key, value, _ := strings.Cut(rest, ":")
+		length := flatLength(value)
+		if length == 0 || len(key) < len(`,""`) || key[1] != '"' || key[len(key)-1] != '"' || len(b) == fieldsMax {
+			return b.parse(json)
+		}
+		f := field{path: key[2 : len(key)-1], text: value[:length], sort: number}
+		if !f.readDigits() {
+			f = newField(f.path, gjson.Parse(f.text))
+		}
+		b, rest = append(b, f), value[length:]
+	}
+	return b
+}
+
+// flatLength returns the length of the value at the start of some JSON. It is 0 if only a full parser can tell.
+func flatLength(json string) int {
+	switch {
+	case strings.HasPrefix(json, "[{"), strings.HasPrefix(json, "[]"), strings.HasPrefix(json, `"`):
+		end := `"`
+		if json[0] == '[' {
+			end = "]"
+		}
+		inside, _, closed := strings.Cut(json[1:], end)
+		if closed && !strings.Contains(inside, "[") && !strings.Contains(inside, `\`) && strings.Count(inside, `"`)%2 == 0 {
+			return len(inside) + 2
+		}
+	case json != "" && json[0] != '[' && json[0] != '{' && json[0] != ' ':
+		for i := range len(json) {
+			if json[i] == ',' || json[i] == '}' {
+				return i
+			}
+		}
+	}
+	return 0
+}
+
+// readDigits sets n, and reports whether the text is a small number without a sign.
+func (f *field) readDigits() bool {
+	for _, c := range []byte(f.text) {
+		if c < '0' || c > '9' {
+			return false
+		}
+		f.n = 10*f.n + int(c-'0')
+	}
+	return len(f.text) < 10
+}
+
 // expand adds what is in an object or a tuple.
 func (b body) expand(parent field, depth int) body {
 	if parent.sort < list || depth == depthMax {

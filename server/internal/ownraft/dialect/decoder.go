@@ -16,10 +16,15 @@ type Decoder struct {
 	// met has the shapes that are new to the dialect.
 	met       map[uint64]bool
 	surprised bool
+	// lab replaces all of the above for a lab.
+	lab *labReader
 }
 
 // NewDecoder returns a decoder for the start of a run.
 func (d *Dialect) NewDecoder() *Decoder {
+	if d.lab {
+		return &Decoder{lab: newLabReader(d)}
+	}
 	dec := &Decoder{dialect: d, forms: map[string][]*form{}, pairing: newPairing(d.forms), met: map[uint64]bool{}}
 	for _, f := range d.forms {
 		dec.forms[f.name] = append(dec.forms[f.name], f)
@@ -29,6 +34,12 @@ func (d *Dialect) NewDecoder() *Decoder {
 
 // Event takes each event, in order. It sets the RPC of a message that is Sent.
 func (d *Decoder) Event(e trace.Event) {
+	if d.lab != nil {
+		if e.Kind == trace.Sent {
+			e.Message.RPC = d.lab.decode(e.Message)
+		}
+		return
+	}
 	switch e.Kind {
 	case trace.Sent:
 		d.decode(e.Message)
@@ -78,7 +89,9 @@ type entryText struct{ json, termPath string }
 
 const knownEntriesMax = 1 << 14
 
-func (r *reader) request(f *form, b body) trace.RPC {
+func (r *reader) request(f *form, b body) trace.RPC { return f.readRequest(b, r.entries(f, b)) }
+
+func (f *form) readRequest(b body, entries []trace.Entry) trace.RPC {
 	rpc := trace.NewRPC(f.kind)
 	if !isRequest(f.kind) {
 		return rpc
@@ -88,7 +101,7 @@ func (r *reader) request(f *form, b body) trace.RPC {
 		return trace.NewRPC(trace.Unknown)
 	}
 	rpc.Term = term.n
-	rpc.Entries = r.entries(f, b)
+	rpc.Entries = entries
 	if commit := b.get(f.settings[commitField]); commit.sort == number && (commit.n != f.number(emptyAlias) || !f.has(emptyAlias)) {
 		rpc.Commit = max(0, commit.n-f.number(emptyCommit))
 	} else if f.has(commitField) {
@@ -131,6 +144,11 @@ func (r *reader) entries(f *form, b body) (entries []trace.Entry) {
 		}
 		entries = append(entries, entry)
 	}
+	return f.addTerms(entries, b)
+}
+
+// addTerms gives entries their terms, if those are in a list of their own.
+func (f *form) addTerms(entries []trace.Entry, b body) []trace.Entry {
 	i := 0
 	for element := range b.get(f.settings[termsField]).elements {
 		if i < len(entries) {

@@ -5,6 +5,9 @@
 // outcome.go). It goes by names where they are unmistakable (names.go), and otherwise by how values behave.
 // A Decoder applies the result, and finds the requests of each reply (pairing.go).
 //
+// A lab's messages name their handlers and their requests, so they take a shorter way to the same forms (lab.go, lab_numbering.go,
+// lab_reader.go).
+//
 // A wrong guess would accuse a correct program, so whatever is in doubt stays trace.None, Unknown or Unclear.
 package dialect
 
@@ -30,6 +33,9 @@ type Dialect struct {
 	shapes map[uint64]*shape
 	// unused has a sentence for each correction that matches no message.
 	unused []string
+	// commands has those that the service of a lab has proposed or applied.
+	commands map[string]bool
+	lab      bool
 }
 
 // form says how to read the messages of one name. A reply that serves several kinds of request has a form for each.
@@ -41,6 +47,11 @@ type form struct {
 	to []string
 	// corrected marks the settings that the user has made.
 	corrected [settingCount]bool
+
+	// The rest is for the appends of a lab. command is a path within an entry.
+	command string
+	// noEntries means that none were sent, and repeatsPrevious that they begin with the previous entry.
+	noEntries, repeatsPrevious bool
 }
 
 // setting is one fact about a form. It is the path of a field unless noted, and empty if unknown.
@@ -121,9 +132,12 @@ func replyKind(k trace.Kind) trace.Kind {
 }
 
 // Infer works out the dialect of a trace. The corrections may be nil. Suspects are messages that seem to break a rule. They join the
-// sample, because they are the likeliest to refute a wrong guess.
+// sample, because they are the likeliest to refute a wrong guess. A lab's dialect does not depend on them.
 func Infer(t *trace.Trace, corrections *Corrections, suspects ...*trace.Message) *Dialect {
-	s := newSample(t, cmp.Or(corrections, &Corrections{}), suspects)
+	if corrections = cmp.Or(corrections, &Corrections{}); t.Lab {
+		return inferLab(t, corrections)
+	}
+	s := newSample(t, corrections, suspects)
 	s.findTags()
 	unused := s.checkCorrections()
 	s.findKinds()
@@ -142,10 +156,14 @@ func Infer(t *trace.Trace, corrections *Corrections, suspects ...*trace.Message)
 	for _, sh := range d.shapes {
 		*sh = shape{} // frees the sample
 	}
+	d.sortForms()
+	return d
+}
+
+func (d *Dialect) sortForms() {
 	slices.SortFunc(d.forms, func(a, b *form) int {
 		return cmp.Or(sectionOf(a.kind)-sectionOf(b.kind), cmp.Compare(a.name, b.name))
 	})
-	return d
 }
 
 // Equal reports whether both dialects read every message alike.
@@ -190,6 +208,12 @@ func (d *Dialect) Describe() []string {
 		if section.title == "" || len(names[section.kind]) == 0 {
 			continue
 		}
+		if d.lab && isRequest(section.kind) {
+			for _, f := range filter(d.forms, func(f *form) bool { return f.kind == section.kind }) {
+				lines = append(lines, section.title+": "+d.describeCall(f))
+			}
+			continue
+		}
 		line := section.title + ": " + someOf(names[section.kind])
 		if isRequest(section.kind) {
 			if replies := names[section.kind+1]; len(replies) > 0 {
@@ -199,10 +223,7 @@ func (d *Dialect) Describe() []string {
 		lines = append(lines, line)
 		if at := slices.IndexFunc(d.forms, func(f *form) bool { return f.kind == section.kind && f.has(indexField) }); at >= 0 && section.kind != trace.PreVote {
 			f := d.forms[at]
-			fields := slices.DeleteFunc([]string{
-				f.settings[termField], f.settings[indexField], f.settings[logTermField], f.settings[entriesField], f.settings[commitField],
-			}, func(path string) bool { return path == "" })
-			lines = append(lines, fmt.Sprintf("  with %s; an empty log ends at %d", strings.Join(fields, ", "), f.number(emptyIndex)))
+			lines = append(lines, fmt.Sprintf("  with %s; an empty log ends at %d", f.describeFields(), f.number(emptyIndex)))
 		}
 	}
 	if len(lines) == 0 {
@@ -213,6 +234,30 @@ func (d *Dialect) Describe() []string {
 		lines[i] = input.Printable(shorten(line, 200))
 	}
 	return lines
+}
+
+func (f *form) describeFields() string {
+	var fields []string
+	for _, s := range []setting{termField, indexField, logTermField, entriesField, commitField, yesIf, matchField} {
+		if f.has(s) && f.settings[s] != implied {
+			fields = append(fields, f.settings[s])
+		}
+	}
+	return strings.Join(fields, ", ")
+}
+
+// describeCall writes a lab's request and its reply like a function.
+func (d *Dialect) describeCall(request *form) string {
+	line := request.name + " (" + request.describeFields() + ")"
+	for _, f := range d.forms {
+		if f.name == replyName(request.name) {
+			line += " → (" + f.describeFields() + ")"
+		}
+	}
+	if empty := request.number(emptyIndex); empty != 0 {
+		line += fmt.Sprintf("; an empty log ends at %d", empty)
+	}
+	return line
 }
 
 func (d *Dialect) describePairing(kind trace.Kind) string {
@@ -238,7 +283,7 @@ func (d *Dialect) missing(f *form) (missing []string) {
 		need("the last entry's index", indexField)
 		need("the last entry's term", logTermField)
 	case trace.Append:
-		if !f.has(entriesField) && slices.ContainsFunc(d.forms, func(other *form) bool { return other.has(entriesField) }) {
+		if f.noEntries || !f.has(entriesField) && slices.ContainsFunc(d.forms, func(other *form) bool { return other.has(entriesField) }) {
 			break // a heartbeat
 		}
 		need("the previous index", indexField)
@@ -247,6 +292,10 @@ func (d *Dialect) missing(f *form) (missing []string) {
 		need("the commit index", commitField)
 	case trace.VoteReply, trace.AppendReply:
 		need("whether it says yes or no", yesIf)
+	case trace.Unknown:
+		if d.lab {
+			need("the term, in a field whose name begins with a capital letter", termField)
+		}
 	}
 	return missing
 }

@@ -248,19 +248,28 @@ func (c *correction) lacks(s setting, messages []*message) bool {
 	})
 }
 
-// checkCorrections drops the fields that no message has, as a misspelt one would read as zero. It returns a sentence for each
-// correction without effect.
 func (s *sample) checkCorrections() (unused []string) {
-	matched := map[*correction][]*message{}
 	if len(s.corrections.forms) > 0 {
+		named := map[string][]*message{}
 		for _, messages := range s.byName() {
-			for _, c := range s.corrections.of(s.tags.name(messages[0].body)) {
-				matched[c] = append(matched[c], messages...)
-			}
+			named[s.tags.name(messages[0].body)] = messages
+		}
+		s.corrections, unused = s.corrections.check(named)
+	}
+	return unused
+}
+
+// check drops the fields that no message has, as a misspelt one would read as zero. It returns a sentence for each
+// correction without effect.
+func (c *Corrections) check(named map[string][]*message) (checked *Corrections, unused []string) {
+	matched := map[*correction][]*message{}
+	for name, messages := range named {
+		for _, c := range c.of(name) {
+			matched[c] = append(matched[c], messages...)
 		}
 	}
-	checked := &Corrections{}
-	for _, c := range s.corrections.forms {
+	checked = &Corrections{}
+	for _, c := range c.forms {
 		if matched[c] == nil {
 			unused = append(unused, fmt.Sprintf("Line %d of the dialect file names %s, but no node sent that.", c.line, c.name))
 			continue
@@ -274,6 +283,5 @@ func (s *sample) checkCorrections() (unused []string) {
 		}
 		checked.forms = append(checked.forms, &kept)
 	}
-	s.corrections = checked
-	return unused
+	return checked, unused
 }

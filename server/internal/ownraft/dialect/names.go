@@ -73,6 +73,14 @@ const (
 	yesWords     = grantWords + " accept _ok_ _ack _voted_ _vote_ appended matched"
 	refusalWords = "reject _deny_ denied refus declin fail _nack_ _nak_ _nok_"
 	noWords      = refusalWords + " _err conflict mismatch stale outdated inconsist _no_ _not_ _unsucc _false_"
+
+	// These are only used for labs.
+	beforeWords   = previousWords + " before"
+	includedWords = "includ snap"
+	commandWords  = "command _cmd comand _data_ _op_ content payload"
+	ownTermWords  = "_term_ _trem_ _epoch_ _cur _my _new_ _now_ _id_ _num _peer _server _node _sender _self"
+	answerWords   = "_res_ resp _rsp_ reply result answer _ack " + grantWords + " " + refusalWords
+	outcomeWords  = "status result outcome _code_ _err _info_ _msg_ vote_state app_state append_state " + grantWords
 )
 
 // namesType reports whether a field is called like one that holds a message's type.

@@ -13,6 +13,9 @@ import (
 	"unicode/utf8"
 )
 
+// NoBytes is the string that stands for an empty []byte.
+const NoBytes = "0 B"
+
 const (
 	stringBytesMax  = 40
 	stringBytesKept = 24

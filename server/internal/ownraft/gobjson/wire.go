@@ -24,7 +24,7 @@ const (
 )
 
 var zeros = [...]string{
-	boolKind: "false", intKind: "0", uintKind: "0", floatKind: "0", bytesKind: `"0 B"`, stringKind: `""`, complexKind: "[0,0]",
+	boolKind: "false", intKind: "0", uintKind: "0", floatKind: "0", bytesKind: `"` + NoBytes + `"`, stringKind: `""`, complexKind: "[0,0]",
 	interfaceKind: "null", listKind: "[]", mapKind: "{}", structKind: "null",
 }
 
