@@ -34,7 +34,7 @@ var labStyles = map[string][]string{
 	"the paper's names": {},
 	"terms by role":     {`Vote {Term`, `Vote {CandidateTerm`, `} {Term`, `} {FollowerTerm`, ` {Term`, ` {LeaderTerm`, `CandidateId`, `CandidateIndex`},
 	"embedded structs":  {` {(Term:\d)`, ` {BaseRPC:{$1}`, `(Command:[^}]+)`, `ApplyMsg:{CommandValid:true,$1,CommandIndex:2,SnapshotTerm:0}`},
-	"other spellings":   {`PrevLogT`, `PervLogT`, `LogIndex`, `LogIdx`, `LeaderId`, `LeaderIdx`, `LeaderCommit`, `CommittedIndex`, `VoteGranted`, `Voted`, `Included`, `Include`},
+	"other spellings":   {`Term`, `Team`, `PrevLogT`, `PervLogT`, `LogIndex`, `LogIdx`, `LeaderId`, `LeaderIdx`, `LeaderCommit`, `CommittedIndex`, `VoteGranted`, `Voted`, `Included`, `Include`},
 	"other entries":     {`Entries:`, `Logs:`, `Term:(\d),Command`, `SnapshotTerm:0,Count:2,CommandTerm:$1,Thing`},
 	"other handlers":    {`RequestVote`, `Ask`, `AppendEntries`, `Sync`, `InstallSnapshot`, `CatchUp`},
 	"nested positions":  {`(\w+Log)Index:(\d),\w+:(\d)`, `$1:{Index:$2,Term:$3}`, `LastIncludedIndex.*"x"`, `Snapshot:{Data:"x",Index:3,Term:2}`},

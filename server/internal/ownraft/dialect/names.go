@@ -47,7 +47,7 @@ func (p phrase) has(patterns string) bool {
 
 // The vocabulary. An underscore stands for the start or end of a word.
 const (
-	termWords     = "term _trem_ _trm_ epoch _view_ ballot generation _plt_ _llt_"
+	termWords     = "term _trem_ _team_ _temr_ _trm_ epoch _view_ ballot generation _plt_ _llt_"
 	indexWords    = "index idx _ind _ix_ _len length _size_ _pos slot offset _pli_ _lli_"
 	previousWords = "prev perv _prv _pre_ _prelog prefix preced prior _pli_ _plt_"
 	lastWords     = "last latest log _lli_ _llt_"
@@ -78,7 +78,7 @@ const (
 	beforeWords   = previousWords + " before"
 	includedWords = "includ snap"
 	commandWords  = "command _cmd comand _data_ _op_ content payload"
-	ownTermWords  = "_term_ _trem_ _epoch_ _cur _my _new_ _now_ _id_ _num _peer _server _node _sender _self"
+	ownTermWords  = "_term_ _trem_ _team_ _temr_ _epoch_ _cur _my _new_ _now_ _id_ _num _peer _server _node _sender _self"
 	answerWords   = "_res_ resp _rsp_ reply result answer _ack " + grantWords + " " + refusalWords
 	outcomeWords  = "status result outcome _code_ _err _info_ _msg_ vote_state app_state append_state " + grantWords
 )
