@@ -88,12 +88,12 @@ var (
 	}
 	PersistFirst = &Rule{
 		Name: "persist-before-reply", Section: "Figure 2", Lesson: "13-before-sync",
-		Statement:   "A node persists a vote or an entry before it is counted: before the node replies, leads or commits.",
+		Statement:   "A node persists its term, its vote and its entries before anything relies on them: before it agrees to a request, leads or commits.",
 		Consequence: "If the node crashes just then, it can vote twice in a term, or lose its copy of a committed entry.",
 	}
 	SurviveRestart = &Rule{
 		Name: "survive-restart", Section: "Figure 2", Lesson: "14-forgotten-vote",
-		Statement:   "A node persists its term, its vote and its log whenever they change, and reads them back when it restarts.",
+		Statement:   "A node persists its term, vote, log and snapshot whenever they change, and reads them back when it restarts.",
 		Consequence: "A term can get two leaders, and committed entries can be lost.",
 	}
 	SnapshotForward = &Rule{

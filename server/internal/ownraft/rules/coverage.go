@@ -51,6 +51,7 @@ var situations = []Situation{
 // Why a rule was off.
 const (
 	ignoredByUser      = "you have asked to ignore it"
+	sentAfterKill      = "a crashed node kept sending, so the rest of the run was not checked"
 	noMessages         = "no message was seen to which it applies"
 	messagesUnclear    = "some messages were not understood"
 	answersUnclear     = "the replies were not understood"
@@ -60,8 +61,19 @@ const (
 	votesWithoutLog    = "requests for votes do not show the candidate's last entry"
 	commitUnclear      = "no append shows a commit index"
 	noVoterWithEntries = "no node voted that was known to have entries"
+	nothingApplied     = "no node has applied an entry"
 	noCommit           = "no earlier leader has shown a committed entry"
 )
+
+// noOccasion says why a rule that needs more than messages has never applied.
+var noOccasion = map[*Rule]string{
+	PersistFirst:       "no node has saved anything",
+	SurviveRestart:     "no node has restarted",
+	SnapshotForward:    "no node has installed a snapshot",
+	ApplyInOrder:       nothingApplied,
+	ApplyCommitted:     nothingApplied,
+	StateMachineSafety: "no index was applied twice",
+}
 
 type coverage struct {
 	checked map[*Rule]bool
@@ -83,6 +95,17 @@ func (c *coverage) can(rule *Rule, known bool, otherwise string) bool {
 	return known
 }
 
+// whyOff returns why a rule is not reported whatever happens, or "".
+func (c *Checker) whyOff(rule *Rule) string {
+	switch {
+	case slices.Contains(c.ignored, rule):
+		return ignoredByUser
+	case c.twoInstances && rule != ApplyInOrder:
+		return sentAfterKill
+	}
+	return ""
+}
+
 // Arose reports whether a situation has arisen.
 func (c *Checker) Arose(s Situation) bool { return c.arose[s] }
 
@@ -94,17 +117,17 @@ func (c *Checker) Coverage() (result Coverage) {
 	}
 	for _, rule := range applicable {
 		switch reason := c.reasons[rule]; {
-		case slices.Contains(c.ignored, rule):
-			result.Add(rule, ignoredByUser)
+		case c.whyOff(rule) != "":
+			result.Add(rule, c.whyOff(rule))
 		// These two reasons hold for the rest of a run.
 		case c.checked[rule] && reason != messagesUnclear && (reason != entriesUnclear || c.seesEntries()):
 			result.Add(rule, "")
 		case (rule == MajorityOfCopies || rule == CommitOwnTerm) && reason == "" && len(c.logs.commands) > 0:
 			result.Add(rule, commitUnclear)
-		case c.opaque:
+		case c.opaque && (noOccasion[rule] == "" || rule == PersistFirst && c.persists):
 			result.Add(rule, cmp.Or(reason, messagesUnclear))
 		default:
-			result.Add(rule, cmp.Or(reason, noMessages))
+			result.Add(rule, cmp.Or(reason, noOccasion[rule], noMessages))
 		}
 	}
 	for _, s := range situations {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,8 @@ type ballot struct {
 	vote *fact
 	// campaign is its own request for votes. If it has campaigned again after a restart, it is the one with the better log.
 	campaign *trace.Message
+	// asked has the event at which each candidate's request has first arrived.
+	asked map[int]int
 	// grants has one delivery from each node that may have voted for it.
 	grants []*delivery
 }
@@ -27,9 +30,9 @@ func (c *Checker) campaigned(m *trace.Message) {
 	}
 	if n := &c.nodes[m.From]; t.number <= n.durableTerm.value && n.durableTerm.value > 0 && n.durableTerm.seq < n.restarted {
 		c.report(Violation{
-			Rule: OneVote, Node: m.From,
+			Rule: c.forgotten(m.From, n.durableTerm.seq, OneVote), Node: m.From,
 			What:     fmt.Sprintf("%s campaigned in term %d after a restart, although it had already reached term %d.", name, t.number, n.durableTerm.value),
-			Evidence: []Evidence{{n.durableTerm.seq, fmt.Sprintf("%s is in term %d", name, n.durableTerm.value)}, {c.seq, c.votesFor(m.From, m.From, t.number)}},
+			Evidence: []Evidence{{n.durableTerm.seq, c.inTerm(m.From, n.durableTerm.value)}, {c.seq, c.votesFor(m.From, m.From, t.number)}},
 		})
 	}
 	c.voted(t, m.From, m.From)
@@ -48,12 +51,14 @@ func (c *Checker) campaigned(m *trace.Message) {
 		})
 	}
 	if kept, from := c.mustHold(m.From, t.number); claimed.Behind(kept) {
-		evidence := append(c.holding(m.From, from), asks)
-		if f := &from.members[m.From]; f.shorter != nil {
-			evidence = append(evidence, Evidence{f.shorter.seq, shorterArrives})
+		shorter := from.members[m.From].shorter
+		if d := c.nodes[m.From].lastSnapshot; d != nil && d.RPC.Log == claimed && d.RPC.Term > from.number {
+			shorter = d
+		} else if c.lab && shorter != nil && claimed.Index < shorter.RPC.End().Index {
+			shorter = nil // It does not explain the loss.
 		}
-		c.report(Violation{
-			Rule: KeepAcknowledged, Node: m.From, Entries: []trace.Position{kept}, Evidence: evidence,
+		c.reportLoss(shorter, Violation{
+			Node: m.From, Entries: []trace.Position{kept}, Evidence: append(c.holding(m.From, from), asks),
 			What: fmt.Sprintf("%s asked for votes with %s, although it had %s, and no leader has replaced that.", name, c.log(claimed), c.entry(kept)),
 		})
 	}
@@ -67,12 +72,18 @@ func (c *Checker) voteDelivered(d *delivery) {
 	if d.outdated() {
 		return
 	}
-	vote := c.term(d.RPC.Term).members[d.To].vote
+	b := &c.term(d.RPC.Term).members[d.To]
+	if b.asked == nil {
+		b.asked = map[int]int{}
+	}
+	b.asked[d.From] = cmp.Or(b.asked[d.From], d.seq)
+	vote := b.vote
 	if vote != nil && vote.value != d.From {
 		c.arose[SecondCandidate] = true
 	}
-	if kept, _ := c.mustHold(d.To, d.RPC.Term); vote == nil && c.exists(d.RPC.Log) && d.RPC.Log.Behind(kept) {
-		c.arose[CandidateBehind] = true
+	if vote == nil && c.exists(d.RPC.Log) && !c.arose[CandidateBehind] {
+		kept, _ := c.mustHold(d.To, d.RPC.Term)
+		c.arose[CandidateBehind] = d.RPC.Log.Behind(kept)
 	}
 }
 
@@ -86,7 +97,9 @@ func (c *Checker) voteAnswered(r *reply) {
 		return
 	}
 	t := c.term(r.term)
+	c.checkVoteSaved(r, t)
 	c.promise(r.From, t.number)
+	c.nodes[r.From].obeyed, c.nodes[r.From].votedFor = r.request(), r.To
 	c.voted(t, r.From, r.To)
 	if s := c.follow(r.From, t.number); s != nil {
 		s.Role, s.Vote = Follower, r.To
@@ -132,7 +145,7 @@ func (c *Checker) voted(t *term, voter, candidate int) {
 		t.members[voter].vote = &fact{candidate, c.seq}
 	} else if earlier.value != candidate {
 		c.report(Violation{
-			Rule: OneVote, Node: voter,
+			Rule: c.forgotten(voter, earlier.seq, OneVote), Node: voter,
 			What:     fmt.Sprintf("%s voted twice in term %d: for %s and for %s.", c.names[voter], t.number, c.names[earlier.value], c.names[candidate]),
 			Evidence: []Evidence{{earlier.seq, c.votesFor(voter, earlier.value, t.number)}, {c.seq, c.votesFor(voter, candidate, t.number)}},
 		})

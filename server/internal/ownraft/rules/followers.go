@@ -9,6 +9,8 @@ import (
 
 // follower is what a node has got from the leader of one term, and what it has answered.
 type follower struct {
+	// offered is the last append with entries that was sent to it.
+	offered *trace.Message
 	// latest is the append or snapshot that was sent last, of those that were delivered.
 	latest *trace.Message
 	// acked is the highest entry that it has certainly acknowledged, and shorter an append that has arrived since and ends before it.
@@ -28,8 +30,6 @@ const (
 	// openMax and termsMax bound the work for a message. Beyond them, less is held against a node.
 	openMax  = 32
 	termsMax = 16
-
-	shorterArrives = "an append that ends earlier arrives, and conflicts with nothing"
 )
 
 // mayHave returns the highest index up to which the node's log may agree with the leader's.
@@ -44,20 +44,26 @@ func (f *follower) mayHave() int {
 func (c *Checker) appendDelivered(d *delivery) {
 	n, rpc := &c.nodes[d.To], &d.RPC
 	f, end := &c.term(rpc.Term).members[d.To].follower, rpc.End()
-	if (len(rpc.Entries) > 0 || rpc.Kind == trace.Snapshot) && end.Index == none ||
-		slices.ContainsFunc(rpc.Entries, func(e trace.Entry) bool { return e.Term == none }) {
+	if (len(rpc.Entries) > 0 || rpc.Kind == trace.Snapshot) && end.Index == none {
 		c.opaqueEntries = true
 	}
-	n.received.add(rpc)
+	c.noteUnsaved(d)
+	for first, entries := range spans(rpc, len(overlap(f.latest, d.Message))) {
+		c.opaqueEntries = c.opaqueEntries || first.Term == none
+		n.received.add(first, len(entries))
+	}
+	if rpc.Kind == trace.Snapshot {
+		n.received.snapshot = max(n.received.snapshot, end.Index)
+	}
 	if d.outdated() {
 		return
 	}
 	if f.latest == nil || d.Seq > f.latest.Seq {
-		f.latest = d.Message
 		c.noteOwed(d, f)
+		f.latest = d.Message
 	}
-	if end.Index != none && end.Index < f.acked.Index {
-		f.shorter, c.arose[OvertakenAppend] = d, true
+	if c.noteShorter(d); rpc.Kind == trace.Snapshot {
+		n.lastSnapshot = d
 	}
 	if !c.arose[HeartbeatAhead] && rpc.Kind == trace.Append && len(rpc.Entries) == 0 && c.seesEntries() {
 		_, c.arose[HeartbeatAhead] = c.neverReceived(d.To, rpc.Log)
@@ -65,8 +71,30 @@ func (c *Checker) appendDelivered(d *delivery) {
 	if f.open = append(f.open, d.Message); len(f.open) > openMax {
 		f.accepted, f.open = max(f.accepted, f.open[0].RPC.End().Index), f.open[1:]
 	}
-	n.lastAppend = d.Message
+	n.lastAppend = d
 	n.tell(rpc)
+}
+
+// noteShorter records an append or snapshot if it ends before what its receiver has acknowledged.
+func (c *Checker) noteShorter(d *delivery) {
+	f := &c.term(d.RPC.Term).members[d.To]
+	if end := d.RPC.End().Index; end == none || end >= f.acked.Index {
+		return
+	}
+	if f.shorter = d; c.lab && d.RPC.Kind == trace.Snapshot {
+		c.arose[OldSnapshot] = true
+	} else {
+		c.arose[OvertakenAppend] = true
+	}
+}
+
+// mayHaveCompacted reports whether the node can know that the entry after this index is committed.
+func (c *Checker) mayHaveCompacted(n *node, index int) bool {
+	commit := n.toldCommit
+	if c.lab && c.emptyIndex != 0 {
+		commit++ // Its numbering is in doubt.
+	}
+	return index < min(commit, n.toldIndex)
 }
 
 // tell records how far a node can know the log to be committed.
@@ -80,13 +108,17 @@ func (n *node) tell(rpc *trace.RPC) {
 // noteOwed marks an append that the node must accept. A correct node may reject one that was overtaken, or that begins inside its snapshot.
 func (c *Checker) noteOwed(d *delivery, f *follower) {
 	n, previous := &c.nodes[d.To], d.RPC.Log
-	if d.RPC.Kind != trace.Append || !c.exists(previous) || previous.Index == 0 || previous.Index > f.acked.Index || previous.Index < min(n.toldCommit, n.toldIndex) {
+	if d.RPC.Kind != trace.Append || !c.exists(previous) || previous.Index == 0 || previous.Index > f.acked.Index || c.mayHaveCompacted(n, previous.Index) {
 		return
 	}
-	if n.restarted > f.acked.seq {
-		d.owed, d.cause = new(f.acked), n.restarted
-	} else if f.shorter != nil && f.shorter.RPC.End().Index < previous.Index {
-		d.owed, d.cause = new(f.acked), f.shorter.seq
+	// A goroutine may send an append after newer ones.
+	if c.lab && f.latest != nil && (d.RPC.End().Index < f.mayHave() || d.RPC.Commit < f.latest.RPC.Commit) {
+		return
+	}
+	if f.shorter != nil && f.shorter.RPC.End().Index < previous.Index {
+		d.owed, d.shorter = new(f.acked), f.shorter
+	} else if n.restarted > f.acked.seq {
+		d.owed = new(f.acked)
 	}
 }
 
@@ -112,6 +144,9 @@ func (c *Checker) appendAnswered(r *reply) {
 		c.checkRejection(r)
 	} else if r.yes && r.RPC.Kind == trace.AppendReply {
 		c.acknowledged(r, t)
+		if n := &c.nodes[r.From]; n.durableTerm.value == t.number {
+			n.obeyed = r.request()
+		}
 	}
 }
 
@@ -149,6 +184,12 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 		c.can(ConsistencyCheck, false, acksUnclear)
 		return
 	}
+	c.showAcknowledged(r.From, t.number, p)
+	// A node cannot check an entry inside its snapshot. It may accept such an append without taking it, and say where to go on.
+	if n := &c.nodes[r.From]; c.lab && r.RPC.Match == none && max(n.compacted.Index, n.received.snapshot) > 0 && c.mayHaveCompacted(n, r.newest.RPC.Log.Index) {
+		return
+	}
+	c.checkEntrySaved(r.From, p)
 	c.promise(r.From, t.number)
 	if p.Index > f.acked.Index {
 		f.acked = held{p, c.seq, r.request()}
@@ -156,7 +197,6 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 			f.shorter = nil
 		}
 	}
-	c.showAcknowledged(r.From, t.number, p)
 	if c.violation != nil || !c.can(ConsistencyCheck, c.seesEntries(), entriesUnclear) {
 		return
 	}
@@ -176,17 +216,33 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 
 func (c *Checker) checkRejection(r *reply) {
 	n, d, name := &c.nodes[r.From], r.request(), c.names[r.From]
-	if d == nil || d.owed == nil || d.Message != n.lastAppend || r.RPC.Term != r.term || n.term.value > r.term || c.opaque {
+	if d == nil || d.owed == nil || d != n.lastAppend || r.RPC.Term != r.term || n.term.value > r.term || c.opaque {
 		return
 	}
-	c.report(Violation{
-		Rule: KeepAcknowledged, Node: r.From, Entries: []trace.Position{d.RPC.Log},
+	c.reportLoss(d.shorter, Violation{
+		Node: r.From, Entries: []trace.Position{d.RPC.Log},
 		What: fmt.Sprintf("%s rejected an append that follows %s, although it had acknowledged that entry to the same leader.", name, c.entry(d.RPC.Log)),
 		Evidence: append(c.acknowledging(r.From, *d.owed),
-			Evidence{d.cause, shorterArrives},
 			Evidence{d.seq, fmt.Sprintf("an append arrives that follows %s", c.entry(d.RPC.Log))},
 			Evidence{c.seq, fmt.Sprintf("%s rejects it", name)}),
 	})
+}
+
+// reportLoss reports that a node has lost an entry, under the rule that fits what has happened since its first piece of evidence. shorter may be nil.
+func (c *Checker) reportLoss(shorter *delivery, v Violation) {
+	switch {
+	case shorter == nil:
+		v.Rule = c.forgotten(v.Node, v.Evidence[0].Seq, KeepAcknowledged)
+	case c.lab && shorter.RPC.Kind == trace.Snapshot:
+		v.Rule, v.Evidence = SnapshotForward, append(v.Evidence, c.snapshotArrives(shorter))
+	default:
+		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, "an append that ends earlier arrives, and conflicts with nothing"})
+	}
+	c.report(v)
+}
+
+func (c *Checker) snapshotArrives(d *delivery) Evidence {
+	return Evidence{d.seq, fmt.Sprintf("a snapshot arrives that ends at index %d", d.RPC.Log.Index+c.emptyIndex)}
 }
 
 func (c *Checker) ackDelivered(d *delivery) {
@@ -201,16 +257,20 @@ func (c *Checker) ackDelivered(d *delivery) {
 	}
 	if d.RPC.Answer == trace.Yes && n.state.Role == Leader && a.term < n.state.Term {
 		n.lateAck, c.arose[LateAcknowledgement] = d, true
+	} else if d.Request != nil {
+		delete(c.acks, d.Message) // A lab has no duplicates.
 	}
 }
 
 // mustHold returns the most up-to-date entry that a node must have when it reaches a term, and the term in which it has shown that.
-// It has acknowledged or committed the entry, and every later leader that it has heard from has the entry too.
+// It has acknowledged, committed or created the entry, and every later leader that it has heard from has the entry too.
 func (c *Checker) mustHold(node, number int) (kept trace.Position, from *term) {
 	recent := c.led[max(0, len(c.led)-termsMax):]
 	for i, t := range slices.Backward(recent) {
 		p := t.members[node].acked.Position
-		if t.leader.value == node && t.commit.seq > c.nodes[node].restarted {
+		if c.hasProposal(node, t) {
+			p = trace.Position{Index: t.proposal.Index, Term: t.number}
+		} else if t.leader.value == node && t.commit.seq > c.nodes[node].restarted {
 			p = c.logs.at(t.last.Position, t.commit.value)
 		}
 		if t.number >= number || !c.exists(p) || !kept.Behind(p) {
@@ -228,8 +288,16 @@ func (c *Checker) mustHold(node, number int) (kept trace.Position, from *term) {
 	return kept, from
 }
 
+// hasProposal reports whether a node has accepted a command as the leader of a term, and has not restarted since.
+func (c *Checker) hasProposal(node int, t *term) bool {
+	return t.leader.value == node && t.proposal.Index > 0 && t.proposal.seq > c.nodes[node].restarted
+}
+
 // holding returns the evidence for mustHold.
 func (c *Checker) holding(node int, t *term) []Evidence {
+	if c.hasProposal(node, t) {
+		return []Evidence{c.exchanging(t.proposal)}
+	}
 	if t.leader.value == node {
 		return []Evidence{c.committing(t)}
 	}

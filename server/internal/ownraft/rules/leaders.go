@@ -13,7 +13,11 @@ func (c *Checker) appendSent(m *trace.Message) {
 	if t.leader.value != m.From {
 		c.elected(t, m.From)
 	}
-	c.learnEntries(m)
+	f := &t.members[m.To]
+	c.learnEntries(m, overlap(f.offered, m))
+	if len(rpc.Entries) > 0 {
+		f.offered = m
+	}
 	if end := rpc.End(); c.exists(end) && end.Index > 0 && t.leader.value == m.From {
 		c.checkAppendOnly(t, end)
 		if end.Index > t.last.Index {
@@ -27,6 +31,7 @@ func (c *Checker) appendSent(m *trace.Message) {
 	if rpc.Commit > t.commit.value && t.leader.value == m.From {
 		t.commit = fact{rpc.Commit, c.seq}
 		c.checkCommit(t)
+		c.noteCommitted(t, rpc.Commit)
 	}
 	// A leader can commit and compact its entries without saying so.
 	n := &c.nodes[m.From]
@@ -34,8 +39,8 @@ func (c *Checker) appendSent(m *trace.Message) {
 	c.showLeader(m.From, t)
 }
 
-// learnEntries adds an append to the logs, and checks that it agrees with all others.
-func (c *Checker) learnEntries(m *trace.Message) {
+// learnEntries adds an append to the logs, and checks that it agrees with all others. It probably begins with the learned entries.
+func (c *Checker) learnEntries(m *trace.Message, learned []trace.Entry) {
 	p, name := m.RPC.Log, c.names[m.From]
 	if p.Index == none {
 		return
@@ -53,22 +58,41 @@ func (c *Checker) learnEntries(m *trace.Message) {
 	if c.exists(p) && p.Index > 0 {
 		learn(none)
 	}
-	for _, e := range m.RPC.Entries {
+	skip := 0
+	if len(learned) > 0 && (&learned[0] == &m.RPC.Entries[0] || slices.Equal(learned, m.RPC.Entries[:len(learned)])) {
+		skip = len(learned)
+		p = trace.Position{Index: p.Index + skip, Term: learned[skip-1].Term}
+	}
+	for first, entries := range spans(&m.RPC, skip) {
 		before := p
-		if p = (trace.Position{Index: p.Index + 1, Term: e.Term}); !c.can(LogMatching, c.exists(p), entriesUnclear) {
-			continue
+		if p = first; c.can(LogMatching, c.exists(p), entriesUnclear) {
+			if !c.exists(before) {
+				learn(none)
+			} else if before.Term != p.Term {
+				learn(before.Term)
+			}
+			c.learnCommands(m, first, entries)
 		}
-		if !c.exists(before) {
-			learn(none)
-		} else if before.Term != p.Term {
-			learn(before.Term)
-		}
-		if earlier := c.logs.commands[p]; earlier.text == "" {
-			c.logs.commands[p] = command{e.Command, c.seq}
+		p.Index += len(entries) - 1
+	}
+}
+
+// learnCommands records the commands of one page, and checks that they have not changed.
+func (c *Checker) learnCommands(m *trace.Message, first trace.Position, entries []trace.Entry) {
+	key, offset := pageOf(first)
+	known := c.logs.commands[key]
+	if known == nil {
+		known = new([pageSize]command)
+		c.logs.commands[key] = known
+	}
+	for i, e := range entries {
+		if earlier := &known[offset+i]; earlier.text == "" {
+			*earlier = command{e.Command, c.seq}
 		} else if e.Command != "" && e.Command != earlier.text {
+			p := trace.Position{Index: first.Index + i, Term: first.Term}
 			c.report(Violation{
 				Rule: LogMatching, Node: m.From, Entries: []trace.Position{p},
-				What:     fmt.Sprintf("%s sent %s with another command than it had before.", name, c.entry(p)),
+				What:     fmt.Sprintf("%s sent %s with another command than it had before.", c.names[m.From], c.entry(p)),
 				Evidence: []Evidence{{earlier.seq, fmt.Sprintf("the entry is %q", earlier.text)}, {c.seq, fmt.Sprintf("the entry is %q", e.Command)}},
 			})
 		}
@@ -133,10 +157,13 @@ func (c *Checker) committable(t *term, has func(*follower) int) int {
 
 // mayCommit reports whether the leader of a term can know an index to be committed. An earlier leader may have committed it in silence.
 func (c *Checker) mayCommit(t *term, index int) bool {
-	if index <= c.committable(t, (*follower).hasReported) {
+	if c.lab && index <= c.committed || index <= c.committable(t, (*follower).hasReported) {
 		return true
 	}
 	for _, earlier := range slices.Backward(c.ledBefore(t.number)) {
+		if c.lab {
+			break // Each reply has its request, so committed covers all that earlier leaders knew.
+		}
 		if index <= earlier.commit.value || index <= c.committable(earlier, (*follower).mayHave) {
 			return true
 		}
@@ -146,8 +173,25 @@ func (c *Checker) mayCommit(t *term, index int) bool {
 	return !c.exists(p) || p.Term < c.firstCampaign || c.firstCampaign == none
 }
 
-// noteCopies records the situations that an acknowledgement up to an index brings about.
+func (c *Checker) noteCommitted(t *term, index int) {
+	if index > c.committed {
+		c.committed, c.committedLog = index, t.last.Position
+	}
+}
+
+// followersWith returns how many followers can have told the leader that they have an index.
+func (t *term) followersWith(index int) (count int) {
+	for i := range t.members {
+		if t.members[i].hasReported() >= index {
+			count++
+		}
+	}
+	return count
+}
+
+// noteCopies records what an acknowledgement up to an index brings about.
 func (c *Checker) noteCopies(t *term, index int) {
+	c.noteCommitted(t, c.committable(t, (*follower).hasReported))
 	if index < t.last.Index {
 		c.arose[LogGrew] = true
 	}
@@ -159,25 +203,25 @@ func (c *Checker) noteCopies(t *term, index int) {
 }
 
 func (c *Checker) checkCommit(t *term) {
-	index, leader := t.commit.value, t.leader.value
 	c.can(CommitOwnTerm, c.seesEntries(), entriesUnclear)
-	if !c.can(MajorityOfCopies, c.seesEntries(), entriesUnclear) || c.violation != nil || c.mayCommit(t, index) {
-		return
+	if c.can(MajorityOfCopies, c.seesEntries(), entriesUnclear) && c.violation == nil && !c.mayCommit(t, t.commit.value) {
+		c.reportCommit(t, t.commit.value, c.committing(t))
 	}
-	p := c.logs.at(t.last.Position, index)
-	v := Violation{Node: leader, Evidence: []Evidence{c.committing(t)}}
+}
+
+// reportCommit says why the leader of a term must not have committed an index.
+func (c *Checker) reportCommit(t *term, index int, shown Evidence) {
+	p, leader := c.logs.at(t.last.Position, index), t.leader.value
+	v := Violation{Node: leader, Evidence: []Evidence{shown}}
 	if c.exists(p) {
 		v.Entries = []trace.Position{p}
 	}
 	// The best replies show how far a majority is.
 	var followers []int
-	count := 1
+	count := 1 + t.followersWith(index)
 	for i := range t.members {
-		if reported := t.members[i].reported.value; reported > 0 {
+		if t.members[i].hasReported() > 0 {
 			followers = append(followers, i)
-			if reported >= index {
-				count++
-			}
 		}
 	}
 	slices.SortStableFunc(followers, func(a, b int) int { return t.members[b].reported.value - t.members[a].reported.value })
@@ -190,7 +234,7 @@ func (c *Checker) checkCommit(t *term) {
 		v.What = fmt.Sprintf("%s, the leader of term %d, committed %s before a majority had an entry of its own term.", c.names[leader], t.number, c.entry(p))
 		if acked := t.members[followers[0]].acked; acked.Position == p && acked.request != nil {
 			v.Evidence = append(v.Evidence, Evidence{acked.request.seq, c.logHas(p)})
-		} else if sent, found := c.logs.commands[p]; found {
+		} else if sent := c.logs.command(p); sent != (command{}) {
 			v.Evidence = append(v.Evidence, Evidence{sent.seq, c.logHas(p)})
 		}
 	} else {

@@ -1,13 +1,17 @@
 package rules
 
-import "raftplay/server/internal/ownraft/trace"
+import (
+	"iter"
+
+	"raftplay/server/internal/ownraft/trace"
+)
 
 // logs is every log that leaders have shown. One leader creates all entries of a term, one after the other, so the logs form a tree with
 // a branch for each term, and a log is known by its last entry.
 type logs struct {
 	branches map[int]*branch
 	// commands has the entries that were sent.
-	commands map[trace.Position]command
+	commands map[page]*[pageSize]command
 }
 
 // branch is the entries of one term.
@@ -23,7 +27,53 @@ type command struct {
 	seq  int
 }
 
-func newLogs() logs { return logs{map[int]*branch{}, map[trace.Position]command{}} }
+func newLogs() logs { return logs{map[int]*branch{}, map[page]*[pageSize]command{}} }
+
+// page names pageSize entries of one term. An append may repeat hundreds of entries, and a look-up for each would take most of the time.
+type page struct{ number, term int }
+
+const pageSize = 64
+
+func pageOf(p trace.Position) (key page, offset int) {
+	return page{int(uint(p.Index) / pageSize), p.Term}, int(uint(p.Index) % pageSize)
+}
+
+// spans divides an append's entries by page, without the first skip, and yields each part with the position of its first entry.
+func spans(rpc *trace.RPC, skip int) iter.Seq2[trace.Position, []trace.Entry] {
+	return func(yield func(trace.Position, []trace.Entry) bool) {
+		for index, rest := rpc.Log.Index+1+skip, rpc.Entries[skip:]; len(rest) > 0; {
+			first, count := trace.Position{Index: index, Term: rest[0].Term}, 1
+			_, offset := pageOf(first)
+			for most := min(len(rest), pageSize-offset); count < most && rest[count].Term == first.Term; {
+				count++
+			}
+			if !yield(first, rest[:count]) {
+				return
+			}
+			index, rest = index+count, rest[count:]
+		}
+	}
+}
+
+// overlap returns the entries of an earlier append, which may be nil, at the indexes with which m begins.
+func overlap(earlier, m *trace.Message) []trace.Entry {
+	if earlier == nil || earlier.RPC.Log.Index == none {
+		return nil
+	}
+	entries, from := earlier.RPC.Entries, m.RPC.Log.Index-earlier.RPC.Log.Index
+	if from < 0 || from > len(entries) || from > 0 && entries[from-1].Term != m.RPC.Log.Term || from == 0 && earlier.RPC.Log != m.RPC.Log {
+		return nil
+	}
+	return entries[from:min(len(entries), from+len(m.RPC.Entries))]
+}
+
+// command returns the zero value for an entry that was never sent.
+func (l logs) command(p trace.Position) command {
+	if key, offset := pageOf(p); l.commands[key] != nil {
+		return l.commands[key][offset]
+	}
+	return command{}
+}
 
 // exists reports whether p is an entry or the end of an empty log. Unless it has had an election, term 0 stands for an unknown one.
 func (c *Checker) exists(p trace.Position) bool {
@@ -69,6 +119,9 @@ func (l logs) at(last trace.Position, index int) trace.Position {
 // common returns the last entry that two logs are known to share.
 func (l logs) common(a, b trace.Position) trace.Position {
 	for a.Term != b.Term {
+		if a.Index == 0 || b.Index == 0 {
+			return trace.Position{}
+		}
 		if a.Term < b.Term {
 			a, b = b, a
 		}
@@ -88,26 +141,26 @@ func (l logs) diverge(a, b trace.Position) bool {
 
 // received is the entries that were ever delivered to a node.
 type received struct {
-	// complete has, by term, an index up to which that is true of the whole log. entries has the others.
+	// complete has, by term, an index up to which that is true of the whole log. entries has a bit for each entry.
 	complete map[int]int
-	entries  map[trace.Position]bool
+	entries  map[page]uint64
 	// snapshot is the highest index of a snapshot.
 	snapshot int
 }
 
 func newReceived() received {
-	return received{complete: map[int]int{}, entries: map[trace.Position]bool{}}
+	return received{complete: map[int]int{}, entries: map[page]uint64{}}
 }
 
-func (r *received) add(rpc *trace.RPC) {
-	if rpc.Kind == trace.Snapshot {
-		r.snapshot = max(r.snapshot, rpc.Log.Index)
-	}
-	for i, e := range rpc.Entries {
-		if p := (trace.Position{Index: rpc.Log.Index + 1 + i, Term: e.Term}); p.Index > r.complete[p.Term] {
-			r.entries[p] = true
-		}
-	}
+// add adds entries of one page.
+func (r *received) add(first trace.Position, count int) {
+	key, offset := pageOf(first)
+	r.entries[key] |= (1<<count - 1) << offset
+}
+
+func (r *received) has(p trace.Position) bool {
+	key, offset := pageOf(p)
+	return r.entries[key]>>offset&1 == 1
 }
 
 // neverReceived returns the last entry of a log that a node cannot have, as it has neither created nor received it.
@@ -117,7 +170,7 @@ func (c *Checker) neverReceived(node int, last trace.Position) (missing trace.Po
 		if t := c.terms[p.Term]; t == nil || t.leader.value == none || t.leader.value == node {
 			break
 		}
-		if !r.entries[p] {
+		if !r.has(p) {
 			return p, true
 		}
 	}

@@ -10,6 +10,9 @@
 // What a node has and knows is therefore kept as two bounds: what it must have, because it has said so, and what it may have, because
 // that was delivered to it. Each rule uses the bound that favours the node. Only grants, acknowledgements and the terms that it has led
 // must survive a restart, since anything else may be sent before it is on disk.
+//
+// A lab also shows when a node saves (persistence.go), and what it tells its service (service.go). A write is seen before it is done, and
+// everything else after the node has decided on it, perhaps much later.
 package rules
 
 import (
@@ -42,6 +45,14 @@ type Checker struct {
 	grants map[*trace.Message][]int
 	// opaque is set once a message was delivered that is not understood, and opaqueEntries also if only its entries are not.
 	opaque, opaqueEntries bool
+	// twoInstances is set once a node may have obeyed the goroutines of a crashed one. Raft promises nothing if a node runs twice.
+	twoInstances bool
+	// persists is set once a node of a lab has saved or restarted.
+	persists bool
+	// committed is the highest index that a leader can have committed, or that a node has treated so. committedLog ends that leader's log.
+	committed    int
+	committedLog trace.Position
+	service
 
 	seq       int
 	violation *Violation
@@ -53,6 +64,8 @@ type node struct {
 	state State
 	// term is the highest that it has shown since it started, and durableTerm the highest in which it has granted, acknowledged or led.
 	term, durableTerm fact
+	// answeredTerm is the highest of a request that it has answered since it started, and must have adopted.
+	answeredTerm fact
 	// restarted is the event of its last restart, or none.
 	restarted int
 	// newest has the last request of the highest term that was delivered, by sender and kind.
@@ -60,10 +73,13 @@ type node struct {
 	// lateGrant and lateAck are the last replies that were delivered after the node had left their term.
 	lateGrant, lateAck *delivery
 	received           received
-	// lastAppend is the last append or snapshot that was delivered.
-	lastAppend *trace.Message
+	// lastAppend is the last append or snapshot that was delivered, and lastSnapshot the last snapshot.
+	lastAppend, lastSnapshot *delivery
 	// toldCommit and toldIndex are the highest commit index and entry that it has sent or received. It cannot have compacted beyond either.
 	toldCommit, toldIndex int
+	// applied has brought its service to where it is, and compacted is the last snapshot that either has given the other.
+	applied, compacted exchange
+	disk
 }
 
 type origin struct {
@@ -77,9 +93,11 @@ type term struct {
 	// leader is the first node that has sent an append.
 	leader fact
 	// last is the highest entry that the leader has sent or named, and commit the highest index that it has called committed.
-	last    held
-	commit  fact
-	members []member
+	last   held
+	commit fact
+	// proposal is the last command that the leader has accepted.
+	proposal exchange
+	members  []member
 }
 
 // member is what is known of one node in one term.
@@ -102,11 +120,11 @@ type held struct {
 // delivery is the first arrival of a message, with what its receiver had shown by then.
 type delivery struct {
 	*trace.Message
-	seq  int
-	term fact
-	// owed is set if a correct node cannot reject this append, and cause is then the event at which it may have lost the entry.
-	owed  *held
-	cause int
+	seq                int
+	term, answeredTerm fact
+	// owed is set if a correct node cannot reject this append, and shorter is then what may have made it drop the entry, or nil.
+	owed    *held
+	shorter *delivery
 }
 
 // New returns a Checker for a cluster of these nodes. emptyIndex is the program's index of an empty log.
@@ -114,9 +132,13 @@ func New(nodes []string, emptyIndex int) *Checker {
 	c := &Checker{
 		names: nodes, emptyIndex: emptyIndex, firstCampaign: none, terms: map[int]*term{}, logs: newLogs(), coverage: newCoverage(),
 		deliveries: map[*trace.Message]*delivery{}, acks: map[*trace.Message]ack{}, grants: map[*trace.Message][]int{},
+		service: service{proposals: map[int][]exchange{}, firstApplied: map[int]exchange{}},
 	}
 	for range nodes {
-		c.nodes = append(c.nodes, node{state: unseen, restarted: none, newest: map[origin]*delivery{}, received: newReceived()})
+		c.nodes = append(c.nodes, node{
+			state: unseen, restarted: none, newest: map[origin]*delivery{}, received: newReceived(),
+			disk: disk{votedFor: none, unsaved: map[trace.Position]*delivery{}},
+		})
 	}
 	return c
 }
@@ -136,15 +158,20 @@ func (c *Checker) Event(e trace.Event) {
 	c.seq = e.Seq
 	switch {
 	case e.Kind == trace.Restarted:
-		n := &c.nodes[e.Node]
-		n.state, n.term, n.restarted = unseen, n.durableTerm, e.Seq
-		c.arose[Restart] = true
+		c.restarted(e)
+	case e.Kind == trace.Saved:
+		c.saved(e.Node)
+	case e.Item != nil:
+		c.exchanged(e)
 	case e.Kind == trace.Called:
 		if s := c.State(e.Node); e.Operation.Function == trace.Read && s.Leader == e.Node && s.Term < c.led[len(c.led)-1].number {
 			c.arose[OldLeaderRead] = true
 		}
 	case e.Message == nil || e.Message.From == e.Message.To:
 		// A node always counts itself, whatever it tells itself.
+	case e.Message.Zombie:
+		c.twoInstances = c.twoInstances || e.Kind == trace.Delivered && (e.Message.RPC.Term == none || e.Message.RPC.Term >= c.nodes[e.Node].term.value)
+	case e.Message.Request != nil && e.Message.Request.Zombie:
 	case e.Kind == trace.Sent:
 		c.sent(e.Message)
 	case e.Kind == trace.Delivered:
@@ -172,7 +199,7 @@ func (c *Checker) sent(m *trace.Message) {
 }
 
 func (c *Checker) delivered(m *trace.Message) {
-	d := &delivery{Message: m, seq: c.seq, term: c.nodes[m.To].term}
+	d := &delivery{Message: m, seq: c.seq, term: c.nodes[m.To].term, answeredTerm: c.nodes[m.To].answeredTerm}
 	switch m.RPC.Kind {
 	case trace.Unknown:
 		c.opaque, c.opaqueEntries = true, true
@@ -219,12 +246,12 @@ func (c *Checker) log(p trace.Position) string {
 
 // report records a violation that the current event completes. If the node has restarted in between, that joins the evidence.
 func (c *Checker) report(v Violation) {
-	if c.violation != nil || slices.Contains(c.ignored, v.Rule) {
+	if c.violation != nil || c.whyOff(v.Rule) != "" {
 		return
 	}
 	restarted := c.nodes[v.Node].restarted
-	if slices.ContainsFunc(v.Evidence, func(e Evidence) bool { return e.Seq < restarted }) {
-		v.Evidence = slices.Insert(v.Evidence, 0, Evidence{restarted, fmt.Sprintf("%s restarts, and must read its term, vote and log from disk", c.names[v.Node])})
+	if v.Rule != ApplyCommitted && v.Rule != StateMachineSafety && slices.ContainsFunc(v.Evidence, func(e Evidence) bool { return e.Seq < restarted }) {
+		v.Evidence = append(v.Evidence, Evidence{restarted, fmt.Sprintf("%s restarts, and must read its term, vote and log from disk", c.names[v.Node])})
 	}
 	v.Seq, v.Evidence = c.seq, inOrder(v.Evidence)
 	c.violation = &v

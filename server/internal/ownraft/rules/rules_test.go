@@ -16,20 +16,33 @@ type script struct {
 	trace.Trace
 }
 
+func newScript(t trace.Trace, emptyIndex int, ignored ...*rules.Rule) *script {
+	return &script{rules.NewFor(&t, emptyIndex, ignored...), t}
+}
+
+func (s *script) record(events ...trace.Event) {
+	for _, e := range events {
+		s.Event(s.Add(e))
+	}
+}
+
 func at(index, term int) trace.Position { return trace.Position{Index: index, Term: term} }
 
 func (s *script) send(from, to int, rpc trace.RPC) *trace.Message {
 	m := &trace.Message{Seq: len(s.Events), From: from, To: to, RPC: rpc}
-	s.Event(s.Add(trace.Event{Kind: trace.Sent, Node: from, Message: m}))
+	if s.Lab && len(rpc.Requests) == 1 {
+		m.Request = rpc.Requests[0]
+	}
+	s.record(trace.Event{Kind: trace.Sent, Node: from, Message: m})
 	return m
 }
 
 func (s *script) deliver(m *trace.Message) *trace.Message {
-	s.Event(s.Add(trace.Event{Kind: trace.Delivered, Node: m.To, Message: m}))
+	s.record(trace.Event{Kind: trace.Delivered, Node: m.To, Message: m})
 	return m
 }
 
-func (s *script) restart(node int) { s.Event(s.Add(trace.Event{Kind: trace.Restarted, Node: node})) }
+func (s *script) restart(node int) { s.record(trace.Event{Kind: trace.Restarted, Node: node}) }
 
 func (s *script) vote(from, to, term int, last trace.Position) *trace.Message {
 	rpc := trace.NewRPC(trace.Vote)
@@ -59,7 +72,10 @@ func (s *script) reject(m *trace.Message) { s.deliver(s.reply(trace.No, m.RPC.Te
 
 // begin returns three nodes. n0 leads term 1, and n1 has acknowledged its first entry.
 func begin(emptyIndex int) *script {
-	s := &script{rules.New(names(3), emptyIndex), trace.Trace{Nodes: names(3)}}
+	return newScript(trace.Trace{Nodes: names(3)}, emptyIndex).begin()
+}
+
+func (s *script) begin() *script {
 	s.accept(s.vote(0, 1, 1, at(0, 0)))
 	s.accept(s.append(0, 1, 1, at(0, 0), 0, 1))
 	return s
@@ -193,16 +209,22 @@ func TestAViolationSaysWhatHappenedAndEndsWithItsProof(t *testing.T) {
 	} {
 		s := begin(0)
 		play(s)
-		if v := s.Violation(); v == nil {
-			t.Errorf("nothing was found, want %s", want)
-		} else if got := fmt.Sprintf("%s: %s (%d)", v.Rule.Name, v.What, len(v.Evidence)); got != want || v.Evidence[len(v.Evidence)-1].Seq != v.Seq {
-			t.Errorf("got  %s %v\nwant %s", got, v.Evidence, want)
-		}
+		s.expect(t, want)
+	}
+}
+
+// expect compares the rule, the sentence and the amount of evidence.
+func (s *script) expect(t *testing.T, want string) {
+	t.Helper()
+	if v := s.Violation(); v == nil {
+		t.Errorf("nothing was found, want %s", want)
+	} else if got := fmt.Sprintf("%s: %s (%d)", v.Rule.Name, v.What, len(v.Evidence)); got != want || v.Evidence[len(v.Evidence)-1].Seq != v.Seq {
+		t.Errorf("got  %s %v\nwant %s", got, v.Evidence, want)
 	}
 }
 
 func TestTheFirstTermMayBeZero(t *testing.T) {
-	s := &script{rules.New(names(3), 0), trace.Trace{Nodes: names(3)}}
+	s := newScript(trace.Trace{Nodes: names(3)}, 0)
 	s.accept(s.vote(0, 1, 0, at(0, 0)))
 	s.accept(s.append(0, 1, 0, at(0, 0), 0, 0))
 	if s.append(0, 1, 0, at(1, 0), 2, 0); s.Violation() == nil || s.Violation().Rule != rules.MajorityOfCopies {

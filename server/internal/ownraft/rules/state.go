@@ -36,7 +36,7 @@ func (c *Checker) Leaders() int { return len(c.led) }
 func (c *Checker) TermAt(last trace.Position, index int) int { return c.logs.at(last, index).Term }
 
 // Command returns an entry's command, if it is known.
-func (c *Checker) Command(p trace.Position) string { return c.logs.commands[p].text }
+func (c *Checker) Command(p trace.Position) string { return c.logs.command(p).text }
 
 // Match returns the index up to which a leader has received a follower's acknowledgements.
 func (c *Checker) Match(leader, follower int) int {

@@ -1,6 +1,7 @@
 package rules_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -21,9 +22,10 @@ type storeFeed struct {
 }
 
 type regionFeed struct {
-	checker *rules.Checker
-	stores  []uint64
-	ended   bool
+	// checkers has one for the messages alone, and one for a lab.
+	checkers [2]*rules.Checker
+	stores   []uint64
+	ended    bool
 	// led is the last term in which each node has sent an append. The chunks of a snapshot have no term of their own.
 	led map[int]int
 }
@@ -74,35 +76,66 @@ func (f *storeFeed) see(region *metapb.Region) {
 		stores, joint = append(stores, p.StoreId), joint || p.Role != metapb.PeerRole_PEER_ROLE_VOTER
 	}
 	if r := f.regions[region.GetId()]; r == nil {
-		f.regions[region.GetId()] = &regionFeed{rules.New(names(len(stores)), 0), stores, joint, map[int]int{}}
+		lab := &trace.Trace{Nodes: names(len(stores)), Lab: true}
+		f.regions[region.GetId()] = &regionFeed{[2]*rules.Checker{rules.New(lab.Nodes, 0), rules.NewFor(lab, 0)}, stores, joint, map[int]int{}}
 	} else if joint || !slices.Equal(stores, r.stores) {
 		r.ended = true
 	}
 }
 
+func (f *storeFeed) check(r *regionFeed, e trace.Event) {
+	for i, c := range r.checkers {
+		if !r.ended && e.Node >= 0 && f.violation == nil && (i == 1 || e.Kind < trace.Proposed) {
+			c.Event(e)
+			f.violation, f.checked = c.Violation(), f.checked+1
+		}
+	}
+}
+
 func (f *storeFeed) Event(e *sessionpb.Event) {
 	check := func(r *regionFeed, kind trace.EventKind, node int, m *trace.Message) {
-		if r != nil && !r.ended && node >= 0 && f.violation == nil {
-			r.checker.Event(trace.Event{Seq: int(e.Seq), Kind: kind, Node: node, Message: m})
-			f.violation, f.checked = r.checker.Violation(), f.checked+1
+		f.check(r, trace.Event{Seq: int(e.Seq), Kind: kind, Node: node, Message: m})
+	}
+	tell := func(region, store uint64, kind trace.EventKind, item trace.Item) {
+		if r := f.regions[region]; r != nil {
+			f.check(r, trace.Event{Seq: int(e.Seq), Kind: kind, Node: slices.Index(r.stores, store), Item: &item})
 		}
+	}
+	restore := func(store uint64, p *sessionpb.PeerState) {
+		tell(p.Region.GetId(), store, trace.Restored, trace.Item{Index: int(p.Applied)})
 	}
 	switch b := e.Body.(type) {
 	case *sessionpb.Event_RunStarted:
 		for _, s := range b.RunStarted.Stores {
 			for _, p := range s.Peers {
 				f.see(p.Region)
+				restore(s.Id, p)
 			}
 		}
 	case *sessionpb.Event_PeerCreated:
 		if b.PeerCreated.ParentRegionId != 0 {
 			f.see(b.PeerCreated.Peer.Region)
+			restore(e.StoreId, b.PeerCreated.Peer)
 		}
 	case *sessionpb.Event_RegionChanged:
 		f.see(b.RegionChanged.Region)
 	case *sessionpb.Event_StoreStarted:
-		for _, r := range f.regions {
-			check(r, trace.Restarted, slices.Index(r.stores, e.StoreId), nil)
+		applied := map[uint64]int{}
+		for _, p := range b.StoreStarted.Store.Peers {
+			applied[p.Region.GetId()] = int(p.Applied)
+		}
+		for region := range f.regions {
+			tell(region, e.StoreId, trace.Restarted, trace.Item{Index: applied[region]})
+		}
+	case *sessionpb.Event_SnapshotRestored:
+		restore(e.StoreId, b.SnapshotRestored.Peer)
+	case *sessionpb.Event_LogCompacted:
+		tell(b.LogCompacted.RegionId, e.StoreId, trace.Compacted, trace.Item{Index: int(b.LogCompacted.FirstIndex) - 1})
+	case *sessionpb.Event_Applied:
+		tell(b.Applied.RegionId, e.StoreId, trace.Applied, trace.Item{Index: int(b.Applied.Index), Command: fmt.Sprint(b.Applied.Digest)})
+	case *sessionpb.Event_WriteStarted:
+		for _, p := range b.WriteStarted.Peers {
+			tell(p.RegionId, e.StoreId, trace.Saved, trace.Item{})
 		}
 	case *sessionpb.Event_MessageSent:
 		m := b.MessageSent.Message
@@ -148,7 +181,7 @@ func TestOurOwnStoreIsNeverAccused(t *testing.T) {
 			t.Errorf("%s %v\nreplay: go test ./server/internal/ownraft/rules -run %s -seed %d -runs 1", f.violation.What, f.violation.Evidence, t.Name(), seed)
 		}
 	}
-	if t.Logf("%d events were checked", checked); checked < 20*int(*runs) {
+	if t.Logf("%d events were checked", checked); checked < 40*int(*runs) {
 		t.Error("that is too few")
 	}
 }

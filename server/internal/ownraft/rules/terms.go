@@ -53,7 +53,8 @@ func (c *Checker) requested(d *delivery) *delivery {
 // answered finds out what a reply to a request of this kind answers, and checks its term.
 func (c *Checker) answered(m *trace.Message, kind trace.Kind) *reply {
 	n := &c.nodes[m.From]
-	r := &reply{Message: m, yes: m.RPC.Answer == trace.Yes, term: none}
+	// In a lab, the reply to a snapshot does not say whether the node has taken it.
+	r := &reply{Message: m, yes: m.RPC.Answer == trace.Yes && !(c.lab && kind == trace.Snapshot), term: none}
 	for _, request := range m.RPC.Requests {
 		if d := c.deliveries[request]; d != nil {
 			r.requests = append(r.requests, d)
@@ -62,6 +63,7 @@ func (c *Checker) answered(m *trace.Message, kind trace.Kind) *reply {
 			}
 		}
 	}
+	delete(c.deliveries, m.Request) // A lab has one reply for each request.
 	if len(r.requests) < len(m.RPC.Requests) || r.newest == nil {
 		r.requests, r.newest = nil, n.newest[origin{m.To, kind}]
 	}
@@ -73,8 +75,14 @@ func (c *Checker) answered(m *trace.Message, kind trace.Kind) *reply {
 		// etcd/raft tells an old leader the new term with a success that acknowledges nothing.
 		r.yes = false
 	}
-	c.checkOldTerm(r)
-	c.checkNewTerm(r)
+	// A term of 0 may be a field that was left empty, and a refusal may repeat the request's term.
+	if c.lab && m.RPC.Term > 0 && (r.yes || m.RPC.Term != highest) && r.request() != nil {
+		c.checkTermKept(m.From, m.RPC.Term)
+		c.checkAdopted(r)
+	}
+	if c.checkOldTerm(r); !c.lab {
+		c.checkNewTerm(r)
+	}
 	// A thread may read a higher term after it has decided. Such a reply promises nothing, because its receiver steps down.
 	r.yes = r.yes && m.RPC.Term <= highest
 	// A reply that names a lower term may be late, or may have the term from before its request.
@@ -100,12 +108,11 @@ func (c *Checker) showTerm(node, number int) {
 	}
 }
 
-// promise records that a node has granted, acknowledged or led in a term.
-func (c *Checker) promise(node, number int) {
-	if n := &c.nodes[node]; number > n.durableTerm.value {
-		n.durableTerm = fact{number, c.seq}
-	}
+func (c *Checker) inTerm(node, number int) string {
+	return fmt.Sprintf("%s is in term %d", c.names[node], number)
 }
+
+func requestArrives(number int) string { return fmt.Sprintf("a request of term %d arrives", number) }
 
 func (c *Checker) checkOldTerm(r *reply) {
 	d := r.newest
@@ -120,8 +127,8 @@ func (c *Checker) checkOldTerm(r *reply) {
 		Rule: RejectOldTerm, Node: r.From,
 		What: fmt.Sprintf("%s accepted a request of term %d from %s, although it had already reached term %d.", name, d.RPC.Term, c.names[r.To], d.term.value),
 		Evidence: []Evidence{
-			{d.term.seq, fmt.Sprintf("%s is in term %d", name, d.term.value)},
-			{d.seq, fmt.Sprintf("a request of term %d arrives", d.RPC.Term)},
+			{d.term.seq, c.inTerm(r.From, d.term.value)},
+			{d.seq, requestArrives(d.RPC.Term)},
 			{c.seq, fmt.Sprintf("%s accepts it", name)},
 		},
 	})
@@ -138,8 +145,29 @@ func (c *Checker) checkNewTerm(r *reply) {
 		Rule: AdoptNewTerm, Node: r.From,
 		What: fmt.Sprintf("%s answered a request of term %d from %s with the older term %d.", name, asked, c.names[r.To], r.RPC.Term),
 		Evidence: []Evidence{
-			{r.newest.seq, fmt.Sprintf("a request of term %d arrives", asked)},
+			{r.newest.seq, requestArrives(asked)},
 			{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)},
 		},
 	})
+}
+
+// checkAdopted replaces checkNewTerm in a lab. There, a caller knows which request a reply answers, so it does no harm to fill in the
+// reply's term before adopting the request's. Only the reply to a later request shows whether the node has adopted it.
+func (c *Checker) checkAdopted(r *reply) {
+	n, d, name := &c.nodes[r.From], r.request(), c.names[r.From]
+	if c.checked[AdoptNewTerm] = true; r.RPC.Term < d.answeredTerm.value && d.RPC.Term >= d.answeredTerm.value {
+		c.report(Violation{
+			Rule: AdoptNewTerm, Node: r.From,
+			What: fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, d.answeredTerm.value, r.RPC.Term),
+			Evidence: []Evidence{
+				{d.answeredTerm.seq, fmt.Sprintf("%s answers a request of term %d", name, d.answeredTerm.value)},
+				{d.seq, requestArrives(d.RPC.Term)},
+				{c.seq, fmt.Sprintf("%s answers with term %d", name, r.RPC.Term)},
+			},
+		})
+	}
+	// A node may ignore a candidate while it has a leader, or a snapshot that it does not need.
+	if (r.yes || d.RPC.Kind == trace.Append) && d.RPC.Term > n.answeredTerm.value {
+		n.answeredTerm = fact{d.RPC.Term, c.seq}
+	}
 }

@@ -12,7 +12,7 @@ type Violation struct {
 	// What says what happened, in a sentence.
 	What string
 	// Evidence has a few events, in their order: a message that was Sent or Delivered, an operation that was Called or has Returned,
-	// or a node that was Restarted.
+	// a node that was Restarted, or what a node of a lab and its service have told each other.
 	Evidence []Evidence
 	// Entries are those that it concerns.
 	Entries []trace.Position

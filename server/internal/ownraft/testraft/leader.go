@@ -55,6 +55,10 @@ func (n *Node) propose(c Command) {
 	}
 	n.proposed[c] = true
 	n.disk.Log = append(n.disk.Log, Entry{n.Term(), c})
+	n.save(UnsavedProposal)
+	if n.tellProposed(c); n.makes(AppliesOnProposal) {
+		n.commitUpTo(n.Last().Index)
+	}
 	for to, p := range n.peers {
 		if to != n.id && !n.options.TimerOnly && p.unanswered < unansweredMax {
 			n.replicate(to)
@@ -73,6 +77,7 @@ func (n *Node) lead() {
 	}
 	if n.options.NoOp {
 		n.disk.Log = append(n.disk.Log, Entry{Term: n.Term()})
+		n.save()
 	}
 	n.heartbeat()
 }

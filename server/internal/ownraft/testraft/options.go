@@ -32,6 +32,7 @@ type Options struct {
 	SnapshotEvery int
 	// Threads is the longest that a message waits to be handled, and to be sent.
 	Threads time.Duration
+	Habits
 	Mistake Mistake
 }
 
@@ -123,8 +124,8 @@ var breaks = map[Mistake][]string{
 	PersistsNothing:     {"keep-acknowledged", "one-vote-per-term", "election-restriction"},
 }
 
-// Mistakes lists them all.
+// Mistakes lists those that `raftplay test` finds.
 var Mistakes = slices.Sorted(maps.Keys(breaks))
 
 // Breaks returns the names of the rules that point at the mistake itself, rather than at a consequence.
-func (m Mistake) Breaks() []string { return breaks[m] }
+func (m Mistake) Breaks() []string { return slices.Concat(breaks[m], breaksInLab[m]) }

@@ -27,6 +27,9 @@ type Node struct {
 	now      time.Duration
 	disk     durable
 	volatile
+	// observer is nil outside a lab, and saved is then unused.
+	observer func(trace.Event)
+	saved    durable
 }
 
 type durable struct {
@@ -83,12 +86,14 @@ func New(id, size int, seed uint64, options Options) *Node {
 
 // Restart forgets all but the term, the vote, the log and the snapshot.
 func (n *Node) Restart(now time.Duration) {
-	if n.makes(PersistsNothing) {
-		n.disk = durable{Vote: trace.None}
-	}
+	applied := n.commit
+	n.readDisk()
 	n.now = now
 	n.volatile = volatile{leader: trace.None, heard: now, proposed: map[Command]bool{}}
 	n.loadSnapshot()
+	if n.tellRestarted(); n.makes(ResumesApplying) {
+		n.commit = applied
+	}
 	n.resetTimer()
 }
 
@@ -189,8 +194,10 @@ func (n *Node) handle(m Message) {
 	reply := Message{Kind: replyKinds[m.Kind], To: m.From, InReplyTo: m.ID, Term: n.Term()}
 	hasLeader := n.role == leader || n.now < n.heard+n.options.ElectionTimeout
 	sticks := m.Kind == trace.Vote && n.options.Reads == Lease && hasLeader
-	if m.Term > n.Term() && !sticks && m.Kind != trace.PreVote && !(m.Kind == trace.PreVoteReply && m.OK) {
+	keepsTerm := sticks || m.Kind == trace.Append && n.makes(KeepsOldTerm)
+	if m.Term > n.Term() && !keepsTerm && m.Kind != trace.PreVote && !(m.Kind == trace.PreVoteReply && m.OK) {
 		n.disk.Term, n.disk.Vote = m.Term, trace.None
+		n.save(UnsavedTerm)
 		n.follow(trace.None)
 	}
 	if n.role != leader && (m.Kind == trace.Vote && n.makes(ResetsOnAnyVote) || m.Kind == trace.Append && n.makes(ResetsOnAnyAppend)) {
@@ -218,6 +225,7 @@ func (n *Node) handle(m Message) {
 		reply.OK = (n.disk.Vote == trace.None || n.disk.Vote == m.From || n.makes(IgnoresVote)) && n.upToDate(m.Log)
 		if reply.OK {
 			n.disk.Vote = m.From
+			n.save(UnsavedVote)
 			n.follow(n.leader)
 			n.resetTimer()
 		}
@@ -261,6 +269,7 @@ func (n *Node) campaign(as role) {
 	request := Message{Kind: trace.PreVote, Term: n.Term() + 1, Log: n.Last()}
 	if as == candidate {
 		request.Kind, n.disk.Term, n.disk.Vote = trace.Vote, request.Term, n.id
+		n.save(UnsavedCampaign)
 	}
 	for request.To = range n.size {
 		if request.To != n.id {
@@ -300,11 +309,16 @@ func (n *Node) handleLeader(m Message, reply *Message) {
 	}
 	end := m.Log.Index + len(m.Entries)
 	switch {
-	case m.Kind == trace.Snapshot && !n.has(m.Log):
+	case m.Kind == trace.Snapshot && (!n.has(m.Log) || n.makes(RestoresOldSnapshot) || n.makes(SnapshotClearsLog) && end >= n.commit):
 		n.disk.Base, n.disk.Snapshot, n.disk.Log = m.Log, m.Data, nil
-		n.loadSnapshot()
+		n.save()
+		if n.loadSnapshot(); !n.makes(WithholdsSnapshot) {
+			n.tellApplied(trace.Restored, "")
+		}
 	case m.Kind == trace.Snapshot:
 		n.commitUpTo(end)
+	case n.options.RejectsCompacted && m.Log.Index < n.disk.Base.Index, n.options.RejectsOvertaken && n.Last().Term == m.Term && end < n.Last().Index:
+		return
 	case n.has(m.Log), len(m.Entries) == 0 && n.makes(UncheckedHeartbeats):
 		if n.makes(AlwaysTruncates) {
 			n.truncateAfter(m.Log.Index)
@@ -315,7 +329,10 @@ func (n *Node) handleLeader(m Message, reply *Message) {
 				n.disk.Log = append(n.disk.Log, entry)
 			}
 		}
-		n.commitUpTo(min(m.Commit, end))
+		if len(m.Entries) > 0 || n.makes(AlwaysTruncates) {
+			n.save(UnsavedEntries)
+		}
+		n.followCommit(m.Commit, end)
 	default:
 		if n.options.FastBackup {
 			reply.Hint = min(m.Log.Index, n.Last().Index+1)
@@ -326,6 +343,19 @@ func (n *Node) handleLeader(m Message, reply *Message) {
 		return
 	}
 	reply.OK, reply.Match = true, end
+}
+
+// followCommit takes the commit index of an append that has checked the log up to end.
+func (n *Node) followCommit(commit, end int) {
+	switch n.options.Mistake {
+	case AppliesOnReceipt:
+		commit = end
+	case TrustsCommit:
+		end = commit
+	case AppliesTwice:
+		n.commit = max(n.disk.Base.Index, min(n.commit, commit))
+	}
+	n.commitUpTo(min(commit, end))
 }
 
 // position returns an entry's position, whose term is trace.None outside the log.
@@ -356,13 +386,16 @@ func (n *Node) commitUpTo(index int) {
 		n.commit++
 		applied := n.commit - n.disk.Base.Index
 		command := n.disk.Log[applied-1].Command
+		n.tellCommand(command)
 		if response := command.applyTo(n.data); n.proposed[command] {
 			delete(n.proposed, command)
 			n.responses = append(n.responses, response)
 		}
 		if applied == n.options.SnapshotEvery {
+			n.tellApplied(trace.Compacted, "")
 			base := n.position(n.commit)
 			n.disk.Base, n.disk.Snapshot, n.disk.Log = base, maps.Clone(n.data), n.disk.Log[applied:]
+			n.save()
 		}
 	}
 }
