@@ -108,8 +108,8 @@ var importRules = []importRule{
 	}, others: []string{cobra, pflag}},
 	{folder: commands + "test", own: []string{
 		cli, "core/pb", ownraft + "dialect", ownraft + "process", ownraft + "recording", ownraft + "report", ownraft + "tester", ownraft + "trace",
-		"server/internal/output", input, parse,
-	}, others: []string{cobra, pflag}},
+		ownraft + "lab", ownraft + "rules", "server/internal/output", input, parse, tempdir,
+	}, others: []string{cobra, pflag, "golang.org/x/term"}},
 	{folder: commands + "trace", own: []string{cli, commands + "runs", "core/check/history", "core/export", "core/pb", "core/sim", platform}, others: []string{cobra}},
 	// The list of commands, and what concerns the whole process. A new package below it needs a row of its own.
 	{folder: "server/raftplay", exact: true, own: []string{"core", "server/internal/output", "static"}, others: []string{
@@ -144,7 +144,14 @@ var importRules = []importRule{
 	{folder: ownraft + "diagnosis", own: []string{ownraft + "rules", ownraft + "trace", words}},
 	{folder: ownraft + "recording", own: []string{ownraft + "diagnosis", words, ownraft + "rules", ownraft + "trace", "core", "server/gateway"}, others: []string{protobuf}},
 	{folder: ownraft + "trace"},
-	{folder: ownraft + "report", own: []string{ownraft + "rules", ownraft + "trace"}},
+	{folder: ownraft + "report", own: []string{ownraft + "diagnosis", ownraft + "rules", ownraft + "trace"}},
+	// The probe is compiled into other people's modules.
+	{folder: ownraft + "lab/probe"},
+	{folder: ownraft + "lab/journal", own: []string{ownraft + "lab/probe", ownraft + "gobjson", ownraft + "trace"}},
+	{folder: ownraft + "lab/checkout", own: []string{ownraft + "lab/probe", ownraft + "lab/journal", ownraft + "process"}},
+	{folder: ownraft + "lab", own: []string{
+		ownraft + "lab", ownraft + "diagnosis", ownraft + "dialect", ownraft + "process", ownraft + "recording", ownraft + "report", ownraft + "rules", ownraft + "trace",
+	}},
 	{folder: ownraft + "process", own: []string{ownraft + "rules", ownraft + "tester", input, tempdir, wait}, others: []string{"golang.org/x/sys", timeRate}},
 	// Only for tests: a Raft with planted mistakes.
 	{folder: ownraft + "testraft", own: []string{ownraft + "trace"}},

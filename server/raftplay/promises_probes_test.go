@@ -104,6 +104,7 @@ func commandLines(t *testing.T) []string {
 		"explain --findings $LOGS/troubles/certificate-expired", "explain --findings $LOGS/troubles/restart-loop",
 		"test --skeleton python", "test --json -- $TMP/none", "test --json --output $TMP -- echo hello", "test -w echo --bin $TMP/none",
 		"test --json --output $TMP --node-count 2 -- python3 internal/test/skeleton/raft.py",
+		"lab --json $TMP/none", "lab --count 0",
 		"trace $RELEASE/findings.raftplay",
 		"trace $RELEASE/recording.raftplay", "trace $RELEASE/run.json", "trace $RELEASE/lesson-run.json", "trace $LOG1",
 	}

@@ -24,8 +24,8 @@ import (
 const (
 	// TimeoutDefault is a little more than the 120 s after which the course fails a test.
 	TimeoutDefault = 130 * time.Second
-	// journalBytesMax ends a test that prints without end.
-	journalBytesMax = 1 << 30
+	// journalBytesMax ends a test that prints without end. It is more than the probe writes.
+	journalBytesMax = 1536 << 20
 	// tickInterval is how exactly the time of a printed line is known.
 	tickInterval = 50 * time.Millisecond
 	// stepMax is the most that counts towards the timeout at once. The test is not to blame if the machine was suspended.

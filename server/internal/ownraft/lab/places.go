@@ -46,6 +46,11 @@ func shortPath(file string) string {
 	return file
 }
 
+// pathEnd returns the folder and the name of a file, which is what a stack has even with -trimpath.
+func pathEnd(file string) string {
+	return filepath.Join(filepath.Base(filepath.Dir(file)), filepath.Base(file))
+}
+
 var (
 	// waiting matches the states of a deadlock. To wait for a condition or a timer is usual.
 	waiting = regexp.MustCompile(`^goroutine \d+ \[(chan send|chan receive|select|semacquire|sync\.[\w.]+|sleep|runnable)`)
@@ -56,9 +61,9 @@ var (
 // Those that may hold the lock come first.
 func (a *Analysis) blocked(stacks string) (lines []report.Blocked) {
 	const linesMax = 6
-	own := map[string]bool{}
+	own := map[string]string{}
 	for _, f := range a.Lab.Functions {
-		own[filepath.ToSlash(f.File)] = true
+		own[pathEnd(f.File)] = f.File
 	}
 	locks := func(state string) bool { return state == "semacquire" || strings.HasSuffix(state, "Lock") }
 	depths := map[report.Place]int{}
@@ -68,11 +73,11 @@ func (a *Analysis) blocked(stacks string) (lines []report.Blocked) {
 		if state == nil || !called && !locks(state[1]) && state[1] != "chan send" {
 			continue
 		}
-		frames := slices.DeleteFunc(frame.FindAllStringSubmatch(stack, -1), func(f []string) bool { return !own[f[2]] })
+		frames := slices.DeleteFunc(frame.FindAllStringSubmatch(stack, -1), func(f []string) bool { return own[pathEnd(f[2])] == "" })
 		if len(frames) == 0 {
 			continue
 		}
-		at := report.Place{Name: frames[0][1], File: frames[0][2]}
+		at := report.Place{Name: frames[0][1], File: own[pathEnd(frames[0][2])]}
 		at.Line, _ = strconv.Atoi(frames[0][3])
 		if _, seen := depths[at]; !seen {
 			lines = append(lines, report.Blocked{Place: at, State: state[1]})

@@ -26,7 +26,8 @@ func RunCommand(ctx context.Context, command *exec.Cmd) (exit string, err error)
 		err = context.Cause(ctx)
 	}
 	g.kill()
-	if <-ended; !command.ProcessState.Success() {
+	<-ended
+	if g.reap(); !command.ProcessState.Success() {
 		exit = describeExit(command.ProcessState)
 	}
 	return exit, err

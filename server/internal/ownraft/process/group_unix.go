@@ -37,7 +37,14 @@ func startGroup(command *exec.Cmd) (*group, error) {
 	return g, nil
 }
 
-// kill must be the last call.
+// reap follows kill and the end of the first process. It waits for the others, if this process has adopted them.
+func (g *group) reap() {
+	for err := error(nil); err == nil || err == syscall.EINTR; {
+		_, err = syscall.Wait4(-g.id, nil, 0, nil)
+	}
+}
+
+// kill must be the last signal.
 func (g *group) kill() {
 	_ = syscall.Kill(-g.id, syscall.SIGKILL)
 	if g.guard != nil {

@@ -68,6 +68,7 @@ func (g *group) kill() {
 	_ = windows.CloseHandle(g.job)
 }
 
+func (g *group) reap()   {}
 func (g *group) pause()  {}
 func (g *group) resume() {}
 

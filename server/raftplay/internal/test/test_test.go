@@ -112,8 +112,8 @@ func TestAShellReadsTheRepeatedCommandAsItWasGiven(t *testing.T) {
 
 func TestNoTestOverwritesAnother(t *testing.T) {
 	parent, now := t.TempDir(), time.Now()
-	first, _ := createFolder(parent, now, tester.Config{})
-	if second, err := createFolder(parent, now, tester.Config{}); err != nil || second.path != first.path+"-2" {
+	first, _ := createFolder(parent, now, "seed-0", nil)
+	if second, err := createFolder(parent, now, "seed-0", nil); err != nil || second.path != first.path+"-2" {
 		t.Errorf("%+v, %v", second, err)
 	}
 }

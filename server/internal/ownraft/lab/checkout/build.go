@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -94,7 +95,7 @@ func (b *builder) configure(ctx context.Context, race bool) error {
 	if env.GOVERSION == "" || version.IsValid(env.GOVERSION) && version.Compare(env.GOVERSION, "go1.16") < 0 {
 		return errors.New("the go on the PATH is too old to record the tests, which needs Go 1.16 or newer")
 	}
-	if b.flags = []string{"-trimpath=false"}; race {
+	if race {
 		b.flags = append(b.flags, "-race")
 	}
 	if strings.Contains(env.GOFLAGS, "-mod=mod") && filepath.Base(env.GOMOD) == "go.mod" { // That lets Go change these files.
@@ -117,7 +118,7 @@ func (b *builder) buildEdited(ctx context.Context) error {
 	err = b.build(ctx, "-overlay", overlay)
 	if refusal, ok := errors.AsType[*CompileError](err); ok {
 		first := max(0, slices.IndexFunc(refusal.Lines, func(line string) bool { return strings.Contains(line, ".go:") }))
-		words := strings.ReplaceAll(refusal.Lines[first], filepath.Join(b.scratch, "overlay"), "..")
+		words := regexp.MustCompile(`^.*[/\\]overlay[/\\]`).ReplaceAllString(refusal.Lines[first], "")
 		return fmt.Errorf("the course's files were edited beyond recognition, as the recording does not fit them (%s); restore them from the course", words)
 	}
 	return err

@@ -93,7 +93,7 @@ func (r *reader) record(record probe.Record) {
 		r.nanos, r.now = record.Nanos, r.now+max(0, step)
 	}
 	switch kind := record.Kind; {
-	case kind == probe.Full:
+	case !r.closed && (kind == probe.Full || r.bodyBytes > probe.BytesMax):
 		r.closed, r.Whole = true, false
 		r.note(fmt.Sprintf("The test has sent too much to record, so only its first %v s were checked.", int(r.now.Seconds())))
 	case kind == probe.Finished:

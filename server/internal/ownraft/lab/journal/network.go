@@ -21,8 +21,9 @@ const (
 type network struct {
 	ends map[string]end
 	rpcs map[int64]*rpc
-	// bodies has JSON by gob.
-	bodies map[string]string
+	// bodies has JSON by gob, and bodyBytes counts all that it has had.
+	bodies    map[string]string
+	bodyBytes int
 	// partition is the event that further changes of links belong to, or None.
 	partition             int
 	unreliable, reordered bool
@@ -147,7 +148,7 @@ func (r *reader) message(from, to int, gob []byte) *trace.Message {
 		if len(r.bodies) == bodiesMax {
 			clear(r.bodies)
 		}
-		r.bodies[string(gob)] = body
+		r.bodies[string(gob)], r.bodyBytes = body, r.bodyBytes+len(body)
 	}
 	return &trace.Message{From: from, To: to, Text: body, Body: body}
 }

@@ -14,7 +14,7 @@ var mark = []byte(probe.Mark)
 // scan passes on a journal's records, and the text between them. Bytes are valid only during a call.
 func scan(journal io.Reader, record func(probe.Record), text func([]byte)) error {
 	scanner := bufio.NewScanner(journal)
-	scanner.Buffer(make([]byte, 256<<10), 4*probe.BytesMax)
+	scanner.Buffer(make([]byte, 256<<10), probe.BytesMax)
 	scanner.Split(split)
 	for scanner.Scan() {
 		b := scanner.Bytes()

@@ -17,7 +17,7 @@ const JournalVariable = "RAFTPLAY_LAB_JOURNAL"
 
 // A process stops recording at these limits, and its test goes on.
 const (
-	BytesMax = 512 << 20
+	BytesMax = 1 << 30
 	RPCsMax  = 1000000
 )
 
