@@ -142,7 +142,7 @@ var importRules = []importRule{
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
 	// Somebody else's Raft. Its trace, dialect, rules and recording know nothing of processes or of Maelstrom.
 	{folder: ownraft + "diagnosis", own: []string{ownraft + "rules", ownraft + "trace", words}},
-	{folder: ownraft + "recording", own: []string{ownraft + "diagnosis", words, ownraft + "rules", ownraft + "trace", "core", "server/gateway"}, others: []string{protobuf}},
+	{folder: ownraft + "recording", own: []string{ownraft + "diagnosis", ownraft + "rules", ownraft + "trace", "core", "server/gateway"}, others: []string{protobuf}},
 	{folder: ownraft + "trace"},
 	{folder: ownraft + "report", own: []string{ownraft + "diagnosis", ownraft + "rules", ownraft + "trace"}},
 	// The probe is compiled into other people's modules.

@@ -34,6 +34,7 @@ var foldersWithTexts = strings.Fields(`
 	core/sim core/store wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
 	server/client server/cluster server/disk server/etcd server/gateway server/health server/node
+	server/internal/ownraft/diagnosis server/internal/ownraft/lab/journal
 	server/internal/ownraft/recording server/internal/ownraft/rules server/internal/ownraft/tester server/transport server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
@@ -76,9 +77,10 @@ var otherTexts = []string{
 	"cannot parse invalid wire-format data",
 }
 
-// otherTextsOfTests are single words, lists of nodes, and the notes that `raftplay test` adds to a recording.
+// otherTextsOfTests are single words, lists of nodes, and what the commands add to a recording.
 var otherTextsOfTests = []string{
 	"calm", "recovery", "n{d1}, {s2}", "n{d1} and n{d2}", "The test has ended early: {s1}.",
+	"The test had not finished after {v1} s, and was ended.", "The test printed without end, and was ended.",
 	"The nodes may have begun with the state of an earlier test, in files such as {v1}. With --bin, they begin in an empty folder.",
 }
 

@@ -66,6 +66,9 @@ func (x *Exporter) appendEvent(b []byte, e *sessionpb.Event) []byte {
 	if e.GetDescription() != "" {
 		b = appendText(append(b, `,"description":`...), e.GetDescription())
 	}
+	if e.GetMethod() != "" {
+		b = appendText(append(b, `,"method":`...), e.GetMethod())
+	}
 	if e.GetText() != "" {
 		b = appendText(append(b, `,"text":`...), e.GetText())
 	}

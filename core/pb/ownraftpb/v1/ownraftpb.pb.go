@@ -25,7 +25,7 @@ const (
 
 type Report struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The command that was tested.
+	// The command that was tested, or the name of a lab's test.
 	Program string `protobuf:"bytes,1,opt,name=program,proto3" json:"program,omitempty"`
 	// The first one; unset if none was found.
 	Violation *Violation       `protobuf:"bytes,2,opt,name=violation,proto3" json:"violation,omitempty"`
@@ -38,7 +38,9 @@ type Report struct {
 	Notes  []string `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"`
 	Phases []*Phase `protobuf:"bytes,8,rep,name=phases,proto3" json:"phases,omitempty"`
 	// One for each node, in the order of the stores.
-	Outputs       []*Output `protobuf:"bytes,9,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	Outputs []*Output `protobuf:"bytes,9,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	// Set if the test is one of a course's.
+	Lab           *Lab `protobuf:"bytes,10,opt,name=lab,proto3" json:"lab,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -122,6 +124,175 @@ func (x *Report) GetOutputs() []*Output {
 	return nil
 }
 
+func (x *Report) GetLab() *Lab {
+	if x != nil {
+		return x.Lab
+	}
+	return nil
+}
+
+type Lab struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Unset if the course's test has passed.
+	Failure *Failure `protobuf:"bytes,1,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The function that the violation or a finding is about, with its file and line.
+	Handler string `protobuf:"bytes,2,opt,name=handler,proto3" json:"handler,omitempty"`
+	// The likeliest cause first.
+	Findings []*Finding `protobuf:"bytes,3,rep,name=findings,proto3" json:"findings,omitempty"`
+	// What all nodes and the test have printed.
+	Output        *Output `protobuf:"bytes,4,opt,name=output,proto3" json:"output,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Lab) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Lab) ProtoReflect() protoreflect.Message {
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Lab) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *Lab) GetHandler() string {
+	if x != nil {
+		return x.Handler
+	}
+	return ""
+}
+
+func (x *Lab) GetFindings() []*Finding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *Lab) GetOutput() *Output {
+	if x != nil {
+		return x.Output
+	}
+	return nil
+}
+
+type Failure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As the test has said it.
+	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// It may be after the end of the recording.
+	TimeMicros    int64 `protobuf:"varint,2,opt,name=time_micros,json=timeMicros,proto3" json:"time_micros,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Failure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Failure) ProtoReflect() protoreflect.Message {
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Failure) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Failure) GetTimeMicros() int64 {
+	if x != nil {
+		return x.TimeMicros
+	}
+	return 0
+}
+
+// Finding is something that can explain a failure, although it breaks no rule.
+type Finding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// 0: no single node can be named.
+	StoreId       uint64      `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	What          string      `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
+	Lesson        string      `protobuf:"bytes,4,opt,name=lesson,proto3" json:"lesson,omitempty"`
+	Evidence      []*Evidence `protobuf:"bytes,5,rep,name=evidence,proto3" json:"evidence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Finding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Finding) ProtoReflect() protoreflect.Message {
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Finding) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Finding) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *Finding) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *Finding) GetLesson() string {
+	if x != nil {
+		return x.Lesson
+	}
+	return ""
+}
+
+func (x *Finding) GetEvidence() []*Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
 type Rule struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Name      string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -141,7 +312,7 @@ func (x *Rule) String() string {
 }
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[1]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +371,7 @@ func (x *UncheckedRule) String() string {
 }
 
 func (x *UncheckedRule) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[2]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -244,7 +415,7 @@ func (x *Violation) String() string {
 }
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[3]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +482,7 @@ func (x *Evidence) String() string {
 }
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[4]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -350,7 +521,7 @@ func (x *Phase) String() string {
 }
 
 func (x *Phase) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[5]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +546,7 @@ func (x *Phase) GetText() string {
 	return ""
 }
 
-// Output is what a node has written to its stderr.
+// Output is what a node has printed.
 type Output struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Lines []*Line                `protobuf:"bytes,1,rep,name=lines,proto3" json:"lines,omitempty"`
@@ -391,7 +562,7 @@ func (x *Output) String() string {
 }
 
 func (x *Output) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[6]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +609,7 @@ func (x *Line) String() string {
 }
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[7]
+	mi := &file_ownraftpb_v1_ownraftpb_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +645,7 @@ var File_ownraftpb_v1_ownraftpb_proto protoreflect.FileDescriptor
 
 const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"\n" +
-	"\x1cownraftpb/v1/ownraftpb.proto\x12\fownraftpb.v1\"\xec\x02\n" +
+	"\x1cownraftpb/v1/ownraftpb.proto\x12\fownraftpb.v1\"\x91\x03\n" +
 	"\x06Report\x12\x18\n" +
 	"\aprogram\x18\x01 \x01(\tR\aprogram\x125\n" +
 	"\tviolation\x18\x02 \x01(\v2\x17.ownraftpb.v1.ViolationR\tviolation\x12,\n" +
@@ -485,7 +656,24 @@ const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"neverArose\x12\x14\n" +
 	"\x05notes\x18\a \x03(\tR\x05notes\x12+\n" +
 	"\x06phases\x18\b \x03(\v2\x13.ownraftpb.v1.PhaseR\x06phases\x12.\n" +
-	"\aoutputs\x18\t \x03(\v2\x14.ownraftpb.v1.OutputR\aoutputs\"\x8c\x01\n" +
+	"\aoutputs\x18\t \x03(\v2\x14.ownraftpb.v1.OutputR\aoutputs\x12#\n" +
+	"\x03lab\x18\n" +
+	" \x01(\v2\x11.ownraftpb.v1.LabR\x03lab\"\xb1\x01\n" +
+	"\x03Lab\x12/\n" +
+	"\afailure\x18\x01 \x01(\v2\x15.ownraftpb.v1.FailureR\afailure\x12\x18\n" +
+	"\ahandler\x18\x02 \x01(\tR\ahandler\x121\n" +
+	"\bfindings\x18\x03 \x03(\v2\x15.ownraftpb.v1.FindingR\bfindings\x12,\n" +
+	"\x06output\x18\x04 \x01(\v2\x14.ownraftpb.v1.OutputR\x06output\">\n" +
+	"\aFailure\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1f\n" +
+	"\vtime_micros\x18\x02 \x01(\x03R\n" +
+	"timeMicros\"\x98\x01\n" +
+	"\aFinding\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x12\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what\x12\x16\n" +
+	"\x06lesson\x18\x04 \x01(\tR\x06lesson\x122\n" +
+	"\bevidence\x18\x05 \x03(\v2\x16.ownraftpb.v1.EvidenceR\bevidence\"\x8c\x01\n" +
 	"\x04Rule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x12\x18\n" +
@@ -519,32 +707,40 @@ const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"timeMicros\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04textB)Z'raftplay/core/pb/ownraftpb/v1;ownraftpbb\x06proto3"
 
-var file_ownraftpb_v1_ownraftpb_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_ownraftpb_v1_ownraftpb_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_ownraftpb_v1_ownraftpb_proto_goTypes = []any{
 	(*Report)(nil),        // 0: ownraftpb.v1.Report
-	(*Rule)(nil),          // 1: ownraftpb.v1.Rule
-	(*UncheckedRule)(nil), // 2: ownraftpb.v1.UncheckedRule
-	(*Violation)(nil),     // 3: ownraftpb.v1.Violation
-	(*Evidence)(nil),      // 4: ownraftpb.v1.Evidence
-	(*Phase)(nil),         // 5: ownraftpb.v1.Phase
-	(*Output)(nil),        // 6: ownraftpb.v1.Output
-	(*Line)(nil),          // 7: ownraftpb.v1.Line
+	(*Lab)(nil),           // 1: ownraftpb.v1.Lab
+	(*Failure)(nil),       // 2: ownraftpb.v1.Failure
+	(*Finding)(nil),       // 3: ownraftpb.v1.Finding
+	(*Rule)(nil),          // 4: ownraftpb.v1.Rule
+	(*UncheckedRule)(nil), // 5: ownraftpb.v1.UncheckedRule
+	(*Violation)(nil),     // 6: ownraftpb.v1.Violation
+	(*Evidence)(nil),      // 7: ownraftpb.v1.Evidence
+	(*Phase)(nil),         // 8: ownraftpb.v1.Phase
+	(*Output)(nil),        // 9: ownraftpb.v1.Output
+	(*Line)(nil),          // 10: ownraftpb.v1.Line
 }
 var file_ownraftpb_v1_ownraftpb_proto_depIdxs = []int32{
-	3, // 0: ownraftpb.v1.Report.violation:type_name -> ownraftpb.v1.Violation
-	1, // 1: ownraftpb.v1.Report.checked:type_name -> ownraftpb.v1.Rule
-	2, // 2: ownraftpb.v1.Report.unchecked:type_name -> ownraftpb.v1.UncheckedRule
-	5, // 3: ownraftpb.v1.Report.phases:type_name -> ownraftpb.v1.Phase
-	6, // 4: ownraftpb.v1.Report.outputs:type_name -> ownraftpb.v1.Output
-	1, // 5: ownraftpb.v1.UncheckedRule.rule:type_name -> ownraftpb.v1.Rule
-	1, // 6: ownraftpb.v1.Violation.rule:type_name -> ownraftpb.v1.Rule
-	4, // 7: ownraftpb.v1.Violation.evidence:type_name -> ownraftpb.v1.Evidence
-	7, // 8: ownraftpb.v1.Output.lines:type_name -> ownraftpb.v1.Line
-	9, // [9:9] is the sub-list for method output_type
-	9, // [9:9] is the sub-list for method input_type
-	9, // [9:9] is the sub-list for extension type_name
-	9, // [9:9] is the sub-list for extension extendee
-	0, // [0:9] is the sub-list for field type_name
+	6,  // 0: ownraftpb.v1.Report.violation:type_name -> ownraftpb.v1.Violation
+	4,  // 1: ownraftpb.v1.Report.checked:type_name -> ownraftpb.v1.Rule
+	5,  // 2: ownraftpb.v1.Report.unchecked:type_name -> ownraftpb.v1.UncheckedRule
+	8,  // 3: ownraftpb.v1.Report.phases:type_name -> ownraftpb.v1.Phase
+	9,  // 4: ownraftpb.v1.Report.outputs:type_name -> ownraftpb.v1.Output
+	1,  // 5: ownraftpb.v1.Report.lab:type_name -> ownraftpb.v1.Lab
+	2,  // 6: ownraftpb.v1.Lab.failure:type_name -> ownraftpb.v1.Failure
+	3,  // 7: ownraftpb.v1.Lab.findings:type_name -> ownraftpb.v1.Finding
+	9,  // 8: ownraftpb.v1.Lab.output:type_name -> ownraftpb.v1.Output
+	7,  // 9: ownraftpb.v1.Finding.evidence:type_name -> ownraftpb.v1.Evidence
+	4,  // 10: ownraftpb.v1.UncheckedRule.rule:type_name -> ownraftpb.v1.Rule
+	4,  // 11: ownraftpb.v1.Violation.rule:type_name -> ownraftpb.v1.Rule
+	7,  // 12: ownraftpb.v1.Violation.evidence:type_name -> ownraftpb.v1.Evidence
+	10, // 13: ownraftpb.v1.Output.lines:type_name -> ownraftpb.v1.Line
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_ownraftpb_v1_ownraftpb_proto_init() }
@@ -558,7 +754,7 @@ func file_ownraftpb_v1_ownraftpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ownraftpb_v1_ownraftpb_proto_rawDesc), len(file_ownraftpb_v1_ownraftpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -618,11 +618,14 @@ type Event struct {
 	//	*Event_FoundInLog
 	//	*Event_BalanceProgress
 	//	*Event_LogInferred
+	//	*Event_Observed
 	Body isEvent_Body `protobuf_oneof:"body"`
 	// Of an inferred cluster: the event in a sentence, where the usual one would claim more than is known.
 	Description string `protobuf:"bytes,47,opt,name=description,proto3" json:"description,omitempty"`
 	// Of an inferred cluster: the message, request or response, as it was written.
-	Text          string `protobuf:"bytes,48,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,48,opt,name=text,proto3" json:"text,omitempty"`
+	// Of an inferred cluster: the name of the handler that a message is for or from, if it has one.
+	Method        string `protobuf:"bytes,50,opt,name=method,proto3" json:"method,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1056,6 +1059,15 @@ func (x *Event) GetLogInferred() *PeerWrite {
 	return nil
 }
 
+func (x *Event) GetObserved() *Observed {
+	if x != nil {
+		if x, ok := x.Body.(*Event_Observed); ok {
+			return x.Observed
+		}
+	}
+	return nil
+}
+
 func (x *Event) GetDescription() string {
 	if x != nil {
 		return x.Description
@@ -1066,6 +1078,13 @@ func (x *Event) GetDescription() string {
 func (x *Event) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *Event) GetMethod() string {
+	if x != nil {
+		return x.Method
 	}
 	return ""
 }
@@ -1244,6 +1263,10 @@ type Event_LogInferred struct {
 	LogInferred *PeerWrite `protobuf:"bytes,46,opt,name=log_inferred,json=logInferred,proto3,oneof"`
 }
 
+type Event_Observed struct {
+	Observed *Observed `protobuf:"bytes,49,opt,name=observed,proto3,oneof"`
+}
+
 func (*Event_RunStarted) isEvent_Body() {}
 
 func (*Event_Ticked) isEvent_Body() {}
@@ -1328,6 +1351,31 @@ func (*Event_BalanceProgress) isEvent_Body() {}
 
 func (*Event_LogInferred) isEvent_Body() {}
 
+func (*Event_Observed) isEvent_Body() {}
+
+// Observed changes nothing in an inferred cluster. The event's description says what was seen.
+type Observed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Observed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Observed) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_event_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
 // RunStarted is the first event of a run, with the bootstrapped cluster.
 type RunStarted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1342,7 +1390,7 @@ func (x *RunStarted) String() string {
 }
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[1]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1428,7 @@ func (x *Ticked) String() string {
 }
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[2]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1461,7 @@ func (x *PeerTimer) String() string {
 }
 
 func (x *PeerTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[3]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1543,7 @@ func (x *Message) String() string {
 }
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[4]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +1764,7 @@ func (x *MessageHeld) String() string {
 }
 
 func (x *MessageHeld) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[5]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1755,7 +1803,7 @@ func (x *MessageRescheduled) String() string {
 }
 
 func (x *MessageRescheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[6]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1840,7 @@ func (x *MessageSent) String() string {
 }
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[7]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1872,7 @@ func (x *MessageDelivered) String() string {
 }
 
 func (x *MessageDelivered) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[8]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +1911,7 @@ func (x *MessageLost) String() string {
 }
 
 func (x *MessageLost) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[9]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +1966,7 @@ func (x *RoleChanged) String() string {
 }
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[10]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2062,7 @@ func (x *LogEntry) String() string {
 }
 
 func (x *LogEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[11]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2141,7 @@ func (x *WriteStarted) String() string {
 }
 
 func (x *WriteStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[12]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2165,7 +2213,7 @@ func (x *PeerWrite) String() string {
 }
 
 func (x *PeerWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[13]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2286,7 @@ func (x *Written) String() string {
 }
 
 func (x *Written) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[14]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2317,7 @@ func (x *Synced) String() string {
 }
 
 func (x *Synced) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[15]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2349,7 @@ func (x *Committed) String() string {
 }
 
 func (x *Committed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[16]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2401,7 @@ func (x *Applied) String() string {
 }
 
 func (x *Applied) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[17]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2432,7 +2480,7 @@ func (x *KeyChange) String() string {
 }
 
 func (x *KeyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[18]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2492,7 +2540,7 @@ func (x *ProgressChanged) String() string {
 }
 
 func (x *ProgressChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[19]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2595,7 @@ func (x *Operation) String() string {
 }
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[20]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2695,7 @@ func (x *OperationStarted) String() string {
 }
 
 func (x *OperationStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[21]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2730,7 @@ func (x *OperationSent) String() string {
 }
 
 func (x *OperationSent) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[22]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2775,7 @@ func (x *OperationEnded) String() string {
 }
 
 func (x *OperationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[23]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +2819,7 @@ func (x *StoreCrashed) String() string {
 }
 
 func (x *StoreCrashed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[24]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2880,7 @@ func (x *StoreStarted) String() string {
 }
 
 func (x *StoreStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[25]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +2918,7 @@ func (x *TimedOut) String() string {
 }
 
 func (x *TimedOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[26]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +2948,7 @@ func (x *ElectionTimeoutSet) String() string {
 }
 
 func (x *ElectionTimeoutSet) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[27]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2936,7 +2984,7 @@ func (x *SettingsChanged) String() string {
 }
 
 func (x *SettingsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[28]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3048,7 @@ func (x *StorePaused) String() string {
 }
 
 func (x *StorePaused) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3070,7 @@ func (x *StoreResumed) String() string {
 }
 
 func (x *StoreResumed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3049,7 +3097,7 @@ func (x *FaultScheduled) String() string {
 }
 
 func (x *FaultScheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +3144,7 @@ func (x *ClockSet) String() string {
 }
 
 func (x *ClockSet) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3191,7 @@ func (x *DiskCorrupted) String() string {
 }
 
 func (x *DiskCorrupted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3237,7 @@ func (x *AssumptionViolated) String() string {
 }
 
 func (x *AssumptionViolated) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3276,7 @@ func (x *Violation) String() string {
 }
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3303,7 +3351,7 @@ func (x *StoreStopped) String() string {
 }
 
 func (x *StoreStopped) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3395,7 @@ func (x *StoreStateReported) String() string {
 }
 
 func (x *StoreStateReported) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3395,7 +3443,7 @@ func (x *FoundInLog) String() string {
 }
 
 func (x *FoundInLog) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3481,7 @@ func (x *StoreAdded) String() string {
 }
 
 func (x *StoreAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3515,7 @@ func (x *PeerCreated) String() string {
 }
 
 func (x *PeerCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3562,7 @@ func (x *PeerDestroyed) String() string {
 }
 
 func (x *PeerDestroyed) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3612,7 @@ func (x *RegionChanged) String() string {
 }
 
 func (x *RegionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3666,7 @@ func (x *LogCompacted) String() string {
 }
 
 func (x *LogCompacted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3721,7 @@ func (x *SnapshotProgress) String() string {
 }
 
 func (x *SnapshotProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +3815,7 @@ func (x *SnapshotRestored) String() string {
 }
 
 func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +3848,7 @@ func (x *TransferStarted) String() string {
 }
 
 func (x *TransferStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3862,7 +3910,7 @@ func (x *BalanceProgress) String() string {
 }
 
 func (x *BalanceProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4015,7 @@ func (x *BalanceMove) String() string {
 }
 
 func (x *BalanceMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4028,7 +4076,7 @@ func (x *BalanceNote) String() string {
 }
 
 func (x *BalanceNote) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +4147,7 @@ func (x *StoreState) String() string {
 }
 
 func (x *StoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[50]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4315,7 @@ func (x *PeerState) String() string {
 }
 
 func (x *PeerState) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[51]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4442,7 +4490,7 @@ func (x *Keyframe) String() string {
 }
 
 func (x *Keyframe) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_event_proto_msgTypes[52]
+	mi := &file_sessionpb_v1_event_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4520,7 +4568,7 @@ var File_sessionpb_v1_event_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xc1\x17\n" +
+	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\x8f\x18\n" +
 	"\x05Event\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -4572,10 +4620,14 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\ffound_in_log\x18, \x01(\v2\x18.sessionpb.v1.FoundInLogH\x00R\n" +
 	"foundInLog\x12J\n" +
 	"\x10balance_progress\x18- \x01(\v2\x1d.sessionpb.v1.BalanceProgressH\x00R\x0fbalanceProgress\x12<\n" +
-	"\flog_inferred\x18. \x01(\v2\x17.sessionpb.v1.PeerWriteH\x00R\vlogInferred\x12 \n" +
+	"\flog_inferred\x18. \x01(\v2\x17.sessionpb.v1.PeerWriteH\x00R\vlogInferred\x124\n" +
+	"\bobserved\x181 \x01(\v2\x16.sessionpb.v1.ObservedH\x00R\bobserved\x12 \n" +
 	"\vdescription\x18/ \x01(\tR\vdescription\x12\x12\n" +
-	"\x04text\x180 \x01(\tR\x04textB\x06\n" +
-	"\x04body\"l\n" +
+	"\x04text\x180 \x01(\tR\x04text\x12\x16\n" +
+	"\x06method\x182 \x01(\tR\x06methodB\x06\n" +
+	"\x04body\"\n" +
+	"\n" +
+	"\bObserved\"l\n" +
 	"\n" +
 	"RunStarted\x12,\n" +
 	"\x06config\x18\x01 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x120\n" +
@@ -4993,7 +5045,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x16BALANCE_REASON_LEARNER\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_sessionpb_v1_event_proto_goTypes = []any{
 	(HoldReason)(0),                // 0: sessionpb.v1.HoldReason
 	(LossReason)(0),                // 1: sessionpb.v1.LossReason
@@ -5006,193 +5058,195 @@ var file_sessionpb_v1_event_proto_goTypes = []any{
 	(BalanceMoveKind)(0),           // 8: sessionpb.v1.BalanceMoveKind
 	(BalanceReason)(0),             // 9: sessionpb.v1.BalanceReason
 	(*Event)(nil),                  // 10: sessionpb.v1.Event
-	(*RunStarted)(nil),             // 11: sessionpb.v1.RunStarted
-	(*Ticked)(nil),                 // 12: sessionpb.v1.Ticked
-	(*PeerTimer)(nil),              // 13: sessionpb.v1.PeerTimer
-	(*Message)(nil),                // 14: sessionpb.v1.Message
-	(*MessageHeld)(nil),            // 15: sessionpb.v1.MessageHeld
-	(*MessageRescheduled)(nil),     // 16: sessionpb.v1.MessageRescheduled
-	(*MessageSent)(nil),            // 17: sessionpb.v1.MessageSent
-	(*MessageDelivered)(nil),       // 18: sessionpb.v1.MessageDelivered
-	(*MessageLost)(nil),            // 19: sessionpb.v1.MessageLost
-	(*RoleChanged)(nil),            // 20: sessionpb.v1.RoleChanged
-	(*LogEntry)(nil),               // 21: sessionpb.v1.LogEntry
-	(*WriteStarted)(nil),           // 22: sessionpb.v1.WriteStarted
-	(*PeerWrite)(nil),              // 23: sessionpb.v1.PeerWrite
-	(*Written)(nil),                // 24: sessionpb.v1.Written
-	(*Synced)(nil),                 // 25: sessionpb.v1.Synced
-	(*Committed)(nil),              // 26: sessionpb.v1.Committed
-	(*Applied)(nil),                // 27: sessionpb.v1.Applied
-	(*KeyChange)(nil),              // 28: sessionpb.v1.KeyChange
-	(*ProgressChanged)(nil),        // 29: sessionpb.v1.ProgressChanged
-	(*Operation)(nil),              // 30: sessionpb.v1.Operation
-	(*OperationStarted)(nil),       // 31: sessionpb.v1.OperationStarted
-	(*OperationSent)(nil),          // 32: sessionpb.v1.OperationSent
-	(*OperationEnded)(nil),         // 33: sessionpb.v1.OperationEnded
-	(*StoreCrashed)(nil),           // 34: sessionpb.v1.StoreCrashed
-	(*StoreStarted)(nil),           // 35: sessionpb.v1.StoreStarted
-	(*TimedOut)(nil),               // 36: sessionpb.v1.TimedOut
-	(*ElectionTimeoutSet)(nil),     // 37: sessionpb.v1.ElectionTimeoutSet
-	(*SettingsChanged)(nil),        // 38: sessionpb.v1.SettingsChanged
-	(*StorePaused)(nil),            // 39: sessionpb.v1.StorePaused
-	(*StoreResumed)(nil),           // 40: sessionpb.v1.StoreResumed
-	(*FaultScheduled)(nil),         // 41: sessionpb.v1.FaultScheduled
-	(*ClockSet)(nil),               // 42: sessionpb.v1.ClockSet
-	(*DiskCorrupted)(nil),          // 43: sessionpb.v1.DiskCorrupted
-	(*AssumptionViolated)(nil),     // 44: sessionpb.v1.AssumptionViolated
-	(*Violation)(nil),              // 45: sessionpb.v1.Violation
-	(*StoreStopped)(nil),           // 46: sessionpb.v1.StoreStopped
-	(*StoreStateReported)(nil),     // 47: sessionpb.v1.StoreStateReported
-	(*FoundInLog)(nil),             // 48: sessionpb.v1.FoundInLog
-	(*StoreAdded)(nil),             // 49: sessionpb.v1.StoreAdded
-	(*PeerCreated)(nil),            // 50: sessionpb.v1.PeerCreated
-	(*PeerDestroyed)(nil),          // 51: sessionpb.v1.PeerDestroyed
-	(*RegionChanged)(nil),          // 52: sessionpb.v1.RegionChanged
-	(*LogCompacted)(nil),           // 53: sessionpb.v1.LogCompacted
-	(*SnapshotProgress)(nil),       // 54: sessionpb.v1.SnapshotProgress
-	(*SnapshotRestored)(nil),       // 55: sessionpb.v1.SnapshotRestored
-	(*TransferStarted)(nil),        // 56: sessionpb.v1.TransferStarted
-	(*BalanceProgress)(nil),        // 57: sessionpb.v1.BalanceProgress
-	(*BalanceMove)(nil),            // 58: sessionpb.v1.BalanceMove
-	(*BalanceNote)(nil),            // 59: sessionpb.v1.BalanceNote
-	(*StoreState)(nil),             // 60: sessionpb.v1.StoreState
-	(*PeerState)(nil),              // 61: sessionpb.v1.PeerState
-	(*Keyframe)(nil),               // 62: sessionpb.v1.Keyframe
-	(*Config)(nil),                 // 63: sessionpb.v1.Config
-	(MessageType)(0),               // 64: sessionpb.v1.MessageType
-	(*v1.PeerProgress)(nil),        // 65: raftcmdpb.v1.PeerProgress
-	(*v1.RaftCommandRequest)(nil),  // 66: raftcmdpb.v1.RaftCommandRequest
-	(*v1.RaftCommandResponse)(nil), // 67: raftcmdpb.v1.RaftCommandResponse
-	(CrashDurability)(0),           // 68: sessionpb.v1.CrashDurability
-	(*Network)(nil),                // 69: sessionpb.v1.Network
-	(*Disk)(nil),                   // 70: sessionpb.v1.Disk
-	(*Link)(nil),                   // 71: sessionpb.v1.Link
-	(*Filter)(nil),                 // 72: sessionpb.v1.Filter
-	(*StoreDisk)(nil),              // 73: sessionpb.v1.StoreDisk
-	(*Workload)(nil),               // 74: sessionpb.v1.Workload
-	(DiskFault)(0),                 // 75: sessionpb.v1.DiskFault
-	(CrashMoment)(0),               // 76: sessionpb.v1.CrashMoment
-	(*Clock)(nil),                  // 77: sessionpb.v1.Clock
-	(*v11.Region)(nil),             // 78: metapb.v1.Region
-	(*Balance)(nil),                // 79: sessionpb.v1.Balance
+	(*Observed)(nil),               // 11: sessionpb.v1.Observed
+	(*RunStarted)(nil),             // 12: sessionpb.v1.RunStarted
+	(*Ticked)(nil),                 // 13: sessionpb.v1.Ticked
+	(*PeerTimer)(nil),              // 14: sessionpb.v1.PeerTimer
+	(*Message)(nil),                // 15: sessionpb.v1.Message
+	(*MessageHeld)(nil),            // 16: sessionpb.v1.MessageHeld
+	(*MessageRescheduled)(nil),     // 17: sessionpb.v1.MessageRescheduled
+	(*MessageSent)(nil),            // 18: sessionpb.v1.MessageSent
+	(*MessageDelivered)(nil),       // 19: sessionpb.v1.MessageDelivered
+	(*MessageLost)(nil),            // 20: sessionpb.v1.MessageLost
+	(*RoleChanged)(nil),            // 21: sessionpb.v1.RoleChanged
+	(*LogEntry)(nil),               // 22: sessionpb.v1.LogEntry
+	(*WriteStarted)(nil),           // 23: sessionpb.v1.WriteStarted
+	(*PeerWrite)(nil),              // 24: sessionpb.v1.PeerWrite
+	(*Written)(nil),                // 25: sessionpb.v1.Written
+	(*Synced)(nil),                 // 26: sessionpb.v1.Synced
+	(*Committed)(nil),              // 27: sessionpb.v1.Committed
+	(*Applied)(nil),                // 28: sessionpb.v1.Applied
+	(*KeyChange)(nil),              // 29: sessionpb.v1.KeyChange
+	(*ProgressChanged)(nil),        // 30: sessionpb.v1.ProgressChanged
+	(*Operation)(nil),              // 31: sessionpb.v1.Operation
+	(*OperationStarted)(nil),       // 32: sessionpb.v1.OperationStarted
+	(*OperationSent)(nil),          // 33: sessionpb.v1.OperationSent
+	(*OperationEnded)(nil),         // 34: sessionpb.v1.OperationEnded
+	(*StoreCrashed)(nil),           // 35: sessionpb.v1.StoreCrashed
+	(*StoreStarted)(nil),           // 36: sessionpb.v1.StoreStarted
+	(*TimedOut)(nil),               // 37: sessionpb.v1.TimedOut
+	(*ElectionTimeoutSet)(nil),     // 38: sessionpb.v1.ElectionTimeoutSet
+	(*SettingsChanged)(nil),        // 39: sessionpb.v1.SettingsChanged
+	(*StorePaused)(nil),            // 40: sessionpb.v1.StorePaused
+	(*StoreResumed)(nil),           // 41: sessionpb.v1.StoreResumed
+	(*FaultScheduled)(nil),         // 42: sessionpb.v1.FaultScheduled
+	(*ClockSet)(nil),               // 43: sessionpb.v1.ClockSet
+	(*DiskCorrupted)(nil),          // 44: sessionpb.v1.DiskCorrupted
+	(*AssumptionViolated)(nil),     // 45: sessionpb.v1.AssumptionViolated
+	(*Violation)(nil),              // 46: sessionpb.v1.Violation
+	(*StoreStopped)(nil),           // 47: sessionpb.v1.StoreStopped
+	(*StoreStateReported)(nil),     // 48: sessionpb.v1.StoreStateReported
+	(*FoundInLog)(nil),             // 49: sessionpb.v1.FoundInLog
+	(*StoreAdded)(nil),             // 50: sessionpb.v1.StoreAdded
+	(*PeerCreated)(nil),            // 51: sessionpb.v1.PeerCreated
+	(*PeerDestroyed)(nil),          // 52: sessionpb.v1.PeerDestroyed
+	(*RegionChanged)(nil),          // 53: sessionpb.v1.RegionChanged
+	(*LogCompacted)(nil),           // 54: sessionpb.v1.LogCompacted
+	(*SnapshotProgress)(nil),       // 55: sessionpb.v1.SnapshotProgress
+	(*SnapshotRestored)(nil),       // 56: sessionpb.v1.SnapshotRestored
+	(*TransferStarted)(nil),        // 57: sessionpb.v1.TransferStarted
+	(*BalanceProgress)(nil),        // 58: sessionpb.v1.BalanceProgress
+	(*BalanceMove)(nil),            // 59: sessionpb.v1.BalanceMove
+	(*BalanceNote)(nil),            // 60: sessionpb.v1.BalanceNote
+	(*StoreState)(nil),             // 61: sessionpb.v1.StoreState
+	(*PeerState)(nil),              // 62: sessionpb.v1.PeerState
+	(*Keyframe)(nil),               // 63: sessionpb.v1.Keyframe
+	(*Config)(nil),                 // 64: sessionpb.v1.Config
+	(MessageType)(0),               // 65: sessionpb.v1.MessageType
+	(*v1.PeerProgress)(nil),        // 66: raftcmdpb.v1.PeerProgress
+	(*v1.RaftCommandRequest)(nil),  // 67: raftcmdpb.v1.RaftCommandRequest
+	(*v1.RaftCommandResponse)(nil), // 68: raftcmdpb.v1.RaftCommandResponse
+	(CrashDurability)(0),           // 69: sessionpb.v1.CrashDurability
+	(*Network)(nil),                // 70: sessionpb.v1.Network
+	(*Disk)(nil),                   // 71: sessionpb.v1.Disk
+	(*Link)(nil),                   // 72: sessionpb.v1.Link
+	(*Filter)(nil),                 // 73: sessionpb.v1.Filter
+	(*StoreDisk)(nil),              // 74: sessionpb.v1.StoreDisk
+	(*Workload)(nil),               // 75: sessionpb.v1.Workload
+	(DiskFault)(0),                 // 76: sessionpb.v1.DiskFault
+	(CrashMoment)(0),               // 77: sessionpb.v1.CrashMoment
+	(*Clock)(nil),                  // 78: sessionpb.v1.Clock
+	(*v11.Region)(nil),             // 79: metapb.v1.Region
+	(*Balance)(nil),                // 80: sessionpb.v1.Balance
 }
 var file_sessionpb_v1_event_proto_depIdxs = []int32{
-	11,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
-	12,  // 1: sessionpb.v1.Event.ticked:type_name -> sessionpb.v1.Ticked
-	17,  // 2: sessionpb.v1.Event.message_sent:type_name -> sessionpb.v1.MessageSent
-	18,  // 3: sessionpb.v1.Event.message_delivered:type_name -> sessionpb.v1.MessageDelivered
-	19,  // 4: sessionpb.v1.Event.message_lost:type_name -> sessionpb.v1.MessageLost
-	20,  // 5: sessionpb.v1.Event.role_changed:type_name -> sessionpb.v1.RoleChanged
-	22,  // 6: sessionpb.v1.Event.write_started:type_name -> sessionpb.v1.WriteStarted
-	24,  // 7: sessionpb.v1.Event.written:type_name -> sessionpb.v1.Written
-	25,  // 8: sessionpb.v1.Event.synced:type_name -> sessionpb.v1.Synced
-	26,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
-	27,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
-	29,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
-	31,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
-	33,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
-	34,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
-	35,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
-	36,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
-	38,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
-	45,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
-	46,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
-	37,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
-	49,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
-	50,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
-	51,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
-	52,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
-	53,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
-	54,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
-	55,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
-	56,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
-	15,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
-	16,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
-	39,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
-	40,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
-	41,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
-	42,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
-	43,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
-	44,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
-	47,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
-	32,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
-	48,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
-	57,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
-	23,  // 41: sessionpb.v1.Event.log_inferred:type_name -> sessionpb.v1.PeerWrite
-	63,  // 42: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
-	60,  // 43: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
-	13,  // 44: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
-	64,  // 45: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
-	0,   // 46: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
-	0,   // 47: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
-	14,  // 48: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
-	1,   // 49: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
-	2,   // 50: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
-	2,   // 51: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
-	13,  // 52: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
-	3,   // 53: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
-	23,  // 54: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
-	21,  // 55: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
-	3,   // 56: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
-	28,  // 57: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
-	65,  // 58: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
-	66,  // 59: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	67,  // 60: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	30,  // 61: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
-	67,  // 62: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	60,  // 63: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
-	68,  // 64: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
-	60,  // 65: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
-	13,  // 66: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
-	69,  // 67: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
-	70,  // 68: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
-	71,  // 69: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
-	72,  // 70: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
-	73,  // 71: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
-	74,  // 72: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
-	75,  // 73: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
-	76,  // 74: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	68,  // 75: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	77,  // 76: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
-	60,  // 77: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
-	60,  // 78: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
-	60,  // 79: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
-	61,  // 80: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
-	4,   // 81: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
-	78,  // 82: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
-	78,  // 83: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
-	5,   // 84: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
-	6,   // 85: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
-	61,  // 86: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
-	79,  // 87: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
-	7,   // 88: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
-	58,  // 89: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
-	59,  // 90: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
-	58,  // 91: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
-	8,   // 92: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
-	9,   // 93: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
-	61,  // 94: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
-	22,  // 95: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
-	54,  // 96: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
-	75,  // 97: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
-	76,  // 98: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	68,  // 99: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	78,  // 100: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
-	2,   // 101: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
-	13,  // 102: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
-	65,  // 103: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
-	21,  // 104: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
-	28,  // 105: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
-	63,  // 106: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
-	60,  // 107: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
-	14,  // 108: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
-	30,  // 109: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
-	57,  // 110: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
-	111, // [111:111] is the sub-list for method output_type
-	111, // [111:111] is the sub-list for method input_type
-	111, // [111:111] is the sub-list for extension type_name
-	111, // [111:111] is the sub-list for extension extendee
-	0,   // [0:111] is the sub-list for field type_name
+	12,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
+	13,  // 1: sessionpb.v1.Event.ticked:type_name -> sessionpb.v1.Ticked
+	18,  // 2: sessionpb.v1.Event.message_sent:type_name -> sessionpb.v1.MessageSent
+	19,  // 3: sessionpb.v1.Event.message_delivered:type_name -> sessionpb.v1.MessageDelivered
+	20,  // 4: sessionpb.v1.Event.message_lost:type_name -> sessionpb.v1.MessageLost
+	21,  // 5: sessionpb.v1.Event.role_changed:type_name -> sessionpb.v1.RoleChanged
+	23,  // 6: sessionpb.v1.Event.write_started:type_name -> sessionpb.v1.WriteStarted
+	25,  // 7: sessionpb.v1.Event.written:type_name -> sessionpb.v1.Written
+	26,  // 8: sessionpb.v1.Event.synced:type_name -> sessionpb.v1.Synced
+	27,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
+	28,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
+	30,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
+	32,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
+	34,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
+	35,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
+	36,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
+	37,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
+	39,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
+	46,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
+	47,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
+	38,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
+	50,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
+	51,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
+	52,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
+	53,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
+	54,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
+	55,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
+	56,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
+	57,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
+	16,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
+	17,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
+	40,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
+	41,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
+	42,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
+	43,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
+	44,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
+	45,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
+	48,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
+	33,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
+	49,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
+	58,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
+	24,  // 41: sessionpb.v1.Event.log_inferred:type_name -> sessionpb.v1.PeerWrite
+	11,  // 42: sessionpb.v1.Event.observed:type_name -> sessionpb.v1.Observed
+	64,  // 43: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
+	61,  // 44: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
+	14,  // 45: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
+	65,  // 46: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
+	0,   // 47: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
+	0,   // 48: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
+	15,  // 49: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
+	1,   // 50: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
+	2,   // 51: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
+	2,   // 52: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
+	14,  // 53: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
+	3,   // 54: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
+	24,  // 55: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
+	22,  // 56: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
+	3,   // 57: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
+	29,  // 58: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
+	66,  // 59: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
+	67,  // 60: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	68,  // 61: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	31,  // 62: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
+	68,  // 63: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	61,  // 64: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
+	69,  // 65: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
+	61,  // 66: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
+	14,  // 67: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
+	70,  // 68: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
+	71,  // 69: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
+	72,  // 70: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
+	73,  // 71: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
+	74,  // 72: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
+	75,  // 73: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
+	76,  // 74: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
+	77,  // 75: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	69,  // 76: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	78,  // 77: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
+	61,  // 78: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
+	61,  // 79: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
+	61,  // 80: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
+	62,  // 81: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
+	4,   // 82: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
+	79,  // 83: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
+	79,  // 84: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
+	5,   // 85: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
+	6,   // 86: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
+	62,  // 87: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
+	80,  // 88: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
+	7,   // 89: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
+	59,  // 90: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
+	60,  // 91: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
+	59,  // 92: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
+	8,   // 93: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
+	9,   // 94: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
+	62,  // 95: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
+	23,  // 96: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
+	55,  // 97: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
+	76,  // 98: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
+	77,  // 99: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	69,  // 100: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	79,  // 101: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
+	2,   // 102: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
+	14,  // 103: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
+	66,  // 104: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
+	22,  // 105: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
+	29,  // 106: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
+	64,  // 107: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
+	61,  // 108: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
+	15,  // 109: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
+	31,  // 110: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
+	58,  // 111: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
+	112, // [112:112] is the sub-list for method output_type
+	112, // [112:112] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_event_proto_init() }
@@ -5245,6 +5299,7 @@ func file_sessionpb_v1_event_proto_init() {
 		(*Event_FoundInLog)(nil),
 		(*Event_BalanceProgress)(nil),
 		(*Event_LogInferred)(nil),
+		(*Event_Observed)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -5252,7 +5307,7 @@ func file_sessionpb_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_event_proto_rawDesc), len(file_sessionpb_v1_event_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   53,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -98,6 +98,18 @@ func (c *cluster) noRPCs() *Finding {
 	}
 }
 
+// sentAfterKill finds a crashed server that goes on leading or campaigning.
+func (c *cluster) sentAfterKill() *Finding {
+	if len(c.zombies) == 0 || lastOf(c.zombies).At-c.zombies[0].At < patience {
+		return nil
+	}
+	last := lastOf(c.zombies)
+	f := &Finding{Name: "sent-after-kill", Node: last.Message.From}
+	f.What = fmt.Sprintf("The goroutines of %v kept sending after the test had called Kill. In the last %v, %d requests of killed servers reached the others.",
+		c.Nodes[f.Node], span(c.waited(nil)), len(c.zombies))
+	return f.cite(last, "one of these requests")
+}
+
 // countedSince returns when the test began to count RPCs: a second ago, at its last burst of commands, or at its start.
 func (c *cluster) countedSince() (since time.Duration) {
 	if c.complains(aboutIdleRPCs) {
@@ -111,7 +123,7 @@ func (c *cluster) countedSince() (since time.Duration) {
 	return since
 }
 
-// tooManyRPCs names the most frequent kind of request.
+// tooManyRPCs names the most frequent kind of request, and its rate on the busiest link.
 func (c *cluster) tooManyRPCs() *Finding {
 	if !c.complains(aboutRPCs) {
 		return nil
@@ -131,23 +143,26 @@ func (c *cluster) tooManyRPCs() *Finding {
 			}
 		}
 	}
-	count := len(sent[most])
-	if count < 2 {
+	var link []*trace.Event
+	links := map[trace.Link][]*trace.Event{}
+	for _, e := range sent[most] {
+		l := trace.Link{From: e.Node, To: e.Message.To}
+		if links[l] = append(links[l], e); len(links[l]) >= len(link) {
+			link = links[l]
+		}
+	}
+	if len(link) < 2 {
 		return nil
 	}
-	last := lastOf(sent[most])
-	link := slices.DeleteFunc(sent[most], func(e *trace.Event) bool { return e.Node != last.Node || e.Message.To != last.Message.To })
+	count, last := len(sent[most]), lastOf(link)
 	what := most.method
 	if most.empty {
 		what = fmt.Sprintf("%v without entries", most.method)
 	}
 	f := &Finding{Name: "too-many-rpcs", Node: trace.None, Lesson: lessonHeartbeats}
-	f.What = fmt.Sprintf("The servers sent %d RPCs in the last %v, and %d of them were %s.", total, span(c.end.At-since), count, what)
-	if n := len(link); n > 1 {
-		f.What = fmt.Sprintf("%s On average, %v sent one to %v every %v.", f.What, c.Nodes[last.Node], c.Nodes[last.Message.To], span((last.At-link[0].At)/time.Duration(n-1)))
-		f.cite(link[n-2], "one of these requests").cite(last, "the next one to the same server")
-	}
-	return f
+	f.What = fmt.Sprintf("The servers sent %d RPCs in the last %v, and %d of them were %s. On average, %v sent one to %v every %v.",
+		total, span(c.end.At-since), count, what, c.Nodes[last.Node], c.Nodes[last.Message.To], span((last.At-link[0].At)/time.Duration(len(link)-1)))
+	return f.cite(link[len(link)-2], "one of these requests").cite(last, "the next one to the same server")
 }
 
 // tooManyBytes says whether the bytes are those of entries that were sent again.

@@ -15,7 +15,7 @@ const waitMax = 10 * time.Second
 type complaint string
 
 //raftplay:untranslated
-const (
+var (
 	aboutAgreement complaint = "failed to reach agreement"
 	aboutTerms     complaint = "term changed too often"
 	aboutTime      complaint = "took longer than"
@@ -37,6 +37,8 @@ type cluster struct {
 	opaque bool
 	// proposal is the last command that a connected server has accepted.
 	proposal *trace.Event
+	// zombies has the requests of the wait that have arrived from crashed servers, unless their term was over.
+	zombies []*trace.Event
 
 	// term is the highest that a connected server has sent or received. leader is nil unless one of them leads it.
 	term   int
@@ -178,6 +180,11 @@ func (c *cluster) agreed() bool {
 
 func (c *cluster) observeMessage(e *trace.Event) {
 	m, s := e.Message, &c.servers[e.Node]
+	if m.Zombie && e.Kind == trace.Sent {
+		return
+	} else if m.Zombie && e.At >= c.since && m.RPC.Term >= s.term {
+		c.zombies = append(c.zombies, e)
+	}
 	switch m.RPC.Kind {
 	case trace.Unknown, trace.Other:
 		c.opaque = c.opaque || e.At >= c.since

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"raftplay/server/internal/ownraft/rules"
@@ -56,7 +57,7 @@ func Explain(t *trace.Trace, emptyIndex int) []Finding {
 	}
 	c := observe(t, emptyIndex)
 	// Each of these explains all that the others would find.
-	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs} {
+	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill} {
 		if f := find(); f != nil {
 			return []Finding{*f}
 		}
@@ -110,7 +111,7 @@ func (c *cluster) describeApplied() string {
 	}
 	switch {
 	case len(slices.Compact(slices.Clone(indexes))) > 1:
-		return fmt.Sprintf("the commands up to index %s, respectively", words.List(indexes))
+		return fmt.Sprintf("the commands up to index %v, in that order", strings.Join(indexes, ", "))
 	case indexes[0] == "0":
 		return "no command"
 	}

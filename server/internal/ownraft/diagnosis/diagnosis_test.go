@@ -146,7 +146,7 @@ var failures = []struct {
 		s.disconnect(0)
 		campaigns(func(s *script, term int) { s.ask(1, 0, term) })(s)
 	}},
-	{"leaders-deposed", noAgreement, "9 times. S1 campaigned 500 ms after", campaigns(func(s *script, term int) { s.elect(term%3, term) })},
+	{"leaders-deposed", noAgreement, "9 times. The last time, S1 campaigned 500 ms after", campaigns(func(s *script, term int) { s.elect(term%3, term) })},
 	{"command-interrupted", noAgreement, "moved on to term 2", func(s *script) { s.propose(1); s.elect(1, 2) }},
 	{"leader-not-reported", noLeader, "GetState", func(s *script) { s.idle(0, 0); s.item(trace.Reported, trace.None, 0) }},
 	{"no-command-accepted", noAgreement, "last 6.0 s", func(s *script) { s.idle(0, 0); s.idle(0, 0) }},
@@ -165,6 +165,14 @@ var failures = []struct {
 	{"slow-backup " + NeverReturned, noAgreement, "S2", func(s *script) { s.append(0, 1, 1, 0, 0, 0); s.reject(1) }},
 	{"too-many-rpcs", "too many RPCs (200) for 1 second of idleness", "200 of them were AppendEntries without entries. On average, S0 sent one to S2 every 10 ms", func(s *script) {
 		s.repeat(300, 10*ms, func(int) { s.broadcast(0, 0, 0) })
+	}},
+	{"sent-after-kill", noAgreement, "goroutines of S0", func(s *script) {
+		s.item(trace.Killed, trace.None, 0)
+		s.repeat(30, 100*ms, func(int) {
+			m := s.append(0, 1, 1, 0, 0, 0)
+			m.Zombie = true
+			s.answer(m, trace.Yes)
+		})
 	}},
 	{"too-many-bytes", "too many RPC bytes; got 9, expected 3", "with 20 entries in all", func(s *script) {
 		s.repeat(4, 10*ms, func(i int) { s.broadcast(0, i+1, 0) })
@@ -244,7 +252,7 @@ func TestTheStateNamesTheLeaderAndWhatEachHasApplied(t *testing.T) {
 	s.agree(1)
 	s.disconnect(1)
 	s.item(trace.Applied, 2, 0)
-	want := "In the end, S0 and S2 were connected, and S0 was the leader of term 1. They had applied the commands up to index 2 and 1, respectively."
+	want := "In the end, S0 and S2 were connected, and S0 was the leader of term 1. They had applied the commands up to index 2, 1, in that order."
 	if got := s.giveUp("panic")[0].What; got != want {
 		t.Error(got)
 	}

@@ -155,7 +155,7 @@ func (c *cluster) whyLost(p *campaign, logs map[int]trace.Position) *Finding {
 		f.cite(rival.first, c.describeCampaign(rival.first))
 	case !campaigned:
 		f.Name, f.Node, f.Lesson = "voter-never-campaigns", voter, lessonTimers
-		f.What = fmt.Sprintf("%v refused its vote, but never campaigned itself. A request that is refused must not put off the voter's own election.", voterName)
+		f.What = fmt.Sprintf("In that time, %v refused its vote, but never campaigned itself. A request that is refused must not put off the voter's own election.", voterName)
 	case own.Known() && last.Known() && own.Behind(last):
 		return nil
 	default:
@@ -207,11 +207,11 @@ func (c *cluster) describeChallenge(l *leadership) string {
 	name, heard := c.Nodes[l.challenge.Node], l.followers[l.challenge.Node].heard
 	switch {
 	case l.challenge.Node == l.node:
-		return fmt.Sprintf("%v campaigned again %v after it had begun to lead term %d itself.", name, span(l.challenge.At-l.first.At), l.term)
+		return fmt.Sprintf("The last time, %v campaigned again %v after it had begun to lead term %d itself.", name, span(l.challenge.At-l.first.At), l.term)
 	case heard == nil:
-		return fmt.Sprintf("%v campaigned before any append of term %d had reached it.", name, l.term)
+		return fmt.Sprintf("The last time, %v campaigned before any append of term %d had reached it.", name, l.term)
 	}
-	return fmt.Sprintf("%v campaigned %v after the last append of term %d had reached it. "+
+	return fmt.Sprintf("The last time, %v campaigned %v after the latest append of term %d had reached it. "+
 		"A heartbeat must put off the election for longer than the next one takes.", name, span(l.challenge.At-heard.At), l.term)
 }
 

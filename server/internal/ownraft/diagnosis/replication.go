@@ -71,10 +71,10 @@ func (c *cluster) observeAppendReply(e *trace.Event) {
 			from.ownMatch = end.Index
 			l.replicated.reach(l.acknowledgedBy(c.majority()-1), e)
 		}
-	case m.RPC.Answer != trace.No || e.Kind == trace.Sent || e.At < c.since || request.Kind != trace.Append:
+	case e.Kind == trace.Sent || e.At < c.since || request.Kind != trace.Append:
 	case len(from.steps) == 0 || rejectedIndex(e) < rejectedIndex(lastOf(from.steps)):
 		from.steps, from.repeats = append(from.steps, e), nil
-	case m.Request.Seq > lastOf(from.steps).Seq:
+	case m.RPC.Answer == trace.No && m.Request.Seq > lastOf(from.steps).Seq:
 		from.repeats = append(from.repeats, e)
 	}
 }
@@ -165,7 +165,7 @@ func (c *cluster) repeatedRejection() *Finding {
 
 func (c *cluster) citeRejected(f *Finding, replies ...*trace.Event) *Finding {
 	for _, e := range replies {
-		f.cite(&c.Events[e.Message.Request.Seq], fmt.Sprintf("an append that follows entry %d, and will be rejected", rejectedIndex(e)+c.emptyIndex))
+		f.cite(&c.Events[e.Message.Request.Seq], fmt.Sprintf("an append that follows entry %d", rejectedIndex(e)+c.emptyIndex))
 	}
 	return f
 }
@@ -196,7 +196,11 @@ func (c *cluster) neverCommitted() *Finding {
 	if l == nil || l.commit == trace.None {
 		return nil
 	}
-	known, found := l.replicated.beyond(l.commit)
+	commit := l.commit
+	if c.emptyIndex != 0 {
+		commit++ // Its numbering is in doubt.
+	}
+	known, found := l.replicated.beyond(commit)
 	if !found || l.last.At-known.At < patience {
 		return nil
 	}

@@ -23,7 +23,7 @@ func orZero(n int) uint64 { return uint64(max(n, 0)) }
 type recorder struct {
 	Test
 	kept part
-	// checker is at the current event. hindsight has seen all, so it knows entries that were only sent later.
+	// checker is at the current event. hindsight has seen all requests, so it knows entries that were only sent later.
 	checker, hindsight *rules.Checker
 	micros             int64
 
@@ -49,13 +49,15 @@ type recorder struct {
 
 func newRecorder(t Test, kept part) *recorder {
 	r := &recorder{
-		Test: t, kept: kept, checker: rules.New(t.Trace.Nodes, t.EmptyIndex), hindsight: rules.New(t.Trace.Nodes, t.EmptyIndex),
+		Test: t, kept: kept, checker: rules.NewFor(t.Trace, t.EmptyIndex), hindsight: rules.NewFor(t.Trace, t.EmptyIndex),
 		messages: map[*trace.Message]uint64{}, operations: map[*trace.Operation]uint64{}, seqs: make([]uint64, kept.end),
 		arrived: make([]bool, kept.end),
 		start:   &sessionpb.Keyframe{Seq: 1, Config: &sessionpb.Config{Stores: uint32(len(t.Trace.Nodes))}},
 	}
 	for _, e := range t.Trace.Events[:kept.end] {
-		r.hindsight.Event(e)
+		if e.Kind == trace.Sent && e.Message.Request == nil {
+			r.hindsight.Event(e)
+		}
 	}
 	for i, name := range t.Trace.Nodes {
 		r.nodes = append(r.nodes, node{name: sentence(name), shown: nothingShown()})
@@ -75,11 +77,16 @@ func (r *recorder) add(node int, e *sessionpb.Event) {
 }
 
 func (r *recorder) record(e trace.Event) {
-	r.checker.Event(e)
+	if r.kept.informs(e) {
+		r.checker.Event(e)
+	}
 	r.micros = max(r.micros, e.At.Microseconds())
 	switch e.Kind {
 	case trace.Killed, trace.Restarted:
 		r.nodes[e.Node].down, r.nodes[e.Node].paused = e.Kind == trace.Killed, false
+		if r.nodes[e.Node].applied = 0; e.Item != nil {
+			r.nodes[e.Node].applied = orZero(e.Item.Index)
+		}
 	case trace.Paused, trace.Resumed:
 		r.nodes[e.Node].paused = e.Kind == trace.Paused
 	case trace.Partitioned:
@@ -91,7 +98,7 @@ func (r *recorder) record(e trace.Event) {
 		r.phases = append(r.phases, &ownraftpb.Phase{Seq: r.lastSeq() + 1, Text: sentence(e.Text)})
 	}
 	switch {
-	case e.Kind == trace.Printed:
+	case e.Kind == trace.Printed, e.Kind == trace.Saved && !r.kept.evidence[e.Seq]:
 	case e.Seq >= r.kept.start || r.kept.evidence[e.Seq] || r.kept.proves(e) && !r.isCopy(e):
 		r.show(e)
 	case !r.skipping:
@@ -101,6 +108,9 @@ func (r *recorder) record(e trace.Event) {
 		}
 	}
 	r.seqs[e.Seq] = r.lastSeq()
+	if e.Kind == trace.Applied || e.Kind == trace.Restored {
+		r.nodes[e.Node].applied = orZero(e.Item.Index)
+	}
 	if e.Message != nil {
 		r.arrived[e.Message.Seq] = e.Kind != trace.Sent
 	}
@@ -121,6 +131,7 @@ func (r *recorder) show(e trace.Event) {
 			if e.Kind != trace.Restarted || node != e.Node {
 				r.showProcess(node)
 				r.showState(node)
+				r.showApplied(node)
 			}
 		}
 	}
@@ -136,9 +147,14 @@ func (r *recorder) show(e trace.Event) {
 		}
 		m := r.encodeMessage(e.Message)
 		r.messages[e.Message] = m.Id
-		r.add(e.Node, &sessionpb.Event{
-			Text: printable(e.Message.Text, bytesMax), Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: m}},
-		})
+		sent := &sessionpb.Event{
+			Method: sentence(e.Message.Method), Text: printable(e.Message.Text, bytesMax),
+			Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: m}},
+		}
+		if e.Message.Zombie {
+			sent.Description = fmt.Sprintf("A goroutine of %v from before its crash sends %v a request", r.nodes[e.Node].name, r.nodes[e.Message.To].name)
+		}
+		r.add(e.Node, sent)
 	case trace.Delivered, trace.Lost:
 		r.showArrival(e)
 	case trace.Called:
@@ -151,6 +167,8 @@ func (r *recorder) show(e trace.Event) {
 		r.showProcess(e.Node)
 	case trace.Partitioned:
 		r.showLinks()
+	case trace.Proposed, trace.Reported, trace.Applied, trace.Restored, trace.Compacted, trace.Saved, trace.Stuck, trace.GaveUp:
+		r.showService(e)
 	}
 }
 
@@ -219,9 +237,11 @@ func (r *recorder) showProcess(node int) {
 func (r *recorder) showRestart(node int) {
 	n := &r.nodes[node]
 	n.shown = nothingShown()
+	store := r.unknownStore(node)
+	store.Peers[0].Applied = n.applied
 	r.add(node, &sessionpb.Event{
 		Description: fmt.Sprintf("%v is started again", n.name),
-		Body:        &sessionpb.Event_StoreStarted{StoreStarted: &sessionpb.StoreStarted{Store: r.unknownStore(node)}},
+		Body:        &sessionpb.Event_StoreStarted{StoreStarted: &sessionpb.StoreStarted{Store: store}},
 	})
 }
 

@@ -39,34 +39,75 @@ const (
 type part struct {
 	// It has those from start to before end. middle is the first after the violation.
 	start, middle, end int
-	// evidence has those that prove the violation, and their messages and operations.
+	// evidence has those that support the violation or the findings, and their messages and operations.
 	evidence   map[int]bool
 	messages   map[*trace.Message]bool
 	operations map[*trace.Operation]bool
+	// superseded is indexed by the Seq of an append that is left out.
+	superseded []bool
 }
 
-func choose(t *trace.Trace, v *rules.Violation) part {
+func choose(test Test) part {
+	t := test.Trace
 	p := part{middle: len(t.Events), evidence: map[int]bool{}, messages: map[*trace.Message]bool{}, operations: map[*trace.Operation]bool{}}
-	if v != nil {
-		p.middle = v.Seq + 1
-		for _, proof := range v.Evidence {
-			e := t.Events[proof.Seq]
-			p.middle = max(p.middle, e.Seq+1)
-			p.evidence[e.Seq], p.messages[e.Message], p.operations[e.Operation] = true, e.Message != nil, e.Operation != nil
+	var evidence []rules.Evidence
+	if v := test.Violation; v != nil {
+		p.middle, evidence = v.Seq+1, v.Evidence
+	} else {
+		for _, f := range test.Findings {
+			evidence = append(evidence, f.Evidence...)
 		}
 	}
+	for _, proof := range evidence {
+		e := t.Events[proof.Seq]
+		p.middle = max(p.middle, e.Seq+1)
+		p.evidence[e.Seq], p.messages[e.Message], p.operations[e.Operation] = true, e.Message != nil, e.Operation != nil
+	}
 	p.start, p.end = around(p.middle, len(t.Events), eventsBytesMax, func(i int) int { return cost(t.Events[i]) })
+	p.findSuperseded(t)
 	return p
 }
 
-func (p part) proves(e trace.Event) bool {
+// findSuperseded finds the appends of a lab whose answers tell nothing: before the recording shows anything, the same follower
+// acknowledges at least as much in the same term. Most of a long test consists of these.
+func (p *part) findSuperseded(t *trace.Trace) {
+	p.superseded = make([]bool, p.end)
+	later := map[trace.Link]*trace.RPC{}
+	for seq := p.start - 1; seq >= 0; seq-- {
+		switch e, m := &t.Events[seq], t.Events[seq].Message; {
+		case p.proves(*e):
+			clear(later)
+		case e.Kind == trace.Delivered && m.Request != nil && m.RPC.Kind == trace.AppendReply:
+			link, request := trace.Link{From: m.From, To: m.To}, &m.Request.RPC
+			if next := later[link]; next != nil && next.Term == m.RPC.Term && next.End().Index >= request.End().Index {
+				p.superseded[m.Request.Seq] = true
+			} else if m.RPC.Answer == trace.Yes {
+				later[link] = request
+			}
+		}
+	}
+}
+
+// informs reports whether an event is needed to infer the states that the recording shows.
+func (p *part) informs(e trace.Event) bool {
+	switch m := e.Message; {
+	case m == nil:
+		return true
+	case m.Request != nil:
+		return !p.superseded[m.Request.Seq]
+	default:
+		return e.Kind == trace.Sent || !p.superseded[m.Seq]
+	}
+}
+
+func (p *part) proves(e trace.Event) bool {
 	return p.evidence[e.Seq] || p.messages[e.Message] || p.operations[e.Operation]
 }
 
 func cost(e trace.Event) int {
 	bytes := 0
 	switch e.Kind {
-	case trace.Printed:
+	case trace.Printed, trace.Saved:
 		return 0
 	case trace.Sent:
 		bytes = min(len(e.Message.Text), messageBytesMax) + entryBytes*len(e.Message.RPC.Entries)

@@ -14,6 +14,7 @@ import (
 type node struct {
 	name         string
 	down, paused bool
+	applied      uint64
 	shown        shown
 }
 

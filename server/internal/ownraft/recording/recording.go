@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -40,7 +41,7 @@ type Test struct {
 
 // Build returns the recording of a test. Of a long test, it has the evidence and the part before the violation, or before the end.
 func Build(t Test) *sessionpb.Recording {
-	kept := choose(t.Trace, t.Violation)
+	kept := choose(t)
 	r := newRecorder(t, kept)
 	for _, e := range t.Trace.Events[:kept.end] {
 		r.record(e)
@@ -69,7 +70,14 @@ func Write(out io.Writer, r *sessionpb.Recording) error { return gateway.WriteRe
 func (r *recorder) report() *ownraftpb.Report {
 	report := &ownraftpb.Report{
 		Program: printable(r.Program, 2*commandBytesMax), Phases: r.phases, Notes: sentences(slices.Concat(r.Notes, r.kept.describe(r.Trace))),
-		Arose: sentences(r.Coverage.Arose), NeverArose: sentences(r.Coverage.NeverArose), Outputs: r.outputs(),
+		Arose: sentences(r.Coverage.Arose), NeverArose: sentences(r.Coverage.NeverArose),
+	}
+	if r.Trace.Lab {
+		report.Lab = r.lab()
+	} else {
+		for node := range r.nodes {
+			report.Outputs = append(report.Outputs, r.output(node, outputBytesMax/len(r.nodes)))
+		}
 	}
 	for _, rule := range r.Coverage.Checked {
 		report.Checked = append(report.Checked, encodeRule(rule))
@@ -79,9 +87,7 @@ func (r *recorder) report() *ownraftpb.Report {
 	}
 	if v := r.Violation; v != nil {
 		found := &ownraftpb.Violation{Rule: encodeRule(v.Rule), Seq: r.violationSeq, StoreId: storeID(v.Node), What: sentence(v.What)}
-		for _, e := range v.Evidence {
-			found.Evidence = append(found.Evidence, &ownraftpb.Evidence{Seq: r.seqs[e.Seq], Note: sentence(e.Note)})
-		}
+		found.Evidence = r.encodeEvidence(v.Evidence)
 		for _, entry := range v.Entries {
 			if entry.Index > 0 {
 				found.Indexes = append(found.Indexes, uint64(entry.Index))
@@ -92,37 +98,57 @@ func (r *recorder) report() *ownraftpb.Report {
 	return report
 }
 
+func (r *recorder) lab() *ownraftpb.Lab {
+	lab := &ownraftpb.Lab{Handler: sentence(r.Handler), Output: r.output(trace.None, outputBytesMax)}
+	if n := len(r.Trace.Events); n > 0 && r.Trace.Events[n-1].Kind == trace.GaveUp {
+		last := r.Trace.Events[n-1]
+		lab.Failure = &ownraftpb.Failure{Text: sentence(strings.Join(strings.Fields(last.Text), " ")), TimeMicros: last.At.Microseconds()}
+	}
+	// What a cluster does after a violation means nothing.
+	if r.Violation == nil {
+		for _, f := range r.Findings {
+			lab.Findings = append(lab.Findings, &ownraftpb.Finding{
+				Name: f.Name, StoreId: storeID(f.Node), What: sentence(f.What), Lesson: f.Lesson, Evidence: r.encodeEvidence(f.Evidence),
+			})
+		}
+	}
+	return lab
+}
+
+func (r *recorder) encodeEvidence(evidence []rules.Evidence) (encoded []*ownraftpb.Evidence) {
+	for _, e := range evidence {
+		encoded = append(encoded, &ownraftpb.Evidence{Seq: r.seqs[e.Seq], Note: sentence(e.Note)})
+	}
+	return encoded
+}
+
 func encodeRule(r *rules.Rule) *ownraftpb.Rule {
 	return &ownraftpb.Rule{Name: r.Name, Statement: r.Statement, Section: r.Section, Consequence: r.Consequence, Lesson: r.Lesson}
 }
 
-// outputs returns the lines of each node that are closest to the violation, or to the end.
-func (r *recorder) outputs() []*ownraftpb.Output {
-	printed := make([][]int, len(r.nodes))
-	for _, e := range r.Trace.Events[:r.kept.end] {
-		if e.Kind == trace.Printed && e.Node != trace.None {
-			printed[e.Node] = append(printed[e.Node], e.Seq)
+// output returns the lines of a node that are closest to the violation, or to the end.
+func (r *recorder) output(node, bytesMax int) *ownraftpb.Output {
+	var seqs []int
+	for seq := range r.kept.end {
+		if e := &r.Trace.Events[seq]; e.Kind == trace.Printed && e.Node == node {
+			seqs = append(seqs, seq)
 		}
 	}
-	var outputs []*ownraftpb.Output
-	for _, seqs := range printed {
-		middle, _ := slices.BinarySearch(seqs, r.kept.middle)
-		cost := func(i int) int { return lineBytesMin + min(len(r.Trace.Events[seqs[i]].Text), lineBytesMax) }
-		from, to := around(middle, len(seqs), outputBytesMax/len(printed), cost)
-		output := &ownraftpb.Output{LinesBefore: uint64(from), LinesAfter: uint64(len(seqs) - to)}
-		for _, seq := range seqs[from:to] {
-			e := r.Trace.Events[seq]
-			output.Lines = append(output.Lines, &ownraftpb.Line{
-				Seq: min(r.seqs[seq]+1, r.lastSeq()), TimeMicros: e.At.Microseconds(), Text: printable(e.Text, lineBytesMax),
-			})
-		}
-		outputs = append(outputs, output)
+	middle, _ := slices.BinarySearch(seqs, r.kept.middle)
+	cost := func(i int) int { return lineBytesMin + min(len(r.Trace.Events[seqs[i]].Text), lineBytesMax) }
+	from, to := around(middle, len(seqs), bytesMax, cost)
+	output := &ownraftpb.Output{LinesBefore: uint64(from), LinesAfter: uint64(len(seqs) - to)}
+	for _, seq := range seqs[from:to] {
+		e := r.Trace.Events[seq]
+		output.Lines = append(output.Lines, &ownraftpb.Line{
+			Seq: min(r.seqs[seq]+1, r.lastSeq()), TimeMicros: e.At.Microseconds(), Text: printable(e.Text, lineBytesMax),
+		})
 	}
-	return outputs
+	return output
 }
 
 // describe says what is missing.
-func (p part) describe(t *trace.Trace) (notes []string) {
+func (p *part) describe(t *trace.Trace) (notes []string) {
 	at := func(seq int) string { return fmt.Sprintf("%.3f", t.Events[seq].At.Seconds()) }
 	if p.start > 0 && len(p.evidence) > 0 {
 		notes = append(notes, fmt.Sprintf("The test was too long for a recording. Of the first %v s, it has only the evidence.", at(p.start)))

@@ -15,6 +15,7 @@ import (
 	ownraftpb "raftplay/core/pb/ownraftpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/gateway"
+	"raftplay/server/internal/ownraft/diagnosis"
 	"raftplay/server/internal/ownraft/rules"
 	"raftplay/server/internal/ownraft/trace"
 )
@@ -37,6 +38,11 @@ func (s *script) add(e trace.Event) {
 
 func (s *script) deliver(from, to int, rpc trace.RPC) *trace.Message {
 	m := &trace.Message{Seq: len(s.Events), From: from, To: to, RPC: rpc, Text: fmt.Sprintf(`{"id":%d}`, len(s.Events))}
+	if s.Lab {
+		if m.Method = "Handle"; rpc.Requests != nil {
+			m.Request = rpc.Requests[0]
+		}
+	}
 	s.add(trace.Event{Kind: trace.Sent, Node: from, Message: m})
 	s.add(trace.Event{Kind: trace.Delivered, Node: to, Message: m})
 	return m
@@ -71,14 +77,14 @@ type saved struct {
 	violation *rules.Violation
 }
 
-func (s *script) save(t *testing.T, emptyIndex int) saved {
+func (s *script) save(t *testing.T, emptyIndex int, findings ...diagnosis.Finding) saved {
 	t.Helper()
-	checker := rules.New(s.Nodes, emptyIndex)
+	checker := rules.NewFor(&s.Trace, emptyIndex)
 	for _, e := range s.Events {
 		checker.Event(e)
 	}
 	var file bytes.Buffer
-	if err := Write(&file, Build(Test{Program: "./raft\xff", Trace: &s.Trace, EmptyIndex: emptyIndex, Violation: checker.Violation()})); err != nil {
+	if err := Write(&file, Build(Test{Program: "./raft\xff", Trace: &s.Trace, EmptyIndex: emptyIndex, Violation: checker.Violation(), Findings: findings})); err != nil {
 		t.Fatal(err)
 	}
 	r, err := gateway.ReadRecording(&file)
@@ -277,6 +283,59 @@ func TestAnExportedHistoryHasNoAccusationOfItsOwn(t *testing.T) {
 	}
 	for _, format := range export.Formats() {
 		r.export(t, format)
+	}
+}
+
+func TestALongLabKeepsItsFailureAndEvidenceOfEveryKind(t *testing.T) {
+	s, finding := newScript(3), diagnosis.Finding{}
+	s.Lab = true
+	s.vote(0, 1, 1, trace.Position{})
+	s.replicate(0, 1, 1, trace.Position{}, 0, "7")
+	for kind := trace.Proposed; kind <= trace.Stuck; kind++ {
+		finding.Evidence = append(finding.Evidence, rules.Evidence{Seq: len(s.Events)})
+		s.add(trace.Event{Kind: kind, Text: "Start", Item: &trace.Item{Index: 1, Term: 1, Command: "7", Leads: true}})
+	}
+	for index := 1; index < 5; index++ {
+		s.replicate(0, 1, 1, trace.Position{Index: index, Term: 1}, index, "8")
+	}
+	s.replicate(0, 1, 1, trace.Position{}, 0)
+	for range 21_000 {
+		s.deliver(0, 1, trace.NewRPC(trace.Other))
+	}
+	s.add(trace.Event{Kind: trace.Printed, Node: trace.None, Text: "a line"})
+	s.add(trace.Event{Kind: trace.GaveUp, Node: trace.None, Text: "no\nagreement\n"})
+	r := s.save(t, 0, finding)
+	lab := r.report.Lab
+	if lab.Failure.Text != "no agreement" || lab.Output.Lines[0].Text != "a line" || r.violation != nil {
+		t.Fatalf("the report is %v", r.report)
+	}
+	for i, want := range []string{"command 7 for index 1", "leads term 1", "applies the command 7", "applies a snapshot", "gives n0", "saves", "calls Start"} {
+		wantAll(t, r.event(lab.Findings[0].Evidence[i].Seq).Description, want)
+	}
+	wantAll(t, r.export(t, "json"), `"method":"Handle"`, "n0 has applied the commands up to index 1", "The test fails",
+		"The log of n1 reaches entry 5", "n0 has heard n1 acknowledge entry 5")
+}
+
+func TestALabCanEndBeforeItHasServers(t *testing.T) {
+	s := &script{trace.Trace{Lab: true}}
+	if lab := s.save(t, 0).report.Lab; lab == nil || lab.Failure != nil {
+		t.Errorf("a test that has passed is %v", lab)
+	}
+	s.add(trace.Event{Kind: trace.GaveUp, Node: trace.None})
+	if s.save(t, 0).report.Lab.Failure == nil {
+		t.Error("a failure without words is lost")
+	}
+}
+
+func BenchmarkBuildLab(b *testing.B) {
+	s, last := newScript(3), trace.Position{}
+	s.Lab = true
+	for s.vote(0, 1, 1, last); last.Index < 100_000; last = (trace.Position{Index: last.Index + 1, Term: 1}) {
+		s.replicate(0, 1, 1, last, last.Index, "7")
+		s.add(trace.Event{Kind: trace.Applied, Item: &trace.Item{Index: last.Index + 1, Command: "7"}})
+	}
+	for b.Loop() {
+		Build(Test{Trace: &s.Trace})
 	}
 }
 

@@ -188,6 +188,7 @@ function eventGroup(kind: EventKind, { message, operation }: EventContext): Even
     case "progressChanged":
     case "logCompacted":
     case "logInferred":
+    case "observed":
       return "log";
     case "balanceProgress":
     case "storeAdded":

@@ -204,7 +204,7 @@ type EntryState = Pick<Cell, "synced" | "committed" | "applied"> & { readonly en
 function describeEntryCell(logs: readonly StoreLog[], storeId: number, { entry, synced, committed, applied }: EntryState): string {
   const mayBeCommitted = logs.some((log) => log.commit >= entry.index && isSameEntry(entryAt(log, entry.index) ?? entry, entry));
   const state = isInferred()
-    ? joinFacts([t("inferred"), committed && t("committed, says this leader")])
+    ? joinFacts([t("inferred"), committed && t("committed, says this leader"), applied && t("applied")])
     : joinFacts([
         committed ? t("committed") : mayBeCommitted ? t("not known here to be committed") : t("not committed"),
         applied && t("applied"),

@@ -60,7 +60,7 @@
   {/if}
   <section class="challenges intro">
     <h3>{t("Then write your own")}</h3>
-    <p><Rich message={msg("Write a Raft in any language, and run <code>raftplay test --open -- ./my-raft</code>. That tests it under faults, and shows its first mistake on the stage. The manual has a skeleton to start from, in <code>docs/own-raft.md</code>.")} /></p>
+    <p><Rich message={msg("Write a Raft in any language, and run <code>raftplay test --open -- ./my-raft</code>. That tests it under faults, and shows its first mistake on the stage. The manual has a skeleton to start from, in <code>docs/own-raft.md</code>. For the Raft lab of MIT's 6.5840, run <code>raftplay lab</code>.")} /></p>
   </section>
   <p class="own muted">
     <Rich message={msg("<choose>Open a lesson of your own</choose>, or drop its Markdown file here. The page checks it for mistakes.")}>

@@ -11,12 +11,13 @@
     explanation: string;
     isNarrow: boolean;
     hasEntries: boolean;
+    hasApplied: boolean;
     /** Where the buttons lead; null: nowhere. */
     older: number | null;
     newer: number | null;
     onturn: (until: number) => void;
   }
-  const { explanation, isNarrow, hasEntries, older, newer, onturn }: Props = $props();
+  const { explanation, isNarrow, hasEntries, hasApplied, older, newer, onturn }: Props = $props();
 </script>
 
 {#snippet turn(name: string, Icon: typeof ChevronLeft, until: number | null)}
@@ -35,6 +36,7 @@
       <div class="items">
         <span><i class="log-box entry"></i>{t("inferred")}</span>
         <span><i class="log-box entry committed"></i>{t("committed, says this leader")}</span>
+        {#if hasApplied}<span><i class="log-box entry applied"></i>{t("applied")}</span>{/if}
         <span><i class="mark log-match"></i>{t("acknowledged")}</span>
         <span>{t("{label}: term 1", { label: "t1" })}</span>
       </div>

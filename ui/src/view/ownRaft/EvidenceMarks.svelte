@@ -10,13 +10,15 @@
   import { shownTest } from "./shownTest.svelte";
 
   const { curves, placements, edge }: { curves: LinkCurves; placements: ReadonlyMap<number, Point>; edge: number } = $props();
-  const { report, evidence } = $derived(shownTest());
-  const culprit = $derived(report.violation && report.violation.seq <= onScreen.seq && placements.get(Number(report.violation.storeId)));
+  const { evidence, findings, resultSeq, storeId } = $derived(shownTest());
+  const culprit = $derived(resultSeq <= onScreen.seq && placements.get(storeId));
+  /** A less likely finding is marked only at its own moments. */
+  const shown = $derived(findings.find((of) => of.evidence.some(({ seq }) => seq === onScreen.seq))?.evidence ?? evidence);
 
   /** Evidence with the same way shares a mark. */
   const marks = $derived.by(() => {
     const ways: Record<string, { from: number; to: number; numbers: number[] }> = {};
-    for (const { number, origin } of evidence.filter(({ seq }) => seq <= onScreen.seq)) {
+    for (const { number, origin } of shown.filter(({ seq }) => seq <= onScreen.seq)) {
       const from = Number(origin.storeId);
       const to = origin.body.case === "messageSent" ? Number(origin.body.value.message?.toStore) : from;
       (ways[`${from} ${to}`] ??= { from, to, numbers: [] }).numbers.push(number);

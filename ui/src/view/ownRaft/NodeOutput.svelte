@@ -1,11 +1,11 @@
-<!-- What a node has written to its stderr up to a moment, as in a terminal. -->
+<!-- What was printed up to a moment, as in a terminal. -->
 <script lang="ts">
   import { t, tn } from "../../i18n";
   import { firstIndexWhere } from "../../model/binarySearch";
   import { formatDecimal } from "../../model/format";
   import type { Line, Output } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 
-  const { name, output, seq, nowMicros }: { name: string; output: Output | undefined; seq: number; nowMicros: number } = $props();
+  const { title, output, seq, nowMicros }: { title: string; output: Output | undefined; seq: number; nowMicros: number } = $props();
 
   const linesAtOnce = 100;
   /** A line can be read after a message that was written later, because they take different pipes. */
@@ -16,7 +16,6 @@
   const lines = $derived(output?.lines ?? []);
   const end = $derived(firstIndexWhere(lines, (line) => line.seq > seq));
   const late = $derived(lines.slice(end, end + lateLinesMax).filter(({ timeMicros }) => timeMicros <= nowMicros + lateMicrosMax));
-  const title = $derived(t("stderr of {store}", { store: name }));
 </script>
 
 {#snippet list(some: readonly Line[])}

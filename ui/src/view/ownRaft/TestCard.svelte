@@ -1,30 +1,46 @@
-<!-- The result of a test: the first broken rule with its evidence, or else how much the test proves. -->
+<!-- The result of a test: the first broken rule, or else why a course's test has failed, or else how much the test proves. -->
 <script lang="ts">
   import { fromTest, t } from "../../i18n";
-  import { formatSeconds } from "../../model/format";
+  import { formatDuration } from "../../model/format";
   import { formatRoute, lessonRoute } from "../../model/route";
-  import { noSelection, type Selection } from "../../model/selection";
-  import type { Event } from "../../pb/sessionpb/v1/event_pb";
+  import { noSelection } from "../../model/selection";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
+  import EvidenceList from "./EvidenceList.svelte";
   import { shownTest } from "./shownTest.svelte";
   import TestCoverage from "./TestCoverage.svelte";
   import "./testLayout.css";
 
-  const { report, evidence } = $derived(shownTest());
-  const { violation } = $derived(report);
+  const test = $derived(shownTest());
+  const { report, evidence, findings, resultSeq } = $derived(test);
+  const { violation, lab } = $derived(report);
+  const failure = $derived(lab?.failure);
   const phase = $derived(report.phases.findLast(({ seq }) => seq <= onScreen.seq));
 
-  /** The chart of clients scrolls to a selected operation. */
-  const selectionOf = ({ body, seq }: Event): Selection =>
-    body.case === "operationEnded" ? { kind: "operation", id: Number(body.value.id) } : { kind: "event", seq: Number(seq) };
-
-  function goTo(seq: number, selection: Selection): void {
-    sharedSelection.select(selection);
-    void playback.seek(seq);
+  function goToResult(): void {
+    sharedSelection.select(noSelection);
+    void playback.seek(resultSeq);
   }
 </script>
+
+{#snippet quote(label: string, text: string)}
+  <p><b>{label}</b> <span class="quoted" translate="no">{text}</span></p>
+{/snippet}
+
+{#snippet handler()}
+  {#if lab?.handler}{@render quote(t("In your code:"), lab.handler)}{/if}
+{/snippet}
+
+{#snippet lessonLink(name: string, label: string)}
+  {#if name}<p><a class="as-link" href={formatRoute(lessonRoute(encodeURIComponent(name)))}>{label}</a></p>{/if}
+{/snippet}
+
+{#snippet support(finding: (typeof findings)[number])}
+  {#if finding.name === "handler-never-returned"}{@render handler()}{/if}
+  {@render lessonLink(finding.lesson, t("The lesson about this"))}
+  <EvidenceList evidence={finding.evidence} />
+{/snippet}
 
 <div class="test-card">
   <div class="text">
@@ -32,37 +48,53 @@
       {@const { rule } = violation}
       <h2 class="bad">{t("The first mistake")}</h2>
       <p class="what">{fromTest(violation.what)}</p>
+      {@render handler()}
+      {#if failure}
+        {@const duration = formatDuration(Math.max(0, Number(failure.timeMicros - (test.eventAt(resultSeq)?.timeMicros ?? 0n))))}
+        {@render quote(t("The course's test failed {duration} later:", { duration }), fromTest(failure.text))}
+      {:else if lab}
+        <p>{t("The course's test passed nevertheless.")}</p>
+      {/if}
       <p><b>{t("The rule ({section} of the paper):", { section: rule.section })}</b> {fromTest(rule.statement)}</p>
       <p><b>{t("What can go wrong:")}</b> {fromTest(rule.consequence)}</p>
-      <p><a class="as-link" href={formatRoute(lessonRoute(encodeURIComponent(rule.lesson)))}>{t("The lesson about this rule")}</a></p>
-      {#if evidence.length > 0}
-        <h2>{t("Evidence")}</h2>
-        <ol aria-label={t("Evidence")}>
-          {#each evidence as { number, seq, note, event, origin } (number)}
-            <li>
-              <button type="button" aria-current={seq === onScreen.seq} onclick={() => goTo(seq, selectionOf(event))}>
-                <span class="number" class:ahead={seq > onScreen.seq}>{number}</span>
-                <span>{fromTest(note)} <span class="muted nowrap">· {formatSeconds(Number(event.timeMicros))}</span></span>
-                {#if origin.text}<code class="muted" translate="no">{origin.text.slice(0, 400)}</code>{/if}
-              </button>
-            </li>
-          {/each}
-        </ol>
-      {/if}
+      {@render lessonLink(rule.lesson, t("The lesson about this rule"))}
+      <EvidenceList {evidence} />
+    {:else if failure}
+      <h2 class="bad">{t("The course's test failed")}</h2>
+      <p class="quoted" translate="no">{fromTest(failure.text)}</p>
+      {#each findings as finding, at (at)}
+        {#if at === 0}
+          <h2>{t("What the cluster was doing")}</h2>
+          <p class="what">{fromTest(finding.what)}</p>
+          {@render support(finding)}
+        {:else}
+          <details><summary>{fromTest(finding.what)}</summary>{@render support(finding)}</details>
+        {/if}
+      {:else}
+        <p>{t("The output of the test has what Go printed about it.")}</p>
+      {/each}
     {:else}
       <h2>{t("Result of the test")}</h2>
-      <p class="what">{t("No mistake was found.")}</p>
-      <p>{t("That holds for this run, and for the rules that could be checked. Another seed may still find one.")}</p>
+      {#if lab}
+        <p class="what">{t("The course's test passed, and no mistake was found.")}</p>
+        <p>{t("That holds for this run, and for the rules that could be checked. Another run may still find one.")}</p>
+      {:else}
+        <p class="what">{t("No mistake was found.")}</p>
+        <p>{t("That holds for this run, and for the rules that could be checked. Another seed may still find one.")}</p>
+      {/if}
     {/if}
-    {#each report.notes as note, at (at)}<p class={violation ? "muted" : "wait"}>{fromTest(note)}</p>{/each}
-    {#if !violation}<TestCoverage {report} />{/if}
+    {#each report.notes as note, at (at)}<p class={violation || failure ? "muted" : "wait"}>{fromTest(note)}</p>{/each}
+    {#if !violation && !failure}<TestCoverage {report} />{/if}
   </div>
   <div class="now">
-    {#if phase}<p class="muted">{t("The test at this moment: {phase}", { phase: fromTest(phase.text) })}</p>{/if}
-    {#if violation}
-      {@const seq = Number(violation.seq)}
-      <button class="btn" class:primary={onScreen.seq !== seq} type="button" onclick={() => goTo(seq, noSelection)}>
-        {t("Go to the mistake")}
+    {#if phase}<p class="muted">
+        {lab ? fromTest(phase.text) : t("The test at this moment: {phase}", { phase: fromTest(phase.text) })}
+      </p>{/if}
+    {#if violation || failure}
+      {@const isThere = onScreen.seq === resultSeq}
+      {@const [go, there] = violation ? [t("Go to the mistake"), t("At the mistake")] : [t("Go to the failure"), t("At the failure")]}
+      <button class="btn" class:primary={!isThere} type="button" aria-disabled={isThere} onclick={goToResult}>
+        {isThere ? there : go}
       </button>
     {/if}
   </div>
@@ -92,51 +124,27 @@
     line-height: 1.3;
   }
 
-  ol {
-    margin: 0 -0.4rem 0.7rem;
+  .quoted {
+    display: block;
+    font: 0.925rem / 1.35 var(--mono);
   }
 
-  li button {
-    display: grid;
-    grid-template-columns: auto minmax(0, 1fr);
-    gap: 0.15rem 0.5rem;
-    width: 100%;
-    padding: 0.4rem;
-    border-radius: 0.5rem;
-    text-align: left;
-
-    &:hover,
-    &[aria-current="true"] {
-      background: var(--raised);
-    }
+  details {
+    border-top: 1px solid var(--line);
   }
 
-  .number {
-    align-self: start;
-    width: 1.45rem;
-    border: 1.5px solid var(--bad);
-    border-radius: 50%;
-    background: var(--bad);
-    color: var(--panel);
-    font-weight: 600;
-    line-height: 1.25rem;
-    text-align: center;
-
-    &.ahead {
-      background: none;
-      color: var(--bad);
-    }
+  summary {
+    padding: 0.6rem 0;
+    cursor: pointer;
   }
 
-  code {
-    grid-column: 2;
-    display: -webkit-box;
-    -webkit-box-orient: vertical;
-    -webkit-line-clamp: 4;
-    line-clamp: 4;
-    overflow: hidden;
-    font: 0.925rem / 1.3 var(--mono);
-    word-break: break-all;
+  /* It keeps its room and the focus. */
+  .btn[aria-disabled="true"] {
+    border-color: transparent;
+    background: none;
+    color: var(--muted);
+    opacity: 1;
+    cursor: default;
   }
 
   .now {
@@ -151,12 +159,5 @@
 
   .now p {
     flex: 1 1 11rem;
-  }
-
-  @media (max-height: 800px) {
-    code {
-      -webkit-line-clamp: 2;
-      line-clamp: 2;
-    }
   }
 </style>

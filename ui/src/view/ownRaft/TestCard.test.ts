@@ -21,7 +21,7 @@ const events: MessageInitShape<typeof EventSchema>[] = [
   { body: { case: "roleChanged", value: { regionId, role: Role.LEADER, term: 1n } } },
   { body: { case: "logInferred", value: { regionId, firstIndex: 1n, lastIndex: 2n, entries: [entry(1n, "a"), entry(2n, "b")] } } },
   { body: { case: "committed", value: { regionId, index: 1n } } },
-  { body: { case: "messageSent", value: { message } }, text: markup },
+  { body: { case: "messageSent", value: { message } }, text: markup, method: "AppendEntries" },
   { body: { case: "messageDelivered", value: { id: 5n } }, storeId: 2n },
   { body: { case: "violation", value: { regionId } } },
   { body: { case: "roleChanged", value: { regionId, role: Role.FOLLOWER, term: 2n } } },
@@ -91,4 +91,30 @@ test("without a violation, the card says how much that proves", async () => {
     "Another.",
     "a tie",
   ]);
+});
+
+const failure = { text: "one(7) failed", timeMicros: 9_500_000n };
+
+test.each([
+  [failure, /test failed 9\.50* s later: one\(7\) failed/],
+  [undefined, /passed nevertheless/],
+])("a violation in a lab has its handler, and what became of the course's test", async (failure, outcome) => {
+  await open({ violation, lab: { failure, handler: "raft.go:12" } });
+  const card = textOf(find("region", "Result of the test"));
+  expect(card).toMatch(outcome);
+  expect(card).toMatch(/raft\.go:12.*At the mistake/);
+  expect(find("button", "Explain logs").getAttribute("aria-pressed")).toBe("false");
+});
+
+test("a lab that fails without a violation opens at its end, and its findings lead to their moments", async () => {
+  const lines = [5n, 9n].map((seq) => ({ seq, timeMicros: seq * 100_000n, text: `line ${seq}` }));
+  await open({ lab: { failure, findings: [{ what: "Nobody won.", evidence: violation.evidence }], output: { lines } } });
+  expect(position()).toBe("event 10 of 10");
+  expect(textOf(find("region", "Result of the test"))).toMatch(/test failed.*one\(7\) failed.*Nobody won/);
+  expect(textOf()).not.toMatch(/no mistake|stderr|client/i);
+  await click(/it arrives/);
+  expect(textOf(find("region", "Message"))).toContain("AppendEntries");
+  expect(textOf(find("region", "Output of the test"))).toMatch(/line 5$/);
+  await click("Go to the failure");
+  expect(position()).toBe("event 10 of 10");
 });

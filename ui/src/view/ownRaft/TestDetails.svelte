@@ -1,4 +1,4 @@
-<!-- The selection, or else the event that is shown: a message as the program wrote it, and the node with its stderr. -->
+<!-- The selection, or else the event that is shown: a message as the program wrote it, the node, and what was printed. -->
 <script lang="ts">
   import { t } from "../../i18n";
   import { messageDetail, messageTitle } from "../../model/describe/messages";
@@ -14,6 +14,7 @@
   import { shownTest } from "./shownTest.svelte";
 
   const test = $derived(shownTest());
+  const { lab, outputs } = $derived(test.report);
   const { selected } = $derived(sharedSelection);
   const event = $derived.by(() => {
     if (selected.kind === "message" || selected.kind === "operation") return test.eventAt(selected.id);
@@ -26,11 +27,12 @@
   const store = $derived.by(() => {
     const latest = selected.kind !== "event" && end && end.seq <= eventList.seq ? end : event;
     const chosen = selected.kind === "store" ? selected.id : selected.kind === "entry" ? selected.storeId : Number(latest?.storeId ?? 0);
-    const id = chosen || Number(test.report.violation?.storeId ?? 0) || (onScreen.region?.leader?.storeId ?? 1);
+    const id = chosen || test.storeId || (onScreen.region?.leader?.storeId ?? 1);
     return onScreen.cluster.stores.find((of) => of.id === id);
   });
   const peer = $derived(store?.peers[0]);
   const entry = $derived(selected.kind === "entry" ? peer?.entries.find(({ index }) => index === selected.index) : undefined);
+  const now = $derived({ seq: eventList.seq, nowMicros: onScreen.nowMicros });
   const at = ({ timeMicros }: Event): { time: string } => ({ time: formatSeconds(Number(timeMicros)) });
 </script>
 
@@ -43,10 +45,13 @@
     {@const message = messageFromProto(start.body.value.message)}
     <section aria-label={t("Message")}>
       <h2>{messageTitle(message)}</h2>
-      <pre translate="no">{start.text}</pre>
+      <pre translate="no">{#if start.method}<b>{start.method}</b><br />{/if}{start.text}</pre>
       <p class="muted">{t("Inferred: {facts}", { facts: messageDetail(message) })}</p>
       <p class="button-row">
-        {@render moment(start, start.description ? t("repeated by the network at {time}", at(start)) : t("sent at {time}", at(start)))}
+        {@render moment(
+          start,
+          start.description && !lab ? t("repeated by the network at {time}", at(start)) : t("sent at {time}", at(start)),
+        )}
         {#if end}{@render moment(
             end,
             end.body.case === "messageLost" ? t("lost at {time}", at(end)) : t("delivered at {time}", at(end)),
@@ -77,15 +82,17 @@
           peer.vote > 0 && t("voted for {store} in term {term}", { store: storeName(peer.vote), term: peer.term }),
           peer.lastIndex > 0 && t("log up to entry {index}", { index: shownIndex(peer.lastIndex) }),
           peer.commit > 0 && t("commit {commit}", { commit: shownIndex(peer.commit) }),
+          peer.applied > 0 && t("applied up to index {index}", { index: peer.applied }),
         ])}
       </p>
     </section>
-    {#key store.id}<NodeOutput
-        name={storeName(store.id)}
-        output={test.report.outputs.at(store.id - 1)}
-        seq={eventList.seq}
-        nowMicros={onScreen.nowMicros}
-      />{/key}
+  {/if}
+  {#if lab}
+    <NodeOutput title={t("Output of the test")} output={lab.output} {...now} />
+  {:else if store}
+    {#key store.id}
+      <NodeOutput title={t("stderr of {store}", { store: storeName(store.id) })} output={outputs.at(store.id - 1)} {...now} />
+    {/key}
   {/if}
 </div>
 

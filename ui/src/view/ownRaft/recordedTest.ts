@@ -1,5 +1,5 @@
 /** A test of somebody's own Raft: its report, and the events that this refers to. */
-import type { Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
+import type { Finding, Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 import type { Event } from "../../pb/sessionpb/v1/event_pb";
 import type { KnownEvents } from "../../source/source";
 
@@ -14,7 +14,13 @@ export interface Evidence {
 }
 
 export class RecordedTest {
+  /** That of the violation, or else of the first finding. */
   readonly evidence: readonly Evidence[];
+  readonly findings: readonly (Omit<Finding, "evidence"> & { readonly evidence: readonly Evidence[] })[];
+  /** The violation, or else the end. */
+  readonly resultSeq: number;
+  /** The store that the violation or the first finding names, or 0. */
+  readonly storeId: number;
   readonly report: Report;
   readonly #events: KnownEvents;
   /** By the id of the message or operation, which is the number of the event that begins it. */
@@ -24,11 +30,17 @@ export class RecordedTest {
     this.report = report;
     this.#events = events;
     for (const event of events.eventsBetween(events.startSeq, events.lastSeq)) this.#ends.set(endedBy(event), event);
-    this.evidence = (report.violation?.evidence ?? []).flatMap(({ seq, note }, at) => {
-      const event = this.eventAt(Number(seq));
-      if (!event) return [];
-      return { number: at + 1, seq: Number(seq), note, event, origin: event.text ? event : this.startOf(event) };
-    });
+    let count = 0;
+    const numbered = ({ evidence }: Pick<Finding, "evidence">): Evidence[] =>
+      evidence.flatMap(({ seq, note }) => {
+        const event = this.eventAt(Number(seq));
+        return event ? { number: ++count, seq: Number(seq), note, event, origin: event.text ? event : this.startOf(event) } : [];
+      });
+    const { violation, lab } = report;
+    this.findings = (lab?.findings ?? []).map((finding) => ({ ...finding, evidence: numbered(finding) }));
+    this.evidence = violation ? numbered(violation) : (this.findings.at(0)?.evidence ?? []);
+    this.resultSeq = Number(violation?.seq ?? events.lastSeq);
+    this.storeId = Number((violation ?? this.findings.at(0))?.storeId ?? 0);
   }
 
   eventAt(seq: number): Event | undefined {

@@ -1,4 +1,4 @@
-/** The recording of a test, which opens at its violation. */
+/** The recording of a test, which opens at its violation, or else at its end. */
 import { t } from "../../i18n";
 import type { Part } from "../../lesson/lesson";
 import type { Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
@@ -12,7 +12,7 @@ import TestCard from "./TestCard.svelte";
 import TestDetails from "./TestDetails.svelte";
 
 export function testActivity(recording: Activity, report: Report): Activity {
-  const { violation } = report;
+  const { violation, lab } = report;
   const events = recording.source.events!;
   const test = new RecordedTest(report, events);
   const wrongAnswers = violation?.rule?.name === "linearizability" ? test.evidence.slice(-1) : [];
@@ -23,7 +23,9 @@ export function testActivity(recording: Activity, report: Report): Activity {
     get words() {
       return {
         ...recording.words!,
-        about: t("Each circle is a node of the tested program. Select a node to see its stderr, or a message to see its text."),
+        about: lab
+          ? t("Each circle is one of your servers. Select a message to see its text.")
+          : t("Each circle is a node of the tested program. Select a node to see its stderr, or a message to see its text."),
       };
     },
     card: {
@@ -36,12 +38,13 @@ export function testActivity(recording: Activity, report: Report): Activity {
     overlay: EvidenceMarks,
     violatingOperations: new Set(wrongAnswers.map(({ event }) => Number(test.startOf(event).seq))),
     metrics: undefined,
+    test: lab ? "lab" : "program",
     focus: { ...noFocus, panels: new Set(["timeline", "details", "events"]), pointsAt },
     enter(signal) {
       showTest(test);
       recording.enter(signal);
       playback.pause();
-      void playback.seek(Number(violation?.seq ?? events.lastSeq));
+      void playback.seek(test.resultSeq);
       const hasLogs = recording.viewer.state.cluster.stores.some(({ peers }) => peers[0]?.lastIndex > 0);
       showChart(hasLogs && violation?.rule?.name !== "progress" ? "logs" : "messages");
     },

@@ -27,7 +27,7 @@
     // A lesson has the logs directly below the stage.
     ...(contributions.activity.guided ? [] : [{ tab: "logs", name: tc("of Raft", "Logs") } as const]),
     { tab: "messages", name: t("Messages") },
-    { tab: "clients", name: t("Clients") },
+    ...(contributions.activity.test === "lab" ? [] : [{ tab: "clients", name: t("Clients") } as const]),
     ...(contributions.activity.metrics ? [{ tab: "metrics", name: t("Metrics") } as const] : []),
   ]);
   const shown = $derived(tabs.some((t) => t.tab === shownChart()) ? shownChart() : "messages");

@@ -4,6 +4,7 @@
   import { formatRoute, lessonRoute, ownRun, type Route } from "../../model/route";
   import { isStaticSite } from "../../source/staticSite";
   import { router } from "../navigation/router.svelte";
+  import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { extensions } from "../session/extensions";
 
@@ -20,7 +21,7 @@
 
 <div class="modes" role="group" aria-label={t("Source")}>
   {#each places as { kind, name, short, open } (kind)}
-    <button type="button" aria-pressed={shown === kind} aria-label={name} onclick={open}>
+    <button type="button" aria-pressed={shown === kind && !contributions.activity.test} aria-label={name} onclick={open}>
       <span class="long" aria-hidden="true">{name}</span><span class="short" aria-hidden="true">{short}</span>
     </button>
   {/each}

@@ -13,14 +13,14 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file ownraftpb/v1/ownraftpb.proto.
  */
 export const file_ownraftpb_v1_ownraftpb: GenFile = /*@__PURE__*/
-  fileDesc("Chxvd25yYWZ0cGIvdjEvb3ducmFmdHBiLnByb3RvEgxvd25yYWZ0cGIudjEimQIKBlJlcG9ydBIPCgdwcm9ncmFtGAEgASgJEioKCXZpb2xhdGlvbhgCIAEoCzIXLm93bnJhZnRwYi52MS5WaW9sYXRpb24SIwoHY2hlY2tlZBgDIAMoCzISLm93bnJhZnRwYi52MS5SdWxlEi4KCXVuY2hlY2tlZBgEIAMoCzIbLm93bnJhZnRwYi52MS5VbmNoZWNrZWRSdWxlEg0KBWFyb3NlGAUgAygJEhMKC25ldmVyX2Fyb3NlGAYgAygJEg0KBW5vdGVzGAcgAygJEiMKBnBoYXNlcxgIIAMoCzITLm93bnJhZnRwYi52MS5QaGFzZRIlCgdvdXRwdXRzGAkgAygLMhQub3ducmFmdHBiLnYxLk91dHB1dCJdCgRSdWxlEgwKBG5hbWUYASABKAkSEQoJc3RhdGVtZW50GAIgASgJEg8KB3NlY3Rpb24YAyABKAkSEwoLY29uc2VxdWVuY2UYBCABKAkSDgoGbGVzc29uGAUgASgJIkEKDVVuY2hlY2tlZFJ1bGUSIAoEcnVsZRgBIAEoCzISLm93bnJhZnRwYi52MS5SdWxlEg4KBnJlYXNvbhgCIAEoCSKVAQoJVmlvbGF0aW9uEiAKBHJ1bGUYASABKAsyEi5vd25yYWZ0cGIudjEuUnVsZRILCgNzZXEYAiABKAQSEAoIc3RvcmVfaWQYAyABKAQSDAoEd2hhdBgEIAEoCRIoCghldmlkZW5jZRgFIAMoCzIWLm93bnJhZnRwYi52MS5FdmlkZW5jZRIPCgdpbmRleGVzGAYgAygEIiUKCEV2aWRlbmNlEgsKA3NlcRgBIAEoBBIMCgRub3RlGAIgASgJIiIKBVBoYXNlEgsKA3NlcRgBIAEoBBIMCgR0ZXh0GAIgASgJIlYKBk91dHB1dBIhCgVsaW5lcxgBIAMoCzISLm93bnJhZnRwYi52MS5MaW5lEhQKDGxpbmVzX2JlZm9yZRgCIAEoBBITCgtsaW5lc19hZnRlchgDIAEoBCI2CgRMaW5lEgsKA3NlcRgBIAEoBBITCgt0aW1lX21pY3JvcxgCIAEoAxIMCgR0ZXh0GAMgASgJQilaJ3JhZnRwbGF5L2NvcmUvcGIvb3ducmFmdHBiL3YxO293bnJhZnRwYmIGcHJvdG8z");
+  fileDesc("Chxvd25yYWZ0cGIvdjEvb3ducmFmdHBiLnByb3RvEgxvd25yYWZ0cGIudjEiuQIKBlJlcG9ydBIPCgdwcm9ncmFtGAEgASgJEioKCXZpb2xhdGlvbhgCIAEoCzIXLm93bnJhZnRwYi52MS5WaW9sYXRpb24SIwoHY2hlY2tlZBgDIAMoCzISLm93bnJhZnRwYi52MS5SdWxlEi4KCXVuY2hlY2tlZBgEIAMoCzIbLm93bnJhZnRwYi52MS5VbmNoZWNrZWRSdWxlEg0KBWFyb3NlGAUgAygJEhMKC25ldmVyX2Fyb3NlGAYgAygJEg0KBW5vdGVzGAcgAygJEiMKBnBoYXNlcxgIIAMoCzITLm93bnJhZnRwYi52MS5QaGFzZRIlCgdvdXRwdXRzGAkgAygLMhQub3ducmFmdHBiLnYxLk91dHB1dBIeCgNsYWIYCiABKAsyES5vd25yYWZ0cGIudjEuTGFiIo0BCgNMYWISJgoHZmFpbHVyZRgBIAEoCzIVLm93bnJhZnRwYi52MS5GYWlsdXJlEg8KB2hhbmRsZXIYAiABKAkSJwoIZmluZGluZ3MYAyADKAsyFS5vd25yYWZ0cGIudjEuRmluZGluZxIkCgZvdXRwdXQYBCABKAsyFC5vd25yYWZ0cGIudjEuT3V0cHV0IiwKB0ZhaWx1cmUSDAoEdGV4dBgBIAEoCRITCgt0aW1lX21pY3JvcxgCIAEoAyJxCgdGaW5kaW5nEgwKBG5hbWUYASABKAkSEAoIc3RvcmVfaWQYAiABKAQSDAoEd2hhdBgDIAEoCRIOCgZsZXNzb24YBCABKAkSKAoIZXZpZGVuY2UYBSADKAsyFi5vd25yYWZ0cGIudjEuRXZpZGVuY2UiXQoEUnVsZRIMCgRuYW1lGAEgASgJEhEKCXN0YXRlbWVudBgCIAEoCRIPCgdzZWN0aW9uGAMgASgJEhMKC2NvbnNlcXVlbmNlGAQgASgJEg4KBmxlc3NvbhgFIAEoCSJBCg1VbmNoZWNrZWRSdWxlEiAKBHJ1bGUYASABKAsyEi5vd25yYWZ0cGIudjEuUnVsZRIOCgZyZWFzb24YAiABKAkilQEKCVZpb2xhdGlvbhIgCgRydWxlGAEgASgLMhIub3ducmFmdHBiLnYxLlJ1bGUSCwoDc2VxGAIgASgEEhAKCHN0b3JlX2lkGAMgASgEEgwKBHdoYXQYBCABKAkSKAoIZXZpZGVuY2UYBSADKAsyFi5vd25yYWZ0cGIudjEuRXZpZGVuY2USDwoHaW5kZXhlcxgGIAMoBCIlCghFdmlkZW5jZRILCgNzZXEYASABKAQSDAoEbm90ZRgCIAEoCSIiCgVQaGFzZRILCgNzZXEYASABKAQSDAoEdGV4dBgCIAEoCSJWCgZPdXRwdXQSIQoFbGluZXMYASADKAsyEi5vd25yYWZ0cGIudjEuTGluZRIUCgxsaW5lc19iZWZvcmUYAiABKAQSEwoLbGluZXNfYWZ0ZXIYAyABKAQiNgoETGluZRILCgNzZXEYASABKAQSEwoLdGltZV9taWNyb3MYAiABKAMSDAoEdGV4dBgDIAEoCUIpWidyYWZ0cGxheS9jb3JlL3BiL293bnJhZnRwYi92MTtvd25yYWZ0cGJiBnByb3RvMw");
 
 /**
  * @generated from message ownraftpb.v1.Report
  */
 export type Report = Message<"ownraftpb.v1.Report"> & {
   /**
-   * The command that was tested.
+   * The command that was tested, or the name of a lab's test.
    *
    * @generated from field: string program = 1;
    */
@@ -73,6 +73,13 @@ export type Report = Message<"ownraftpb.v1.Report"> & {
    * @generated from field: repeated ownraftpb.v1.Output outputs = 9;
    */
   outputs: Output[];
+
+  /**
+   * Set if the test is one of a course's.
+   *
+   * @generated from field: ownraftpb.v1.Lab lab = 10;
+   */
+  lab?: Lab | undefined;
 };
 
 /**
@@ -81,6 +88,113 @@ export type Report = Message<"ownraftpb.v1.Report"> & {
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
   messageDesc(file_ownraftpb_v1_ownraftpb, 0);
+
+/**
+ * @generated from message ownraftpb.v1.Lab
+ */
+export type Lab = Message<"ownraftpb.v1.Lab"> & {
+  /**
+   * Unset if the course's test has passed.
+   *
+   * @generated from field: ownraftpb.v1.Failure failure = 1;
+   */
+  failure?: Failure | undefined;
+
+  /**
+   * The function that the violation or a finding is about, with its file and line.
+   *
+   * @generated from field: string handler = 2;
+   */
+  handler: string;
+
+  /**
+   * The likeliest cause first.
+   *
+   * @generated from field: repeated ownraftpb.v1.Finding findings = 3;
+   */
+  findings: Finding[];
+
+  /**
+   * What all nodes and the test have printed.
+   *
+   * @generated from field: ownraftpb.v1.Output output = 4;
+   */
+  output?: Output | undefined;
+};
+
+/**
+ * Describes the message ownraftpb.v1.Lab.
+ * Use `create(LabSchema)` to create a new message.
+ */
+export const LabSchema: GenMessage<Lab> = /*@__PURE__*/
+  messageDesc(file_ownraftpb_v1_ownraftpb, 1);
+
+/**
+ * @generated from message ownraftpb.v1.Failure
+ */
+export type Failure = Message<"ownraftpb.v1.Failure"> & {
+  /**
+   * As the test has said it.
+   *
+   * @generated from field: string text = 1;
+   */
+  text: string;
+
+  /**
+   * It may be after the end of the recording.
+   *
+   * @generated from field: int64 time_micros = 2;
+   */
+  timeMicros: bigint;
+};
+
+/**
+ * Describes the message ownraftpb.v1.Failure.
+ * Use `create(FailureSchema)` to create a new message.
+ */
+export const FailureSchema: GenMessage<Failure> = /*@__PURE__*/
+  messageDesc(file_ownraftpb_v1_ownraftpb, 2);
+
+/**
+ * Finding is something that can explain a failure, although it breaks no rule.
+ *
+ * @generated from message ownraftpb.v1.Finding
+ */
+export type Finding = Message<"ownraftpb.v1.Finding"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * 0: no single node can be named.
+   *
+   * @generated from field: uint64 store_id = 2;
+   */
+  storeId: bigint;
+
+  /**
+   * @generated from field: string what = 3;
+   */
+  what: string;
+
+  /**
+   * @generated from field: string lesson = 4;
+   */
+  lesson: string;
+
+  /**
+   * @generated from field: repeated ownraftpb.v1.Evidence evidence = 5;
+   */
+  evidence: Evidence[];
+};
+
+/**
+ * Describes the message ownraftpb.v1.Finding.
+ * Use `create(FindingSchema)` to create a new message.
+ */
+export const FindingSchema: GenMessage<Finding> = /*@__PURE__*/
+  messageDesc(file_ownraftpb_v1_ownraftpb, 3);
 
 /**
  * @generated from message ownraftpb.v1.Rule
@@ -123,7 +237,7 @@ export type Rule = Message<"ownraftpb.v1.Rule"> & {
  * Use `create(RuleSchema)` to create a new message.
  */
 export const RuleSchema: GenMessage<Rule> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 1);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 4);
 
 /**
  * @generated from message ownraftpb.v1.UncheckedRule
@@ -145,7 +259,7 @@ export type UncheckedRule = Message<"ownraftpb.v1.UncheckedRule"> & {
  * Use `create(UncheckedRuleSchema)` to create a new message.
  */
 export const UncheckedRuleSchema: GenMessage<UncheckedRule> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 2);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 5);
 
 /**
  * @generated from message ownraftpb.v1.Violation
@@ -191,7 +305,7 @@ export type Violation = Message<"ownraftpb.v1.Violation"> & {
  * Use `create(ViolationSchema)` to create a new message.
  */
 export const ViolationSchema: GenMessage<Violation> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 3);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 6);
 
 /**
  * Evidence is an event, and what it contributes to the proof.
@@ -215,7 +329,7 @@ export type Evidence = Message<"ownraftpb.v1.Evidence"> & {
  * Use `create(EvidenceSchema)` to create a new message.
  */
 export const EvidenceSchema: GenMessage<Evidence> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 4);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 7);
 
 /**
  * Phase is what the test does from an event on.
@@ -239,10 +353,10 @@ export type Phase = Message<"ownraftpb.v1.Phase"> & {
  * Use `create(PhaseSchema)` to create a new message.
  */
 export const PhaseSchema: GenMessage<Phase> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 5);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 8);
 
 /**
- * Output is what a node has written to its stderr.
+ * Output is what a node has printed.
  *
  * @generated from message ownraftpb.v1.Output
  */
@@ -270,7 +384,7 @@ export type Output = Message<"ownraftpb.v1.Output"> & {
  * Use `create(OutputSchema)` to create a new message.
  */
 export const OutputSchema: GenMessage<Output> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 6);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 9);
 
 /**
  * @generated from message ownraftpb.v1.Line
@@ -299,5 +413,5 @@ export type Line = Message<"ownraftpb.v1.Line"> & {
  * Use `create(LineSchema)` to create a new message.
  */
 export const LineSchema: GenMessage<Line> = /*@__PURE__*/
-  messageDesc(file_ownraftpb_v1_ownraftpb, 7);
+  messageDesc(file_ownraftpb_v1_ownraftpb, 10);
 

@@ -86,6 +86,7 @@ function readEvent(reader: Reader, end: number): Event {
     body: { case: undefined },
     description: "",
     text: "",
+    method: "",
   };
   while (reader.pos < end) {
     switch (reader.uint32()) {
@@ -136,6 +137,9 @@ function readEvent(reader: Reader, end: number): Event {
         break;
       case 386:
         message.text = reader.string(true);
+        break;
+      case 402:
+        message.method = reader.string(true);
         break;
       default:
         reader.pos = end;
