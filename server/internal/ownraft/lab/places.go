@@ -14,8 +14,14 @@ import (
 	"raftplay/server/internal/ownraft/trace"
 )
 
-// handler returns the last handler of the node at fault that the evidence shows at work, or nil.
+// handler returns the handler that went wrong, or else the last one of the node at fault that the evidence shows at work, or nil.
 func (a *Analysis) handler(t *trace.Trace, v *rules.Violation) *report.Place {
+	if v.Cause > 0 {
+		return a.function(t.Events[v.Cause])
+	}
+	if v.Cause == trace.None {
+		return nil
+	}
 	for _, step := range slices.Backward(v.Evidence) {
 		if e := t.Events[step.Seq]; e.Node == v.Node && e.Message != nil && (e.Kind == trace.Sent) == (e.Message.Request != nil) {
 			return a.function(e)

@@ -16,6 +16,8 @@ type follower struct {
 	// acked is the highest entry that it has certainly acknowledged, and shorter an append that has arrived since and ends before it.
 	acked   held
 	shorter *delivery
+	// refusals counts the appends in a row that it has rejected although it had to accept them.
+	refusals int
 	// open has the appends that it is not known to have answered, and accepted the highest index that it may have accepted in others.
 	open     []*trace.Message
 	accepted int
@@ -30,6 +32,8 @@ const (
 	// openMax and termsMax bound the work for a message. Beyond them, less is held against a node.
 	openMax  = 32
 	termsMax = 16
+	// refusalsMin is how many refusals are no accident of timing, if nothing explains them.
+	refusalsMin = 3
 )
 
 // mayHave returns the highest index up to which the node's log may agree with the leader's.
@@ -117,7 +121,7 @@ func (c *Checker) noteOwed(d *delivery, f *follower) {
 	}
 	if f.shorter != nil && f.shorter.RPC.End().Index < previous.Index {
 		d.owed, d.shorter = new(f.acked), f.shorter
-	} else if n.restarted > f.acked.seq {
+	} else if n.restarted > f.acked.seq || c.lab && len(d.RPC.Entries) > 0 && d.RPC.End().Index > f.accepted {
 		d.owed = new(f.acked)
 	}
 }
@@ -143,6 +147,7 @@ func (c *Checker) appendAnswered(r *reply) {
 	if r.RPC.Answer == trace.No {
 		c.checkRejection(r)
 	} else if r.yes && r.RPC.Kind == trace.AppendReply {
+		t.members[r.From].refusals, c.heartbeatAccepted = 0, c.heartbeatAccepted || len(r.newest.RPC.Entries) == 0
 		c.acknowledged(r, t)
 		if n := &c.nodes[r.From]; n.durableTerm.value == t.number {
 			n.obeyed = r.request()
@@ -216,16 +221,25 @@ func (c *Checker) acknowledged(r *reply, t *term) {
 
 func (c *Checker) checkRejection(r *reply) {
 	n, d, name := &c.nodes[r.From], r.request(), c.names[r.From]
-	if d == nil || d.owed == nil || d != n.lastAppend || r.RPC.Term != r.term || n.term.value > r.term || c.opaque {
+	if d == nil || d.owed == nil || d != n.lastAppend || r.RPC.Term != r.term || n.term.value > r.term || c.opaque ||
+		c.lab && len(d.RPC.Entries) == 0 && !c.heartbeatAccepted {
 		return
 	}
-	c.reportLoss(d.shorter, Violation{
+	v := Violation{
 		Node: r.From, Entries: []trace.Position{d.RPC.Log},
 		What: fmt.Sprintf("%s rejected an append that follows %s, although it had acknowledged that entry to the same leader.", name, c.entry(d.RPC.Log)),
 		Evidence: append(c.acknowledging(r.From, *d.owed),
 			Evidence{d.seq, fmt.Sprintf("an append arrives that follows %s", c.entry(d.RPC.Log))},
 			Evidence{c.seq, fmt.Sprintf("%s rejects it", name)}),
-	})
+	}
+	if f := &c.term(r.term).members[r.From]; d.shorter == nil && n.restarted < d.owed.seq {
+		if f.refusals++; f.refusals < refusalsMin {
+			return
+		}
+		v.What = fmt.Sprintf("%s keeps rejecting appends that follow %s, which it had acknowledged to the same leader. It has not stored the entry at that index, or does not find it there.",
+			name, c.entry(d.RPC.Log))
+	}
+	c.reportLoss(d.shorter, v)
 }
 
 // reportLoss reports that a node has lost an entry, under the rule that fits what has happened since its first piece of evidence. shorter may be nil.
@@ -237,6 +251,9 @@ func (c *Checker) reportLoss(shorter *delivery, v Violation) {
 		v.Rule, v.Evidence = SnapshotForward, append(v.Evidence, c.snapshotArrives(shorter))
 	default:
 		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, "an append that ends earlier arrives, and conflicts with nothing"})
+	}
+	if shorter != nil {
+		v.Cause = shorter.seq
 	}
 	c.report(v)
 }

@@ -181,6 +181,10 @@ func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 			s.restart(2)
 			s.reject(s.append(0, 2, 1, at(1, 1), 1))
 		},
+		"the replies to heartbeats have only a term": func(s *script) {
+			s.reject(s.append(0, 1, 1, at(0, 0), 1))
+			s.reject(s.append(0, 1, 1, at(1, 1), 1))
+		},
 		"a snapshot is answered but never installed": func(s *script) {
 			s.save(0)
 			s.snapshot(2, 1)
@@ -225,10 +229,15 @@ func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 	}
 }
 
-func TestTheServiceShowsWhatMessagesDoNot(t *testing.T) {
+func TestAViolationInALabSaysWhatHappened(t *testing.T) {
 	for want, play := range map[string]func(s *script){
 		"leader-needs-majority: n2 acted as the leader of term 1 without having asked for votes in that term. (2)": func(s *script) {
 			s.tell(trace.Reported, 2, trace.Item{Term: 1, Leads: true})
+		},
+		"keep-acknowledged: n1 keeps rejecting appends that follow entry 1 of term 1, which it had acknowledged to the same leader. It has not stored the entry at that index, or does not find it there. (4)": func(s *script) {
+			for range 3 {
+				s.reject(s.append(0, 1, 1, at(1, 1), 1, 1))
+			}
 		},
 		"survive-restart: n1 was in term 0 after a restart, although it had already reached term 1. (3)": func(s *script) {
 			s.restart(1)

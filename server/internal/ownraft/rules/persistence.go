@@ -48,13 +48,18 @@ func (c *Checker) promise(node, number int) {
 		return
 	}
 	n.durableTerm = fact{number, c.seq}
-	if d := n.obeyed; c.seesDisks() && d != nil && d.RPC.Term < number && n.saved < d.seq {
-		c.report(Violation{
-			Rule: PersistFirst, Node: node,
-			What:     fmt.Sprintf("%s acted in term %d without having persisted that term. It has saved nothing new since it was in term %d.", name, number, d.RPC.Term),
-			Evidence: []Evidence{{d.seq, c.inTerm(node, d.RPC.Term)}, {c.seq, c.inTerm(node, number)}},
-		})
+	d := n.obeyed
+	if !c.seesDisks() || d == nil || d.RPC.Term >= number || n.saved > d.seq {
+		return
 	}
+	v := Violation{
+		Rule: PersistFirst, Node: node, Evidence: []Evidence{{d.seq, c.inTerm(node, d.RPC.Term)}, {c.seq, c.inTerm(node, number)}},
+		What: fmt.Sprintf("%s acted in term %d without having persisted that term. It has saved nothing new since it was in term %d.", name, number, d.RPC.Term),
+	}
+	if campaign := c.term(number).members[node].campaign; campaign != nil {
+		v.Cause, v.Evidence = none, append(v.Evidence, Evidence{campaign.Seq, c.votesFor(node, node, number)})
+	}
+	c.report(v)
 }
 
 // checkVoteSaved checks a grant. The disk may name the candidate already: as the term's leader, or from an earlier vote.

@@ -47,6 +47,8 @@ type Checker struct {
 	opaque, opaqueEntries bool
 	// twoInstances is set once a node may have obeyed the goroutines of a crashed one. Raft promises nothing if a node runs twice.
 	twoInstances bool
+	// heartbeatAccepted is set once an append without entries has succeeded. Some programs leave those replies empty.
+	heartbeatAccepted bool
 	// persists is set once a node of a lab has saved or restarted.
 	persists bool
 	// committed is the highest index that a leader can have committed, or that a node has treated so. committedLog ends that leader's log.
@@ -250,8 +252,12 @@ func (c *Checker) report(v Violation) {
 		return
 	}
 	restarted := c.nodes[v.Node].restarted
+	// These two compare events of different nodes.
 	if v.Rule != ApplyCommitted && v.Rule != StateMachineSafety && slices.ContainsFunc(v.Evidence, func(e Evidence) bool { return e.Seq < restarted }) {
 		v.Evidence = append(v.Evidence, Evidence{restarted, fmt.Sprintf("%s restarts, and must read its term, vote and log from disk", c.names[v.Node])})
+	}
+	if v.Rule == SurviveRestart {
+		v.Cause = none
 	}
 	v.Seq, v.Evidence = c.seq, inOrder(v.Evidence)
 	c.violation = &v

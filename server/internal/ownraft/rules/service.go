@@ -119,7 +119,7 @@ func (c *Checker) checkOrder(before, now exchange) {
 		v.Evidence = append(v.Evidence, c.exchanging(before))
 	}
 	switch n := &c.nodes[now.node]; {
-	case n.lastSnapshot != nil && n.lastSnapshot.seq > n.restarted && n.lastSnapshot.RPC.Log.Index == now.Index-1:
+	case n.lastSnapshot != nil && n.lastSnapshot.seq > n.restarted && n.lastSnapshot.RPC.Log.Index >= now.Index-1 && now.Index > before.Index:
 		v.Evidence = append(v.Evidence, c.snapshotArrives(n.lastSnapshot))
 	case before.kind == trace.Restarted && n.compacted.Index > before.Index && n.compacted.Index == now.Index-1:
 		v.Rule, v.Evidence = SurviveRestart, append(v.Evidence, c.exchanging(n.compacted))
@@ -200,7 +200,7 @@ func (c *Checker) applying(applied exchange) []Evidence {
 func (c *Checker) exchanging(e exchange) Evidence {
 	switch name := c.names[e.node]; e.kind {
 	case trace.Proposed:
-		return Evidence{e.seq, fmt.Sprintf("%s, the leader of term %d, accepts %s for index %d", name, e.Term, e.brief(), e.Index)}
+		return Evidence{e.seq, fmt.Sprintf("%s accepts %s for index %d, as the leader of term %d", name, e.brief(), e.Index, e.Term)}
 	case trace.Applied:
 		return Evidence{e.seq, fmt.Sprintf("%s applies %s at index %d", name, e.brief(), e.Index)}
 	case trace.Restored:

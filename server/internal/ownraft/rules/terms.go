@@ -157,7 +157,7 @@ func (c *Checker) checkAdopted(r *reply) {
 	n, d, name := &c.nodes[r.From], r.request(), c.names[r.From]
 	if c.checked[AdoptNewTerm] = true; r.RPC.Term < d.answeredTerm.value && d.RPC.Term >= d.answeredTerm.value {
 		c.report(Violation{
-			Rule: AdoptNewTerm, Node: r.From,
+			Rule: AdoptNewTerm, Node: r.From, Cause: d.answeredTerm.seq,
 			What: fmt.Sprintf("%s answered a request of term %d, but was in the older term %d afterwards.", name, d.answeredTerm.value, r.RPC.Term),
 			Evidence: []Evidence{
 				{d.answeredTerm.seq, fmt.Sprintf("%s answers a request of term %d", name, d.answeredTerm.value)},

@@ -14,6 +14,9 @@ type Violation struct {
 	// Evidence has a few events, in their order: a message that was Sent or Delivered, an operation that was Called or has Returned,
 	// a node that was Restarted, or what a node of a lab and its service have told each other.
 	Evidence []Evidence
+	// Cause is the request or reply of the handler that went wrong, if later evidence only reveals that. It is trace.None if
+	// the mistake is in none of the handlers that the evidence shows, and otherwise 0.
+	Cause int
 	// Entries are those that it concerns.
 	Entries []trace.Position
 }
