@@ -100,8 +100,8 @@ func (s *Series) Run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-func (s *Series) run(ctx context.Context, job Job) (e *Ended, remove func(), err error) {
-	e = &Ended{Job: job, Started: time.Now()}
+func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err error) {
+	e := &Ended{Job: job, Started: time.Now()}
 	folder, err := os.MkdirTemp(s.Scratch, "")
 	if err == nil {
 		e.journal, err = os.OpenFile(filepath.Join(folder, "journal"), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)

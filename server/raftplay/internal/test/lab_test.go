@@ -42,6 +42,7 @@ func TestLabCountsRunsAndKeepsTheirRecordings(t *testing.T) {
 		"--run 3A --count 3 --parallel 4":                      "0 passed, 1 kept: 3/0/0 3/0/0",
 		"--run Everything,Votes3B,Idle --count 3 --parallel 1": "1 violation, 1 kept: 1/0/0 1/0/1 0/0/0",
 		"--run Everything|Votes3B|Idle --count 2 --keep-going": "1 violation, 4 kept: 2/0/0 2/0/2 0/2/0",
+		"--run Idle,Hang --parallel 2":                         "1 failed, 1 kept: 0/1/0 0/0/0",
 		"--run 3B --parallel 1 --ignore one-vote-per-term":     "1 failed, 1 kept: 1/0/0 0/1/0",
 	} {
 		output := filepath.Join(output, fmt.Sprintf("%x", line))
