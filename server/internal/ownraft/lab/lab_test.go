@@ -183,6 +183,11 @@ func TestACheckoutAsAStudentHasChangedAndSavedItIsRecorded(t *testing.T) {
 	checkReported(t, a)
 }
 
+func TestACheckoutThatHasLostItsGoModIsRecorded(t *testing.T) {
+	t.Parallel()
+	checkRecorded(t, build(t, must(standin.Write(t.TempDir(), 2022, "go.mod", "notes.txt")), false), 2022)
+}
+
 func TestAFailureWithoutABrokenRuleIsExplained(t *testing.T) {
 	t.Parallel()
 	a := build(t, must(standin.Write(t.TempDir(), 2025)), false)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"go/version"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,6 +46,8 @@ type builder struct {
 	*course
 	scratch, program, daemonPath string
 	env, flags                   []string
+	// missing has files that the checkout needs and lacks, by path.
+	missing map[string]string
 }
 
 // Build builds the tests of the Raft in dir. All that it writes is in scratch or in Go's caches.
@@ -57,7 +60,7 @@ func Build(ctx context.Context, dir, scratch string, race bool) (*Lab, error) {
 	}
 	if err := b.buildEdited(ctx); err != nil {
 		// Without the edits, the compiler's words are about the student's own text.
-		return nil, cmp.Or(b.build(ctx), err)
+		return nil, cmp.Or(b.build(ctx, b.missing), err)
 	}
 	lab := &Lab{Dir: dir, WorkDir: filepath.Join(root, filepath.Base(dir)), Program: b.program, Service: b.service, Functions: b.functions}
 	for s, f := range functions(b.files...) {
@@ -95,6 +98,9 @@ func (b *builder) configure(ctx context.Context, race bool) error {
 	if env.GOVERSION == "" || version.IsValid(env.GOVERSION) && version.Compare(env.GOVERSION, "go1.16") < 0 {
 		return errors.New("the go on the PATH is too old to record the tests, which needs Go 1.16 or newer")
 	}
+	if module, ok := strings.CutSuffix(b.labrpc, "/labrpc"); ok && env.GOMOD == os.DevNull { // Some students do not commit go.mod.
+		b.missing = map[string]string{filepath.Join(b.dir, "..", "go.mod"): fmt.Sprintf("module %q\n\ngo 1.21\n", module)}
+	}
 	if race {
 		b.flags = append(b.flags, "-race")
 	}
@@ -111,11 +117,19 @@ func (b *builder) buildEdited(ctx context.Context) error {
 	if err := b.unrecognized(); err != nil {
 		return err
 	}
-	overlay, err := b.writeOverlay()
-	if err != nil {
-		return fmt.Errorf("cannot write temporary files: %w", err)
+	files := map[string]string{}
+	maps.Copy(files, b.missing)
+	for _, s := range b.files {
+		if len(s.edits) > 0 {
+			files[s.path] = s.edited(b.labrpc + "/" + probeName)
+		}
 	}
-	err = b.build(ctx, "-overlay", overlay)
+	entries, _ := probe.Source.ReadDir(".")
+	for _, e := range entries {
+		text, _ := probe.Source.ReadFile(e.Name())
+		files[filepath.Join(b.dir, "..", "labrpc", probeName, e.Name())] = string(text)
+	}
+	err := b.build(ctx, files)
 	if refusal, ok := errors.AsType[*CompileError](err); ok {
 		first := max(0, slices.IndexFunc(refusal.Lines, func(line string) bool { return strings.Contains(line, ".go:") }))
 		words := regexp.MustCompile(`^.*[/\\]overlay[/\\]`).ReplaceAllString(refusal.Lines[first], "")
@@ -125,21 +139,11 @@ func (b *builder) buildEdited(ctx context.Context) error {
 }
 
 // writeOverlay returns the file that tells Go which files to read instead of the course's.
-func (b *builder) writeOverlay() (path string, err error) {
-	root, replace := filepath.Dir(b.dir), map[string]string{}
-	add := func(original string, text []byte) {
-		replace[original] = filepath.Join(b.scratch, "overlay", strings.TrimPrefix(original, root))
-		err = cmp.Or(err, os.MkdirAll(filepath.Dir(replace[original]), 0o700), os.WriteFile(replace[original], text, 0o600))
-	}
-	for _, s := range b.files {
-		if len(s.edits) > 0 {
-			add(s.path, []byte(s.edited(b.labrpc+"/"+probeName)))
-		}
-	}
-	entries, _ := probe.Source.ReadDir(".")
-	for _, e := range entries {
-		text, _ := probe.Source.ReadFile(e.Name())
-		add(filepath.Join(root, "labrpc", probeName, e.Name()), text)
+func (b *builder) writeOverlay(files map[string]string) (path string, err error) {
+	replace := map[string]string{}
+	for original, text := range files {
+		replace[original] = filepath.Join(b.scratch, "overlay", strings.TrimPrefix(original, filepath.Dir(b.dir)))
+		err = cmp.Or(err, os.MkdirAll(filepath.Dir(replace[original]), 0o700), os.WriteFile(replace[original], []byte(text), 0o600))
 	}
 	text, _ := json.Marshal(map[string]any{"Replace": replace})
 	path = filepath.Join(b.scratch, "overlay.json")
@@ -147,10 +151,15 @@ func (b *builder) writeOverlay() (path string, err error) {
 }
 
 // build leaves out vet, which cannot enter a package that is only in an overlay.
-func (b *builder) build(ctx context.Context, flags ...string) error {
-	_, err := b.run(ctx, slices.Concat([]string{"test", "-c", "-vet=off", "-o", b.program}, b.flags, flags)...)
+func (b *builder) build(ctx context.Context, files map[string]string) error {
+	overlay, err := b.writeOverlay(files)
+	if err != nil {
+		return fmt.Errorf("cannot write temporary files: %w", err)
+	}
+	flags := append([]string{"-overlay", overlay}, b.flags...)
+	_, err = b.run(ctx, slices.Concat([]string{"test", "-c", "-vet=off", "-o", b.program}, flags)...)
 	if err == nil && b.daemon != "" {
-		_, err = b.run(ctx, slices.Concat([]string{"build", "-o", b.daemonPath}, b.flags, flags, []string{b.daemon})...)
+		_, err = b.run(ctx, slices.Concat([]string{"build", "-o", b.daemonPath}, flags, []string{b.daemon})...)
 	}
 	return err
 }
