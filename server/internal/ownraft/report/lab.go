@@ -2,6 +2,8 @@ package report
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"raftplay/server/internal/ownraft/diagnosis"
 	"raftplay/server/internal/ownraft/trace"
@@ -90,13 +92,14 @@ func (t Tally) Runs() int { return t.Passed + t.Failed + t.Skipped }
 // AddLab completes the report on a run of a course's test.
 func (r *Report) AddLab(lab Lab, t *trace.Trace, findings []diagnosis.Finding, course Course) {
 	if r.Lab = &lab; r.Violation != nil {
+		r.Stderr = lab.ownLines(r.Stderr)
 		r.Course.LaterMicros = max(0, r.TimeMicros-r.AtMicros)
 		return
 	} else if lab.Course.Passed && lab.Crash == nil {
 		return
 	}
 	if r.Result = TestFailed; lab.Crash == nil {
-		r.Stderr = printed(t, trace.None, len(t.Events)-1)
+		r.Stderr = lab.ownLines(printed(t, trace.None, len(t.Events)-1))
 	}
 	for _, f := range findings {
 		found := Finding{Name: f.Name, What: f.What, Evidence: []Evidence{}}
@@ -111,6 +114,13 @@ func (r *Report) AddLab(lab Lab, t *trace.Trace, findings []diagnosis.Finding, c
 		}
 		r.Findings = append(r.Findings, found)
 	}
+}
+
+// ownLines leaves out the test's heading and its complaint.
+func (l *Lab) ownLines(lines []string) []string {
+	return slices.DeleteFunc(lines, func(line string) bool {
+		return strings.HasPrefix(line, "Test (") || strings.HasSuffix(l.Course.Said, strings.TrimPrefix(strings.TrimSpace(line), "Fatal: "))
+	})
 }
 
 func (r *Report) logMicros() int64 {

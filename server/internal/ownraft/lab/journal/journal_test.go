@@ -112,7 +112,7 @@ func TestTheReasonOfAFailureIsFoundAmongOtherLines(t *testing.T) {
 	}{
 		{"config.go:5: no leader", "", []any{"    a_test.go:1: a remark\n    config.go:5: no leader\n", record{Kind: probe.Finished}, time.Second, "mine\n", verdict}},
 		{"config.go:5: no leader", "", []any{"no line break    config.go:5: no leader\r\n12:00:00 raft.go:9: mine\n", verdict}},
-		{"no leader", "", []any{"Fatal: no ", time.Duration(0), "leader\n        /src/raft1/test.go:5\n", verdict}},
+		{"raft_test.go:8: no leader", "", []any{"Fatal: no ", time.Duration(0), "leader\n        /src/raft1/test.go:5\n        /src/raft1/raft_test.go:8\n", verdict}},
 		{"apply error: out of order", "", []any{"12:00:00 apply error: out of order\nmine\n"}},
 		{"12:00:00 my own exit", "", []any{"12:00:00 my own exit"}},
 		{"It exited.", "", []any{"panic: only a word of mine\n", verdict}},

@@ -41,6 +41,8 @@ type line struct {
 var (
 	// complaint matches t.Fatalf, and the tester's own function of that name.
 	complaint = regexp.MustCompile(`(?:^|\S)    ([\w.-]+\.go:\d+: .*)|^Fatal: (.*)|\b(apply error: .*)`)
+	// caller matches the lines that follow the latter.
+	caller    = regexp.MustCompile(`^        .*/(\w*test\.go:\d+)$`)
 	colour    = regexp.MustCompile("\x1b\\[[0-9;]*m")
 	goroutine = regexp.MustCompile(`^goroutine \d+ .*\]:$`)
 )
@@ -66,6 +68,10 @@ func (r *reader) line(text string) {
 	case strings.HasPrefix(text, "--- FAIL: "):
 		r.concluded = true
 	case text == "", text == "PASS", text == "FAIL", strings.HasPrefix(text, "=== RUN "), strings.HasPrefix(text, "--- PASS: "):
+	case r.failed.text != "" && caller.MatchString(text):
+		if place := caller.FindStringSubmatch(text)[1]; strings.Contains(place, "_test.go:") && !strings.Contains(r.failed.text, ".go:") {
+			r.failed.text = place + ": " + r.failed.text
+		}
 	default:
 		r.last = line{text, r.now}
 		r.noteComplaint(text)
