@@ -335,13 +335,19 @@ func (l *lab) observedAnswer(c *call, flags []*column) string {
 		return ""
 	}
 	path := codes[0].path
+	// Beside other appends, one without a position may still ask about the log.
+	onlyHeartbeats := c.noEntries && !c.has(indexField) && len(l.ofKind(trace.Append)) == 1
 	var welcome, outdated []string
 	for _, m := range r.messages {
 		l.parse(m.Request)
 		q, value := l.request(c.form, m.Request, l.body), cmp.Or(m.get(path).value(), "0")
-		if r.n(m, termField) > q.Term {
+		switch term := r.n(m, termField); {
+		case term > q.Term:
 			outdated = append(outdated, value)
-		} else if isVoting(c.kind) && l.opening[m.Message] || c.kind == trace.Append && (q.Log.Index == 0 || c.noEntries && !c.has(indexField)) {
+		case codes[0].sort == boolean && codes[0].phrase.has("status result"):
+			welcome = []string{"true"}
+		// Some programs refuse the request that tells them of a new term, and wait for the next.
+		case isVoting(c.kind) && l.opening[m.Message] && !c.isRepeated(m.Request), c.kind == trace.Append && (q.Log.Index == 0 || onlyHeartbeats):
 			welcome = append(welcome, value)
 		}
 	}
@@ -355,4 +361,8 @@ func (l *lab) observedAnswer(c *call, flags []*column) string {
 		}
 	}
 	return ""
+}
+
+func (c *call) isRepeated(request *trace.Message) bool {
+	return count(c.messages, func(m *message) bool { return m.From == request.From && m.To == request.To && m.Body == request.Body }) > 1
 }
