@@ -40,7 +40,12 @@ func (a *Analysis) Check(e *Ended) (*Outcome, error) {
 		return nil, fmt.Errorf("cannot read what was recorded of %s: %w", e.Test, err)
 	}
 	t := run.Trace
-	d, checker := a.checkRules(t)
+	d := dialect.Infer(t, a.Corrections)
+	decoder, checker := d.NewDecoder(), rules.NewFor(t, d.EmptyIndex(), a.Ignored...)
+	for _, event := range t.Events {
+		decoder.Event(event)
+		checker.Event(event)
+	}
 	v, coverage := checker.Violation(), checker.Coverage()
 	var findings []diagnosis.Finding
 	// A data race ends no test, so it may not be why this one has given up.
@@ -61,33 +66,6 @@ func (a *Analysis) Check(e *Ended) (*Outcome, error) {
 		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,
 		Handler: lab.Handler.String(), Findings: findings, Notes: run.Notes,
 	}}, nil
-}
-
-// checkRules infers the dialect again if there is a violation, since its messages may be rare ones that a sample lacks.
-func (a *Analysis) checkRules(t *trace.Trace) (d *dialect.Dialect, checker *rules.Checker) {
-	const roundsMax = 3
-	var suspects []*trace.Message
-	for range roundsMax {
-		next := dialect.Infer(t, a.Corrections, suspects...)
-		if d != nil && next.Equal(d) {
-			break
-		}
-		d, checker = next, rules.NewFor(t, next.EmptyIndex(), a.Ignored...)
-		decoder := d.NewDecoder()
-		for _, e := range t.Events {
-			decoder.Event(e)
-			checker.Event(e)
-		}
-		if checker.Violation() == nil {
-			break
-		}
-		for _, e := range checker.Violation().Evidence {
-			if m := t.Events[e.Seq].Message; m != nil {
-				suspects = append(suspects, m)
-			}
-		}
-	}
-	return d, checker
 }
 
 // count adds the figures of a run, and a warning for each RPC that was not understood.

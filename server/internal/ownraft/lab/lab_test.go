@@ -172,6 +172,7 @@ func TestACheckoutAsAStudentHasChangedAndSavedItIsRecorded(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "my labs @ 100% 作业")
 	dir := must(standin.Write(root, 2024, "go 1.12", "", "src/go.mod", "go.mod", "module 6.5840", "module example.org/mine", `"6.5840/`, `"example.org/mine/src/`,
 		"for m := range messages {", "for { m, open := <-messages; if !open { return }", "question reqMsg) replyMsg", "question reqMsg) (named replyMsg)",
+		" Make(", " NewNode(", "{ rf.disk.Compacted = index; rf.save() }", "bool { rf.disk.Compacted = index; rf.save(); return true }",
 		"answer := <-question.replyCh", "var answer replyMsg; select { case answer = <-question.replyCh: }"))
 	for path, text := range contents(root) {
 		if strings.HasSuffix(path, ".go") {

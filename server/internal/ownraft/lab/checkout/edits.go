@@ -28,6 +28,8 @@ type course struct {
 	daemon    string
 	service   journal.Service
 	functions map[string]Function
+	// makers are the names of the functions that make a Raft.
+	makers []string
 	// found has what the edits have recognized.
 	found map[string]bool
 }
@@ -44,7 +46,7 @@ const (
 
 // editCourse edits the lab whose Raft is in dir. The servers' program, if there is one, will be at daemonPath.
 func editCourse(dir, daemonPath string) *course {
-	c := &course{dir: dir, functions: map[string]Function{}, found: map[string]bool{}}
+	c := &course{dir: dir, makers: []string{"Make"}, functions: map[string]Function{}, found: map[string]bool{}}
 	root := filepath.Dir(dir)
 	raft, network := parsePackage(dir, true), parsePackage(filepath.Join(root, "labrpc"), false)
 	var tester []*source
@@ -52,12 +54,17 @@ func editCourse(dir, daemonPath string) *course {
 		tester = slices.Concat(parsePackage(filepath.Join(root, "tester1"), false), parsePackage(filepath.Join(root, "tester1", "sockrpc"), false))
 	}
 	c.files = slices.Concat(raft, network, tester)
+	for _, f := range functions(raft...) {
+		if makesRaft(f) {
+			c.makers = append(c.makers, f.Name.Name)
+		}
+	}
 	c.editNetwork(network)
 	c.editTester(tester, daemonPath)
 	editPersister(c.files)
 	for _, s := range raft {
 		c.labrpc = cmp.Or(c.labrpc, s.importOf("labrpc"))
-		if drivesRaft(s) {
+		if c.drivesRaft(s) {
 			c.editTest(s)
 		} else if !strings.HasSuffix(s.path, "_test.go") {
 			c.listFunctions(s)
@@ -177,9 +184,9 @@ func editPersister(files []*source) {
 }
 
 // drivesRaft reports whether a file of the Raft package has the course's tests or their service. A student's unit tests do not count.
-func drivesRaft(s *source) (drives bool) {
+func (c *course) drivesRaft(s *source) (drives bool) {
 	for _, f := range functions(s) {
-		if f.Name.Name == "Make" && f.Recv == nil {
+		if makesRaft(f) {
 			return false
 		}
 		drives = drives || f.Name.Name == "cleanup" && s.importOf("testing") != ""
@@ -188,13 +195,21 @@ func drivesRaft(s *source) (drives bool) {
 		if strings.HasSuffix(s.path, "_test.go") {
 			drives = drives || lastName(call.Fun) == "cleanup"
 		} else {
-			drives = drives || isMake(call)
+			drives = drives || c.isMake(call)
 		}
 	}
 	return drives
 }
 
-func isMake(call *ast.CallExpr) bool { return lastName(call.Fun) == "Make" && len(call.Args) >= 4 }
+// makesRaft recognizes Make under any name.
+func makesRaft(f *ast.FuncDecl) bool {
+	params := f.Type.Params.List
+	return f.Recv == nil && (f.Name.Name == "Make" || len(params) >= 4 && lastName(params[2].Type) == "Persister" && lastName(params[3].Type) == "ApplyMsg")
+}
+
+func (c *course) isMake(call *ast.CallExpr) bool {
+	return len(call.Args) >= 4 && slices.Contains(c.makers, lastName(call.Fun))
+}
 
 func (c *course) editTest(s *source) {
 	channels := map[string]bool{}
@@ -205,7 +220,7 @@ func (c *course) editTest(s *source) {
 			}
 		}
 		for _, statement := range statements(node) {
-			if applyCh := editMake(s, statement); applyCh != "" {
+			if applyCh := c.editMake(s, statement); applyCh != "" {
 				channels[applyCh], c.found[makeCalled] = true, true
 			}
 		}
@@ -228,13 +243,13 @@ func (c *course) editTest(s *source) {
 }
 
 // editMake returns the apply channel if a statement makes a Raft.
-func editMake(s *source, statement ast.Stmt) (applyCh string) {
+func (c *course) editMake(s *source, statement ast.Stmt) (applyCh string) {
 	assign, ok := statement.(*ast.AssignStmt)
 	if !ok || lastName(assign.Lhs[0]) == "_" {
 		return ""
 	}
 	for call := range all[*ast.CallExpr](assign.Rhs[0]) {
-		if isMake(call) && call.Pos() == assign.Rhs[0].Pos() {
+		if c.isMake(call) && call.Pos() == assign.Rhs[0].Pos() {
 			var args []string
 			for _, arg := range call.Args[:4] {
 				args = append(args, types.ExprString(arg))

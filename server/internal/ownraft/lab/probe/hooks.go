@@ -105,10 +105,11 @@ func GetState(raft interface{ GetState() (int, bool) }) (term int, leads bool) {
 	return term, leads
 }
 
-func Snapshot(raft interface{ Snapshot(int, []byte) }, index int, snapshot []byte) {
+func Snapshot(raft interface{}, index int, snapshot []byte) {
 	defer watch(raft, "Snapshot")()
 	write(Record{Kind: Compacted, ID: address(raft), A: int64(index)})
-	raft.Snapshot(index, snapshot)
+	// Some students give it a result.
+	reflect.ValueOf(raft).MethodByName("Snapshot").Call([]reflect.Value{reflect.ValueOf(index), reflect.ValueOf(snapshot)})
 }
 
 func CondInstallSnapshot(raft interface{ CondInstallSnapshot(int, int, []byte) bool }, term, index int, snapshot []byte) (ok bool) {
