@@ -3,7 +3,9 @@ package rules_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,8 +135,8 @@ func TestALabNamesEachMistakeUnderItsOwnRule(t *testing.T) {
 					t.Errorf("seed %d: an ignored rule was reported", seed)
 				}
 			}
-			// A consequence may show first, as when a node restarts with an unsaved vote.
-			if t.Logf("named in %d of %d findings, in %d runs", named, found, seed); named < findings*7/10 {
+			// A consequence may show first, as when a node restarts with an unsaved term.
+			if t.Logf("named in %d of %d findings, in %d runs", named, found, seed); named < findings*8/10 {
 				t.Fail()
 			}
 		})
@@ -184,6 +186,12 @@ func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 		"the replies to heartbeats have only a term": func(s *script) {
 			s.reject(s.append(0, 1, 1, at(0, 0), 1))
 			s.reject(s.append(0, 1, 1, at(1, 1), 1))
+		},
+		"the vote was saved, and the next term too before the grant is seen": func(s *script) {
+			request := s.deliver(s.vote(1, 2, 2, at(1, 1)))
+			s.tell(trace.Saved, 2, trace.Item{Numbers: []int{2, 1}})
+			s.tell(trace.Saved, 2, trace.Item{Numbers: []int{3, -1}})
+			s.reply(trace.Yes, 2, request)
 		},
 		"a snapshot is answered but never installed": func(s *script) {
 			s.save(0)
@@ -239,6 +247,11 @@ func TestAViolationInALabSaysWhatHappened(t *testing.T) {
 				s.reject(s.append(0, 1, 1, at(1, 1), 1, 1))
 			}
 		},
+		"persist-before-reply: n2 voted for n1 in term 2, but the state that it had persisted does not have both that term and that vote. (3)": func(s *script) {
+			request := s.deliver(s.vote(1, 2, 2, at(1, 1)))
+			s.tell(trace.Saved, 2, trace.Item{Numbers: []int{2, -1, 0}})
+			s.reply(trace.Yes, 2, request)
+		},
 		"survive-restart: n1 was in term 0 after a restart, although it had already reached term 1. (3)": func(s *script) {
 			s.restart(1)
 			s.tell(trace.Reported, 1, trace.Item{})
@@ -277,6 +290,15 @@ func TestAnIgnoredRuleIsUncheckedAndDoesNotReturnAsAnother(t *testing.T) {
 	s.apply(1, 2, "102")
 	if c := s.Coverage(); s.Violation() != nil || slices.Contains(c.Checked, rules.MajorityOfCopies) || len(c.Checked)+len(c.Unchecked) != len(rules.Lab) {
 		t.Errorf("%v, %+v", s.Violation(), c)
+	}
+}
+
+func TestTheManualHasEachRuleOfALab(t *testing.T) {
+	manual, err := os.ReadFile("../../../../docs/own-raft.md")
+	for _, rule := range rules.Lab {
+		if !strings.Contains(string(manual), "| `"+rule.Name+"` |") {
+			t.Errorf("docs/own-raft.md lacks the rule %s (%v)", rule.Name, err)
+		}
 	}
 }
 

@@ -2,15 +2,18 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"raftplay/server/internal/ownraft/trace"
 )
 
-// disk is what a lab shows of a node's persistent state. It shows when the node saves, but not what. So a change is known to be missing
+// disk is what a lab shows of a node's persistent state. It shows when the node saves, but seldom what. So a change is known to be missing
 // from the disk only if the node has saved nothing at all since the earliest moment at which it can have made that change.
 type disk struct {
 	// saved is the event of the last write.
 	saved int
+	// bareTerm is the only positive number of the last write, or 0. savedMore is the last write that may have had several.
+	bareTerm, savedMore int
 	// obeyed is the last request that the node has granted or accepted. When that arrived, the node was in no later term.
 	obeyed *delivery
 	// votedFor is the last node that has got its vote.
@@ -21,10 +24,23 @@ type disk struct {
 	unsavedProposal *exchange
 }
 
-func (c *Checker) saved(node int) {
-	n := &c.nodes[node]
+func (c *Checker) saved(e trace.Event) {
+	n := &c.nodes[e.Node]
 	c.persists, n.saved, n.unsavedProposal = true, c.seq, nil
 	clear(n.unsaved)
+	if n.bareTerm = onlyPositive(e.Item); n.bareTerm == 0 {
+		n.savedMore = c.seq
+	}
+}
+
+// onlyPositive returns 0 unless a state has exactly one positive number.
+func onlyPositive(state *trace.Item) int {
+	if state != nil {
+		if positive := slices.DeleteFunc(slices.Clone(state.Numbers), func(number int) bool { return number <= 0 }); len(positive) == 1 {
+			return positive[0]
+		}
+	}
+	return 0
 }
 
 func (c *Checker) restarted(e trace.Event) {
@@ -65,14 +81,23 @@ func (c *Checker) promise(node, number int) {
 // checkVoteSaved checks a grant. The disk may name the candidate already: as the term's leader, or from an earlier vote.
 func (c *Checker) checkVoteSaved(r *reply, t *term) {
 	n, m := &c.nodes[r.From], &t.members[r.From]
-	if asked, found := m.asked[r.To]; found && c.seesDisks() && n.saved < asked && m.vote == nil && m.latest == nil && n.votedFor != r.To {
-		c.report(Violation{
-			Rule: PersistFirst, Node: r.From,
-			What: fmt.Sprintf("%s voted for %s in term %d without having persisted the vote. It has saved nothing new since the request arrived.",
-				c.names[r.From], c.names[r.To], t.number),
-			Evidence: []Evidence{{asked, requestArrives(t.number)}, {c.seq, c.votesFor(r.From, r.To, t.number)}},
-		})
+	asked, found := m.asked[r.To]
+	if !found || !c.seesDisks() || m.vote != nil || m.latest != nil {
+		return
 	}
+	voter, candidate := c.names[r.From], c.names[r.To]
+	v := Violation{Rule: PersistFirst, Node: r.From, Evidence: []Evidence{{asked, requestArrives(t.number)}, {c.seq, c.votesFor(r.From, r.To, t.number)}}}
+	switch {
+	case n.saved < asked && n.votedFor != r.To:
+		v.What = fmt.Sprintf("%s voted for %s in term %d without having persisted the vote. It has saved nothing new since the request arrived.", voter, candidate, t.number)
+	// A vote for any node but the first takes a second positive number.
+	case n.bareTerm == t.number && n.savedMore < asked && r.To > 0:
+		v.What = fmt.Sprintf("%s voted for %s in term %d, but the state that it had persisted does not have both that term and that vote.", voter, candidate, t.number)
+		v.Evidence = append(v.Evidence, Evidence{n.saved, fmt.Sprintf("%s persists its state for the last time before it answers", voter)})
+	default:
+		return
+	}
+	c.report(v)
 }
 
 // noteUnsaved records an append whose last entry must be new to its receiver.
@@ -91,7 +116,7 @@ func (c *Checker) checkEntrySaved(node int, p trace.Position) {
 	if d := n.unsaved[p]; d != nil && p.Index > n.received.snapshot && c.seesEntries() && c.seesDisks() {
 		c.report(Violation{
 			Rule: PersistFirst, Node: node, Entries: []trace.Position{p}, Evidence: c.acknowledging(node, held{p, c.seq, d}),
-			What: fmt.Sprintf("%s acknowledged %s without having persisted it. It has saved nothing new since that entry first arrived.", c.names[node], c.entry(p)),
+			What: fmt.Sprintf("%s acknowledged %s, but has saved nothing new since that entry first arrived. It has not added the entry to its log, or not persisted the log.", c.names[node], c.entry(p)),
 		})
 	}
 }

@@ -162,7 +162,7 @@ func (c *Checker) Event(e trace.Event) {
 	case e.Kind == trace.Restarted:
 		c.restarted(e)
 	case e.Kind == trace.Saved:
-		c.saved(e.Node)
+		c.saved(e)
 	case e.Item != nil:
 		c.exchanged(e)
 	case e.Kind == trace.Called:

@@ -120,7 +120,7 @@ func (n *Node) save(unless ...Mistake) {
 	if n.observer == nil || slices.Contains(unless, n.options.Mistake) || d.Term == s.Term && d.Vote == s.Vote && d.Base == s.Base && slices.Equal(d.Log, s.Log) {
 		return
 	}
-	n.observer(trace.Event{Kind: trace.Saved, Node: n.id})
+	n.tell(trace.Saved, trace.Item{Numbers: []int{d.Term, d.Vote, d.Base.Index}})
 	n.saved, n.saved.Log = d, append(s.Log[:0], d.Log...)
 }
 

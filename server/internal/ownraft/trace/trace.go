@@ -63,7 +63,7 @@ const (
 	Applied   // Item is a command that has reached the state machine, without its term
 	Restored  // Item is the end of a snapshot that has replaced the state machine
 	Compacted // Item has the index up to which the node may discard its log from here on
-	Saved     // the node is about to write something new to its disk
+	Saved     // the node is about to write something new to its disk; Item may have its Numbers
 	Stuck     // Text names a function of the node that was called here and has never returned
 	GaveUp    // Text is why the test has failed; it is the last event
 )
@@ -77,6 +77,8 @@ type Item struct {
 	Leads   bool
 	// Unsaved is set if the node has Saved nothing while it accepted a command.
 	Unsaved bool
+	// Numbers are what a Saved state has beside the log, such as the term and the vote. They are nil unless all of that is known.
+	Numbers []int
 }
 
 // Link is one direction between two nodes.

@@ -50,8 +50,9 @@ type Run struct {
 // reader collects events. It numbers them at the end, when it knows which are true.
 type reader struct {
 	Run
-	service Service
-	events  trace.Trace
+	statesRead int
+	service    Service
+	events     trace.Trace
 	// nanos is the last reading of the clock, and now the time since the first.
 	nanos int64
 	now   time.Duration

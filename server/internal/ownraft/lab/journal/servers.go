@@ -92,7 +92,7 @@ func (r *reader) serverRecord(record probe.Record) {
 	case probe.Saved:
 		if record.A != s.checksum {
 			s.checksum, s.savedNanos = record.A, max(s.savedNanos, record.Nanos)
-			r.add(trace.Event{Kind: trace.Saved, Node: s.node})
+			r.add(trace.Event{Kind: trace.Saved, Node: s.node, Item: r.savedItem(record.Data)})
 		}
 	}
 }

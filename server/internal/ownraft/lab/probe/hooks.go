@@ -46,13 +46,20 @@ func Reliable(on bool)                { write(Record{Kind: Reliability, A: bit(o
 func LongReordering(on bool)          { write(Record{Kind: Reordering, A: bit(on)}) }
 func Cleanup()                        { write(Record{Kind: Finished}) }
 
+// stateBytesMax is enough for the states of a test's first elections.
+const stateBytesMax = 512
+
 // Save precedes each method that writes to a persister.
 func Save(persister interface{}, parts ...[]byte) {
 	var sum int64
 	for _, part := range parts {
 		sum = sum*31 + int64(len(part))<<32 + int64(crc32.Checksum(part, checksumTable))
 	}
-	write(Record{Kind: Saved, ID: address(persister), A: sum})
+	record := Record{Kind: Saved, ID: address(persister), A: sum}
+	if len(parts[0]) <= stateBytesMax {
+		record.Data = parts[0]
+	}
+	write(record)
 }
 
 var checksumTable = crc32.MakeTable(crc32.Castagnoli)

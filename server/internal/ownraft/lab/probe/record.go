@@ -49,7 +49,7 @@ const (
 	Offered     // ID of the apply channel; A and B are a snapshot's index and term
 	Installed   // ID of the Raft; A and B are the index and term of a snapshot that CondInstallSnapshot has accepted
 	Compacted   // ID of the Raft; A is the index
-	Saved       // ID of the persister; A is a checksum
+	Saved       // ID of the persister; A is a checksum, and Data the state if it is small
 	Overdue     // ID of the Raft or apply channel; Name of the function; A is when it was called
 	OverdueDone // the same, once it has returned
 	Goroutines  // Data has all stacks
