@@ -97,6 +97,9 @@ func (c *Checker) voteAnswered(r *reply) {
 		return
 	}
 	t := c.term(r.term)
+	if c.lab && t.leader.value == r.To && t.members[r.From].latest != nil {
+		return // Many programs note the leader as their vote, and so grant its late request. That elects nobody.
+	}
 	c.checkVoteSaved(r, t)
 	c.promise(r.From, t.number)
 	c.nodes[r.From].obeyed, c.nodes[r.From].votedFor = r.request(), r.To

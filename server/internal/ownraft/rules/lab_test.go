@@ -205,7 +205,8 @@ func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 			s.save(1)
 			s.accept(s.append(0, 1, 1, at(0, 0), 1, 1, 1))
 		},
-		"a follower notes the leader as its vote before the request arrives": func(s *script) {
+		"a candidate notes the winner as its vote before the winner's request arrives": func(s *script) {
+			s.vote(2, 1, 1, at(0, 0))
 			heartbeat := s.deliver(s.append(0, 2, 1, at(0, 0), 0))
 			s.save(2)
 			s.reply(trace.Yes, 1, heartbeat)
