@@ -18,11 +18,10 @@ type labReader struct {
 	commands          map[string]bool
 	roles             map[[2]string]role
 	// body is parsed from text.
-	text string
-	body body
-	// batches has the last entries that went each way. A leader repeats them until they arrive, with ever more at their end.
-	batches map[route]*batch
-	known   map[*form]map[string]trace.Entry
+	text    string
+	body    body
+	windows map[route]*window
+	known   map[entryText]trace.Entry
 }
 
 type route struct {
@@ -30,10 +29,17 @@ type route struct {
 	from, to int
 }
 
-// batch is a list of entries, and its JSON without the closing bracket.
-type batch struct {
-	text    string
-	entries []trace.Entry
+// window is the part of a log that has lately gone one way. A leader repeats it until it arrives, with more entries at either end,
+// so appends share it. An entry that has been filled in never changes.
+type window struct {
+	// previous is the index before the first entry.
+	previous int
+	entries  []trace.Entry
+	// texts has the JSON of the entries that have been filled in.
+	texts []string
+	// last is the JSON of the last list without its closing bracket. It had entries[start:end].
+	last       string
+	start, end int
 }
 
 var (
@@ -45,7 +51,7 @@ var (
 func newLabReader(d *Dialect) *labReader {
 	r := &labReader{
 		requests: map[uint64]*form{}, replies: map[uint64]*form{}, commands: d.commands, roles: map[[2]string]role{},
-		batches: map[route]*batch{}, known: map[*form]map[string]trace.Entry{},
+		windows: map[route]*window{}, known: map[entryText]trace.Entry{},
 	}
 	for _, f := range d.forms {
 		if isReply(f.kind) {
@@ -174,29 +180,49 @@ func (r *labReader) entries(f *form, m *trace.Message, b body) []trace.Entry {
 	if found.sort != list || found.n == 0 {
 		return nil
 	}
-	way := route{f, m.From, m.To}
-	if r.batches[way] == nil {
-		r.batches[way] = &batch{}
+	way, previous := route{f, m.From, m.To}, b.get(f.settings[indexField]).n
+	entries, ok := r.fill(r.windows[way], f, previous, found.text)
+	if !ok {
+		room := strings.Count(found.text, "},{") / 2
+		r.windows[way] = &window{previous: previous - room, entries: make([]trace.Entry, room, 4*room), texts: make([]string, room, 4*room)}
+		entries, _ = r.fill(r.windows[way], f, previous, found.text)
 	}
-	last, whole := r.batches[way], found.text
-	if rest, ok := strings.CutPrefix(whole, last.text); ok && strings.IndexAny(rest, ",]") == 0 {
-		found.text = "[" + rest[1:]
-	} else {
-		last.entries = make([]trace.Entry, 0, 1+strings.Count(whole, "},{"))
-	}
-	for element := range found.elements {
-		last.entries = append(last.entries, r.entry(f, element.Raw))
-	}
-	last.text = whole[:len(whole)-1]
 	if f.has(termsField) {
-		return f.addTerms(slices.Clone(last.entries), b)
+		return f.addTerms(slices.Clone(entries), b)
 	}
-	return slices.Clip(last.entries)
+	return entries
+}
+
+// fill adds a list of entries to a window, and reports whether they fit in with those that it has.
+func (r *labReader) fill(w *window, f *form, previous int, json string) ([]trace.Entry, bool) {
+	if w == nil || previous < w.previous || previous > w.previous+len(w.entries) {
+		return nil, false
+	}
+	start := previous - w.previous
+	end, open := start, json[:len(json)-1]
+	if rest, ok := strings.CutPrefix(json, w.last); ok && start == w.start && strings.HasSuffix(w.last, "}") {
+		json, end = rest, w.end
+	}
+	for ; len(json) > len("]"); end++ {
+		if json = json[1:]; end == len(w.entries) {
+			w.entries, w.texts = append(w.entries, dummy), append(w.texts, "")
+		}
+		if w.texts[end] == "" {
+			w.texts[end] = gjson.Get(json, "..0").Raw // the first of several values
+			w.entries[end] = r.entry(f, w.texts[end])
+		}
+		rest, same := strings.CutPrefix(json, w.texts[end])
+		if json = rest; !same || json == "" || json[0] != ',' && json[0] != ']' {
+			return nil, false
+		}
+	}
+	w.last, w.start, w.end = open, start, end
+	return w.entries[start:end:end], true
 }
 
 func (r *labReader) entry(f *form, json string) trace.Entry {
-	known := r.known[f]
-	e, ok := known[json]
+	key := entryText{json, f.settings[entryTermField]}
+	e, ok := r.known[key]
 	if ok {
 		return e
 	}
@@ -206,12 +232,10 @@ func (r *labReader) entry(f *form, json string) trace.Entry {
 	if command := gjson.Get(json, f.command).Raw; r.commands[command] {
 		e.Command = command
 	}
-	if known == nil {
-		r.known[f] = map[string]trace.Entry{}
-	} else if len(known) == knownEntriesMax {
-		clear(known)
+	if len(r.known) == knownEntriesMax {
+		clear(r.known)
 	}
-	r.known[f][json] = e
+	r.known[key] = e
 	return e
 }
 

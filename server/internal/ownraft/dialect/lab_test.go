@@ -2,6 +2,7 @@ package dialect
 
 import (
 	"fmt"
+	"math/rand"
 	"regexp"
 	"slices"
 	"strconv"
@@ -189,6 +190,23 @@ func TestCorrectionsExplainALabWithoutNames(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestLabAppendsThatShareMemoryKeepTheirOwnEntries(t *testing.T) {
+	const seed = 1
+	random, script, log := rand.New(rand.NewSource(seed)), paperScript, slices.Repeat([]int{1}, 20)
+	for range 300 {
+		log[random.Intn(len(log))] += oneIf(random.Intn(4) == 0)
+		previous := 1 + random.Intn(10)
+		var texts []string
+		var want []trace.Entry
+		for _, term := range log[previous:][:1+random.Intn(10)] {
+			texts, want = append(texts, fmt.Sprintf("{Term:%d,Command:2}", term)), append(want, trace.Entry{Term: term, Command: "2"})
+		}
+		script += fmt.Sprintf("01 AppendEntries {Term:99,PrevLogIndex:%d,PrevLogTerm:1,Entries:[%s]} {} append 99 %[1]d/1 %[3]v: unclear -1\n",
+			previous, strings.Join(texts, ","), want)
+	}
+	checkScript(t, script, "")
 }
 
 func TestTheShortcutForFlatBodiesReadsThemAlike(t *testing.T) {
