@@ -155,7 +155,8 @@ var importRules = []importRule{
 	{folder: ownraft + "process", own: []string{ownraft + "rules", ownraft + "tester", input, tempdir, wait}, others: []string{"golang.org/x/sys", timeRate}},
 	// Only for tests: a Raft with planted mistakes.
 	{folder: ownraft + "testraft", own: []string{ownraft + "trace"}},
-	{folder: ownraft + "dialect", own: []string{ownraft + "trace", input, words}, others: []string{"github.com/goccy/go-yaml", "github.com/tidwall/gjson"}},
+	{folder: ownraft + "gobjson"},
+	{folder: ownraft + "dialect", own: []string{ownraft + "gobjson", ownraft + "trace", input, words}, others: []string{"github.com/goccy/go-yaml", "github.com/tidwall/gjson"}},
 	{folder: ownraft + "tester", own: []string{ownraft + "trace", ownraft + "dialect", ownraft + "rules", words}, others: []string{btree, "github.com/tidwall/gjson"}},
 	{folder: ownraft + "rules", own: []string{ownraft + "trace", words}, others: []string{"github.com/anishathalye/porcupine"}},
 	// The page as static files.

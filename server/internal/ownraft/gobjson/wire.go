@@ -166,7 +166,7 @@ func (r *reader) fieldNumbers(n int) iter.Seq[int] {
 	}
 }
 
-// definition reads a wireType, which the documentation of encoding/gob describes.
+// definition reads a type, in the form that the documentation of encoding/gob describes.
 func (r *reader) definition() *gobType {
 	t := &gobType{}
 	kinds := [...]kind{listKind, listKind, structKind, mapKind, bytesKind, bytesKind, bytesKind}
