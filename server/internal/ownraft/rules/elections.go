@@ -51,13 +51,7 @@ func (c *Checker) campaigned(m *trace.Message) {
 		})
 	}
 	if kept, from := c.mustHold(m.From, t.number); claimed.Behind(kept) {
-		shorter := from.members[m.From].shorter
-		if d := c.nodes[m.From].lastSnapshot; d != nil && d.RPC.Log == claimed && d.RPC.Term > from.number {
-			shorter = d
-		} else if c.lab && shorter != nil && claimed.Index < shorter.RPC.End().Index {
-			shorter = nil // It does not explain the loss.
-		}
-		c.reportLoss(shorter, Violation{
+		c.reportLoss(c.cutBy(m.From, from, claimed), Violation{
 			Node: m.From, Entries: []trace.Position{kept}, Evidence: append(c.holding(m.From, from), asks),
 			What: fmt.Sprintf("%s asked for votes with %s, although it had %s, and no leader has replaced that.", name, c.log(claimed), c.entry(kept)),
 		})
@@ -115,10 +109,15 @@ func (c *Checker) voteAnswered(r *reply) {
 	if !c.exists(request.RPC.Log) {
 		c.can(ElectionRestriction, false, votesWithoutLog)
 	} else if c.can(ElectionRestriction, kept.Index > 0, noVoterWithEntries) && request.RPC.Log.Behind(kept) {
+		evidence := c.holding(r.From, from)
+		// The voter may compare correctly, and have cut its log short.
+		if d := c.nodes[r.From].lastAppend; d != nil && d.seq > evidence[0].Seq && len(d.RPC.Entries) > 0 && c.exists(d.RPC.End()) && !request.RPC.Log.Behind(d.RPC.End()) {
+			evidence = append(evidence, Evidence{d.seq, shorterArrives})
+		}
 		c.report(Violation{
 			Rule: ElectionRestriction, Node: r.From, Entries: []trace.Position{kept},
 			What: fmt.Sprintf("%s voted for %s, which has %s, although its own messages show that it has %s.", c.names[r.From], c.names[r.To], c.log(request.RPC.Log), c.entry(kept)),
-			Evidence: append(c.holding(r.From, from),
+			Evidence: append(evidence,
 				Evidence{r.newest.seq, c.asksWith(r.newest.Message)}, Evidence{c.seq, c.votesFor(r.From, r.To, t.number)}),
 		})
 	}

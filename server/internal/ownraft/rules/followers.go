@@ -34,6 +34,8 @@ const (
 	termsMax = 16
 	// refusalsMin is how many refusals are no accident of timing, if nothing explains them.
 	refusalsMin = 3
+
+	shorterArrives = "an append that ends earlier arrives, and conflicts with nothing"
 )
 
 // mayHave returns the highest index up to which the node's log may agree with the leader's.
@@ -242,6 +244,20 @@ func (c *Checker) checkRejection(r *reply) {
 	c.reportLoss(d.shorter, v)
 }
 
+// cutBy returns the append or snapshot that may have cut the log that a node had in a term down to end, or nil.
+func (c *Checker) cutBy(node int, t *term, end trace.Position) *delivery {
+	n, shorter := &c.nodes[node], t.members[node].shorter
+	for _, d := range []*delivery{n.lastSnapshot, n.lastAppend} {
+		if d != nil && d.RPC.End() == end && d.RPC.Term > t.number && d.seq > n.restarted {
+			return d
+		}
+	}
+	if c.lab && shorter != nil && end.Index < shorter.RPC.End().Index {
+		return nil
+	}
+	return shorter
+}
+
 // reportLoss reports that a node has lost an entry, under the rule that fits what has happened since its first piece of evidence. shorter may be nil.
 func (c *Checker) reportLoss(shorter *delivery, v Violation) {
 	switch {
@@ -250,7 +266,7 @@ func (c *Checker) reportLoss(shorter *delivery, v Violation) {
 	case c.lab && shorter.RPC.Kind == trace.Snapshot:
 		v.Rule, v.Evidence = SnapshotForward, append(v.Evidence, c.snapshotArrives(shorter))
 	default:
-		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, "an append that ends earlier arrives, and conflicts with nothing"})
+		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, shorterArrives})
 	}
 	if shorter != nil {
 		v.Cause = shorter.seq

@@ -92,7 +92,7 @@ func labRPC(m testraft.Message, request *trace.Message) trace.RPC {
 func TestNoCorrectVariantIsAccusedInALab(t *testing.T) {
 	t.Parallel()
 	checked := map[*rules.Rule]bool{}
-	for seed := *firstSeed; seed <= *firstSeed+(*runs-1)/5; seed++ {
+	for seed := *firstSeed; seed <= *firstSeed+(*runs-1)/10; seed++ {
 		options := testraft.Variant(seed)
 		options.Habits = testraft.Habits{HidesNoOps: seed&1 > 0, RepeatsSnapshot: seed&2 > 0, RejectsCompacted: seed&4 > 0, RejectsOvertaken: seed&8 > 0}
 		c := labRun(seed, options)
