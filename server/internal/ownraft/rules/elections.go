@@ -112,7 +112,7 @@ func (c *Checker) voteAnswered(r *reply) {
 		evidence := c.holding(r.From, from)
 		// The voter may compare correctly, and have cut its log short.
 		if d := c.nodes[r.From].lastAppend; d != nil && d.seq > evidence[0].Seq && len(d.RPC.Entries) > 0 && c.exists(d.RPC.End()) && !request.RPC.Log.Behind(d.RPC.End()) {
-			evidence = append(evidence, Evidence{d.seq, shorterArrives})
+			evidence = append(evidence, Evidence{d.seq, "an append that ends earlier arrives; if the voter has cut its log here, that is the mistake"})
 		}
 		c.report(Violation{
 			Rule: ElectionRestriction, Node: r.From, Entries: []trace.Position{kept},

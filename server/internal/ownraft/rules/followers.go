@@ -34,8 +34,6 @@ const (
 	termsMax = 16
 	// refusalsMin is how many refusals are no accident of timing, if nothing explains them.
 	refusalsMin = 3
-
-	shorterArrives = "an append that ends earlier arrives, and conflicts with nothing"
 )
 
 // mayHave returns the highest index up to which the node's log may agree with the leader's.
@@ -266,7 +264,7 @@ func (c *Checker) reportLoss(shorter *delivery, v Violation) {
 	case c.lab && shorter.RPC.Kind == trace.Snapshot:
 		v.Rule, v.Evidence = SnapshotForward, append(v.Evidence, c.snapshotArrives(shorter))
 	default:
-		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, shorterArrives})
+		v.Rule, v.Evidence = KeepAcknowledged, append(v.Evidence, Evidence{shorter.seq, "an append that ends earlier arrives, and conflicts with nothing"})
 	}
 	if shorter != nil {
 		v.Cause = shorter.seq

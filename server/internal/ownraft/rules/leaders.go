@@ -137,9 +137,9 @@ func (f *follower) hasReported() int { return f.reported.value }
 
 // copies returns the highest indexes that a majority has and that all have, by some measure of a follower.
 func (c *Checker) copies(t *term, has func(*follower) int) (majority, all int) {
-	indexes := make([]int, len(t.members))
+	indexes := make([]int, 0, 8)
 	for i := range t.members {
-		indexes[i] = has(&t.members[i].follower)
+		indexes = append(indexes, has(&t.members[i].follower))
 	}
 	indexes[t.leader.value] = math.MaxInt
 	slices.Sort(indexes)
@@ -191,10 +191,13 @@ func (t *term) followersWith(index int) (count int) {
 
 // noteCopies records what an acknowledgement up to an index brings about.
 func (c *Checker) noteCopies(t *term, index int) {
-	c.noteCommitted(t, c.committable(t, (*follower).hasReported))
 	if index < t.last.Index {
 		c.arose[LogGrew] = true
 	}
+	if c.lab && index <= c.committed {
+		return
+	}
+	c.noteCommitted(t, c.committable(t, (*follower).hasReported))
 	if c.arose[Figure8] || !c.seesEntries() {
 		return
 	}
