@@ -134,7 +134,7 @@
   {#if !listing}
     <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
       {#if !mapBeside && (contributions.shows("map") || contributions.shows("details"))}{@render map()}{/if}
-      {#if contributions.shows("details") && !onScreen.isInferred}<RegionBar onchoose={choose} />{/if}
+      {#if contributions.shows("details") && !onScreen.isInferred && !contributions.activity.test}<RegionBar onchoose={choose} />{/if}
       <div class="stage-area" class:two={Beside} class:many={onScreen.cluster.stores.length > 5} class:most={onScreen.cluster.stores.length > 8}>
         {#if sharedSelection.opened > 0 && !onScreen.isInferred}
           <LazyComponent wanted load={() => import("./view/stageArea/OpenedStore.svelte")} />

@@ -194,7 +194,9 @@ type Failure struct {
 	// As the test has said it.
 	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	// It may be after the end of the recording.
-	TimeMicros    int64 `protobuf:"varint,2,opt,name=time_micros,json=timeMicros,proto3" json:"time_micros,omitempty"`
+	TimeMicros int64 `protobuf:"varint,2,opt,name=time_micros,json=timeMicros,proto3" json:"time_micros,omitempty"`
+	// The lines of a panic or a data race, as Go has printed them.
+	Crash         []string `protobuf:"bytes,3,rep,name=crash,proto3" json:"crash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +229,13 @@ func (x *Failure) GetTimeMicros() int64 {
 		return x.TimeMicros
 	}
 	return 0
+}
+
+func (x *Failure) GetCrash() []string {
+	if x != nil {
+		return x.Crash
+	}
+	return nil
 }
 
 // Finding is something that can explain a failure, although it breaks no rule.
@@ -663,11 +672,12 @@ const file_ownraftpb_v1_ownraftpb_proto_rawDesc = "" +
 	"\afailure\x18\x01 \x01(\v2\x15.ownraftpb.v1.FailureR\afailure\x12\x18\n" +
 	"\ahandler\x18\x02 \x01(\tR\ahandler\x121\n" +
 	"\bfindings\x18\x03 \x03(\v2\x15.ownraftpb.v1.FindingR\bfindings\x12,\n" +
-	"\x06output\x18\x04 \x01(\v2\x14.ownraftpb.v1.OutputR\x06output\">\n" +
+	"\x06output\x18\x04 \x01(\v2\x14.ownraftpb.v1.OutputR\x06output\"T\n" +
 	"\aFailure\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1f\n" +
 	"\vtime_micros\x18\x02 \x01(\x03R\n" +
-	"timeMicros\"\x98\x01\n" +
+	"timeMicros\x12\x14\n" +
+	"\x05crash\x18\x03 \x03(\tR\x05crash\"\x98\x01\n" +
 	"\aFinding\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x12\n" +

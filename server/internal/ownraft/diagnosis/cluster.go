@@ -30,7 +30,9 @@ type cluster struct {
 	emptyIndex int
 	end        *trace.Event
 	// since is when the last wait began: at the last fault or repair, or when the connected servers last agreed on the latest command.
-	since     time.Duration
+	since time.Duration
+	// changed is when the test last disconnected, connected, killed or started a server.
+	changed   time.Duration
 	connected []int
 	servers   []server
 	// opaque is set if a message of the wait is not understood. Nothing then follows from the absence of a message.
@@ -127,9 +129,9 @@ func (c *cluster) findConnected() {
 	for i := range c.Events {
 		switch e := &c.Events[i]; e.Kind {
 		case trace.Partitioned:
-			cut, c.since = e.Cut, e.At
+			cut, c.changed = e.Cut, e.At
 		case trace.Killed, trace.Restarted:
-			down[e.Node], c.since = e.Kind == trace.Killed, e.At
+			down[e.Node], c.changed = e.Kind == trace.Killed, e.At
 		}
 	}
 	for first := range c.Nodes {
@@ -170,7 +172,7 @@ func (c *cluster) findWait() {
 			}
 		}
 	}
-	c.since = max(c.since, c.end.At-waitMax)
+	c.since = max(c.since, c.changed, c.end.At-waitMax)
 }
 
 // agreed reports whether all connected servers have applied the index of the last command.
@@ -197,8 +199,8 @@ func (c *cluster) observeMessage(e *trace.Event) {
 	}
 	s.term = max(s.term, m.RPC.Term)
 	if s.term > c.term {
-		if c.leader != nil && e.Kind == trace.Sent && m.RPC.Kind == trace.Vote {
-			c.leader.challenge = e
+		if l := c.leader; l != nil && e.Kind == trace.Sent && m.RPC.Kind == trace.Vote && !c.wasCutOff(l, e.Node) {
+			l.challenge = e
 		}
 		c.term, c.leader = s.term, nil
 	}
@@ -213,6 +215,12 @@ func (c *cluster) observeMessage(e *trace.Event) {
 	case kind == trace.AppendReply || kind == trace.SnapshotReply:
 		c.observeAppendReply(e)
 	}
+}
+
+// wasCutOff reports whether the test may have kept a leader's appends from a server, which is then right to campaign.
+func (c *cluster) wasCutOff(l *leadership, node int) bool {
+	to := l.followers[node]
+	return l.first.At < c.changed && (to.heard == nil || to.heard.Message != to.sent.Message || l.last.At < c.changed)
 }
 
 func (c *cluster) complains(about complaint) bool { return strings.Contains(c.end.Text, string(about)) }

@@ -57,7 +57,7 @@ func Explain(t *trace.Trace, emptyIndex int) []Finding {
 	}
 	c := observe(t, emptyIndex)
 	// Each of these explains all that the others would find.
-	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill} {
+	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill, c.wrongIndex} {
 		if f := find(); f != nil {
 			return []Finding{*f}
 		}

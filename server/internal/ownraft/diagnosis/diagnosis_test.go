@@ -146,8 +146,31 @@ var failures = []struct {
 		s.disconnect(0)
 		campaigns(func(s *script, term int) { s.ask(1, 0, term) })(s)
 	}},
-	{"leaders-deposed", noAgreement, "9 times. The last time, S1 campaigned 500 ms after", campaigns(func(s *script, term int) { s.elect(term%3, term) })},
-	{"command-interrupted", noAgreement, "moved on to term 2", func(s *script) { s.propose(1); s.elect(1, 2) }},
+	{"leaders-deposed", noAgreement, "9 times. Term 9 ended when S1 campaigned, 500 ms after", campaigns(func(s *script, term int) { s.elect(term%3, term) })},
+	{"command-interrupted", noAgreement, "deposed before all had applied it", func(s *script) { s.propose(1); s.elect(1, 2) }},
+	{"command-interrupted", noAgreement, "400 ms, after one to the disconnected S2", func(s *script) {
+		s.disconnect(2)
+		s.item(trace.Proposed, 1, 0)
+		s.append(0, 2, 1, 0, 1, 0)
+		s.now += 400 * ms
+		s.ask(1, 0, 2)
+	}},
+	{"wrong-index", noAgreement, "returned index 2", func(s *script) {
+		s.add(trace.Event{Kind: trace.Proposed, Item: &trace.Item{Index: 2, Term: 1, Command: "1"}})
+		s.item(trace.Applied, 1, 0)
+		s.idle(1, 1)
+	}},
+	{"command-interrupted", noAgreement, "but the cluster moved on to term 2", func(s *script) {
+		s.idle(0, 0)
+		s.disconnect(1)
+		s.add(trace.Event{Kind: trace.Sent, Node: 1, Message: &trace.Message{From: 1, RPC: trace.RPC{Kind: trace.Vote, Term: 2}}})
+		s.now += ms
+		s.disconnect()
+		s.item(trace.Proposed, 1, 0)
+	}},
+	{"votes-lost", noLeader, "S0 could have won", campaigns(func(s *script, term int) {
+		s.add(trace.Event{Kind: trace.Sent, Message: &trace.Message{To: 1, RPC: trace.RPC{Kind: trace.Vote, Term: term}}})
+	})},
 	{"leader-not-reported", noLeader, "GetState", func(s *script) { s.idle(0, 0); s.item(trace.Reported, trace.None, 0) }},
 	{"no-command-accepted", noAgreement, "last 6.0 s", func(s *script) { s.idle(0, 0); s.idle(0, 0) }},
 	{"slow-backup", noAgreement, "one entry at a time, and took 2.9 s to get from entry 90 to entry 61", func(s *script) { s.reject(1) }},
@@ -204,7 +227,7 @@ func TestEachFailureIsNamedWithItsNumbers(t *testing.T) {
 
 func TestNothingFollowsFromMessagesThatAreNotUnderstood(t *testing.T) {
 	// These rest on calls and commands alone, or on a wait without any message.
-	allowed := []string{"state", NeverReturned, "no-rpcs", "no-election", "too-many-rpcs", "too-many-bytes", "slow-agreement"}
+	allowed := []string{"state", NeverReturned, "no-rpcs", "no-election", "too-many-rpcs", "too-many-bytes", "slow-agreement", "wrong-index"}
 	for _, failure := range failures {
 		s := newScript()
 		failure.run(s)
@@ -228,6 +251,12 @@ func TestAHealthyClusterOnlyHasItsStateDescribed(t *testing.T) {
 		"the leader has just left":   func(s *script) { s.idle(1, 1); s.disconnect(0); s.now += 1200 * ms },
 		"no majority is connected":   func(s *script) { s.disconnect(0, 1); s.now += 5000 * ms },
 		"a no-op is hidden":          func(s *script) { s.broadcast(1, 1, 1); s.idle(2, 2) },
+		"a deposed leader has the last command": func(s *script) {
+			s.item(trace.Proposed, 5, 0)
+			s.now += ms
+			s.disconnect()
+			s.repeat(60, 50*ms, func(i int) { s.answer(s.append(2, i%2, 2, 1, 1, 2), trace.Yes) })
+		},
 		"a crash has ended a handler": func(s *script) {
 			s.ask(0, 1, 1)
 			s.item(trace.Killed, trace.None, 1)

@@ -11,8 +11,12 @@ import (
 const (
 	// electionTimeMax is longer than any election timeout with which the tests can be passed reliably.
 	electionTimeMax = 2 * time.Second
-	// deposedMin is how many lost leaders are no accident.
-	deposedMin = 3
+	// heartbeatGapMax is longer than the usual time between heartbeats.
+	heartbeatGapMax = 250 * time.Millisecond
+	// repeatsMin is how many lost leaders, or campaigns that are lost in the same way, are no accident.
+	repeatsMin = 3
+	// moment is longer than a request takes to arrive, even in the unreliable network.
+	moment = 50 * time.Millisecond
 )
 
 // elections is what the connected servers have done to get a leader.
@@ -32,41 +36,51 @@ type vacancy struct {
 
 func (v vacancy) length() time.Duration { return v.to - v.from }
 
+func (v vacancy) isUnusual() bool {
+	const campaignsMax = 15
+	return v.length() >= electionTimeMax || v.length() >= patience && len(v.campaigns) > campaignsMax
+}
+
 type candidacy struct{ node, term int }
 
 // campaign is what a candidate has sent and received in one term.
 type campaign struct {
 	candidacy
 	first *trace.Event
-	// asked has the connected servers that it has asked in time, and granted those whose votes have arrived.
-	asked, granted map[int]bool
+	// asked has the connected servers that it has asked in time, answered those whose replies have arrived, and granted its voters.
+	asked, answered, granted map[int]bool
 	// won is the vote that completes a majority. It is late if the candidate has seen a later term by then.
 	won      *trace.Event
 	late     bool
 	refusals []*trace.Event
 }
 
+func (p *campaign) apart(other *campaign) time.Duration { return (p.first.At - other.first.At).Abs() }
+
 func (c *cluster) voteRequested(e *trace.Event) {
 	key := candidacy{e.Node, e.Message.RPC.Term}
 	p := c.campaigns[key]
 	if p == nil {
-		p = &campaign{candidacy: key, first: e, asked: map[int]bool{}, granted: map[int]bool{}}
+		p = &campaign{candidacy: key, first: e, asked: map[int]bool{}, answered: map[int]bool{}, granted: map[int]bool{}}
 		if c.campaigns[key] = p; e.At >= c.since {
 			c.vacancy.campaigns = append(c.vacancy.campaigns, p)
 		}
 	}
-	if to := e.Message.To; c.servers[to].connected && c.servers[e.Node].term == p.term {
+	if to := e.Message.To; c.servers[to].connected && (c.servers[e.Node].term == p.term || e.At-p.first.At < moment) {
 		p.asked[to] = true
 	}
 }
 
 func (c *cluster) voteReceived(e *trace.Event) {
 	m := e.Message
-	switch p := c.campaigns[candidacy{e.Node, m.Request.RPC.Term}]; {
-	case p == nil || p.won != nil:
-	case m.RPC.Answer == trace.No:
+	p := c.campaigns[candidacy{e.Node, m.Request.RPC.Term}]
+	if p == nil || p.won != nil {
+		return
+	}
+	switch p.answered[m.From] = true; m.RPC.Answer {
+	case trace.No:
 		p.refusals = append(p.refusals, e)
-	case m.RPC.Answer == trace.Yes:
+	case trace.Yes:
 		if p.granted[m.From] = true; len(p.granted)+1 >= c.majority() {
 			p.won, p.late = e, c.servers[e.Node].term > p.term
 		}
@@ -83,25 +97,25 @@ func (c *cluster) endVacancy(at time.Duration) {
 // noWinner finds elections that went on until the end, or took half of the wait.
 func (c *cluster) noWinner() *Finding {
 	v := c.vacancy
-	if v.length() < electionTimeMax && c.longest.length() >= c.waited(nil)/2 {
+	if !v.isUnusual() && c.longest.length() >= c.waited(nil)/2 {
 		v = c.longest
 	}
-	if !c.expectsProgress() || v.length() < electionTimeMax || len(v.campaigns) == 0 {
+	if !c.expectsProgress() || !v.isUnusual() || len(v.campaigns) == 0 {
 		return nil
 	}
-	logs := map[int]trace.Position{}
+	latest := map[int]*trace.Event{}
 	for _, p := range v.campaigns {
-		logs[p.node] = p.first.Message.RPC.Log
+		latest[p.node] = p.first
 	}
-	f, counts := &Finding{Name: "no-winner", Node: trace.None, Lesson: lessonVotes, What: "The messages do not show why."}, map[string]int{}
+	f, counts := &Finding{Name: "no-winner", Node: trace.None, Lesson: lessonVotes, What: "The messages show no common cause."}, map[string]int{}
 	f.cite(v.campaigns[0].first, "the first of these campaigns begins")
-	for i, p := range v.campaigns {
+	for _, p := range v.campaigns {
 		// The last ones may not have had the time to win.
-		if i > 0 && v.to-p.first.At < patience/2 {
+		if v.to-p.first.At < patience/2 {
 			break
 		}
-		if cause := c.whyLost(p, logs); cause != nil {
-			if counts[cause.Name]++; counts[cause.Name] >= counts[f.Name] {
+		if cause := c.whyLost(p, latest); cause != nil {
+			if counts[cause.Name]++; counts[cause.Name] >= max(counts[f.Name], min(repeatsMin, len(v.campaigns))) {
 				f = cause
 			}
 		}
@@ -115,8 +129,8 @@ func (c *cluster) noWinner() *Finding {
 	return f
 }
 
-// whyLost explains one campaign, or returns nil. logs has the last entries of all that have campaigned in the same vacancy.
-func (c *cluster) whyLost(p *campaign, logs map[int]trace.Position) *Finding {
+// whyLost explains one campaign, or returns nil. latest has the beginning of each server's last campaign in the same vacancy.
+func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 	name := c.Nodes[p.node]
 	f := &Finding{Node: p.node, Lesson: lessonVotes}
 	f.cite(p.first, c.describeCampaign(p.first)).cite(p.won, "this vote completes a majority")
@@ -133,30 +147,34 @@ func (c *cluster) whyLost(p *campaign, logs map[int]trace.Position) *Finding {
 		f.Name = "votes-not-requested"
 		f.What = fmt.Sprintf("In term %d, %v asked too few of them to win. A call to a disconnected server can take seconds to fail.", p.term, name)
 		return f
+	case len(p.granted)+1+len(p.asked)-len(p.answered) >= c.majority():
+		f.Name, f.Node, f.Lesson = "votes-lost", trace.None, lessonHeartbeats
+		f.What = fmt.Sprintf("In term %d, %v could have won, but too few replies arrived.", p.term, name)
+		return f
 	}
 	var rival *campaign
 	for _, node := range c.connected {
-		if other := c.campaigns[candidacy{node, p.term}]; other != nil && other != p {
+		if other := c.campaigns[candidacy{node, p.term}]; other != nil && other != p && (rival == nil || p.apart(other) < p.apart(rival)) {
 			rival = other
 		}
 	}
 	i := slices.IndexFunc(p.refusals, func(e *trace.Event) bool { return e.Message.RPC.Term <= p.term })
-	if i < 0 || rival != nil && rival.won != nil {
+	if i < 0 || rival != nil && (rival.won != nil || p.apart(rival) > moment) {
 		return nil
 	}
 	voter, own := p.refusals[i].Message.From, p.first.Message.RPC.Log
 	voterName := c.Nodes[voter]
 	f.cite(p.refusals[i], fmt.Sprintf("%v has refused its vote", voterName))
-	switch last, campaigned := logs[voter]; {
+	switch last := latest[voter]; {
 	case rival != nil:
 		f.Name, f.Node = "split-votes", trace.None
 		f.What = fmt.Sprintf("In term %d, %v and %v began %v apart, and split the votes. Election timeouts must differ enough for one to be first.",
-			p.term, name, c.Nodes[rival.node], span((p.first.At - rival.first.At).Abs()))
+			p.term, name, c.Nodes[rival.node], span(p.apart(rival)))
 		f.cite(rival.first, c.describeCampaign(rival.first))
-	case !campaigned:
+	case last == nil || p.first.At-last.At >= electionTimeMax:
 		f.Name, f.Node, f.Lesson = "voter-never-campaigns", voter, lessonTimers
-		f.What = fmt.Sprintf("In that time, %v refused its vote, but never campaigned itself. A request that is refused must not put off the voter's own election.", voterName)
-	case own.Known() && last.Known() && own.Behind(last):
+		f.What = fmt.Sprintf("In term %d, %v refused its vote, but did not campaign itself afterwards. A request that is refused must not put off the voter's own election.", p.term, voterName)
+	case own.Known() && own.Behind(last.Message.RPC.Log):
 		return nil
 	default:
 		f.Name, f.Node, f.Lesson = "votes-refused", voter, lessonRestriction
@@ -194,7 +212,7 @@ func (c *cluster) deposedLeaders() *Finding {
 			deposed = append(deposed, l)
 		}
 	}
-	if !c.expectsProgress() || len(deposed) < deposedMin {
+	if !c.expectsProgress() || len(deposed) < repeatsMin {
 		return nil
 	}
 	l := deposed[len(deposed)-1]
@@ -205,14 +223,21 @@ func (c *cluster) deposedLeaders() *Finding {
 
 func (c *cluster) describeChallenge(l *leadership) string {
 	name, heard := c.Nodes[l.challenge.Node], l.followers[l.challenge.Node].heard
-	switch {
+	sent := l.followers[l.challenge.Node].sent
+	skipped := sent == nil || l.last.At-sent.At > moment
+	switch silence := l.challenge.At - l.last.At; {
 	case l.challenge.Node == l.node:
-		return fmt.Sprintf("The last time, %v campaigned again %v after it had begun to lead term %d itself.", name, span(l.challenge.At-l.first.At), l.term)
+		return fmt.Sprintf("Term %d ended when its leader %v campaigned again, after %v.", l.term, name, span(l.challenge.At-l.first.At))
+	case skipped && !c.servers[l.last.Message.To].connected && silence >= heartbeatGapMax && l.last.At >= c.since:
+		return fmt.Sprintf("Term %d ended when its leader had sent no append for %v, after one to the disconnected %v. Such a call can take seconds to fail.",
+			l.term, span(silence), c.Nodes[l.last.Message.To])
+	case heard != nil && sent.At > heard.At:
+		return fmt.Sprintf("Term %d ended when %v campaigned, after %v in which the leader's appends were lost or still on their way.", l.term, name, span(l.challenge.At-heard.At))
 	case heard == nil:
-		return fmt.Sprintf("The last time, %v campaigned before any append of term %d had reached it.", name, l.term)
+		return fmt.Sprintf("Term %d ended when %v campaigned before any append had reached it.", l.term, name)
 	}
-	return fmt.Sprintf("The last time, %v campaigned %v after the latest append of term %d had reached it. "+
-		"A heartbeat must put off the election for longer than the next one takes.", name, span(l.challenge.At-heard.At), l.term)
+	return fmt.Sprintf("Term %d ended when %v campaigned, %v after the latest append had reached it. "+
+		"A heartbeat must put off the election for longer than the next one takes.", l.term, name, span(l.challenge.At-heard.At))
 }
 
 func (c *cluster) citeChallenge(f *Finding, l *leadership) *Finding {
@@ -222,14 +247,15 @@ func (c *cluster) citeChallenge(f *Finding, l *leadership) *Finding {
 // interruptedCommand finds an election after the last command. Its entry then waits for one of the new term, which never comes.
 func (c *cluster) interruptedCommand() *Finding {
 	p := c.proposal
-	if !c.expectsProgress() || !c.complains(aboutAgreement) || p == nil || p.At < c.since || p.Item.Term >= c.term || c.agreed() {
+	if !c.expectsProgress() || !c.complains(aboutAgreement) || p == nil || p.At < c.since || p.Item.Term >= c.term || c.agreed() || c.deposedLeaders() != nil {
 		return nil
 	}
 	f := &Finding{Name: "command-interrupted", Node: trace.None, Lesson: lessonDeposed}
-	f.What = fmt.Sprintf("%v accepted the last command in term %d, but the cluster moved on to term %d before all had applied it. No server accepted it again.",
+	f.What = fmt.Sprintf("%v accepted the last command in term %d, but the cluster moved on to term %d before all had applied it.",
 		c.Nodes[p.Node], p.Item.Term, c.term)
 	for _, l := range c.leaderships {
 		if l.term == p.Item.Term && l.challenge != nil {
+			f.What = fmt.Sprintf("%v accepted the last command, but was deposed before all had applied it. %s", c.Nodes[p.Node], c.describeChallenge(l))
 			c.citeChallenge(f, l)
 		}
 	}

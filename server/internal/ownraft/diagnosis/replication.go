@@ -15,7 +15,7 @@ const rejectionsMin = 8
 // leadership is what a leader has sent and received while its term was the latest.
 type leadership struct {
 	node, term int
-	// first and last are appends or snapshots. challenge is the request for a vote that has ended it, or nil.
+	// first and last are appends or snapshots. challenge is the request for a vote that has ended it, unless the test has caused that.
 	first, last, challenge *trace.Event
 	// index and commit are the highest that it has sent.
 	index, commit int
@@ -49,7 +49,9 @@ func (c *cluster) observeAppend(e *trace.Event) {
 	}
 	to := &l.followers[m.To]
 	if e.Kind == trace.Delivered {
-		to.heard = e
+		if to.sent != nil {
+			to.heard = e
+		}
 		return
 	}
 	to.sent, to.offered = e, max(to.offered, m.RPC.End().Index)
@@ -170,6 +172,28 @@ func (c *cluster) citeRejected(f *Finding, replies ...*trace.Event) *Finding {
 	return f
 }
 
+// wrongIndex finds that the last command was applied at an index that Start has never returned for it.
+func (c *cluster) wrongIndex() *Finding {
+	p := c.proposal
+	if p == nil || !c.complains(aboutAgreement) || c.waited(p) < patience {
+		return nil
+	}
+	applied := c.servers[p.Node].lastApplied
+	if applied == nil || applied.Kind != trace.Applied || applied.Item.Command != p.Item.Command {
+		return nil
+	}
+	// With retries, the test has waited for several indexes.
+	isRetry := func(e trace.Event) bool {
+		return e.Kind == trace.Proposed && e.Item.Command == p.Item.Command && e.Seq != p.Seq
+	}
+	if slices.ContainsFunc(c.Events, isRetry) || applied.Item.Index == p.Item.Index {
+		return nil
+	}
+	f := &Finding{Name: "wrong-index", Node: p.Node}
+	f.What = fmt.Sprintf("Start on %v returned index %d for the last command, but the server applied it at index %d.", c.Nodes[p.Node], p.Item.Index, applied.Item.Index)
+	return f.cite(p, "the command is accepted").cite(applied, "the leader applies it")
+}
+
 func (c *cluster) neverSent() *Finding {
 	l, p := c.steadyLeader(), c.proposal
 	if l == nil || p == nil || p.Node != l.node || p.Item.Term != l.term || c.waited(p) < patience {
@@ -215,10 +239,11 @@ func (c *cluster) neverCommitted() *Finding {
 }
 
 func (c *cluster) neverApplied() *Finding {
-	hidden, found := c.hiddenEntries()
-	if !found {
+	if c.leader == nil || c.proposal == nil || c.proposal.Item.Term != c.leader.term {
 		return nil
 	}
+	// The log may have entries, such as no-ops, that the service does not count.
+	hidden := max(0, c.leader.index-c.proposal.Item.Index)
 	for _, node := range c.connected {
 		s, name := c.servers[node], c.Nodes[node]
 		told, found := s.commits.beyond(s.applied + hidden)
@@ -234,16 +259,6 @@ func (c *cluster) neverApplied() *Finding {
 		return f.cite(told.Event, "this append calls the entry committed").cite(s.lastApplied, fmt.Sprintf("the last thing that %v applies", name))
 	}
 	return nil
-}
-
-// hiddenEntries returns how many entries, such as no-ops, the log has beyond the commands. The leader of the last command shows that.
-func (c *cluster) hiddenEntries() (int, bool) {
-	for _, l := range c.leaderships {
-		if p := c.proposal; p != nil && l.term >= p.Item.Term {
-			return max(0, l.index-p.Item.Index), true
-		}
-	}
-	return 0, false
 }
 
 // slowAgreement says where the time went, if the whole test has taken too long.
@@ -271,6 +286,6 @@ func (c *cluster) slowAgreement() *Finding {
 		return nil
 	}
 	f := &Finding{Name: "slow-agreement", Node: trace.None, Lesson: lessonCommit}
-	f.What = fmt.Sprintf("A leader typically took %v from accepting a command to applying it, and did so %d times in a row.", span(took(median)), len(commands))
+	f.What = fmt.Sprintf("A leader typically took %v from accepting a command to applying it, and this happened %d times.", span(took(median)), len(commands))
 	return f.cite(median.proposed, "the command is accepted").cite(median.applied, "the leader applies it")
 }

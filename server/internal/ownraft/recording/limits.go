@@ -92,7 +92,7 @@ func (p *part) findSuperseded(t *trace.Trace) {
 func (p *part) informs(e trace.Event) bool {
 	switch m := e.Message; {
 	case m == nil:
-		return true
+		return e.Kind != trace.Applied
 	case m.Request != nil:
 		return !p.superseded[m.Request.Seq]
 	default:

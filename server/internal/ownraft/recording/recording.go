@@ -35,6 +35,8 @@ type Test struct {
 	// Handler names the function that has sent the wrong reply, with its file and line. Findings explain a test that has given up.
 	Handler  string
 	Findings []diagnosis.Finding
+	// Crash has the lines of a panic or a data race.
+	Crash []string
 	// Notes are sentences on what has limited the test.
 	Notes []string
 }
@@ -102,7 +104,7 @@ func (r *recorder) lab() *ownraftpb.Lab {
 	lab := &ownraftpb.Lab{Handler: sentence(r.Handler), Output: r.output(trace.None, outputBytesMax)}
 	if n := len(r.Trace.Events); n > 0 && r.Trace.Events[n-1].Kind == trace.GaveUp {
 		last := r.Trace.Events[n-1]
-		lab.Failure = &ownraftpb.Failure{Text: sentence(strings.Join(strings.Fields(last.Text), " ")), TimeMicros: last.At.Microseconds()}
+		lab.Failure = &ownraftpb.Failure{Text: sentence(strings.Join(strings.Fields(last.Text), " ")), TimeMicros: last.At.Microseconds(), Crash: sentences(r.Crash)}
 	}
 	// What a cluster does after a violation means nothing.
 	if r.Violation == nil {
@@ -154,6 +156,9 @@ func (p *part) describe(t *trace.Trace) (notes []string) {
 		notes = append(notes, fmt.Sprintf("The test was too long for a recording. Of the first %v s, it has only the evidence.", at(p.start)))
 	} else if p.start > 0 {
 		notes = append(notes, fmt.Sprintf("The test was too long for a recording, which lacks the first %v s.", at(p.start)))
+	}
+	if len(t.Nodes) == 0 {
+		notes = append(notes, "The test ended before it had started any server.")
 	}
 	if p.end < len(t.Events) {
 		notes = append(notes, fmt.Sprintf("The recording ends at %v s, and the test went on until %v s.", at(p.end), at(len(t.Events)-1)))

@@ -79,7 +79,7 @@ type saved struct {
 
 func (s *script) save(t *testing.T, emptyIndex int, findings ...diagnosis.Finding) saved {
 	t.Helper()
-	checker := rules.NewFor(&s.Trace, emptyIndex)
+	checker := rules.NewFor(&s.Trace, emptyIndex, rules.PersistFirst)
 	for _, e := range s.Events {
 		checker.Event(e)
 	}

@@ -288,7 +288,15 @@
       </tbody>
     </table>
   </div>
-  <LogFooter {explanation} isNarrow={layout.isNarrow} hasEntries={columns.length > 0} hasApplied={logs.some((log) => log.applied > 0)} {older} {newer} onturn={(to) => (until = to)} />
+  <LogFooter
+    {explanation}
+    isNarrow={layout.isNarrow}
+    hasEntries={columns.length > 0}
+    hasApplied={logs.some((log) => log.applied > 0)}
+    {older}
+    {newer}
+    onturn={(to) => (until = to)}
+  />
 </div>
 
 <style>

@@ -29,7 +29,7 @@
 {/snippet}
 
 {#snippet handler()}
-  {#if lab?.handler}{@render quote(t("In your code:"), lab.handler)}{/if}
+  {#if lab?.handler}{@render quote(t("The function involved:"), lab.handler)}{/if}
 {/snippet}
 
 {#snippet lessonLink(name: string, label: string)}
@@ -65,14 +65,13 @@
       {#each findings as finding, at (at)}
         {#if at === 0}
           <h2>{t("What the cluster was doing")}</h2>
-          <p class="what">{fromTest(finding.what)}</p>
+          <p class="what long">{fromTest(finding.what)}</p>
           {@render support(finding)}
         {:else}
           <details><summary>{fromTest(finding.what)}</summary>{@render support(finding)}</details>
         {/if}
-      {:else}
-        <p>{t("The output of the test has what Go printed about it.")}</p>
       {/each}
+      {#if failure.crash.length > 0}{@render quote(t("Go printed:"), failure.crash.join("\n"))}{/if}
     {:else}
       <h2>{t("Result of the test")}</h2>
       {#if lab}
@@ -122,11 +121,17 @@
     font-size: 1.2rem;
     font-weight: 600;
     line-height: 1.3;
+
+    &.long {
+      font-size: 1.05rem;
+    }
   }
 
   .quoted {
     display: block;
     font: 0.925rem / 1.35 var(--mono);
+    white-space: pre-wrap;
+    tab-size: 2;
   }
 
   details {
@@ -155,6 +160,10 @@
     gap: 0.3rem 0.7rem;
     padding: 0.5rem 1rem;
     border-top: 1px solid var(--line);
+  }
+
+  .now:not(:has(*)) {
+    display: none;
   }
 
   .now p {

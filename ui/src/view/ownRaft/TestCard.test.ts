@@ -118,3 +118,17 @@ test("a lab that fails without a violation opens at its end, and its findings le
   await click("Go to the failure");
   expect(position()).toBe("event 10 of 10");
 });
+
+test("a lab that panics before it has servers shows what Go has printed", async () => {
+  const file = await encodeRecording({
+    hello: { live: {} },
+    segments: [
+      { keyframe: { seq: 1n, config: {} }, events: [{ seq: 2n, body: { case: "observed", value: {} }, description: "It fails" }] },
+    ],
+    report: toBinary(ReportSchema, create(ReportSchema, { lab: { failure: { crash: ["panic: no", "raft.go:7"] } } })),
+  });
+  expect(await openFiles([new File([file], "test.raftplay")])).toBe("");
+  await settle();
+  expect(textOf(find("region", "Result of the test"))).toMatch(/test failed.*panic: no\sraft\.go:7/);
+  expect(textOf()).not.toMatch(/region/i);
+});

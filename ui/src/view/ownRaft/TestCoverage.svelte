@@ -7,28 +7,29 @@
   const { report }: { report: Report } = $props();
   const reasons = $derived([...new Set(report.unchecked.map(({ reason }) => reason))]);
   const uncheckedFor = (reason: string): string[] => report.unchecked.flatMap((of) => (of.reason === reason && of.rule?.statement) || []);
+  const unchecked = $derived(reasons.map((reason) => ({ reason, items: uncheckedFor(reason) })));
 </script>
 
-{#snippet list(title: string, items: readonly string[], open: boolean, reason = "")}
-  {#if items.length > 0}
-    <details {open}>
-      <summary><b>{title}</b> <span class="muted">{items.length}</span></summary>
-      {#if reason}<p>{toSentence(fromTest(reason))}</p>{/if}
-      <ul aria-label={title} class:muted={reason}>
-        {#each items as item, at (at)}<li>{fromTest(item)}</li>{/each}
-      </ul>
+{#snippet list(title: string, open: boolean, groups: { items: readonly string[]; reason?: string }[])}
+  {@const count = groups.flatMap(({ items }) => items).length}
+  {#if count > 0}
+    <!-- Each of a lab's tests is meant to cover only a part. -->
+    <details open={open && !report.lab}>
+      <summary><b>{title}</b> <span class="muted">{count}</span></summary>
+      {#each groups as { items, reason }, group (group)}
+        {#if reason}<p>{toSentence(fromTest(reason))}</p>{/if}
+        <ul aria-label={title} class:muted={reason}>
+          {#each items as item, at (at)}<li>{fromTest(item)}</li>{/each}
+        </ul>
+      {/each}
     </details>
   {/if}
 {/snippet}
 
-{#each reasons as reason (reason)}{@render list(t("Rules that were not checked"), uncheckedFor(reason), true, reason)}{/each}
-{@render list(t("Situations that never arose"), report.neverArose, true)}
-{@render list(t("Situations that arose"), report.arose, false)}
-{@render list(
-  t("Rules that were checked"),
-  report.checked.map(({ statement }) => statement),
-  true,
-)}
+{@render list(t("Rules that were not checked"), true, unchecked)}
+{@render list(t("Situations that never arose"), true, [{ items: report.neverArose }])}
+{@render list(t("Situations that arose"), false, [{ items: report.arose }])}
+{@render list(t("Rules that were checked"), true, [{ items: report.checked.map(({ statement }) => statement) }])}
 
 <style>
   summary {

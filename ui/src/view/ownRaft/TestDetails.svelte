@@ -81,7 +81,7 @@
         {joinFacts([
           peer.vote > 0 && t("voted for {store} in term {term}", { store: storeName(peer.vote), term: peer.term }),
           peer.lastIndex > 0 && t("log up to entry {index}", { index: shownIndex(peer.lastIndex) }),
-          peer.commit > 0 && t("commit {commit}", { commit: shownIndex(peer.commit) }),
+          peer.commit > 0 && t("has sent the commit index {commit}", { commit: shownIndex(peer.commit) }),
           peer.applied > 0 && t("applied up to index {index}", { index: peer.applied }),
         ])}
       </p>

@@ -24,7 +24,7 @@ export function testActivity(recording: Activity, report: Report): Activity {
       return {
         ...recording.words!,
         about: lab
-          ? t("Each circle is one of your servers. Select a message to see its text.")
+          ? t("Each circle is one of your servers. Select one to see its state and the output, or a message to see its text.")
           : t("Each circle is a node of the tested program. Select a node to see its stderr, or a message to see its text."),
       };
     },
