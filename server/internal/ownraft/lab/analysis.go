@@ -64,7 +64,7 @@ func (a *Analysis) Check(e *Ended) (*Outcome, error) {
 	count(r.Test, t)
 	return &Outcome{Report: r, Dialect: d, Skipped: run.Skipped, Recording: recording.Test{
 		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,
-		Handler: lab.Handler.String(), Findings: findings, Notes: run.Notes,
+		Handler: lab.Handler.String(), Findings: findings, Crash: run.Crash, Notes: run.Notes,
 	}}, nil
 }
 
