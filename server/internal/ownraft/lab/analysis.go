@@ -39,6 +39,10 @@ func (a *Analysis) Check(e *Ended) (*Outcome, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read what was recorded of %s: %w", e.Test, err)
 	}
+	return a.check(e, run), nil
+}
+
+func (a *Analysis) check(e *Ended, run *journal.Run) *Outcome {
 	t := run.Trace
 	d := dialect.Infer(t, a.Corrections)
 	decoder, checker := d.NewDecoder(), rules.NewFor(t, d.EmptyIndex(), a.Ignored...)
@@ -65,7 +69,7 @@ func (a *Analysis) Check(e *Ended) (*Outcome, error) {
 	return &Outcome{Report: r, Dialect: d, Skipped: run.Skipped, Recording: recording.Test{
 		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,
 		Handler: lab.Handler.String(), Findings: findings, Crash: run.Crash, Notes: run.Notes,
-	}}, nil
+	}}
 }
 
 // count adds the figures of a run, and a warning for each RPC that was not understood.

@@ -49,7 +49,7 @@ func (c *Checker) restarted(e trace.Event) {
 	if n.applied, n.unsavedProposal = (exchange{Item: trace.Item{Index: none}, kind: e.Kind, node: e.Node, seq: e.Seq}), nil; e.Item != nil {
 		n.applied.Index = e.Item.Index
 	}
-	c.persists, c.arose[Restart], c.checked[SurviveRestart] = c.lab, true, true
+	c.arose[Restart], c.checked[SurviveRestart] = true, true
 }
 
 // seesDisks reports whether it is a mistake not to save. The first parts of the lab do not ask for it.
