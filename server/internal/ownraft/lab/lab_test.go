@@ -189,6 +189,14 @@ func TestACheckoutThatHasLostItsGoModIsRecorded(t *testing.T) {
 	checkRecorded(t, build(t, must(standin.Write(t.TempDir(), 2022, "go.mod", "notes.txt")), false), 2022)
 }
 
+func TestASnapshotThatAChangedCondInstallSnapshotRefusesIsNotRestored(t *testing.T) {
+	t.Parallel()
+	a := build(t, must(standin.Write(t.TempDir(), 2022, "_ []byte) bool { return true", "_ []byte, id int) bool { return false", "Index, nil)", "Index, nil, 7)")), false)
+	if got := story(run(t, a, "TestEverything3A").Recording.Trace, 2); !strings.HasSuffix(got, "got InstallSnapshot of 0, applied 3=103") {
+		t.Error(got)
+	}
+}
+
 func TestAFailureWithoutABrokenRuleIsExplained(t *testing.T) {
 	t.Parallel()
 	a := build(t, must(standin.Write(t.TempDir(), 2025)), false)

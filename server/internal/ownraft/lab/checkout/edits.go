@@ -263,7 +263,7 @@ func (c *course) editMake(s *source, statement ast.Stmt) (applyCh string) {
 }
 
 // raftMethods has the number of arguments of each method that the probe calls for the test.
-var raftMethods = map[string]int{"Start": 1, "GetState": 0, "Snapshot": 2, "CondInstallSnapshot": 3, "Kill": 0}
+var raftMethods = map[string]int{"Start": 1, "GetState": 0, "Snapshot": 2, "Kill": 0}
 
 // editRaftCalls turns rf.Start(x) into probe.Start(rf, x).
 func (c *course) editRaftCalls(s *source) {
@@ -272,7 +272,10 @@ func (c *course) editRaftCalls(s *source) {
 		if count, hooked := raftMethods[lastName(call.Fun)]; isMethod && hooked && count == len(call.Args) && s.importOf(lastName(method.X)) == "" {
 			s.insert(call.Pos(), "@.%s(", method.Sel.Name)
 			s.replace(method.X.End(), call.Lparen+1, ",")
-			c.service.AsksToInstall = c.service.AsksToInstall || method.Sel.Name == "CondInstallSnapshot"
+		} else if isMethod && method.Sel.Name == "CondInstallSnapshot" {
+			s.insert(call.Pos(), "@.CondInstallSnapshot(%s)(", types.ExprString(method.X))
+			s.insert(call.End(), ")")
+			c.service.AsksToInstall = true
 		}
 	}
 }

@@ -81,7 +81,7 @@ func TestOnlyWhatLivingServersDoIsInTheTrace(t *testing.T) {
 		{"a limit", "saved", []any{saved, record{Kind: probe.Full}, applied}},
 		{"the same state again", "saved", []any{saved, saved}},
 		{"a refused snapshot", "applied", []any{record{Kind: probe.Offered, ID: 10, A: 9}, applied}},
-		{"a command that a snapshot has overtaken", "restored", []any{record{Kind: probe.Installed, ID: 10, A: 9}, applied}},
+		{"a command that a snapshot has overtaken", "restored", []any{record{Kind: probe.Offered, ID: 10, A: 9}, record{Kind: probe.Installed, ID: 10}, applied}},
 		{"a call that never returns", "stuck saved", []any{saved, overdue}},
 		{"a slow call", "saved", []any{saved, overdue, done}},
 	} {

@@ -25,7 +25,8 @@ type incarnation struct {
 	connected []bool
 	// checksum is that of what it has last saved, at savedNanos.
 	checksum, savedNanos int64
-	// restored is the index of the last snapshot that its service has taken.
+	// offered is the last snapshot on its apply channel, and restored the index of the last that its service has taken.
+	offered  trace.Item
 	restored int
 }
 
@@ -83,9 +84,12 @@ func (r *reader) serverRecord(record probe.Record) {
 			add(trace.Applied, trace.Item{Index: index, Term: trace.None, Command: command(record.Data)})
 		}
 	case probe.Offered, probe.Installed:
+		if record.Kind == probe.Offered {
+			s.offered = trace.Item{Index: index, Term: term}
+		}
 		if r.service.AsksToInstall == (record.Kind == probe.Installed) {
-			s.restored = index
-			add(trace.Restored, trace.Item{Index: index, Term: term})
+			s.restored = s.offered.Index
+			add(trace.Restored, s.offered)
 		}
 	case probe.Compacted:
 		add(trace.Compacted, trace.Item{Index: index, Term: trace.None})

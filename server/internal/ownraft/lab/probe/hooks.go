@@ -92,6 +92,17 @@ func Apply(applyCh, message interface{}) {
 	}
 }
 
+// CondInstallSnapshot precedes that method, whatever its parameters. Its result passes the answer on.
+func CondInstallSnapshot(raft interface{}) func(bool) bool {
+	returned := watch(raft, "CondInstallSnapshot")
+	return func(ok bool) bool {
+		if returned(); ok {
+			write(Record{Kind: Installed, ID: address(raft)})
+		}
+		return ok
+	}
+}
+
 // These replace the test's calls of the student's methods.
 
 func Start(raft interface {
@@ -117,14 +128,6 @@ func Snapshot(raft interface{}, index int, snapshot []byte) {
 	write(Record{Kind: Compacted, ID: address(raft), A: int64(index)})
 	// Some students give it a result.
 	reflect.ValueOf(raft).MethodByName("Snapshot").Call([]reflect.Value{reflect.ValueOf(index), reflect.ValueOf(snapshot)})
-}
-
-func CondInstallSnapshot(raft interface{ CondInstallSnapshot(int, int, []byte) bool }, term, index int, snapshot []byte) (ok bool) {
-	defer watch(raft, "CondInstallSnapshot")()
-	if ok = raft.CondInstallSnapshot(term, index, snapshot); ok {
-		write(Record{Kind: Installed, ID: address(raft), A: int64(index), B: int64(term)})
-	}
-	return ok
 }
 
 func Kill(raft interface{ Kill() }) {

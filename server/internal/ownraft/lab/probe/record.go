@@ -47,7 +47,7 @@ const (
 	Reported    // ID of the Raft; A is whether it leads, B the term
 	Applied     // ID of the apply channel; A is the index, and Data the command as JSON
 	Offered     // ID of the apply channel; A and B are a snapshot's index and term
-	Installed   // ID of the Raft; A and B are the index and term of a snapshot that CondInstallSnapshot has accepted
+	Installed   // ID of the Raft, whose CondInstallSnapshot has accepted what was last Offered
 	Compacted   // ID of the Raft; A is the index
 	Saved       // ID of the persister; A is a checksum, and Data the state if it is small
 	Overdue     // ID of the Raft or apply channel; Name of the function; A is when it was called
