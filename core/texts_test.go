@@ -80,7 +80,7 @@ var otherTexts = []string{
 // otherTextsOfTests are single words, lists of nodes, and what the commands add to a recording.
 var otherTextsOfTests = []string{
 	"calm", "recovery", "n{d1}, {s2}", "n{d1} and n{d2}", "The test has ended early: {s1}.",
-	"The test had not finished after {v1} s, and was ended.", "The test printed without end, and was ended.",
+	"The test had not finished after {v1} s, and was ended.", "The test printed without end, and was ended.", "The test was interrupted.",
 	"The nodes may have begun with the state of an earlier test, in files such as {v1}. With --bin, they begin in an empty folder.",
 }
 

@@ -33,6 +33,12 @@ type Outcome struct {
 	Skipped   bool
 }
 
+// Telling reports whether the run shows a mistake even if its test was cut short.
+func (o *Outcome) Telling() bool {
+	r := o.Report
+	return r.Violation != nil || r.Crash != nil || slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Name == diagnosis.NeverReturned })
+}
+
 // Check reads and checks a run.
 func (a *Analysis) Check(e *Ended) (*Outcome, error) {
 	run, err := journal.Read(e.read(), a.Lab.Service, e.exit)
@@ -52,11 +58,16 @@ func (a *Analysis) check(e *Ended, run *journal.Run) *Outcome {
 	}
 	v, coverage := checker.Violation(), checker.Coverage()
 	var findings []diagnosis.Finding
-	// A data race ends no test, so it may not be why this one has given up.
-	if v == nil && run.Whole && (run.Crash == nil || journal.IsRace(run.Crash) && !strings.Contains(run.Said, "race detected")) {
+	panicked := run.Crash != nil && !journal.IsRace(run.Crash)
+	switch explains := v == nil && e.exit.Failure != "" && !panicked; {
+	case run.Exited != "" && explains:
+		findings = []diagnosis.Finding{{Name: "process-exited", Node: trace.None, What: run.Exited}}
+	case run.Exited != "":
+		run.Notes = append(run.Notes, run.Exited)
+	case explains && run.Whole && !strings.Contains(run.Said, "race detected"):
 		findings = diagnosis.Explain(t, d.EmptyIndex())
 	}
-	lab := report.Lab{Course: report.Verdict{Test: e.Test, Run: e.Number, Passed: e.exit.Failure == "", Hung: e.hung, Said: run.Said}, Crash: run.Crash}
+	lab := report.Lab{Course: report.Verdict{Test: e.Test, Run: e.Number, Passed: e.exit.Failure == "", Hung: e.hung, Interrupted: e.Interrupted, Said: run.Said}, Crash: run.Crash}
 	if i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return f.Name == diagnosis.NeverReturned }); i >= 0 {
 		call := t.Events[findings[i].Evidence[0].Seq]
 		lab.Handler, lab.Blocked = a.function(call), a.blocked(run.Stacks[call.Node])
@@ -65,6 +76,9 @@ func (a *Analysis) check(e *Ended, run *journal.Run) *Outcome {
 	}
 	r := report.New(report.Test{TimeMicros: run.Duration.Microseconds(), Notes: run.Notes, Dialect: d.Describe()}, t, v, coverage, a.Course)
 	r.AddLab(lab, t, findings, a.Course)
+	if r.Result == report.TestFailed && (panicked || run.Exited != "") {
+		r.Stderr = run.LastLines
+	}
 	count(r.Test, t)
 	return &Outcome{Report: r, Dialect: d, Skipped: run.Skipped, Recording: recording.Test{
 		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,

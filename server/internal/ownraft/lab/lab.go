@@ -5,6 +5,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,9 +46,11 @@ type Ended struct {
 	Job
 	Started time.Time
 	Took    time.Duration
-	exit    journal.Exit
-	hung    bool
-	journal *os.File
+	// Interrupted is set if the series was canceled while the job ran.
+	Interrupted bool
+	exit        journal.Exit
+	hung        bool
+	journal     *os.File
 }
 
 func (e *Ended) read() io.Reader { return io.NewSectionReader(e.journal, 0, 1<<62) }
@@ -75,6 +78,7 @@ func (s *Series) Run(ctx context.Context) error {
 	defer stop(nil)
 	var jobs sync.WaitGroup
 	var judging sync.Mutex
+	var failure error
 	slots := make(chan struct{}, s.Parallel)
 	for i := range s.Count * len(s.Tests) {
 		if slots <- struct{}{}; ctx.Err() != nil {
@@ -88,11 +92,11 @@ func (s *Series) Run(ctx context.Context) error {
 			defer remove()
 			judging.Lock()
 			defer judging.Unlock()
-			if err == nil && ctx.Err() == nil {
-				err = s.Ended(ended)
+			if failure = cmp.Or(failure, err); failure == nil {
+				failure = s.Ended(ended)
 			}
-			if err != nil {
-				stop(err)
+			if failure != nil {
+				stop(failure)
 			}
 		})
 	}
@@ -117,10 +121,10 @@ func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err
 	if os.Getenv("VIS_FILE") == "" { // The course's own picture would be removed with the folder.
 		command.Env = append(command.Env, "VIS_ENABLE=never")
 	}
-	ctx, end := context.WithCancelCause(ctx)
+	running, end := context.WithCancelCause(ctx)
 	var clock sync.WaitGroup
-	clock.Go(func() { end(s.keepTime(ctx, e.journal)) })
-	exit, err := process.RunCommand(ctx, command)
+	clock.Go(func() { end(s.keepTime(running, e.journal)) })
+	exit, err := process.RunCommand(running, command)
 	end(nil)
 	clock.Wait()
 	switch e.Took = time.Since(e.Started); {
@@ -128,6 +132,8 @@ func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err
 		e.hung, e.exit = true, journal.Exit{Forced: true, Failure: fmt.Sprintf("The test had not finished after %v s, and was ended.", s.Timeout.Seconds())}
 	case errors.Is(err, errFlooded):
 		e.exit = journal.Exit{Forced: true, Failure: "The test printed without end, and was ended."}
+	case err != nil && ctx.Err() != nil:
+		e.Interrupted, e.exit = true, journal.Exit{Forced: true, Failure: "The test was interrupted."}
 	case err != nil:
 		return nil, remove, fmt.Errorf("cannot run %s: %w", job.Test, err)
 	case exit != "":

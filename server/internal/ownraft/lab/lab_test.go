@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,6 +20,7 @@ import (
 	"raftplay/server/internal/ownraft/lab/checkout"
 	"raftplay/server/internal/ownraft/lab/standin"
 	"raftplay/server/internal/ownraft/report"
+	"raftplay/server/internal/ownraft/rules"
 	"raftplay/server/internal/ownraft/trace"
 )
 
@@ -171,9 +173,10 @@ func TestACheckoutAsAStudentHasChangedAndSavedItIsRecorded(t *testing.T) {
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -mod=mod") // Go would add the missing line to go.mod.
 	root := filepath.Join(t.TempDir(), "my labs @ 100% 作业")
 	dir := must(standin.Write(root, 2024, "go 1.12", "", "src/go.mod", "go.mod", "module 6.5840", "module example.org/mine", `"6.5840/`, `"example.org/mine/src/`,
-		"for m := range messages {", "for { m, open := <-messages; if !open { return }", "question reqMsg) replyMsg", "question reqMsg) (named replyMsg)",
+		"for m := range messages {", "for { m, open := <-messages; if !open { return }", "question reqMsg) replyMsg", "question request) (named replyMsg)",
 		" Make(", " NewNode(", "{ rf.disk.Compacted = index; rf.save() }", "bool { rf.disk.Compacted = index; rf.save(); return true }",
-		"answer := <-question.replyCh", "var answer replyMsg; select { case answer = <-question.replyCh: }"))
+		"select { case e.ch <- question: }", "pass := func(r request) { e.ch <- r }; pass(question)",
+		"reqMsg", "request", "endname", "id", "svcMeth", "called", "replyCh", "back"))
 	for path, text := range contents(root) {
 		if strings.HasSuffix(path, ".go") {
 			must(0, os.WriteFile(path, []byte("\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")), 0o666))
@@ -217,6 +220,36 @@ func TestAFailureWithoutABrokenRuleIsExplained(t *testing.T) {
 	}
 }
 
+func TestAServerWhoseProcessExitsIsNotTakenForStuck(t *testing.T) {
+	t.Parallel()
+	a := build(t, must(standin.Write(t.TempDir(), 2026, `"exit").propose(0, 101)`, `"exit").propose(0, 101); t.Fail()`)), false)
+	a.Ignored = rules.Lab // The script commits without replies.
+	if text := run(t, a, "TestExit3C").Report.Screen(); !strings.Contains(text, "process of S1 had ended") || !strings.Contains(text, "no such entry") {
+		t.Error(text)
+	}
+}
+
+func TestAnInterruptedRunIsStillChecked(t *testing.T) {
+	t.Parallel()
+	a := build(t, must(standin.Write(t.TempDir(), 2024, `t.Fatal("two leaders")`, `os.WriteFile("waits", nil, 0666); select {}`)), false)
+	ctx, interrupt := context.WithCancel(t.Context())
+	go func() {
+		for ticks := time.Tick(time.Millisecond); ctx.Err() == nil; <-ticks {
+			if _, err := os.Stat(filepath.Join(a.Lab.WorkDir, "waits")); err == nil {
+				interrupt()
+			}
+		}
+	}()
+	var o *Outcome
+	s := Series{
+		Lab: a.Lab, Tests: []string{"TestTwoVotesNoticed3B"}, Count: 9, Parallel: 1, Timeout: TimeoutDefault, Scratch: t.TempDir(),
+		Began: func(Job) {}, Ended: func(e *Ended) error { o = must(a.Check(e)); return nil },
+	}
+	if err := s.Run(ctx); !errors.Is(err, context.Canceled) || !o.Telling() || !strings.Contains(o.Report.Screen(), "was interrupted") {
+		t.Error(err, o.Report.Text())
+	}
+}
+
 func TestRecordingHidesNoDataRaceAndAddsNone(t *testing.T) {
 	if _, err := exec.LookPath("gcc"); err != nil {
 		t.Skip("the race detector needs a C compiler")
@@ -233,10 +266,10 @@ func TestRecordingHidesNoDataRaceAndAddsNone(t *testing.T) {
 func TestWhatCannotBeBuiltIsNamed(t *testing.T) {
 	t.Parallel()
 	for want, edits := range map[string][]string{
-		"undefined: nothing":                     {"rf.disk.Last++", "nothing++"},
-		"syntax error":                           {"func Encode(", "func Encode(("},
-		"cannot find the method Server.dispatch": {"dispatch", "deliver"},
-		"does not fit them (labrpc/labrpc.go":    {"svcMeth", "called"},
+		"undefined: nothing":                   {"rf.disk.Last++", "nothing++"},
+		"syntax error":                         {"func Encode(", "func Encode(("},
+		"cannot find a method Server.dispatch": {"dispatch", "deliver"},
+		"does not fit them (labrpc/labrpc.go":  {"on bool)       { n.on[end] = on }", "on interface{}) {}"},
 	} {
 		_, err := checkout.Build(t.Context(), must(standin.Write(t.TempDir(), 2024, edits...)), t.TempDir(), false)
 		got := fmt.Sprint(err)

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"cmp"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -45,9 +46,11 @@ func (a *Analysis) function(e trace.Event) *report.Place {
 // shortPath is relative to the current folder if the file is in it.
 func shortPath(file string) string {
 	here, _ := os.Getwd()
-	here, _ = filepath.EvalSymlinks(here)
-	if relative, err := filepath.Rel(here, file); err == nil && filepath.IsLocal(relative) {
-		return relative
+	resolved, _ := filepath.EvalSymlinks(here)
+	for _, dir := range []string{here, resolved} {
+		if relative, err := filepath.Rel(dir, file); err == nil && filepath.IsLocal(relative) {
+			return relative
+		}
 	}
 	return file
 }
@@ -58,47 +61,52 @@ func pathEnd(file string) string {
 }
 
 var (
-	// waiting matches the states of a deadlock. To wait for a condition or a timer is usual.
-	waiting = regexp.MustCompile(`^goroutine \d+ \[(chan send|chan receive|select|semacquire|sync\.[\w.]+|sleep|runnable)`)
-	frame   = regexp.MustCompile(`(?m)^.*?\.(?:\(.*?\)\.)?([^/()\n]+)\([^()\n]*\)\n\t(.+):(\d+)`)
+	state = regexp.MustCompile(`^goroutine \d+ \[([^,\]]+)`)
+	// called matches a handler, or a call from the test.
+	called = regexp.MustCompile(`\)\.dispatch\(|raftplayprobe\.|\.Make\(`)
+	frame  = regexp.MustCompile(`(?m)^.*?\.(?:\(.*?\)\.)?([^/()\n]+)\([^()\n]*\)\n\t(.+):(\d+)`)
 )
 
-// blocked returns the student's lines at which goroutines wait for a lock or to send, or at which a call of the test waits for anything.
-// Those that may hold the lock come first.
+// suspicion returns what a goroutine waits in, and how likely it is to hold up the others. That is 0 for a usual wait, as for a timer.
+// depth is its number of the student's functions, any of which may have taken the lock before.
+func suspicion(stack string, depth int) (waitsIn string, rank int) {
+	switch match := state.FindStringSubmatch(stack); {
+	case match == nil || depth == 0:
+		return "", 0
+	case match[1] == "semacquire" || strings.HasSuffix(match[1], "Lock"):
+		return match[1], 1 + depth
+	case strings.Contains(stack, "ClientEnd).Call("):
+		return "Call", 1
+	case strings.HasPrefix(match[1], "chan send") || called.MatchString(stack):
+		return match[1], math.MaxInt
+	}
+	return "", 0
+}
+
+// blocked returns the student's lines at which goroutines wait, the most suspicious first.
 func (a *Analysis) blocked(stacks string) (lines []report.Blocked) {
-	const linesMax = 6
+	const linesMax = 8
 	own := map[string]string{}
 	for _, f := range a.Lab.Functions {
-		own[pathEnd(f.File)] = f.File
+		own[pathEnd(f.File)] = shortPath(f.File)
 	}
-	locks := func(state string) bool { return state == "semacquire" || strings.HasSuffix(state, "Lock") }
-	depths := map[report.Place]int{}
+	ranks := map[report.Place]int{}
 	for stack := range strings.SplitSeq(stacks, "\n\n") {
-		state := waiting.FindStringSubmatch(stack)
-		called := strings.Contains(stack, ").dispatch(") || strings.Contains(stack, "raftplayprobe.")
-		if state == nil || !called && !locks(state[1]) && state[1] != "chan send" {
-			continue
-		}
 		frames := slices.DeleteFunc(frame.FindAllStringSubmatch(stack, -1), func(f []string) bool { return own[pathEnd(f[2])] == "" })
-		if len(frames) == 0 {
+		waitsIn, rank := suspicion(stack, len(frames))
+		if rank == 0 {
 			continue
 		}
 		at := report.Place{Name: frames[0][1], File: own[pathEnd(frames[0][2])]}
 		at.Line, _ = strconv.Atoi(frames[0][3])
-		if _, seen := depths[at]; !seen {
-			lines = append(lines, report.Blocked{Place: at, State: state[1]})
+		if ranks[at] == 0 {
+			lines = append(lines, report.Blocked{Place: at, State: waitsIn})
 		}
-		if depths[at] = max(depths[at], len(frames)); !locks(state[1]) {
-			depths[at] = len(stacks)
-		}
+		ranks[at] = max(ranks[at], rank)
 		lines[slices.IndexFunc(lines, func(b report.Blocked) bool { return b.Place == at })].Goroutines++
 	}
 	slices.SortStableFunc(lines, func(a, b report.Blocked) int {
-		return cmp.Or(cmp.Compare(depths[b.Place], depths[a.Place]), cmp.Compare(a.Goroutines, b.Goroutines))
+		return cmp.Or(cmp.Compare(ranks[b.Place], ranks[a.Place]), cmp.Compare(a.Goroutines, b.Goroutines))
 	})
-	lines = lines[:min(len(lines), linesMax)]
-	for i := range lines {
-		lines[i].File = shortPath(lines[i].File)
-	}
-	return lines
+	return lines[:min(len(lines), linesMax)]
 }

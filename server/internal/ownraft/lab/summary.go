@@ -51,6 +51,7 @@ func (s *Summary) Add(e *Ended, o *Outcome) {
 	s.took[i] += e.Took
 	tally := &s.tallies[i]
 	switch {
+	case e.Interrupted:
 	case !r.Course.Passed:
 		tally.Failed++
 	case o.Skipped:

@@ -28,9 +28,10 @@ type Verdict struct {
 	Test   string `json:"test"`
 	Run    int    `json:"run"`
 	Passed bool   `json:"passed"`
-	// Hung is set if it had to be ended. Said may then be our own sentence.
-	Hung bool   `json:"hung,omitempty"`
-	Said string `json:"said,omitempty"`
+	// Hung or Interrupted is set if it did not end by itself. Said may then be our own sentence.
+	Hung        bool   `json:"hung,omitempty"`
+	Interrupted bool   `json:"interrupted,omitempty"`
+	Said        string `json:"said,omitempty"`
 	// LaterMicros is the time since the violation.
 	LaterMicros int64 `json:"laterMicros,omitempty"`
 }
@@ -123,19 +124,14 @@ func (l *Lab) ownLines(lines []string) []string {
 	})
 }
 
-func (r *Report) logMicros() int64 {
-	if r.Violation != nil {
-		return r.AtMicros
-	}
-	return r.TimeMicros
-}
-
 // layOutVerdict follows the evidence of a violation.
 func (r *Report) layOutVerdict(s *screen) {
 	s.line("")
 	switch later := seconds(r.Course.LaterMicros); {
 	case r.Course.Passed:
 		s.paragraphs("The test", fmt.Sprintf("passed all the same. To look past this rule, add --ignore %s.", *r.Rule))
+	case r.Course.Interrupted:
+		s.paragraphs("The test", "was interrupted.")
 	case later < 0.05:
 		s.paragraphs("The test", "failed at once: "+r.Course.Said)
 	default:
@@ -158,12 +154,14 @@ func (r *Report) layOutFailure(s *screen, level brevity) {
 	switch title := r.Course.title(); {
 	case r.Course.Passed:
 		s.line("%s passed, but a server had a panic or a data race that the test did not notice.", title)
+	case r.Course.Interrupted:
+		s.line("%s was interrupted after %.1f s. No rule was seen to be broken.", title, seconds(r.TimeMicros))
 	case r.Course.Hung:
 		s.line("%s hung. No rule was seen to be broken.", title)
 	default:
 		s.line("%s failed after %.1f s. No rule was seen to be broken.", title, seconds(r.TimeMicros))
 	}
-	if len(r.Crash) == 0 || r.Crash[0] != r.Course.Said {
+	if !r.Course.Interrupted && !slices.Contains(r.Crash, r.Course.Said) {
 		s.paragraphs("Failure", r.Course.Said)
 	}
 	s.paragraphs("Warning", r.Warnings...)

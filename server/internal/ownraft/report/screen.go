@@ -159,8 +159,10 @@ func (s *screen) evidence(steps []Evidence, level brevity) {
 
 func (r *Report) layOutLog(s *screen, level brevity) {
 	heading, lines := fmt.Sprintf("The stderr of %s at that moment:", cmp.Or(r.Node, "the nodes")), 8
-	if r.Lab != nil {
-		heading = fmt.Sprintf("The last lines that were printed by %.3f s:", seconds(r.logMicros()))
+	if r.Lab != nil && r.Violation != nil {
+		heading = "The last lines that were printed before the mistake:"
+	} else if r.Lab != nil {
+		heading = "The last lines that were printed before that:"
 	}
 	if level >= fewLogLines {
 		lines = 4

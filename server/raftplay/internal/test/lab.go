@@ -72,7 +72,7 @@ func (page Page) LabCommand(p *cli.Program) *cobra.Command {
 }
 
 func (s *labSeries) run(ctx context.Context) error {
-	ctx, stop := endOnHangup(ctx)
+	ctx, stop := endOnSignals(ctx)
 	defer stop()
 	err := s.runTests(ctx)
 	if refusal, ok := errors.AsType[*checkout.CompileError](err); ok {
@@ -97,7 +97,7 @@ func (s *labSeries) run(ctx context.Context) error {
 	default:
 		return s.refuse(err)
 	}
-	if r.Lab != nil && !s.json {
+	if r.Lab != nil && !s.json && table(r.Runs) != nil {
 		fmt.Fprintln(s.p.Stdout, strings.Join(table(r.Runs), "\n")+"\n")
 	}
 	verdict := s.print(r)
@@ -117,6 +117,7 @@ func (s *labSeries) runTests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	_ = tempdir.RemoveLeftovers() // of a command that was killed
 	scratch, remove, err := tempdir.Create()
 	if err != nil {
 		return fmt.Errorf("cannot create a temporary folder: %w", err)
@@ -153,7 +154,8 @@ func (s *labSeries) runTests(ctx context.Context) error {
 func (s *labSeries) prepareOutput() error {
 	if s.output == "" {
 		cache, err := os.UserCacheDir()
-		if err != nil {
+		if err != nil { // A container may have no home.
+			s.output, err = os.MkdirTemp("", "lab-recordings-")
 			return err
 		}
 		s.output = filepath.Join(cache, "raftplay", "lab")
@@ -169,7 +171,7 @@ func (s *labSeries) prepareOutput() error {
 
 func (s *labSeries) ended(e *lab.Ended) error {
 	o, err := s.analysis.Check(e)
-	if err != nil {
+	if err != nil || e.Interrupted && !o.Telling() {
 		return err
 	}
 	r := o.Report

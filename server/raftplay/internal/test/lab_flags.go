@@ -67,6 +67,8 @@ func (o *labOptions) read(args []string) error {
 	for _, pattern := range o.alternatives() {
 		if _, err := regexp.Compile(pattern); err != nil {
 			return fmt.Errorf("--run takes a regular expression, such as '3A|3B': %w", err)
+		} else if strings.Contains(pattern, "/") {
+			return fmt.Errorf("--run chooses whole tests, and %.60q names a subtest", pattern)
 		}
 	}
 	o.timeout = lab.TimeoutDefault

@@ -115,16 +115,16 @@ func readDialect(path string) (*dialect.Corrections, error) {
 	return corrections, nil
 }
 
-// endOnHangup lets a command clean up when its terminal closes.
-func endOnHangup(ctx context.Context) (context.Context, func()) {
+// endOnSignals lets a command clean up after Ctrl-\, and when its terminal closes.
+func endOnSignals(ctx context.Context) (context.Context, func()) {
 	if signal.Ignored(syscall.SIGHUP) { // as it is under nohup
-		return ctx, func() {}
+		return signal.NotifyContext(ctx, syscall.SIGQUIT)
 	}
-	return signal.NotifyContext(ctx, syscall.SIGHUP)
+	return signal.NotifyContext(ctx, syscall.SIGQUIT, syscall.SIGHUP)
 }
 
 func (s *series) run(ctx context.Context, config tester.Config) error {
-	ctx, stop := endOnHangup(ctx)
+	ctx, stop := endOnSignals(ctx)
 	defer stop()
 	if err := s.readFiles(&config); err != nil {
 		return s.refuse(err)

@@ -89,17 +89,20 @@ func (b *builder) configure(ctx context.Context, race bool) error {
 	} else if strings.HasPrefix(b.labrpc, ".") {
 		b.env = append(b.env, "GO111MODULE=off")
 	}
-	text, err := b.run(ctx, "env", "-json", "GOVERSION", "GOMOD", "GOFLAGS")
+	text, err := b.run(ctx, "env", "-json", "GOVERSION", "GOMOD", "GOMODCACHE", "GOFLAGS")
 	if err != nil {
 		return err
 	}
-	var env struct{ GOVERSION, GOMOD, GOFLAGS string }
+	var env struct{ GOVERSION, GOMOD, GOMODCACHE, GOFLAGS string }
 	_ = json.NewDecoder(strings.NewReader(text[max(0, strings.Index(text, "{")):])).Decode(&env) // Warnings may come first.
 	if env.GOVERSION == "" || version.IsValid(env.GOVERSION) && version.Compare(env.GOVERSION, "go1.16") < 0 {
 		return errors.New("the go on the PATH is too old to record the tests, which needs Go 1.16 or newer")
 	}
 	if module, ok := strings.CutSuffix(b.labrpc, "/labrpc"); ok && env.GOMOD == os.DevNull { // Some students do not commit go.mod.
 		b.missing = map[string]string{filepath.Join(b.dir, "..", "go.mod"): fmt.Sprintf("module %q\n\ngo 1.21\n", module)}
+	}
+	if env.GOMODCACHE == "" { // Without a home, Go takes every file for part of that cache, and refuses to replace it.
+		b.env, b.flags = append(b.env, "GOMODCACHE="+filepath.Join(b.scratch, "modules")), append(b.flags, "-modcacherw")
 	}
 	if race {
 		b.flags = append(b.flags, "-race")
@@ -131,7 +134,10 @@ func (b *builder) buildEdited(ctx context.Context) error {
 	}
 	err := b.build(ctx, files)
 	if refusal, ok := errors.AsType[*CompileError](err); ok {
-		first := max(0, slices.IndexFunc(refusal.Lines, func(line string) bool { return strings.Contains(line, ".go:") }))
+		first := slices.IndexFunc(refusal.Lines, regexp.MustCompile(`\.go:\d`).MatchString)
+		if first < 0 {
+			return err
+		}
 		words := regexp.MustCompile(`^.*[/\\]overlay[/\\]`).ReplaceAllString(refusal.Lines[first], "")
 		return fmt.Errorf("the course's files were edited beyond recognition, as the recording does not fit them (%s); restore them from the course", words)
 	}

@@ -20,14 +20,23 @@ const (
 // Find returns the folder of the Raft package, given any folder or file of the checkout.
 func Find(start string) (string, error) {
 	dir, err := filepath.Abs(start)
+	resolved := dir
 	if err == nil {
-		dir, err = filepath.EvalSymlinks(dir)
+		resolved, err = filepath.EvalSymlinks(dir)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("there is no folder %s", start)
+		return "", fmt.Errorf("there is no folder %s; to choose tests, use --run", start)
 	} else if err != nil {
 		return "", err
 	}
+	// A link may lead into a checkout, or out of it.
+	if lab, err := findFrom(resolved); err == nil || resolved == dir {
+		return lab, err
+	}
+	return findFrom(dir)
+}
+
+func findFrom(dir string) (string, error) {
 	// Above the start, the search goes deep only from the top of a checkout, so that it never takes a neighbour's lab.
 	for at := dir; ; at = filepath.Dir(at) {
 		top := exists(at, ".git")
@@ -67,19 +76,17 @@ func labsIn(dir string) []string {
 	if !exists(dir, "labrpc") {
 		return nil
 	}
-	labs := slices.DeleteFunc(subfolders(dir), func(sub string) bool { return !isLab(sub) })
 	for _, name := range []string{"raft1", "raft"} {
-		if i := slices.Index(labs, filepath.Join(dir, name)); i >= 0 {
-			return labs[i : i+1]
+		if isLab(filepath.Join(dir, name)) {
+			return []string{filepath.Join(dir, name)}
 		}
 	}
-	return labs
+	return slices.DeleteFunc(subfolders(dir), func(sub string) bool { return !isLab(sub) })
 }
 
-// labsBelow returns those that are least deep.
 func labsBelow(dir string) (labs []string) {
 	level := subfolders(dir)
-	for depth := 0; depth < depthMax && len(labs) == 0 && len(level) <= foldersMax; depth++ {
+	for depth := 0; depth < depthMax && len(level) <= foldersMax; depth++ {
 		var next []string
 		for _, sub := range level {
 			labs, next = append(labs, labsIn(sub)...), append(next, subfolders(sub)...)

@@ -24,7 +24,7 @@ func TestTheLabIsFoundFromAnyFolderOfItsCheckout(t *testing.T) {
 	for start, want := range map[string]string{
 		"a": "a/src/raft ", "a/src": "a/src/raft ", "a/src/mr/deep": "a/src/raft ", "a/notes": "a/src/raft ", "a/src/raft/a_test.go": "a/src/raft ",
 		"link": "a/src/raft ", "a/src/raft-old": "a/src/raft-old ", "b": "b/src/raft1 ", "b/src/raft": "b/src/raft ", "c/docs": "mit/mine ",
-		".": "there are 2 Raft labs", "d": "no Raft lab", "e": "no folder",
+		".": "there are 3 Raft labs", "d": "no Raft lab", "e": "no folder",
 	} {
 		if got := fmt.Sprintln(Find(filepath.Join(root, start))); !strings.Contains(got, want) {
 			t.Errorf("from %s: got %s, want %s", start, got, want)

@@ -36,10 +36,8 @@ type course struct {
 
 // What cannot be recorded without.
 const (
-	requestType    = "the type reqMsg"
-	requestSent    = "the place where Call sends its request"
-	replyReceived  = "the place where Call receives from replyCh"
-	dispatchMethod = "the method Server.dispatch"
+	dispatchMethod = "a method Server.dispatch that takes a request"
+	requestSent    = "the place where Call passes its request on"
 	makeCalled     = "the place where the test assigns the result of Make"
 	applyReceived  = "the place where the test reads applyCh"
 )
@@ -76,7 +74,7 @@ func editCourse(dir, daemonPath string) *course {
 // unrecognized returns an error if an edit that is needed has found no place.
 func (c *course) unrecognized() error {
 	for _, part := range []string{
-		requestType, requestSent, replyReceived, dispatchMethod, "Network.Enable", "Network.AddServer", "Network.DeleteServer", makeCalled, applyReceived,
+		dispatchMethod, requestSent, "Network.Enable", "Network.AddServer", "Network.DeleteServer", makeCalled, applyReceived,
 	} {
 		dir := filepath.Join(c.dir, "..", "labrpc")
 		if part == makeCalled || part == applyReceived {
@@ -87,71 +85,6 @@ func (c *course) unrecognized() error {
 		}
 	}
 	return nil
-}
-
-// networkMethods has the number of parameters of each method that the probe also has.
-var networkMethods = map[string]int{"Enable": 2, "AddServer": 2, "DeleteServer": 1, "Reliable": 1, "LongReordering": 1, "Cleanup": 0}
-
-func (c *course) editNetwork(files []*source) {
-	for _, s := range files {
-		for spec := range all[*ast.TypeSpec](s.File) {
-			if fields, ok := spec.Type.(*ast.StructType); ok && spec.Name.Name == "reqMsg" {
-				s.insert(fields.Fields.Opening+1, "@RPC int64;")
-				c.found[requestType] = true
-			}
-		}
-		for literal := range all[*ast.CompositeLit](s.File) {
-			if lastName(literal.Type) == "reqMsg" && len(literal.Elts) > 0 {
-				if _, keyed := literal.Elts[0].(*ast.KeyValueExpr); !keyed {
-					s.insert(literal.Lbrace+1, "0,")
-				}
-			}
-		}
-	}
-	for s, f := range functions(files...) {
-		self, of := receiver(f)
-		switch count, hooked := networkMethods[f.Name.Name]; {
-		case of == "Network" && hooked && count == f.Type.Params.NumFields():
-			s.prepend(f.Body, "@.%s(%s)", f.Name.Name, names(f.Type.Params, nil))
-			c.found["Network."+f.Name.Name] = true
-		case of == "ClientEnd":
-			c.editCall(s, f)
-		case of == "Server" && f.Name.Name == "dispatch" && f.Type.Results.NumFields() == 1:
-			request := names(f.Type.Params, func(t ast.Expr) bool { return lastName(t) == "reqMsg" })
-			reply := cmp.Or(names(f.Type.Results, nil), probeName+"Reply")
-			s.replace(f.Type.Results.Pos(), f.Type.Results.End(), "(%s %s)", reply, types.ExprString(f.Type.Results.List[0].Type))
-			s.prepend(f.Body, "defer @.Handle(%s.@RPC, %s)(&%s.ok, &%[3]s.reply)", request, self, reply)
-			c.found[dispatchMethod] = request != ""
-		}
-	}
-}
-
-// editCall edits a method that sends a request and then waits on its replyCh.
-func (c *course) editCall(s *source, f *ast.FuncDecl) {
-	request := ""
-	for _, r := range receives(f) {
-		if channel, ok := r.channel.(*ast.SelectorExpr); ok && channel.Sel.Name == "replyCh" {
-			request = types.ExprString(channel.X)
-			s.insert(r.after, r.prefix+"@.Return(%s.@RPC, %s.ok);", request, types.ExprString(r.value))
-			c.found[replyReceived] = true
-		}
-	}
-	for node := range ast.Preorder(f) {
-		for _, statement := range statements(node) {
-			if sends(statement, request) {
-				s.insert(statement.Pos(), "%[1]s.@RPC = @.Request(%[1]s.endname, %[1]s.svcMeth, %[1]s.args);", request)
-				c.found[requestSent] = true
-			}
-		}
-	}
-}
-
-func sends(statement ast.Stmt, value string) bool {
-	if choice, ok := statement.(*ast.SelectStmt); ok {
-		return slices.ContainsFunc(choice.Body.List, func(clause ast.Stmt) bool { return sends(clause.(*ast.CommClause).Comm, value) })
-	}
-	send, ok := statement.(*ast.SendStmt)
-	return ok && types.ExprString(send.Value) == value
 }
 
 // editTester keeps the program and the sockets of servers that are processes in the test's own folder.
@@ -176,7 +109,7 @@ func (c *course) editTester(files []*source, daemonPath string) {
 // editPersister edits each method that takes bytes.
 func editPersister(files []*source) {
 	for s, f := range functions(files...) {
-		parts := names(f.Type.Params, func(t ast.Expr) bool { return types.ExprString(t) == "[]byte" })
+		parts := names(f.Type.Params, isBytes)
 		if self, of := receiver(f); of == "Persister" && self != "" && parts != "" {
 			s.prepend(f.Body, "@.Save(%s, %s)", self, parts)
 		}

@@ -42,6 +42,9 @@ type Run struct {
 	Skipped bool
 	// Crash is the first panic, or else the first data race, as Go has printed it.
 	Crash []string
+	// Exited is a sentence on the first server whose process has ended by itself. LastLines were printed before that, or before a panic.
+	Exited    string
+	LastLines []string
 	// Stacks has, by node, the goroutines of its process when a call last took too long.
 	Stacks map[int]string
 	Notes  []string

@@ -116,6 +116,9 @@ func TestTheReasonOfAFailureIsFoundAmongOtherLines(t *testing.T) {
 		{"apply error: out of order", "", []any{"12:00:00 apply error: out of order\nmine\n"}},
 		{"12:00:00 my own exit", "", []any{"12:00:00 my own exit"}},
 		{"It exited.", "", []any{"panic: only a word of mine\n", verdict}},
+		{"panic: oh", panicked, []any{"no line break ", panicked}},
+		{"config.go:5: no leader", "", []any{strings.Repeat(". ", 3000), "    config.go:5: no leader\n", verdict}},
+		{"It exited.", "", []any{"Test (3A): an election ...\n"}},
 		{"panic: oh", panicked, []any{panicked, "\n\ngoroutine 8 [sleep]:\n"}},
 		{"no leader", panicked, []any{race, "\n", raceBorder, "\n", panicked, "\nanother process\nFatal: no leader\n", verdict}},
 		{"testing.go:1: race detected", race, []any{strings.Repeat(raceBorder+"\n"+race+"\n"+raceBorder+"\n", 2), "    testing.go:1: race detected\n", verdict}},
@@ -125,6 +128,13 @@ func TestTheReasonOfAFailureIsFoundAmongOtherLines(t *testing.T) {
 		if run.Said != c.said || strings.Join(run.Crash, "\n") != c.crash || last.Kind != trace.GaveUp || last.At != time.Second {
 			t.Errorf("%v: said %q at %v, with %q", c.parts, run.Said, last.At, run.Crash)
 		}
+	}
+}
+
+func TestTheCoursesWarningsArePassedOn(t *testing.T) {
+	notes := read(t, write("warning: mine\n", "warning: term changed without failures  ... Passed\n", "labgob error: a field\n"), Exit{}).Notes
+	if len(notes) != 2 || !strings.HasSuffix(notes[0], "without failures") || !strings.HasSuffix(notes[1], "labgob error: a field") {
+		t.Errorf("%q", notes)
 	}
 }
 

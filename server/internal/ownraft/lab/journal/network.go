@@ -52,7 +52,7 @@ func (r *reader) networkRecord(record probe.Record) {
 	switch on := record.A != 0; record.Kind {
 	case probe.Requested:
 		r.request(record)
-	case probe.Handling, probe.Handled, probe.Returned:
+	case probe.Handling, probe.Handled, probe.Unhandled, probe.Returned:
 		if call := r.rpcs[record.ID]; call != nil {
 			r.advance(call, record)
 		}
@@ -65,7 +65,10 @@ func (r *reader) networkRecord(record probe.Record) {
 		// A server's name is its number, or ends with it.
 		node, err := strconv.Atoi(record.Name[len(strings.TrimRight(record.Name, "0123456789")):])
 		if known := err == nil && node < len(r.current); known && record.Kind == probe.ServerAdded {
-			r.owners[object{record.Process, record.ID}] = r.current[node]
+			s := r.current[node]
+			if r.owners[object{record.Process, record.ID}] = s; s.alive() && !s.made {
+				r.exited(s, record)
+			}
 		} else if known {
 			r.crash(node)
 		}
@@ -124,6 +127,8 @@ func (r *reader) advance(call *rpc, record probe.Record) {
 		if r.add(trace.Event{Kind: trace.Sent, Node: request.To, Message: call.reply}); call.failed {
 			r.arrive(call.reply, trace.Lost)
 		}
+	case record.Kind == probe.Unhandled:
+		r.exited(call.handler, record)
 	case record.Kind == probe.Returned && call.reply == nil:
 		call.failed = true
 		r.loseRequest(call)

@@ -3,7 +3,9 @@ package journal
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,16 +15,18 @@ import (
 const (
 	lineBytesMax = 2000
 	// printedBytesMax is how much of the output a trace has. Each line counts lineOverheadBytes more.
-	printedBytesMax   = 128 << 20
-	lineOverheadBytes = 100
-	crashLinesMax     = 100
-	raceBorder        = "=================="
+	printedBytesMax        = 128 << 20
+	lineOverheadBytes      = 100
+	notesMax, lastLinesMax = 5, 8
+	crashLinesMax          = 100
+	raceBorder             = "=================="
 )
 
 // output reads what the test and its servers print.
 type output struct {
 	partial      []byte
 	printedBytes int
+	recent       []string
 	// failed is the test's last complaint, panicked the first line of a panic, and last any line.
 	failed, panicked, last line
 	// concluded is set if package testing has given its verdict.
@@ -40,7 +44,8 @@ type line struct {
 
 var (
 	// complaint matches t.Fatalf, and the tester's own function of that name.
-	complaint = regexp.MustCompile(`(?:^|\S)    ([\w.-]+\.go:\d+: .*)|^Fatal: (.*)|\b(apply error: .*)`)
+	complaint = regexp.MustCompile(`    ([\w.-]+\.go:\d+: .*)|Fatal: (.*)|\b(apply error: .*)`)
+	warning   = regexp.MustCompile(`warning: term changed[a-z ]*failures|labgob (error|warning): .*`)
 	// caller matches the lines that follow the latter.
 	caller    = regexp.MustCompile(`^        .*/(\w*test\.go:\d+)$`)
 	colour    = regexp.MustCompile("\x1b\\[[0-9;]*m")
@@ -49,7 +54,10 @@ var (
 
 func (r *reader) text(text []byte) {
 	for part := range bytes.Lines(text) {
-		r.partial = append(r.partial, part[:min(len(part), lineBytesMax-len(r.partial))]...)
+		// A long line keeps its start and its end, which may be the test's complaint.
+		if r.partial = append(r.partial, part...); len(r.partial) > lineBytesMax {
+			r.partial = slices.Replace(r.partial, lineBytesMax/2, len(r.partial)-lineBytesMax/2+len("…"), []byte("…")...)
+		}
 		if part[len(part)-1] == '\n' {
 			r.line(string(bytes.TrimRight(r.partial, "\r\n")))
 			r.partial = r.partial[:0]
@@ -65,7 +73,7 @@ func (r *reader) line(text string) {
 	switch {
 	case strings.HasPrefix(text, "--- SKIP: "):
 		r.Skipped = true
-	case strings.HasPrefix(text, "--- FAIL: "):
+	case strings.Contains(text, "--- FAIL: "):
 		r.concluded = true
 	case text == "", text == "PASS", text == "FAIL", strings.HasPrefix(text, "=== RUN "), strings.HasPrefix(text, "--- PASS: "):
 	case r.failed.text != "" && caller.MatchString(text):
@@ -73,7 +81,12 @@ func (r *reader) line(text string) {
 			r.failed.text = place + ": " + r.failed.text
 		}
 	default:
-		r.last = line{text, r.now}
+		if !strings.HasPrefix(text, "Test (") {
+			r.last, r.recent = line{text, r.now}, append(r.recent[max(0, len(r.recent)+1-lastLinesMax):], text)
+		}
+		if (strings.Contains(text, "warning: ") || strings.Contains(text, "labgob ")) && len(r.Notes) < notesMax && warning.MatchString(text) {
+			r.note(fmt.Sprintf("The course's code has printed this: %v", warning.FindString(text)))
+		}
 		r.noteComplaint(text)
 		if r.printedBytes += len(text) + lineOverheadBytes; r.printedBytes > printedBytesMax {
 			r.note("The test has printed too much for a recording. Its later lines are only in output.txt.")
@@ -85,7 +98,7 @@ func (r *reader) line(text string) {
 
 // noteComplaint keeps the last one before the cleanup, as a test may log other things first.
 func (r *reader) noteComplaint(text string) {
-	likely := strings.Contains(text, "    ") || strings.HasPrefix(text, "Fatal: ") || strings.Contains(text, "apply error: ")
+	likely := strings.Contains(text, "    ") || strings.Contains(text, "Fatal: ") || strings.Contains(text, "apply error: ")
 	if !likely || r.closed && r.failed.text != "" {
 		return
 	}
@@ -96,15 +109,22 @@ func (r *reader) noteComplaint(text string) {
 
 // followCrash collects a data race, or a panic up to the end of its goroutine.
 func (r *reader) followCrash(text string) {
-	begins := strings.HasPrefix(text, "panic: ") || strings.HasPrefix(text, "fatal error: ")
+	// It may follow a print without a line break. After a tab, it continues another panic.
+	start := strings.Index(text, "panic: ")
+	if start < 0 {
+		start = strings.Index(text, "fatal error: ")
+	}
 	switch {
 	case r.inStack && (text == "" || len(r.Crash) >= crashLinesMax || !inTraceback(text)):
 		r.inStack = false
 	case r.inStack:
 		r.Crash = append(r.Crash, text)
 	case r.panicked.text != "":
-	case begins, r.Crash == nil && text == "WARNING: DATA RACE":
-		r.block, r.blockAt = []string{text}, r.now
+	case start >= 0 && text[0] != '\t', r.Crash == nil && text == "WARNING: DATA RACE":
+		r.block, r.blockAt = []string{text[max(0, start):]}, r.now
+		if r.Exited == "" {
+			r.keepLastLines()
+		}
 	case r.block == nil:
 	case IsRace(r.block) && (text == raceBorder || len(r.block) == crashLinesMax):
 		r.Crash, r.block = r.block, nil
@@ -116,6 +136,8 @@ func (r *reader) followCrash(text string) {
 		r.block = append(r.block, text)
 	}
 }
+
+func (r *reader) keepLastLines() { r.LastLines = slices.Clone(r.recent) }
 
 // inTraceback tells the end of a traceback from the next line of another process.
 func inTraceback(text string) bool {

@@ -18,9 +18,9 @@ const NodesMax = 64
 
 // incarnation is a server from one Make until its crash. Its goroutines may go on after that, but they are no longer the server.
 type incarnation struct {
-	node    int
-	process int64
-	crashed bool
+	node          int
+	process       int64
+	made, crashed bool
 	// connected has an element for each receiver.
 	connected []bool
 	// checksum is that of what it has last saved, at savedNanos.
@@ -73,7 +73,7 @@ func (r *reader) serverRecord(record probe.Record) {
 	add := func(kind trace.EventKind, item trace.Item) { r.add(trace.Event{Kind: kind, Node: s.node, Item: &item}) }
 	switch record.Kind {
 	case probe.Made:
-		r.owners[object{record.Process, record.A}] = s
+		r.owners[object{record.Process, record.A}], s.made = s, true
 	case probe.Proposed:
 		r.partition = trace.None
 		add(trace.Proposed, trace.Item{Index: index, Term: term, Command: command(record.Data), Unsaved: s.savedNanos < record.C})
@@ -143,6 +143,17 @@ func (r *reader) crash(node int) {
 	if s := r.current[node]; s.alive() {
 		s.crashed = true
 		r.add(trace.Event{Kind: trace.Killed, Node: node})
+	}
+}
+
+// exited takes a record in which the test has missed a server. If that is a process of its own, it has ended.
+func (r *reader) exited(s *incarnation, record probe.Record) {
+	if !s.alive() || s.process == record.Process {
+		return
+	}
+	if r.crash(s.node); r.Exited == "" {
+		r.Exited = fmt.Sprintf("The process of %s had ended by itself after %v s, as it does after log.Fatal, os.Exit or a panic.", r.Trace.Nodes[s.node], r.now.Round(100*time.Millisecond).Seconds())
+		r.keepLastLines()
 	}
 }
 

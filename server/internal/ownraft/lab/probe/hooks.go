@@ -1,39 +1,54 @@
 package probe
 
 import (
-	"encoding/json"
-	"fmt"
 	"hash/crc32"
 	"reflect"
 	"runtime"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 )
 
-// Request returns the number of a new RPC.
-func Request(end interface{}, method string, args []byte) int64 {
-	rpc := nextRPC()
-	write(Record{Kind: Requested, ID: rpc, Name: name(end), A: int64(len(method)), Data: append([]byte(method), args...)})
-	return rpc
+// RPC is a call through an end.
+type RPC struct {
+	end    interface{}
+	method string
+	number int64
+}
+
+// Call precedes the course's Call.
+func Call(end interface{}, method string) *RPC { return &RPC{end: end, method: method} }
+
+// Request returns the number of an RPC that enters the network. In a server's own process, none does.
+func (c *RPC) Request(request interface{}) int64 {
+	args, _ := unpack(request)
+	c.number = nextRPC()
+	write(Record{Kind: Requested, ID: c.number, Name: endName(reflect.ValueOf(c.end)), A: int64(len(c.method)), Data: append([]byte(c.method), args...)})
+	return c.number
+}
+
+// Return precedes the end of a Call.
+func (c *RPC) Return(results ...interface{}) {
+	if _, ok := unpack(results...); c.number != 0 {
+		write(Record{Kind: Returned, ID: c.number, A: bit(ok)})
+	}
 }
 
 // Handle precedes a handler, and its result follows it. Calls between the test's processes have no number.
-func Handle(rpc int64, server interface{}) func(ok *bool, reply *[]byte) {
+func Handle(rpc int64, server interface{}) func(results ...interface{}) {
 	if rpc != 0 {
 		write(Record{Kind: Handling, ID: rpc, A: address(server)})
 	}
 	timer := time.AfterFunc(overdueAfter, writeGoroutines)
-	return func(ok *bool, reply *[]byte) {
-		if timer.Stop(); rpc != 0 && *ok {
-			write(Record{Kind: Handled, ID: rpc, Data: *reply})
+	return func(results ...interface{}) {
+		timer.Stop()
+		if reply, ok := unpack(results...); rpc != 0 && ok {
+			write(Record{Kind: Handled, ID: rpc, Data: reply})
+		} else if rpc != 0 {
+			write(Record{Kind: Unhandled, ID: rpc})
 		}
 	}
 }
-
-// Return precedes the end of a Call.
-func Return(rpc int64, ok bool) { write(Record{Kind: Returned, ID: rpc, A: bit(ok)}) }
 
 // These precede the course's methods of the same names.
 
@@ -68,7 +83,7 @@ var checksumTable = crc32.MakeTable(crc32.Castagnoli)
 func Make(ends interface{}, me int, persister, applyCh interface{}) func(raft interface{}) {
 	var names []string
 	for list := reflect.ValueOf(ends); len(names) < list.Len(); {
-		names = append(names, fmt.Sprint(field(list.Index(len(names)), "endname")))
+		names = append(names, endName(list.Index(len(names))))
 	}
 	r := Record{Kind: Making, ID: address(applyCh), A: int64(me), B: address(persister), Name: strings.Join(names, "\n")}
 	if p, ok := persister.(interface{ ReadSnapshot() []byte }); ok && r.B != 0 {
@@ -163,53 +178,4 @@ func writeGoroutines() {
 		stacks := make([]byte, stacksBytesMax)
 		write(Record{Kind: Goroutines, Data: stacks[:runtime.Stack(stacks, true)]})
 	}
-}
-
-func address(object interface{}) int64 {
-	if v := reflect.ValueOf(object); v.Kind() == reflect.Ptr || v.Kind() == reflect.Chan {
-		return int64(v.Pointer())
-	}
-	return 0
-}
-
-func field(v reflect.Value, name string) reflect.Value {
-	if v = reflect.Indirect(v); v.Kind() != reflect.Struct {
-		return reflect.Value{}
-	}
-	return v.FieldByName(name)
-}
-
-// number returns 0 for a field that is missing.
-func number(v reflect.Value, name string) int64 {
-	if v = field(v, name); v.Kind() == reflect.Bool {
-		return bit(v.Bool())
-	} else if wide := reflect.TypeOf(int64(0)); v.IsValid() && v.Type().ConvertibleTo(wide) {
-		return v.Convert(wide).Int()
-	}
-	return 0
-}
-
-func bit(is bool) int64 {
-	if is {
-		return 1
-	}
-	return 0
-}
-
-func name(value interface{}) string {
-	if text, ok := value.(string); ok {
-		return text
-	}
-	return fmt.Sprint(value)
-}
-
-// asJSON leaves out a command of the student's own type, which may be in use elsewhere.
-func asJSON(command interface{}) (text []byte) {
-	switch command := command.(type) {
-	case int:
-		text = strconv.AppendInt(nil, int64(command), 10)
-	case string, nil:
-		text, _ = json.Marshal(command)
-	}
-	return text
 }

@@ -32,6 +32,7 @@ const (
 	Requested // ID of the RPC; Name of the end; Data is the method, of length A, and the arguments
 	Handling  // ID of the RPC; A is the ID of the labrpc server
 	Handled   // ID of the RPC; Data is the reply
+	Unhandled // ID of the RPC, whose handler has panicked, or is in a process that has ended
 	Returned  // ID of the RPC; A is whether the caller gets the reply
 
 	Enabled       // Name of the end; A is whether it is connected
