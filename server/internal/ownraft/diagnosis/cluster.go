@@ -20,6 +20,7 @@ var (
 	aboutTerms     complaint = "term changed too often"
 	aboutTime      complaint = "took longer than"
 	aboutBytes     complaint = "too many RPC bytes"
+	aboutLogSize   complaint = "Log size too large"
 	aboutRPCs      complaint = " RPCs ("
 	aboutIdleRPCs  complaint = "of idleness"
 )
@@ -60,6 +61,8 @@ type server struct {
 	lastApplied, lastReport *trace.Event
 	// commits has the indexes that it must know to be committed.
 	commits milestones
+	// snapshots has the calls of Snapshot, also those before a crash.
+	snapshots milestones
 }
 
 // milestones has the events at which an index has risen.
@@ -95,7 +98,7 @@ func observe(t *trace.Trace, emptyIndex int) *cluster {
 	c := &cluster{Trace: t, emptyIndex: emptyIndex, end: &t.Events[len(t.Events)-1], servers: make([]server, len(t.Nodes))}
 	c.findConnected()
 	c.findWait()
-	c.elections = elections{campaigns: map[candidacy]*campaign{}, vacancy: vacancy{from: c.since}}
+	c.elections = elections{campaigns: map[candidacy]*campaign{}, voted: map[candidacy]bool{}, vacancy: vacancy{from: c.since}}
 	for e := range c.connectedEvents {
 		switch s := &c.servers[e.Node]; e.Kind {
 		case trace.Sent, trace.Delivered:
@@ -105,6 +108,8 @@ func observe(t *trace.Trace, emptyIndex int) *cluster {
 			if c.leader != nil && c.leader.node == e.Node {
 				c.leader = nil
 			}
+		case trace.Compacted:
+			s.snapshots.reach(e.Item.Index, e)
 		case trace.Reported:
 			s.lastReport = e
 		}
@@ -210,6 +215,8 @@ func (c *cluster) observeMessage(e *trace.Event) {
 		c.voteRequested(e)
 	case kind == trace.VoteReply && e.Kind == trace.Delivered:
 		c.voteReceived(e)
+	case kind == trace.VoteReply && m.RPC.Answer != trace.No:
+		c.voted[candidacy{e.Node, m.Request.RPC.Term}] = true
 	case kind == trace.Append || kind == trace.Snapshot:
 		c.observeAppend(e)
 	case kind == trace.AppendReply || kind == trace.SnapshotReply:

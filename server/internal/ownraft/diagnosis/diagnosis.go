@@ -32,6 +32,7 @@ const (
 	lessonRepair      = "09-logs-disagree"
 	lessonProgress    = "10-who-has-what"
 	lessonCommitIndex = "11-who-knows"
+	lessonSnapshots   = "16-snapshot"
 	lessonDeposed     = "26-deposed-leader"
 )
 
@@ -57,15 +58,15 @@ func Explain(t *trace.Trace, emptyIndex int) []Finding {
 	}
 	c := observe(t, emptyIndex)
 	// Each of these explains all that the others would find.
-	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill, c.wrongIndex} {
+	for _, find := range []func() *Finding{c.blockedServer, c.noRPCs, c.sentAfterKill, c.wrongIndex, c.wrongCommand, c.snapshotNeverSent} {
 		if f := find(); f != nil {
 			return []Finding{*f}
 		}
 	}
 	var found []Finding
 	for _, find := range []func() *Finding{
-		c.tooManyRPCs, c.tooManyBytes, c.slowAgreement, c.neverApplied, c.noHeartbeats, c.noWinner, c.noElection, c.slowBackup, c.repeatedRejection,
-		c.deposedLeaders, c.neverCommitted, c.neverSent, c.deniedLeadership, c.interruptedCommand, c.blockedHandler,
+		c.tooManyRPCs, c.tooManyBytes, c.logTooLarge, c.slowAgreement, c.neverApplied, c.noHeartbeats, c.noWinner, c.noElection,
+		c.slowBackup, c.repeatedRejection, c.deposedLeaders, c.neverCommitted, c.neverSent, c.deniedLeadership, c.interruptedCommand, c.blockedHandler,
 	} {
 		if f := find(); f != nil && len(found) < findingsMax {
 			found = append(found, *f)
@@ -105,13 +106,14 @@ func (c *cluster) describeLeader() string {
 }
 
 func (c *cluster) describeApplied() string {
-	var indexes []string
+	var indexes, named []string
 	for _, node := range c.connected {
 		indexes = append(indexes, strconv.Itoa(c.servers[node].applied))
+		named = append(named, fmt.Sprintf("%d (%v)", c.servers[node].applied, c.Nodes[node]))
 	}
 	switch {
 	case len(slices.Compact(slices.Clone(indexes))) > 1:
-		return fmt.Sprintf("the commands up to index %v, in that order", strings.Join(indexes, ", "))
+		return fmt.Sprintf("the commands up to index %v", strings.Join(named, ", "))
 	case indexes[0] == "0":
 		return "no command"
 	}

@@ -121,6 +121,28 @@ func campaigns(round func(s *script, term int)) func(*script) {
 	return func(s *script) { s.repeat(10, 500*ms, func(i int) { round(s, i+1) }) }
 }
 
+// laterCampaigns follow an election that was won.
+func laterCampaigns(round func(s *script, term int)) func(*script) {
+	return func(s *script) { s.elect(0, 0); campaigns(round)(s) }
+}
+
+// rivals has S0 and S1 campaign at once. S2 refuses both.
+func rivals(s *script, term int) {
+	s.answer(s.ask(0, 1, term), trace.No)
+	s.answer(s.ask(1, 0, term), trace.No)
+	s.answer(s.ask(0, 2, term), trace.No)
+	s.answer(s.ask(1, 2, term), trace.No)
+}
+
+// outrun gives S0 a snapshot up to index 9, and has S2 reject what follows it for 3 s.
+func (s *script) outrun() {
+	s.item(trace.Compacted, 9, 0, 1)
+	s.repeat(30, 100*ms, func(int) {
+		s.answer(s.append(0, 1, 1, 9, 0, 9), trace.Yes)
+		s.answer(s.append(0, 2, 1, 9, 0, 9), trace.No)
+	})
+}
+
 var failures = []struct {
 	names, complaint, says string
 	run                    func(s *script)
@@ -132,9 +154,24 @@ var failures = []struct {
 		s.answer(s.ask(0, 1, term), trace.No)
 		s.answer(s.ask(1, 0, term), trace.No)
 	})},
+	{"no-vote-granted", noLeader, "S2 refused although", campaigns(rivals)},
+	{"no-winner", noLeader, "no common cause", laterCampaigns(rivals)},
+	{"same-term-again no-election", noLeader, "again and again in term 0, for 4.5 s", campaigns(func(s *script, _ int) { rivals(s, 0) })},
+	{"snapshot-never-sent", noAgreement, "S2 lacked entry 9", (*script).outrun},
+	{"append-always-rejected", noAgreement, "S2 rejected", func(s *script) {
+		s.answer(s.deliver(&trace.Message{To: 2, RPC: trace.RPC{Kind: trace.Snapshot, Term: 1}}), trace.Unclear)
+		s.outrun()
+	}},
+	{"log-too-large", "Log size too large", "4 times in all, up to index 19", func(s *script) { s.item(trace.Compacted, 9, 0, 1, 2); s.item(trace.Compacted, 19, 0) }},
+	{"wrong-command", noAgreement, "something else", func(s *script) {
+		s.propose(1)
+		s.add(trace.Event{Kind: trace.Applied, Item: &trace.Item{Index: 1}})
+		s.idle(1, 1)
+	}},
+	{"never-applied", noAgreement, "CommandValid", func(s *script) { s.propose(1); s.idle(1, 1) }},
 	{"majority-without-leader", noLeader, "S0 had the votes", campaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.Yes) })},
-	{"voter-never-campaigns", noLeader, "S1 refused", campaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.No) })},
-	{"votes-refused", noLeader, "S1 refused to vote for S0", campaigns(func(s *script, term int) { s.answer(s.ask(term%2, 1-term%2, term), trace.No) })},
+	{"voter-never-campaigns", noLeader, "S1 refused", laterCampaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.No) })},
+	{"votes-refused", noLeader, "S1 refused to vote for S0", laterCampaigns(func(s *script, term int) { s.answer(s.ask(term%2, 1-term%2, term), trace.No) })},
 	{"no-winner", noLeader, "10 times", campaigns(func(s *script, term int) { s.answer(s.ask(0, 1, term), trace.Unclear) })},
 	{"votes-too-late", noLeader, "took 40 ms", campaigns(func(s *script, term int) {
 		request := s.ask(0, 1, 2*term)
@@ -227,7 +264,7 @@ func TestEachFailureIsNamedWithItsNumbers(t *testing.T) {
 
 func TestNothingFollowsFromMessagesThatAreNotUnderstood(t *testing.T) {
 	// These rest on calls and commands alone, or on a wait without any message.
-	allowed := []string{"state", NeverReturned, "no-rpcs", "no-election", "too-many-rpcs", "too-many-bytes", "slow-agreement", "wrong-index"}
+	allowed := []string{"state", NeverReturned, "no-rpcs", "no-election", "too-many-rpcs", "too-many-bytes", "slow-agreement", "wrong-index", "log-too-large"}
 	for _, failure := range failures {
 		s := newScript()
 		failure.run(s)
@@ -244,13 +281,14 @@ func TestNothingFollowsFromMessagesThatAreNotUnderstood(t *testing.T) {
 
 func TestAHealthyClusterOnlyHasItsStateDescribed(t *testing.T) {
 	for name, run := range map[string]func(s *script){
-		"a request is being handled": func(s *script) { s.idle(1, 1); s.append(0, 1, 1, 1, 0, 1) },
-		"a command is on its way":    func(s *script) { s.idle(1, 1); s.propose(2); s.broadcast(2, 0, 2) },
-		"a slow repair is over":      func(s *script) { s.reject(1); s.agree(2) },
-		"the straggler has left":     func(s *script) { s.reject(0); s.disconnect(2); s.idle(1, 1) },
-		"the leader has just left":   func(s *script) { s.idle(1, 1); s.disconnect(0); s.now += 1200 * ms },
-		"no majority is connected":   func(s *script) { s.disconnect(0, 1); s.now += 5000 * ms },
-		"a no-op is hidden":          func(s *script) { s.broadcast(1, 1, 1); s.idle(2, 2) },
+		"a request is being handled":   func(s *script) { s.idle(1, 1); s.append(0, 1, 1, 1, 0, 1) },
+		"a command is on its way":      func(s *script) { s.idle(1, 1); s.propose(2); s.broadcast(2, 0, 2) },
+		"a slow repair is over":        func(s *script) { s.reject(1); s.agree(2) },
+		"the straggler has left":       func(s *script) { s.reject(0); s.disconnect(2); s.idle(1, 1) },
+		"the leader has just left":     func(s *script) { s.idle(1, 1); s.disconnect(0); s.now += 1200 * ms },
+		"no majority is connected":     func(s *script) { s.disconnect(0, 1); s.now += 5000 * ms },
+		"all have what a snapshot has": func(s *script) { s.item(trace.Compacted, 1, 0); s.idle(1, 1) },
+		"a no-op is hidden":            func(s *script) { s.broadcast(1, 1, 1); s.idle(2, 2) },
 		"a deposed leader has the last command": func(s *script) {
 			s.item(trace.Proposed, 5, 0)
 			s.now += ms
@@ -281,7 +319,7 @@ func TestTheStateNamesTheLeaderAndWhatEachHasApplied(t *testing.T) {
 	s.agree(1)
 	s.disconnect(1)
 	s.item(trace.Applied, 2, 0)
-	want := "In the end, S0 and S2 were connected, and S0 was the leader of term 1. They had applied the commands up to index 2, 1, in that order."
+	want := "In the end, S0 and S2 were connected, and S0 was the leader of term 1. They had applied the commands up to index 2 (S0), 1 (S2)."
 	if got := s.giveUp("panic")[0].What; got != want {
 		t.Error(got)
 	}

@@ -22,6 +22,8 @@ const (
 // elections is what the connected servers have done to get a leader.
 type elections struct {
 	campaigns map[candidacy]*campaign
+	// voted has the terms in which a server may have voted for another.
+	voted map[candidacy]bool
 	// vacancy is the current one, and longest the longest of the wait that has ended.
 	vacancy, longest vacancy
 	// preVote is the last request for one.
@@ -46,7 +48,8 @@ type candidacy struct{ node, term int }
 // campaign is what a candidate has sent and received in one term.
 type campaign struct {
 	candidacy
-	first *trace.Event
+	// first is a request, and again the last one to a server that had answered already.
+	first, again *trace.Event
 	// asked has the connected servers that it has asked in time, answered those whose replies have arrived, and granted its voters.
 	asked, answered, granted map[int]bool
 	// won is the vote that completes a majority. It is late if the candidate has seen a later term by then.
@@ -67,7 +70,9 @@ func (c *cluster) voteRequested(e *trace.Event) {
 		}
 	}
 	if to := e.Message.To; c.servers[to].connected && (c.servers[e.Node].term == p.term || e.At-p.first.At < moment) {
-		p.asked[to] = true
+		if p.asked[to] = true; p.answered[to] {
+			p.again = e
+		}
 	}
 }
 
@@ -143,6 +148,10 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 		f.Name = "majority-without-leader"
 		f.What = fmt.Sprintf("In term %d, %v had the votes of a majority, counting its own. Either it did not notice, or it sent no heartbeats.", p.term, name)
 		return f
+	case p.again != nil && p.again.At-p.first.At >= electionTimeMax:
+		f.Name, f.Lesson = "same-term-again", lessonTimers
+		f.What = fmt.Sprintf("%v asked for votes again and again in term %d, for %v. Each new election needs a new term.", name, p.term, span(p.again.At-p.first.At))
+		return f.cite(p.again, "it asks again in the same term")
 	case len(p.asked)+1 < c.majority():
 		f.Name = "votes-not-requested"
 		f.What = fmt.Sprintf("In term %d, %v asked too few of them to win. A call to a disconnected server can take seconds to fail.", p.term, name)
@@ -152,6 +161,13 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 		f.What = fmt.Sprintf("In term %d, %v could have won, but too few replies arrived.", p.term, name)
 		return f
 	}
+	free := slices.IndexFunc(p.refusals, c.hadVoteLeft)
+	if free >= 0 && len(c.voted) == 0 && len(c.connected) == len(c.Nodes) {
+		refusal := p.refusals[free]
+		f.Name, f.Node, f.Lesson = "no-vote-granted", refusal.Message.From, lessonTimers
+		f.What = fmt.Sprintf("No reply ever granted a vote. In term %d, %v refused although it had not campaigned in that term itself.", p.term, c.Nodes[f.Node])
+		return f.cite(refusal, fmt.Sprintf("%v has refused its vote", c.Nodes[f.Node]))
+	}
 	var rival *campaign
 	for _, node := range c.connected {
 		if other := c.campaigns[candidacy{node, p.term}]; other != nil && other != p && (rival == nil || p.apart(other) < p.apart(rival)) {
@@ -159,7 +175,7 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 		}
 	}
 	i := slices.IndexFunc(p.refusals, func(e *trace.Event) bool { return e.Message.RPC.Term <= p.term })
-	if i < 0 || rival != nil && (rival.won != nil || p.apart(rival) > moment) {
+	if i < 0 || rival != nil && (free >= 0 || rival.won != nil || p.apart(rival) > moment) {
 		return nil
 	}
 	voter, own := p.refusals[i].Message.From, p.first.Message.RPC.Log
@@ -181,6 +197,14 @@ func (c *cluster) whyLost(p *campaign, latest map[int]*trace.Event) *Finding {
 		f.What = fmt.Sprintf("In term %d, %v refused to vote for %v, although the messages show neither another candidate nor a newer log.", p.term, voterName, name)
 	}
 	return f
+}
+
+// hadVoteLeft reports whether a refusal comes from a server that had voted neither for itself nor for another in the request's term.
+func (c *cluster) hadVoteLeft(refusal *trace.Event) bool {
+	m := refusal.Message
+	voter := candidacy{m.From, m.Request.RPC.Term}
+	own := c.campaigns[voter]
+	return m.RPC.Term <= voter.term && !c.voted[voter] && (own == nil || own.first.At-refusal.At > moment)
 }
 
 func (c *cluster) describeCampaign(e *trace.Event) string {

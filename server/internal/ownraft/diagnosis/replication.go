@@ -194,6 +194,22 @@ func (c *cluster) wrongIndex() *Finding {
 	return f.cite(p, "the command is accepted").cite(applied, "the leader applies it")
 }
 
+// wrongCommand finds that a leader has applied something else at the index of the last command, which no later leader can have replaced.
+func (c *cluster) wrongCommand() *Finding {
+	p := c.proposal
+	if p == nil || !c.complains(aboutAgreement) || c.opaque || p.Item.Term != c.term {
+		return nil
+	}
+	applied := c.servers[p.Node].lastApplied
+	if applied == nil || applied.Kind != trace.Applied || applied.Item.Index != p.Item.Index || applied.Item.Command == p.Item.Command {
+		return nil
+	}
+	f := &Finding{Name: "wrong-command", Node: p.Node}
+	f.What = fmt.Sprintf("Start on %v returned index %d for the last command, but the server applied something else at that index. "+
+		"Command must be the value that Start was given, with the same type.", c.Nodes[p.Node], p.Item.Index)
+	return f.cite(p, "the command is accepted").cite(applied, "something else is applied")
+}
+
 func (c *cluster) neverSent() *Finding {
 	l, p := c.steadyLeader(), c.proposal
 	if l == nil || p == nil || p.Node != l.node || p.Item.Term != l.term || c.waited(p) < patience {
@@ -252,7 +268,8 @@ func (c *cluster) neverApplied() *Finding {
 		}
 		index := s.applied + hidden + 1 + c.emptyIndex
 		f := &Finding{Name: "never-applied", Node: node, Lesson: lessonCommit}
-		f.What = fmt.Sprintf("Entry %d was committed, and %v had both the entry and the commit index. %v later, it had still not applied it.", index, name, span(c.end.At-told.At))
+		f.What = fmt.Sprintf("Entry %d was committed, and %v had both the entry and the commit index. %v later, it had still not applied it. "+
+			"Only a message on applyCh with CommandValid set counts.", index, name, span(c.end.At-told.At))
 		if request := told.Message.Request; request != nil {
 			f.cite(&c.Events[request.Seq], "this append calls the entry committed").cite(told.Event, fmt.Sprintf("%v accepts the append", name))
 		}
