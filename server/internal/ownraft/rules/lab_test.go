@@ -193,6 +193,11 @@ func TestHarmlessHabitsAreNotAccusedInALab(t *testing.T) {
 			s.tell(trace.Saved, 2, trace.Item{Numbers: []int{3, -1}})
 			s.reply(trace.Yes, 2, request)
 		},
+		"a node that votes only as it enters a term saves no vote": func(s *script) {
+			request := s.deliver(s.vote(1, 2, 2, at(1, 1)))
+			s.tell(trace.Saved, 2, trace.Item{Numbers: []int{2, 0}})
+			s.reply(trace.Yes, 2, request)
+		},
 		"a snapshot is answered but never installed": func(s *script) {
 			s.save(0)
 			s.snapshot(2, 1)

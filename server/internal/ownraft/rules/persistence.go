@@ -33,9 +33,10 @@ func (c *Checker) saved(e trace.Event) {
 	}
 }
 
-// onlyPositive returns 0 unless a state has exactly one positive number.
+// onlyPositive returns 0 unless a state has exactly one positive number, and a -1 for no vote. A program that votes only as it enters a
+// term is right to save no vote at all.
 func onlyPositive(state *trace.Item) int {
-	if state != nil {
+	if state != nil && slices.Contains(state.Numbers, none) {
 		if positive := slices.DeleteFunc(slices.Clone(state.Numbers), func(number int) bool { return number <= 0 }); len(positive) == 1 {
 			return positive[0]
 		}
