@@ -23,7 +23,8 @@ func median(values []float64) float64 { return slices.Sorted(slices.Values(value
 
 // BenchmarkRecording compares the CPU time of a test with that of the same test as `go test` builds it.
 func BenchmarkRecording(b *testing.B) {
-	const rpcs = 20_000
+	// A machine's speed drifts, so many short runs take turns.
+	const rpcs, turns = 2000, 20
 	b.Setenv("COMMANDS", fmt.Sprint(rpcs/rpcsPerCommand))
 	a := build(b, must(standin.Write(b.TempDir(), 2024)), false)
 	plain, journal := filepath.Join(b.TempDir(), "plain.exe"), filepath.Join(b.TempDir(), "journal")
@@ -38,8 +39,10 @@ func BenchmarkRecording(b *testing.B) {
 	}
 	var added, shares []float64
 	for b.Loop() {
-		without, with := microsPerRPC(plain), microsPerRPC(a.Lab.Program)
-		added, shares = append(added, with-without), append(shares, 100*(with/without-1))
+		for range turns {
+			without, with := microsPerRPC(plain), microsPerRPC(a.Lab.Program)
+			added, shares = append(added, with-without), append(shares, 100*(with/without-1))
+		}
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(added), "µs-added/RPC")

@@ -57,7 +57,7 @@ func read(t *testing.T, journal []byte, exit Exit) *Run {
 }
 
 func TestOnlyWhatLivingServersDoIsInTheTrace(t *testing.T) {
-	request, handling := record{Kind: probe.Requested, ID: 1, Name: "10", A: 6, Data: []byte("Raft.M")}, record{Kind: probe.Handling, ID: 1, A: 11}
+	request, handling := record{Kind: probe.Requested, ID: 1, Name: "Raft.M10", A: 6}, record{Kind: probe.Handling, ID: 1, A: 11}
 	handled, returned, failed := record{Kind: probe.Handled, ID: 1}, record{Kind: probe.Returned, ID: 1, A: 1}, record{Kind: probe.Returned, ID: 1}
 	applied, saved := record{Kind: probe.Applied, ID: 10, A: 5}, record{Kind: probe.Saved, ID: 10, A: 7}
 	overdue, done := record{Kind: probe.Overdue, ID: 10, A: int64(time.Hour)}, record{Kind: probe.OverdueDone, ID: 10, A: int64(time.Hour)}

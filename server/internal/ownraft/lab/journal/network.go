@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"bytes"
 	"strconv"
 	"strings"
 	"time"
@@ -80,13 +79,13 @@ func (r *reader) networkRecord(record probe.Record) {
 }
 
 func (r *reader) request(record probe.Record) {
-	e := r.ends[record.Name]
-	if e.from == nil || uint64(record.A) > uint64(len(record.Data)) {
+	method := record.Name[:min(uint64(record.A), uint64(len(record.Name)))]
+	e := r.ends[record.Name[len(method):]]
+	if e.from == nil {
 		return
 	}
-	method := record.Data[:record.A]
-	m := r.message(e.from.node, e.to, record.Data[record.A:])
-	m.Method, m.Zombie = unique.Make(string(method[bytes.LastIndexByte(method, '.')+1:])).Value(), e.from.crashed
+	m := r.message(e.from.node, e.to, record.Data)
+	m.Method, m.Zombie = unique.Make(method[strings.LastIndexByte(method, '.')+1:]).Value(), e.from.crashed
 	call := &rpc{caller: e.from, request: m, lost: trace.None}
 	if r.rpcs[record.ID] = call; m.Zombie {
 		return

@@ -3,9 +3,7 @@ package probe
 import (
 	"hash/crc32"
 	"reflect"
-	"runtime"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -23,7 +21,7 @@ func Call(end interface{}, method string) *RPC { return &RPC{end: end, method: m
 func (c *RPC) Request(request interface{}) int64 {
 	args, _ := unpack(request)
 	c.number = nextRPC()
-	write(Record{Kind: Requested, ID: c.number, Name: endName(reflect.ValueOf(c.end)), A: int64(len(c.method)), Data: append([]byte(c.method), args...)})
+	write(Record{Kind: Requested, ID: c.number, Name: c.method + endName(reflect.ValueOf(c.end)), A: int64(len(c.method)), Data: args})
 	return c.number
 }
 
@@ -39,9 +37,9 @@ func Handle(rpc int64, server interface{}) func(results ...interface{}) {
 	if rpc != 0 {
 		write(Record{Kind: Handling, ID: rpc, A: address(server)})
 	}
-	timer := time.AfterFunc(overdueAfter, writeGoroutines)
+	returned := watch(nil, handler)
 	return func(results ...interface{}) {
-		timer.Stop()
+		returned()
 		if reply, ok := unpack(results...); rpc != 0 && ok {
 			write(Record{Kind: Handled, ID: rpc, Data: reply})
 		} else if rpc != 0 {
@@ -148,34 +146,4 @@ func Snapshot(raft interface{}, index int, snapshot []byte) {
 func Kill(raft interface{ Kill() }) {
 	defer watch(raft, "Kill")()
 	raft.Kill()
-}
-
-const (
-	overdueAfter   = time.Second
-	stacksInterval = 2 * time.Second
-	stacksBytesMax = 4 << 20
-)
-
-// watch records a call if it takes too long.
-func watch(object interface{}, function string) (returned func()) {
-	id, called := address(object), time.Now().UnixNano()
-	timer := time.AfterFunc(overdueAfter, func() {
-		write(Record{Kind: Overdue, ID: id, Name: function, A: called})
-		writeGoroutines()
-	})
-	return func() {
-		if !timer.Stop() {
-			write(Record{Kind: OverdueDone, ID: id, Name: function, A: called})
-		}
-	}
-}
-
-var stacksPeriod int64
-
-// writeGoroutines stops the process for a moment, so it does that rarely.
-func writeGoroutines() {
-	if period := time.Now().UnixNano() / int64(stacksInterval); atomic.SwapInt64(&stacksPeriod, period) != period {
-		stacks := make([]byte, stacksBytesMax)
-		write(Record{Kind: Goroutines, Data: stacks[:runtime.Stack(stacks, true)]})
-	}
 }

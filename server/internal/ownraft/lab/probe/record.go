@@ -29,7 +29,7 @@ const (
 	Tick Kind = iota // only tells the time
 	Full             // a limit is reached
 
-	Requested // ID of the RPC; Name of the end; Data is the method, of length A, and the arguments
+	Requested // ID of the RPC; Name is the method, of length A, and the end; Data has the arguments
 	Handling  // ID of the RPC; A is the ID of the labrpc server
 	Handled   // ID of the RPC; Data is the reply
 	Unhandled // ID of the RPC, whose handler has panicked, or is in a process that has ended
@@ -52,7 +52,7 @@ const (
 	Compacted   // ID of the Raft; A is the index
 	Saved       // ID of the persister; A is a checksum, and Data the state if it is small
 	Overdue     // ID of the Raft or apply channel; Name of the function; A is when it was called
-	OverdueDone // the same, once it has returned
+	OverdueDone // A is when a call was made that has now returned
 	Goroutines  // Data has all stacks
 )
 
