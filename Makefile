@@ -155,7 +155,7 @@ torture: need-go $(site) ## put real stores under load through kills, upgrades, 
 	@PATH=$$PATH:$$PWD/bin go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 
 .PHONY: own-raft
-own-raft: need-go ## check that `raftplay test` names each mistake of a Raft, and accuses no correct one
+own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a Raft, and accuse no correct one
 	@go test -count=1 -timeout 0 ./server/internal/ownraft/dialect -seeds 30
 	@go test -count=1 -timeout 0 ./server/internal/ownraft/rules -runs 20000
 	@go test -count=1 -timeout 0 ./server/internal/ownraft/tester -runs 200

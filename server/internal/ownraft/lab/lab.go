@@ -25,8 +25,8 @@ import (
 const (
 	// TimeoutDefault is a little more than the 120 s after which the course fails a test.
 	TimeoutDefault = 130 * time.Second
-	// journalBytesMax ends a test that prints without end. It is more than the probe writes.
-	journalBytesMax = 1536 << 20
+	// outputBytesMax ends a test that prints without end.
+	outputBytesMax = 1 << 30
 	// tickInterval is how exactly the time of a printed line is known.
 	tickInterval = 50 * time.Millisecond
 	// stepMax is the most that counts towards the timeout at once. The test is not to blame if the machine was suspended.
@@ -47,16 +47,37 @@ type Ended struct {
 	Started time.Time
 	Took    time.Duration
 	// Interrupted is set if the series was canceled while the job ran.
-	Interrupted bool
-	exit        journal.Exit
-	hung        bool
-	journal     *os.File
+	Interrupted     bool
+	exit            journal.Exit
+	hung            bool
+	records, output *os.File
+	ticks           []probe.Record
 }
 
-func (e *Ended) read() io.Reader { return io.NewSectionReader(e.journal, 0, 1<<62) }
+func fromStart(file *os.File) io.Reader { return io.NewSectionReader(file, 0, 1<<62) }
+
+func (e *Ended) read() journal.Journal {
+	return journal.Journal{Records: fromStart(e.records), Output: fromStart(e.output), Ticks: e.ticks}
+}
 
 // WriteOutput writes all that the test has printed.
-func (e *Ended) WriteOutput(to io.Writer) error { return journal.CopyOutput(to, e.read()) }
+func (e *Ended) WriteOutput(to io.Writer) error {
+	_, err := io.Copy(to, fromStart(e.output))
+	return err
+}
+
+func (e *Ended) createJournal(folder string) (err error) {
+	if e.output, err = os.OpenFile(filepath.Join(folder, probe.OutputFile), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600); err != nil {
+		return err
+	}
+	if e.records, err = os.Create(filepath.Join(folder, probe.RecordsFile)); err != nil {
+		return err
+	}
+	return prepare(e.records)
+}
+
+// prepare is replaced in a test.
+var prepare = probe.Prepare
 
 // Series runs each test a number of times, in rounds.
 type Series struct {
@@ -108,25 +129,27 @@ func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err
 	e := &Ended{Job: job, Started: time.Now()}
 	folder, err := os.MkdirTemp(s.Scratch, "")
 	if err == nil {
-		e.journal, err = os.OpenFile(filepath.Join(folder, "journal"), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
+		err = e.createJournal(folder)
 	}
-	remove = func() { _, _ = e.journal.Close(), os.RemoveAll(folder) }
+	remove = func() { _, _, _ = e.records.Close(), e.output.Close(), os.RemoveAll(folder) }
 	if err != nil {
 		return nil, remove, fmt.Errorf("cannot record a test: %w", err)
 	}
 	// Go's own timeout is never reached. Its timer keeps a test that waits for ever from ending with "all goroutines are asleep".
 	command := exec.Command(s.Lab.Program, "-test.run=^"+job.Test+"$", "-test.v", "-test.paniconexit0", "-test.timeout=1000h")
-	command.Dir, command.Stdout, command.Stderr = s.Lab.WorkDir, e.journal, e.journal
-	command.Env = append(command.Environ(), probe.JournalVariable+"="+e.journal.Name(), "TMPDIR="+folder, "TMP="+folder)
+	command.Dir, command.Stdout, command.Stderr = s.Lab.WorkDir, e.output, e.output
+	command.Env = append(command.Environ(), probe.JournalVariable+"="+folder, "TMPDIR="+folder, "TMP="+folder)
 	if os.Getenv("VIS_FILE") == "" { // The course's own picture would be removed with the folder.
 		command.Env = append(command.Env, "VIS_ENABLE=never")
 	}
 	running, end := context.WithCancelCause(ctx)
 	var clock sync.WaitGroup
-	clock.Go(func() { end(s.keepTime(running, e.journal)) })
+	clock.Go(func() { end(e.keepTime(running, s.Timeout)) })
 	exit, err := process.RunCommand(running, command)
 	end(nil)
 	clock.Wait()
+	// A full disk loses records or crashes the test, for which the student is not to blame.
+	err = cmp.Or(os.WriteFile(filepath.Join(folder, "room"), make([]byte, 16<<10), 0o600), err)
 	switch e.Took = time.Since(e.Started); {
 	case errors.Is(err, errHung):
 		e.hung, e.exit = true, journal.Exit{Forced: true, Failure: fmt.Sprintf("The test had not finished after %v s, and was ended.", s.Timeout.Seconds())}
@@ -142,17 +165,15 @@ func (s *Series) run(ctx context.Context, job Job) (_ *Ended, remove func(), err
 	return e, remove, nil
 }
 
-// keepTime writes the time to a journal until ctx is done or the test must end.
-func (s *Series) keepTime(ctx context.Context, file *os.File) error {
-	ticks := time.Tick(tickInterval)
-	for left := s.Timeout; left > 0; {
+// keepTime notes how much has been printed when, until ctx is done or the test must end.
+func (e *Ended) keepTime(ctx context.Context, left time.Duration) error {
+	for ticks := time.Tick(tickInterval); left > 0; {
+		info, err := e.output.Stat()
+		if err != nil || info.Size() > outputBytesMax {
+			return cmp.Or(err, errFlooded)
+		}
 		now := time.Now()
-		if _, err := file.Write(probe.Record{Kind: probe.Tick, Nanos: now.UnixNano()}.Encode()); err != nil {
-			return err
-		}
-		if info, err := file.Stat(); err == nil && info.Size() > journalBytesMax {
-			return errFlooded
-		}
+		e.ticks = append(e.ticks, probe.Record{Kind: probe.Tick, Nanos: now.UnixNano(), Printed: info.Size()})
 		select {
 		case <-ctx.Done():
 			return nil

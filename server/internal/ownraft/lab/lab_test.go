@@ -18,6 +18,7 @@ import (
 
 	"raftplay/server/internal/ownraft/diagnosis"
 	"raftplay/server/internal/ownraft/lab/checkout"
+	"raftplay/server/internal/ownraft/lab/probe"
 	"raftplay/server/internal/ownraft/lab/standin"
 	"raftplay/server/internal/ownraft/report"
 	"raftplay/server/internal/ownraft/rules"
@@ -185,6 +186,19 @@ func TestACheckoutAsAStudentHasChangedAndSavedItIsRecorded(t *testing.T) {
 	a := build(t, dir, false)
 	checkRecorded(t, a, 2024)
 	checkReported(t, a)
+}
+
+func TestNoRecordIsLostWhetherTheJournalIsMappedOrAppendedTo(t *testing.T) {
+	a := build(t, must(standin.Write(t.TempDir(), 2024)), false)
+	defer func() { prepare = probe.Prepare }()
+	for _, prepare = range []func(*os.File) error{probe.Prepare, func(f *os.File) error { return f.Truncate(probe.WordBytes) }} {
+		checkRecorded(t, a, 2024)
+		checkReported(t, a)
+		events := run(t, a, "TestCrowd3D").Recording.Trace.Events
+		if n := len(slices.DeleteFunc(events, func(e trace.Event) bool { return e.Kind != trace.Reported })); n != 15_000 {
+			t.Errorf("%d calls were recorded", n)
+		}
+	}
 }
 
 func TestACheckoutThatHasLostItsGoModIsRecorded(t *testing.T) {

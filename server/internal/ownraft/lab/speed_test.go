@@ -27,11 +27,13 @@ func BenchmarkRecording(b *testing.B) {
 	const rpcs, turns = 2000, 20
 	b.Setenv("COMMANDS", fmt.Sprint(rpcs/rpcsPerCommand))
 	a := build(b, must(standin.Write(b.TempDir(), 2024)), false)
-	plain, journal := filepath.Join(b.TempDir(), "plain.exe"), filepath.Join(b.TempDir(), "journal")
+	plain, journal := filepath.Join(b.TempDir(), "plain.exe"), b.TempDir()
 	must(exec.Command("go", "-C", a.Lab.Dir, "test", "-c", "-vet=off", "-o", plain).Output())
 	b.Setenv(probe.JournalVariable, journal)
 	microsPerRPC := func(program string) float64 {
-		must(0, os.WriteFile(journal, nil, 0o600))
+		var e Ended
+		must(0, e.createJournal(journal))
+		defer func() { _, _, _ = e.records.Close(), e.output.Close(), os.Remove(e.records.Name()) }()
 		command := exec.Command(program, "-test.run=Commands", "-test.timeout=10m")
 		command.Dir = a.Lab.WorkDir
 		must(command.Output())

@@ -4,7 +4,6 @@ package journal
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
@@ -69,12 +68,12 @@ type reader struct {
 }
 
 // Read reads the journal of a test that has ended.
-func Read(journal io.Reader, service Service, exit Exit) (*Run, error) {
+func Read(journal Journal, service Service, exit Exit) (*Run, error) {
 	r := &reader{Run: Run{Trace: &trace.Trace{Lab: true}, Whole: true, Stacks: map[int]string{}}, service: service, servers: newServers(), network: newNetwork()}
-	if err := scan(journal, r.record, r.text); err != nil {
+	if err := journal.scan(r.record, r); err != nil {
 		return nil, err
 	}
-	r.text([]byte("\n"))
+	r.line(string(r.partial))
 	r.finish(exit)
 	run := r.Run // The rest of the reader can be freed.
 	return &run, nil

@@ -27,29 +27,38 @@ func server(node, id int64) []record {
 
 func link(end string, on int64) record { return record{Kind: probe.Enabled, Name: end, A: on} }
 
+type files struct {
+	records, output []byte
+	ticks           []record
+}
+
 // write returns a journal of records, texts and pauses. It begins with the servers 10 and 11.
-func write(parts ...any) (journal []byte) {
+func write(parts ...any) (journal files) {
+	journal.records = make([]byte, probe.WordBytes)
 	now := int64(time.Hour)
 	for _, part := range append([]any{server(0, 10), server(1, 11), link("10", 1), link("11", 1), time.Second}, parts...) {
 		records, _ := part.([]record)
 		switch part := part.(type) {
 		case string:
-			journal = append(journal, part...)
+			journal.output = append(journal.output, part...)
 		case time.Duration:
-			now, records = now+int64(part), []record{{Kind: probe.Tick}}
+			now += int64(part)
+			journal.ticks = append(journal.ticks, record{Kind: probe.Tick, Nanos: now, Printed: int64(len(journal.output))})
 		case record:
 			records = []record{part}
 		}
 		for _, r := range records {
-			r.Nanos = now
-			journal = append(journal, r.Encode()...)
+			r.Nanos, r.Printed = now, int64(len(journal.output))
+			b := make([]byte, r.Size())
+			r.Encode(b)
+			journal.records = append(journal.records, b...)
 		}
 	}
 	return journal
 }
 
-func read(t *testing.T, journal []byte, exit Exit) *Run {
-	run, err := Read(iotest.OneByteReader(bytes.NewReader(journal)), Service{AsksToInstall: true}, exit)
+func read(t *testing.T, journal files, exit Exit) *Run {
+	run, err := Read(Journal{iotest.OneByteReader(bytes.NewReader(journal.records)), bytes.NewReader(journal.output), journal.ticks}, Service{AsksToInstall: true}, exit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,6 +87,7 @@ func TestOnlyWhatLivingServersDoIsInTheTrace(t *testing.T) {
 		{"old goroutines", "killed restarted", []any{server(0, 20), request, failed, applied, saved}},
 		{"old goroutines that are connected", "killed restarted zombie got sent lost", []any{server(0, 20), request, handling, handled, returned}},
 		{"the cleanup", "sent got", []any{request, handling, record{Kind: probe.Finished}, handled, applied}},
+		{"a record that was never completed", "applied", []any{record{ID: 10}, applied}},
 		{"a limit", "saved", []any{saved, record{Kind: probe.Full}, applied}},
 		{"the same state again", "saved", []any{saved, saved}},
 		{"a refused snapshot", "applied", []any{record{Kind: probe.Offered, ID: 10, A: 9}, applied}},
@@ -140,16 +150,22 @@ func TestTheCoursesWarningsArePassedOn(t *testing.T) {
 
 func TestAJournalCanEndAnywhere(t *testing.T) {
 	long := strings.Repeat("x", 100)
-	journal := write("one\xff", record{Kind: probe.Applied, ID: 10, A: 1, Data: []byte(`"` + long + `"`)}, "two\n")
-	for end := range len(journal) + 1 {
-		events := read(t, journal[:end], Exit{}).Trace.Events
-		applied := slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.Applied && e.Item.Command == gobjson.String(long) })
-		if applied != (end >= len(journal)-len("two\n")) {
-			t.Errorf("%d of %d bytes: %v", end, len(journal), events)
+	journal := write("one\n", record{Kind: probe.Applied, ID: 10, A: 1, Data: []byte(`"` + long + `"`)}, "two")
+	size := len(journal.records)
+	padded := append(journal.records, make([]byte, 20)...)
+	for end := range padded {
+		journal.records = padded[:end]
+		got, want := "", "onetwo"
+		for _, e := range read(t, journal, Exit{}).Trace.Events {
+			if got += e.Text; e.Kind == trace.Applied {
+				got += e.Item.Command
+			}
 		}
-	}
-	var output strings.Builder
-	if err := CopyOutput(&output, bytes.NewReader(journal)); err != nil || output.String() != "one\xfftwo\n" {
-		t.Errorf("%q, %v", &output, err)
+		if end >= size {
+			want = "one" + gobjson.String(long) + "two"
+		}
+		if got != want {
+			t.Errorf("%d of %d bytes: %s", end, size, got)
+		}
 	}
 }

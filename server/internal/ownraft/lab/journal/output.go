@@ -52,7 +52,8 @@ var (
 	goroutine = regexp.MustCompile(`^goroutine \d+ .*\]:$`)
 )
 
-func (r *reader) text(text []byte) {
+// Write takes what was printed.
+func (r *reader) Write(text []byte) (int, error) {
 	for part := range bytes.Lines(text) {
 		// A long line keeps its start and its end, which may be the test's complaint.
 		if r.partial = append(r.partial, part...); len(r.partial) > lineBytesMax {
@@ -63,6 +64,7 @@ func (r *reader) text(text []byte) {
 			r.partial = r.partial[:0]
 		}
 	}
+	return len(text), nil
 }
 
 func (r *reader) line(text string) {

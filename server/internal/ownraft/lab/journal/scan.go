@@ -2,63 +2,57 @@ package journal
 
 import (
 	"bufio"
-	"bytes"
+	"cmp"
 	"encoding/binary"
 	"io"
 
 	"raftplay/server/internal/ownraft/lab/probe"
 )
 
-var mark = []byte(probe.Mark)
-
-// scan passes on a journal's records, and the text between them. Bytes are valid only during a call.
-func scan(journal io.Reader, record func(probe.Record), text func([]byte)) error {
-	scanner := bufio.NewScanner(journal)
-	scanner.Buffer(make([]byte, 256<<10), probe.BytesMax)
-	scanner.Split(split)
-	for scanner.Scan() {
-		b := scanner.Bytes()
-		if !bytes.HasPrefix(b, mark) {
-			text(b)
-			continue
-		}
-		rest := b[probe.HeaderBytes:]
-		record(probe.Record{
-			Kind: probe.Kind(b[len(mark)]), Process: header(b, 0), Nanos: header(b, 1), ID: header(b, 2), A: header(b, 3), B: header(b, 4),
-			C: header(b, 5), Name: string(rest[:header(b, 6)]), Data: rest[header(b, 6):],
-		})
-	}
-	return scanner.Err()
+// Journal is what a test has left.
+type Journal struct {
+	Records, Output io.Reader
+	// Ticks tell the time of what was printed while nothing was recorded.
+	Ticks []probe.Record
 }
 
-func header(record []byte, i int) int64 {
-	return int64(binary.LittleEndian.Uint64(record[len(mark)+1+8*i:]))
-}
-
-// split drops a last record that is incomplete.
-func split(data []byte, atEnd bool) (size int, token []byte, err error) {
-	switch size = bytes.Index(data, mark); {
-	case size < 0 && atEnd:
-		size = len(data)
-	case size < 0:
-		size = len(data) - len(mark) // The rest may begin a mark.
-	case size == 0 && len(data) >= probe.HeaderBytes:
-		name, rest := uint64(header(data, 6)), uint64(header(data, 7))
-		if size = probe.HeaderBytes + int(name+rest); max(name, rest) > probe.BytesMax {
-			size = 1
+// scan passes on the records, ticks and output in their order. A record's Data is valid only during the call.
+func (j Journal) scan(record func(probe.Record), output io.Writer) (err error) {
+	text, printed, buffer := bufio.NewReader(j.Output), int64(0), make([]byte, 32<<10)
+	pass := func(r probe.Record) {
+		if r.Printed > printed && err == nil {
+			_, err = io.CopyBuffer(output, io.LimitReader(text, r.Printed-printed), buffer)
+			printed = r.Printed
+		}
+		record(r)
+	}
+	_, _ = io.CopyN(io.Discard, j.Records, probe.WordBytes) // The scanner meets the same error.
+	records := bufio.NewScanner(j.Records)
+	records.Buffer(make([]byte, 256<<10), probe.BytesMax)
+	records.Split(split)
+	for records.Scan() {
+		// A record is incomplete if its process has ended while it wrote that, so nothing has followed from it.
+		if r, complete := probe.Decode(records.Bytes()); complete {
+			for ; len(j.Ticks) > 0 && j.Ticks[0].Nanos <= r.Nanos; j.Ticks = j.Ticks[1:] {
+				pass(j.Ticks[0])
+			}
+			pass(r)
 		}
 	}
-	if size <= 0 || size > len(data) {
+	for _, tick := range j.Ticks {
+		pass(tick)
+	}
+	_, rest := text.WriteTo(output)
+	return cmp.Or(records.Err(), err, rest)
+}
+
+func split(data []byte, _ bool) (int, []byte, error) {
+	if len(data) < probe.WordBytes {
 		return 0, nil, nil
+	} else if size := binary.LittleEndian.Uint64(data); size == 0 {
+		return 0, nil, bufio.ErrFinalToken
+	} else if size <= uint64(len(data)) {
+		return int(size), data[:size], nil
 	}
-	return size, data[:size], nil
-}
-
-// CopyOutput writes all that a test has printed.
-func CopyOutput(to io.Writer, journal io.Reader) error {
-	out := bufio.NewWriter(to)
-	if err := scan(journal, func(probe.Record) {}, func(text []byte) { _, _ = out.Write(text) }); err != nil {
-		return err
-	}
-	return out.Flush()
+	return 0, nil, nil
 }

@@ -1,33 +1,18 @@
-// Package probe is compiled into a student's tests, where the course's edited files call it. It appends records to a journal, which is
-// also the standard output and error of all of the test's processes. So the file has everything in its true order, however they end.
+// Package probe is compiled into a student's tests, where the course's edited files call it. All of a test's processes add records
+// to one journal, without a lock or a buffer. So it has everything in its true order, however they end.
 //
 // It becomes part of the student's module, so it must keep to the language of Go 1.12 and the library of Go 1.16.
 package probe
 
-import (
-	"encoding/binary"
-	"os"
-	"sync/atomic"
-	"syscall"
-	"time"
-)
-
-// JournalVariable is the environment variable with the journal's path.
-const JournalVariable = "RAFTPLAY_LAB_JOURNAL"
-
-// A process stops recording at these limits, and its test goes on.
-const (
-	BytesMax = 1 << 30
-	RPCsMax  = 1000000
-)
+import "encoding/binary"
 
 // Kind says what the fields of a Record mean.
 type Kind byte
 
 // An ID is the number of an RPC, or the address of an object in the process.
 const (
-	Tick Kind = iota // only tells the time
-	Full             // a limit is reached
+	Tick Kind = iota + 1 // only tells the time
+	Full                 // a limit is reached
 
 	Requested // ID of the RPC; Name is the method, of length A, and the end; Data has the arguments
 	Handling  // ID of the RPC; A is the ID of the labrpc server
@@ -56,61 +41,52 @@ const (
 	Goroutines  // Data has all stacks
 )
 
-// Record is an entry of the journal. Whatever stands between two of them was printed.
+// Record is an entry of the journal.
 type Record struct {
-	Kind        Kind
-	Process     int64
-	Nanos       int64
-	ID, A, B, C int64
-	Name        string
-	Data        []byte
+	Kind    Kind
+	Process int64
+	// Printed is the size of the output at the time Nanos.
+	Nanos, Printed int64
+	ID, A, B, C    int64
+	Name           string
+	Data           []byte
 }
 
-// Mark begins a record. It is not UTF-8.
-const Mark = "\xff\x00raft\xfe"
-
-// HeaderBytes is the size of the Mark, the Kind and eight numbers. The last two are the lengths of Name and Data, which follow.
-const HeaderBytes = len(Mark) + 1 + 8*8
-
-// Encode returns a record as the journal has it.
-func (r Record) Encode() []byte {
-	b := make([]byte, HeaderBytes, HeaderBytes+len(r.Name)+len(r.Data))
-	b[copy(b, Mark)] = byte(r.Kind)
-	for i, n := range [...]int64{r.Process, r.Nanos, r.ID, r.A, r.B, r.C, int64(len(r.Name)), int64(len(r.Data))} {
-		binary.LittleEndian.PutUint64(b[len(Mark)+1+8*i:], uint64(n))
-	}
-	return append(append(b, r.Name...), r.Data...)
-}
-
-var (
-	process = int64(os.Getpid())
-	// An os.File has a lock, which would change the order in which goroutines run.
-	journal, journalErr = syscall.Open(os.Getenv(JournalVariable), syscall.O_WRONLY|syscall.O_APPEND|syscall.O_CLOEXEC, 0)
-
-	rpcs, written, stopped int64
+// A record begins with words: its size, its seven numbers, the lengths of Name and Data, and its Kind.
+const (
+	WordBytes   = 8
+	kindOffset  = 10 * WordBytes
+	headerBytes = kindOffset + WordBytes
 )
 
-// write appends a record in one system call.
-func write(r Record) {
-	hideFromRaceDetector()
-	defer showToRaceDetector()
-	if journalErr != nil || atomic.LoadInt64(&stopped) != 0 {
-		return
-	}
-	if atomic.LoadInt64(&written) > BytesMax || atomic.LoadInt64(&rpcs) > RPCsMax {
-		r = Record{Kind: Full}
-	}
-	r.Process, r.Nanos = process, time.Now().UnixNano()
-	b := r.Encode()
-	atomic.AddInt64(&written, int64(len(b)))
-	// A journal with a gap could prove what has not happened.
-	if n, _ := syscall.Write(journal, b); n != len(b) || r.Kind == Full {
-		atomic.StoreInt64(&stopped, 1)
-	}
+// Size is a multiple of WordBytes.
+func (r *Record) Size() int64 {
+	return int64(headerBytes+len(r.Name)+len(r.Data)+WordBytes-1) / WordBytes * WordBytes
 }
 
-func nextRPC() int64 {
-	hideFromRaceDetector()
-	defer showToRaceDetector()
-	return atomic.AddInt64(&rpcs, 1)
+// Encode fills Size zeros. It writes the Kind last.
+func (r *Record) Encode(b []byte) {
+	for i, n := range [...]int64{r.Size(), r.Process, r.Nanos, r.Printed, r.ID, r.A, r.B, r.C, int64(len(r.Name)), int64(len(r.Data))} {
+		binary.LittleEndian.PutUint64(b[WordBytes*i:], uint64(n))
+	}
+	copy(b[headerBytes:], r.Name)
+	copy(b[headerBytes+len(r.Name):], r.Data)
+	b[kindOffset] = byte(r.Kind)
+}
+
+// Decode returns a record whose Data is part of b.
+func Decode(b []byte) (r Record, complete bool) {
+	if len(b) < headerBytes || b[kindOffset] == 0 {
+		return r, false
+	}
+	var name, data int64
+	for i, n := range [...]*int64{&r.Process, &r.Nanos, &r.Printed, &r.ID, &r.A, &r.B, &r.C, &name, &data} {
+		*n = int64(binary.LittleEndian.Uint64(b[WordBytes*(i+1):]))
+	}
+	rest := b[headerBytes:]
+	if name < 0 || data < 0 || data > int64(len(rest))-name {
+		return r, false
+	}
+	r.Kind, r.Name, r.Data = Kind(b[kindOffset]), string(rest[:name]), rest[name:name+data]
+	return r, true
 }

@@ -40,12 +40,6 @@ func watch(object interface{}, function string) (returned func()) {
 	return func() {}
 }
 
-func init() {
-	if journalErr == nil {
-		go findOverdue()
-	}
-}
-
 // findOverdue also records the goroutines. That stops the process for a moment, so it does it rarely.
 func findOverdue() {
 	var stacksWritten time.Time
