@@ -157,7 +157,7 @@ func (r *Report) layOutFailure(s *screen, level brevity) {
 	case r.Course.Interrupted:
 		s.line("%s was interrupted after %.1f s. No rule was seen to be broken.", title, seconds(r.TimeMicros))
 	case r.Course.Hung:
-		s.line("%s hung. No rule was seen to be broken.", title)
+		s.line("%s hung or was too slow. No rule was seen to be broken.", title)
 	default:
 		s.line("%s failed after %.1f s. No rule was seen to be broken.", title, seconds(r.TimeMicros))
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"go/ast"
-	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -159,8 +158,8 @@ func (c *course) editTest(s *source) {
 		}
 	}
 	for _, r := range receives(s.File) {
-		if channel := types.ExprString(r.channel); channels[channel] {
-			s.insert(r.after, r.prefix+"@.Apply(%s, %s);", channel, types.ExprString(r.value))
+		if channel := s.code(r.channel); channels[channel] {
+			s.insert(r.after, r.prefix+"@.Apply(%s, %s);", channel, s.code(r.value))
 			c.found[applyReceived] = true
 		}
 	}
@@ -185,10 +184,10 @@ func (c *course) editMake(s *source, statement ast.Stmt) (applyCh string) {
 		if c.isMake(call) && call.Pos() == assign.Rhs[0].Pos() {
 			var args []string
 			for _, arg := range call.Args[:4] {
-				args = append(args, types.ExprString(arg))
+				args = append(args, s.code(arg))
 			}
 			s.insert(assign.Pos(), "@Made%d := @.Make(%s);", call.Pos(), strings.Join(args, ", "))
-			s.insert(assign.End(), "; @Made%d(%s)", call.Pos(), types.ExprString(assign.Lhs[0]))
+			s.insert(assign.End(), "; @Made%d(%s)", call.Pos(), s.code(assign.Lhs[0]))
 			return args[3]
 		}
 	}
@@ -206,7 +205,7 @@ func (c *course) editRaftCalls(s *source) {
 			s.insert(call.Pos(), "@.%s(", method.Sel.Name)
 			s.replace(method.X.End(), call.Lparen+1, ",")
 		} else if isMethod && method.Sel.Name == "CondInstallSnapshot" {
-			s.insert(call.Pos(), "@.CondInstallSnapshot(%s)(", types.ExprString(method.X))
+			s.insert(call.Pos(), "@.CondInstallSnapshot(%s)(", s.code(method.X))
 			s.insert(call.End(), ")")
 			c.service.AsksToInstall = true
 		}

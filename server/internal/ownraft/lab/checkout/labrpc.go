@@ -3,7 +3,6 @@ package checkout
 import (
 	"fmt"
 	"go/ast"
-	"go/types"
 	"slices"
 	"strings"
 )
@@ -27,14 +26,14 @@ func (c *course) editNetwork(files []*source) {
 			if request == "" && len(param.Names) == 1 && numberRequests(files, lastName(param.Type)) {
 				request, c.found[dispatchMethod] = lastName(param.Type), true
 				s.prepend(f.Body, "defer @.Handle(%s.@RPC, %s)(%s)", param.Names[0], self, s.pointToResults(f))
-				s.insert(f.End(), "; func @Send(call *@.RPC, r %s) %[1]s { r.@RPC = call.Request(r); return r }", types.ExprString(param.Type))
+				s.insert(f.End(), "; func @Send(call *@.RPC, r %s) %[1]s { r.@RPC = call.Request(r); return r }", s.code(param.Type))
 			}
 		}
 	}
 	for s, f := range functions(files...) {
 		self, of := receiver(f)
 		method := names(f.Type.Params, func(t ast.Expr) bool { return lastName(t) == "string" })
-		if value := passedOn(f, request); of == "ClientEnd" && value != nil && f.Type.Results != nil {
+		if value := s.passedOn(f, request); of == "ClientEnd" && value != nil && f.Type.Results != nil {
 			s.prepend(f.Body, "@Call := @.Call(%s, %s); defer @Call.Return(%s)", self, method, s.pointToResults(f))
 			s.insert(value.Pos(), "@Send(@Call, ")
 			s.insert(value.End(), ")")
@@ -65,23 +64,26 @@ func numberRequests(files []*source, name string) (found bool) {
 	return found
 }
 
-func isBytes(t ast.Expr) bool { return types.ExprString(t) == "[]byte" }
+func isBytes(t ast.Expr) bool {
+	list, ok := t.(*ast.ArrayType)
+	return ok && list.Len == nil && lastName(list.Elt) == "byte"
+}
 
 // passedOn returns where a function sends a value of a type on a channel, or else passes it to a method. It is nil if there is none.
-func passedOn(f *ast.FuncDecl, typeName string) (value ast.Expr) {
+func (s *source) passedOn(f *ast.FuncDecl, typeName string) (value ast.Expr) {
 	var variables []string
 	has := func(e ast.Expr) bool {
 		if pointer, ok := e.(*ast.UnaryExpr); ok {
 			e = pointer.X
 		}
 		literal, ok := e.(*ast.CompositeLit)
-		return ok && lastName(literal.Type) == typeName || slices.Contains(variables, types.ExprString(e))
+		return ok && lastName(literal.Type) == typeName || slices.Contains(variables, s.code(e))
 	}
 	for node := range ast.Preorder(f) {
 		switch node := node.(type) {
 		case *ast.AssignStmt:
 			if has(node.Rhs[0]) {
-				variables = append(variables, types.ExprString(node.Lhs[0]))
+				variables = append(variables, s.code(node.Lhs[0]))
 			}
 		case *ast.ValueSpec:
 			if lastName(node.Type) == typeName || slices.ContainsFunc(node.Values, has) {
@@ -108,7 +110,7 @@ func (s *source) pointToResults(f *ast.FuncDecl) string {
 	}
 	var declared, addresses string
 	for i, result := range results.List {
-		declared += fmt.Sprintf("%s%d %s,", probeName, i, types.ExprString(result.Type))
+		declared += fmt.Sprintf("%s%d %s,", probeName, i, s.code(result.Type))
 		addresses += fmt.Sprintf("&%s%d,", probeName, i)
 	}
 	s.replace(results.Pos(), results.End(), "(%s)", declared)

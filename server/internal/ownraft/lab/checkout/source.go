@@ -56,6 +56,11 @@ func (s *source) insert(at token.Pos, format string, values ...any) {
 	s.replace(at, at, format, values...)
 }
 
+// code returns an expression on one line.
+func (s *source) code(e ast.Expr) string {
+	return strings.Join(strings.Fields(s.text[s.lines.Offset(e.Pos()):s.lines.Offset(e.End())]), " ")
+}
+
 // prepend adds a first statement to a block.
 func (s *source) prepend(block *ast.BlockStmt, format string, values ...any) {
 	s.insert(block.Lbrace+1, format+";", values...)
