@@ -11,6 +11,8 @@
 //	sync before response               sync_before_send.go
 //	region consistency                 region_consistency.go
 //	one membership change at a time    region_consistency.go
+//	members keep their replicas        replica_integrity.go
+//	snapshot integrity                 replica_integrity.go
 //
 // What clients observed is checked by the package history.
 //
@@ -25,6 +27,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
@@ -43,6 +46,7 @@ type Checker struct {
 	report func(*sessionpb.Violation)
 
 	seq     uint64 // of the current event
+	micros  int64  // likewise
 	stores  map[uint64][]*peer
 	regions map[uint64]*region
 
@@ -53,7 +57,10 @@ type Checker struct {
 	reported []reportedViolation
 	// runStartedSeq is 0 if the event RunStarted was not seen. Otherwise all stores are known.
 	runStartedSeq uint64
-	// writesBehind is set if the stores work as live ones, whose batches may lack the results of the latest commands.
+	// revision is that of the run, and unhashed are the violations of checks that are newer.
+	revision uint32
+	unhashed []*sessionpb.Event
+	// writesBehind is set if the stores' batches may lack the results of the latest commands.
 	writesBehind bool
 	// cases counts how often each case occurred. Rewind does not change it.
 	cases [casesEnd]uint64
@@ -61,7 +68,8 @@ type Checker struct {
 	indexesMax, chunksMax int
 }
 
-// New returns a Checker that has seen nothing. It calls report once for each violation, during Event.
+// New returns a Checker that has seen nothing. It calls report once for each violation, during Event, except for those that
+// Unhashed returns.
 func New(report func(*sessionpb.Violation)) *Checker {
 	c := &Checker{report: report, indexesMax: indexesMax, chunksMax: chunksMax}
 	c.forget()
@@ -72,15 +80,18 @@ func (c *Checker) forget() {
 	c.stores, c.regions = map[uint64][]*peer{}, map[uint64]*region{}
 	c.peerUndos, c.factUndos, c.floor = undoLog[peerUndo]{}, undoLog[factUndo]{}, 0
 	c.reported, c.runStartedSeq = nil, 0
+	c.unhashed = nil
 }
 
 // Event checks one event. Events come in the order of their sequence numbers; the first one can be any.
 func (c *Checker) Event(e *sessionpb.Event) {
-	c.seq = e.GetSeq()
+	c.seq, c.micros = e.GetSeq(), e.GetTimeMicros()
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_RunStarted:
 		c.forget()
-		c.runStartedSeq, c.writesBehind = c.seq, b.RunStarted.GetConfig().GetRaft().GetLive()
+		config := b.RunStarted.GetConfig()
+		c.runStartedSeq, c.revision = c.seq, config.GetRevision()
+		c.writesBehind = config.GetRaft().Uses(sessionpb.Optimization_OPTIMIZATION_WRITE_BEHIND)
 		for _, s := range b.RunStarted.GetStores() {
 			c.storeStarted(s, false)
 		}
@@ -97,8 +108,12 @@ func (c *Checker) Event(e *sessionpb.Event) {
 	case *sessionpb.Event_PeerCreated:
 		c.peerCreated(e.GetStoreId(), b.PeerCreated.GetPeer())
 	case *sessionpb.Event_PeerDestroyed:
+		c.checkNoMemberDestroyed(e.GetStoreId(), b.PeerDestroyed)
 		c.peerDestroyed(e.GetStoreId(), b.PeerDestroyed)
+	case *sessionpb.Event_SnapshotProgress:
+		c.recordSnapshotSource(e.GetStoreId(), b.SnapshotProgress, e.GetStateDigest())
 	case *sessionpb.Event_SnapshotRestored:
+		c.checkSnapshotEqualsSource(e.GetStoreId(), b.SnapshotRestored.GetPeer(), e.GetStateDigest())
 		c.snapshotRestored(e.GetStoreId(), b.SnapshotRestored.GetPeer())
 	case *sessionpb.Event_RegionChanged:
 		c.regionChanged(e.GetStoreId(), b.RegionChanged)
@@ -139,7 +154,21 @@ func (c *Checker) Rewind(seq uint64) bool {
 	for len(c.reported) > 0 && c.reported[len(c.reported)-1].seq > seq {
 		c.reported = c.reported[:len(c.reported)-1]
 	}
+	c.unhashed = c.Unhashed(seq)
 	return true
+}
+
+// firstRevisions has the revision that introduced a check. The others have always existed.
+var firstRevisions = map[string]uint32{membersKeepReplicas: core.Revision03, snapshotIntegrity: core.Revision03}
+
+// Unhashed returns the violations up to an event that were found by checks which the run's revision did not have. They are not reported,
+// because as events they would change the run's hash. Each has the number and the time of the event that revealed it.
+func (c *Checker) Unhashed(seq uint64) []*sessionpb.Event {
+	n := len(c.unhashed)
+	for n > 0 && c.unhashed[n-1].GetSeq() > seq {
+		n--
+	}
+	return c.unhashed[:n:n]
 }
 
 func (c *Checker) peer(storeID, regionID uint64) *peer {
@@ -160,7 +189,7 @@ func (c *Checker) region(id uint64) *region {
 	if r == nil {
 		r = &region{
 			id: id, leaders: map[uint64]leader{}, regionByVersion: map[uint64]*regionMeta{}, regionByEpoch: map[epochKey]*regionMeta{},
-			votes: map[voteKey]*recordedVote{},
+			votes: map[voteKey]*recordedVote{}, snapshots: map[uint64]*snapshotSource{},
 		}
 		c.regions[id] = r
 	}
@@ -199,6 +228,10 @@ func (c *Checker) reportViolation(v *sessionpb.Violation) {
 	v.EvidenceSeqs = append(v.EvidenceSeqs, c.seq)
 	slices.Sort(v.EvidenceSeqs)
 	v.EvidenceSeqs = slices.DeleteFunc(slices.Compact(v.EvidenceSeqs), func(seq uint64) bool { return seq == 0 })
+	if c.revision < firstRevisions[v.Check] {
+		c.unhashed = append(c.unhashed, &sessionpb.Event{Seq: c.seq, TimeMicros: c.micros, Body: &sessionpb.Event_Violation{Violation: v}})
+		return
+	}
 	c.report(v)
 }
 
@@ -267,6 +300,8 @@ const (
 	caseQuorumWithoutOne
 	caseAnswered
 	caseChangeAfterChange
+	caseDestroyedOnNotice
+	caseSnapshotCompared
 	casesEnd
 )
 
@@ -287,4 +322,6 @@ var caseNames = [casesEnd]Case{
 	caseQuorumWithoutOne:   {Check: durableCommit, Name: "a quorum held an entry that another voter had not synced"},
 	caseAnswered:           {Check: syncBeforeSend, Name: "a store promised something that had to be synced"},
 	caseChangeAfterChange:  {Check: oneConfChange, Name: "a leader changed members after it had seen another change of them"},
+	caseDestroyedOnNotice:  {Check: membersKeepReplicas, Name: "a peer was destroyed that had not applied its own removal"},
+	caseSnapshotCompared:   {Check: snapshotIntegrity, Name: "an installed snapshot was compared with its source"},
 }

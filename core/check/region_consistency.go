@@ -17,10 +17,11 @@ import (
 // its own region.
 const regionConsistency = "region consistency"
 
-// regionMeta is a region with its epoch, range and members, as an event showed it on a store. It is never changed.
+// regionMeta is a region with its epoch, range and members, as an event showed it on a store. No later event changes it.
 type regionMeta struct {
 	seq, storeID uint64
 	region       *metapb.Region
+	split        bool // the event was a split
 }
 
 type epochKey struct{ confVer, version uint64 }
@@ -39,6 +40,7 @@ func (m *regionMeta) String() string {
 func (c *Checker) regionChanged(storeID uint64, e *sessionpb.RegionChanged) {
 	p := c.peer(storeID, e.GetRegion().GetId())
 	c.checkEpoch(p, e.GetRegion(), p.state.meta)
+	p.state.meta.split = e.GetReason() == sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT
 	c.checkNoOverlap(p)
 }
 

@@ -7,6 +7,7 @@ type region struct {
 	regionByVersion map[uint64]*regionMeta
 	regionByEpoch   map[epochKey]*regionMeta
 	votes           map[voteKey]*recordedVote
+	snapshots       map[uint64]*snapshotSource // by index
 	// commit is the newest entry known to be committed, or nil.
 	commit *committedEntry
 	// peers are the replicas on all stores, in the order in which they were first seen.

@@ -81,6 +81,7 @@ const (
 	factMembers
 	factVote
 	factCommit
+	factSnapshot
 )
 
 func (u factUndo) eventSeq() uint64 { return u.seq }
@@ -122,6 +123,11 @@ func (r *region) revert(u factUndo) {
 		}
 	case factCommit:
 		r.commit = u.commit
+	case factSnapshot:
+		r.snapshots[u.at] = r.snapshots[u.at].before
+		if r.snapshots[u.at] == nil {
+			delete(r.snapshots, u.at)
+		}
 	default:
 		r.revertSlot(u)
 	}

@@ -90,6 +90,13 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 	return RemovalStep(from), nil
 }
 
+// MarkDrained lets a step record in its region that the old store was emptied on purpose, so that no balance fills it again.
+func (r Replacement) MarkDrained(step ReplaceStep) {
+	for _, change := range step.Admin.GetChangePeers().GetChanges() {
+		change.Drains = change.GetPeer().GetStoreId() == r.From
+	}
+}
+
 // RemovalStep removes a member.
 func RemovalStep(member *metapb.Peer) ReplaceStep {
 	return changeStep(fmt.Sprintf("removing the replica on S%d", member.GetStoreId()), peerChange(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, member))

@@ -185,6 +185,7 @@ type recoverJob struct {
 	*replay
 	asked    *sessionpb.CheckRecovery
 	recovery *sim.Recovery // nil until the run is replayed
+	catchUp  *sim.CatchUp  // nil until the copy has recovered
 }
 
 func (s *Session) startRecover(asked *sessionpb.CheckRecovery) error {
@@ -211,11 +212,33 @@ func (j *recoverJob) work(s *Session) (done bool, err error) {
 		}
 		return false, err
 	}
+	if j.catchUp != nil {
+		done = continueCatchUp(j.catchUp)
+		s.result.GetRecovery().Lagging = j.catchUp.Lagging()
+		return done, nil
+	}
 	for range replaySteps {
-		if more, err := j.recovery.Next(); !more {
-			s.result.Result = &sessionpb.Reply_Recovery{Recovery: j.recovery.Result()}
+		more, err := j.recovery.Next()
+		if more {
+			continue
+		}
+		result := j.recovery.Result()
+		s.result.Result = &sessionpb.Reply_Recovery{Recovery: result}
+		if err != nil || !result.GetRecovers() || j.asked.GetWithoutHealing() {
 			return true, err
 		}
+		j.catchUp, err = j.world.StartCatchUp()
+		return false, err
 	}
 	return false, nil
+}
+
+// continueCatchUp does some steps of the check, and reports whether it has ended.
+func continueCatchUp(c *sim.CatchUp) (done bool) {
+	for range replaySteps {
+		if !c.Next() {
+			return true
+		}
+	}
+	return false
 }

@@ -26,6 +26,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 )
@@ -169,7 +170,7 @@ func (s *Session) interrupt() {
 		switch s.job.(type) {
 		case *stepJob, *resumeRunJob, *instantJob:
 			stops = pause || reset
-		case *hashJob, *historyJob, *recoverJob, *watchJob, *insideJob:
+		case *hashJob, *historyJob, *recoverJob, *correctedBugJob, *watchJob, *insideJob:
 			stops = reset
 		}
 		if stops {
@@ -217,6 +218,8 @@ func (s *Session) do(c *sessionpb.Command) error {
 		return s.startHash()
 	case *sessionpb.Command_CheckRecovery:
 		return s.startRecover(body.CheckRecovery)
+	case *sessionpb.Command_FindCorrectedBug:
+		return s.findCorrectedBug()
 	case *sessionpb.Command_GetHistory:
 		return s.startHistory()
 	case *sessionpb.Command_GetInside:
@@ -259,9 +262,18 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 		run = proto.Clone(r.GetRun()).(*sessionpb.Run)
 	}
 	if run.Config == nil {
+		isSaved := proto.Size(run) > 0
 		run.Config = sim.DefaultConfig()
+		if isSaved {
+			run.Config.Revision = core.Revision02
+		}
 	}
-	if err := sim.ValidateRun(run); err != nil {
+	revision := run.Config.GetRevision()
+	if r.GetLatestRevision() {
+		revision = core.LatestRevision
+	}
+	run, err := sim.WithRevision(run, revision)
+	if err != nil {
 		return err
 	}
 	if run.Version == "" {
@@ -273,7 +285,7 @@ func (s *Session) reset(r *sessionpb.Reset) error {
 		return err
 	}
 	w.recordPosition()
-	j := &resumeRunJob{run: run, otherVersion: run.GetVersion() != s.version}
+	j := &resumeRunJob{run: run, otherVersion: sim.PredatesRevisions(run)}
 	j.before.branches, j.before.world = s.branches, s.world
 	s.branches, s.branchesChanged = []*branch{b}, true
 	s.world, s.memory = w, memoryWatch{hadCopy: true}

@@ -74,9 +74,6 @@ func (w *World) reportBalance(p *sessionpb.BalanceProgress) {
 	}
 }
 
-// mayBeOf02 reports whether version 0.2 could have made the run so far.
-func (w *World) mayBeOf02() bool { return w.balanceProgress == nil && !w.config.Raft.Live }
-
 // Balance returns the state of the last balance, or nil. It must not be modified.
 func (w *World) Balance() *sessionpb.BalanceProgress { return w.balanceProgress }
 
@@ -164,7 +161,7 @@ func (w *World) clusterToBalance() (c balance.Cluster) {
 				reached++
 			}
 		}
-		c.Stores = append(c.Stores, balance.Store{ID: m.id, Up: reached > 0 && 2*reached >= running, Drained: m.replaced})
+		c.Stores = append(c.Stores, balance.Store{ID: m.id, Up: reached > 0 && 2*reached >= running, Drained: m.oldDrained})
 	}
 	for _, r := range w.newestRegions() {
 		status := w.leaderStatus(r.GetId())

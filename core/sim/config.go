@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
 )
@@ -43,8 +44,9 @@ const chunkBytesDefault = 512
 func DefaultConfig() *sessionpb.Config {
 	options := store.DefaultConfig()
 	return &sessionpb.Config{
-		Seed:   1,
-		Stores: 5,
+		Revision: core.LatestRevision,
+		Seed:     1,
+		Stores:   5,
 		Raft: &sessionpb.RaftOptions{
 			BaseTickMicros:   100_000,
 			HeartbeatTicks:   uint32(options.HeartbeatTicks),
@@ -90,6 +92,9 @@ func Validate(cfg *sessionpb.Config) error {
 	if cfg == nil {
 		return errors.New("the run has no configuration")
 	}
+	if err := ValidateRevision(uint64(cfg.GetRevision())); err != nil {
+		return err
+	}
 	if n := cfg.GetStores(); n < 1 || n > storesMax {
 		return fmt.Errorf("a cluster must have 1 to %d stores, not %d", storesMax, n)
 	}
@@ -128,7 +133,7 @@ func validateRaft(o *sessionpb.RaftOptions, broken store.Bugs) error {
 	case o.GetLeaseReads() && !o.GetCheckQuorum() && !broken.Has(store.BugLeaseWithoutQuorum):
 		return errors.New("lease reads need CheckQuorum: without it, a leader that is cut off keeps its lease")
 	}
-	return validateRegions(o)
+	return cmp.Or(validateRegions(o), validateOptimizations(o.GetOptimizations()))
 }
 
 // validateRegions checks the limits of regions, logs and snapshots.

@@ -8,6 +8,9 @@ import (
 	"hash"
 	"io"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
@@ -33,10 +36,11 @@ func (w *World) HashEngines(out io.Writer) error {
 	return nil
 }
 
-// Hasher is an observer that hashes every event. Two runs with the same sum are identical.
+// Hasher is an observer that hashes every event. Two runs with the same sum are identical, except for the wording of their sentences.
 type Hasher struct {
-	events hash.Hash
-	buf    []byte
+	events   hash.Hash
+	buf      []byte
+	revision uint32 // of the run
 }
 
 var _ Observer = (*Hasher)(nil)
@@ -45,6 +49,10 @@ func NewHasher() *Hasher { return &Hasher{events: sha256.New()} }
 
 // Event implements Observer.
 func (h *Hasher) Event(e *sessionpb.Event) {
+	if started := e.GetRunStarted(); started != nil {
+		h.revision = started.GetConfig().GetRevision()
+	}
+	e = h.hashedPart(e)
 	// Room for the length in front of the event.
 	const room = binary.MaxVarintLen64
 	if len(h.buf) < room {
@@ -56,6 +64,59 @@ func (h *Hasher) Event(e *sessionpb.Event) {
 	n := binary.PutUvarint(length[:], uint64(len(buf)-room))
 	copy(buf[room-n:], length[:n])
 	h.events.Write(buf[room-n:])
+}
+
+// hashedPart returns an event without what may change within a revision: the wording of sentences, and digests for the checks.
+func (h *Hasher) hashedPart(e *sessionpb.Event) *sessionpb.Event {
+	if e.GetStateDigest() != 0 {
+		e = proto.CloneOf(e)
+		e.StateDigest = 0
+	}
+	if mayHaveText(e) && !oldSentencesCount(h.revision) {
+		e = proto.CloneOf(e)
+		maskText(e.ProtoReflect())
+	}
+	return oldEvent(e, h.revision)
+}
+
+// mayHaveText spares the most frequent events a copy.
+func mayHaveText(e *sessionpb.Event) bool {
+	switch body := e.GetBody().(type) {
+	case *sessionpb.Event_Ticked, *sessionpb.Event_MessageSent, *sessionpb.Event_MessageDelivered,
+		*sessionpb.Event_WriteStarted, *sessionpb.Event_Written, *sessionpb.Event_Synced,
+		*sessionpb.Event_Committed, *sessionpb.Event_ProgressChanged, *sessionpb.Event_OperationStarted:
+		return false
+	case *sessionpb.Event_MessageLost:
+		return body.MessageLost.GetDetail() != ""
+	case *sessionpb.Event_Applied:
+		return body.Applied.GetRefused() != ""
+	case *sessionpb.Event_OperationEnded:
+		return body.OperationEnded.GetResponse().GetHeader().GetError() != nil
+	}
+	return true
+}
+
+// maskText replaces every text that is not empty by "*". Users' keys and values are bytes, and stay.
+func maskText(m protoreflect.Message) {
+	mask := protoreflect.ValueOfString("*")
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		isText, isMessage := field.Kind() == protoreflect.StringKind, field.Kind() == protoreflect.MessageKind
+		switch {
+		case field.IsList() && isText:
+			for i := range value.List().Len() {
+				value.List().Set(i, mask)
+			}
+		case field.IsList() && isMessage:
+			for i := range value.List().Len() {
+				maskText(value.List().Get(i).Message())
+			}
+		case isText:
+			m.Set(field, mask)
+		case isMessage:
+			maskText(value.Message())
+		}
+		return true
+	})
 }
 
 // Sum returns the hash of the run so far, in hexadecimal: SHA-256 of the events and the current contents of the engines. It

@@ -16,7 +16,7 @@ func (w *World) Keyframe() *sessionpb.Keyframe {
 		ViolatedAssumptions: slices.Clone(w.violatedAssumptions), Balance: w.balanceProgress,
 	}
 	for _, f := range w.network.byID() {
-		k.Messages = append(k.Messages, f.messageSent().GetMessageSent().Message)
+		k.Messages = append(k.Messages, w.messageSent(f).GetMessageSent().Message)
 	}
 	for _, op := range w.clients.known() {
 		k.Operations = append(k.Operations, op.toProto())

@@ -22,11 +22,10 @@ type machine struct {
 	store         *store.Store
 	stoppedReason string
 	starts        uint64
-	// outbox is nil unless the store is up, and works as a live one.
+	// outbox is nil unless the store is up, and joins its messages.
 	outbox *store.Outbox
-	// replaced means that the user has begun to replace the store. Live clusters record that in their regions, but here it would change the
-	// hashes of saved runs.
-	replaced bool
+	// oldDrained stands in for a record in the regions; see oldReplacementLeavesNoRecord.
+	oldDrained bool
 
 	// write is the batch that the disk works on; there is at most one.
 	write write
@@ -64,6 +63,7 @@ func newMachine(w *World, id uint64) *machine {
 	}
 	m.recorder = record.Recorder{
 		Wanted: func() bool { return w.observed }, Add: func(e *sessionpb.Event) { w.emit(id, e) }, PeerState: m.peerState, Entries: &w.entries,
+		StateDigests: true,
 	}
 	return m
 }
@@ -85,13 +85,12 @@ func (m *machine) storeConfig(reader engine.Reader) store.Config {
 	cfg.RegionBytesMax = options.RegionBytesMax
 	cfg.LogEntriesMax, cfg.LogEntriesKept = int(options.LogEntriesMax), int(options.LogEntriesKept)
 	cfg.Limits.SnapshotChunkBytes = cmp.Or(int(options.SnapshotChunkBytesMax), chunkBytesDefault)
-	if options.Live {
-		cfg.Limits = cfg.Limits.Live(cfg.Limits.SnapshotChunkBytes)
-	}
+	m.w.optimizeLimits(&cfg.Limits)
 	cfg.AllocateID = m.w.newID
 	cfg.Incarnation = m.starts
 	cfg.CommandCache = &m.w.commands
-	cfg.Bugs, cfg.Repeats02 = m.bugs, m.w.mayBeOf02
+	cfg.Bugs = m.bugs
+	m.w.setRevision(&cfg)
 	return cfg
 }
 
@@ -122,7 +121,7 @@ func (m *machine) start() error {
 		return fmt.Errorf("S%d cannot start: %w", m.id, err)
 	}
 	m.store, m.stoppedReason = s, ""
-	if m.w.config.Raft.Live {
+	if m.w.uses(joinedMessages) {
 		m.outbox = store.NewOutbox(s, m.w.sendMessage)
 	}
 	if m.w.observed {
@@ -152,6 +151,9 @@ func (m *machine) tick() {
 
 func (m *machine) tickStore() {
 	m.inspector.input(0, nil)
+	if m.w.uses(transportReports) {
+		m.reportLinks()
+	}
 	if m.w.observed {
 		m.recorder.Tick(m.store.RegionIDs())
 	} else {
@@ -179,6 +181,9 @@ func (m *machine) processReady() {
 		}
 		m.send(rd.MessagesAfterSync)
 		m.advance()
+	}
+	if m.w.uses(earlyResponses) {
+		m.store.Respond()
 	}
 	m.startPeriod()
 	if m.w.observed {

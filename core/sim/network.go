@@ -2,6 +2,7 @@ package sim
 
 import (
 	"raftplay/core/event/record"
+	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/random"
 	"raftplay/core/store"
@@ -42,6 +43,10 @@ type link struct {
 	lastDue int64
 	// sendingUntil is when a link of limited bandwidth has sent everything in its queue.
 	sendingUntil int64
+	// sendingChunkUntil is the same for the last snapshot chunk in the queue.
+	sendingChunkUntil int64
+	// broken is set when a message finds the link cut or its receiver down, until the sender is told.
+	broken bool
 }
 
 func newLink(seed, from, to uint64) link {
@@ -86,7 +91,8 @@ func (l *link) drawMessage(s *sessionpb.Network) (d messageDraw) {
 
 // transmit queues a message behind those that a link of limited bandwidth is still sending, and returns when its last byte
 // is sent. accepted is false when the queue is too long.
-func (l *link) transmit(m *store.Message, now int64, bytesPerSecond uint64) (sent int64, accepted bool) {
+func (w *World) transmit(l *link, m *store.Message, bytesPerSecond uint64) (sent int64, accepted bool) {
+	now := w.now
 	if bytesPerSecond == 0 {
 		return now, true
 	}
@@ -94,9 +100,22 @@ func (l *link) transmit(m *store.Message, now int64, bytesPerSecond uint64) (sen
 	if start-now > linkQueueMicrosMax {
 		return now, false
 	}
-	bytes := uint64(record.MessageBytes(m))
+	bytes := uint64(w.messageBytes(m))
 	l.sendingUntil = start + int64((bytes*1_000_000+bytesPerSecond-1)/bytesPerSecond)
+	if chunk, _ := m.Extra.(*raftserverpb.SnapshotChunk); len(chunk.GetPairs()) > 0 {
+		l.sendingChunkUntil = l.sendingUntil
+	}
 	return l.sendingUntil, true
+}
+
+// refusalBytes is the size of every message that refuses a snapshot. It contains a sentence, whose wording must not change a run.
+const refusalBytes = 64
+
+func (w *World) messageBytes(m *store.Message) int {
+	if ack, _ := m.Extra.(*raftserverpb.SnapshotAck); ack.GetRefused() != "" && !oldSentencesCount(w.config.Revision) {
+		return refusalBytes
+	}
+	return record.MessageBytes(m)
 }
 
 // sendMessage determines when a message arrives, or whether it is lost, and does the same for its duplicate if there is one.
@@ -105,7 +124,7 @@ func (w *World) sendMessage(m *store.Message) {
 	l := w.network.link(m.FromStore, m.ToStore)
 	settings := l.settings(w.config.Network)
 	drawn := l.drawMessage(settings)
-	sent, accepted := l.transmit(m, w.now, settings.BytesPerSecond)
+	sent, accepted := w.transmit(l, m, settings.BytesPerSecond)
 	due := max(l.lastDue, sent+drawn.latency)
 	duplicateDue := max(due, w.now+drawn.duplicateLatency)
 	l.lastDue = due
@@ -141,7 +160,7 @@ func (w *World) enqueueMessage(f inFlightMessage, l *link, filter *sessionpb.Fil
 		w.queue.add(scheduledEvent{due: f.due, kind: eventArrival, slot: slot})
 	}
 	if w.observed {
-		w.emit(f.message.FromStore, w.network.at(slot).messageSent())
+		w.emit(f.message.FromStore, w.messageSent(w.network.at(slot)))
 	}
 }
 
@@ -204,6 +223,9 @@ func (w *World) holdReason(f *inFlightMessage) sessionpb.HoldReason {
 
 func (w *World) loseMessage(f *inFlightMessage, reason sessionpb.LossReason, detail string) {
 	w.counts.MessagesLost++
+	if reason == sessionpb.LossReason_LOSS_REASON_CUT || reason == sessionpb.LossReason_LOSS_REASON_STORE_DOWN {
+		w.network.link(f.message.FromStore, f.message.ToStore).broken = true
+	}
 	if w.observed {
 		w.emit(f.message.ToStore, &sessionpb.Event{Body: &sessionpb.Event_MessageLost{
 			MessageLost: &sessionpb.MessageLost{Id: f.id, Reason: reason, Detail: detail}}})

@@ -102,11 +102,14 @@ func (w *World) publish() {
 }
 
 // messageSent returns the event of a message in flight.
-func (f *inFlightMessage) messageSent() *sessionpb.Event {
+func (w *World) messageSent(f *inFlightMessage) *sessionpb.Event {
 	e := record.MessageSent(&f.message)
 	m := e.GetMessageSent().Message
 	m.Id, m.SentMicros, m.DueMicros, m.WillBeLost = f.id, f.sent, f.due, f.loss != 0
 	m.CopyOf, m.Held = f.copyOf, f.held
+	if m.Type == sessionpb.MessageType_MESSAGE_TYPE_SNAPSHOT_ACK {
+		m.SizeBytes = uint32(w.messageBytes(&f.message))
+	}
 	return e
 }
 

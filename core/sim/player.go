@@ -61,7 +61,7 @@ func actionsUntilNow(run *sessionpb.Run) []*sessionpb.Action {
 // everything that is due up to then. Refused actions are skipped: they would be refused in every replay.
 type Player struct {
 	World *World
-	// OtherVersion must be set before the first Next if another version has made the run. Then its steps may not fit, and
+	// OtherVersion must be set before the first Next if the run PredatesRevisions. Then its steps may not fit, and
 	// World.Reached determines the positions. Otherwise such a run is an error.
 	OtherVersion bool
 	// Refused holds the errors of the actions that were skipped.

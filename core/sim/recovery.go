@@ -71,10 +71,10 @@ func (r *Recovery) CrashUnhealed() error {
 	return r.heal()
 }
 
-func (r *Recovery) setDeadline() { r.deadline = r.w.now + r.limitMicros() }
+func (r *Recovery) setDeadline() { r.deadline = r.w.now + r.w.recoveryMicros() }
 
-func (r *Recovery) limitMicros() int64 {
-	options := r.w.config.Raft
+func (w *World) recoveryMicros() int64 {
+	options := w.config.Raft
 	return recoveryElectionTimeouts * 2 * int64(options.ElectionTicksMin) * options.BaseTickMicros
 }
 
@@ -380,7 +380,7 @@ func (r *Recovery) DisturbedBy(regionID uint64) (storeID uint64) {
 		if !slices.Contains(r.healed, leader) {
 			return leader
 		}
-		if won := r.campaigns[candidate{regionID, leader}]; won == nil || won.lastAt <= r.deadline-r.limitMicros()/2 {
+		if won := r.campaigns[candidate{regionID, leader}]; won == nil || won.lastAt <= r.deadline-w.recoveryMicros()/2 {
 			return 0
 		}
 	}

@@ -82,7 +82,8 @@ func (w *World) replaceStore(from, with uint64) error {
 			return fmt.Errorf("region %d: %w; choose a store without a replica of it", r.GetId(), err)
 		}
 	}
-	w.replacement, w.machine(from).replaced = next, true
+	w.replacement = next
+	w.machine(from).oldDrained = w.oldReplacementLeavesNoRecord()
 	w.interruptBalance()
 	return nil
 }
@@ -128,6 +129,9 @@ func (w *World) continueReplacement() {
 	case step.Done:
 		r.regionID = 0
 	default:
+		if !w.oldReplacementLeavesNoRecord() {
+			r.MarkDrained(step)
+		}
 		r.take(w, status, step)
 	}
 }

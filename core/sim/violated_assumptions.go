@@ -86,3 +86,6 @@ func (w *World) reportViolatedAssumptions(action *sessionpb.Action) {
 		}
 	}
 }
+
+// ViolatedAssumptions returns the assumptions of Raft that the run has violated so far. It must not be modified.
+func (w *World) ViolatedAssumptions() []string { return w.violatedAssumptions }

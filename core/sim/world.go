@@ -267,7 +267,7 @@ var (
 )
 
 // Reached reports whether the run has reached a position: a number of steps and a time, or a time alone, which means after
-// everything that is due by then. In the version that made a run, steps and time agree. Where they do not, the time counts,
+// everything that is due by then. In the revision of a run, steps and time agree. Where they do not, the time counts,
 // so that an action comes after everything that its user had seen by then.
 func (w *World) Reached(steps uint64, micros int64, byTime bool) bool {
 	due, ok := w.NextDue()

@@ -54,8 +54,10 @@ type Config struct {
 
 	// Bugs are the faults planted in this store.
 	Bugs Bugs
-	// Repeats02 may be nil. While it returns true, the store does without the corrections in stale_peer.go that would change the hash of
-	// a run of version 0.2.
+	// Revision makes the store repeat that of an older revision of the simulation, bugs included; see old_revisions.go. Nil is the latest.
+	Revision *uint32
+	// Repeats02 may be nil. If it returns true when the store is opened, Revision is that of version 0.2. That revision lacks four of
+	// its own corrections for as long as Repeats02 returns true.
 	Repeats02 func() bool
 
 	// CommandCache may be shared by stores that run in one goroutine; see there. It may be nil.
@@ -112,7 +114,7 @@ type Limits struct {
 
 	InflightBytesMax      uint64 // entries in unacknowledged MsgApps, per peer
 	LogBytesMax           uint64 // applied entries in the logs of all regions; see log_size.go
-	SnapshotWindowBytes   int    // unacknowledged chunks of one snapshot; see snapshot_window.go
+	SnapshotWindowBytes   int    // unacknowledged chunks of one snapshot; one chunk is always allowed
 	SnapshotsReceivingMax int    // snapshots that a store receives at the same time
 	SnapshotBatchBytesMax int    // a snapshot that is installed through memory, if the engine is an engine.Copier
 	WriteBehindBytesMax   int    // results of applied commands that are not written yet, per region; see write_behind.go

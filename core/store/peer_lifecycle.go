@@ -183,7 +183,7 @@ func (p *peer) destroyIfRemoved(batch *engine.Batch) bool {
 // destroy removes the peer from the store, and its state from the engine, and leaves a tombstone, all in one batch.
 func (p *peer) destroy(batch *engine.Batch, reason string) {
 	s, regionID := p.s, p.region.GetId()
-	if p.initialized() && !s.repeats02() {
+	if p.initialized() && !s.oldTombstoneKnowsAllMembers() {
 		p.life.membersAt = p.confVer()
 	}
 	p.deleteState(batch)

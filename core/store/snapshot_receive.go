@@ -111,24 +111,18 @@ func (s *Store) stepSnapshotChunk(p *peer, m Message, chunk *raftserverpb.Snapsh
 	switch {
 	case in != nil && in.stage >= snapshotStepped:
 		return nil // raft is processing the last snapshot; the sender will retry
-	case same && s.sendsWindows() && (chunk.GetProbe() || chunk.GetNumber() != in.nextChunk || p.letsSenderWait()):
+	case same && p.oldStepUnexpectedChunk(m, chunk):
+		return nil
+	case same && (chunk.GetProbe() || chunk.GetNumber() != in.nextChunk || p.letsSenderWait()) && !s.oldSnapshots():
 		ack := p.nextChunkAck()
 		in.idleTicks, ack.Gap, ack.Round = 0, chunk.GetNumber() > in.nextChunk, chunk.GetRound()
 		p.ackSnapshot(m, ack)
-		return nil
-	case same && chunk.GetNumber() < in.nextChunk:
-		if in.stage == snapshotArriving {
-			p.ackSnapshot(m, p.nextChunkAck())
-		}
 		return nil
 	case chunk.GetNumber() == 0:
 		return s.beginIncomingSnapshot(p, m, chunk)
 	case !same:
 		done := p.initialized() && p.applied.index >= chunk.GetIndex() && (chunk.GetLast() || chunk.GetProbe())
 		p.ackSnapshot(m, &raftserverpb.SnapshotAck{SnapshotId: chunk.GetSnapshotId(), Done: done})
-		return nil
-	case chunk.GetNumber() > in.nextChunk:
-		p.ackSnapshot(m, p.nextChunkAck())
 		return nil
 	}
 	if err := p.acceptChunk(in, chunk); err != nil {
@@ -166,7 +160,7 @@ func (s *Store) beginIncomingSnapshot(p *peer, m Message, chunk *raftserverpb.Sn
 	}
 	for _, other := range s.receivers.peers {
 		// After a split, installing the new region first would spoil the whole transfer of the old one.
-		if s.sendsWindows() && other != p && region.Overlap(other.incoming.receiver.state.GetRegion(), state.GetRegion()) {
+		if other != p && region.Overlap(other.incoming.receiver.state.GetRegion(), state.GetRegion()) && !s.oldSnapshots() {
 			return refuse(fmt.Sprintf("the snapshot contains keys of region %d, which S%d is receiving", other.region.GetId(), s.cfg.StoreID))
 		}
 	}
@@ -242,7 +236,7 @@ func (p *peer) letsSenderWait() bool {
 // nextChunkAck returns the request for the incoming snapshot's next chunk.
 func (p *peer) nextChunkAck() *raftserverpb.SnapshotAck {
 	in := p.incoming.receiver
-	ack := &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk, ReportsGaps: p.s.sendsWindows()}
+	ack := &raftserverpb.SnapshotAck{SnapshotId: in.id, Next: in.nextChunk, ReportsGaps: !p.s.oldSnapshots()}
 	if ack.ReportsGaps && p.letsSenderWait() {
 		ack.Busy, ack.Next = true, in.nextChunk-1 // a sender that does not know Busy sees no progress
 	}
@@ -311,17 +305,14 @@ func (p *peer) settleIncomingSnapshot() {
 	}
 }
 
-// incomingIdleTimeoutsMax is the number of election timeouts without a chunk after which a snapshot is given up. The sender
-// retries several times within that time.
-const incomingIdleTimeoutsMax = 4
+// incomingIdleTimeoutsMax is the number of election timeouts without a chunk after which a snapshot is given up. Minutes of work are
+// worth waiting as long as the sender does.
+const incomingIdleTimeoutsMax = chunkAttemptsMax
 
 // tickIncomingSnapshot gives up a snapshot whose sender has gone silent.
 func (p *peer) tickIncomingSnapshot() {
 	if in := p.incoming.receiver; in != nil && in.stage < snapshotStepped && in.pairs == nil {
-		timeouts := incomingIdleTimeoutsMax
-		if p.s.sendsWindows() {
-			timeouts = chunkAttemptsMax // minutes of work are worth waiting as long as the sender does
-		}
+		timeouts := p.s.oldIdleTimeouts(incomingIdleTimeoutsMax)
 		if in.idleTicks++; in.idleTicks > timeouts*p.s.cfg.ElectionTicksMin {
 			p.endIncomingSnapshot("timed out waiting for the data")
 		}

@@ -45,8 +45,7 @@ func (all *snapshotSenders) close() {
 	all.active = nil
 }
 
-// snapshotSender sends a snapshot to a peer. It reads chunks from a snapshot of the engine. Without a window (see
-// snapshot_window.go), one chunk is in flight at a time; its acknowledgement requests the next.
+// snapshotSender sends a snapshot to a peer. It reads chunks from a snapshot of the engine, and snapshot_window.go decides when.
 type snapshotSender struct {
 	id             uint64
 	peer           *peer
@@ -57,18 +56,16 @@ type snapshotSender struct {
 	to      *metapb.Peer    // nil until raft has sent message
 	message *raftpb.Message // raft's MsgSnap
 	// chunk is the number of the first unacknowledged chunk, which begins at cursor.
-	chunk   uint32
-	cursor  []byte
-	sendDue bool // chunks are to be sent, or sent again
-	// Without a window, single is the chunk in flight, and lastChunk says whether it ends the snapshot.
-	single     sentChunk
-	lastChunk  bool
+	chunk      uint32
+	cursor     []byte
+	sendDue    bool // chunks are to be sent, or sent again
 	window     sendWindow
 	bytesAcked uint64
 	bytesTotal uint64
 	estimated  bool // bytesTotal is the region's size, which is being measured
 	idleTicks  int
 	attempts   int
+	old        oldTransfer
 }
 
 // createSnapshot implements raft's Storage.Snapshot. It is unavailable while a Ready is being built; raft tries again.
@@ -102,20 +99,18 @@ func (s *Store) pinSnapshots() {
 	}
 }
 
-// chunkAttemptsMax is how often a chunk is sent again before the snapshot is given up.
+// chunkAttemptsMax is how often a silent receiver is asked before the snapshot is given up.
 const chunkAttemptsMax = 10
 
 // startSnapshot starts to send the snapshot in a MsgSnap from raft.
 func (p *peer) startSnapshot(m *raftpb.Message, toStore uint64) {
 	state := &raftserverpb.RegionSnapshot{}
 	_ = proto.Unmarshal(m.GetSnapshot().GetData(), state)
-	if p.s.sendsWindows() {
-		// Raft no longer waits for an earlier transfer, and would take its failure for that of this one.
-		for _, o := range slices.Clone(p.s.snapshots.active) {
-			if o.peer == p && o.to.GetId() == m.GetTo() {
-				p.s.snapshots.remove(o)
-				o.report(SnapshotFailed, "a newer snapshot replaces it")
-			}
+	// Raft no longer waits for an earlier transfer, and would take its failure for that of this one.
+	for _, o := range slices.Clone(p.s.snapshots.active) {
+		if o.peer == p && o.to.GetId() == m.GetTo() && !p.s.oldSnapshots() {
+			p.s.snapshots.remove(o)
+			o.report(SnapshotFailed, "a newer snapshot replaces it")
 		}
 	}
 	for _, o := range p.s.snapshots.active {
@@ -155,7 +150,7 @@ func (o *snapshotSender) measureBytes() uint64 {
 		})
 	}
 	if pairs >= measuredPairsMax || bytes >= measuredBytesMax {
-		o.estimated = o.peer.s.sendsWindows() && !o.peer.measureSize()
+		o.estimated = !o.peer.s.oldSnapshots() && !o.peer.measureSize()
 		return max(bytes, o.peer.size.approximate())
 	}
 	return bytes
@@ -195,23 +190,10 @@ func (s *Store) sendSnapshotChunks() {
 			continue
 		}
 		o.sendDue = false
-		send := o.sendSingleChunk
-		if s.sendsWindows() {
-			send = o.fillWindow
-		}
-		if err := send(); err != nil {
+		if err := o.fillWindow(); err != nil {
 			s.endSnapshot(o, "the engine cannot be read: "+err.Error())
 		}
 	}
-}
-
-func (o *snapshotSender) sendSingleChunk() error {
-	pairs, sent, err := o.readChunk(o.cursor, o.peer.s.cfg.Limits.SnapshotChunkBytes)
-	if err == nil {
-		o.single, o.lastChunk, o.idleTicks = sent, sent.next == nil, 0
-		o.queueChunk(&raftserverpb.SnapshotChunk{Number: o.chunk, Pairs: pairs, Last: o.lastChunk, BytesDone: o.bytesAcked + sent.bytes})
-	}
-	return err
 }
 
 // queueChunk adds what all chunks of the snapshot have, and queues the chunk.
@@ -246,18 +228,9 @@ func (p *peer) stepSnapshotAck(m Message, ack *raftserverpb.SnapshotAck) error {
 	case ack.GetDone():
 		o.bytesAcked = o.bytesTotal
 		s.endSnapshot(o, "")
-	case s.sendsWindows():
+	case o.oldStepAck(ack):
+	default:
 		o.moveWindow(ack)
-	case ack.GetNext() == o.chunk+1 && !o.lastChunk:
-		p.afterStep()
-		o.chunk, o.cursor, o.bytesAcked = o.chunk+1, o.single.next, o.bytesAcked+o.single.bytes
-		o.sendDue, o.attempts = true, 0
-		o.report(SnapshotSending, "")
-	// The receiver has lost the previous chunks, for example by a restart.
-	case ack.GetNext() == 0 && o.chunk > 0 && o.attempts < chunkAttemptsMax:
-		p.afterStep()
-		o.chunk, o.cursor, o.bytesAcked, o.single.bytes = 0, nil, 0, 0
-		o.sendDue, o.attempts = true, o.attempts+1
 	}
 	return nil
 }
@@ -279,7 +252,7 @@ func (p *peer) replicateAgain(to uint64) {
 	p.afterStep()
 }
 
-// tickSnapshots sends unacknowledged chunks again, and finally gives up.
+// tickSnapshots asks receivers that have gone silent, and finally gives up.
 func (s *Store) tickSnapshots() {
 	for _, o := range slices.Clone(s.snapshots.active) {
 		if o.idleTicks++; o.idleTicks < s.cfg.ElectionTicksMin {
@@ -290,9 +263,7 @@ func (s *Store) tickSnapshots() {
 			s.endSnapshot(o, "the receiver does not respond")
 			continue
 		}
-		if s.sendsWindows() {
-			o.probeWindow()
-		}
+		o.probeWindow()
 		o.sendDue = true
 		o.peer.afterStep()
 	}

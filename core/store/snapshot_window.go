@@ -9,11 +9,10 @@ import (
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
 
-// One chunk at a time is easy to watch, but leaves a long link idle, and repeating it after a timeout floods a slow one. With a
-// SnapshotWindowBytes, a transfer goes like this instead (go-back-N):
+// A transfer must keep a long link busy, and must not flood a slow one with repetitions. It goes like this (go-back-N):
 //
 //   - The first chunk is small, and is repeated until the receiver gives the snapshot its turn.
-//   - Then chunks are in flight up to the window, or one at a time to a receiver of version 0.2 or earlier.
+//   - Then chunks are in flight up to SnapshotWindowBytes, and at least one. A receiver that is too old to report gaps gets only one.
 //   - They are sent again only if the receiver reports a gap. After a timeout, the sender asks with a probe, which has no pairs.
 
 // sendWindow has the chunks from snapshotSender.chunk on that were ever sent.
@@ -39,10 +38,11 @@ const (
 	chunksPerReadyMax = 4
 )
 
-func (s *Store) sendsWindows() bool { return s.cfg.Limits.SnapshotWindowBytes > 0 }
-
 // fillWindow queues as many chunks as the window allows.
 func (o *snapshotSender) fillWindow() error {
+	if o.peer.s.oldSnapshots() {
+		return o.oldSendChunk()
+	}
 	w, limits := &o.window, &o.peer.s.cfg.Limits
 	for range chunksPerReadyMax {
 		from, number := o.cursor, o.chunk+uint32(w.inFlight)
@@ -109,7 +109,7 @@ func (w *sendWindow) goBack() { w.round, w.inFlight, w.bytes = w.round+1, 0, 0 }
 func (o *snapshotSender) probeWindow() {
 	if w := &o.window; w.open {
 		o.queueChunk(&raftserverpb.SnapshotChunk{Number: o.chunk + uint32(w.inFlight), Probe: true, BytesDone: o.bytesAcked})
-	} else {
+	} else if !o.peer.s.oldSnapshots() {
 		w.goBack()
 	}
 }
@@ -132,7 +132,7 @@ func (s *Store) ReportSnapshotTraffic(storeID uint64, outgoing bool) {
 // withoutLargeProbe takes the entries out of a large append with which raft looks for the end of a follower's log. Raft repeats it after
 // each heartbeat, and an empty one gets the same answer.
 func (p *peer) withoutLargeProbe(m *raftpb.Message) *raftpb.Message {
-	if !p.s.sendsWindows() || entryBytes(m) <= min(probeBytesMax, p.s.cfg.Limits.SnapshotChunkBytes) {
+	if uint64(entryBytes(m)) <= min(probeBytesMax, p.s.cfg.Limits.MessageBytesMax) || p.s.oldSnapshots() {
 		return m
 	}
 	if progress := p.progress(m.GetTo()); progress == nil || progress.State != tracker.StateProbe {

@@ -33,7 +33,7 @@ func (s *Store) replyToStalePeer(r *metapb.Region, from uint64, tombstone *rafts
 		return
 	}
 	// A tombstone's members may be older than its epoch. A sender that has joined since then is missing from them, too.
-	knowsLaterMembers := tombstone == nil || m.ConfVer < tombstone.GetMembersConfVer() || s.repeats02()
+	knowsLaterMembers := tombstone == nil || m.ConfVer < tombstone.GetMembersConfVer() || s.oldTombstoneKnowsAllMembers()
 	switch {
 	case region.Peer(r, m.FromPeer) == nil && knowsLaterMembers:
 		s.sendPeerGone(r, from, m.FromPeer, m.FromStore, removalEntry{})
@@ -51,16 +51,14 @@ func isTombstoneOf02(state *raftserverpb.RegionLocalState, storeID uint64) bool 
 	return state.GetMembersConfVer() == 0 && slices.ContainsFunc(state.GetRegion().GetPeers(), func(p *metapb.Peer) bool { return p.GetStoreId() != storeID })
 }
 
-func (s *Store) repeats02() bool { return s.cfg.Repeats02 != nil && s.cfg.Repeats02() }
-
 // yieldToNewerVoter lets a voter that this candidate does not know as one catch up with its term. The candidate sends that voter no
 // requests, and raft ignores messages of an old term, so without PreVote their terms might never meet. It therefore restarts its timer,
 // and tells a leader its term, as raft does with PreVote or CheckQuorum.
 func (p *peer) yieldToNewerVoter(m Message) {
-	if p.role != raft.StateCandidate || m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) || p.s.repeats02() {
+	if p.role != raft.StateCandidate || m.Raft.GetTerm() > p.term || m.ConfVer <= p.confVer() || !canCreatePeer(m) {
 		return
 	}
-	if sender := p.member(m.FromPeer); sender != nil && isVoter(sender) {
+	if sender := p.member(m.FromPeer); sender != nil && isVoter(sender) || p.s.oldCandidateNeverYields() {
 		return
 	}
 	*p.internals.elapsed = 0
@@ -126,7 +124,10 @@ func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) err
 // mayBeRemoved reports whether a peer that hears no leader has reason to ask. Without CheckQuorum, so has a leader whose members are
 // silent: it would never step down, and its keys would keep other regions from the store.
 func (p *peer) mayBeRemoved() bool {
-	return p.role != raft.StateLeader || !p.s.cfg.CheckQuorum && !p.s.repeats02() && slices.ContainsFunc(p.region.GetPeers(), p.isInactive)
+	if p.role != raft.StateLeader {
+		return true
+	}
+	return !p.s.cfg.CheckQuorum && slices.ContainsFunc(p.region.GetPeers(), p.isInactive) && !p.s.oldLeaderNeverAsks()
 }
 
 // checkStalePeer asks all known stores whether this peer is still a member of its region.
@@ -162,7 +163,7 @@ func (s *Store) knownStores(p *peer) []uint64 {
 // need the vote of one that it has told to go, and whose tombstone does not know the entry.
 func (p *peer) syncRemoval(before *metapb.Region, ready *Ready) {
 	removes := slices.ContainsFunc(before.GetPeers(), func(old *metapb.Peer) bool { return p.member(old.GetId()) == nil })
-	ready.MustSync = ready.MustSync || removes && !p.s.repeats02()
+	ready.MustSync = ready.MustSync || removes && !p.s.oldRemovalIsNotSynced()
 }
 
 // notifyRemovedPeers sends a message to the peers that a conf change removed, because they may never receive its entry.

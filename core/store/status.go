@@ -1,6 +1,8 @@
 package store
 
 import (
+	"encoding/binary"
+	"hash/fnv"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -143,6 +145,36 @@ func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revisi
 	})
 }
 
+// StateDigest returns a digest of all that a snapshot of a region must carry: its pairs and client sessions, as far as they are applied.
+// It reads the whole region, so it is for simulations. It returns 0 if there is nothing to read, or the engine fails.
+func (s *Store) StateDigest(regionID uint64) uint64 {
+	p := s.peers[regionID]
+	if p == nil || !p.initialized() {
+		return 0
+	}
+	digest := fnv.New64a()
+	var head []byte
+	add := func(number uint64, data []byte) {
+		head = binary.AppendUvarint(head[:0], number)
+		head = binary.AppendUvarint(head, uint64(len(data)))
+		digest.Write(head)
+		digest.Write(data)
+	}
+	add(p.sessions.floor, nil)
+	for _, session := range p.sessions.records {
+		add(session.client, session.stored)
+	}
+	err := s.VisitPairs(regionID, func(key, value []byte, revision uint64) bool {
+		add(0, key)
+		add(revision, value)
+		return true
+	})
+	if err != nil {
+		return 0
+	}
+	return digest.Sum64()
+}
+
 // status responds to a status command. Every store names the leader it knows; only the leader returns details.
 func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 	resp := &response{
@@ -160,11 +192,12 @@ func (p *peer) status(req *raftcmdpb.RaftCommandRequest) *response {
 		p.s.scanBudget = scanBudgetFull
 		_, done := p.s.MeasureSize(p.region.GetId(), false)
 		resp.Status.Detail.Measuring = !done
-	} else if !p.s.sendsWindows() || len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 {
+	} else if len(p.s.snapshots.active) == 0 || p.size.stale || p.size.bytes == 0 || p.s.oldSnapshots() {
 		// Those who wait for snapshots ask often. Reading the region each time would slow the snapshots down.
 		p.measureSize()
 	}
 	resp.Status.Detail.SizeBytes = p.sizeBytes()
+	p.addBacklogs(resp.Status.Detail)
 	return resp
 }
 
@@ -177,8 +210,7 @@ func (s *Store) LeaderStatus(regionID uint64) *raftcmdpb.StatusResponse {
 	return &raftcmdpb.StatusResponse{Leader: p.member(p.id), Detail: p.detail()}
 }
 
-// Backlogs returns what the leader of a region still has to send to each member that lacks committed entries. They are not part of a
-// status, which simulated runs hash.
+// Backlogs returns what the leader of a region still has to send to each member that lacks committed entries.
 func (s *Store) Backlogs(regionID uint64) (all []*raftcmdpb.Backlog) {
 	p := s.peers[regionID]
 	s.VisitProgress(regionID, func(member PeerProgress) {
@@ -220,7 +252,14 @@ func (s *Store) peerStatus(regionID uint64, p *peer) *response {
 		return resp
 	}
 	resp.Status.Detail = p.detail()
+	p.addBacklogs(resp.Status.Detail)
 	return resp
+}
+
+func (p *peer) addBacklogs(detail *raftcmdpb.RegionDetail) {
+	if !p.s.oldStatusLacksBacklogs() {
+		detail.Backlogs = p.s.Backlogs(p.region.GetId())
+	}
 }
 
 // detail returns the state of this peer and, if it leads, of the members as it knows them.

@@ -39,14 +39,15 @@
 //   - Roles: election.go, transfer_leader.go, peer_activity.go, hibernate.go.
 //   - Peers that come and go: peer_lifecycle.go, conf_change.go, members.go, stale_peer.go.
 //   - Many regions: region_index.go, split.go, region_size.go.
-//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_receive.go, snapshot_install.go.
-//   - Real networks and disks: outbox.go, quickest_follower.go, snapshot_window.go, log_size.go, write_behind.go.
+//   - The log: log.go, log_compaction.go, snapshot_send.go, snapshot_window.go, snapshot_receive.go, snapshot_install.go.
+//   - Real networks and disks: outbox.go, quickest_follower.go, log_size.go, write_behind.go.
 //   - What comes from outside: message.go, wire_format.go, message_validation.go, request_validation.go, errors.go, config.go.
 //   - The engine: storage_format.go, bootstrap.go, export.go, recover.go.
-//   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go.
+//   - Viewers and lessons: observer.go, status.go, inspect.go, raft_internals.go, planted_bugs.go, old_revisions.go.
 //
 // A safety rule is a short function. If a lesson can break the rule, one line of that function mentions a planted bug. Read the
-// correct store by taking has(Bug…) as false, and a function bug… as doing nothing.
+// correct store by taking has(Bug…) as false, and a function bug… as doing nothing. The same goes for a function old…, which
+// repeats a saved run as an earlier release played it.
 package store
 
 import (
@@ -110,6 +111,7 @@ func Open(cfg Config) (*Store, error) {
 		return nil, fmt.Errorf("open store %d: the engine's format is %d, this store knows %d",
 			cfg.StoreID, ident.GetFormatVersion(), formatVersion)
 	}
+	cfg.resolveRevision()
 	s := &Store{cfg: cfg, peers: map[uint64]*peer{}, overlay: engine.NewOverlay(cfg.Engine), scanBudget: scanBudgetFull}
 	s.snapshots = newSnapshotSenders(cfg.Incarnation)
 	if err := s.openPeers(); err != nil {

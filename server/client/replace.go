@@ -302,14 +302,13 @@ func (r *replacement) unfinished(cause error) error {
 // store took its place: somebody else may have changed the members meanwhile.
 func (r *replacement) moveRegion(ctx context.Context, regionID uint64) (replaced bool, err error) {
 	next := func(status *raftcmdpb.StatusResponse, before *raftcmdpb.RegionDetail) (region.ReplaceStep, error) {
-		step, err := region.Replacement{From: r.from, To: r.to}.Next(status, before, r.moves[regionID].number)
+		plan := region.Replacement{From: r.from, To: r.to}
+		step, err := plan.Next(status, before, r.moves[regionID].number)
 		replaced = before != nil && region.PeerOn(status.GetDetail().GetRegion(), r.to) != nil
 		if err == nil && !step.Done {
 			r.countBytes(status.GetDetail())
 		}
-		for _, change := range step.Admin.GetChangePeers().GetChanges() {
-			change.Drains = change.GetPeer().GetStoreId() == r.from
-		}
+		plan.MarkDrained(step)
 		return step, err
 	}
 	err = r.c.moveRegion(ctx, regionID, r.to, next, func(waiting bool, message string) { r.say(regionID, waiting, message) })

@@ -153,7 +153,6 @@ func (t *lagTracker) completeStatus(status *raftcmdpb.StatusResponse) {
 	}
 	if detail := status.GetDetail(); detail != nil {
 		id := detail.GetRegion().GetId()
-		detail.Backlogs = t.l.store.Backlogs(id)
 		for _, backlog := range detail.Backlogs {
 			backlog.Behind = t.region(id).members[backlog.GetPeerId()].Behind
 		}

@@ -7,10 +7,26 @@ import (
 	"raftplay/core/sim"
 )
 
-// Recover heals a random quorum and checks whether every region serves again. unserved describes the regions that should
-// serve but do not. A store that was not healed may keep a region from serving in a way that Raft permits; then those stores
-// are crashed, and every region must serve.
+// Recover heals a random quorum and checks whether every region serves again. Then it heals the rest, and checks whether every member
+// catches up. unserved describes the regions or members that should, but do not.
 func Recover(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unserved []string, err error) {
+	result, unserved, err = recoverQuorum(w, seed)
+	if err != nil || len(unserved) > 0 {
+		return result, unserved, err
+	}
+	catchUp, err := w.StartCatchUp()
+	if err != nil {
+		return result, nil, err
+	}
+	for catchUp.Next() {
+	}
+	result.Lagging = catchUp.Lagging()
+	return result, result.Lagging, nil
+}
+
+// recoverQuorum is the first half of Recover. A store that was not healed may keep a region from serving in a way that Raft permits; then
+// those stores are crashed, and every region must serve.
+func recoverQuorum(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unserved []string, err error) {
 	r, err := w.StartRecovery(seed, false)
 	if err != nil {
 		return nil, nil, err

@@ -17,12 +17,14 @@ type Options struct {
 	Workers int
 	// Unsafe adds faults that Raft does not promise to survive.
 	Unsafe bool
-	// Live lets the stores work as live ones do; see sessionpb.RaftOptions.
+	// Live turns on all optimizations of live stores. Otherwise the seed chooses them.
 	Live bool
 	// Balance adds balances to the faults. A seed then stands for another run.
 	Balance bool
 	// Bugs are planted in every store.
 	Bugs []sessionpb.Bug
+	// Revision is that of the simulation; nil means the latest.
+	Revision *uint32
 }
 
 // Plan returns the run of a seed.
@@ -33,6 +35,9 @@ func (o *Options) Plan(seed uint64) *sessionpb.Run {
 	}
 	run := plan(seed, o.Unsafe)
 	run.Config.Bugs, run.Config.Raft.Live = o.Bugs, o.Live
+	if o.Revision != nil {
+		run.Config.Revision = *o.Revision
+	}
 	return run
 }
 

@@ -3,6 +3,7 @@ package swarm
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"raftplay/core/check"
 	"raftplay/core/check/history"
@@ -75,6 +76,16 @@ func (t *seedRun) fail(check, message string) {
 	t.Failures = append(t.Failures, Failure{Check: check, Message: message})
 }
 
+// addViolation records the failure of an invariant. It goes before the failures that were found later, which it may have caused.
+func (t *seedRun) addViolation(e *sessionpb.Event) {
+	at := slices.IndexFunc(t.Failures, func(f Failure) bool { return f.Seq == 0 || f.Seq > e.GetSeq() })
+	if at < 0 {
+		at = len(t.Failures)
+	}
+	v := e.GetViolation()
+	t.Failures = slices.Insert(t.Failures, at, Failure{Check: v.GetCheck(), Message: v.GetMessage(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})
+}
+
 func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 	t.leaders = map[uint64]uint64{}
 	checks := check.New(func(v *sessionpb.Violation) { t.player.World.Report(v) })
@@ -105,6 +116,9 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 	if failure := t.balances.Finish(w); failure != nil {
 		t.Failures = append(t.Failures, *failure)
 	}
+	for _, e := range checks.Unhashed(w.Seq()) {
+		t.addViolation(e)
+	}
 	t.Events, t.Micros = w.Seq(), w.Now()
 	for _, c := range checks.Cases() {
 		t.Coverage[c.Name] += c.Count
@@ -113,7 +127,7 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 	return nil
 }
 
-// checkRecovers requires that the cluster serves once a quorum is healed.
+// checkRecovers requires that the cluster serves once a quorum is healed, and that all members catch up once the rest is.
 func (t *seedRun) checkRecovers(w *sim.World, seed uint64) error {
 	_, unserved, err := Recover(w, seed)
 	for _, reason := range unserved {
@@ -137,8 +151,7 @@ func (t *seedRun) Event(e *sessionpb.Event) {
 	t.Coverage.countEvent(e)
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_Violation:
-		t.Failures = append(t.Failures, Failure{
-			Check: b.Violation.GetCheck(), Message: b.Violation.GetMessage(), Seq: e.GetSeq(), Micros: e.GetTimeMicros()})
+		t.addViolation(e)
 	case *sessionpb.Event_OperationEnded:
 		if b.OperationEnded.GetResponse().GetHeader().GetError() == nil {
 			t.Acknowledged++

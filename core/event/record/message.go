@@ -86,8 +86,16 @@ func fillStoreMessage(extra proto.Message, out *sessionpb.Message) {
 		out.Chunk, out.LastChunk = m.GetNumber()+1, m.GetLast()
 		out.SnapshotIndex, out.SnapshotTerm = m.GetIndex(), m.GetTerm()
 		out.SnapshotBytes, out.SnapshotBytesTotal = m.GetBytesDone(), m.GetBytesTotal()
+		if m.GetProbe() {
+			out.SnapshotSignal = sessionpb.SnapshotSignal_SNAPSHOT_SIGNAL_PROBE
+		}
 	case *raftserverpb.SnapshotAck:
 		out.Chunk, out.LastChunk, out.Reject = m.GetNext()+1, m.GetDone(), m.GetRefused() != ""
+		if m.GetBusy() {
+			out.SnapshotSignal = sessionpb.SnapshotSignal_SNAPSHOT_SIGNAL_BUSY
+		} else if m.GetGap() {
+			out.SnapshotSignal = sessionpb.SnapshotSignal_SNAPSHOT_SIGNAL_GAP
+		}
 	case *raftserverpb.Hibernate:
 		out.Term, out.Index, out.Commit = m.GetTerm(), m.GetLastIndex(), m.GetCommit()
 	}

@@ -25,6 +25,8 @@ type Recorder struct {
 	// PeerState returns a region's peer as an event includes it.
 	PeerState func(regionID uint64) *sessionpb.PeerState
 	Entries   *EntryCache
+	// StateDigests adds a digest to the events at both ends of a snapshot, for which the whole region is read.
+	StateDigests bool
 
 	store *store.Store
 	// progress is what events have said of each region's progress while the store leads it.
@@ -149,16 +151,28 @@ func (r *Recorder) LogCompacted(regionID, firstBefore, first uint64) {
 
 // SnapshotProgress implements store.Observer.
 func (r *Recorder) SnapshotProgress(p store.SnapshotProgress) {
-	if r.Wanted() {
-		r.Add(&sessionpb.Event{Body: &sessionpb.Event_SnapshotProgress{SnapshotProgress: snapshotProgress(p)}})
+	if !r.Wanted() {
+		return
 	}
+	e := &sessionpb.Event{Body: &sessionpb.Event_SnapshotProgress{SnapshotProgress: snapshotProgress(p)}}
+	if p.Stage == store.SnapshotStarted {
+		e.StateDigest = r.stateDigest(p.RegionID) // the peer has applied nothing since raft asked for the snapshot
+	}
+	r.Add(e)
+}
+
+func (r *Recorder) stateDigest(regionID uint64) uint64 {
+	if !r.StateDigests {
+		return 0
+	}
+	return r.store.StateDigest(regionID)
 }
 
 // SnapshotRestored implements store.Observer.
 func (r *Recorder) SnapshotRestored(regionID uint64) {
 	if r.wantedIn(regionID) {
 		r.Add(&sessionpb.Event{Body: &sessionpb.Event_SnapshotRestored{SnapshotRestored: &sessionpb.SnapshotRestored{
-			Peer: r.PeerState(regionID)}}})
+			Peer: r.PeerState(regionID)}}, StateDigest: r.stateDigest(regionID)})
 	}
 }
 

@@ -5,10 +5,12 @@ package main
 
 import (
 	"bufio"
+	"flag"
 	"fmt"
 	"os"
 	"strconv"
 
+	"raftplay/core"
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
@@ -16,16 +18,22 @@ import (
 )
 
 func main() {
-	args, run := os.Args[1:], generate.BusyRun
-	if len(args) > 0 {
-		switch args[0] {
-		case "--regions":
-			args, run = args[1:], generate.RegionRun
-		case "--swarm":
-			args, run = args[1:], func(seed uint64) *sessionpb.Run { return generate.SwarmRun(seed, true) }
-		}
+	regions := flag.Bool("regions", false, "use region runs")
+	swarm := flag.Bool("swarm", false, "use swarm runs")
+	revision := flag.Uint("revision", uint(core.LatestRevision), "revision of the simulation")
+	flag.Parse()
+	plan := generate.BusyRun
+	if *regions {
+		plan = generate.RegionRun
+	} else if *swarm {
+		plan = func(seed uint64) *sessionpb.Run { return generate.SwarmRun(seed, true) }
 	}
-	first, last, err := arguments(args)
+	run := func(seed uint64) *sessionpb.Run {
+		run := plan(seed)
+		run.Config.Revision = uint32(*revision)
+		return run
+	}
+	first, last, err := arguments(flag.Args())
 	if err == nil {
 		err = printHashes(run, first, last)
 	}

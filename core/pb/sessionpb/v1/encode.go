@@ -78,7 +78,7 @@ func AppendFrameEvent(b []byte, e *Event) []byte {
 // frequent reports whether an event is encoded by hand. Parts that this version does not know, and text, which has to be
 // looked at, are for proto.
 func frequent(e *Event) bool {
-	if e == nil || len(e.unknownFields) > 0 || e.Description != "" || e.Text != "" || e.Method != "" {
+	if e == nil || len(e.unknownFields) > 0 || e.Description != "" || e.Text != "" || e.Method != "" || e.StateDigest != 0 {
 		return false
 	}
 	switch body := e.Body.(type) {

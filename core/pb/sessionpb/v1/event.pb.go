@@ -24,6 +24,57 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// SnapshotSignal marks a snapshot message that is more than a chunk, or than a request for the next one.
+type SnapshotSignal int32
+
+const (
+	SnapshotSignal_SNAPSHOT_SIGNAL_UNSPECIFIED SnapshotSignal = 0
+	// Instead of a chunk: the sender asks whether all chunks before `chunk` have arrived.
+	SnapshotSignal_SNAPSHOT_SIGNAL_PROBE SnapshotSignal = 1
+	// An acknowledgement: `chunk` is missing, and has to be sent again.
+	SnapshotSignal_SNAPSHOT_SIGNAL_GAP SnapshotSignal = 2
+	// An acknowledgement: the sender has to wait, because it is the turn of other snapshots, or this one is being installed.
+	SnapshotSignal_SNAPSHOT_SIGNAL_BUSY SnapshotSignal = 3
+)
+
+// Enum value maps for SnapshotSignal.
+var (
+	SnapshotSignal_name = map[int32]string{
+		0: "SNAPSHOT_SIGNAL_UNSPECIFIED",
+		1: "SNAPSHOT_SIGNAL_PROBE",
+		2: "SNAPSHOT_SIGNAL_GAP",
+		3: "SNAPSHOT_SIGNAL_BUSY",
+	}
+	SnapshotSignal_value = map[string]int32{
+		"SNAPSHOT_SIGNAL_UNSPECIFIED": 0,
+		"SNAPSHOT_SIGNAL_PROBE":       1,
+		"SNAPSHOT_SIGNAL_GAP":         2,
+		"SNAPSHOT_SIGNAL_BUSY":        3,
+	}
+)
+
+func (x SnapshotSignal) Enum() *SnapshotSignal {
+	p := new(SnapshotSignal)
+	*p = x
+	return p
+}
+
+func (x SnapshotSignal) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SnapshotSignal) Descriptor() protoreflect.EnumDescriptor {
+	return file_sessionpb_v1_event_proto_enumTypes[0].Descriptor()
+}
+
+func (SnapshotSignal) Type() protoreflect.EnumType {
+	return &file_sessionpb_v1_event_proto_enumTypes[0]
+}
+
+func (x SnapshotSignal) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
 type HoldReason int32
 
 const (
@@ -65,11 +116,11 @@ func (x HoldReason) String() string {
 }
 
 func (HoldReason) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[0].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[1].Descriptor()
 }
 
 func (HoldReason) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[0]
+	return &file_sessionpb_v1_event_proto_enumTypes[1]
 }
 
 func (x HoldReason) Number() protoreflect.EnumNumber {
@@ -130,11 +181,11 @@ func (x LossReason) String() string {
 }
 
 func (LossReason) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[1].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[2].Descriptor()
 }
 
 func (LossReason) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[1]
+	return &file_sessionpb_v1_event_proto_enumTypes[2]
 }
 
 func (x LossReason) Number() protoreflect.EnumNumber {
@@ -180,11 +231,11 @@ func (x Role) String() string {
 }
 
 func (Role) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[2].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[3].Descriptor()
 }
 
 func (Role) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[2]
+	return &file_sessionpb_v1_event_proto_enumTypes[3]
 }
 
 func (x Role) Number() protoreflect.EnumNumber {
@@ -228,11 +279,11 @@ func (x EntryType) String() string {
 }
 
 func (EntryType) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[3].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[4].Descriptor()
 }
 
 func (EntryType) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[3]
+	return &file_sessionpb_v1_event_proto_enumTypes[4]
 }
 
 func (x EntryType) Number() protoreflect.EnumNumber {
@@ -273,11 +324,11 @@ func (x PeerOrigin) String() string {
 }
 
 func (PeerOrigin) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[4].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[5].Descriptor()
 }
 
 func (PeerOrigin) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[4]
+	return &file_sessionpb_v1_event_proto_enumTypes[5]
 }
 
 func (x PeerOrigin) Number() protoreflect.EnumNumber {
@@ -318,11 +369,11 @@ func (x RegionChangeReason) String() string {
 }
 
 func (RegionChangeReason) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[5].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[6].Descriptor()
 }
 
 func (RegionChangeReason) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[5]
+	return &file_sessionpb_v1_event_proto_enumTypes[6]
 }
 
 func (x RegionChangeReason) Number() protoreflect.EnumNumber {
@@ -369,11 +420,11 @@ func (x SnapshotStage) String() string {
 }
 
 func (SnapshotStage) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[6].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[7].Descriptor()
 }
 
 func (SnapshotStage) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[6]
+	return &file_sessionpb_v1_event_proto_enumTypes[7]
 }
 
 func (x SnapshotStage) Number() protoreflect.EnumNumber {
@@ -431,11 +482,11 @@ func (x BalanceStage) String() string {
 }
 
 func (BalanceStage) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[7].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[8].Descriptor()
 }
 
 func (BalanceStage) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[7]
+	return &file_sessionpb_v1_event_proto_enumTypes[8]
 }
 
 func (x BalanceStage) Number() protoreflect.EnumNumber {
@@ -479,11 +530,11 @@ func (x BalanceMoveKind) String() string {
 }
 
 func (BalanceMoveKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[8].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[9].Descriptor()
 }
 
 func (BalanceMoveKind) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[8]
+	return &file_sessionpb_v1_event_proto_enumTypes[9]
 }
 
 func (x BalanceMoveKind) Number() protoreflect.EnumNumber {
@@ -552,11 +603,11 @@ func (x BalanceReason) String() string {
 }
 
 func (BalanceReason) Descriptor() protoreflect.EnumDescriptor {
-	return file_sessionpb_v1_event_proto_enumTypes[9].Descriptor()
+	return file_sessionpb_v1_event_proto_enumTypes[10].Descriptor()
 }
 
 func (BalanceReason) Type() protoreflect.EnumType {
-	return &file_sessionpb_v1_event_proto_enumTypes[9]
+	return &file_sessionpb_v1_event_proto_enumTypes[10]
 }
 
 func (x BalanceReason) Number() protoreflect.EnumNumber {
@@ -625,7 +676,9 @@ type Event struct {
 	// Of an inferred cluster: the message, request or response, as it was written.
 	Text string `protobuf:"bytes,48,opt,name=text,proto3" json:"text,omitempty"`
 	// Of an inferred cluster: the name of the handler that a message is for or from, if it has one.
-	Method        string `protobuf:"bytes,50,opt,name=method,proto3" json:"method,omitempty"`
+	Method string `protobuf:"bytes,50,opt,name=method,proto3" json:"method,omitempty"`
+	// Of a simulation, when a snapshot starts or is restored: a digest of the region's replicated state on this store. It is not hashed.
+	StateDigest   uint64 `protobuf:"fixed64,51,opt,name=state_digest,json=stateDigest,proto3" json:"state_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1089,6 +1142,13 @@ func (x *Event) GetMethod() string {
 	return ""
 }
 
+func (x *Event) GetStateDigest() uint64 {
+	if x != nil {
+		return x.StateDigest
+	}
+	return 0
+}
+
 type isEvent_Body interface {
 	isEvent_Body()
 }
@@ -1533,9 +1593,10 @@ type Message struct {
 	Held HoldReason `protobuf:"varint,27,opt,name=held,proto3,enum=sessionpb.v1.HoldReason" json:"held,omitempty"`
 	// Between inferred stores: what is understood of the message, in words. Fields that are not understood are 0, and the id is the
 	// seq of the event that sent it.
-	Summary       string `protobuf:"bytes,28,opt,name=summary,proto3" json:"summary,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Summary        string         `protobuf:"bytes,28,opt,name=summary,proto3" json:"summary,omitempty"`
+	SnapshotSignal SnapshotSignal `protobuf:"varint,29,opt,name=snapshot_signal,json=snapshotSignal,proto3,enum=sessionpb.v1.SnapshotSignal" json:"snapshot_signal,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Message) String() string {
@@ -1748,6 +1809,13 @@ func (x *Message) GetSummary() string {
 		return x.Summary
 	}
 	return ""
+}
+
+func (x *Message) GetSnapshotSignal() SnapshotSignal {
+	if x != nil {
+		return x.SnapshotSignal
+	}
+	return SnapshotSignal_SNAPSHOT_SIGNAL_UNSPECIFIED
 }
 
 // MessageHeld: a message in flight stops until it is released.
@@ -4568,7 +4636,7 @@ var File_sessionpb_v1_event_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\x8f\x18\n" +
+	"\x18sessionpb/v1/event.proto\x12\fsessionpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\x1a\x16sessionpb/v1/run.proto\"\xb2\x18\n" +
 	"\x05Event\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -4624,7 +4692,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\bobserved\x181 \x01(\v2\x16.sessionpb.v1.ObservedH\x00R\bobserved\x12 \n" +
 	"\vdescription\x18/ \x01(\tR\vdescription\x12\x12\n" +
 	"\x04text\x180 \x01(\tR\x04text\x12\x16\n" +
-	"\x06method\x182 \x01(\tR\x06methodB\x06\n" +
+	"\x06method\x182 \x01(\tR\x06method\x12!\n" +
+	"\fstate_digest\x183 \x01(\x06R\vstateDigestB\x06\n" +
 	"\x04body\"\n" +
 	"\n" +
 	"\bObserved\"l\n" +
@@ -4637,7 +4706,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\tPeerTimer\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12#\n" +
 	"\relapsed_ticks\x18\x02 \x01(\rR\felapsedTicks\x12#\n" +
-	"\rtimeout_ticks\x18\x03 \x01(\rR\ftimeoutTicks\"\xeb\x06\n" +
+	"\rtimeout_ticks\x18\x03 \x01(\rR\ftimeoutTicks\"\xb2\a\n" +
 	"\aMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1b\n" +
 	"\tregion_id\x18\x02 \x01(\x04R\bregionId\x12\x1d\n" +
@@ -4675,7 +4744,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x14snapshot_bytes_total\x18\x19 \x01(\x04R\x12snapshotBytesTotal\x12\x17\n" +
 	"\acopy_of\x18\x1a \x01(\x04R\x06copyOf\x12,\n" +
 	"\x04held\x18\x1b \x01(\x0e2\x18.sessionpb.v1.HoldReasonR\x04held\x12\x18\n" +
-	"\asummary\x18\x1c \x01(\tR\asummary\"O\n" +
+	"\asummary\x18\x1c \x01(\tR\asummary\x12E\n" +
+	"\x0fsnapshot_signal\x18\x1d \x01(\x0e2\x1c.sessionpb.v1.SnapshotSignalR\x0esnapshotSignal\"O\n" +
 	"\vMessageHeld\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x120\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\x18.sessionpb.v1.HoldReasonR\x06reason\"C\n" +
@@ -4973,7 +5043,12 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"operations\x18\a \x03(\v2\x17.sessionpb.v1.OperationR\n" +
 	"operations\x121\n" +
 	"\x14violated_assumptions\x18\b \x03(\tR\x13violatedAssumptions\x127\n" +
-	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance*\x88\x01\n" +
+	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance*\x7f\n" +
+	"\x0eSnapshotSignal\x12\x1f\n" +
+	"\x1bSNAPSHOT_SIGNAL_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15SNAPSHOT_SIGNAL_PROBE\x10\x01\x12\x17\n" +
+	"\x13SNAPSHOT_SIGNAL_GAP\x10\x02\x12\x18\n" +
+	"\x14SNAPSHOT_SIGNAL_BUSY\x10\x03*\x88\x01\n" +
 	"\n" +
 	"HoldReason\x12\x1b\n" +
 	"\x17HOLD_REASON_UNSPECIFIED\x10\x00\x12\x14\n" +
@@ -5044,209 +5119,211 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x14BALANCE_REASON_STUCK\x10\b\x12\x1a\n" +
 	"\x16BALANCE_REASON_LEARNER\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
-var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
 var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_sessionpb_v1_event_proto_goTypes = []any{
-	(HoldReason)(0),                // 0: sessionpb.v1.HoldReason
-	(LossReason)(0),                // 1: sessionpb.v1.LossReason
-	(Role)(0),                      // 2: sessionpb.v1.Role
-	(EntryType)(0),                 // 3: sessionpb.v1.EntryType
-	(PeerOrigin)(0),                // 4: sessionpb.v1.PeerOrigin
-	(RegionChangeReason)(0),        // 5: sessionpb.v1.RegionChangeReason
-	(SnapshotStage)(0),             // 6: sessionpb.v1.SnapshotStage
-	(BalanceStage)(0),              // 7: sessionpb.v1.BalanceStage
-	(BalanceMoveKind)(0),           // 8: sessionpb.v1.BalanceMoveKind
-	(BalanceReason)(0),             // 9: sessionpb.v1.BalanceReason
-	(*Event)(nil),                  // 10: sessionpb.v1.Event
-	(*Observed)(nil),               // 11: sessionpb.v1.Observed
-	(*RunStarted)(nil),             // 12: sessionpb.v1.RunStarted
-	(*Ticked)(nil),                 // 13: sessionpb.v1.Ticked
-	(*PeerTimer)(nil),              // 14: sessionpb.v1.PeerTimer
-	(*Message)(nil),                // 15: sessionpb.v1.Message
-	(*MessageHeld)(nil),            // 16: sessionpb.v1.MessageHeld
-	(*MessageRescheduled)(nil),     // 17: sessionpb.v1.MessageRescheduled
-	(*MessageSent)(nil),            // 18: sessionpb.v1.MessageSent
-	(*MessageDelivered)(nil),       // 19: sessionpb.v1.MessageDelivered
-	(*MessageLost)(nil),            // 20: sessionpb.v1.MessageLost
-	(*RoleChanged)(nil),            // 21: sessionpb.v1.RoleChanged
-	(*LogEntry)(nil),               // 22: sessionpb.v1.LogEntry
-	(*WriteStarted)(nil),           // 23: sessionpb.v1.WriteStarted
-	(*PeerWrite)(nil),              // 24: sessionpb.v1.PeerWrite
-	(*Written)(nil),                // 25: sessionpb.v1.Written
-	(*Synced)(nil),                 // 26: sessionpb.v1.Synced
-	(*Committed)(nil),              // 27: sessionpb.v1.Committed
-	(*Applied)(nil),                // 28: sessionpb.v1.Applied
-	(*KeyChange)(nil),              // 29: sessionpb.v1.KeyChange
-	(*ProgressChanged)(nil),        // 30: sessionpb.v1.ProgressChanged
-	(*Operation)(nil),              // 31: sessionpb.v1.Operation
-	(*OperationStarted)(nil),       // 32: sessionpb.v1.OperationStarted
-	(*OperationSent)(nil),          // 33: sessionpb.v1.OperationSent
-	(*OperationEnded)(nil),         // 34: sessionpb.v1.OperationEnded
-	(*StoreCrashed)(nil),           // 35: sessionpb.v1.StoreCrashed
-	(*StoreStarted)(nil),           // 36: sessionpb.v1.StoreStarted
-	(*TimedOut)(nil),               // 37: sessionpb.v1.TimedOut
-	(*ElectionTimeoutSet)(nil),     // 38: sessionpb.v1.ElectionTimeoutSet
-	(*SettingsChanged)(nil),        // 39: sessionpb.v1.SettingsChanged
-	(*StorePaused)(nil),            // 40: sessionpb.v1.StorePaused
-	(*StoreResumed)(nil),           // 41: sessionpb.v1.StoreResumed
-	(*FaultScheduled)(nil),         // 42: sessionpb.v1.FaultScheduled
-	(*ClockSet)(nil),               // 43: sessionpb.v1.ClockSet
-	(*DiskCorrupted)(nil),          // 44: sessionpb.v1.DiskCorrupted
-	(*AssumptionViolated)(nil),     // 45: sessionpb.v1.AssumptionViolated
-	(*Violation)(nil),              // 46: sessionpb.v1.Violation
-	(*StoreStopped)(nil),           // 47: sessionpb.v1.StoreStopped
-	(*StoreStateReported)(nil),     // 48: sessionpb.v1.StoreStateReported
-	(*FoundInLog)(nil),             // 49: sessionpb.v1.FoundInLog
-	(*StoreAdded)(nil),             // 50: sessionpb.v1.StoreAdded
-	(*PeerCreated)(nil),            // 51: sessionpb.v1.PeerCreated
-	(*PeerDestroyed)(nil),          // 52: sessionpb.v1.PeerDestroyed
-	(*RegionChanged)(nil),          // 53: sessionpb.v1.RegionChanged
-	(*LogCompacted)(nil),           // 54: sessionpb.v1.LogCompacted
-	(*SnapshotProgress)(nil),       // 55: sessionpb.v1.SnapshotProgress
-	(*SnapshotRestored)(nil),       // 56: sessionpb.v1.SnapshotRestored
-	(*TransferStarted)(nil),        // 57: sessionpb.v1.TransferStarted
-	(*BalanceProgress)(nil),        // 58: sessionpb.v1.BalanceProgress
-	(*BalanceMove)(nil),            // 59: sessionpb.v1.BalanceMove
-	(*BalanceNote)(nil),            // 60: sessionpb.v1.BalanceNote
-	(*StoreState)(nil),             // 61: sessionpb.v1.StoreState
-	(*PeerState)(nil),              // 62: sessionpb.v1.PeerState
-	(*Keyframe)(nil),               // 63: sessionpb.v1.Keyframe
-	(*Config)(nil),                 // 64: sessionpb.v1.Config
-	(MessageType)(0),               // 65: sessionpb.v1.MessageType
-	(*v1.PeerProgress)(nil),        // 66: raftcmdpb.v1.PeerProgress
-	(*v1.RaftCommandRequest)(nil),  // 67: raftcmdpb.v1.RaftCommandRequest
-	(*v1.RaftCommandResponse)(nil), // 68: raftcmdpb.v1.RaftCommandResponse
-	(CrashDurability)(0),           // 69: sessionpb.v1.CrashDurability
-	(*Network)(nil),                // 70: sessionpb.v1.Network
-	(*Disk)(nil),                   // 71: sessionpb.v1.Disk
-	(*Link)(nil),                   // 72: sessionpb.v1.Link
-	(*Filter)(nil),                 // 73: sessionpb.v1.Filter
-	(*StoreDisk)(nil),              // 74: sessionpb.v1.StoreDisk
-	(*Workload)(nil),               // 75: sessionpb.v1.Workload
-	(DiskFault)(0),                 // 76: sessionpb.v1.DiskFault
-	(CrashMoment)(0),               // 77: sessionpb.v1.CrashMoment
-	(*Clock)(nil),                  // 78: sessionpb.v1.Clock
-	(*v11.Region)(nil),             // 79: metapb.v1.Region
-	(*Balance)(nil),                // 80: sessionpb.v1.Balance
+	(SnapshotSignal)(0),            // 0: sessionpb.v1.SnapshotSignal
+	(HoldReason)(0),                // 1: sessionpb.v1.HoldReason
+	(LossReason)(0),                // 2: sessionpb.v1.LossReason
+	(Role)(0),                      // 3: sessionpb.v1.Role
+	(EntryType)(0),                 // 4: sessionpb.v1.EntryType
+	(PeerOrigin)(0),                // 5: sessionpb.v1.PeerOrigin
+	(RegionChangeReason)(0),        // 6: sessionpb.v1.RegionChangeReason
+	(SnapshotStage)(0),             // 7: sessionpb.v1.SnapshotStage
+	(BalanceStage)(0),              // 8: sessionpb.v1.BalanceStage
+	(BalanceMoveKind)(0),           // 9: sessionpb.v1.BalanceMoveKind
+	(BalanceReason)(0),             // 10: sessionpb.v1.BalanceReason
+	(*Event)(nil),                  // 11: sessionpb.v1.Event
+	(*Observed)(nil),               // 12: sessionpb.v1.Observed
+	(*RunStarted)(nil),             // 13: sessionpb.v1.RunStarted
+	(*Ticked)(nil),                 // 14: sessionpb.v1.Ticked
+	(*PeerTimer)(nil),              // 15: sessionpb.v1.PeerTimer
+	(*Message)(nil),                // 16: sessionpb.v1.Message
+	(*MessageHeld)(nil),            // 17: sessionpb.v1.MessageHeld
+	(*MessageRescheduled)(nil),     // 18: sessionpb.v1.MessageRescheduled
+	(*MessageSent)(nil),            // 19: sessionpb.v1.MessageSent
+	(*MessageDelivered)(nil),       // 20: sessionpb.v1.MessageDelivered
+	(*MessageLost)(nil),            // 21: sessionpb.v1.MessageLost
+	(*RoleChanged)(nil),            // 22: sessionpb.v1.RoleChanged
+	(*LogEntry)(nil),               // 23: sessionpb.v1.LogEntry
+	(*WriteStarted)(nil),           // 24: sessionpb.v1.WriteStarted
+	(*PeerWrite)(nil),              // 25: sessionpb.v1.PeerWrite
+	(*Written)(nil),                // 26: sessionpb.v1.Written
+	(*Synced)(nil),                 // 27: sessionpb.v1.Synced
+	(*Committed)(nil),              // 28: sessionpb.v1.Committed
+	(*Applied)(nil),                // 29: sessionpb.v1.Applied
+	(*KeyChange)(nil),              // 30: sessionpb.v1.KeyChange
+	(*ProgressChanged)(nil),        // 31: sessionpb.v1.ProgressChanged
+	(*Operation)(nil),              // 32: sessionpb.v1.Operation
+	(*OperationStarted)(nil),       // 33: sessionpb.v1.OperationStarted
+	(*OperationSent)(nil),          // 34: sessionpb.v1.OperationSent
+	(*OperationEnded)(nil),         // 35: sessionpb.v1.OperationEnded
+	(*StoreCrashed)(nil),           // 36: sessionpb.v1.StoreCrashed
+	(*StoreStarted)(nil),           // 37: sessionpb.v1.StoreStarted
+	(*TimedOut)(nil),               // 38: sessionpb.v1.TimedOut
+	(*ElectionTimeoutSet)(nil),     // 39: sessionpb.v1.ElectionTimeoutSet
+	(*SettingsChanged)(nil),        // 40: sessionpb.v1.SettingsChanged
+	(*StorePaused)(nil),            // 41: sessionpb.v1.StorePaused
+	(*StoreResumed)(nil),           // 42: sessionpb.v1.StoreResumed
+	(*FaultScheduled)(nil),         // 43: sessionpb.v1.FaultScheduled
+	(*ClockSet)(nil),               // 44: sessionpb.v1.ClockSet
+	(*DiskCorrupted)(nil),          // 45: sessionpb.v1.DiskCorrupted
+	(*AssumptionViolated)(nil),     // 46: sessionpb.v1.AssumptionViolated
+	(*Violation)(nil),              // 47: sessionpb.v1.Violation
+	(*StoreStopped)(nil),           // 48: sessionpb.v1.StoreStopped
+	(*StoreStateReported)(nil),     // 49: sessionpb.v1.StoreStateReported
+	(*FoundInLog)(nil),             // 50: sessionpb.v1.FoundInLog
+	(*StoreAdded)(nil),             // 51: sessionpb.v1.StoreAdded
+	(*PeerCreated)(nil),            // 52: sessionpb.v1.PeerCreated
+	(*PeerDestroyed)(nil),          // 53: sessionpb.v1.PeerDestroyed
+	(*RegionChanged)(nil),          // 54: sessionpb.v1.RegionChanged
+	(*LogCompacted)(nil),           // 55: sessionpb.v1.LogCompacted
+	(*SnapshotProgress)(nil),       // 56: sessionpb.v1.SnapshotProgress
+	(*SnapshotRestored)(nil),       // 57: sessionpb.v1.SnapshotRestored
+	(*TransferStarted)(nil),        // 58: sessionpb.v1.TransferStarted
+	(*BalanceProgress)(nil),        // 59: sessionpb.v1.BalanceProgress
+	(*BalanceMove)(nil),            // 60: sessionpb.v1.BalanceMove
+	(*BalanceNote)(nil),            // 61: sessionpb.v1.BalanceNote
+	(*StoreState)(nil),             // 62: sessionpb.v1.StoreState
+	(*PeerState)(nil),              // 63: sessionpb.v1.PeerState
+	(*Keyframe)(nil),               // 64: sessionpb.v1.Keyframe
+	(*Config)(nil),                 // 65: sessionpb.v1.Config
+	(MessageType)(0),               // 66: sessionpb.v1.MessageType
+	(*v1.PeerProgress)(nil),        // 67: raftcmdpb.v1.PeerProgress
+	(*v1.RaftCommandRequest)(nil),  // 68: raftcmdpb.v1.RaftCommandRequest
+	(*v1.RaftCommandResponse)(nil), // 69: raftcmdpb.v1.RaftCommandResponse
+	(CrashDurability)(0),           // 70: sessionpb.v1.CrashDurability
+	(*Network)(nil),                // 71: sessionpb.v1.Network
+	(*Disk)(nil),                   // 72: sessionpb.v1.Disk
+	(*Link)(nil),                   // 73: sessionpb.v1.Link
+	(*Filter)(nil),                 // 74: sessionpb.v1.Filter
+	(*StoreDisk)(nil),              // 75: sessionpb.v1.StoreDisk
+	(*Workload)(nil),               // 76: sessionpb.v1.Workload
+	(DiskFault)(0),                 // 77: sessionpb.v1.DiskFault
+	(CrashMoment)(0),               // 78: sessionpb.v1.CrashMoment
+	(*Clock)(nil),                  // 79: sessionpb.v1.Clock
+	(*v11.Region)(nil),             // 80: metapb.v1.Region
+	(*Balance)(nil),                // 81: sessionpb.v1.Balance
 }
 var file_sessionpb_v1_event_proto_depIdxs = []int32{
-	12,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
-	13,  // 1: sessionpb.v1.Event.ticked:type_name -> sessionpb.v1.Ticked
-	18,  // 2: sessionpb.v1.Event.message_sent:type_name -> sessionpb.v1.MessageSent
-	19,  // 3: sessionpb.v1.Event.message_delivered:type_name -> sessionpb.v1.MessageDelivered
-	20,  // 4: sessionpb.v1.Event.message_lost:type_name -> sessionpb.v1.MessageLost
-	21,  // 5: sessionpb.v1.Event.role_changed:type_name -> sessionpb.v1.RoleChanged
-	23,  // 6: sessionpb.v1.Event.write_started:type_name -> sessionpb.v1.WriteStarted
-	25,  // 7: sessionpb.v1.Event.written:type_name -> sessionpb.v1.Written
-	26,  // 8: sessionpb.v1.Event.synced:type_name -> sessionpb.v1.Synced
-	27,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
-	28,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
-	30,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
-	32,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
-	34,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
-	35,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
-	36,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
-	37,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
-	39,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
-	46,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
-	47,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
-	38,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
-	50,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
-	51,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
-	52,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
-	53,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
-	54,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
-	55,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
-	56,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
-	57,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
-	16,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
-	17,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
-	40,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
-	41,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
-	42,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
-	43,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
-	44,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
-	45,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
-	48,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
-	33,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
-	49,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
-	58,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
-	24,  // 41: sessionpb.v1.Event.log_inferred:type_name -> sessionpb.v1.PeerWrite
-	11,  // 42: sessionpb.v1.Event.observed:type_name -> sessionpb.v1.Observed
-	64,  // 43: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
-	61,  // 44: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
-	14,  // 45: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
-	65,  // 46: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
-	0,   // 47: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
-	0,   // 48: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
-	15,  // 49: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
-	1,   // 50: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
-	2,   // 51: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
-	2,   // 52: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
-	14,  // 53: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
-	3,   // 54: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
-	24,  // 55: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
-	22,  // 56: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
-	3,   // 57: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
-	29,  // 58: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
-	66,  // 59: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
-	67,  // 60: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	68,  // 61: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	31,  // 62: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
-	68,  // 63: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	61,  // 64: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
-	69,  // 65: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
-	61,  // 66: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
-	14,  // 67: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
-	70,  // 68: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
-	71,  // 69: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
-	72,  // 70: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
-	73,  // 71: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
-	74,  // 72: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
-	75,  // 73: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
-	76,  // 74: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
-	77,  // 75: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	69,  // 76: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	78,  // 77: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
-	61,  // 78: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
-	61,  // 79: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
-	61,  // 80: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
-	62,  // 81: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
-	4,   // 82: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
-	79,  // 83: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
-	79,  // 84: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
-	5,   // 85: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
-	6,   // 86: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
-	62,  // 87: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
-	80,  // 88: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
-	7,   // 89: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
-	59,  // 90: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
-	60,  // 91: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
-	59,  // 92: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
-	8,   // 93: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
-	9,   // 94: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
-	62,  // 95: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
-	23,  // 96: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
-	55,  // 97: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
-	76,  // 98: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
-	77,  // 99: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
-	69,  // 100: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
-	79,  // 101: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
-	2,   // 102: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
-	14,  // 103: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
-	66,  // 104: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
-	22,  // 105: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
-	29,  // 106: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
-	64,  // 107: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
-	61,  // 108: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
-	15,  // 109: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
-	31,  // 110: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
-	58,  // 111: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
-	112, // [112:112] is the sub-list for method output_type
-	112, // [112:112] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	13,  // 0: sessionpb.v1.Event.run_started:type_name -> sessionpb.v1.RunStarted
+	14,  // 1: sessionpb.v1.Event.ticked:type_name -> sessionpb.v1.Ticked
+	19,  // 2: sessionpb.v1.Event.message_sent:type_name -> sessionpb.v1.MessageSent
+	20,  // 3: sessionpb.v1.Event.message_delivered:type_name -> sessionpb.v1.MessageDelivered
+	21,  // 4: sessionpb.v1.Event.message_lost:type_name -> sessionpb.v1.MessageLost
+	22,  // 5: sessionpb.v1.Event.role_changed:type_name -> sessionpb.v1.RoleChanged
+	24,  // 6: sessionpb.v1.Event.write_started:type_name -> sessionpb.v1.WriteStarted
+	26,  // 7: sessionpb.v1.Event.written:type_name -> sessionpb.v1.Written
+	27,  // 8: sessionpb.v1.Event.synced:type_name -> sessionpb.v1.Synced
+	28,  // 9: sessionpb.v1.Event.committed:type_name -> sessionpb.v1.Committed
+	29,  // 10: sessionpb.v1.Event.applied:type_name -> sessionpb.v1.Applied
+	31,  // 11: sessionpb.v1.Event.progress_changed:type_name -> sessionpb.v1.ProgressChanged
+	33,  // 12: sessionpb.v1.Event.operation_started:type_name -> sessionpb.v1.OperationStarted
+	35,  // 13: sessionpb.v1.Event.operation_ended:type_name -> sessionpb.v1.OperationEnded
+	36,  // 14: sessionpb.v1.Event.store_crashed:type_name -> sessionpb.v1.StoreCrashed
+	37,  // 15: sessionpb.v1.Event.store_started:type_name -> sessionpb.v1.StoreStarted
+	38,  // 16: sessionpb.v1.Event.timed_out:type_name -> sessionpb.v1.TimedOut
+	40,  // 17: sessionpb.v1.Event.settings_changed:type_name -> sessionpb.v1.SettingsChanged
+	47,  // 18: sessionpb.v1.Event.violation:type_name -> sessionpb.v1.Violation
+	48,  // 19: sessionpb.v1.Event.store_stopped:type_name -> sessionpb.v1.StoreStopped
+	39,  // 20: sessionpb.v1.Event.election_timeout_set:type_name -> sessionpb.v1.ElectionTimeoutSet
+	51,  // 21: sessionpb.v1.Event.store_added:type_name -> sessionpb.v1.StoreAdded
+	52,  // 22: sessionpb.v1.Event.peer_created:type_name -> sessionpb.v1.PeerCreated
+	53,  // 23: sessionpb.v1.Event.peer_destroyed:type_name -> sessionpb.v1.PeerDestroyed
+	54,  // 24: sessionpb.v1.Event.region_changed:type_name -> sessionpb.v1.RegionChanged
+	55,  // 25: sessionpb.v1.Event.log_compacted:type_name -> sessionpb.v1.LogCompacted
+	56,  // 26: sessionpb.v1.Event.snapshot_progress:type_name -> sessionpb.v1.SnapshotProgress
+	57,  // 27: sessionpb.v1.Event.snapshot_restored:type_name -> sessionpb.v1.SnapshotRestored
+	58,  // 28: sessionpb.v1.Event.transfer_started:type_name -> sessionpb.v1.TransferStarted
+	17,  // 29: sessionpb.v1.Event.message_held:type_name -> sessionpb.v1.MessageHeld
+	18,  // 30: sessionpb.v1.Event.message_rescheduled:type_name -> sessionpb.v1.MessageRescheduled
+	41,  // 31: sessionpb.v1.Event.store_paused:type_name -> sessionpb.v1.StorePaused
+	42,  // 32: sessionpb.v1.Event.store_resumed:type_name -> sessionpb.v1.StoreResumed
+	43,  // 33: sessionpb.v1.Event.fault_scheduled:type_name -> sessionpb.v1.FaultScheduled
+	44,  // 34: sessionpb.v1.Event.clock_set:type_name -> sessionpb.v1.ClockSet
+	45,  // 35: sessionpb.v1.Event.disk_corrupted:type_name -> sessionpb.v1.DiskCorrupted
+	46,  // 36: sessionpb.v1.Event.assumption_violated:type_name -> sessionpb.v1.AssumptionViolated
+	49,  // 37: sessionpb.v1.Event.store_state_reported:type_name -> sessionpb.v1.StoreStateReported
+	34,  // 38: sessionpb.v1.Event.operation_sent:type_name -> sessionpb.v1.OperationSent
+	50,  // 39: sessionpb.v1.Event.found_in_log:type_name -> sessionpb.v1.FoundInLog
+	59,  // 40: sessionpb.v1.Event.balance_progress:type_name -> sessionpb.v1.BalanceProgress
+	25,  // 41: sessionpb.v1.Event.log_inferred:type_name -> sessionpb.v1.PeerWrite
+	12,  // 42: sessionpb.v1.Event.observed:type_name -> sessionpb.v1.Observed
+	65,  // 43: sessionpb.v1.RunStarted.config:type_name -> sessionpb.v1.Config
+	62,  // 44: sessionpb.v1.RunStarted.stores:type_name -> sessionpb.v1.StoreState
+	15,  // 45: sessionpb.v1.Ticked.timers:type_name -> sessionpb.v1.PeerTimer
+	66,  // 46: sessionpb.v1.Message.type:type_name -> sessionpb.v1.MessageType
+	1,   // 47: sessionpb.v1.Message.held:type_name -> sessionpb.v1.HoldReason
+	0,   // 48: sessionpb.v1.Message.snapshot_signal:type_name -> sessionpb.v1.SnapshotSignal
+	1,   // 49: sessionpb.v1.MessageHeld.reason:type_name -> sessionpb.v1.HoldReason
+	16,  // 50: sessionpb.v1.MessageSent.message:type_name -> sessionpb.v1.Message
+	2,   // 51: sessionpb.v1.MessageLost.reason:type_name -> sessionpb.v1.LossReason
+	3,   // 52: sessionpb.v1.RoleChanged.role:type_name -> sessionpb.v1.Role
+	3,   // 53: sessionpb.v1.RoleChanged.role_before:type_name -> sessionpb.v1.Role
+	15,  // 54: sessionpb.v1.RoleChanged.timer:type_name -> sessionpb.v1.PeerTimer
+	4,   // 55: sessionpb.v1.LogEntry.type:type_name -> sessionpb.v1.EntryType
+	25,  // 56: sessionpb.v1.WriteStarted.peers:type_name -> sessionpb.v1.PeerWrite
+	23,  // 57: sessionpb.v1.PeerWrite.entries:type_name -> sessionpb.v1.LogEntry
+	4,   // 58: sessionpb.v1.Applied.type:type_name -> sessionpb.v1.EntryType
+	30,  // 59: sessionpb.v1.Applied.changes:type_name -> sessionpb.v1.KeyChange
+	67,  // 60: sessionpb.v1.ProgressChanged.progress:type_name -> raftcmdpb.v1.PeerProgress
+	68,  // 61: sessionpb.v1.Operation.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	69,  // 62: sessionpb.v1.Operation.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	32,  // 63: sessionpb.v1.OperationStarted.operation:type_name -> sessionpb.v1.Operation
+	69,  // 64: sessionpb.v1.OperationEnded.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	62,  // 65: sessionpb.v1.StoreCrashed.store:type_name -> sessionpb.v1.StoreState
+	70,  // 66: sessionpb.v1.StoreCrashed.durability:type_name -> sessionpb.v1.CrashDurability
+	62,  // 67: sessionpb.v1.StoreStarted.store:type_name -> sessionpb.v1.StoreState
+	15,  // 68: sessionpb.v1.ElectionTimeoutSet.timer:type_name -> sessionpb.v1.PeerTimer
+	71,  // 69: sessionpb.v1.SettingsChanged.network:type_name -> sessionpb.v1.Network
+	72,  // 70: sessionpb.v1.SettingsChanged.disk:type_name -> sessionpb.v1.Disk
+	73,  // 71: sessionpb.v1.SettingsChanged.links:type_name -> sessionpb.v1.Link
+	74,  // 72: sessionpb.v1.SettingsChanged.filters:type_name -> sessionpb.v1.Filter
+	75,  // 73: sessionpb.v1.SettingsChanged.disks:type_name -> sessionpb.v1.StoreDisk
+	76,  // 74: sessionpb.v1.SettingsChanged.workloads:type_name -> sessionpb.v1.Workload
+	77,  // 75: sessionpb.v1.FaultScheduled.disk_fault:type_name -> sessionpb.v1.DiskFault
+	78,  // 76: sessionpb.v1.FaultScheduled.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	70,  // 77: sessionpb.v1.FaultScheduled.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	79,  // 78: sessionpb.v1.ClockSet.clock:type_name -> sessionpb.v1.Clock
+	62,  // 79: sessionpb.v1.StoreStopped.store:type_name -> sessionpb.v1.StoreState
+	62,  // 80: sessionpb.v1.StoreStateReported.store:type_name -> sessionpb.v1.StoreState
+	62,  // 81: sessionpb.v1.StoreAdded.store:type_name -> sessionpb.v1.StoreState
+	63,  // 82: sessionpb.v1.PeerCreated.peer:type_name -> sessionpb.v1.PeerState
+	5,   // 83: sessionpb.v1.PeerCreated.origin:type_name -> sessionpb.v1.PeerOrigin
+	80,  // 84: sessionpb.v1.RegionChanged.region:type_name -> metapb.v1.Region
+	80,  // 85: sessionpb.v1.RegionChanged.region_before:type_name -> metapb.v1.Region
+	6,   // 86: sessionpb.v1.RegionChanged.reason:type_name -> sessionpb.v1.RegionChangeReason
+	7,   // 87: sessionpb.v1.SnapshotProgress.stage:type_name -> sessionpb.v1.SnapshotStage
+	63,  // 88: sessionpb.v1.SnapshotRestored.peer:type_name -> sessionpb.v1.PeerState
+	81,  // 89: sessionpb.v1.BalanceProgress.request:type_name -> sessionpb.v1.Balance
+	8,   // 90: sessionpb.v1.BalanceProgress.stage:type_name -> sessionpb.v1.BalanceStage
+	60,  // 91: sessionpb.v1.BalanceProgress.moves:type_name -> sessionpb.v1.BalanceMove
+	61,  // 92: sessionpb.v1.BalanceProgress.notes:type_name -> sessionpb.v1.BalanceNote
+	60,  // 93: sessionpb.v1.BalanceProgress.moved:type_name -> sessionpb.v1.BalanceMove
+	9,   // 94: sessionpb.v1.BalanceMove.kind:type_name -> sessionpb.v1.BalanceMoveKind
+	10,  // 95: sessionpb.v1.BalanceNote.reason:type_name -> sessionpb.v1.BalanceReason
+	63,  // 96: sessionpb.v1.StoreState.peers:type_name -> sessionpb.v1.PeerState
+	24,  // 97: sessionpb.v1.StoreState.writes:type_name -> sessionpb.v1.WriteStarted
+	56,  // 98: sessionpb.v1.StoreState.snapshots:type_name -> sessionpb.v1.SnapshotProgress
+	77,  // 99: sessionpb.v1.StoreState.disk_fault:type_name -> sessionpb.v1.DiskFault
+	78,  // 100: sessionpb.v1.StoreState.crash_moment:type_name -> sessionpb.v1.CrashMoment
+	70,  // 101: sessionpb.v1.StoreState.crash_durability:type_name -> sessionpb.v1.CrashDurability
+	80,  // 102: sessionpb.v1.PeerState.region:type_name -> metapb.v1.Region
+	3,   // 103: sessionpb.v1.PeerState.role:type_name -> sessionpb.v1.Role
+	15,  // 104: sessionpb.v1.PeerState.timer:type_name -> sessionpb.v1.PeerTimer
+	67,  // 105: sessionpb.v1.PeerState.progress:type_name -> raftcmdpb.v1.PeerProgress
+	23,  // 106: sessionpb.v1.PeerState.entries:type_name -> sessionpb.v1.LogEntry
+	30,  // 107: sessionpb.v1.PeerState.keys:type_name -> sessionpb.v1.KeyChange
+	65,  // 108: sessionpb.v1.Keyframe.config:type_name -> sessionpb.v1.Config
+	62,  // 109: sessionpb.v1.Keyframe.stores:type_name -> sessionpb.v1.StoreState
+	16,  // 110: sessionpb.v1.Keyframe.messages:type_name -> sessionpb.v1.Message
+	32,  // 111: sessionpb.v1.Keyframe.operations:type_name -> sessionpb.v1.Operation
+	59,  // 112: sessionpb.v1.Keyframe.balance:type_name -> sessionpb.v1.BalanceProgress
+	113, // [113:113] is the sub-list for method output_type
+	113, // [113:113] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_event_proto_init() }
@@ -5306,7 +5383,7 @@ func file_sessionpb_v1_event_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_event_proto_rawDesc), len(file_sessionpb_v1_event_proto_rawDesc)),
-			NumEnums:      10,
+			NumEnums:      11,
 			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: sessionpb/v1/run.proto
 
-// A run is (version, seed, configuration, actions). The same run produces the same events on every platform.
+// A run is (revision, seed, configuration, actions). The same run produces the same events on every platform.
 
 package sessionpb
 
@@ -23,6 +23,73 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Optimization is something that live stores do, and simulated ones only on request. Its sizes are multiples of that of a snapshot
+// chunk. docs/architecture.md describes each one.
+type Optimization int32
+
+const (
+	Optimization_OPTIMIZATION_UNSPECIFIED        Optimization = 0
+	Optimization_OPTIMIZATION_JOINED_MESSAGES    Optimization = 1
+	Optimization_OPTIMIZATION_FLOW_CONTROL       Optimization = 2
+	Optimization_OPTIMIZATION_WRITE_BEHIND       Optimization = 3
+	Optimization_OPTIMIZATION_COMPACTION_BY_SIZE Optimization = 4
+	Optimization_OPTIMIZATION_SNAPSHOT_WINDOW    Optimization = 5
+	Optimization_OPTIMIZATION_SNAPSHOT_TURNS     Optimization = 6
+	Optimization_OPTIMIZATION_SNAPSHOT_COPY      Optimization = 7
+	Optimization_OPTIMIZATION_EARLY_RESPONSES    Optimization = 8
+	Optimization_OPTIMIZATION_TRANSPORT_REPORTS  Optimization = 9
+)
+
+// Enum value maps for Optimization.
+var (
+	Optimization_name = map[int32]string{
+		0: "OPTIMIZATION_UNSPECIFIED",
+		1: "OPTIMIZATION_JOINED_MESSAGES",
+		2: "OPTIMIZATION_FLOW_CONTROL",
+		3: "OPTIMIZATION_WRITE_BEHIND",
+		4: "OPTIMIZATION_COMPACTION_BY_SIZE",
+		5: "OPTIMIZATION_SNAPSHOT_WINDOW",
+		6: "OPTIMIZATION_SNAPSHOT_TURNS",
+		7: "OPTIMIZATION_SNAPSHOT_COPY",
+		8: "OPTIMIZATION_EARLY_RESPONSES",
+		9: "OPTIMIZATION_TRANSPORT_REPORTS",
+	}
+	Optimization_value = map[string]int32{
+		"OPTIMIZATION_UNSPECIFIED":        0,
+		"OPTIMIZATION_JOINED_MESSAGES":    1,
+		"OPTIMIZATION_FLOW_CONTROL":       2,
+		"OPTIMIZATION_WRITE_BEHIND":       3,
+		"OPTIMIZATION_COMPACTION_BY_SIZE": 4,
+		"OPTIMIZATION_SNAPSHOT_WINDOW":    5,
+		"OPTIMIZATION_SNAPSHOT_TURNS":     6,
+		"OPTIMIZATION_SNAPSHOT_COPY":      7,
+		"OPTIMIZATION_EARLY_RESPONSES":    8,
+		"OPTIMIZATION_TRANSPORT_REPORTS":  9,
+	}
+)
+
+func (x Optimization) Enum() *Optimization {
+	p := new(Optimization)
+	*p = x
+	return p
+}
+
+func (x Optimization) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Optimization) Descriptor() protoreflect.EnumDescriptor {
+	return file_sessionpb_v1_run_proto_enumTypes[0].Descriptor()
+}
+
+func (Optimization) Type() protoreflect.EnumType {
+	return &file_sessionpb_v1_run_proto_enumTypes[0]
+}
+
+func (x Optimization) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
 // Config has no implicit defaults: zero means zero. Hello carries the default configuration and the limits.
 type Config struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -38,12 +105,15 @@ type Config struct {
 	// How many stores have a voter of the first region at the start; 0: all.
 	Members uint32 `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`
 	// Settings of individual links, disks and clocks.
-	Links         []*Link       `protobuf:"bytes,9,rep,name=links,proto3" json:"links,omitempty"`
-	Filters       []*Filter     `protobuf:"bytes,10,rep,name=filters,proto3" json:"filters,omitempty"`
-	Disks         []*StoreDisk  `protobuf:"bytes,11,rep,name=disks,proto3" json:"disks,omitempty"`
-	Clocks        []*StoreClock `protobuf:"bytes,12,rep,name=clocks,proto3" json:"clocks,omitempty"`
-	Workloads     []*Workload   `protobuf:"bytes,13,rep,name=workloads,proto3" json:"workloads,omitempty"`
-	Bugs          []Bug         `protobuf:"varint,14,rep,packed,name=bugs,proto3,enum=sessionpb.v1.Bug" json:"bugs,omitempty"`
+	Links     []*Link       `protobuf:"bytes,9,rep,name=links,proto3" json:"links,omitempty"`
+	Filters   []*Filter     `protobuf:"bytes,10,rep,name=filters,proto3" json:"filters,omitempty"`
+	Disks     []*StoreDisk  `protobuf:"bytes,11,rep,name=disks,proto3" json:"disks,omitempty"`
+	Clocks    []*StoreClock `protobuf:"bytes,12,rep,name=clocks,proto3" json:"clocks,omitempty"`
+	Workloads []*Workload   `protobuf:"bytes,13,rep,name=workloads,proto3" json:"workloads,omitempty"`
+	Bugs      []Bug         `protobuf:"varint,14,rep,packed,name=bugs,proto3,enum=sessionpb.v1.Bug" json:"bugs,omitempty"`
+	// The revision of the simulation, which is fixed when the run starts. 0 is that of version 0.2, with its bugs. The default
+	// configuration has the latest one.
+	Revision      uint32 `protobuf:"varint,15,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,6 +232,13 @@ func (x *Config) GetBugs() []Bug {
 	return nil
 }
 
+func (x *Config) GetRevision() uint32 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 type RaftOptions struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	BaseTickMicros int64                  `protobuf:"varint,1,opt,name=base_tick_micros,json=baseTickMicros,proto3" json:"base_tick_micros,omitempty"`
@@ -181,9 +258,10 @@ type RaftOptions struct {
 	SnapshotChunkBytesMax uint32 `protobuf:"varint,10,opt,name=snapshot_chunk_bytes_max,json=snapshotChunkBytesMax,proto3" json:"snapshot_chunk_bytes_max,omitempty"`
 	// A region hibernates after being idle for this many ticks; 0: never.
 	HibernateTicks uint32 `protobuf:"varint,11,opt,name=hibernate_ticks,json=hibernateTicks,proto3" json:"hibernate_ticks,omitempty"`
-	// Stores work as live ones do: they join and delay messages, send several chunks of a snapshot at a time, and compact logs by
-	// size. These sizes are multiples of that of a chunk.
-	Live          bool `protobuf:"varint,12,opt,name=live,proto3" json:"live,omitempty"`
+	// Stores use every optimization that the run's revision has, as live ones do.
+	Live bool `protobuf:"varint,12,opt,name=live,proto3" json:"live,omitempty"`
+	// Without live: the ones that they use.
+	Optimizations []Optimization `protobuf:"varint,13,rep,packed,name=optimizations,proto3,enum=sessionpb.v1.Optimization" json:"optimizations,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -288,10 +366,17 @@ func (x *RaftOptions) GetLive() bool {
 	return false
 }
 
+func (x *RaftOptions) GetOptimizations() []Optimization {
+	if x != nil {
+		return x.Optimizations
+	}
+	return nil
+}
+
 // Run is the content of a share link and of an exported run.
 type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The version of raftplay. A run is only guaranteed to repeat with the same version.
+	// The version of raftplay that began it. From 0.2 on, what happens in a run depends only on its configuration's revision.
 	Version string  `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
 	Config  *Config `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
 	// Ordered by position.
@@ -1871,7 +1956,7 @@ var File_sessionpb_v1_run_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\n" +
-	"\x16sessionpb/v1/run.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\"\xce\x04\n" +
+	"\x16sessionpb/v1/run.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\x18sessionpb/v1/fault.proto\"\xea\x04\n" +
 	"\x06Config\x12\x12\n" +
 	"\x04seed\x18\x01 \x01(\x04R\x04seed\x12\x16\n" +
 	"\x06stores\x18\x02 \x01(\rR\x06stores\x12-\n" +
@@ -1887,7 +1972,8 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x05disks\x18\v \x03(\v2\x17.sessionpb.v1.StoreDiskR\x05disks\x120\n" +
 	"\x06clocks\x18\f \x03(\v2\x18.sessionpb.v1.StoreClockR\x06clocks\x124\n" +
 	"\tworkloads\x18\r \x03(\v2\x16.sessionpb.v1.WorkloadR\tworkloads\x12%\n" +
-	"\x04bugs\x18\x0e \x03(\x0e2\x11.sessionpb.v1.BugR\x04bugs\"\xdf\x03\n" +
+	"\x04bugs\x18\x0e \x03(\x0e2\x11.sessionpb.v1.BugR\x04bugs\x12\x1a\n" +
+	"\brevision\x18\x0f \x01(\rR\brevision\"\xa1\x04\n" +
 	"\vRaftOptions\x12(\n" +
 	"\x10base_tick_micros\x18\x01 \x01(\x03R\x0ebaseTickMicros\x12'\n" +
 	"\x0fheartbeat_ticks\x18\x02 \x01(\rR\x0eheartbeatTicks\x12,\n" +
@@ -1902,7 +1988,8 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x18snapshot_chunk_bytes_max\x18\n" +
 	" \x01(\rR\x15snapshotChunkBytesMax\x12'\n" +
 	"\x0fhibernate_ticks\x18\v \x01(\rR\x0ehibernateTicks\x12\x12\n" +
-	"\x04live\x18\f \x01(\bR\x04live\"\xee\x01\n" +
+	"\x04live\x18\f \x01(\bR\x04live\x12@\n" +
+	"\roptimizations\x18\r \x03(\x0e2\x1a.sessionpb.v1.OptimizationR\roptimizations\"\xee\x01\n" +
 	"\x03Run\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12,\n" +
 	"\x06config\x18\x02 \x01(\v2\x14.sessionpb.v1.ConfigR\x06config\x12.\n" +
@@ -2038,113 +2125,127 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\x11without_store_ids\x18\x02 \x03(\x04R\x0fwithoutStoreIds\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x12\n" +
 	"\x04keep\x18\x04 \x01(\bR\x04keep\x12\x12\n" +
-	"\x04stop\x18\x05 \x01(\bR\x04stopB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
+	"\x04stop\x18\x05 \x01(\bR\x04stop*\xda\x02\n" +
+	"\fOptimization\x12\x1c\n" +
+	"\x18OPTIMIZATION_UNSPECIFIED\x10\x00\x12 \n" +
+	"\x1cOPTIMIZATION_JOINED_MESSAGES\x10\x01\x12\x1d\n" +
+	"\x19OPTIMIZATION_FLOW_CONTROL\x10\x02\x12\x1d\n" +
+	"\x19OPTIMIZATION_WRITE_BEHIND\x10\x03\x12#\n" +
+	"\x1fOPTIMIZATION_COMPACTION_BY_SIZE\x10\x04\x12 \n" +
+	"\x1cOPTIMIZATION_SNAPSHOT_WINDOW\x10\x05\x12\x1f\n" +
+	"\x1bOPTIMIZATION_SNAPSHOT_TURNS\x10\x06\x12\x1e\n" +
+	"\x1aOPTIMIZATION_SNAPSHOT_COPY\x10\a\x12 \n" +
+	"\x1cOPTIMIZATION_EARLY_RESPONSES\x10\b\x12\"\n" +
+	"\x1eOPTIMIZATION_TRANSPORT_REPORTS\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
+var file_sessionpb_v1_run_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_sessionpb_v1_run_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_sessionpb_v1_run_proto_goTypes = []any{
-	(*Config)(nil),                // 0: sessionpb.v1.Config
-	(*RaftOptions)(nil),           // 1: sessionpb.v1.RaftOptions
-	(*Run)(nil),                   // 2: sessionpb.v1.Run
-	(*Action)(nil),                // 3: sessionpb.v1.Action
-	(*Propose)(nil),               // 4: sessionpb.v1.Propose
-	(*AddStore)(nil),              // 5: sessionpb.v1.AddStore
-	(*CrashStore)(nil),            // 6: sessionpb.v1.CrashStore
-	(*RestartStore)(nil),          // 7: sessionpb.v1.RestartStore
-	(*DropMessage)(nil),           // 8: sessionpb.v1.DropMessage
-	(*DeliverMessage)(nil),        // 9: sessionpb.v1.DeliverMessage
-	(*TimeOutStore)(nil),          // 10: sessionpb.v1.TimeOutStore
-	(*SetNetwork)(nil),            // 11: sessionpb.v1.SetNetwork
-	(*SetDisk)(nil),               // 12: sessionpb.v1.SetDisk
-	(*SetElectionTimeout)(nil),    // 13: sessionpb.v1.SetElectionTimeout
-	(*HoldMessage)(nil),           // 14: sessionpb.v1.HoldMessage
-	(*ReleaseMessage)(nil),        // 15: sessionpb.v1.ReleaseMessage
-	(*DelayMessage)(nil),          // 16: sessionpb.v1.DelayMessage
-	(*DuplicateMessage)(nil),      // 17: sessionpb.v1.DuplicateMessage
-	(*ReverseVote)(nil),           // 18: sessionpb.v1.ReverseVote
-	(*SetLinks)(nil),              // 19: sessionpb.v1.SetLinks
-	(*Partition)(nil),             // 20: sessionpb.v1.Partition
-	(*SetFilters)(nil),            // 21: sessionpb.v1.SetFilters
-	(*FailDisk)(nil),              // 22: sessionpb.v1.FailDisk
-	(*CorruptDisk)(nil),           // 23: sessionpb.v1.CorruptDisk
-	(*PauseStore)(nil),            // 24: sessionpb.v1.PauseStore
-	(*ResumeStore)(nil),           // 25: sessionpb.v1.ResumeStore
-	(*SetClock)(nil),              // 26: sessionpb.v1.SetClock
-	(*SetWorkloads)(nil),          // 27: sessionpb.v1.SetWorkloads
-	(*Heal)(nil),                  // 28: sessionpb.v1.Heal
-	(*ReplaceStore)(nil),          // 29: sessionpb.v1.ReplaceStore
-	(*Balance)(nil),               // 30: sessionpb.v1.Balance
-	(*Network)(nil),               // 31: sessionpb.v1.Network
-	(*Disk)(nil),                  // 32: sessionpb.v1.Disk
-	(*Link)(nil),                  // 33: sessionpb.v1.Link
-	(*Filter)(nil),                // 34: sessionpb.v1.Filter
-	(*StoreDisk)(nil),             // 35: sessionpb.v1.StoreDisk
-	(*StoreClock)(nil),            // 36: sessionpb.v1.StoreClock
-	(*Workload)(nil),              // 37: sessionpb.v1.Workload
-	(Bug)(0),                      // 38: sessionpb.v1.Bug
-	(*v1.RaftCommandRequest)(nil), // 39: raftcmdpb.v1.RaftCommandRequest
-	(CrashDurability)(0),          // 40: sessionpb.v1.CrashDurability
-	(CrashMoment)(0),              // 41: sessionpb.v1.CrashMoment
-	(PartitionKind)(0),            // 42: sessionpb.v1.PartitionKind
-	(*PartitionGroup)(nil),        // 43: sessionpb.v1.PartitionGroup
-	(DiskFault)(0),                // 44: sessionpb.v1.DiskFault
-	(*Clock)(nil),                 // 45: sessionpb.v1.Clock
+	(Optimization)(0),             // 0: sessionpb.v1.Optimization
+	(*Config)(nil),                // 1: sessionpb.v1.Config
+	(*RaftOptions)(nil),           // 2: sessionpb.v1.RaftOptions
+	(*Run)(nil),                   // 3: sessionpb.v1.Run
+	(*Action)(nil),                // 4: sessionpb.v1.Action
+	(*Propose)(nil),               // 5: sessionpb.v1.Propose
+	(*AddStore)(nil),              // 6: sessionpb.v1.AddStore
+	(*CrashStore)(nil),            // 7: sessionpb.v1.CrashStore
+	(*RestartStore)(nil),          // 8: sessionpb.v1.RestartStore
+	(*DropMessage)(nil),           // 9: sessionpb.v1.DropMessage
+	(*DeliverMessage)(nil),        // 10: sessionpb.v1.DeliverMessage
+	(*TimeOutStore)(nil),          // 11: sessionpb.v1.TimeOutStore
+	(*SetNetwork)(nil),            // 12: sessionpb.v1.SetNetwork
+	(*SetDisk)(nil),               // 13: sessionpb.v1.SetDisk
+	(*SetElectionTimeout)(nil),    // 14: sessionpb.v1.SetElectionTimeout
+	(*HoldMessage)(nil),           // 15: sessionpb.v1.HoldMessage
+	(*ReleaseMessage)(nil),        // 16: sessionpb.v1.ReleaseMessage
+	(*DelayMessage)(nil),          // 17: sessionpb.v1.DelayMessage
+	(*DuplicateMessage)(nil),      // 18: sessionpb.v1.DuplicateMessage
+	(*ReverseVote)(nil),           // 19: sessionpb.v1.ReverseVote
+	(*SetLinks)(nil),              // 20: sessionpb.v1.SetLinks
+	(*Partition)(nil),             // 21: sessionpb.v1.Partition
+	(*SetFilters)(nil),            // 22: sessionpb.v1.SetFilters
+	(*FailDisk)(nil),              // 23: sessionpb.v1.FailDisk
+	(*CorruptDisk)(nil),           // 24: sessionpb.v1.CorruptDisk
+	(*PauseStore)(nil),            // 25: sessionpb.v1.PauseStore
+	(*ResumeStore)(nil),           // 26: sessionpb.v1.ResumeStore
+	(*SetClock)(nil),              // 27: sessionpb.v1.SetClock
+	(*SetWorkloads)(nil),          // 28: sessionpb.v1.SetWorkloads
+	(*Heal)(nil),                  // 29: sessionpb.v1.Heal
+	(*ReplaceStore)(nil),          // 30: sessionpb.v1.ReplaceStore
+	(*Balance)(nil),               // 31: sessionpb.v1.Balance
+	(*Network)(nil),               // 32: sessionpb.v1.Network
+	(*Disk)(nil),                  // 33: sessionpb.v1.Disk
+	(*Link)(nil),                  // 34: sessionpb.v1.Link
+	(*Filter)(nil),                // 35: sessionpb.v1.Filter
+	(*StoreDisk)(nil),             // 36: sessionpb.v1.StoreDisk
+	(*StoreClock)(nil),            // 37: sessionpb.v1.StoreClock
+	(*Workload)(nil),              // 38: sessionpb.v1.Workload
+	(Bug)(0),                      // 39: sessionpb.v1.Bug
+	(*v1.RaftCommandRequest)(nil), // 40: raftcmdpb.v1.RaftCommandRequest
+	(CrashDurability)(0),          // 41: sessionpb.v1.CrashDurability
+	(CrashMoment)(0),              // 42: sessionpb.v1.CrashMoment
+	(PartitionKind)(0),            // 43: sessionpb.v1.PartitionKind
+	(*PartitionGroup)(nil),        // 44: sessionpb.v1.PartitionGroup
+	(DiskFault)(0),                // 45: sessionpb.v1.DiskFault
+	(*Clock)(nil),                 // 46: sessionpb.v1.Clock
 }
 var file_sessionpb_v1_run_proto_depIdxs = []int32{
-	1,  // 0: sessionpb.v1.Config.raft:type_name -> sessionpb.v1.RaftOptions
-	31, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
-	32, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
-	33, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
-	34, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
-	35, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
-	36, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
-	37, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
-	38, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
-	0,  // 9: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
-	3,  // 10: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
-	4,  // 11: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
-	6,  // 12: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
-	7,  // 13: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
-	8,  // 14: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
-	9,  // 15: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
-	10, // 16: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
-	11, // 17: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
-	12, // 18: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
-	13, // 19: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
-	5,  // 20: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
-	14, // 21: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
-	15, // 22: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
-	16, // 23: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
-	17, // 24: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
-	19, // 25: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
-	20, // 26: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
-	21, // 27: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
-	22, // 28: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
-	23, // 29: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
-	24, // 30: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
-	25, // 31: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
-	26, // 32: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
-	27, // 33: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
-	28, // 34: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
-	29, // 35: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	18, // 36: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
-	30, // 37: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
-	39, // 38: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	40, // 39: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
-	41, // 40: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
-	31, // 41: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
-	32, // 42: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
-	33, // 43: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
-	42, // 44: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
-	43, // 45: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
-	34, // 46: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
-	44, // 47: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
-	45, // 48: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
-	37, // 49: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
-	50, // [50:50] is the sub-list for method output_type
-	50, // [50:50] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	2,  // 0: sessionpb.v1.Config.raft:type_name -> sessionpb.v1.RaftOptions
+	32, // 1: sessionpb.v1.Config.network:type_name -> sessionpb.v1.Network
+	33, // 2: sessionpb.v1.Config.disk:type_name -> sessionpb.v1.Disk
+	34, // 3: sessionpb.v1.Config.links:type_name -> sessionpb.v1.Link
+	35, // 4: sessionpb.v1.Config.filters:type_name -> sessionpb.v1.Filter
+	36, // 5: sessionpb.v1.Config.disks:type_name -> sessionpb.v1.StoreDisk
+	37, // 6: sessionpb.v1.Config.clocks:type_name -> sessionpb.v1.StoreClock
+	38, // 7: sessionpb.v1.Config.workloads:type_name -> sessionpb.v1.Workload
+	39, // 8: sessionpb.v1.Config.bugs:type_name -> sessionpb.v1.Bug
+	0,  // 9: sessionpb.v1.RaftOptions.optimizations:type_name -> sessionpb.v1.Optimization
+	1,  // 10: sessionpb.v1.Run.config:type_name -> sessionpb.v1.Config
+	4,  // 11: sessionpb.v1.Run.actions:type_name -> sessionpb.v1.Action
+	5,  // 12: sessionpb.v1.Action.propose:type_name -> sessionpb.v1.Propose
+	7,  // 13: sessionpb.v1.Action.crash_store:type_name -> sessionpb.v1.CrashStore
+	8,  // 14: sessionpb.v1.Action.restart_store:type_name -> sessionpb.v1.RestartStore
+	9,  // 15: sessionpb.v1.Action.drop_message:type_name -> sessionpb.v1.DropMessage
+	10, // 16: sessionpb.v1.Action.deliver_message:type_name -> sessionpb.v1.DeliverMessage
+	11, // 17: sessionpb.v1.Action.time_out_store:type_name -> sessionpb.v1.TimeOutStore
+	12, // 18: sessionpb.v1.Action.set_network:type_name -> sessionpb.v1.SetNetwork
+	13, // 19: sessionpb.v1.Action.set_disk:type_name -> sessionpb.v1.SetDisk
+	14, // 20: sessionpb.v1.Action.set_election_timeout:type_name -> sessionpb.v1.SetElectionTimeout
+	6,  // 21: sessionpb.v1.Action.add_store:type_name -> sessionpb.v1.AddStore
+	15, // 22: sessionpb.v1.Action.hold_message:type_name -> sessionpb.v1.HoldMessage
+	16, // 23: sessionpb.v1.Action.release_message:type_name -> sessionpb.v1.ReleaseMessage
+	17, // 24: sessionpb.v1.Action.delay_message:type_name -> sessionpb.v1.DelayMessage
+	18, // 25: sessionpb.v1.Action.duplicate_message:type_name -> sessionpb.v1.DuplicateMessage
+	20, // 26: sessionpb.v1.Action.set_links:type_name -> sessionpb.v1.SetLinks
+	21, // 27: sessionpb.v1.Action.partition:type_name -> sessionpb.v1.Partition
+	22, // 28: sessionpb.v1.Action.set_filters:type_name -> sessionpb.v1.SetFilters
+	23, // 29: sessionpb.v1.Action.fail_disk:type_name -> sessionpb.v1.FailDisk
+	24, // 30: sessionpb.v1.Action.corrupt_disk:type_name -> sessionpb.v1.CorruptDisk
+	25, // 31: sessionpb.v1.Action.pause_store:type_name -> sessionpb.v1.PauseStore
+	26, // 32: sessionpb.v1.Action.resume_store:type_name -> sessionpb.v1.ResumeStore
+	27, // 33: sessionpb.v1.Action.set_clock:type_name -> sessionpb.v1.SetClock
+	28, // 34: sessionpb.v1.Action.set_workloads:type_name -> sessionpb.v1.SetWorkloads
+	29, // 35: sessionpb.v1.Action.heal:type_name -> sessionpb.v1.Heal
+	30, // 36: sessionpb.v1.Action.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	19, // 37: sessionpb.v1.Action.reverse_vote:type_name -> sessionpb.v1.ReverseVote
+	31, // 38: sessionpb.v1.Action.balance:type_name -> sessionpb.v1.Balance
+	40, // 39: sessionpb.v1.Propose.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	41, // 40: sessionpb.v1.CrashStore.durability:type_name -> sessionpb.v1.CrashDurability
+	42, // 41: sessionpb.v1.CrashStore.moment:type_name -> sessionpb.v1.CrashMoment
+	32, // 42: sessionpb.v1.SetNetwork.network:type_name -> sessionpb.v1.Network
+	33, // 43: sessionpb.v1.SetDisk.disk:type_name -> sessionpb.v1.Disk
+	34, // 44: sessionpb.v1.SetLinks.links:type_name -> sessionpb.v1.Link
+	43, // 45: sessionpb.v1.Partition.kind:type_name -> sessionpb.v1.PartitionKind
+	44, // 46: sessionpb.v1.Partition.groups:type_name -> sessionpb.v1.PartitionGroup
+	35, // 47: sessionpb.v1.SetFilters.filters:type_name -> sessionpb.v1.Filter
+	45, // 48: sessionpb.v1.FailDisk.fault:type_name -> sessionpb.v1.DiskFault
+	46, // 49: sessionpb.v1.SetClock.clock:type_name -> sessionpb.v1.Clock
+	38, // 50: sessionpb.v1.SetWorkloads.workloads:type_name -> sessionpb.v1.Workload
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_run_proto_init() }
@@ -2187,13 +2288,14 @@ func file_sessionpb_v1_run_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_run_proto_rawDesc), len(file_sessionpb_v1_run_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_sessionpb_v1_run_proto_goTypes,
 		DependencyIndexes: file_sessionpb_v1_run_proto_depIdxs,
+		EnumInfos:         file_sessionpb_v1_run_proto_enumTypes,
 		MessageInfos:      file_sessionpb_v1_run_proto_msgTypes,
 	}.Build()
 	File_sessionpb_v1_run_proto = out.File

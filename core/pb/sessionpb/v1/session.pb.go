@@ -1464,6 +1464,7 @@ type Command struct {
 	//	*Command_SetWatches
 	//	*Command_SetBranches
 	//	*Command_GetInside
+	//	*Command_FindCorrectedBug
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1652,6 +1653,15 @@ func (x *Command) GetGetInside() *GetInside {
 	return nil
 }
 
+func (x *Command) GetFindCorrectedBug() *FindCorrectedBug {
+	if x != nil {
+		if x, ok := x.Command.(*Command_FindCorrectedBug); ok {
+			return x.FindCorrectedBug
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1726,6 +1736,10 @@ type Command_GetInside struct {
 	GetInside *GetInside `protobuf:"bytes,18,opt,name=get_inside,json=getInside,proto3,oneof"`
 }
 
+type Command_FindCorrectedBug struct {
+	FindCorrectedBug *FindCorrectedBug `protobuf:"bytes,19,opt,name=find_corrected_bug,json=findCorrectedBug,proto3,oneof"`
+}
+
 func (*Command_Reset_) isCommand_Command() {}
 
 func (*Command_Step) isCommand_Command() {}
@@ -1760,14 +1774,18 @@ func (*Command_SetBranches) isCommand_Command() {}
 
 func (*Command_GetInside) isCommand_Command() {}
 
+func (*Command_FindCorrectedBug) isCommand_Command() {}
+
 // Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
 // the position stored in the run.
 type Reset struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Run             *Run                   `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
 	RestorePosition bool                   `protobuf:"varint,2,opt,name=restore_position,json=restorePosition,proto3" json:"restore_position,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// A run of an older revision is repeated with the latest one. Its actions keep their times.
+	LatestRevision bool `protobuf:"varint,3,opt,name=latest_revision,json=latestRevision,proto3" json:"latest_revision,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Reset) String() string {
@@ -1796,6 +1814,13 @@ func (x *Reset) GetRun() *Run {
 func (x *Reset) GetRestorePosition() bool {
 	if x != nil {
 		return x.RestorePosition
+	}
+	return false
+}
+
+func (x *Reset) GetLatestRevision() bool {
+	if x != nil {
+		return x.LatestRevision
 	}
 	return false
 }
@@ -2284,7 +2309,8 @@ func (x *GetHistory) ProtoReflect() protoreflect.Message {
 }
 
 // CheckRecovery tests whether the cluster can recover. In a copy of the run, a quorum of stores is healed while all
-// other faults remain; every region must then serve requests within a time limit.
+// other faults remain; every region must then serve requests within a time limit. After that, the rest is healed, and every member
+// must catch up.
 type CheckRecovery struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Seed for the random choice of the quorum; 0: a quorum that needs few repairs.
@@ -2325,6 +2351,30 @@ func (x *CheckRecovery) GetWithoutHealing() bool {
 	return false
 }
 
+// FindCorrectedBug asks whether a run of an older revision suffers from a bug that no invariant shows. In a copy of the run at its
+// position, every fault is healed. It has met such a bug if a region then fails to recover, but does with the latest revision.
+type FindCorrectedBug struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindCorrectedBug) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *FindCorrectedBug) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
 type Reply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0: a notice that belongs to no command, for example that an action of the run was refused and skipped.
@@ -2338,6 +2388,7 @@ type Reply struct {
 	//	*Reply_Act
 	//	*Reply_History
 	//	*Reply_Recovery
+	//	*Reply_CorrectedBug
 	Result isReply_Result `protobuf_oneof:"result"`
 	// The result of GetInside, in order: each is an encoded insidepb.v1.Inside.
 	Insides       [][]byte `protobuf:"bytes,8,rep,name=insides,proto3" json:"insides,omitempty"`
@@ -2350,7 +2401,7 @@ func (x *Reply) String() string {
 }
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[29]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2427,6 +2478,15 @@ func (x *Reply) GetRecovery() *RecoveryResult {
 	return nil
 }
 
+func (x *Reply) GetCorrectedBug() string {
+	if x != nil {
+		if x, ok := x.Result.(*Reply_CorrectedBug); ok {
+			return x.CorrectedBug
+		}
+	}
+	return ""
+}
+
 func (x *Reply) GetInsides() [][]byte {
 	if x != nil {
 		return x.Insides
@@ -2458,6 +2518,11 @@ type Reply_Recovery struct {
 	Recovery *RecoveryResult `protobuf:"bytes,7,opt,name=recovery,proto3,oneof"`
 }
 
+type Reply_CorrectedBug struct {
+	// Of FindCorrectedBug: the harm, as a clause, or empty.
+	CorrectedBug string `protobuf:"bytes,9,opt,name=corrected_bug,json=correctedBug,proto3,oneof"`
+}
+
 func (*Reply_Hash) isReply_Result() {}
 
 func (*Reply_Run) isReply_Result() {}
@@ -2467,6 +2532,8 @@ func (*Reply_Act) isReply_Result() {}
 func (*Reply_History) isReply_Result() {}
 
 func (*Reply_Recovery) isReply_Result() {}
+
+func (*Reply_CorrectedBug) isReply_Result() {}
 
 // GetInside asks what the loop of a store holds during some steps of the current branch, in the past or in the future. It changes
 // nothing: the answer comes from a copy of the run. That is quickest if each query begins where the previous one ended.
@@ -2485,7 +2552,7 @@ func (x *GetInside) String() string {
 }
 
 func (x *GetInside) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2599,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,8 +2630,10 @@ type RecoveryResult struct {
 	// How long recovery took, or what prevents it.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// The stores healed for the test.
-	StoreIds      []uint64          `protobuf:"varint,3,rep,packed,name=store_ids,json=storeIds,proto3" json:"store_ids,omitempty"`
-	Regions       []*RegionRecovery `protobuf:"bytes,4,rep,name=regions,proto3" json:"regions,omitempty"`
+	StoreIds []uint64          `protobuf:"varint,3,rep,packed,name=store_ids,json=storeIds,proto3" json:"store_ids,omitempty"`
+	Regions  []*RegionRecovery `protobuf:"bytes,4,rep,name=regions,proto3" json:"regions,omitempty"`
+	// If it recovers: a clause for each member that has not caught up after the rest was healed.
+	Lagging       []string `protobuf:"bytes,5,rep,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2574,7 +2643,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,6 +2682,13 @@ func (x *RecoveryResult) GetRegions() []*RegionRecovery {
 	return nil
 }
 
+func (x *RecoveryResult) GetLagging() []string {
+	if x != nil {
+		return x.Lagging
+	}
+	return nil
+}
+
 type RegionRecovery struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	RegionId    uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
@@ -2631,7 +2707,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2696,7 +2772,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +2839,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2836,7 +2912,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2945,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,8 +2991,13 @@ type Status struct {
 	MessagesInFlight uint32      `protobuf:"varint,11,opt,name=messages_in_flight,json=messagesInFlight,proto3" json:"messages_in_flight,omitempty"`
 	Actions          uint32      `protobuf:"varint,12,opt,name=actions,proto3" json:"actions,omitempty"`
 	Live             *LiveStatus `protobuf:"bytes,13,opt,name=live,proto3" json:"live,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The violations so far of checks that are newer than the run's revision. They are no events of the run, which keeps its hash.
+	// Each has the seq and the time of the event that revealed it.
+	UnhashedViolations []*Event `protobuf:"bytes,14,rep,name=unhashed_violations,json=unhashedViolations,proto3" json:"unhashed_violations,omitempty"`
+	// The message of the first of them, unless a planted bug or a violated assumption may have caused it.
+	CorrectedBug  string `protobuf:"bytes,15,opt,name=corrected_bug,json=correctedBug,proto3" json:"corrected_bug,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Status) String() string {
@@ -2924,7 +3005,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,6 +3107,20 @@ func (x *Status) GetLive() *LiveStatus {
 	return nil
 }
 
+func (x *Status) GetUnhashedViolations() []*Event {
+	if x != nil {
+		return x.UnhashedViolations
+	}
+	return nil
+}
+
+func (x *Status) GetCorrectedBug() string {
+	if x != nil {
+		return x.CorrectedBug
+	}
+	return ""
+}
+
 // LiveStatus is the status of a live session.
 type LiveStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3050,7 +3145,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3223,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3286,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3367,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3322,7 +3417,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3406,7 +3501,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +3554,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3613,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3608,7 +3703,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +3850,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x1aelection_timeout_ticks_max\x18\n" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
-	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\xd7\a\n" +
+	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\xa7\b\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -3779,11 +3874,13 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"setWatches\x12=\n" +
 	"\fset_branches\x18\x11 \x01(\v2\x18.sessionpb.v1.BranchListH\x00R\vsetBranches\x128\n" +
 	"\n" +
-	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInsideB\t\n" +
-	"\acommand\"W\n" +
+	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInside\x12N\n" +
+	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBugB\t\n" +
+	"\acommand\"\x80\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
-	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\"l\n" +
+	"\x10restore_position\x18\x02 \x01(\bR\x0frestorePosition\x12'\n" +
+	"\x0flatest_revision\x18\x03 \x01(\bR\x0elatestRevision\"l\n" +
 	"\x04Step\x12*\n" +
 	"\x04unit\x18\x01 \x01(\x0e2\x16.sessionpb.v1.StepUnitR\x04unit\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
@@ -3826,7 +3923,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"GetHistory\"L\n" +
 	"\rCheckRecovery\x12\x12\n" +
 	"\x04seed\x18\x01 \x01(\x04R\x04seed\x12'\n" +
-	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"\xd7\x02\n" +
+	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"\x12\n" +
+	"\x10FindCorrectedBug\"\xfe\x02\n" +
 	"\x05Reply\x12\x1d\n" +
 	"\n" +
 	"command_id\x18\x01 \x01(\x04R\tcommandId\x12\x18\n" +
@@ -3835,7 +3933,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x03run\x18\x04 \x01(\v2\x11.sessionpb.v1.RunH\x00R\x03run\x12+\n" +
 	"\x03act\x18\x05 \x01(\v2\x17.sessionpb.v1.ActResultH\x00R\x03act\x121\n" +
 	"\ahistory\x18\x06 \x01(\v2\x15.sessionpb.v1.HistoryH\x00R\ahistory\x12:\n" +
-	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12\x18\n" +
+	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12%\n" +
+	"\rcorrected_bug\x18\t \x01(\tH\x00R\fcorrectedBug\x12\x18\n" +
 	"\ainsides\x18\b \x03(\fR\ainsidesB\b\n" +
 	"\x06result\"f\n" +
 	"\tGetInside\x12\x19\n" +
@@ -3847,12 +3946,13 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"operations\x18\x01 \x03(\v2\x17.sessionpb.v1.OperationR\n" +
 	"operations\x12\x1d\n" +
 	"\n" +
-	"now_micros\x18\x02 \x01(\x03R\tnowMicros\"\x9b\x01\n" +
+	"now_micros\x18\x02 \x01(\x03R\tnowMicros\"\xb5\x01\n" +
 	"\x0eRecoveryResult\x12\x1a\n" +
 	"\brecovers\x18\x01 \x01(\bR\brecovers\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1b\n" +
 	"\tstore_ids\x18\x03 \x03(\x04R\bstoreIds\x126\n" +
-	"\aregions\x18\x04 \x03(\v2\x1c.sessionpb.v1.RegionRecoveryR\aregions\"\xa3\x01\n" +
+	"\aregions\x18\x04 \x03(\v2\x1c.sessionpb.v1.RegionRecoveryR\aregions\x12\x18\n" +
+	"\alagging\x18\x05 \x03(\tR\alagging\"\xa3\x01\n" +
 	"\x0eRegionRecovery\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x16\n" +
 	"\x06serves\x18\x02 \x01(\bR\x06serves\x12!\n" +
@@ -3879,7 +3979,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\"m\n" +
 	"\tActResult\x12!\n" +
 	"\foperation_id\x18\x01 \x01(\x04R\voperationId\x12=\n" +
-	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\xa4\x03\n" +
+	"\bresponse\x18\x02 \x01(\v2!.raftcmdpb.v1.RaftCommandResponseR\bresponse\"\x8f\x04\n" +
 	"\x06Status\x12\x1d\n" +
 	"\n" +
 	"now_micros\x18\x01 \x01(\x03R\tnowMicros\x12\x10\n" +
@@ -3895,7 +3995,9 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\factionsAhead\x12,\n" +
 	"\x12messages_in_flight\x18\v \x01(\rR\x10messagesInFlight\x12\x18\n" +
 	"\aactions\x18\f \x01(\rR\aactions\x12,\n" +
-	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\"\xda\x02\n" +
+	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\x12D\n" +
+	"\x13unhashed_violations\x18\x0e \x03(\v2\x13.sessionpb.v1.EventR\x12unhashedViolations\x12#\n" +
+	"\rcorrected_bug\x18\x0f \x01(\tR\fcorrectedBug\"\xda\x02\n" +
 	"\n" +
 	"LiveStatus\x12@\n" +
 	"\vunreachable\x18\x01 \x03(\v2\x1e.sessionpb.v1.StoreUnreachableR\vunreachable\x12\x18\n" +
@@ -4030,7 +4132,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x16VERDICT_KIND_UNDECIDED\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                 // 1: sessionpb.v1.Capability
@@ -4068,58 +4170,59 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*GetKeyframe)(nil),             // 33: sessionpb.v1.GetKeyframe
 	(*GetHistory)(nil),              // 34: sessionpb.v1.GetHistory
 	(*CheckRecovery)(nil),           // 35: sessionpb.v1.CheckRecovery
-	(*Reply)(nil),                   // 36: sessionpb.v1.Reply
-	(*GetInside)(nil),               // 37: sessionpb.v1.GetInside
-	(*History)(nil),                 // 38: sessionpb.v1.History
-	(*RecoveryResult)(nil),          // 39: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),          // 40: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                 // 41: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),              // 42: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),              // 43: sessionpb.v1.HashResult
-	(*ActResult)(nil),               // 44: sessionpb.v1.ActResult
-	(*Status)(nil),                  // 45: sessionpb.v1.Status
-	(*LiveStatus)(nil),              // 46: sessionpb.v1.LiveStatus
-	(*LostReplicas)(nil),            // 47: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),             // 48: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),        // 49: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),               // 50: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),        // 51: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                    // 52: sessionpb.v1.Work
-	(*Branch)(nil),                  // 53: sessionpb.v1.Branch
-	(*BranchList)(nil),              // 54: sessionpb.v1.BranchList
-	(MessageType)(0),                // 55: sessionpb.v1.MessageType
-	(*Keyframe)(nil),                // 56: sessionpb.v1.Keyframe
-	(*Event)(nil),                   // 57: sessionpb.v1.Event
-	(*v1.Region)(nil),               // 58: metapb.v1.Region
-	(*Config)(nil),                  // 59: sessionpb.v1.Config
-	(*ReplaceStore)(nil),            // 60: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                     // 61: sessionpb.v1.Run
-	(*Action)(nil),                  // 62: sessionpb.v1.Action
-	(*Operation)(nil),               // 63: sessionpb.v1.Operation
-	(*v11.RaftCommandResponse)(nil), // 64: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),         // 65: sessionpb.v1.BalanceProgress
+	(*FindCorrectedBug)(nil),        // 36: sessionpb.v1.FindCorrectedBug
+	(*Reply)(nil),                   // 37: sessionpb.v1.Reply
+	(*GetInside)(nil),               // 38: sessionpb.v1.GetInside
+	(*History)(nil),                 // 39: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 40: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 41: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 42: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 43: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 44: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 45: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 46: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 47: sessionpb.v1.LiveStatus
+	(*LostReplicas)(nil),            // 48: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 49: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 50: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 51: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 52: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 53: sessionpb.v1.Work
+	(*Branch)(nil),                  // 54: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 55: sessionpb.v1.BranchList
+	(MessageType)(0),                // 56: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 57: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 58: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 59: metapb.v1.Region
+	(*Config)(nil),                  // 60: sessionpb.v1.Config
+	(*ReplaceStore)(nil),            // 61: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                     // 62: sessionpb.v1.Run
+	(*Action)(nil),                  // 63: sessionpb.v1.Action
+	(*Operation)(nil),               // 64: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 65: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 66: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	20, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	8,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	9,  // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	55, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	56, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	16, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	56, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	57, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
-	36, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	45, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	54, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	57, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	58, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	37, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
+	46, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	55, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	13, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	12, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
 	27, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
 	11, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
-	58, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	59, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
 	14, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
 	15, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	59, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	60, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	19, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	17, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	18, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
@@ -4137,48 +4240,50 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	34, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
 	35, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	9,  // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	60, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	61, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
 	25, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	54, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	37, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	61, // 41: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	3,  // 42: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 43: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	26, // 44: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	62, // 45: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 46: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	43, // 47: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	61, // 48: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	44, // 49: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	38, // 50: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	39, // 51: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	63, // 52: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	40, // 53: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 54: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	42, // 55: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 56: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	64, // 57: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	52, // 58: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	46, // 59: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	49, // 60: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	48, // 61: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	47, // 62: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	65, // 63: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	16, // 64: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	51, // 65: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	13, // 66: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	56, // 67: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	57, // 68: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	12, // 69: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	11, // 70: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	61, // 71: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	53, // 72: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	26, // 73: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	74, // [74:74] is the sub-list for method output_type
-	74, // [74:74] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	55, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	38, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	36, // 41: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
+	62, // 42: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	3,  // 43: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 44: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	26, // 45: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	63, // 46: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 47: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	44, // 48: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	62, // 49: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	45, // 50: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	39, // 51: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	40, // 52: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	64, // 53: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	41, // 54: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 55: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	43, // 56: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 57: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	65, // 58: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	53, // 59: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	47, // 60: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	58, // 61: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
+	50, // 62: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	49, // 63: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	48, // 64: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	66, // 65: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	16, // 66: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	52, // 67: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	13, // 68: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	57, // 69: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	58, // 70: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	12, // 71: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	11, // 72: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	62, // 73: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	54, // 74: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	26, // 75: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -4207,13 +4312,15 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_SetWatches)(nil),
 		(*Command_SetBranches)(nil),
 		(*Command_GetInside)(nil),
+		(*Command_FindCorrectedBug)(nil),
 	}
-	file_sessionpb_v1_session_proto_msgTypes[29].OneofWrappers = []any{
+	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
 		(*Reply_Run)(nil),
 		(*Reply_Act)(nil),
 		(*Reply_History)(nil),
 		(*Reply_Recovery)(nil),
+		(*Reply_CorrectedBug)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4221,7 +4328,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -13,23 +13,31 @@ import (
 	"raftplay/server/raftplay/internal/cli"
 )
 
+// Player plays a run, and has the checks that watch it.
+type Player struct {
+	*sim.Player
+	Checks *check.Checker
+	// Converted means that the run's actions were made for another revision, so that some may have become impossible.
+	Converted bool
+}
+
 // NewPlayer returns a player whose run is checked after every event, before the other observers receive it.
-func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*sim.Player, error) {
+func NewPlayer(p *cli.Program, run *sessionpb.Run, observers ...sim.Observer) (*Player, error) {
 	var player *sim.Player // set before the checks can report a violation
 	checks := check.New(func(v *sessionpb.Violation) { player.World.Report(v) })
 	player, err := sim.NewPlayer(run, append([]sim.Observer{checks}, observers...)...)
 	if err != nil {
 		return nil, cli.Usage(err)
 	}
-	if v := run.GetVersion(); v != "" && v != core.Version {
+	if sim.PredatesRevisions(run) {
 		player.OtherVersion = true
-		p.Warnf("this run was made by version %s and may go differently in version %s", v, core.Version)
+		p.Warnf("this run was made by version %s and may go differently in version %s", run.GetVersion(), core.Version)
 	}
-	return player, nil
+	return &Player{Player: player, Checks: checks, Converted: player.OtherVersion}, nil
 }
 
 // Play plays the run to its end, or until it is done.
-func Play(ctx context.Context, p *cli.Program, player *sim.Player, run *sessionpb.Run, done func() bool) error {
+func Play(ctx context.Context, p *cli.Program, player *Player, run *sessionpb.Run, done func() bool) error {
 	shown := p.Progress()
 	defer shown.Clear()
 	for i := 1; !done(); i++ {
@@ -51,9 +59,9 @@ func Play(ctx context.Context, p *cli.Program, player *sim.Player, run *sessionp
 		}
 	}
 	shown.Clear()
-	if n := len(player.Refused); n == 1 && player.OtherVersion {
+	if n := len(player.Refused); n == 1 && player.Converted {
 		p.Warnf("1 action of this run is no longer possible and was skipped: %v", player.Refused[0])
-	} else if n > 1 && player.OtherVersion {
+	} else if n > 1 && player.Converted {
 		p.Warnf("%d actions of this run are no longer possible and were skipped, the first of them: %v", n, player.Refused[0])
 	}
 	return nil

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/sim"
 	"raftplay/server/gateway"
 	"raftplay/server/internal/input"
 	"raftplay/server/raftplay/internal/cli"
@@ -89,6 +91,9 @@ func decodeRun(content *input.Content) (*sessionpb.Run, error) {
 		return run, nil
 	}
 	if err := protojson.Unmarshal(sessionpb.UpgradeRunJSON(text), run); err != nil {
+		if future := sim.ValidateRevision(revisionOf(text)); future != nil {
+			return nil, input.Problemf(errInvalidRun, "cannot be played: %v", future)
+		}
 		cause := stripProtoPrefix(err)
 		if json.NewDecoder(bytes.NewReader(text)).Decode(new(struct{})) == io.ErrUnexpectedEOF {
 			cause = "its end is missing, so copy or download it again"
@@ -96,6 +101,18 @@ func decodeRun(content *input.Content) (*sessionpb.Run, error) {
 		return nil, input.Problemf(errInvalidRun, "is not an exported run: %s", cause)
 	}
 	return run, nil
+}
+
+// revisionOf returns the revision of a run that this version cannot parse, or 0. A later one may have new settings and actions.
+func revisionOf(text []byte) uint64 {
+	var run struct {
+		Config struct{ Revision json.Number }
+	}
+	if json.Unmarshal(text, &run) != nil {
+		return 0
+	}
+	revision, _ := strconv.ParseUint(run.Config.Revision.String(), 10, 64)
+	return revision
 }
 
 // withoutNote overwrites the sender's note in an exported run with spaces, so that errors keep their lines. Only the page shows it; see

@@ -60,15 +60,20 @@ func (t *runStats) Event(e *sessionpb.Event) {
 		}
 		delete(t.writes, body.OperationEnded.GetId())
 	case *sessionpb.Event_Violation:
-		v := body.Violation
-		t.Violations = append(t.Violations, fmt.Sprintf("%s, at event %d: %s", v.GetCheck(), e.GetSeq(), v.GetMessage()))
+		t.Violations = append(t.Violations, describeViolation(e))
 	}
+}
+
+func describeViolation(e *sessionpb.Event) string {
+	v := e.GetViolation()
+	return fmt.Sprintf("%s, at event %d: %s", v.GetCheck(), e.GetSeq(), v.GetMessage())
 }
 
 // simResult is the output of `raftplay sim run`. The JSON names must not change.
 type simResult struct {
 	Seed               uint64   `json:"seed"`
 	Stores             uint32   `json:"stores"`
+	Revision           uint32   `json:"revision"`
 	TimeMicros         int64    `json:"timeMicros"`
 	Steps              uint64   `json:"steps"`
 	Actions            int      `json:"actions"`
@@ -98,16 +103,20 @@ type simResult struct {
 func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *simResult {
 	s, w := t.simResult, player.World
 	s.Seed, s.Stores, s.Hash = run.GetConfig().GetSeed(), run.GetConfig().GetStores(), hash
+	s.Revision = run.GetConfig().GetRevision()
 	s.TimeMicros, s.Steps, s.Leader = w.Now(), w.Steps(), w.Leader()
 	s.Actions, s.ActionsRefused = len(run.GetActions()), len(player.Refused)
 	s.TermsLed, s.Violations = len(t.termsLed), append([]string{}, t.Violations...)
 	return &s
 }
 
-// recover heals a random quorum and records which regions do not work again.
+// recover heals a random quorum, and then the rest, and records which regions do not work again.
 func (s *simResult) recover(w *sim.World, seed uint64) error {
 	result, unserved, err := swarm.Recover(w, seed)
 	s.Recovery, s.Unserved = result.GetMessage(), unserved
+	if lagging := result.GetLagging(); len(lagging) > 0 {
+		s.Recovery += "; after healing the rest, " + lagging[0]
+	}
 	return err
 }
 
@@ -156,6 +165,7 @@ func (s *simResult) print(out io.Writer, asJSON bool) error {
 	}
 	line("seed", "%d", s.Seed)
 	line("stores", "%d", s.Stores)
+	line("revision", "%s", describeRevision(s.Revision))
 	line("virtual time", "%v", time.Duration(s.TimeMicros)*time.Microsecond)
 	line("steps", "%d", s.Steps)
 	line("actions", "%d, of them %d refused", s.Actions, s.ActionsRefused)

@@ -41,6 +41,7 @@ type runFlags struct {
 	duration time.Duration
 	until    string
 	actions  string
+	revision string
 	exercise bool
 	regions  bool
 	swarm    bool
@@ -73,6 +74,7 @@ func runCommand(p *cli.Program) *cobra.Command {
 			"  raftplay sim run --regions --seed 7          # splits, membership changes, snapshots\n" +
 			"  raftplay sim run --workload registers,bank:8 # simulated clients: 4 and 8 of them\n" +
 			"  raftplay sim run --actions run.json          # a run exported by the page\n" +
+			"  raftplay sim run --actions old.json --revision latest\n" +
 			"  raftplay sim run --for 10s --tla run.ndjson  # a trace for etcd's TLA+ specification",
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
@@ -100,10 +102,12 @@ func runCommand(p *cli.Program) *cobra.Command {
 	flags.DurationVar(&o.duration, "for", time.Minute, "virtual time to simulate")
 	flags.StringVar(&o.until, "until", "", "end the run once this `condition` is true, as in \"two stores lead\"")
 	flags.StringVar(&o.actions, "actions", "", "replay a run that the page has exported to this `file`; - is standard input")
+	flags.StringVar(&o.revision, "revision", "",
+		"`revision` of the simulation: latest, or a number; 0 is that of version 0.2. By default, a saved run keeps its own")
 	flags.BoolVar(&o.exercise, "exercise", false, "run with random crashes, message losses, elections and traffic")
 	flags.BoolVar(&o.regions, "regions", false, "run with random splits, membership changes and snapshots")
 	flags.BoolVar(&o.swarm, "swarm", false, "replay the run that raftplay sim swarm simulates for the seed; implies --recover")
-	flags.BoolVar(&o.recover, "recover", false, "at the end, heal a random quorum of stores and check that every region works again")
+	flags.BoolVar(&o.recover, "recover", false, "at the end, heal a random quorum of stores and check that every region works again; then heal the rest, and check that every member catches up")
 	flags.BoolVar(&o.unsafe, "unsafe", false, "with --swarm: include faults that Raft does not tolerate")
 	flags.BoolVar(&o.live, "live", false, "with --swarm: "+liveUsage)
 	flags.BoolVar(&o.balance, "balance", false, "with --swarm: "+balanceUsage)
@@ -124,8 +128,8 @@ func runCommand(p *cli.Program) *cobra.Command {
 	return command
 }
 
-// run returns the run that the flags describe.
-func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
+// run returns the run that the flags describe. Only the swarm plans another run for another revision.
+func (o *runFlags) run(stdin io.Reader, revision *uint32) (*sessionpb.Run, error) {
 	if o.actions != "" {
 		return runs.ReadRun(o.actions, stdin)
 	}
@@ -140,7 +144,7 @@ func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 	case o.regions:
 		run = generate.RegionRun(o.seed)
 	case o.swarm:
-		return (&swarm.Options{Unsafe: o.unsafe, Live: o.live, Balance: o.balance}).Plan(o.seed), nil
+		return (&swarm.Options{Unsafe: o.unsafe, Live: o.live, Balance: o.balance, Revision: revision}).Plan(o.seed), nil
 	default:
 		run = &sessionpb.Run{Config: sim.DefaultConfig(), NowMicros: o.duration.Microseconds(), ByTime: true}
 		run.Config.Seed, run.Config.Stores = o.seed, o.stores
@@ -153,9 +157,19 @@ func (o *runFlags) run(stdin io.Reader) (*sessionpb.Run, error) {
 }
 
 func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
-	run, err := o.run(p.Stdin)
+	revision, err := parseRevision(o.revision)
 	if err != nil {
 		return cli.Usage(err)
+	}
+	run, err := o.run(p.Stdin, revision)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	ownRevision := run.GetConfig().GetRevision()
+	if revision != nil {
+		if run, err = sim.WithRevision(run, *revision); err != nil {
+			return cli.Usage(err)
+		}
 	}
 	bugs, err := parseBugs(o.bugs)
 	if err != nil {
@@ -191,13 +205,16 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
+	if o.actions != "" && run.GetConfig().GetRevision() != ownRevision {
+		player.Converted = true
+	}
 	done := func() bool {
-		return run.GetConfig().GetStopAtViolation() && len(t.Violations) > 0 || until.isMet(player)
+		return run.GetConfig().GetStopAtViolation() && len(t.Violations) > 0 || until.isMet(player.Player)
 	}
 	if err := runs.Play(ctx, p, player, run, done); err != nil {
 		return errors.Join(err, out.Flush())
 	}
-	s := t.result(run, player, hasher.Sum(player.World))
+	s := t.result(run, player.Player, hasher.Sum(player.World))
 	if until != nil {
 		s.Until, s.UntilEvent = until.text, until.metSeq
 	}
@@ -209,6 +226,9 @@ func (o *runFlags) simulate(ctx context.Context, p *cli.Program) error {
 			t.Violations = append(t.Violations, failure.String())
 		}
 		s.Violations = append([]string{}, t.Violations...)
+	}
+	for _, e := range player.Checks.Unhashed(player.World.Seq()) {
+		s.Violations = append(s.Violations, describeViolation(e))
 	}
 	if traces != nil {
 		if err := traces.commit(); err != nil {

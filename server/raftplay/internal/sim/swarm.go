@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/swarm"
@@ -24,12 +25,13 @@ const seedsMax = 10_000_000
 
 const balanceUsage = "split the regions and balance them during the faults"
 
-const liveUsage = "join and delay messages, send snapshots and compact logs as live stores do"
+const liveUsage = "use all optimizations of live stores, instead of those that the seed chooses"
 
 // swarmFlags holds the flags of `raftplay sim swarm`.
 type swarmFlags struct {
 	swarm.Options
 	bugs     []string
+	revision string
 	coverage bool
 	minimize bool
 	folder   string
@@ -43,8 +45,8 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 		Short: "Run many simulated clusters with random faults, and check each of them",
 		Long: "swarm simulates one run for each seed. A run takes a minute of virtual time, in which clients work while a random\n" +
 			"selection of faults affects the network, disks, processes and clocks. Checks verify the invariants of Raft after every\n" +
-			"step. Then a random quorum of stores is healed, and the cluster must work again. At the end, the history of the clients\n" +
-			"must be linearizable.\n\n" +
+			"step. Then a random quorum of stores is healed, and the cluster must work again. When the rest is healed, too, every\n" +
+			"member must catch up. At the end, the history of the clients must be linearizable.\n\n" +
 			"For each failed run, swarm prints one line with the command that replays it. The exit code is 1 if a run failed.",
 		Example: "  raftplay sim swarm --seeds 1000\n" +
 			"  raftplay sim swarm --seeds 300 --start 5000 --coverage\n" +
@@ -67,6 +69,7 @@ func swarmCommand(p *cli.Program) *cobra.Command {
 	flags.BoolVar(&o.Live, "live", false, liveUsage)
 	flags.BoolVar(&o.Balance, "balance", false, balanceUsage)
 	flags.StringSliceVar(&o.bugs, "bug", nil, "add a `bug` to every store; can be repeated: "+strings.Join(bugNames(), ", "))
+	flags.StringVar(&o.revision, "revision", "latest", "`revision` of the simulation: latest, or a number; 0 is that of version 0.2, with its bugs")
 	flags.BoolVar(&o.coverage, "coverage", false, "print how often each fault and each case of the checks occurred; the command fails if one never did")
 	flags.BoolVar(&o.minimize, "minimize", false, "shorten each failed run and write it to a file")
 	flags.StringVar(&o.folder, "out", ".", "`folder` for the files of --minimize")
@@ -82,6 +85,9 @@ func (o *swarmFlags) check() (err error) {
 		return fmt.Errorf("--start %d is too large for %d seeds", o.Start, o.Seeds)
 	case o.Workers < 0 || o.Workers > 1024:
 		return fmt.Errorf("--workers must be 0 to 1024, not %d", o.Workers)
+	}
+	if o.Revision, err = parseRevision(o.revision); err != nil {
+		return err
 	}
 	o.Bugs, err = parseBugs(o.bugs)
 	return err
@@ -159,6 +165,9 @@ func (o *swarmFlags) replay(seed uint64) string {
 	}
 	if o.Live {
 		command += " --live"
+	}
+	if o.Revision != nil && *o.Revision != core.LatestRevision {
+		command += fmt.Sprintf(" --revision %d", *o.Revision)
 	}
 	for _, name := range o.bugs {
 		command += " --bug " + name

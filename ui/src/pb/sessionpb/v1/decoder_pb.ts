@@ -87,6 +87,7 @@ function readEvent(reader: Reader, end: number): Event {
     description: "",
     text: "",
     method: "",
+    stateDigest: 0n,
   };
   while (reader.pos < end) {
     switch (reader.uint32()) {
@@ -140,6 +141,9 @@ function readEvent(reader: Reader, end: number): Event {
         break;
       case 402:
         message.method = reader.string(true);
+        break;
+      case 409:
+        message.stateDigest = reader.fixed64() as bigint;
         break;
       default:
         reader.pos = end;
@@ -228,6 +232,7 @@ function readMessage(reader: Reader, end: number): Message {
     copyOf: 0n,
     held: 0,
     summary: "",
+    snapshotSignal: 0,
   };
   while (reader.pos < end) {
     switch (reader.uint32()) {
@@ -314,6 +319,9 @@ function readMessage(reader: Reader, end: number): Message {
         break;
       case 226:
         message.summary = reader.string(true);
+        break;
+      case 232:
+        message.snapshotSignal = reader.int32();
         break;
       default:
         reader.pos = end;

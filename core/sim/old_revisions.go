@@ -1,0 +1,42 @@
+package sim
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"raftplay/core"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/store"
+)
+
+// This file has all that the simulator of earlier revisions did differently, as core/store/old_revisions.go has for the store. In the latest
+// revision, a function old… returns false or its argument.
+
+func (w *World) before(revision uint32) bool { return w.config.Revision < revision }
+
+// setRevision makes a store that of the run's revision.
+func (w *World) setRevision(cfg *store.Config) {
+	cfg.Revision = new(w.config.Revision)
+	if w.before(core.Revision03) {
+		cfg.Repeats02 = func() bool { return w.balanceProgress == nil && !w.config.Raft.Live }
+	}
+}
+
+// oldLacks reports whether the run's revision cannot use an optimization. In 0.2, a run had all that existed, or none.
+func (w *World) oldLacks(o sessionpb.Optimization) bool {
+	return w.before(core.Revision03) && (!w.config.Raft.Live || o >= earlyResponses)
+}
+
+// oldReplacementLeavesNoRecord: the machine remembers that its store was emptied on purpose, and the regions do not.
+func (w *World) oldReplacementLeavesNoRecord() bool { return w.before(core.Revision03) }
+
+// oldSentencesCount: the wording of reasons and errors is part of the hash, and of the sizes of messages.
+func oldSentencesCount(revision uint32) bool { return revision < core.Revision03 }
+
+// oldEvent returns an event without the fields that were added after a revision.
+func oldEvent(e *sessionpb.Event, revision uint32) *sessionpb.Event {
+	if revision < core.Revision03 && e.GetMessageSent().GetMessage().GetSnapshotSignal() != 0 {
+		e = proto.CloneOf(e)
+		e.GetMessageSent().Message.SnapshotSignal = 0
+	}
+	return e
+}
