@@ -35,7 +35,7 @@ const (
 // link carries messages from one store to another; the opposite direction is a link of its own. Messages arrive in the order
 // in which they were sent, except those that are reordered or delayed.
 type link struct {
-	latencyDraws, lossDraws, slowDraws, reorderDraws, duplicateDraws, userDraws random.Stream
+	latencyDraws, lossDraws, slowDraws, reorderDraws, duplicateDraws, lateDraws, userDraws random.Stream
 	// ownSettings replace the network's settings, unless nil.
 	ownSettings  *sessionpb.Network
 	cut, clogged bool
@@ -53,7 +53,7 @@ func newLink(seed, from, to uint64) link {
 	stream := func(name string) random.Stream { return random.New(seed, name, from, to) }
 	return link{
 		latencyDraws: stream("latency"), lossDraws: stream("loss"), slowDraws: stream("slow"), reorderDraws: stream("reorder"),
-		duplicateDraws: stream("copy"), userDraws: stream("hand"),
+		duplicateDraws: stream("copy"), lateDraws: stream("late copy"), userDraws: stream("hand"),
 	}
 }
 
@@ -85,6 +85,7 @@ func (l *link) drawMessage(s *sessionpb.Network) (d messageDraw) {
 	d.reorderDelay = l.reorderDraws.Between(1, reorderLatenciesMax*s.LatencyMicros)
 	d.duplicated = l.duplicateDraws.ChancePPM(s.DuplicatePpm)
 	d.duplicateLatency = l.duplicateDraws.Between(s.LatencyMicros-s.JitterMicros, s.LatencyMicros+s.JitterMicros)
+	d.duplicateLatency += l.lateDraws.Between(0, s.DuplicateDelayMicros)
 	d.duplicateLost = l.duplicateDraws.ChancePPM(s.LossPpm)
 	return d
 }

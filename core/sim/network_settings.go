@@ -121,6 +121,9 @@ func validateNetwork(n *sessionpb.Network) error {
 	if err := within("the extra delay of a slow message", n.GetSlowMicros(), 0, slowMicrosMax); err != nil {
 		return err
 	}
+	if err := within("the delay of a duplicate", n.GetDuplicateDelayMicros(), 0, delayMicrosMax); err != nil {
+		return err
+	}
 	if b := n.GetBytesPerSecond(); b > 0 && (b < bytesPerSecondMin || b > bytesPerSecondMax) {
 		return fmt.Errorf("a link's bandwidth must be %d to %d bytes per second, or 0 for unlimited, not %d",
 			bytesPerSecondMin, uint64(bytesPerSecondMax), b)

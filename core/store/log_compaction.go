@@ -14,7 +14,7 @@ import (
 
 // logCompaction is the compaction that a peer itself has in progress.
 type logCompaction struct {
-	// proposed is set from maybeCompactLog until that proposal is decided, so that there is one at a time.
+	// proposed is set from maybeCompactLog until that proposal's callback, so that there is one at a time.
 	proposed bool
 	// firstEntryObsolete is set from replicateAgain until a Ready has made sure that the log no longer begins at entry 1.
 	firstEntryObsolete bool
@@ -47,7 +47,7 @@ func compactRequest(index uint64) *raftcmdpb.AdminRequest {
 // applyCompactLog truncates this peer's log. Logs may begin at different indexes, for example after a snapshot: the
 // response reports this peer's first index.
 func (p *peer) applyCompactLog(compact *raftcmdpb.CompactLogRequest, e *raftpb.Entry, ready *Ready) *response {
-	p.compaction.forgetProposal()
+	p.oldForgetCompactionEarly()
 	// The entry itself stays: it is being applied.
 	p.truncateLogTo(min(compact.GetCompactIndex(), e.GetIndex()-1), ready.Batch)
 	return p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_CompactLog{

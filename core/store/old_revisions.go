@@ -111,3 +111,13 @@ func (s *Store) oldIdleTimeouts(timeouts int) int {
 	}
 	return timeouts
 }
+
+// Log compaction in version 0.2.
+
+// oldForgetCompactionEarly: the next compaction may be proposed before the callback of this one, which then allows a third. If a log keeps
+// nearly as many entries as it may hold, compactions cause each other forever.
+func (p *peer) oldForgetCompactionEarly() {
+	if p.s.before(core.Revision03) {
+		p.compaction.forgetProposal()
+	}
+}

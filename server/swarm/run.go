@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/sim/generate"
 )
 
 // Options selects the runs of a swarm.
@@ -25,20 +24,6 @@ type Options struct {
 	Bugs []sessionpb.Bug
 	// Revision is that of the simulation; nil means the latest.
 	Revision *uint32
-}
-
-// Plan returns the run of a seed.
-func (o *Options) Plan(seed uint64) *sessionpb.Run {
-	plan := generate.SwarmRun
-	if o.Balance {
-		plan = generate.BalanceRun
-	}
-	run := plan(seed, o.Unsafe)
-	run.Config.Bugs, run.Config.Raft.Live = o.Bugs, o.Live
-	if o.Revision != nil {
-		run.Config.Revision = *o.Revision
-	}
-	return run
 }
 
 // Summary is the result of many runs.

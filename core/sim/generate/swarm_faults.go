@@ -34,12 +34,23 @@ func (x *swarmRun) drawFaults() []func() {
 		all = append(all, x.wipeStore, x.corruptDisk, x.breakClock)
 	}
 	kinds := []func(){x.crashStore, x.transfer, x.isolateLeader, x.readFromIsolatedLeader, x.readAroundTransfer, x.retryAcrossSnapshot}
+	return append(kinds, x.drawHalf(all...)...)
+}
+
+// drawHalf returns each kind of episode with a chance of one half.
+func (x *swarmRun) drawHalf(all ...func()) (kinds []func()) {
 	for _, kind := range all {
 		if x.draw.OneIn(2) {
 			kinds = append(kinds, kind)
 		}
 	}
 	return kinds
+}
+
+// anyFault returns a kind of episode that stands for all those of drawFaults.
+func (x *swarmRun) anyFault() func() {
+	kinds := x.drawFaults()
+	return func() { kinds[x.draw.Below(uint64(len(kinds)))]() }
 }
 
 // Faults of the network.
@@ -64,6 +75,14 @@ func (x *swarmRun) slowMessages() {
 
 func (x *swarmRun) duplicateMessages() {
 	x.changeNetwork(func(n *sessionpb.Network) { n.DuplicatePpm = uint32(x.draw.Between(50_000, 300_000)) })
+}
+
+// duplicateLate lets duplicates arrive when elections, restarts and membership changes have outdated them.
+func (x *swarmRun) duplicateLate() {
+	x.changeNetwork(func(n *sessionpb.Network) {
+		n.DuplicatePpm = uint32(x.draw.Between(100_000, 1_000_000))
+		n.DuplicateDelayMicros = x.draw.Between(x.electionMicros/4, 4*x.electionMicros)
+	})
 }
 
 func (x *swarmRun) reorderMessages() {
@@ -190,10 +209,11 @@ func (x *swarmRun) drawDurability() sessionpb.CrashDurability {
 	return sessionpb.CrashDurability(x.draw.Below(3))
 }
 
-func (x *swarmRun) crashStore() {
-	id := x.drawStore()
-	x.atStart(&sessionpb.CrashStore{StoreId: id, Durability: x.drawDurability()})
-	x.atEnd(&sessionpb.RestartStore{StoreId: id})
+func (x *swarmRun) crashStore() { x.outage(x.drawStore(), x.now, x.episodeEnd) }
+
+func (x *swarmRun) outage(id uint64, crashMicros, restartMicros int64) {
+	x.addAt(crashMicros, &sessionpb.CrashStore{StoreId: id, Durability: x.drawDurability()})
+	x.addAt(restartMicros, &sessionpb.RestartStore{StoreId: id})
 }
 
 // crashBeforeSync crashes a store between a write and its sync.

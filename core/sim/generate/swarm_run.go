@@ -15,6 +15,9 @@ import (
 // swarmMicros is the length of a swarm run: one minute.
 const swarmMicros = 60_000_000
 
+// firstRegions is how many regions get a command that is meant for all. A plan cannot know which ones will exist.
+const firstRegions = 4
+
 // SwarmRun returns a run in which clients work while faults begin and end, several at a time. Each seed enables a random
 // half of the kinds of faults, so that many seeds together meet every combination (Groce et al., "Swarm Testing", 2012).
 // Faults that begin near the end of the run stay. unsafe adds faults that Raft does not promise to survive.
@@ -111,6 +114,12 @@ func (x *swarmRun) addEpisodes(kinds []func()) {
 		kinds[x.draw.Below(uint64(len(kinds)))]()
 	}
 	x.actions = slices.DeleteFunc(x.actions, func(a *sessionpb.Action) bool { return a.GetAtMicros() > swarmMicros })
+}
+
+// roundTripMicros is about how long a store waits for the acknowledgement of something that has to be synced.
+func (x *swarmRun) roundTripMicros() int64 {
+	disk := x.config.Disk
+	return 2*x.config.Network.LatencyMicros + disk.WriteMicros + disk.FsyncMicros
 }
 
 // addAt adds an action at any time.

@@ -39,7 +39,7 @@ func (x *swarmRun) storesBut(id uint64) (others []uint64) {
 
 // transferLeadersTo makes a store the leader of the first four regions.
 func (x *swarmRun) transferLeadersTo(micros int64, id uint64) {
-	for regionID := uint64(sim.FirstRegionID); regionID < sim.FirstRegionID+4; regionID++ {
+	for regionID := uint64(sim.FirstRegionID); regionID < sim.FirstRegionID+firstRegions; regionID++ {
 		x.addAt(micros, adminCommand(regionID, transferTo(id)))
 	}
 }
@@ -129,7 +129,7 @@ func (x *swarmRun) retryAcrossSnapshot() {
 		Requests: []*raftcmdpb.Request{sim.Put(x.drawRegister(), fmt.Appendf(nil, "again %d", x.retriedWrites))}}}
 	x.atStart(&sessionpb.CrashStore{StoreId: id, Durability: x.drawDurability()})
 	x.addAt(x.now, write)
-	for regionID := uint64(sim.FirstRegionID); regionID < sim.FirstRegionID+4; regionID++ {
+	for regionID := uint64(sim.FirstRegionID); regionID < sim.FirstRegionID+firstRegions; regionID++ {
 		x.atEnd(adminCommand(regionID, compactLog()))
 	}
 	x.atEnd(&sessionpb.RestartStore{StoreId: id})

@@ -568,8 +568,10 @@ type Network struct {
 	ReorderPpm uint32 `protobuf:"varint,7,opt,name=reorder_ppm,json=reorderPpm,proto3" json:"reorder_ppm,omitempty"`
 	// Bandwidth of each link; 0: unlimited.
 	BytesPerSecond uint64 `protobuf:"varint,8,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// A duplicate is delayed by up to this much, so that it may arrive after a restart or an election.
+	DuplicateDelayMicros int64 `protobuf:"varint,9,opt,name=duplicate_delay_micros,json=duplicateDelayMicros,proto3" json:"duplicate_delay_micros,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *Network) String() string {
@@ -640,6 +642,13 @@ func (x *Network) GetReorderPpm() uint32 {
 func (x *Network) GetBytesPerSecond() uint64 {
 	if x != nil {
 		return x.BytesPerSecond
+	}
+	return 0
+}
+
+func (x *Network) GetDuplicateDelayMicros() int64 {
+	if x != nil {
+		return x.DuplicateDelayMicros
 	}
 	return 0
 }
@@ -1085,7 +1094,7 @@ var File_sessionpb_v1_fault_proto protoreflect.FileDescriptor
 
 const file_sessionpb_v1_fault_proto_rawDesc = "" +
 	"\n" +
-	"\x18sessionpb/v1/fault.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\"\x9c\x02\n" +
+	"\x18sessionpb/v1/fault.proto\x12\fsessionpb.v1\x1a\x1craftcmdpb/v1/raftcmdpb.proto\"\xd2\x02\n" +
 	"\aNetwork\x12%\n" +
 	"\x0elatency_micros\x18\x01 \x01(\x03R\rlatencyMicros\x12#\n" +
 	"\rjitter_micros\x18\x02 \x01(\x03R\fjitterMicros\x12\x19\n" +
@@ -1096,7 +1105,8 @@ const file_sessionpb_v1_fault_proto_rawDesc = "" +
 	"\rduplicate_ppm\x18\x06 \x01(\rR\fduplicatePpm\x12\x1f\n" +
 	"\vreorder_ppm\x18\a \x01(\rR\n" +
 	"reorderPpm\x12(\n" +
-	"\x10bytes_per_second\x18\b \x01(\x04R\x0ebytesPerSecond\"\x9d\x01\n" +
+	"\x10bytes_per_second\x18\b \x01(\x04R\x0ebytesPerSecond\x124\n" +
+	"\x16duplicate_delay_micros\x18\t \x01(\x03R\x14duplicateDelayMicros\"\x9d\x01\n" +
 	"\x04Link\x12\x1d\n" +
 	"\n" +
 	"from_store\x18\x01 \x01(\x04R\tfromStore\x12\x19\n" +
