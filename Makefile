@@ -13,6 +13,7 @@ endif
 SEED   ?= 7
 ABOUT  ?=
 LISTEN ?= 127.0.0.1:8080
+revision = $(if $(REVISION),--revision $(REVISION))
 
 # Go and the page embed these lists.
 lists      := $(wildcard core/pb/sessionpb/v1/*.txt core/condition/*.txt)
@@ -125,13 +126,13 @@ golden: need-go $(modules) ## update the golden files of tests
 	@.ci/golden
 
 .PHONY: hash
-hash: $(raftplay) bin/seeds.wasm ## print a busy run's hash, natively and in wasm: make hash SEED=7 [ABOUT=--regions|--swarm]
-	@echo "native $$($(raftplay) sim run $(or $(subst --swarm,--swarm --unsafe,$(ABOUT)),--exercise) --seed $(SEED) --json | sed -n 's/.*"hash": *"\([0-9a-f]*\)".*/\1/p')"
-	@echo "wasm $$(.ci/exec-wasm bin/seeds.wasm $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
+hash: bin/seeds bin/seeds.wasm ## print a busy run's hash, natively and in wasm: make hash SEED=7 [ABOUT=--regions|--swarm] [REVISION=0]
+	@echo "native $$(bin/seeds $(revision) $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
+	@echo "wasm $$(.ci/exec-wasm bin/seeds.wasm $(revision) $(ABOUT) $(SEED) $(SEED) | cut -d' ' -f2)"
 
 .PHONY: swarm
-swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [LIVE=1] [BALANCE=1]
-	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(LIVE),--live) $(if $(BALANCE),--balance)
+swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=1000 [START=1] [LIVE=1] [BALANCE=1] [REVISION=0]
+	@$(raftplay) sim swarm --seeds $(or $(SEEDS),1000) --start $(or $(START),1) --coverage $(if $(LIVE),--live) $(if $(BALANCE),--balance) $(revision)
 
 .PHONY: claims
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]
@@ -249,10 +250,10 @@ $(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(openings) $(modules)
 	bin/precompress
 	@touch $@
 
-bin/seeds: $(core_files) $(wildcard server/bench/runhash/*.go) go.mod go.sum | need-go
+bin/seeds: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go) go.mod go.sum | need-go
 	$(go_build) -o $@ ./server/bench/runhash
 
-bin/seeds.wasm: $(core_files) $(wildcard server/bench/runhash/*.go) go.mod go.sum | need-go need-node
+bin/seeds.wasm: $(core_files) $(wildcard server/bench/runhash/*.go server/swarm/*.go) go.mod go.sum | need-go need-node
 	.ci/wasm $(go_build) -o $@ ./server/bench/runhash
 
 bin/claims: $(core_files) $(wildcard server/claims/*.go) go.mod go.sum | need-go

@@ -278,6 +278,7 @@ func TestCommandWaitsWhileNoRunningStoreHasItsKey(t *testing.T) {
 // The hash is what the release 856c14b4 prints for this run. Its page bound each split to a region.
 func TestRunWithoutFollowKeyRepeatsAsReleased(t *testing.T) {
 	run := &sessionpb.Run{Version: core.Version, Config: sim.DefaultConfig(), NowMicros: 8 * second, ByTime: true}
+	run.Config.Revision = core.Revision02
 	for i, key := range "bdfhjl" {
 		requests := commandsAt(string(key))
 		requests[0].Header = &raftcmdpb.RequestHeader{RegionId: uint64(i % 2)}

@@ -26,6 +26,8 @@ type cluster struct {
 	// leaseReads is off by default: the clock stands still, so a restarted store would never vote.
 	leaseReads bool
 	configure  func(*Config)
+	// allowsRefusals lets settle go on when a store refuses a message.
+	allowsRefusals bool
 }
 
 func newCluster(t *testing.T, n int) *cluster {
@@ -98,6 +100,12 @@ func (c *cluster) post(messages []Message) {
 	}
 }
 
+func (c *cluster) takeInFlight() []Message {
+	messages := c.inFlight
+	c.inFlight = nil
+	return messages
+}
+
 // settle runs until no store has a Ready and no message is in flight.
 func (c *cluster) settle() {
 	for busy := true; busy; {
@@ -107,12 +115,10 @@ func (c *cluster) settle() {
 				busy = true
 			}
 		}
-		messages := c.inFlight
-		c.inFlight = nil
-		for _, m := range messages {
+		for _, m := range c.takeInFlight() {
 			busy = true
 			if s := c.stores[m.ToStore]; s != nil {
-				if err := s.Step(m); err != nil {
+				if err := s.Step(m); err != nil && !c.allowsRefusals {
 					c.t.Fatalf("S%d refused %v: %v", m.ToStore, m.Raft, err)
 				}
 			}
@@ -122,9 +128,7 @@ func (c *cluster) settle() {
 
 // deliverTo delivers the messages for some stores, and does the work that follows on those other than S1.
 func (c *cluster) deliverTo(ids ...uint64) {
-	messages := c.inFlight
-	c.inFlight = nil
-	for _, m := range messages {
+	for _, m := range c.takeInFlight() {
 		if !slices.Contains(ids, m.ToStore) {
 			c.inFlight = append(c.inFlight, m)
 			continue

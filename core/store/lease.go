@@ -17,9 +17,11 @@ type lease struct {
 	expiresAt int64
 	// transferredTerm is the last term in which a transfer of the leadership began. There is no lease for the rest of it.
 	transferredTerm uint64
-	// voteAllowedAt is when this peer may vote again after a restart: it may have promised a leader not to vote, which is
-	// not stored.
+	// voteAllowedAt is when this peer may vote again after raft has forgotten its leader, as in a restart. It may have promised that
+	// leader not to vote.
 	voteAllowedAt int64
+	// promiseKept means that keepLeasePromise has set that time, and not a restart.
+	promiseKept bool
 }
 
 // checksQuorum reports whether followers hold back their votes, and a leader without a quorum steps down.
@@ -66,18 +68,43 @@ func (p *peer) endLeaseForTransfer() {
 
 // delayVotesAfterRestart sets voteAllowedAt. If many stores restart at once, an election can take one timeout longer.
 func (p *peer) delayVotesAfterRestart() {
-	cfg := &p.s.cfg
-	if p.term > 0 && cfg.LeaseReads && cfg.CheckQuorum {
+	if p.term > 0 {
+		p.delayVotes()
+	}
+}
+
+// keepLeasePromise binds a peer whose raft knows no leader by what it has promised before, or what the peer has that it replaces.
+func (p *peer) keepLeasePromise(before *peer) {
+	if p.s.oldLeasePromiseIsForgotten() {
+		return
+	}
+	p.lease.voteAllowedAt = before.lease.voteAllowedAt
+	if before.lead != 0 {
+		p.lease.promiseKept = true
+		p.delayVotes()
+	}
+}
+
+// mayVote reports whether no promise binds the peer that raft does not know of.
+func (p *peer) mayVote() bool {
+	return p.lease.voteAllowedAt == 0 || p.s.cfg.Now() >= p.lease.voteAllowedAt
+}
+
+func (p *peer) delayVotes() {
+	if cfg := &p.s.cfg; cfg.LeaseReads && cfg.CheckQuorum {
 		p.lease.voteAllowedAt = cfg.Now() + p.s.electionMicros()
 	}
 }
 
-// checkVote refuses vote requests while a peer that has just started may be bound by a promise to a leader with a lease.
+// checkVote refuses vote requests while a peer may be bound by a promise to a leader with a lease.
 func (p *peer) checkVote(r *raftpb.Message) error {
 	isTransfer := string(r.GetContext()) == "CampaignTransfer"
 	if now := p.s.cfg.Now(); now < p.lease.voteAllowedAt && !isTransfer {
-		return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms",
-			p.s.cfg.StoreID, (p.lease.voteAllowedAt-now+999)/1000)
+		millis := (p.lease.voteAllowedAt - now + 999) / 1000
+		if !p.lease.promiseKept {
+			return fmt.Errorf("S%d has just started and may still be bound by a leader's lease: it can vote again in %d ms", p.s.cfg.StoreID, millis)
+		}
+		return fmt.Errorf("S%d may still be bound by a leader's lease: it can vote again in %d ms", p.s.cfg.StoreID, millis)
 	}
 	return nil
 }

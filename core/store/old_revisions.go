@@ -38,10 +38,28 @@ func (s *Store) oldCandidateNeverYields() bool { return s.repeats02() }
 // oldLeaderNeverAsks: without CheckQuorum, a removed leader keeps its replica.
 func (s *Store) oldLeaderNeverAsks() bool { return s.repeats02() }
 
+// oldRequestsReachFormerMembers: a request for a removed peer can destroy its successor on the same store.
+func (s *Store) oldRequestsReachFormerMembers() bool { return s.before(core.Revision03) }
+
+// oldStalePeerBlocksForever: a removed peer that hibernates, or whose members are all gone, keeps other regions from its store.
+func (s *Store) oldStalePeerBlocksForever() bool { return s.before(core.Revision03) }
+
+// oldLeasePromiseIsForgotten: after a split or a notice of a removal, a peer votes although its leader still has a lease.
+func (s *Store) oldLeasePromiseIsForgotten() bool { return s.before(core.Revision03) }
+
 // oldStatusLacksBacklogs: only live stores said what their members lack.
 func (s *Store) oldStatusLacksBacklogs() bool { return s.before(core.Revision03) }
 
 // Snapshots in version 0.2.
+
+// oldSenderMissesRestart: a sender with a window keeps repeating chunks that a receiver which has started over cannot use.
+func (s *Store) oldSenderMissesRestart() bool { return s.before(core.Revision03) }
+
+// oldLeftoversAreInstalled: the snapshot of an empty region gets the pairs of an unfinished transfer.
+func (s *Store) oldLeftoversAreInstalled() bool { return s.before(core.Revision03) }
+
+// oldBytesAreNotCounted: a receiver does not notice that its sender has skipped a chunk.
+func (s *Store) oldBytesAreNotCounted() bool { return s.before(core.Revision03) }
 
 // oldSnapshots reports whether the store uses the protocol that 0.2 had for stores without a window. The sender repeats one chunk until
 // it is acknowledged, and there are no probes. A newer transfer does not end an older one, transfers of overlapping regions are received

@@ -108,6 +108,12 @@ func isNewerPeer(m Message, peerID, confVer uint64) bool {
 	return m.ToPeer != peerID && m.ConfVer >= confVer
 }
 
+// isRequestToFormerMember reports whether a message must be dropped, because raft has made it before its receiver was removed. It would
+// carry the new epoch, so the receiver's store would take that peer for the successor of the one that it has now; see isNewerPeer.
+func (p *peer) isRequestToFormerMember(m Message) bool {
+	return canCreatePeer(m) && p.member(m.ToPeer) == nil && !p.s.oldRequestsReachFormerMembers()
+}
+
 // canCreatePeer reports whether a message may create its receiver: only those of leaders and candidates may.
 func canCreatePeer(m Message) bool {
 	if m.Raft == nil {

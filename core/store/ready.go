@@ -187,6 +187,9 @@ func (p *peer) queueMessages(messages []*raftpb.Message, ready *Ready) {
 			continue
 		}
 		out.Raft = p.withoutLargeProbe(m)
+		if p.isRequestToFormerMember(out) {
+			continue
+		}
 		switch m.GetType() {
 		case raftpb.MsgSnap:
 			p.startSnapshot(m, out.ToStore)

@@ -89,6 +89,7 @@ func (p *peer) checkSnapshot(r *raftpb.Message) (*raftserverpb.RegionSnapshot, e
 		return nil, errors.New("its members differ from those of its region")
 	}
 	if other := p.s.overlapping(received); other != nil {
+		other.suspectStale()
 		return nil, fmt.Errorf("the snapshot contains keys of region %d, which S%d also holds", other.region.GetId(), p.s.cfg.StoreID)
 	}
 	return state, nil
@@ -127,6 +128,10 @@ func (s *Store) stepSnapshotChunk(p *peer, m Message, chunk *raftserverpb.Snapsh
 	}
 	if err := p.acceptChunk(in, chunk); err != nil {
 		return err
+	}
+	// A sender of version 0.2 can skip pairs, and then counts other bytes than have arrived.
+	if chunk.GetBytesDone() != uint64(in.sizeBytes) && !s.oldBytesAreNotCounted() {
+		p.endIncomingSnapshot("the chunks do not fit together")
 	}
 	p.afterStep()
 	return nil
@@ -276,7 +281,7 @@ func (p *peer) writeStagedPairs(ready *Ready) bool {
 // changed since the first chunk.
 func (p *peer) stepIncomingSnapshot() {
 	in := p.incoming.receiver
-	if in == nil || in.stage != snapshotComplete || len(in.unwritten) > 0 || !p.prepareInstall(in) {
+	if in == nil || in.stage != snapshotComplete || !p.isStaged(in) || !p.prepareInstall(in) {
 		return
 	}
 	in.stage = snapshotStepped
@@ -291,6 +296,11 @@ func (p *peer) stepIncomingSnapshot() {
 		return
 	}
 	p.afterStep()
+}
+
+// isStaged reports whether the engine has all pairs of a snapshot that have arrived, and none of an earlier one.
+func (p *peer) isStaged(in *snapshotReceiver) bool {
+	return len(in.unwritten) == 0 && (!p.incoming.clearStaged || p.s.oldLeftoversAreInstalled())
 }
 
 // settleIncomingSnapshot acknowledges a snapshot after the Ready in which raft restored or ignored it.

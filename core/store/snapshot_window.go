@@ -18,10 +18,11 @@ import (
 // sendWindow has the chunks from snapshotSender.chunk on that were ever sent.
 type sendWindow struct {
 	unacked []sentChunk
-	// round counts how often the sender has gone back to the first of them. Since then it has sent inFlight of them, with these bytes.
-	round    uint32
-	inFlight int
-	bytes    uint64
+	// round counts how often the sender has gone back to the first of them, which was the chunk roundStart the last time. Since then it
+	// has sent inFlight of them, with these bytes.
+	round, roundStart uint32
+	inFlight          int
+	bytes             uint64
 	// open is set once the receiver has said that it reports gaps.
 	open bool
 }
@@ -79,7 +80,7 @@ func (o *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
 	case ack.GetBusy():
 		o.attempts = 0
 		return
-	case ack.GetNext() == 0 && o.chunk > 0:
+	case o.showsLostChunks(ack):
 		p.s.endSnapshot(o, "the receiver has lost its data")
 		return
 	case acked > 0 && acked <= int64(len(w.unacked)) && w.unacked[acked-1].next != nil:
@@ -97,20 +98,34 @@ func (o *snapshotSender) moveWindow(ack *raftserverpb.SnapshotAck) {
 		o.report(SnapshotSending, "")
 	}
 	if ack.GetGap() && ack.GetRound() == w.round {
-		w.goBack()
+		w.goBack(o.chunk)
 	}
 	o.sendDue = true
 	p.afterStep()
 }
 
-func (w *sendWindow) goBack() { w.round, w.inFlight, w.bytes = w.round+1, 0, 0 }
+// showsLostChunks reports whether the receiver lacks chunks that it has acknowledged, which are not sent again. After a restart, it has
+// none, or only those of which it got late duplicates.
+func (o *snapshotSender) showsLostChunks(ack *raftserverpb.SnapshotAck) bool {
+	if ack.GetNext() == 0 {
+		return o.chunk > 0
+	}
+	isOfThisRound := ack.GetGap() && ack.GetRound() == o.window.round
+	return isOfThisRound && ack.GetNext() < o.window.roundStart && !o.peer.s.oldSenderMissesRestart()
+}
+
+func (w *sendWindow) goBack(chunk uint32) {
+	w.round++
+	w.roundStart = chunk
+	w.inFlight, w.bytes = 0, 0
+}
 
 // probeWindow reacts to an election timeout without progress.
 func (o *snapshotSender) probeWindow() {
 	if w := &o.window; w.open {
 		o.queueChunk(&raftserverpb.SnapshotChunk{Number: o.chunk + uint32(w.inFlight), Probe: true, BytesDone: o.bytesAcked})
 	} else if !o.peer.s.oldSnapshots() {
-		w.goBack()
+		w.goBack(o.chunk)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/core"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	raftserverpb "raftplay/core/pb/raftserverpb/v1"
 )
@@ -18,7 +19,9 @@ func newLiveCluster(t *testing.T, earlier ...uint64) *cluster {
 	c.configure = func(cfg *Config) {
 		cfg.AllocateID = func(IDKind) uint64 { lastID++; return lastID }
 		cfg.LogEntriesMax, cfg.LogEntriesKept, cfg.Limits.SnapshotChunkBytes = 100, 10, testChunkBytes
-		if !slices.Contains(earlier, cfg.StoreID) {
+		if slices.Contains(earlier, cfg.StoreID) {
+			cfg.Revision = new(core.Revision02)
+		} else {
 			cfg.Limits = cfg.Limits.Live(testChunkBytes)
 		}
 	}
@@ -163,7 +166,7 @@ func TestSnapshotsWaitTheirTurnForAsLongAsItTakes(t *testing.T) {
 	l.finish()
 }
 
-func TestSnapshotsGoOneChunkAtATimeToAndFromAStoreWithoutAWindow(t *testing.T) {
+func TestSnapshotsGoOneChunkAtATimeToAndFromAnOldStoreWithoutAWindow(t *testing.T) {
 	for _, earlier := range []uint64{1, 3} {
 		l := newLiveCluster(t, earlier).leaveBehind(3)
 		l.deliver(20)

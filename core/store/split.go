@@ -155,6 +155,9 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 		panic(fmt.Sprintf("region %d: open the peer created by a split: %v", regionID, err))
 	}
 	created.log.syncedIndex = 0 // its log is in this batch
+	if existing != nil {
+		created.keepLeasePromise(existing)
+	}
 	s.add(created)
 	created.afterStep()
 	ready.Writes = append(ready.Writes, PeerWrite{
@@ -162,7 +165,7 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	if s.cfg.Observer != nil {
 		s.cfg.Observer.PeerCreated(PeerCreated{RegionID: regionID, PeerID: id, Parent: p.region.GetId()})
 	}
-	if p.role == raft.StateLeader && !created.isLearner() {
+	if p.role == raft.StateLeader && !created.isLearner() && created.mayVote() {
 		// The leader of the whole region campaigns at once, so that the right region is not without a leader for long.
 		_ = created.rn.Campaign()
 		created.afterStep()

@@ -111,6 +111,7 @@ func (p *peer) stepPeerRemoved(m Message, removed *raftserverpb.PeerRemoved) err
 		return nil
 	}
 	p.wake()
+	p.keepLeasePromise(p)
 	p.ready.ignoreLeader(m.FromPeer)
 	err = p.rn.Step(&raftpb.Message{
 		Type: raftpb.MsgHeartbeat.Enum(), From: new(m.FromPeer), To: new(p.id), Term: new(p.term), Commit: new(index)})
@@ -130,6 +131,14 @@ func (p *peer) mayBeRemoved() bool {
 	return !p.s.cfg.CheckQuorum && slices.ContainsFunc(p.region.GetPeers(), p.isInactive) && !p.s.oldLeaderNeverAsks()
 }
 
+// suspectStale wakes a peer whose keys keep a snapshot of another region out. It may have been removed while it hibernated, and would
+// never ask.
+func (p *peer) suspectStale() {
+	if !p.s.oldStalePeerBlocksForever() {
+		p.wake()
+	}
+}
+
 // checkStalePeer asks all known stores whether this peer is still a member of its region.
 func (p *peer) checkStalePeer() {
 	for _, store := range p.s.knownStores(p) {
@@ -146,6 +155,10 @@ func (s *Store) knownStores(p *peer) []uint64 {
 	}
 	if s.memberStores == nil {
 		for _, id := range s.regionIDs {
+			// All that a peer without data knows is who has created it. That store may be the only one left that knows of a removal.
+			if creator := s.peers[id].life.createdBy; creator != nil && !s.oldStalePeerBlocksForever() {
+				s.memberStores = append(s.memberStores, creator.GetStoreId())
+			}
 			for _, member := range s.peers[id].region.GetPeers() {
 				s.memberStores = append(s.memberStores, member.GetStoreId())
 			}

@@ -102,8 +102,12 @@ var diskFaultNames = map[sessionpb.DiskFault]string{
 	sessionpb.DiskFault_DISK_FAULT_FULL:        "full disk",
 }
 
+const oldDuplicatesName = "network delivers old duplicates"
+
 func networkFaultName(n *sessionpb.Network) (name string, fault bool) {
 	switch {
+	case n.GetDuplicateDelayMicros() > 0:
+		return oldDuplicatesName, true
 	case n.GetLossPpm() > 0:
 		return "network loses messages", true
 	case n.GetSlowPpm() > 0:

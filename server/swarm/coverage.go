@@ -7,7 +7,6 @@ import (
 
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/core/sim/generate"
 )
 
 // Coverage counts, by name, how often each kind of fault, each change, and each case of the checks occurred.
@@ -31,6 +30,7 @@ func (c Coverage) Lines(unsafe bool) []Line {
 	var lines []Line
 	names := expectedNames(unsafe)
 	if c[balanceName] > 0 {
+		names = slices.DeleteFunc(names, func(name string) bool { return name == oldDuplicatesName }) // only aimed runs have them
 		names = slices.AppendSeq(append(names, balanceName), maps.Values(moveNames))
 		slices.Sort(names)
 	}
@@ -116,7 +116,7 @@ func expectedNames(unsafe bool) []string {
 	names = slices.AppendSeq(names, maps.Values(holdNames))
 	names = slices.AppendSeq(names, maps.Values(regionChangeNames))
 	for seed := uint64(1); seed <= sampleRuns; seed++ {
-		for _, a := range generate.SwarmRun(seed, unsafe).GetActions() {
+		for _, a := range (&Options{Unsafe: unsafe}).Plan(seed).GetActions() {
 			if name, _ := actionName(a); name != "" {
 				names = append(names, name)
 			}

@@ -7,10 +7,9 @@ import (
 	"raftplay/core/sim"
 )
 
-// Recover heals a random quorum and checks whether every region serves again. Then it heals the rest, and checks whether every member
-// catches up. unserved describes the regions or members that should, but do not.
-func Recover(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unserved []string, err error) {
-	result, unserved, err = recoverQuorum(w, seed)
+// RecoverFully is Recover, after which the rest is healed, too, and every member must catch up. Those that do not count as unserved.
+func RecoverFully(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unserved []string, err error) {
+	result, unserved, err = Recover(w, seed)
 	if err != nil || len(unserved) > 0 {
 		return result, unserved, err
 	}
@@ -24,9 +23,10 @@ func Recover(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unser
 	return result, result.Lagging, nil
 }
 
-// recoverQuorum is the first half of Recover. A store that was not healed may keep a region from serving in a way that Raft permits; then
-// those stores are crashed, and every region must serve.
-func recoverQuorum(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unserved []string, err error) {
+// Recover heals a random quorum and checks whether every region serves again. unserved describes the regions that should
+// serve but do not. A store that was not healed may keep a region from serving in a way that Raft permits; then those stores
+// are crashed, and every region must serve.
+func Recover(w *sim.World, seed uint64) (result *sessionpb.RecoveryResult, unserved []string, err error) {
 	r, err := w.StartRecovery(seed, false)
 	if err != nil {
 		return nil, nil, err

@@ -129,7 +129,7 @@ func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 
 // checkRecovers requires that the cluster serves once a quorum is healed, and that all members catch up once the rest is.
 func (t *seedRun) checkRecovers(w *sim.World, seed uint64) error {
-	_, unserved, err := Recover(w, seed)
+	_, unserved, err := RecoverFully(w, seed)
 	for _, reason := range unserved {
 		t.fail(checkRecovery, reason)
 	}

@@ -9,8 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/core"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/core/sim/generate"
 	"raftplay/server/swarm"
 )
 
@@ -46,6 +48,37 @@ func TestSwarmDetectsEveryPlantedBug(t *testing.T) {
 			}
 			t.Logf("%v caught after %d seeds by %s", bug, tried, by)
 		})
+	}
+}
+
+// These are the first seeds at which `raftplay sim swarm --revision 0` finds each bug.
+func TestSwarmFindsTheBugsOf02(t *testing.T) {
+	for seed, want := range map[uint64]string{
+		8:   "snapshot integrity: ",
+		38:  "members keep their replicas: ",
+		254: "recovery: region 1: one of two voters is down, paused, or without the region's data",
+	} {
+		old := swarm.RunOne(t.Context(), (&swarm.Options{Revision: new(core.Revision02)}).Plan(seed))
+		if len(old.Failures) == 0 || !strings.HasPrefix(old.Failures[0].String(), want) {
+			t.Errorf("raftplay sim run --swarm --revision 0 --seed %d: %v, want %q", seed, old.Failures, want)
+		}
+	}
+}
+
+func TestSeedsVaryEachOptimizationByItself(t *testing.T) {
+	all := sessionpb.Optimizations()
+	oneWithoutOther, sizes := map[[2]sessionpb.Optimization]bool{}, map[int]bool{}
+	for seed := range uint64(100) {
+		raft := (&swarm.Options{}).Plan(seed).GetConfig().GetRaft()
+		sizes[len(raft.GetOptimizations())] = true
+		for _, one := range raft.GetOptimizations() {
+			for _, other := range slices.DeleteFunc(slices.Clone(all), raft.Uses) {
+				oneWithoutOther[[2]sessionpb.Optimization{one, other}] = true
+			}
+		}
+	}
+	if len(oneWithoutOther) != len(all)*(len(all)-1) || !sizes[0] || !sizes[len(all)] {
+		t.Errorf("%d pairs occur, and these numbers of optimizations: %v", len(oneWithoutOther), sizes)
 	}
 }
 
@@ -113,7 +146,9 @@ func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
 	for seed := range uint64(3) {
 		live := &swarm.Options{Live: true}
 		first, again := swarm.RunOne(t.Context(), live.Plan(seed)), swarm.RunOne(t.Context(), live.Plan(seed))
-		plain := swarm.RunOne(t.Context(), (&swarm.Options{}).Plan(seed))
+		run := live.Plan(seed)
+		run.Config.Raft.Live = false
+		plain := swarm.RunOne(t.Context(), run)
 		if len(first.Failures) > 0 || !reflect.DeepEqual(first, again) || first.Events == plain.Events {
 			t.Errorf("raftplay sim run --swarm --live --seed %d: %v; %d events, then %d, and %d without --live", seed, first.Failures, first.Events, again.Events, plain.Events)
 		}
@@ -123,13 +158,15 @@ func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
 // S3 is not healed, and deposes one leader after the other. When the time is up, the last one has not noticed yet.
 func TestAHealedLeaderIsNotBlamedForAStoreThatKeepsCampaigning(t *testing.T) {
 	const seed = 205708
-	w, err := sim.Play((&swarm.Options{Live: true}).Plan(seed))
+	run := generate.SwarmRun(seed, false)
+	run.Config.Revision, run.Config.Raft.Live = core.Revision02, true // a released revision keeps this situation
+	w, err := sim.Play(run)
 	if err != nil {
 		t.Fatal(err)
 	}
 	result, unserved, err := swarm.Recover(w, seed)
 	if err != nil || len(unserved) > 0 || !strings.Contains(result.GetMessage(), "no leader lasts: S3, which was not healed, keeps campaigning") {
-		t.Errorf("raftplay sim run --swarm --live --seed %d: %q; unserved %q, error %v", seed, result.GetMessage(), unserved, err)
+		t.Errorf("seed %d: %q; unserved %q, error %v", seed, result.GetMessage(), unserved, err)
 	}
 }
 
@@ -138,6 +175,7 @@ func TestLiveStoresNeedFewerEventsForEachOperation(t *testing.T) {
 	eventsPerOperation := func(live bool) float64 {
 		run := (&swarm.Options{Live: live}).Plan(1)
 		raft := run.Config.Raft
+		raft.Optimizations = nil
 		run.Actions, run.NowMicros, raft.RegionBytesMax, raft.LogEntriesMax, raft.SnapshotChunkBytesMax = nil, 5_000_000, 0, 0, 4<<20
 		for _, w := range run.Config.Workloads {
 			w.Clients, w.ThinkMicros = 4, 10_000

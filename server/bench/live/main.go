@@ -39,12 +39,12 @@ func main() {
 	flag.StringVar(&p.raftplay, "raftplay", "bin/raftplay", "raftplay binary to measure")
 	flag.StringVar(&p.etcd, "etcd", "", "bench-etcd binary; without it, only raftplay is measured")
 	flag.StringVar(&p.dragonboat, "dragonboat", "", "bench-dragonboat binary, with which puts over many regions are compared")
-	flag.StringVar(&p.earlier, "earlier", "", "raftplay binary of an earlier version, with which puts and gets are compared")
+	flag.StringVar(&p.earlier, "earlier", "", "raftplay binary of an earlier version, with which puts, gets and the swarm are compared")
 	flag.StringVar(&p.clients, "clients", "1,64,256", "numbers of concurrent clients, each measured separately")
 	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
 	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewers, idle, import, links, memory or disk")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewers, idle, import, links, memory, disk or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers (default as many as possible) and balance (default %d)", balanceRate))
@@ -74,7 +74,7 @@ func run(ctx context.Context, p plan) error {
 	}{
 		{"load", compareWithEtcd}, {"regions", measureRegions}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports},
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
-		{"balance", measureBalance},
+		{"balance", measureBalance}, {"swarm", compareSwarms},
 	}
 	known := p.only == ""
 	for _, part := range parts {

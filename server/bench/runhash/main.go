@@ -15,18 +15,24 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/server/swarm"
 )
 
 func main() {
 	regions := flag.Bool("regions", false, "use region runs")
-	swarm := flag.Bool("swarm", false, "use swarm runs")
+	swarmRuns := flag.Bool("swarm", false, "use swarm runs")
 	revision := flag.Uint("revision", uint(core.LatestRevision), "revision of the simulation")
+	printRevision := flag.Bool("print-revision", false, "only print the revision")
 	flag.Parse()
+	if *printRevision {
+		fmt.Println(*revision)
+		return
+	}
 	plan := generate.BusyRun
 	if *regions {
 		plan = generate.RegionRun
-	} else if *swarm {
-		plan = func(seed uint64) *sessionpb.Run { return generate.SwarmRun(seed, true) }
+	} else if *swarmRuns {
+		plan = swarmPlan(uint32(*revision))
 	}
 	run := func(seed uint64) *sessionpb.Run {
 		run := plan(seed)
@@ -57,6 +63,14 @@ func arguments(args []string) (first, last uint64, err error) {
 
 // generator returns the run of a seed.
 type generator func(seed uint64) *sessionpb.Run
+
+// swarmPlan returns the runs that the swarm had when a revision was released.
+func swarmPlan(revision uint32) generator {
+	if revision == core.Revision02 {
+		return func(seed uint64) *sessionpb.Run { return generate.SwarmRun(seed, true) }
+	}
+	return (&swarm.Options{Unsafe: true, Revision: &revision}).Plan
+}
 
 func printHashes(run generator, first, last uint64) error {
 	out := bufio.NewWriter(os.Stdout)

@@ -112,7 +112,7 @@ func (t *runStats) result(run *sessionpb.Run, player *sim.Player, hash string) *
 
 // recover heals a random quorum, and then the rest, and records which regions do not work again.
 func (s *simResult) recover(w *sim.World, seed uint64) error {
-	result, unserved, err := swarm.Recover(w, seed)
+	result, unserved, err := swarm.RecoverFully(w, seed)
 	s.Recovery, s.Unserved = result.GetMessage(), unserved
 	if lagging := result.GetLagging(); len(lagging) > 0 {
 		s.Recovery += "; after healing the rest, " + lagging[0]
