@@ -32,7 +32,7 @@ func recordData(t *testing.T, dir string) {
 	archive := zip.NewWriter(file)
 	noError(t, errors.Join(archive.AddFS(os.DirFS(data)), archive.Close(), file.Close()))
 
-	for _, name := range []string{"run", "lesson-run"} {
+	for _, name := range []string{"run", "lesson-run", "balance-run", "balance-dry-run", "balance-live-run"} {
 		writeLines(t, filepath.Join(dir, name+".result"), []string{replayRun(t, filepath.Join(dir, name+".json"))})
 	}
 	for _, name := range []string{"recording", "findings"} {

@@ -54,8 +54,14 @@ func repeatProbes(t *testing.T, file string, observe prober) {
 
 func TestReleasedCommandLinesKeepTheirExitCodesAndJSONFields(t *testing.T) {
 	known := answers{}
+	// Each baseline changes its cluster. They all start now, so that they wait for their first elections at the same time.
+	clusters := map[string]*server{}
+	for _, file := range releasedFiles(t, "commands.txt") {
+		clusters[file] = startProbedCluster(t)
+	}
 	forEachRelease(t, "commands.txt", func(t *testing.T, file string) {
-		repeatProbes(t, file, commandProber(t, filepath.Dir(file), known))
+		defer clusters[file].Stop()
+		repeatProbes(t, file, commandProber(t, clusters[file], filepath.Dir(file), known))
 	})
 }
 
@@ -105,7 +111,7 @@ func commandLines(t *testing.T) []string {
 		"test --skeleton python", "test --json -- $TMP/none", "test --json --output $TMP -- echo hello", "test -w echo --bin $TMP/none",
 		"test --json --output $TMP --node-count 2 -- python3 internal/test/skeleton/raft.py",
 		"lab --json $TMP/none", "lab --count 0",
-		"trace $RELEASE/findings.raftplay",
+		"trace $RELEASE/findings.raftplay", "trace $RELEASE/test.raftplay", "trace $RELEASE/lab-violation.raftplay", "trace $RELEASE/balance-run.json",
 		"trace $RELEASE/recording.raftplay", "trace $RELEASE/run.json", "trace $RELEASE/lesson-run.json", "trace $LOG1",
 	}
 	for _, format := range export.Formats() {
@@ -136,11 +142,14 @@ type answer struct {
 	text  string
 }
 
-// commandProber starts a cluster for `ctl` and `bench`. release is the folder of a baseline.
-func commandProber(t *testing.T, release string, known answers) prober {
-	endpoints := startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "4").Endpoints
+func startProbedCluster(t *testing.T) *server {
+	return startServer(t, "serve", "--listen", "127.0.0.1:0", "--stores", "4")
+}
+
+// commandProber uses the cluster for `ctl` and `bench`. release is the folder of a baseline.
+func commandProber(t *testing.T, cluster *server, release string, known answers) prober {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // so that only the variable names the cluster
-	t.Setenv("RAFTPLAY_ENDPOINTS", endpoints)
+	t.Setenv("RAFTPLAY_ENDPOINTS", cluster.Endpoints)
 	variables := map[string]string{"TMP": t.TempDir(), "RELEASE": release, "NOBODY": freeAddress(t), "LOGS": "../../core/etcdlog/testdata"}
 	for _, n := range []string{"1", "2", "3"} {
 		variables["LOG"+n] = incident("leader-frozen", "m"+n)

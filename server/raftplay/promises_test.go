@@ -25,20 +25,26 @@ func TestRecordARelease(t *testing.T) {
 		t.Skip("this writes test data; see docs/compatibility.md")
 	}
 	recordData(t, dir)
+	t.Run("own Raft", func(t *testing.T) { recordOwnRaft(t, dir) }) // It changes the working directory.
 	writeLines(t, filepath.Join(dir, "flags.txt"), commandsAndFlags(t))
 	writeLines(t, filepath.Join(dir, "defaults.txt"), flagDefaults(t))
 	writeLines(t, filepath.Join(dir, "objects.txt"), jsonObjects(t))
-	recordProbes(t, filepath.Join(dir, "commands.txt"), commandLines(t), commandProber(t, dir, answers{}))
+	recordProbes(t, filepath.Join(dir, "commands.txt"), commandLines(t), commandProber(t, startProbedCluster(t), dir, answers{}))
 	recordProbes(t, filepath.Join(dir, "routes.txt"), routes, routeProber(t))
 }
 
-// forEachRelease runs a test with each baseline that has a file of this name.
-func forEachRelease(t *testing.T, name string, test func(t *testing.T, file string)) {
+// releasedFiles returns the files of this name in all baselines.
+func releasedFiles(t *testing.T, name string) []string {
 	files, err := filepath.Glob(filepath.Join("testdata", "version-*", name))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no baseline has %s: %v", name, err)
 	}
-	for _, file := range files {
+	return files
+}
+
+// forEachRelease runs a test with each baseline that has a file of this name.
+func forEachRelease(t *testing.T, name string, test func(t *testing.T, file string)) {
+	for _, file := range releasedFiles(t, name) {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { test(t, file) })
 	}
 }

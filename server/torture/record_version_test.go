@@ -128,7 +128,8 @@ func TestRecordAnEarlierVersion(t *testing.T) {
 	})
 	save("watch.gz", all, func(m recordedMessage) bool { return isWatch(m) && m.Call < before })
 	save("stores.gz", all, func(m recordedMessage) bool {
-		return strings.Contains(m.Method, "PeerService") || isWatch(m) && m.Call > before && m.Store == 3
+		isBetweenStores := strings.Contains(m.Method, "PeerService") || strings.Contains(m.Method, "LinkService")
+		return isBetweenStores || isWatch(m) && m.Call > before && m.Store == 3
 	})
 }
 

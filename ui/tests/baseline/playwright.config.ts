@@ -7,6 +7,8 @@ export default defineConfig({
   testDir: ".",
   testMatch: "record.ts",
   outputDir: "../../test-results",
+  // The usual reporter's path is relative to the other configuration.
+  reporter: "list",
   workers: 1,
   webServer: undefined,
 });

@@ -2,8 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { deflateRawSync, gzipSync } from "node:zlib";
+import { fromJson, toBinary } from "@bufbuild/protobuf";
 import type { Page } from "@playwright/test";
+import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { expect, Playground } from "../playground";
 import {
   enterAddress,
@@ -120,6 +122,59 @@ test("a visit", async ({ page, playground }) => {
   save("visit.json.gz", { stored, version, hash, lessons: files.map((name) => name.replace(/\.md$/, "")) } satisfies Visit);
 });
 
+/** The replicas of S1 move to S4, which is empty and so needs snapshots. */
+const balanceWithSnapshots = [
+  "put city Kyoto",
+  `put town ${"Nara".repeat(400)}`, // Its snapshot has several chunks.
+  "split m",
+  "until two regions have a leader",
+  "balance without S1",
+  "until the balance is done",
+  "get city",
+];
+
+/** Each removed store misses its removal, and comes back with a stale replica. */
+const changesAroundADryRun = [
+  "add S4",
+  "put city Oslo",
+  "crash S2",
+  "remove S2",
+  "restart S2",
+  "until 5 s pass",
+  "balance dry run",
+  "add S5",
+  "put city Kyoto",
+  "crash S3",
+  "remove S3",
+  "restart S3",
+  "until 5 s pass",
+  "add S2",
+  "get city",
+];
+
+for (const { name, live, commands } of [
+  { name: "balance-run", live: false, commands: balanceWithSnapshots },
+  { name: "balance-dry-run", live: false, commands: changesAroundADryRun },
+  { name: "balance-live-run", live: true, commands: balanceWithSnapshots },
+]) {
+  test(name, async ({ page, playground }) => {
+    // No command sets `live`, so a link does. The rest is the release's default, which "a visit" has exported.
+    const { config } = JSON.parse(readFileSync(join(baseline, "run.json"), "utf8")) as { config: { raft: object } };
+    const start = fromJson(RunSchema, { config: { ...config, stores: 4, members: 3, raft: { ...config.raft, live } } });
+    await page.goto(`./#run=${deflateRawSync(toBinary(RunSchema, start)).toString("base64url")}`);
+    await expect(playground.store(/^S4, no peer/)).toBeVisible();
+    await playground.until("entry 1 is on three disks");
+    for (const command of commands) {
+      if (command.startsWith("until ")) await playground.until(command.slice("until ".length));
+      else await playground.order(command);
+      const hasResponse = /^(put|get|split|remove|add) /.test(command);
+      if (hasResponse) await playground.until("the client is answered");
+    }
+    await shareRun(page);
+    await download(page, "Export run", `${name}.json`);
+  });
+}
+
 test("opened files", async ({ page, playground, program }) => {
   /** Returns the address of the files, once the browser has stored them. */
   const open = async (files: Parameters<typeof openFiles>[1]): Promise<string> => {
@@ -146,14 +201,18 @@ test("opened files", async ({ page, playground, program }) => {
   const recordings: Files["recordings"][number][] = [];
   for (const [name, files] of Object.entries({ "findings.raftplay": incident, "findings-alone.raftplay": [rejected] })) {
     const printed = execFileSync(program, ["explain", "--findings", ...files], { encoding: "utf8", stdio: "pipe" });
+    const answer = execFileSync(program, ["explain", ...files], { encoding: "utf8", stdio: "pipe" }).replace(/\s+/g, " ");
     const address = await open(files);
     const findings: Finding[] = [];
-    for (const [at, line] of printed.trim().split("\n").entries()) {
+    for (const line of printed.trim().split("\n")) {
       const { text, advice, evidence } = JSON.parse(line) as { text: string; advice: string[]; evidence: unknown[] };
-      const lines = await openFinding(page, at, text);
+      // --findings also lists consequences, which an answer only mentions with their cause.
+      if (!answer.includes(text)) continue;
+      const lines = await openFinding(page, findings.length, text);
       await expect(lines).toHaveCount(evidence.length);
       findings.push({ text, advice, evidence: await lines.locator("span:first-child").allInnerTexts() });
     }
+    expect(findings, name).not.toEqual([]);
     logs ||= address;
     await playground.button("Save recording…").click();
     await download(page, "Save", name);
