@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -280,6 +281,9 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 		case rpcpb.PeerService_SendSnapshot_FullMethodName:
 			r := decode[rpcpb.SendSnapshotRequest](t, m.Data)
 			request, header = r, r.GetHeader()
+		case rpcpb.LinkService_Carry_FullMethodName:
+			r := decode[rpcpb.CarryRequest](t, m.Data)
+			request, header, envelopes = r, r.GetHeader(), r.GetMessages()
 		default:
 			continue
 		}
@@ -297,7 +301,8 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 		}
 		stream := streams[m.Call]
 		if stream == nil {
-			if stream, err = r.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true}, m.Method); err != nil {
+			kind := &grpc.StreamDesc{ClientStreams: true, ServerStreams: m.Method == rpcpb.LinkService_Carry_FullMethodName}
+			if stream, err = r.conn.NewStream(ctx, kind, m.Method); err != nil {
 				return want, err
 			}
 			streams[m.Call] = stream
@@ -345,6 +350,15 @@ func TestAStoreFollowsLeadersOfEarlierVersions(t *testing.T) {
 			return failed == nil
 		})
 		r.mu.Lock()
+		// With LinkService, several chunks are in flight, and it depends on timing whether the last ones are acknowledged before the
+		// whole snapshot is. So S3 may have acknowledged more of them.
+		if slices.ContainsFunc(r.recording, func(m recordedMessage) bool { return m.Method == rpcpb.LinkService_Carry_FullMethodName }) {
+			for what, chunks := range r.answers {
+				if strings.HasPrefix(what, "snapshot chunks") {
+					want[what] = max(want[what], chunks)
+				}
+			}
+		}
 		if !maps.Equal(r.answers, want) {
 			t.Errorf("S3 has answered %v, want %v", r.answers, want)
 		}
@@ -397,7 +411,11 @@ func TestStoresContinueWithTheFoldersOfEarlierVersions(t *testing.T) {
 				awaitLeader(t, c, command.request.GetRequest().GetHeader().GetRegionId(), 1)
 				return false
 			})
-			if want := meaning(command.response); !proto.Equal(got, want) {
+			want := meaning(command.response)
+			if stats := want.GetStatus().GetStats(); stats != nil {
+				stats.Starting = false // It depends on the moment, and this test has waited for its end.
+			}
+			if !proto.Equal(got, want) {
 				t.Errorf("%v\ngets %v\nwant %v", command.request, got, want)
 			}
 		}

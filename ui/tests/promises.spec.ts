@@ -41,7 +41,9 @@ for (const release of releasesWith("visit.json.gz")) {
     await expectRun(page, visit, "the saved run");
     await expect(playground.button("Dark theme"), "the saved theme").toBeVisible();
     await expect(playground.button("Text size: larger"), "the saved text size").toBeVisible();
-    await expect(playground.button("Charts"), "the saved panels").toHaveAttribute("aria-expanded", "true");
+    // The visitor has pressed Charts once, and releases differ in whether that opens or folds them.
+    const { panels } = JSON.parse(visit.stored.local.raftplay) as { panels: { charts: boolean } };
+    await expect(playground.button("Charts"), "the saved panels").toHaveAttribute("aria-expanded", String(panels.charts));
     await playground.button("Keyboard shortcuts and help").click();
     await expect(page.getByLabel("Enable single-key shortcuts"), "the saved choice of shortcuts").not.toBeChecked();
     await page.keyboard.press("Escape");
