@@ -146,9 +146,9 @@ lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a bro
 tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCanBeReplacedUnderLoad TestARollingUpgradeLosesNothing \
 	TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce TestSnapshotsOverSlowLinksSurviveKills TestBrowsersAreACluster \
 	TestStoresServeWhileTheirClocksJump TestIdleWebsocketsStayOpenBehindNginx TestAcknowledgedWritesSurviveDamagedFiles \
-	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfTheLatestRelease \
+	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfAnEarlyRelease \
 	TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded TestReplaceCountsBytesAndFinishesUnderWritesOnASlowLink TestExportAndImportCrossASlowLinkOnce \
-	TestBalancesUnderLoadSurviveKills TestABalanceAfterTheLatestRelease
+	TestBalancesUnderLoadSurviveKills TestABalanceAfterAnEarlyRelease
 
 .PHONY: torture
 torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, strangers and damaged files: make torture CYCLES=200 [SEED=7]

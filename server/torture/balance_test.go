@@ -115,12 +115,12 @@ func spreadOver(t *testing.T, c *client.Client, stores []uint64) error {
 }
 
 // The release replaces S3 with S4. A balance is refused until all stores are upgraded, and then leaves S3 empty.
-func TestABalanceAfterTheLatestRelease(t *testing.T) {
+func TestABalanceAfterAnEarlyRelease(t *testing.T) {
 	if *cyclesFlag == 0 {
 		t.Skip("it builds the release: run make torture")
 	}
 	f := startFleet(t, *seedFlag)
-	c, release := open(t, f.endpoints()), buildEarlier(t, "856c14b4")
+	c, release := open(t, f.endpoints()), buildEarlier(t, beforeBalanceCommit)
 	_, _, err := c.Split(within(t), []byte("m"))
 	must(t, err)
 	_, err = f.startNew()

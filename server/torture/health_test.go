@@ -42,7 +42,7 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 		"a snapshot":                        {1, true, false, false, `1 snapshot \(.* MiB\)`},
 		"a few large entries":               {1, false, false, true, `\d+ log entries \(.* MiB\)`},
 		"regions that were split meanwhile": {8, true, false, true, `\d snapshots`},
-		"snapshots of the last release":     {8, true, true, true, `\d snapshots`},
+		"snapshots of an early release":     {8, true, true, true, `\d snapshots`},
 	} {
 		if c.long && testing.Short() {
 			continue
@@ -51,7 +51,7 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 			t.Parallel()
 			g := startSlowCluster(t, 1)
 			if c.earlier {
-				earlier := buildEarlier(t, latestCommit)
+				earlier := buildEarlier(t, beforeBalanceCommit)
 				g.programs = map[uint64]string{1: earlier, 2: earlier}
 			}
 			get := g.serveHTTP()

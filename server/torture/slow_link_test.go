@@ -139,18 +139,18 @@ func (g *slowCluster) terms(regions int) (sum int64) {
 	return sum
 }
 
-// Senders and the receiver are killed while large snapshots cross the link or are installed. In every other cycle, the receiver continues
-// with the last release.
+// Senders and the receiver are killed while large snapshots cross the link or are installed. In two of three cycles, the receiver
+// continues with a release: the latest, or one without LinkService.
 func TestSnapshotsOverSlowLinksSurviveKills(t *testing.T) {
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
 	const regions, values, valueBytes = 3, 20, 100_000
-	programs := []string{"", buildEarlier(t, latestCommit)}
+	programs := []string{"", buildEarlier(t, latestCommit), buildEarlier(t, beforeBalanceCommit)}
 	g, draw := startSlowCluster(t, regions), rand.New(rand.NewPCG(*seedFlag, 0))
 	t.Logf("replay: make torture CYCLES=%d SEED=%d", *cyclesFlag, *seedFlag)
 	l := startLoad(t, g.endpoints(), *seedFlag)
-	for n := range max(*cyclesFlag/10, 2) {
+	for n := range max(*cyclesFlag/10, len(programs)) {
 		l.epoch.Store(int64(n))
 		must(t, g.stop(3))
 		g.fill(regions, values, valueBytes, true)
@@ -159,7 +159,7 @@ func TestSnapshotsOverSlowLinksSurviveKills(t *testing.T) {
 		killAt := g.link.Bytes() + draw.Int64N(regions*values*valueBytes)
 		must(t, g.start(3))
 		eventually(t, "the transfers have come far enough", func() bool { return g.link.Bytes() >= killAt })
-		g.programs = map[uint64]string{3: programs[n%2]}
+		g.programs = map[uint64]string{3: programs[n%len(programs)]}
 		must(t, g.inject(fault{store: []uint64{1, 2, 3, 3}[draw.IntN(4)], again: drawMillis(draw, time.Second)}))
 		g.awaitS3(regions)
 		must(t, g.unexpectedExits())

@@ -208,11 +208,11 @@ func (g *processCluster) mustReach(id uint64, value string) {
 	awaitValue(g.t, c, id, "city", value)
 }
 
-func TestStrangersOfTheLatestRelease(t *testing.T) {
+func TestStrangersOfAnEarlyRelease(t *testing.T) {
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
-	released := buildEarlier(t, latestCommit)
+	released := buildEarlier(t, beforeBalanceCommit)
 	upgrade := func(g *processCluster) {
 		g.program = raftplay(g.t)
 		for _, id := range g.peers.IDs() {

@@ -17,8 +17,13 @@ import (
 // earlierCommit is the earliest version whose stores work together with those of this one. It has no disk ids.
 const earlierCommit = "306df6c"
 
-// releasedCommit and latestCommit are the releases of version 0.2.
-const releasedCommit, latestCommit = "7426f54a", "856c14b4"
+// The releases of version 0.2.
+const (
+	releasedCommit = "7426f54a"
+	// beforeBalanceCommit is the last one that cannot balance, admits strangers, and lets snapshots fill a link.
+	beforeBalanceCommit = "856c14b4"
+	latestCommit        = "d9813ce9"
+)
 
 // buildEarlier builds the program of a commit from the repository's history.
 func buildEarlier(t testing.TB, commit string) string {
@@ -51,7 +56,7 @@ func TestARollingUpgradeLosesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}
-	for _, commit := range []string{earlierCommit, releasedCommit, latestCommit} {
+	for _, commit := range []string{earlierCommit, releasedCommit, beforeBalanceCommit, latestCommit} {
 		t.Run(commit, func(t *testing.T) { upgradeFrom(t, commit) })
 	}
 }
