@@ -196,6 +196,21 @@ type StoreInfo struct {
 	recordsMoves, readOnly, lostReplicasIn02 bool
 }
 
+// sharedVersion is what all three releases of 0.2 report.
+const sharedVersion = "0.2.0-dev"
+
+// Release returns the Version, with what else is known to tell releases apart. It names a feature instead of a commit, because a store
+// does not report its commit, and may be a build between two releases.
+func (s StoreInfo) Release() string {
+	switch {
+	case s.Version != sharedVersion:
+		return s.Version
+	case s.recordsMoves:
+		return s.Version + " with balance"
+	}
+	return s.Version + " without balance"
+}
+
 // describe adds what a store at the address has responded.
 func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 	if err == nil && d.GetStoreId() != s.ID {

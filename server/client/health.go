@@ -69,7 +69,7 @@ func (c *Client) Health(ctx context.Context) (*ClusterHealth, error) {
 	for _, s := range h.Stores {
 		answers[s.ID], starting[s.ID] = s.Err == nil, s.Load.GetStarting()
 		refuses[s.ID] = s.Err != nil && strings.Contains(s.Err.Error(), "connection refused") // gRPC keeps only the text
-		stores = append(stores, health.Store{ID: s.ID, Version: s.Version, Answers: s.Err == nil, Problems: s.Problems})
+		stores = append(stores, health.Store{ID: s.ID, Version: s.Release(), Answers: s.Err == nil, Problems: s.Problems})
 	}
 	routes := c.regions.all()
 	h.Regions = make([]RegionHealth, len(routes))

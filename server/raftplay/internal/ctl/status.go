@@ -46,6 +46,8 @@ type storeResult struct {
 	Retired bool   `json:"retired"`         // it does not answer, and no region needs it any more
 	Regions uint32 `json:"regions"`
 	Leaders uint32 `json:"leaders"`
+	// Release is the Version, with what else is known to tell releases apart.
+	Release string `json:"release,omitempty"`
 }
 
 type regionResult struct {
@@ -194,6 +196,7 @@ func (o *ctl) statusResult(clusterID uint64, h *client.ClusterHealth, summary he
 	for _, s := range h.Stores {
 		store := storeResult{
 			ID: s.ID, Address: s.Address, Version: s.Version, Retired: s.Retired, Regions: s.Load.GetRegions(), Leaders: s.Load.GetLeaders()}
+		store.Release = s.Release()
 		if s.Err != nil {
 			store.Error = s.Err.Error()
 		}
@@ -238,7 +241,7 @@ func (s *statusResult) print(out io.Writer) {
 			fmt.Fprintf(table, "S%d\t%s\t-\t-\tunreachable: %s\n", store.ID, store.Address, strings.TrimLeft(reason, ": "))
 			continue
 		}
-		fmt.Fprintf(table, "S%d\t%s\t%d\t%d\t%s\n", store.ID, store.Address, store.Regions, store.Leaders, store.Version)
+		fmt.Fprintf(table, "S%d\t%s\t%d\t%d\t%s\n", store.ID, store.Address, store.Regions, store.Leaders, store.Release)
 	}
 	fmt.Fprintln(table)
 	_ = table.Flush()

@@ -123,3 +123,45 @@ func TestStatusSaysThatStoresCannotReachEachOther(t *testing.T) {
 	cluster.Eventually("the leader has lost its quorum", func() bool { return cluster.Leader(1) == 0 })
 	checkHealth(t, cluster, health.Unavailable, "region 1 has no leader: enough of its voters run, so they are electing one, or cannot reach each other")
 }
+
+func TestStatusSaysWhenStoresAreKnownToRunDifferentVersions(t *testing.T) {
+	t.Parallel()
+	const prefix = "the stores run different versions, "
+	for name, c := range map[string]struct {
+		options clienttest.Options
+		down    uint64
+		want    string
+	}{
+		"one version": {},
+		"two versions": {
+			options: clienttest.Options{Version: "0.3.0", OldStore: 2, OldVersion: "0.1.0"},
+			want:    "0.3.0 (S1, S3) and 0.1.0 (S2)",
+		},
+		"two releases of 0.2": {
+			options: clienttest.Options{Version: "0.2.0-dev", OldStore: 3},
+			want:    "0.2.0-dev with balance (S1, S2) and 0.2.0-dev without balance (S3)",
+		},
+		"the other version does not answer": {
+			options: clienttest.Options{OldStore: 4, OldVersion: "0.1.0", Spare: 1},
+			down:    4,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cluster := clienttest.Start(t, c.options)
+			if c.down != 0 {
+				cluster.Crash(c.down)
+			}
+			result := checkHealth(t, cluster, health.Healthy, "the cluster is healthy: its region is fully replicated")
+			_, stdout, _ := runCtl(t, cluster, "", "status")
+			_, rest, _ := strings.Cut(stdout, prefix)
+			got, _, _ := strings.Cut(rest, ":")
+			if got != c.want {
+				t.Errorf("want %q in\n%s", c.want, stdout)
+			}
+			if release := result.Stores[0].Release; release == "" || !strings.Contains(stdout, release+"\n") {
+				t.Errorf("S1 has the release %q in JSON, but the table is\n%s", release, stdout)
+			}
+		})
+	}
+}
