@@ -65,12 +65,22 @@ const componentTests = "src/**/[A-Z]*.test.ts";
 const { page: pageLicenses, workers: workerLicenses } = licenses();
 const inline = builtInlineHashes(new URL("../static/dist/index.html", import.meta.url));
 
+function coreVersion(): string {
+  const source = readFileSync(new URL("../core/version.go", import.meta.url), "utf8");
+  const version = /^const Version = "(.+)"/m.exec(source)?.[1];
+  if (!version) throw new Error("core/version.go has no line `const Version = …`");
+  return version;
+}
+
 export default defineConfig(({ isSsrBuild, mode }) => ({
   // Relative URLs work under any path of a static host.
   base: "./",
   // Svelte's checks for development double the time of component tests.
   plugins: [svelte(mode === "test" ? { compilerOptions: { dev: false } } : {}), nameWasm(), languages(), inlineCode(), serviceWorker(), pageLicenses],
-  define: { WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0 },
+  define: {
+    WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0,
+    PAGE_VERSION: JSON.stringify(coreVersion()),
+  },
   build: {
     outDir: "../static/dist",
     emptyOutDir: true,

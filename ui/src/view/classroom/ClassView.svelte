@@ -26,6 +26,7 @@
   import Timer from "./Timer.svelte";
   import Tools from "./Tools.svelte";
   import { openToolsWindow } from "./toolsWindow";
+  import { versionNotice } from "./versions";
   import { toSentence } from "../../model/format";
 
   let code = $state("");
@@ -157,6 +158,7 @@
         <button class="btn" type="button" onclick={() => classroom.leave()}>{tc("a class", "Leave")}</button>
       {/if}
     </div>
+    {#if classroom.teacherHasOtherVersion}<span class="version" role="status">{versionNotice()}</span>{/if}
   </section>
   {#if question?.own && !presenting.isOn}<OwnQuestion />{/if}
 {/if}
@@ -193,6 +195,10 @@
     display: flex;
     gap: 0.5rem;
     margin-left: auto;
+  }
+
+  .version {
+    flex-basis: 100%;
   }
 
   form {

@@ -7,6 +7,7 @@ import { WatchedSocket } from "../../source/live/watchedSocket";
 import { Memberships, type Membership } from "./membership";
 import type { Clusters, Counts, KeyAnswer, LiveAccess, News, Position, Question, Rules, Shown } from "./news";
 import { codeIn } from "./typedCode";
+import { isFromOtherVersion, pageVersion, withoutNoticeForEarlierPages } from "./versions";
 
 export type { KeyAnswer, Position, Question, Shown };
 
@@ -55,6 +56,8 @@ class Classroom {
 
   readonly teaches = $derived(this.role === "teacher");
   readonly follows = $derived(this.role === "student" && !this.away && !this.clusters);
+  /** While the class is a cluster, the teacher shows nothing new, and may have reloaded since. */
+  readonly teacherHasOtherVersion = $derived(this.role === "student" && this.connected && !this.clusters && isFromOtherVersion(this.shown));
 
   /** The teacher's, with which nobody else can change the class or its clusters. */
   secret = "";
@@ -129,7 +132,7 @@ class Classroom {
 
   /** Shows something to the class. live is the teacher's token for the server's live cluster. */
   show(shown: Shown, live?: string): void {
-    this.send({ shown, live });
+    this.send({ shown: { ...shown, pageVersion }, live });
     this.#step = shown.lesson !== undefined && !shown.file ? shown : null;
     untrack(() => this.connected && this.#save());
   }
@@ -252,7 +255,7 @@ class Classroom {
     if (news.vote?.question === this.question?.id && this.vote < 0) this.vote = news.vote?.answer ?? -1;
     if (news.shown) this.shown = news.shown;
     if (news.more && this.shown && "run" in this.shown) this.shown = { ...this.shown, more: [...(this.shown.more ?? []), ...news.more] };
-    if (news.position !== undefined) this.position = news.position;
+    if (news.position !== undefined) this.position = news.position && withoutNoticeForEarlierPages(news.position);
     if (news.counts) this.counts = news.counts;
     // The first message of a connection has everything that there is. A server that was restarted has no clusters until the teacher's page restores them.
     if ((this.#first && !this.teaches) || news.clusters !== undefined) {

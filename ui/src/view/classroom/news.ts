@@ -1,7 +1,10 @@
 /** What the server tells the pages of a class; see server/classroom. */
 
-/** What the teacher shows. A file is the name that the room has for it. */
-export type Shown =
+/** What the teacher shows, and the version of the teacher's page. A page of 0.2 sends no version. */
+export type Shown = Content & { readonly pageVersion?: string };
+
+/** A file is the name that the room has for it. */
+type Content =
   | {
       readonly lesson: string;
       readonly file?: string;
@@ -39,6 +42,8 @@ export interface Position {
   readonly logs?: boolean;
   /** The teacher presents, or shows a scene. Devices then show a caption, which they derive, or else this note of the scene. */
   readonly captioned?: { readonly note: string };
+  /** If this is set, `captioned` is only a notice for pages of 0.2, and this has the real one; see versions.ts. */
+  readonly withoutNotice?: Pick<Position, "captioned">;
 }
 
 export interface Question {

@@ -17,6 +17,7 @@ import { sharedSelection } from "../session/sharedSelection.svelte";
 import { areLogsOpen } from "../timeline/activeTab.svelte";
 import { classroom, type Position, type Question, type Shown } from "./classroom.svelte";
 import { clusterToken, sharedFile, shownSource, showsOwnCluster } from "./shownSource.svelte";
+import { withNoticeForEarlierPages } from "./versions";
 
 /** How often the class is told the position while the page plays, and while the teacher goes from one instant to another. */
 const playingMillis = 250;
@@ -158,7 +159,8 @@ class Teaching {
     const text = JSON.stringify(position);
     const now = performance.now();
     if (text === this.#last || (playing && this.#last.includes(`"playing":true`) && now - this.#lastMillis < playingMillis)) return;
-    classroom.send({ position });
+    // A recording or a live cluster has the same events in every version.
+    classroom.send({ position: this.#source ? position : withNoticeForEarlierPages(position) });
     this.#last = text;
     this.#lastMillis = now;
   }
