@@ -49,6 +49,7 @@ type link struct {
 	broken bool
 }
 
+//raftplay:untranslated
 func newLink(seed, from, to uint64) link {
 	stream := func(name string) random.Stream { return random.New(seed, name, from, to) }
 	return link{

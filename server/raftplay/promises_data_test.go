@@ -96,7 +96,7 @@ func replayRun(t *testing.T, file string) string {
 	return strings.TrimSpace(stdout)
 }
 
-// A run repeats exactly within one version. Another version may correct what happens, but still plays all actions to the end.
+// A run keeps its hash in every later version. One of 0.1 has no revision that repeats it, but still plays all actions to the end.
 func TestRunsOfReleasesRepeat(t *testing.T) {
 	forEachRelease(t, "*.result", func(t *testing.T, file string) {
 		var got, want struct {
@@ -108,13 +108,22 @@ func TestRunsOfReleasesRepeat(t *testing.T) {
 		noError(t, json.Unmarshal([]byte(strings.Join(readLines(t, name), "")), &run))
 		noError(t, json.Unmarshal([]byte(readLines(t, file)[0]), &want))
 		noError(t, json.Unmarshal([]byte(replayRun(t, name)), &got))
-		if run.Version != core.Version {
+		if strings.HasPrefix(run.Version, "0.1.") {
 			got.Hash, want.Hash = "", ""
 		}
 		if got != want {
 			t.Errorf("%s ends with %+v, want %+v", name, got, want)
 		}
 	})
+}
+
+// Stores and pages tell releases apart by their versions.
+func TestNoReleaseHasThisVersion(t *testing.T) {
+	number, _, _ := strings.Cut(core.Version, "-")
+	released, err := filepath.Glob(filepath.Join("testdata", "version-"+number+"-*"))
+	if err != nil || len(released) > 0 {
+		t.Errorf("raise core.Version, which is that of %v (%v)", released, err)
+	}
 }
 
 // recordedEvents returns the number, time, store and type of each event in a recording.
