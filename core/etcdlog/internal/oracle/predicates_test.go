@@ -126,6 +126,9 @@ var campaignSentences = map[string]predicate{
 	}),
 	"{member} lost and found its leader{often}": func(c claim) bool {
 		count, first, _ := c.often()
+		if !c.member().did(first, func(s *step) bool { return s.after.leader == 0 }) {
+			return false
+		}
 		return count <= len(filter(c.member().during(period{first.first, c.whole.last}), func(s *step) bool { return s.before.leader == 0 && s.after.leader != 0 }))
 	},
 	"Then {member} voted for {candidate} in term {term}.": did(func(c claim, s *step) bool {
