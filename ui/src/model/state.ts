@@ -5,7 +5,7 @@
  */
 import type { PeerRole } from "../pb/metapb/v1/metapb_pb";
 import type { RaftCommandRequest, RaftCommandResponse, ProgressState } from "../pb/raftcmdpb/v1/raftcmdpb_pb";
-import type { BalanceProgress, Role, EntryType, HoldReason, LossReason } from "../pb/sessionpb/v1/event_pb";
+import type { BalanceProgress, Role, EntryType, HoldReason, LossReason, SnapshotSignal } from "../pb/sessionpb/v1/event_pb";
 import type { CrashDurability, CrashMoment, DiskFault, MessageType } from "../pb/sessionpb/v1/fault_pb";
 import type { Config } from "../pb/sessionpb/v1/run_pb";
 
@@ -275,6 +275,8 @@ export interface Message {
   /** For a snapshot chunk, its number from 1; for an acknowledgement, the next chunk wanted. */
   readonly chunk: number;
   readonly lastChunk: boolean;
+  /** States that version 0.2 has stored lack it. */
+  readonly snapshotSignal?: SnapshotSignal;
   /** For a snapshot chunk, the bytes sent including it, and the approximate total. */
   readonly snapshotBytes: number;
   readonly snapshotBytesTotal: number;

@@ -1,7 +1,7 @@
 /** What a message says and what becomes of it (messageDetail and messageStatus in model/describe/messages.ts). */
 import { findEntry, findPeerOn } from "../../src/model/regions";
 import type { Message } from "../../src/model/state";
-import { HoldReason } from "../../src/pb/sessionpb/v1/event_pb";
+import { HoldReason, SnapshotSignal } from "../../src/pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { firstWrong, sameDelay, wrong, type Form } from "./forms";
 import type { Truth } from "./situation";
@@ -63,8 +63,18 @@ export const contentForms: readonly Form<MessageContext>[] = [
       check: ([of], c) => firstWrong(term(of, c), wrong(c.message.reject === (verb === "refused"), "it is not"), isType(MessageType.PRE_VOTE_RESPONSE)([], c)),
     },
   ]),
-  { form: "the state at entry {n}, chunk {n}: {…} of {…}", check: ([index, chunk], { message: m }) => firstWrong(equal(index, m.snapshotIndex, "the index"), equal(chunk, m.chunk, "the chunk"), wrong(!m.lastChunk, "it is the last")) },
+  { form: "the state at entry {n}, chunk {n}: {…} of {…}", check: ([index, chunk], { message: m }) => firstWrong(equal(index, m.snapshotIndex, "the index"), equal(chunk, m.chunk, "the chunk"), wrong(!m.lastChunk, "it is the last"), wrong(!m.snapshotSignal, "it is no chunk")) },
   { form: "the state at entry {n}, chunk {n}, the last: {…} of {…}", check: ([index, chunk], { message: m }) => firstWrong(equal(index, m.snapshotIndex, "the index"), equal(chunk, m.chunk, "the chunk"), wrong(m.lastChunk, "it is not the last")) },
+  {
+    form: "asks whether everything up to chunk {n} has arrived",
+    check: ([chunk], { message: m }) => firstWrong(equal(chunk, m.chunk - 1, "the chunk"), wrong(m.snapshotSignal === SnapshotSignal.PROBE, "it is no probe")),
+  },
+  { form: "asks whether it may begin", check: (_, { message: m }) => wrong(m.snapshotSignal === SnapshotSignal.PROBE && m.chunk === 1, "it does not") },
+  {
+    form: "lacks chunk {n}, and requests it again",
+    check: ([chunk], { message: m }) => firstWrong(equal(chunk, m.chunk, "the chunk"), wrong(m.snapshotSignal === SnapshotSignal.GAP, "it reports no gap")),
+  },
+  { form: "is busy, and asks the sender to wait", check: (_, { message: m }) => wrong(m.snapshotSignal === SnapshotSignal.BUSY, "it is not") },
   { form: "refuses the snapshot", check: (_, { message: m }) => wrong(m.reject, "it does not") },
   { form: "received all of it", check: (_, { message: m }) => wrong(m.lastChunk, "it has not") },
   { form: "received all of it, or requests it from the start", check: isType(MessageType.SNAPSHOT_ACK) },

@@ -11,7 +11,7 @@ import { describeKeyRange, findPeer, regionFromProto } from "../regions";
 import type { Entry, Message, Operation, Peer, Region, Store } from "../state";
 import { summarizeBalance } from "./balance";
 import { describeScheduledFault, describeClockChange, describeCorruption, describeCrash, describeHold, describeReschedule, linkLabel } from "./faults";
-import { messageDetail, messageSubject, messageTitle, messageTypeLabel, oneMessageLabel } from "./messages";
+import { messageDetail, messageKindLabel, messageSubject, messageTitle, oneMessageLabel } from "./messages";
 import { clientName, describeMembers, listMembers, progressStateLabel, roleLabel, storeName, storeNames } from "./names";
 import { describeEntry, formatRequest } from "./requests";
 import { describeResponse } from "./responses";
@@ -47,7 +47,7 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "messageDelivered": {
       const m = context.message;
       if (!m) return t("Message {id} arrives", { id: body.value.id });
-      const values = { store: storeName(m.to), sender: storeName(m.from), messageType: messageTypeLabel(m.type), content: messageDetail(m) };
+      const values = { store: storeName(m.to), sender: storeName(m.from), messageType: messageKindLabel(m), content: messageDetail(m) };
       return withRemark(t("{store} receives {sender}'s {messageType}: {content}", values), body.value.byUser ? t("delivered manually") : "");
     }
     case "messageLost":
@@ -206,7 +206,7 @@ function describeTick(who: string, timers: readonly PeerTimer[], store: Store | 
 function describeSend(m: Message): string {
   const content = messageDetail(m);
   if (m.copyOf > 0) return t("A copy of the {messageTitle} is sent: {content}", { messageTitle: messageTitle(m), content });
-  return t("{store} sends {receiver} {aMessage}: {content}", { store: storeName(m.from), receiver: storeName(m.to), aMessage: oneMessageLabel(m.type), content });
+  return t("{store} sends {receiver} {aMessage}: {content}", { store: storeName(m.from), receiver: storeName(m.to), aMessage: oneMessageLabel(m), content });
 }
 
 function describeLoss(m: Message | null, id: bigint, reason: LossReason, detail: string): string {

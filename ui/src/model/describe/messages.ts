@@ -1,6 +1,6 @@
 /** Describes messages between stores. */
 import { t, tc, tn, fromTest } from "../../i18n";
-import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
+import { HoldReason, SnapshotSignal } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { formatDuration, formatList, formatSize, joinFacts } from "../format";
 import { messageFate } from "../messageFate";
@@ -37,9 +37,22 @@ export function messageTypeLabel(type: MessageType): string {
   return types[type]?.labels()[0] ?? t("message");
 }
 
+type MessageKind = Pick<Message, "type" | "snapshotSignal">;
+
+/** A probe has the type of a snapshot's chunks, but carries none. */
+export function isSnapshotProbe(m: MessageKind): boolean {
+  return m.snapshotSignal === SnapshotSignal.PROBE;
+}
+
+/** The label of a message's type, unless that would mislead. */
+export function messageKindLabel(m: MessageKind): string {
+  return isSnapshotProbe(m) ? t("snapshot probe") : messageTypeLabel(m.type);
+}
+
 /** "an append". */
-export function oneMessageLabel(type: MessageType): string {
-  return types[type]?.labels()[1] ?? t("a message");
+export function oneMessageLabel(m: MessageKind): string {
+  if (isSnapshotProbe(m)) return t("a snapshot probe");
+  return types[m.type]?.labels()[1] ?? t("a message");
 }
 
 /** "appends". */
@@ -58,7 +71,7 @@ export function isHeartbeat(type: MessageType): boolean {
 
 /** "append S3 → S1": short, but enough to tell two messages apart. */
 export function messageTitle(m: Message): string {
-  return t("{messageType} {sender} → {receiver}", { messageType: messageTypeLabel(m.type), sender: storeName(m.from), receiver: storeName(m.to) });
+  return t("{messageType} {sender} → {receiver}", { messageType: messageKindLabel(m), sender: storeName(m.from), receiver: storeName(m.to) });
 }
 
 /** A message at the beginning of a sentence. m is null if only its id is known. */
@@ -112,10 +125,12 @@ export function messageDetail(m: Message): string {
     case MessageType.PRE_VOTE_RESPONSE:
       return m.reject ? t("pre-vote refused in term {term}", { term }) : t("pre-vote granted for term {term}", { term });
     case MessageType.SNAPSHOT:
-      return describeSnapshotChunk(m);
+      return isSnapshotProbe(m) ? describeSnapshotProbe(m) : describeSnapshotChunk(m);
     case MessageType.SNAPSHOT_ACK:
       if (m.reject) return t("refuses the snapshot");
       if (m.lastChunk) return t("received all of it");
+      if (m.snapshotSignal === SnapshotSignal.BUSY) return t("is busy, and asks the sender to wait");
+      if (m.snapshotSignal === SnapshotSignal.GAP) return t("lacks chunk {chunk}, and requests it again", { chunk: m.chunk });
       // The receiver either has everything or starts again; the chunk number alone does not say which.
       return m.chunk > 1 ? t("requests chunk {chunk}", { chunk: m.chunk }) : t("received all of it, or requests it from the start");
     case MessageType.PEER_GONE:
@@ -137,6 +152,10 @@ export function messageDetail(m: Message): string {
     default:
       return t("term {term}", { term });
   }
+}
+
+function describeSnapshotProbe({ chunk }: Message): string {
+  return chunk > 1 ? t("asks whether everything up to chunk {chunk} has arrived", { chunk: chunk - 1 }) : t("asks whether it may begin");
 }
 
 function describeSnapshotChunk(m: Message): string {

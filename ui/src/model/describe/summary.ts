@@ -8,7 +8,7 @@ import { findLeader, findPeer, listPeers, messagesOfRegion } from "../regions";
 import { chooseKeys, valueAt } from "../shownKeys";
 import type { Cluster } from "../state";
 import { formatSides } from "./faults";
-import { messageTypeLabel } from "./messages";
+import { messageKindLabel } from "./messages";
 import { displayRoleLabel, storeName, storeNames } from "./names";
 
 const messagesMax = 6;
@@ -46,7 +46,7 @@ export function describeCluster(cluster: Cluster, regionId: number): string {
   const messages = messagesOfRegion(cluster, regionId);
   const named = messages
     .slice(0, messagesMax)
-    .map((m) => t("{messageType} from {sender} to {receiver}", { messageType: messageTypeLabel(m.type), sender: storeName(m.from), receiver: storeName(m.to) }));
+    .map((m) => t("{messageType} from {sender} to {receiver}", { messageType: messageKindLabel(m), sender: storeName(m.from), receiver: storeName(m.to) }));
   if (messages.length > messagesMax) named.push(t("{number} more", { number: formatCount(messages.length - messagesMax) }));
   const partition = findSides(changedLinks(cluster.config?.links ?? []), cluster.stores.map((s) => s.id));
   const sides = formatSides(partition?.sides ?? []);

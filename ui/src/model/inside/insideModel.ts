@@ -2,7 +2,7 @@
 import { fromCore, msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { describeResponse, displayRoleLabel, formatRequest, messageTypeLabel, storeName, storeNames } from "../describe";
+import { describeResponse, displayRoleLabel, formatRequest, messageKindLabel, storeName, storeNames } from "../describe";
 import {
   cutText,
   formatBytes,
@@ -114,7 +114,7 @@ function inputSpans(input: Input): Span[] {
       return spans`${t("forced election timeout")}`;
     case "message": {
       const { type, from } = input.message;
-      return spans`${symbol({ type })} ${t("{messageType} from {sender}", { messageType: messageTypeLabel(type), sender: storeName(from) })}`;
+      return spans`${symbol({ type })} ${t("{messageType} from {sender}", { messageType: messageKindLabel(input.message), sender: storeName(from) })}`;
     }
     case "command":
       return sentence(msg("{command} with its callback"), { command: command(input.request) });
@@ -235,10 +235,10 @@ function batchRows({ cluster, store, regionId: shownRegionId }: InsideInstant, {
 function messageRows({ store, round, loop: { ready }, missing }: InsideInstant, part: "network" | "held"): Row[] {
   const rows: Row[] = [];
   const add = (messages: readonly Envelope[], state: string, tone?: Row["tone"]): void => {
-    for (const type of new Set(messages.map((m) => m.type))) {
-      const to = [...new Set(messages.filter((m) => m.type === type).map((m) => m.to))].sort((a, b) => a - b);
-      const text = t("{messageType} to {receivers}: {state}", { messageType: messageTypeLabel(type), receivers: storeNames(to), state });
-      const brief = spans`${symbol({ type })} ${withDetail(messageTypeLabel(type), state)}`;
+    for (const [label, type] of new Map(messages.map((m) => [messageKindLabel(m), m.type]))) {
+      const to = [...new Set(messages.filter((m) => messageKindLabel(m) === label).map((m) => m.to))].sort((a, b) => a - b);
+      const text = t("{messageType} to {receivers}: {state}", { messageType: label, receivers: storeNames(to), state });
+      const brief = spans`${symbol({ type })} ${withDetail(label, state)}`;
       rows.push({ spans: spans`${symbol({ type })} ${text}`, brief, tone });
     }
   };

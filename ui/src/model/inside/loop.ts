@@ -12,7 +12,7 @@ export interface Some<Item> {
   readonly more: number;
 }
 
-export type Envelope = Pick<Message, "type" | "from" | "to" | "regionId">;
+export type Envelope = Pick<Message, "type" | "from" | "to" | "regionId" | "snapshotSignal">;
 
 export type Input =
   | { readonly kind: "tick" }
@@ -65,7 +65,7 @@ export interface Loop {
 const none: Some<never> = { items: [], more: 0 };
 
 export function envelope(m: PbMessage): Envelope {
-  return { type: m.type, from: Number(m.fromStore), to: Number(m.toStore), regionId: Number(m.regionId) };
+  return { type: m.type, from: Number(m.fromStore), to: Number(m.toStore), regionId: Number(m.regionId), snapshotSignal: m.snapshotSignal };
 }
 
 /** The rule of `peer.queueMessages`, for sources whose Ready does not list its messages. */

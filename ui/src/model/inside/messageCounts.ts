@@ -1,6 +1,7 @@
 /** Counts the messages of a Ready in words. */
 import { tn } from "../../i18n";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { isSnapshotProbe } from "../describe/messages";
 import type { Envelope, Some } from "./loop";
 
 const counted: Partial<Record<MessageType, (count: number) => string>> = {
@@ -27,6 +28,6 @@ const counted: Partial<Record<MessageType, (count: number) => string>> = {
 /** "1 append", "4 appends", "6 messages". */
 export function countMessages({ items, more }: Some<Envelope>): string {
   const count = items.length + more;
-  const isOneType = more === 0 && items.every((m) => m.type === items[0].type);
+  const isOneType = more === 0 && items.every((m) => m.type === items[0].type && !isSnapshotProbe(m));
   return (isOneType && counted[items[0].type]?.(count)) || tn(count, "{count} message", "{count} messages");
 }

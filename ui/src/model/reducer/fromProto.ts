@@ -51,6 +51,7 @@ export function messageFromProto(m: PbMessage): Message {
     snapshotIndex: Number(m.snapshotIndex),
     chunk: m.chunk,
     lastChunk: m.lastChunk,
+    snapshotSignal: m.snapshotSignal,
     snapshotBytes: Number(m.snapshotBytes),
     snapshotBytesTotal: Number(m.snapshotBytesTotal),
     sizeBytes: m.sizeBytes,

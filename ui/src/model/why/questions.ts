@@ -1,7 +1,7 @@
 /** The questions that can be asked about what is selected, with their answers. */
 import { t } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
-import { linkLabel, messageTypeLabel, storeName } from "../describe";
+import { linkLabel, messageKindLabel, storeName } from "../describe";
 import { formatDuration } from "../format";
 import type { HistoryEvent } from "../history/historyEvent";
 import { linkState } from "../linkState";
@@ -100,7 +100,7 @@ function regionOf({ regionId, context, event }: HistoryEvent): number {
 function questionAbout(event: HistoryEvent): string {
   const store = storeName(event.storeId);
   const { message } = event;
-  const sent = message && { sender: storeName(message.from), receiver: storeName(message.to), messageType: messageTypeLabel(message.type) };
+  const sent = message && { sender: storeName(message.from), receiver: storeName(message.to), messageType: messageKindLabel(message) };
   const change = bodyOf(event, "roleChanged");
   if (change && change.role !== change.roleBefore) {
     if (change.role === Role.LEADER) return t("Why did {store} become leader?", { store });

@@ -2,7 +2,7 @@
   import { t, tc } from "../../i18n";
   import { linkActions, messageActions } from "../../model/actions/faultActions";
   import type { MenuAction } from "../../model/actions/membershipActions";
-  import { describeMissingEntry, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/describe";
+  import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../model/describe";
   import { formatCount, formatDuration, formatSeconds, formatSeries, formatSize } from "../../model/format";
   import { eventAt } from "../../model/history/history";
   import { mergeOperations } from "../../model/history/knownOperations";
@@ -59,7 +59,7 @@
       rows.push(termRow("commit", m.commit));
     } else if (m.type === MessageType.SNAPSHOT) {
       rows.push([t("snapshot at"), t("entry {index}", { index: m.snapshotIndex })]);
-      if (m.chunk > 0) {
+      if (m.chunk > 0 && !isSnapshotProbe(m)) {
         rows.push([t("chunk"), m.lastChunk ? t("{chunk}, the last", { chunk: m.chunk }) : m.chunk]);
         rows.push([t("sent with it"), t("{size} of {total}", { size: formatSize(m.snapshotBytes), total: formatSize(m.snapshotBytesTotal) })]);
       }

@@ -1,5 +1,6 @@
 /** The shape and the position of a message, as pure functions of the message and the time. */
 import { t, tc, fromTest } from "../../../i18n";
+import { isSnapshotProbe } from "../../../model/describe/messages";
 import { storeName } from "../../../model/describe/names";
 import { joinFacts } from "../../../model/format";
 import { linkKey } from "../../../model/linkState";
@@ -107,7 +108,8 @@ export function messageLabel(message: Message, typeName: string): string {
   const count = message.entryTerms.length;
   if (count > 0) parts.push(t("entries {first}–{last}", { first: message.index + 1, last: message.index + count }));
   if (message.type === MessageType.APPEND_RESPONSE) parts.push(t("index {index}", { index: message.index }));
-  if (message.type === MessageType.SNAPSHOT) parts.push(t("snapshot at {index}", { index: message.snapshotIndex }));
+  if (isSnapshotProbe(message)) parts.push(t("snapshot probe"));
+  else if (message.type === MessageType.SNAPSHOT) parts.push(t("snapshot at {index}", { index: message.snapshotIndex }));
   if (message.commit > 0) parts.push(t("commit {commit}", { commit: message.commit }));
   if (message.reject) parts.push(tc("property of a message", "rejected"));
   return joinFacts(parts);
