@@ -1,7 +1,7 @@
 /** Consecutive events that stay encoded until they are needed: decoded, they take thirty times as much memory. */
-import { create, fromBinary } from "@bufbuild/protobuf";
+import { create, equals, fromBinary } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
-import type { Event } from "../../pb/sessionpb/v1/event_pb";
+import { EventSchema, SnapshotSignal, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { decodeFrame } from "../../pb/sessionpb/v1/decoder_pb";
 import { FrameSchema, type Frame } from "../../pb/sessionpb/v1/session_pb";
 
@@ -62,6 +62,23 @@ export class EncodedEvents {
 
   /** The last event that both have, if all before it are the same, too; `seq - 1` if they differ from the first one on. */
   lastCommonSeq(other: EncodedEvents): number {
+    const lastSeq = Math.min(this.lastSeq, other.lastSeq);
+    let seq = this.#lastSeqWithSameBytes(other);
+    while (seq < lastSeq && equals(EventSchema, this.#asIn02(seq + 1), other.#asIn02(seq + 1))) {
+      seq = this.between(seq + 1, lastSeq).#lastSeqWithSameBytes(other);
+    }
+    return seq;
+  }
+
+  /** An event without the fields that those stored by version 0.2 lack. They do not make it another event. */
+  #asIn02(seq: number): Event {
+    const [event] = this.between(seq - 1, seq).decode();
+    event.stateDigest = 0n;
+    if (event.body.case === "messageSent") event.body.value.message!.snapshotSignal = SnapshotSignal.UNSPECIFIED;
+    return event;
+  }
+
+  #lastSeqWithSameBytes(other: EncodedEvents): number {
     const [a, b] = [this.between(other.seq - 1, other.lastSeq), other.between(this.seq - 1, this.lastSeq)];
     const [x, y] = [a.bytes, b.bytes];
     const at = x.findIndex((byte, i) => byte !== y[i]);

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { FilterAction } from "../../pb/sessionpb/v1/fault_pb";
+import { Optimization } from "../../pb/sessionpb/v1/run_pb";
 import { describeNote, describeOtherVersion, parseRun } from "./runFile";
 import { withNote } from "./runNote";
 import { decodeShareLink, encodeShareLink } from "./shareLink";
@@ -12,13 +13,13 @@ test("a run with former names of fields and enum values opens", () => {
   expect(run.actions).toHaveLength(5);
 });
 
-test("a run of another version is announced as such", () => {
+test("a run of a version before 0.2 is announced as such", () => {
   const run = parseRun(readFileSync("../core/session/testdata/version-0.1.0/half.json").toString());
-  expect(describeOtherVersion(run, "0.2.0")).toBe(
+  expect(describeOtherVersion(run)).toBe(
     "This run was made by version 0.1.0-dev of raftplay, and may go differently in this version.",
   );
-  expect(describeOtherVersion(run, "0.1.0-dev")).toBe("");
-  expect(describeOtherVersion(parseRun("{}"), "0.2.0")).toBe("");
+  for (const version of ["0.2.0-dev", "0.10.0", "1.0.0"]) expect(describeOtherVersion({ ...run, version })).toBe("");
+  expect(describeOtherVersion(parseRun("{}"))).toBe("");
 });
 
 test("a note travels with a link and with a file, in quotation marks and at most 200 characters long", async () => {
@@ -31,4 +32,10 @@ test("a note travels with a link and with a file, in quotation marks and at most
     expect(await opened("")).toBe("");
   }
   expect(await encodeShareLink(withNote(withNote(run, "no"), ""))).toBe(await encodeShareLink(run));
+});
+
+test("a revision and optimizations travel from a file to a link", async () => {
+  const run = parseRun('{"config": {"stores": 3, "revision": 1, "raft": {"optimizations": ["OPTIMIZATION_SNAPSHOT_WINDOW"]}}}');
+  const linked = await decodeShareLink(await encodeShareLink(run));
+  expect(linked?.config).toMatchObject({ revision: 1, raft: { optimizations: [Optimization.SNAPSHOT_WINDOW] } });
 });

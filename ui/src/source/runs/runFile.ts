@@ -1,12 +1,13 @@
 import { fromJson } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import renamed from "../../../../core/pb/sessionpb/v1/renamed_fields.txt?raw";
+import { predatesRevisions, revision02 } from "../../model/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { noteOf, withNote } from "./runNote";
 
-/** Tells the user that another version made a run; empty if this one did. Then the run may go differently. */
-export function describeOtherVersion(run: Run, version: string): string {
-  if (run.version === "" || run.version === version) return "";
+/** Warns of a run that no revision repeats exactly; empty for all others. */
+export function describeOtherVersion(run: Run): string {
+  if (!predatesRevisions(run.version)) return "";
   return t("This run was made by version {version} of raftplay, and may go differently in this version.", { version: run.version });
 }
 
@@ -21,4 +22,14 @@ export function parseRun(text: string): Run {
   for (const [, old, now] of renamed.matchAll(/(\S+) (\S+)/g)) text = text.replace(new RegExp(old, "g"), now);
   const { note = "", ...run } = JSON.parse(text);
   return withNote(fromJson(RunSchema, run), String(note));
+}
+
+/** The revision that an exported run names, even if parseRun does not know its other fields. */
+export function namedRevision(text: string): number {
+  try {
+    const revision = Number(JSON.parse(text).config.revision);
+    return Number.isInteger(revision) ? revision : revision02;
+  } catch {
+    return revision02;
+  }
 }

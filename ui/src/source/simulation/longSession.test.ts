@@ -10,7 +10,7 @@ import { StateViewer } from "../stateViewer";
 import { followRun } from "./followRun";
 import { InsideQuery } from "./insideQuery";
 import { imitateBrowser, ProcessWorker, until } from "../../../tools/testing/processWorker";
-import { RunStore } from "./runStore";
+import { RunKeeper, RunStore } from "./runStore";
 import { Simulation } from "./simulation";
 import { Snapshots, type Program } from "./snapshots";
 
@@ -177,4 +177,34 @@ test("a snapshot that is too large for the budget does not replace the others", 
   new Uint8Array(memory.buffer).fill(2);
   expect(snapshots.save(2, 1, 200)).toEqual([2]);
   expect(snapshots.copy(1)?.pagesUsed).toHaveLength(16);
+});
+
+test("another version finds a stored run, unless it is untouched, and recognizes a revision that it lacks", async () => {
+  const page = await Page.open();
+  const store = new RunStore("versions");
+  const save = (): Promise<void> => store.save(page.simulation.known!.run, page.viewer.state);
+  const hello = page.viewer.state.hello!;
+  const config = hello.configDefault!;
+  const newer = { ...hello, version: "9.0.0", configDefault: { ...config, revision: config.revision + 1 } };
+  const older = { ...hello, version: "0.2.0", configDefault: { ...config, revision: config.revision - 1 } };
+  await save();
+  expect(await store.load(hello)).not.toBeNull();
+  expect(await store.load(newer)).toBeNull();
+  await page.put();
+  await save();
+  expect((await store.load(newer))?.run.run(1)?.config).toEqual(config);
+  expect(await store.hasFutureRun(newer)).toBe(false);
+  expect(await store.hasFutureRun(older)).toBe(true);
+});
+
+test("a tab can open its store after another one has taken it for abandoned", async () => {
+  const page = await Page.open();
+  const hello = page.viewer.state.hello!;
+  const name = "raftplay run of a tab that reloads";
+  await createStore(name, "run")("readonly", ({ transaction }) => transaction.db.close());
+  Object.assign(navigator.locks, { query: () => Promise.resolve({ held: [], pending: [] }) });
+  const deletion = vi.spyOn(indexedDB, "deleteDatabase");
+  await new RunKeeper(page.simulation, hello, "").offerAbandoned(() => false);
+  expect(deletion).toHaveBeenCalledWith(name);
+  expect(await new RunStore(name).load(hello)).toBeNull();
 });

@@ -6,6 +6,7 @@ import { create, equals, fromBinary } from "@bufbuild/protobuf";
 import { clear, createStore, entries, get, promisifyRequest, set, type UseStore } from "idb-keyval";
 import type { CheckResults } from "../../model/history/violations";
 import type { SessionState } from "../../model/history/sessionState";
+import { isUntouched, latestRevision, predatesRevisions } from "../../model/revision";
 import type { Cluster } from "../../model/state";
 import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { BranchListSchema, type Hello } from "../../pb/sessionpb/v1/session_pb";
@@ -111,12 +112,20 @@ export class RunStore {
     });
   }
 
+  /** Reports whether only a newer raftplay can continue the stored run. */
+  async hasFutureRun(hello: Hello): Promise<boolean> {
+    const record = await get<RunRecord>("run", this.#store);
+    return record !== undefined && isOfFutureRevision(record, hello);
+  }
+
   /** Returns null if nothing usable is stored. */
-  async load({ version }: Hello): Promise<StoredRun | null> {
+  async load(hello: Hello): Promise<StoredRun | null> {
     const stored = new Map<IDBValidKey, unknown>(await entries(this.#store));
     const record = stored.get("run") as RunRecord | undefined;
     const state = stored.get("state") as StateRecord | undefined;
-    if (record?.version !== version || !state) return null;
+    if (!record || !state || predatesRevisions(record.version)) return null;
+    // Whoever has only watched the default run of another version gets that of this one.
+    if (record.version !== hello.version && !hasOwnSettings(record, hello)) return null;
     const branchList = fromBinary(BranchListSchema, record.branches);
     const run = new KnownRun(branchList);
     run.labels = record.labels ?? run.labels;
@@ -126,9 +135,22 @@ export class RunStore {
       const own = events.flatMap(([, value]) => ((value as EventsRecord).branchId === id ? [value as EventsRecord] : []));
       run.restore(id, record.actionSeqs.get(id) ?? [], own.map(({ seq, bytes }) => readEvents(seq, bytes)));
     }
-    run.branch(state.branchId)?.log.save(state.cluster);
+    run.branch(state.branchId)?.log.save(withNewSettings(state.cluster));
     return { run, shown: record.shown, checkResults: state.checkResults };
   }
+}
+
+/** A state is stored as objects, so its configuration lacks the fields that later versions have added, such as the revision. */
+function withNewSettings(cluster: Cluster): Cluster {
+  return { ...cluster, config: cluster.config && create(ConfigSchema, withoutTypeNames(cluster.config)) };
+}
+
+/** `create` only fills in the fields of objects that do not claim to be messages. */
+function withoutTypeNames<T>(value: T): T {
+  if (Array.isArray(value)) return value.map(withoutTypeNames) as T;
+  if (value === null || typeof value !== "object" || value instanceof Uint8Array) return value;
+  const fields = Object.entries(value).filter(([key]) => key !== "$typeName");
+  return Object.fromEntries(fields.map(([key, part]) => [key, withoutTypeNames(part)])) as T;
 }
 
 /** Copies a state. Without it, the browser would store the whole buffers that its byte strings are parts of. */
@@ -179,9 +201,18 @@ export class RunKeeper {
     return (this.#store ??= holdStore(this.#link).then((name) => new RunStore(name)));
   }
 
+  /** Leaves the stored run to a newer raftplay, which will offer it. This tab gets another store. */
+  #abandon(): void {
+    const key = tabKey(this.#link);
+    names.delete(key);
+    tabStorage.set(key, "");
+    this.#store = null;
+  }
+
   /** Continues the stored run. saved: where it was, if the page could still save that. Resolves with null if its events are not stored. */
   async continue(saved: RunPosition | null): Promise<{ run: Run; playing: boolean } | null> {
     try {
+      if (await (await this.#open()).hasFutureRun(this.#hello)) this.#abandon();
       // Only the saved position says which link the stored run belongs to.
       const stored = saved || !this.#link ? await (await this.#open()).load(this.#hello) : null;
       const run = stored?.run.run(stored.shown.branchId);
@@ -252,22 +283,36 @@ async function findAbandonedRun(hello: Hello): Promise<{ name: string; markOffer
     const held = await lockedNames();
     const wanted: { name: string; record: RunRecord }[] = [];
     for (const name of names.filter((name) => !held.has(name))) {
-      const record = await get<RunRecord>("run", createStore(name, storeName));
-      if (record && !record.offered && record.version === hello.version && hasOwnSettings(record, hello)) wanted.push({ name, record });
+      const record = await visit(name, (store) => get<RunRecord>("run", store));
+      if (record && isOfFutureRevision(record, hello)) continue;
+      if (record && !record.offered && !predatesRevisions(record.version) && hasOwnSettings(record, hello)) wanted.push({ name, record });
       else indexedDB.deleteDatabase(name);
     }
     wanted.sort((a, b) => b.record.savedMillis - a.record.savedMillis);
     for (const { name } of wanted.slice(abandonedMax)) indexedDB.deleteDatabase(name);
     if (wanted.length === 0) return null;
     const [{ name, record }] = wanted;
-    return { name, markOffered: () => set("run", { ...record, offered: true }, createStore(name, storeName)) };
+    return { name, markOffered: () => visit(name, (store) => set("run", { ...record, offered: true }, store)) };
   } catch {
     return null;
   }
 }
 
+/** Closes another tab's database after use. Otherwise its deletion would wait, and so would its tab if that was only reloading. */
+async function visit<T>(name: string, use: (store: UseStore) => Promise<T>): Promise<T> {
+  const store = createStore(name, storeName);
+  return use(store).finally(() => store("readonly", ({ transaction }) => transaction.db.close()));
+}
+
 /** The page starts with the default run anyway. */
-function hasOwnSettings({ branches }: RunRecord, { configDefault }: Hello): boolean {
-  const { run } = fromBinary(BranchListSchema, branches).branches.at(-1)!;
-  return run!.actions.length > 0 || !equals(ConfigSchema, run!.config!, configDefault!);
+function hasOwnSettings(record: RunRecord, hello: Hello): boolean {
+  return runsOf(record).some((run) => !isUntouched(run, hello));
+}
+
+function isOfFutureRevision(record: RunRecord, hello: Hello): boolean {
+  return record.version !== hello.version && runsOf(record).some((run) => run.config!.revision > latestRevision(hello));
+}
+
+function runsOf({ branches }: RunRecord): Run[] {
+  return fromBinary(BranchListSchema, branches).branches.map(({ run }) => run!);
 }

@@ -2,11 +2,12 @@
  * The playground: the user's own run, or that of a share link or a teacher. These runs belong to the tab. They wait, paused, while the page is
  * elsewhere, and continue after a reload.
  */
-import { create, equals } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
 import { fromCore, msg, say, t, type Message } from "../../i18n";
 import { joinSentences, toSentence } from "../../model/format";
+import { isUntouched, predatesRevisions, revisionRefusal } from "../../model/revision";
 import { ownRun, teachersRun } from "../../model/route";
-import { ConfigSchema, RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
+import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import type { RunKeeper } from "../../source/simulation/runStore";
 import { hasStoredRun, saveRun, takeSavedRun } from "../../source/simulation/savedRun";
@@ -107,18 +108,21 @@ class Playground implements Activity {
 
   async #begin(): Promise<void> {
     await this.#shown();
-    const { configDefault, version } = onScreen.hello!;
+    const hello = onScreen.hello!;
+    const refusal = this.#sent && revisionRefusal(this.#sent.config!.revision, hello);
+    if (refusal) return this.#refuse(refusal);
+    const { configDefault } = hello;
     const first = this.#sent ?? create(RunSchema, { config: configDefault });
     const last = (this.#saved = takeSavedRun(this.link));
     const stored = hasStoredRun(this.link) ? await (await this.#loadKeeper())?.continue(last) : null;
     await this.#shown();
-    const isDefault = !this.link && last?.run.actions.length === 0 && equals(ConfigSchema, last.run.config!, configDefault!);
+    const isDefault = !this.link && last !== null && isUntouched(last.run, hello);
     const continued = stored ?? (isDefault ? null : last);
     const run = continued?.run ?? first;
     // A shared moment starts paused.
     const play = continued?.playing ?? !this.link;
-    // Another version may number the events differently.
-    const seq = continued && last?.run.version === version ? last.seq : 0n;
+    // A version without revisions may number the events differently.
+    const seq = continued && last && !predatesRevisions(last.run.version) ? last.seq : 0n;
     const reply = stored ? null : await runs.replaceRun(run, run !== first || !play, play, seq);
     this.#saved = null;
     await this.#shown();
@@ -132,6 +136,14 @@ class Playground implements Activity {
     // A stored run must stay current, or the next reload would lose its branches. A first visit has other files to load first.
     void this.#keeper?.keep();
     setTimeout(() => void this.#keep(), storeAfterMillis);
+  }
+
+  /** Leaves a link that cannot be played, before anything is stored in its name. */
+  async #refuse(sentence: string): Promise<void> {
+    await router.navigate(ownRun, { led: true });
+    if (linked === this) keepLinked(null);
+    await own.begun;
+    notices.error(sentence);
   }
 
   #greet(run: Run, first: Run): void {
@@ -171,7 +183,7 @@ const own = new Playground("", null);
 /** That of the last link. */
 let linked: Playground | null = null;
 
-function keepLinked(playground: Playground): void {
+function keepLinked(playground: Playground | null): void {
   if (linked !== playground) linked?.end();
   linked = playground;
 }

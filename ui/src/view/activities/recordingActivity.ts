@@ -1,6 +1,8 @@
 /** A recording as an activity, from its file or from logs. The file of a run leads to the playground. */
 import { fromCore, msg, t, tc, type Message } from "../../i18n";
+import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/format";
+import { revision02, revisionRefusal } from "../../model/revision";
 import type { Route } from "../../model/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
@@ -12,7 +14,7 @@ import { binaryProblem } from "../../source/files/savedText";
 import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
 import { describeUnused, someNames } from "../../source/logs/unusedFiles";
 import { answerOf, parseRecording, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
-import { parseRun } from "../../source/runs/runFile";
+import { namedRevision, parseRun } from "../../source/runs/runFile";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
 import { findPlayground } from "./playground";
@@ -65,7 +67,7 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   // Logs are read as far as possible, so the problem counts only if they are none.
   if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
   if (saved.kind === "backup") return t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
-  if (saved.kind === "run") return openRun(name, saved);
+  if (saved.kind === "run") return openRun(name, saved, signal);
   try {
     return { clusters: [parseRecording(name, saved)] };
   } catch (error) {
@@ -74,10 +76,12 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   }
 }
 
-async function openRun(name: string, { problem, content }: SavedFile): Promise<Place | string> {
+async function openRun(name: string, { problem, content }: SavedFile, signal: AbortSignal): Promise<Place | string> {
   if (problem) return describeProblem(name, problem);
+  let text = "";
   try {
-    const run = parseRun(runText(content));
+    text = runText(content);
+    const run = parseRun(text);
     if (!run.config) return t("{file} is not an exported run (it has no configuration).", { file: name });
     const place = await findPlayground(router.playground.link);
     return typeof place === "string"
@@ -85,12 +89,20 @@ async function openRun(name: string, { problem, content }: SavedFile): Promise<P
       : { ...place, arrived: () => void runs.reset(run, { restorePosition: true, keepPrevious: true }) };
   } catch (error) {
     if (error instanceof FileProblem) return describeProblem(name, error.problem);
+    const refusal = await refuseRevision(namedRevision(text), signal);
+    if (refusal) return refusal;
     // Translators: {reason} comes from the browser or a library that reads JSON, and is in English.
     return t("{file} is not an exported run ({reason}).", {
       file: name,
       reason: (error instanceof Error ? error.message : String(error)).slice(0, 200),
     });
   }
+}
+
+/** A newer raftplay may write fields that this one cannot read. The page may show no simulation, so another core is asked. */
+async function refuseRevision(revision: number, signal: AbortSignal): Promise<string> {
+  if (revision === revision02) return "";
+  return withUnseenSimulation(({ state }) => Promise.resolve(revisionRefusal(revision, state.hello)), signal);
 }
 
 async function openLogs(files: readonly File[], signal: AbortSignal, problem: Message | null = null): Promise<Found | string> {

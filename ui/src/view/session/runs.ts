@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { joinSentences } from "../../model/format";
 import { noSessionState } from "../../model/history/sessionState";
+import { latestRevision } from "../../model/revision";
 import { RunSchema, type Run } from "../../pb/sessionpb/v1/run_pb";
 import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import { describeNote, describeOtherVersion } from "../../source/runs/runFile";
@@ -65,13 +66,15 @@ class Runs {
     };
   }
 
-  /** Restarts the run with the same seed and configuration, without its actions. */
+  /** Restarts the run with the same seed and configuration, without its actions, and in the latest revision. */
   async restartRun(): Promise<void> {
     const { playing: play, signal } = onScreen;
     // The configuration from the run's start, without faults that were added later.
     const run = (await this.exportRun()) ?? current.activity.source.knownPosition?.run;
-    if (!signal.aborted)
-      await this.reset(create(RunSchema, { config: run?.config ?? onScreen.hello?.configDefault }), { keepPrevious: true, play });
+    if (signal.aborted) return;
+    const settings = run?.config ?? onScreen.hello?.configDefault;
+    const config = settings && { ...settings, revision: latestRevision(onScreen.hello) };
+    await this.reset(create(RunSchema, { config }), { keepPrevious: true, play });
   }
 
   async exportRun(): Promise<Run | null> {
@@ -85,9 +88,14 @@ class Runs {
     return reply?.result.case === "hash" ? reply.result.value.hash : "";
   }
 
+  /** The last action that the run could not carry out, in a sentence; "" if there is none. */
+  get skipped(): string {
+    return current.skipped;
+  }
+
   /** What the user should know about a run that has been opened; usually nothing. */
   describeOpened(run: Run): string {
-    return joinSentences([describeOtherVersion(run, onScreen.hello?.version ?? ""), current.skipped, describeNote(run)]);
+    return joinSentences([describeOtherVersion(run), current.skipped, describeNote(run)]);
   }
 
   /** seq: the last event to show, if the run's position is in the middle of a step. */
