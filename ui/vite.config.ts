@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import type { Plugin } from "vite";
 import { defineConfig } from "vitest/config";
+import { hashText } from "./src/lesson/hashText.ts";
 import { builtInlineHashes, inlineCode } from "./tools/vite/inlineCode.ts";
 import { languages } from "./tools/vite/languages.ts";
 import { licenses } from "./tools/vite/licenses.ts";
@@ -48,6 +49,13 @@ function serviceWorker(): Plugin {
   };
 }
 
+/** By these, the page tells its own lessons from a teacher's files of the same names. */
+function courseHashes(): string[] {
+  const folder = new URL("public/lessons/en/", import.meta.url);
+  const names = readdirSync(folder).filter((name) => name.endsWith(".md"));
+  return names.map((name) => hashText(readFileSync(new URL(name, folder), "utf8")));
+}
+
 /** Each also gets what its modules import, unless an earlier one has that. */
 const chunkGroups = [
   { name: "page", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
@@ -80,6 +88,7 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
   define: {
     WASM_BYTES: statSync(new URL("build/raftplay.wasm", import.meta.url), { throwIfNoEntry: false })?.size ?? 0,
     PAGE_VERSION: JSON.stringify(coreVersion()),
+    COURSE_HASHES: courseHashes(),
   },
   build: {
     outDir: "../static/dist",

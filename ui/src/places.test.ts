@@ -234,6 +234,11 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
 
     const { kind } = tab.page.router.route;
     const isLesson = kind === "learn" && shown.seed !== undefined;
+    if (isLesson) {
+      // The check of a dropped lesson has a worker, which must end with it.
+      const { learn } = await import("./view/learn/learn.svelte");
+      await until(() => learn.check !== "running");
+    }
     expect(FakeSocket.all.filter((socket) => !socket.closed)).toHaveLength(kind === "live" ? 1 : 0);
     // The user's own run and that of the last link wait in their workers. Each has a watchdog, and a socket has a worker for its timer.
     const simulations = [...tab.workers].filter((worker) => worker instanceof ProcessWorker).length;

@@ -7,8 +7,15 @@ export interface Lesson {
   readonly promise: string;
   readonly steps: readonly Step[];
   readonly references: References;
+  /** Of all its scenes. Without one, it plays on the latest, or falls back; see lessonRevision.ts. */
+  readonly revision?: NamedRevision;
   /** Mistakes in the file. What they concern is left out. */
   readonly mistakes: readonly Mistake[];
+}
+
+export interface NamedRevision {
+  readonly line: number;
+  readonly value: number | "latest";
 }
 
 export interface Mistake {

@@ -301,6 +301,8 @@ export class LessonPlayer {
       return;
     }
     const config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
+    const revision = this.lesson.revision?.value;
+    if (typeof revision === "number") config.revision = revision;
     this.#clusters++;
     const run = from ? repeatRun(from.run, config, repeats.without) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });

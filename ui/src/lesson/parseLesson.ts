@@ -2,9 +2,9 @@
 import { t } from "../i18n";
 import { plainCondition } from "../model/command/plainCondition";
 import { formatSeries } from "../model/format";
-import { panelNames, storeParts, type Answer, type Failure, type Lesson, type Mistake, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
+import { panelNames, storeParts, type Answer, type Failure, type Lesson, type Mistake, type NamedRevision, type Note, type Panel, type Part, type Scene, type ScriptLine, type Step, type Task } from "./lesson";
 import { splitMarkdown, type MarkdownBlock, type MarkdownLine } from "./markdown";
-import { isSetting } from "./scene";
+import { isSetting, parseRevision } from "./scene";
 import { parseScriptLine } from "./script";
 import { translateBlocks } from "./translation";
 
@@ -29,11 +29,12 @@ function parseBlocks({ blocks, references }: ReturnType<typeof splitMarkdown>): 
   const steps = parts.filter((p) => p.length > 0).map((p) => parser.step(p));
   if (steps.length === 0) parser.report(1, t("The lesson has no steps"));
   else if (!steps[0].scene) parser.report(steps[0].line, t("The first step needs a block that begins with ```scene and starts the cluster"));
-  return { title, promise, steps, references, mistakes: parser.mistakes };
+  return { title, promise, steps, references, revision: parser.revision, mistakes: parser.mistakes };
 }
 
 class Parser {
   readonly mistakes: Mistake[] = [];
+  revision: NamedRevision | undefined;
 
   report(line: number, sentence: string): void {
     this.mistakes.push({ line, sentence });
@@ -98,7 +99,16 @@ class Parser {
     return { line, text: text.join("\n\n"), notes, scene, ...directives, question: question && { line: question.line, text: question.text, answers }, task };
   }
 
-  #scene(lines: readonly MarkdownLine[]): Scene {
+  #revision({ line, text }: MarkdownLine): void {
+    const value = this.#try(line, () => parseRevision(text.replace(revisionWord, "")));
+    if (value === null) return;
+    this.revision ??= { line, value };
+    if (this.revision.value !== value) this.report(line, t("A lesson has one revision, and line {line} names another", { line: this.revision.line }));
+  }
+
+  #scene(block: readonly MarkdownLine[]): Scene {
+    for (const line of block) if (revisionWord.test(line.text)) this.#revision(line);
+    const lines = block.filter(({ text }) => !revisionWord.test(text));
     const [, step, commands = ""] = /^same as step (\d{1,3})(?: without (.+))?$/i.exec(lines[0]?.text ?? "") ?? [];
     const repeats = step ? { line: lines[0].line, step: Number(step), without: splitList(commands.toLowerCase()) } : null;
     const rest = repeats ? lines.slice(1) : lines;
@@ -172,6 +182,7 @@ class Parser {
   }
 }
 
+const revisionWord = /^revision(\s+|$)/i;
 const knownLabel = /teacher|^(read on|tip|note|hint|warning)$/i;
 
 /** "**Read on:** …" is a note. "**Raft** elects a leader" is a sentence that begins with a bold word. */

@@ -41,7 +41,8 @@ function expectAll(all: readonly string[], used: readonly unknown[]): void {
 
 test("every-directive.md, which the next release will record, uses all of the syntax", () => {
   const source = read("every-directive.md");
-  const { steps, mistakes } = parseLesson(source);
+  const { steps, mistakes, revision } = parseLesson(source);
+  expect(revision).toBeDefined();
   expect(mistakes).toEqual([]);
   const parts = steps.flatMap((step) => step.pointsAt);
   const script = steps.flatMap((step) => step.script);

@@ -2,10 +2,11 @@
 import { clone, create } from "@bufbuild/protobuf";
 import { t } from "../i18n";
 import { bugDescriptions } from "../model/describe/plantedBugs";
+import { revision02 } from "../model/revision";
 import type { Bug } from "../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../pb/sessionpb/v1/run_pb";
 import type { MarkdownLine } from "./markdown";
-import type { Mistake } from "./lesson";
+import type { Mistake, NamedRevision } from "./lesson";
 import { duration } from "./script";
 
 type Apply = (config: Config, value: string) => void;
@@ -48,6 +49,14 @@ export function sceneConfig(lines: readonly MarkdownLine[], defaults: Config, re
     }
   }
   return create(ConfigSchema, config);
+}
+
+/** Reads what follows the word "revision". */
+export function parseRevision(text: string): NamedRevision["value"] {
+  if (/^latest$/i.test(text)) return "latest";
+  if (text === "0.2") return revision02;
+  if (!/^\d{1,9}$/.test(text)) throw new Error(t("After revision, write latest, 0.2 or a whole number"));
+  return Number(text);
 }
 
 function settingOf(line: string): { name: string; value: string } | null {

@@ -3,6 +3,7 @@
  * catalogue has the texts under a fingerprint of the original's, so a lesson that somebody has changed appears as it is written.
  */
 import { catalog } from "../i18n";
+import { hashText } from "./hashText";
 import type { MarkdownBlock } from "./markdown";
 
 /** The lines of a block that end with words for the reader. A translation leaves the condition out. */
@@ -36,11 +37,8 @@ export function textsOf(blocks: readonly MarkdownBlock[]): LessonText[] {
   return texts;
 }
 
-/** FNV-1a, as eight hexadecimal digits. */
 export function fingerprint(texts: readonly LessonText[]): string {
-  let hash = 0x811c9dc5;
-  for (const byte of new TextEncoder().encode(JSON.stringify(texts))) hash = Math.imul(hash ^ byte, 0x01000193);
-  return (hash >>> 0).toString(16).padStart(8, "0");
+  return hashText(JSON.stringify(texts));
 }
 
 /** The blocks in the page's language, or as they are if there is no translation. */

@@ -2,10 +2,8 @@
  * Prints what the steps of some lessons name or point at, and the page does not show. These are hints. Only with --strict, which is for the
  * course, are they mistakes.
  */
-import { openAsBlob } from "node:fs";
 import { basename } from "node:path";
-import { readLessonFile } from "../../src/lesson/lessonFile";
-import { parseLesson } from "../../src/lesson/parseLesson";
+import { readPlayedLesson } from "../lessons/lessonFiles";
 import { WasmCluster } from "../lessons/wasmCluster";
 import { checkPictures } from "./lessonClaims";
 
@@ -14,7 +12,7 @@ const files = process.argv.slice(isStrict ? 3 : 2).filter((file) => basename(fil
 const core = await WasmCluster.start(new URL("../", import.meta.url));
 let [steps, found] = [0, 0];
 for (const file of files) {
-  const lesson = parseLesson(await readLessonFile(await openAsBlob(file), file));
+  const lesson = await readPlayedLesson(file, core);
   const mistakes = await checkPictures(lesson, core, basename(file) === "first-minute.md").catch((error: Error) => [
     { line: 1, sentence: `The pictures could not be checked: ${error.message}.` },
   ]);

@@ -1,23 +1,24 @@
 /**
  * Plays lessons without a page, and checks them: every condition is reached, solutions solve their tasks, and wrong attempts do not. Prints
  * one line for each lesson, and the mistakes with their lines. README.md stands for its scenes. With --runs FOLDER, it saves each lesson's run with its hash.
+ * With --revision REVISION, lessons are checked on that one, whatever they name.
  */
-import { openAsBlob } from "node:fs";
-import { stat, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { toJsonString } from "@bufbuild/protobuf";
 import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { parseCatalog } from "../../src/lesson/catalog";
-import { checkLesson, checkMillisMax } from "../../src/lesson/checkLesson";
+import { checkMillisMax } from "../../src/lesson/checkLesson";
 import { decodeName } from "../../src/lesson/lessonAddress";
-import { readLessonFile } from "../../src/lesson/lessonFile";
-import { parseLesson } from "../../src/lesson/parseLesson";
+import { refuseLesson, withRevision } from "../../src/lesson/lessonRevision";
+import { parseRevision } from "../../src/lesson/scene";
 import { playScene } from "../../src/lesson/sceneLesson";
+import { checkInTime, readLesson, readPlayedLesson, readText } from "./lessonFiles";
 import { WasmCluster } from "./wasmCluster";
 
 const files = process.argv.slice(2);
-const runsAt = files.indexOf("--runs");
-const [, runsFolder] = runsAt < 0 ? [] : files.splice(runsAt, 2);
+const runsFolder = takeOption("--runs");
+const revision = takeOption("--revision");
 const cluster = await WasmCluster.start(new URL("../", import.meta.url));
 let failed = 0;
 for (const file of files) {
@@ -29,16 +30,19 @@ for (const file of files) {
 }
 process.exit(failed === 0 ? 0 : 1);
 
-async function read(file: string): Promise<string> {
-  if (!(await stat(file).catch(() => null))?.isFile()) throw new Error(`${file} is not a file.`);
-  return readLessonFile(await openAsBlob(file), file);
+function takeOption(name: string): string | undefined {
+  const at = files.indexOf(name);
+  return at < 0 ? undefined : files.splice(at, 2)[1];
 }
 
 async function play(file: string): Promise<readonly string[]> {
-  const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), checkMillisMax);
-  const found = await checkLesson(parseLesson(await read(file)), cluster, late.signal);
-  clearTimeout(timer);
+  const written = await readLesson(file);
+  const lesson = revision ? withRevision(written, parseRevision(revision)) : written;
+  const { mistakes: found, fallbackReason } = await checkInTime(lesson, cluster);
+  if (fallbackReason) {
+    const { line, sentence } = fallbackReason;
+    console.log(`note: ${file}:${line}: The lesson falls back to revision 0.2, because this line fails on the latest: ${sentence}`);
+  }
   const mistakes = found.map((m) => `${file}:${m.line}: ${m.sentence}`);
   if (runsFolder) {
     const run = await cluster.send({ case: "exportRun", value: {} });
@@ -54,9 +58,14 @@ async function play(file: string): Promise<readonly string[]> {
 /** Opens every scene. */
 async function playScenes(file: string): Promise<readonly string[]> {
   const mistakes: string[] = [];
-  for (const scene of parseCatalog(await read(file)).scenes) {
+  for (const scene of parseCatalog(await readText(file)).scenes) {
     const { name, title, lastStep: step = scene.step } = scene;
-    const lesson = parseLesson(await read(join(dirname(file), `${decodeName(name)}.md`)));
+    const lesson = await readPlayedLesson(join(dirname(file), `${decodeName(name)}.md`), cluster);
+    const refusal = refuseLesson(lesson, cluster.state.hello);
+    if (refusal) {
+      mistakes.push(`${file}: "${title}": ${refusal.sentence}`);
+      continue;
+    }
     if (lesson.steps.length < step) mistakes.push(`${file}: "${title}": ${name}.md has no step ${step}`);
     if (lesson.steps.length < step) continue;
     for (const { line, sentence } of (await playScene(lesson, scene, cluster)).mistakes) mistakes.push(`${file}: "${title}": line ${line} of ${name}.md: ${sentence}`);

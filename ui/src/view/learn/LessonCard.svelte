@@ -29,7 +29,7 @@
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
   /** The lesson, if its author has dropped it on this page. */
-  const own = $derived(learn.file && !follows ? learn.player?.lesson : undefined);
+  const own = $derived(!!learn.file && !follows && !!learn.player);
   const waitsForAnswer = $derived(!!step?.question && !!learn.player && learn.player.answer < 0);
   /** Otherwise, the look of the answers would show which of them name something that exists. */
   const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
@@ -124,9 +124,9 @@
           <details class="note"><summary>{note.label}</summary><p><LessonText text={note.text} /></p></details>
         {/if}
       {/each}
-      {#if mistake && !own}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
+      {#if mistake && !own && learn.check !== "running"}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
     {/if}
-    {#if own}<LessonCheck lesson={own} quiet={learn.player?.stepIndex !== 0} />{/if}
+    {#if own}<LessonCheck quiet={learn.player?.stepIndex !== 0} />{/if}
   </div>
 
   {#if learn.player && step && !follows}

@@ -1,40 +1,21 @@
-<!-- Checks a lesson that its author has dropped on the page, for as long as it is shown, and lists the mistakes. -->
+<!-- What the check has found in a lesson that its author has dropped on the page. -->
 <script lang="ts">
-  import { msg, say, t, tn, type Message } from "../../i18n";
-  import { checkLesson, checkMillisMax } from "../../lesson/checkLesson";
-  import type { Lesson, Mistake } from "../../lesson/lesson";
-  import { withUnseenSimulation } from "../../lesson/unseenSimulation";
+  import { t, tn } from "../../i18n";
+  import { learn } from "./learn.svelte";
 
   interface Props {
-    lesson: Lesson;
     /** Only mistakes are worth showing. */
     quiet: boolean;
   }
-  const { lesson, quiet }: Props = $props();
+  const { quiet }: Props = $props();
 
   const shownMax = 200;
-  let mistakes = $state.raw<readonly Mistake[]>([]);
-  let status = $state.raw<Message | string>("");
-
-  $effect(() => {
-    // Reading it here starts a new check for each lesson.
-    const checked = lesson;
-    const [left, late] = [new AbortController(), new AbortController()];
-    // The simulation waits while the tab is hidden.
-    let millis = 0;
-    const timer = setInterval(() => !document.hidden && (millis += 1000) > checkMillisMax && late.abort(), 1000);
-    mistakes = [];
-    status = msg("Checking your lesson…");
-    void withUnseenSimulation((cluster) => checkLesson(checked, cluster, late.signal), left.signal)
-      .then(
-        (found) => ([mistakes, status] = [found, msg("Checked: your lesson plays to its end without a mistake.")]),
-        (error: Error) => left.signal.aborted || (status = msg("Your lesson could not be checked. {reason}", { reason: error.message })),
-      )
-      .finally(() => clearInterval(timer));
-    return () => {
-      left.abort();
-      late.abort();
-    };
+  const { check } = $derived(learn);
+  const result = $derived(check === "running" || check instanceof Error ? null : check);
+  const mistakes = $derived(result?.mistakes ?? []);
+  const status = $derived.by(() => {
+    if (check instanceof Error) return t("Your lesson could not be checked. {reason}", { reason: check.message });
+    return result ? t("Checked: your lesson plays to its end without a mistake.") : t("Checking your lesson…");
   });
 </script>
 
@@ -51,7 +32,11 @@
       <p>{t("Correct the file, and drop it on the page again.")}</p>
     </details>
   {:else if !quiet}
-    <p>{say(status)}</p>
+    <p>{status}</p>
+  {/if}
+  {#if result?.fallbackReason && !quiet}
+    {@const { line, sentence } = result.fallbackReason}
+    <p>{t("It uses the store of version 0.2, because line {line} fails with today’s: {mistake}", { line, mistake: sentence })}</p>
   {/if}
 </div>
 

@@ -1,7 +1,10 @@
 /** The lesson that is open, and the list of all lessons. */
 import { fromCore, t, tn } from "../../i18n";
+import { checkInBackground } from "../../lesson/backgroundCheck";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../lesson/catalog";
+import type { Lesson, Mistake } from "../../lesson/lesson";
 import { LessonPlayer } from "../../lesson/lessonPlayer";
+import { pinIfBuiltIn, refuseLesson, type CheckedLesson } from "../../lesson/lessonRevision";
 import type { Written } from "../../lesson/mentions";
 import { offeredCommands, waitCommand } from "../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
@@ -90,6 +93,8 @@ class Learn {
   readonly starting = $derived(this.#lacksCluster || coreStatus.isNeeded);
   /** What went wrong, in a sentence. */
   error = $state("");
+  /** The check of a teacher's lesson; null if the open lesson needs none. */
+  check = $state.raw<CheckedLesson | Error | "running" | null>(null);
   progress = $state.raw<Progress>(loadProgress());
 
   classVote = $state.raw<ClassVote | null>(null);
@@ -154,14 +159,14 @@ class Learn {
   enter(route: Route & { kind: "learn" }, lesson: LoadedLesson, viewer: StateViewer, focus: StepFocus, signal: AbortSignal): void {
     this.#focus = focus;
     this.#commands = Promise.resolve();
-    Object.assign(this, { name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "" });
+    Object.assign(this, { name: lesson.name, file: lesson.file ?? null, images: lesson.images, error: "", check: null });
     signal.addEventListener("abort", () => {
       this.player?.stop();
       Object.assign(this, { current: null, name: "", file: null, images: undefined });
       this.#remember({});
     });
     this.#updateFocus();
-    void this.#play(lesson, route.step, viewer, signal);
+    void this.#begin(lesson, route.step, viewer, signal);
   }
 
   choose(answer: number): void {
@@ -213,15 +218,31 @@ class Learn {
     return "";
   }
 
-  async #play(loaded: LoadedLesson, step: number, viewer: StateViewer, signal: AbortSignal): Promise<void> {
-    const lesson = parseLesson(loaded.text);
+  /** Few lessons fall back, so the reader does not wait for the check. One that does starts again, at the step that it has reached. */
+  async #begin(loaded: LoadedLesson, step: number, viewer: StateViewer, signal: AbortSignal): Promise<void> {
+    const lesson = pinIfBuiltIn(parseLesson(loaded.text), loaded.text);
     if (loaded.changedAt && !isStaticSite) this.#reloadWhenChanged(loaded, signal);
-    if (lesson.steps.length === 0) {
-      this.error = t("Line {line} of the lesson: {mistake}", { line: lesson.mistakes[0].line, mistake: toSentence(lesson.mistakes[0].sentence) });
-      return;
-    }
-    this.current?.player.stop();
+    if (lesson.steps.length === 0) return this.#refuse(lesson.mistakes[0]);
     this.#source = loaded.text;
+    void this.#play(lesson, step, viewer, signal);
+    if (lesson.revision && !loaded.file) return;
+
+    this.check = "running";
+    const check = await checkInBackground(lesson, signal).catch((error: Error) => error);
+    if (signal.aborted) return;
+    this.check = check;
+    if (check instanceof Error || !check.fallbackReason) return;
+    const reached = this.#lacksCluster ? step : this.player!.target;
+    await this.#play(check.lesson, reached, viewer, signal);
+  }
+
+  #refuse({ line, sentence }: Mistake): void {
+    this.current = null;
+    this.error = t("Line {line} of the lesson: {mistake}", { line, mistake: toSentence(sentence) });
+  }
+
+  async #play(lesson: Lesson, step: number, viewer: StateViewer, signal: AbortSignal): Promise<void> {
+    this.player?.stop();
     const player: LessonPlayer = new LessonPlayer(
       lesson,
       {
@@ -234,13 +255,16 @@ class Learn {
       },
       () => this.#onChange(player),
     );
+    for (const [at, answer] of this.player?.answers ?? []) player.answers.set(at, answer);
     const first = (player.stepIndex = Math.min(step, lesson.steps.length - 1));
     // The text can be read, and a class can vote, before the cluster is there.
     this.#lacksCluster = !onScreen.hello;
-    if (!this.opening) this.current = { player };
+    if (!this.opening || this.current) this.current = { player };
     await onScreen.loaded();
     if (signal.aborted || (this.current && this.current.player !== player)) return;
     this.#lacksCluster = false;
+    const refusal = refuseLesson(lesson, onScreen.hello);
+    if (refusal) return this.#refuse(refusal);
     this.current = { player };
     await player.start(first);
   }
