@@ -72,13 +72,15 @@ var uiMayImport = map[string][]string{
 		"view/navigation", "view/session", "view/session/commands", "view/session/extensions", "view/session/playback",
 		"view/session/runs", "view/shell", "view/stage", "view/stageArea", "view/widgets"},
 	"view/recording": {"i18n", "model", "pb", "source", "view/live", "view/navigation", "view/session", "view/widgets"},
-	"view/session":   {"i18n", "lesson", "model", "pb", "source"},
+	"view/revision": {"i18n", "lesson", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
+		"view/session/runs"},
+	"view/session": {"i18n", "lesson", "model", "pb", "source"},
 	"view/shell": {"i18n", "model", "pb", "source", "view/navigation", "view/session", "view/session/commands",
 		"view/session/extensions", "view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
 	"view/stageArea": {"i18n", "model", "pb", "source", "view/inside", "view/regionMap", "view/session", "view/widgets"},
 	"view/timeline": {"i18n", "model", "pb", "source", "view/checks", "view/compare", "view/session", "view/session/playback",
 		"view/session/runs", "view/stage/messages", "view/widgets"},
-	"view/topBar": {"i18n", "model", "pb", "source", "view/checks", "view/navigation", "view/session",
+	"view/topBar": {"i18n", "model", "pb", "source", "view/checks", "view/navigation", "view/revision", "view/session",
 		"view/session/extensions", "view/widgets"},
 
 	// Not part of the page.

@@ -53,6 +53,7 @@
   const mapBeside = $derived(showsInspector && isMapBeside());
   /** What cannot be seen of another program's cluster, which takes no commands. */
   const hidden = $derived(onScreen.hello?.live?.hidden);
+  const hasOwnOlderRun = $derived(onScreen.isOlderRevision && activity.ownsRun === true && !contributions.of("follows"));
 
   const loadInspector = () => import("./view/inspector/Inspector.svelte");
   const loadPresent = () => import("./view/present/Present.svelte").catch((error: Error) => (presenting.leave(), Promise.reject(error)));
@@ -80,6 +81,9 @@
     {#each contributions.withBars as part (part)}<part.bar />{/each}
     <NoticeBar />
     {#key activity}
+      <LazyComponent wanted={hasOwnOlderRun} load={() => import("./view/revision/CorrectedBugBar.svelte")}>
+        {#snippet children(CorrectedBugBar)}{#key onScreen.runsBegun}<CorrectedBugBar />{/key}{/snippet}
+      </LazyComponent>
       <LazyComponent stays wanted={shownViolation.violations.length > 0 && contributions.shows("checks")} load={() => import("./view/checks/ViolationBanner.svelte")}>
         {#snippet children(ViolationBanner)}{#if contributions.shows("checks")}<ViolationBanner />{/if}{/snippet}
       </LazyComponent>

@@ -1,6 +1,7 @@
+import { readFileSync } from "node:fs";
 import type { Locator, Page } from "@playwright/test";
 import { read } from "./clock";
-import { expect, skipAhead, test, violations } from "./playground";
+import { drop, expect, skipAhead, test, violations } from "./playground";
 
 const card = (page: Page) => page.getByRole("region", { name: "Lesson" });
 
@@ -208,4 +209,12 @@ test("a teacher's file looks as on GitHub, and is checked", async ({ page }) => 
   await card(page).getByRole("link", { name: "the tie" }).click();
   await expect(card(page)).toContainText("Lesson 5 of 30");
   await expect.poll(() => page.workers().length).toBe(1);
+});
+
+test("a teacher's lesson that fails with today's store plays with that of 0.2", async ({ page, playground }) => {
+  await page.goto("./#learn");
+  await page.getByRole("list", { name: "Lessons" }).waitFor();
+  await drop(page, [{ name: "old.md", text: readFileSync("tools/testing/testdata/needs-0.2.md", "utf8") }]);
+  await expect(page.getByRole("region", { name: "Lesson" })).toContainText(/without a mistake.*uses the store of version 0\.2/s);
+  await expect(playground.button("earlier version")).toBeVisible();
 });

@@ -9,6 +9,8 @@ export function compileWasm(): Promise<WebAssembly.Module> {
 }
 
 interface Scope {
+  /** The scope replaces the page's `self`, from which the address of the next worker is computed. */
+  readonly location: Location;
   postMessage(message: FromWorker): void;
   onmessage?: (event: { data: ToWorker }) => void;
 }
@@ -29,6 +31,7 @@ export class ProcessWorker {
   constructor() {
     ProcessWorker.last = this;
     const scope: Scope = {
+      location: globalThis.location,
       postMessage: (data) => {
         ProcessWorker.busy.delete(this);
         const respond = (): unknown => this.#running && this.onmessage({ data });

@@ -13,6 +13,7 @@
 
   let asThingsStand = $state.raw<RecoveryResult | null>(null);
   let repaired = $state.raw<RecoveryResult | null>(null);
+  let lagging = $state.raw<readonly string[]>([]);
   let working = $state(false);
   let error = $state("");
   /** Increases with each check, so that results of earlier ones are ignored. */
@@ -29,11 +30,14 @@
 
   async function check(): Promise<void> {
     asThingsStand = repaired = null;
+    lagging = [];
     const result = await ask(0, true);
     if (!result) return;
     asThingsStand = result;
+    // Only a check with repairs goes on until every member has caught up.
+    if (result.recovers) await ask(0, false);
     // Without any data, no repair helps.
-    if (!result.recovers && result.regions.length > 0) await checkRepairs(0);
+    else if (result.regions.length > 0) await checkRepairs(0);
   }
 
   /** The seed determines which quorum is repaired; 0: one that needs few repairs. */
@@ -49,7 +53,10 @@
     const reply = await commands.request({ case: "checkRecovery", value: { seed: BigInt(seed), withoutHealing } });
     if (number !== checks) return null;
     working = false;
-    if (reply?.result.case === "recovery") return reply.result.value;
+    if (reply?.result.case === "recovery") {
+      lagging = reply.result.value.lagging;
+      return reply.result.value;
+    }
     error = toSentence(reply?.failure ? fromCore(reply.failure) : t("The simulation did not respond. The cluster has not changed. Try again."));
     return null;
   }
@@ -79,6 +86,10 @@
         </table>
       {/if}
     {/each}
+    {#if lagging.length > 0}
+      <p class="title bad">{t("But not every member catches up, even after all faults are repaired")}</p>
+      {#each lagging as clause (clause)}<p>{toSentence(fromCore(clause))}</p>{/each}
+    {/if}
     {#if working}
       <p role="status">{work?.description ? t("{work}…", { work: capitalize(fromCore(work.description)) }) : t("Checking…")}</p>
       <progress max="100" value={percent} aria-label={t("Progress")}></progress>

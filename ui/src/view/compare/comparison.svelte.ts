@@ -215,9 +215,11 @@ export class Comparison {
   /** What has come of the difference by now, in a sentence. */
   readonly outcome = $derived.by(() => {
     if (!this.open || !this.difference || this.nowMicros < this.difference.micros) return "";
-    const of = ({ cluster, history }: Pick<SessionState, "cluster" | "history">) => {
+    const of = ({ cluster, history, checkResults }: Pick<SessionState, "cluster" | "history" | "checkResults">) => {
       const operations = history.operations.filter((o) => o.operation.startedMicros >= this.#sinceMicros && o.endedSeq > 0 && o.endedSeq <= cluster.seq);
-      return outcomeOf(cluster, onScreen.regionId, operations.map((o) => o.operation));
+      // The cluster lacks the violations that are no events.
+      const violations = [...cluster.violations, ...checkResults.violations.filter((v) => v.seq <= cluster.seq)];
+      return outcomeOf({ ...cluster, violations }, onScreen.regionId, operations.map((o) => o.operation));
     };
     return describeOutcomes(of(onScreen), of(this.state));
   });

@@ -12,6 +12,7 @@
 import { nameStores } from "../../model/describe/names";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { listRegions, type RegionView } from "../../model/regions";
+import { latestRevision } from "../../model/revision";
 import type { Cluster } from "../../model/state";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
@@ -70,6 +71,8 @@ class OnScreen {
   condition = $state.raw<Condition>({ kind: "loading" });
   hello = $state.raw(noSessionState.hello);
   isSimulated = $derived(current.simulation !== null);
+  /** The run's stores have bugs that were corrected later. */
+  isOlderRevision = $derived(this.isSimulated && this.config !== null && this.config.revision < latestRevision(this.hello));
   /** The stores are another program's, and only their messages are seen. Nothing may be shown or said that needs more. */
   isInferred = $derived(this.reduced.stores[0]?.inferred !== undefined);
   capabilities = $derived.by<ReadonlySet<Capability>>(() => {

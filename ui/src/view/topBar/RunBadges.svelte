@@ -1,9 +1,11 @@
-<!-- Badges for what is special about this run: planted bugs, violated assumptions and violations. -->
+<!-- Badges for what is special about this run: an older revision, planted bugs, violated assumptions and violations. -->
 <script lang="ts">
   import { fromCore, msg, t, tn } from "../../i18n";
   import { plantedBugsLabel, bugDescriptions } from "../../model/describe/plantedBugs";
   import { formatCount, formatSeconds } from "../../model/format";
   import { shownViolation } from "../checks/shownViolation.svelte";
+  import { repeatWithLatest } from "../revision/repeatWithLatest";
+  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import Rich from "../widgets/Rich.svelte";
 
@@ -14,6 +16,17 @@
   const total = $derived(shownViolation.violations.length);
 </script>
 
+{#if onScreen.isOlderRevision}
+  <button class="chip ellipsis" type="button" popovertarget="{id}-revision" aria-haspopup="dialog">{t("earlier version")}</button>
+  <div id="{id}-revision" class="explanation" popover="auto" role="dialog" aria-labelledby="{id}-revision-title">
+    <h2 id="{id}-revision-title">{t("This run uses the store of an earlier raftplay")}</h2>
+    <p>{t("That store keeps its bugs, so that saved runs and lessons play as they used to. Most runs never meet one.")}</p>
+    {#if contributions.activity.ownsRun}
+      <p class="muted">{t("You can repeat the same actions at the same times with today’s store, and return to this run afterwards.")}</p>
+      <button class="btn" type="button" onclick={() => void repeatWithLatest()}>{t("Repeat with today’s store")}</button>
+    {/if}
+  </div>
+{/if}
 {#if bugs.length > 0}
   <button class="chip ellipsis planted-bug" type="button" popovertarget="{id}-bugs" aria-haspopup="dialog">{plantedBugsLabel(bugs)}</button>
   <div id="{id}-bugs" class="explanation" popover="auto" role="dialog" aria-label={t("Broken Raft")}>

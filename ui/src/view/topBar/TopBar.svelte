@@ -34,7 +34,7 @@
   <h1 translate="no">raftplay</h1>
   {#if !contributions.activity.holds}<ModeSwitch />{/if}
   <div class="special">
-    <LazyComponent wanted={hasBadges} load={() => import("./RunBadges.svelte")} />
+    <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
   </div>
   {#if seed !== undefined && contributions.activity.ownsRun}
     <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
