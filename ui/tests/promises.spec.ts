@@ -1,5 +1,4 @@
 /** The page keeps the addresses of releases, and opens what they have written; see docs/compatibility.md. */
-import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -21,13 +20,12 @@ function load(release: string, file: string): unknown {
   return JSON.parse(gunzipSync(readFileSync(join(testdata, release, file))).toString());
 }
 
-/** A run repeats exactly within one version. Another one still shows what the user has done. */
+/** A run repeats exactly under its revision, whatever the product's version. */
 async function expectRun(page: Page, visit: Visit, what: string): Promise<void> {
   const playground = new Playground(page);
   await expect(playground.store(/^S5, down/), what).toBeVisible();
   await expect(playground.answers, what).toContainText(/put city Kyoto\s*ok/);
-  const version = execFileSync("../bin/raftplay", ["--version"], { encoding: "utf8" }).split(/\s/)[1];
-  if (version !== visit.version) return;
+  if (visit.version.startsWith("0.2.")) await expect(playground.button("earlier version"), `the revision of ${what}`).toBeVisible();
   expect(await shareRun(page), `the hash of ${what}`).toBe(visit.hash);
   await page.keyboard.press("Escape");
 }
@@ -62,6 +60,9 @@ for (const release of releasesWith("visit.json.gz")) {
     await expect(playground.button("Continue it"), "the run of the closed tab").toBeVisible();
     await playground.button("Continue it").click();
     await expectRun(page, visit, "the run of the closed tab");
+    // This sends back the stored settings, which lack the fields that were added later.
+    await playground.order("latency 77ms");
+    await expect(page.getByRole("complementary", { name: "Cluster" })).toContainText("77 ms");
   });
 }
 
