@@ -11,7 +11,7 @@
 //	sync before response               sync_before_send.go
 //	region consistency                 region_consistency.go
 //	one membership change at a time    region_consistency.go
-//	members keep their replicas        replica_integrity.go
+//	replica retention                  replica_integrity.go
 //	snapshot integrity                 replica_integrity.go
 //
 // What clients observed is checked by the package history.
@@ -159,7 +159,7 @@ func (c *Checker) Rewind(seq uint64) bool {
 }
 
 // firstRevisions has the revision that introduced a check. The others have always existed.
-var firstRevisions = map[string]uint32{membersKeepReplicas: core.Revision03, snapshotIntegrity: core.Revision03}
+var firstRevisions = map[string]uint32{replicaRetention: core.Revision03, snapshotIntegrity: core.Revision03}
 
 // Unhashed returns the violations up to an event that were found by checks which the run's revision did not have. They are not reported,
 // because as events they would change the run's hash. Each has the number and the time of the event that revealed it.
@@ -322,6 +322,6 @@ var caseNames = [casesEnd]Case{
 	caseQuorumWithoutOne:   {Check: durableCommit, Name: "a quorum held an entry that another voter had not synced"},
 	caseAnswered:           {Check: syncBeforeSend, Name: "a store promised something that had to be synced"},
 	caseChangeAfterChange:  {Check: oneConfChange, Name: "a leader changed members after it had seen another change of them"},
-	caseDestroyedOnNotice:  {Check: membersKeepReplicas, Name: "a peer was destroyed that had not applied its own removal"},
+	caseDestroyedOnNotice:  {Check: replicaRetention, Name: "a peer was destroyed that had not applied its own removal"},
 	caseSnapshotCompared:   {Check: snapshotIntegrity, Name: "an installed snapshot was compared with its source"},
 }

@@ -9,9 +9,9 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// membersKeepReplicas: a peer of the latest committed configuration never destroys its replica. A peer can only learn of its removal
+// replicaRetention: a peer of the latest committed configuration never destroys its replica. A peer can only learn of its removal
 // after some store has applied that, so the latest configuration that any store has applied decides.
-const membersKeepReplicas = "members keep their replicas"
+const replicaRetention = "replica retention"
 
 func (c *Checker) checkNoMemberDestroyed(storeID uint64, d *sessionpb.PeerDestroyed) {
 	p := c.peer(storeID, d.GetRegionId())
@@ -26,7 +26,7 @@ func (c *Checker) checkNoMemberDestroyed(storeID uint64, d *sessionpb.PeerDestro
 		return
 	}
 	c.reportViolation(&sessionpb.Violation{
-		Check:    membersKeepReplicas,
+		Check:    replicaRetention,
 		Message:  fmt.Sprintf("S%d deletes its replica of region %d, although it is still a member", storeID, p.region.id),
 		RegionId: p.region.id, StoreIds: []uint64{storeID}, EvidenceSeqs: []uint64{latest.seq},
 	})

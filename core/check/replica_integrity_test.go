@@ -19,7 +19,7 @@ func TestOnlyARemovedPeerMayBeDestroyed(t *testing.T) {
 	c.destroys(3, 103)
 	c.expectNone()
 	destroyed := c.destroys(2, 102)
-	c.expectViolation(membersKeepReplicas, "S2 deletes its replica of region 1", changed, destroyed)
+	c.expectViolation(replicaRetention, "S2 deletes its replica of region 1", changed, destroyed)
 }
 
 func TestAMemberWithoutDataMayOnlyBeReplacedByASplit(t *testing.T) {
@@ -35,7 +35,7 @@ func TestAMemberWithoutDataMayOnlyBeReplacedByASplit(t *testing.T) {
 		}
 		c.syncs(4)
 		destroyed := c.destroys(4, 104)
-		c.expectViolation(membersKeepReplicas, "S4 deletes", added, destroyed)
+		c.expectViolation(replicaRetention, "S4 deletes", added, destroyed)
 	}
 }
 

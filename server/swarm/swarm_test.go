@@ -55,7 +55,7 @@ func TestSwarmDetectsEveryPlantedBug(t *testing.T) {
 func TestSwarmFindsTheBugsOf02(t *testing.T) {
 	for seed, want := range map[uint64]string{
 		8:   "snapshot integrity: ",
-		38:  "members keep their replicas: ",
+		38:  "replica retention: ",
 		254: "recovery: region 1: one of two voters is down, paused, or without the region's data",
 	} {
 		old := swarm.RunOne(t.Context(), (&swarm.Options{Revision: new(core.Revision02)}).Plan(seed))

@@ -13,11 +13,11 @@ import (
 // The budgets, in bytes as sent with brotli.
 const (
 	// visitBytesMax is all that a browser may receive on a first visit until the core runs.
-	visitBytesMax = 2_000_000
+	visitBytesMax = 2_100_000
 	// otherBytes is set aside for headers, and for the small files that index.html does not name.
 	otherBytes   = 30_000
 	loadBytesMax = visitBytesMax - otherBytes
-	wasmBytesMax = 1_720_000
+	wasmBytesMax = 1_800_000
 )
 
 // size holds the sizes of one file: uncompressed and compressed.

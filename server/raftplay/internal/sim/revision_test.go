@@ -13,7 +13,7 @@ import (
 
 func TestRunsThatMeetABugOf02FailUnlessTheyUseTheLatestRevision(t *testing.T) {
 	for name, want := range map[string]string{
-		"tombstone": "members keep their replicas", "chunk": "snapshot integrity", "two-voters": "did not recover",
+		"tombstone": "replica retention", "chunk": "snapshot integrity", "two-voters": "did not recover",
 	} {
 		args := []string{"sim", "run", "--recover", "--actions", "../../../../core/session/testdata/corrected-bugs/" + name + ".json"}
 		code, stdout, stderr := program.Run(t, args...)

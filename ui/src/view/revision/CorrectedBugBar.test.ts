@@ -38,7 +38,7 @@ test("a snapshot that lacks a key is a violation and a corrected bug", async () 
 test("a deleted replica is a violation and a corrected bug, and its member does not catch up", async () => {
   const untilHealed = 9;
   await open(buggy("tombstone"), untilHealed);
-  expect(alert()).toMatch(/has been corrected.*Violation of members keep their replicas/s);
+  expect(alert()).toMatch(/has been corrected.*Violation of replica retention/s);
   await click("Will it recover?");
   expect(textOf(find("dialog", "Will it recover?"))).toMatch(/Yes, as things stand.*not every member catches up.*S6/);
 });
