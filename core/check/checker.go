@@ -66,6 +66,8 @@ type Checker struct {
 	cases [casesEnd]uint64
 
 	indexesMax, chunksMax int
+	// forwardOnly means that the undo logs stay empty.
+	forwardOnly bool
 }
 
 // New returns a Checker that has seen nothing. It calls report once for each violation, during Event, except for those that
@@ -75,6 +77,9 @@ func New(report func(*sessionpb.Violation)) *Checker {
 	c.forget()
 	return c
 }
+
+// DisableRewind saves the time and memory of remembering how to go back. Rewind then forgets everything.
+func (c *Checker) DisableRewind() { c.forwardOnly = true }
 
 func (c *Checker) forget() {
 	c.stores, c.regions = map[uint64][]*peer{}, map[uint64]*region{}
@@ -141,7 +146,7 @@ func (c *Checker) Event(e *sessionpb.Event) {
 // Rewind forgets exactly what was learned from the events after seq. It returns false if the checker no longer remembers
 // that far back: then it has forgotten everything, and the caller must feed it the run from the start.
 func (c *Checker) Rewind(seq uint64) bool {
-	if seq < c.floor {
+	if seq < c.floor || c.forwardOnly {
 		c.forget()
 		return seq == 0
 	}

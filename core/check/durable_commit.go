@@ -74,7 +74,7 @@ func (c *Checker) recordCommitted(r *region, index uint64) {
 }
 
 func (c *Checker) setCommittedEntry(r *region, commit *committedEntry) {
-	c.factUndos.add(factUndo{seq: c.seq, region: r, fact: factCommit, commit: r.commit})
+	c.addFactUndo(factUndo{seq: c.seq, region: r, fact: factCommit, commit: r.commit})
 	r.commit = commit
 }
 

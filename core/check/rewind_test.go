@@ -198,3 +198,14 @@ func difference(got, want string) string {
 	}
 	return fmt.Sprintf("%d lines, want %d", len(g), len(w))
 }
+
+func TestWithoutRewindViolationsAreFoundAndGoingBackIsRefused(t *testing.T) {
+	c := newHarness(t)
+	c.DisableRewind()
+	first := c.leads(1, 1)
+	second := c.leads(2, 1)
+	c.expectViolation(electionSafety, "term 1", first, second)
+	if c.Rewind(first) {
+		t.Error("the checker claims to have gone back")
+	}
+}

@@ -90,7 +90,7 @@ func (u factUndo) revert() { u.region.revert(u) }
 
 // modify returns a peer's state to be changed, after saving it for Rewind.
 func (c *Checker) modify(p *peer) *peerState {
-	if p.savedSeq != c.seq {
+	if p.savedSeq != c.seq && !c.forwardOnly {
 		c.peerUndos.add(peerUndo{seq: c.seq, peer: p, before: p.state})
 		p.savedSeq = c.seq
 	}
@@ -105,7 +105,13 @@ func (c *Checker) recordIndexFact(r *region, fact factKind, at uint64) {
 
 // recordFact records that the current event revealed a fact.
 func (c *Checker) recordFact(r *region, fact factKind, at, version uint64) {
-	c.factUndos.add(factUndo{seq: c.seq, region: r, fact: fact, at: at, version: version})
+	c.addFactUndo(factUndo{seq: c.seq, region: r, fact: fact, at: at, version: version})
+}
+
+func (c *Checker) addFactUndo(u factUndo) {
+	if !c.forwardOnly {
+		c.factUndos.add(u)
+	}
 }
 
 func (r *region) revert(u factUndo) {

@@ -42,6 +42,7 @@ type peer struct {
 	logSize    logSize
 	compaction logCompaction
 	incoming   incomingSnapshot
+	tracked    trackedPeers
 }
 
 // openPeer opens a peer from its state in the engine, or in the overlay of the batch that is being built.

@@ -99,13 +99,28 @@ func (s *Store) VisitProgress(regionID uint64, visit func(PeerProgress)) {
 	if p == nil || p.role != raft.StateLeader {
 		return
 	}
-	// Raft visits in the order of the ids.
-	p.rn.WithProgress(func(id uint64, typ raft.ProgressType, pr tracker.Progress) {
+	for _, id := range p.trackedPeers() {
+		pr := p.progress(id)
 		visit(PeerProgress{
 			PeerID: id, Match: pr.Match, Next: pr.Next, State: pr.State, RecentActive: pr.RecentActive,
-			Learner: typ == raft.ProgressTypeLearner, PendingSnapshot: pr.PendingSnapshot,
+			Learner: pr.IsLearner, PendingSnapshot: pr.PendingSnapshot,
 		})
-	})
+	}
+}
+
+// trackedPeers returns the ids of raft's members in ascending order. Observers ask after every input, and raft would sort them each time.
+func (p *peer) trackedPeers() []uint64 {
+	if p.tracked.of != p.log.confState {
+		p.tracked = trackedPeers{of: p.log.confState}
+		p.internals.progress.Visit(func(id uint64, _ *tracker.Progress) { p.tracked.ids = append(p.tracked.ids, id) })
+	}
+	return p.tracked.ids
+}
+
+// trackedPeers has the ids of one configuration, which is replaced whenever raft's members change.
+type trackedPeers struct {
+	of  *raftpb.ConfState
+	ids []uint64
 }
 
 // ToProto sets the fields of out and returns it.

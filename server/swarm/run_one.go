@@ -89,6 +89,7 @@ func (t *seedRun) addViolation(e *sessionpb.Event) {
 func (t *seedRun) play(ctx context.Context, run *sessionpb.Run) (err error) {
 	t.leaders = map[uint64]uint64{}
 	checks := check.New(func(v *sessionpb.Violation) { t.player.World.Report(v) })
+	checks.DisableRewind()
 	if t.player, err = sim.NewPlayer(run, checks, t, &t.balances); err != nil {
 		return err
 	}

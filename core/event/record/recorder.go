@@ -227,8 +227,11 @@ func (r *Recorder) diffProgress(regionID uint64) {
 	}
 	before := r.progress[regionID]
 	r.store.VisitProgress(regionID, func(p store.PeerProgress) {
+		at := len(r.current)
 		r.current = append(r.current, p)
-		if !slices.Contains(before, p) {
+		// A peer has another place only after a membership change.
+		isSame := at < len(before) && before[at] == p || slices.Contains(before, p)
+		if !isSame {
 			r.changed = append(r.changed, p)
 		}
 	})

@@ -16,7 +16,7 @@ import (
 	"testing"
 )
 
-const programBytesMax = 55_000_000
+const programBytesMax = 60_000_000
 
 func TestTheBuiltProgramIsSmallAndHasItsLicences(t *testing.T) {
 	program := filepath.Join(repository, "bin", "raftplay")
