@@ -56,8 +56,8 @@ type Config struct {
 	Bugs Bugs
 	// Revision makes the store repeat that of an older revision of the simulation, bugs included; see old_revisions.go. Nil is the latest.
 	Revision *uint32
-	// Repeats02 may be nil. If it returns true when the store is opened, Revision is that of version 0.2. That revision lacks four of
-	// its own corrections for as long as Repeats02 returns true.
+	// Repeats02 may be nil. If it returns true when the store is opened, Revision is that of version 0.2. For as long as it
+	// returns true, the store also lacks four corrections of membership changes that live stores of 0.2 had.
 	Repeats02 func() bool
 
 	// CommandCache may be shared by stores that run in one goroutine; see there. It may be nil.

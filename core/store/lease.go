@@ -73,7 +73,8 @@ func (p *peer) delayVotesAfterRestart() {
 	}
 }
 
-// keepLeasePromise binds a peer whose raft knows no leader by what it has promised before, or what the peer has that it replaces.
+// keepLeasePromise delays the votes of a peer whose raft will not know the leader that it has followed. before is the peer that has made
+// the promise: this one, or the one that it replaces.
 func (p *peer) keepLeasePromise(before *peer) {
 	if p.s.oldLeasePromiseIsForgotten() {
 		return
@@ -85,7 +86,7 @@ func (p *peer) keepLeasePromise(before *peer) {
 	}
 }
 
-// mayVote reports whether no promise binds the peer that raft does not know of.
+// mayVote reports whether any such delay is over.
 func (p *peer) mayVote() bool {
 	return p.lease.voteAllowedAt == 0 || p.s.cfg.Now() >= p.lease.voteAllowedAt
 }
