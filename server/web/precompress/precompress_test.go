@@ -123,12 +123,12 @@ func TestAPageThatExceedsItsBudgetFails(t *testing.T) {
 		files map[string]string
 		want  string
 	}{
-		{map[string]string{"index.html": "a.js", "a.js": noise(1_890_000)}, ""},
-		{map[string]string{"index.html": "a.js", "a.js": noise(1_980_000)}, "the first load weighs 1980.0 kB"},
+		{map[string]string{"index.html": "a.js", "a.js": noise(1_990_000)}, ""},
+		{map[string]string{"index.html": "a.js", "a.js": noise(2_080_000)}, "the first load weighs 2080.0 kB"},
 		{map[string]string{"index.html": "", "worker-1.js": noise(2_100_000)}, "the first load weighs 2100.0 kB"},
 		{map[string]string{"index.html": "a.js", "a.js": "", "b.js": noise(2_100_000)}, ""},
-		{map[string]string{"index.html": "a.wasm", "a.wasm": noise(1_730_000)}, "the wasm weighs 1730.0 kB"},
-		{map[string]string{"index.html": "", "raftplay-1.wasm": noise(1_730_000)}, "the wasm weighs 1730.0 kB"},
+		{map[string]string{"index.html": "a.wasm", "a.wasm": noise(1_810_000)}, "the wasm weighs 1810.0 kB"},
+		{map[string]string{"index.html": "", "raftplay-1.wasm": noise(1_810_000)}, "the wasm weighs 1810.0 kB"},
 		{nil, "there is no page"},
 	} {
 		err := run(build(t, c.files), t.TempDir(), true)
