@@ -115,6 +115,23 @@ func TestTiKVConcurrentSnapshots(t *testing.T) {
 	})
 }
 
+// A store that has missed a split refuses the new region's snapshot, because its old region still has those keys.
+func TestTiKVSnapshotBeforeSplit(t *testing.T) {
+	forSeeds(t, membersOf(3, 3), func(c *cluster) {
+		c.watch = c.checkRangesDoNotOverlap
+		c.mustPut("x", "1")
+		behind, refused := c.others(c.mustLeaderOf(1))[0], false
+		c.cut = func(m *sessionpb.Message) bool {
+			refused = refused || m.GetType() == sessionpb.MessageType_MESSAGE_TYPE_SNAPSHOT_ACK && m.GetReject()
+			return m.GetToStore() == behind && m.GetRegionId() == 1
+		}
+		_, right := c.mustSplit("m")
+		c.must("the snapshot is refused", 10*second, func() bool { return refused })
+		c.cut = nil
+		c.mustSettle(right.GetId(), c.stores(), map[string]string{"x": "1"})
+	})
+}
+
 // Received parts of a snapshot that is not continued are removed from the disk.
 func TestTiKVSnapshotGC(t *testing.T) {
 	chunky := func(cfg *sessionpb.Config) {
