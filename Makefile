@@ -157,10 +157,10 @@ torture: need-go $(site) ## put real stores under load through kills, upgrades, 
 
 .PHONY: own-raft
 own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a Raft, and accuse no correct one
-	@go test -count=1 -timeout 0 ./server/internal/ownraft/dialect -seeds 30
-	@go test -count=1 -timeout 0 ./server/internal/ownraft/rules -runs 20000
-	@go test -count=1 -timeout 0 ./server/internal/ownraft/tester -runs 200
-	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./server/raftplay/internal/test -long
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/dialect -seeds 30
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/rules -runs 20000
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/tester -runs 200
+	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./server/ownraft -whole
 
 .PHONY: mutate
 mutate: need-go ## break one line of the store at a time and check that a test fails

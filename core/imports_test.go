@@ -5,6 +5,8 @@ package core
 
 import (
 	"fmt"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
 	"path"
@@ -43,9 +45,10 @@ const (
 	words      = "server/internal/words"
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
+	recordings = "server/internal/recordingfile"
 	classes    = "server/classroom/internal/"
 	commands   = "server/raftplay/internal/"
-	ownraft    = "server/internal/ownraft/"
+	ownraft    = "server/ownraft/internal/"
 	cli        = commands + "cli"
 )
 
@@ -87,7 +90,7 @@ var importRules = []importRule{
 	{folder: commands + "clitest", own: []string{cli}, others: []string{cobra}},
 	{folder: commands + "notation", own: []string{"core/pb", words}},
 	{folder: commands + "connect", own: []string{cli, commands + "settings", "server/auth", "server/client", "server/transport"}, others: []string{cobra, pflag}},
-	{folder: commands + "runs", own: []string{cli, "core", "server/gateway", input}, others: []string{protobuf}},
+	{folder: commands + "runs", own: []string{cli, "core", recordings, input}, others: []string{protobuf}},
 	{folder: commands + "daemon", own: []string{
 		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", parse, tempdir, wait,
 	}, others: []string{cobra, pflag, prometheus}},
@@ -109,8 +112,7 @@ var importRules = []importRule{
 		"server/transport", "server/web", dialer, parse,
 	}, others: []string{cobra, pflag}},
 	{folder: commands + "test", own: []string{
-		cli, "core/pb", ownraft + "dialect", ownraft + "process", ownraft + "recording", ownraft + "report", ownraft + "tester", ownraft + "trace",
-		ownraft + "lab", ownraft + "rules", "server/internal/output", input, parse, tempdir,
+		cli, "core/pb", "server/ownraft", "server/internal/output", input, parse,
 	}, others: []string{cobra, pflag, "golang.org/x/term"}},
 	{folder: commands + "trace", own: []string{cli, commands + "runs", "core/check/history", "core/export", "core/pb", "core/sim", platform}, others: []string{cobra}},
 	// The list of commands, and what concerns the whole process. A new package below it needs a row of its own.
@@ -142,9 +144,14 @@ var importRules = []importRule{
 	{folder: "server/internal/leaktest", others: []string{"go.uber.org/goleak"}},
 	// The folder of --lessons.
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
+	// The file format of recordings, for the gateway and for tests of other Rafts.
+	{folder: recordings, own: []string{"core/pb", input}, others: []string{protobuf}},
+	// Only for tests: a checkout that is shaped like the lab of 6.5840.
+	{folder: "server/internal/standin"},
+	{folder: "server/ownraft", exact: true, own: []string{"core/pb", platform, tempdir}},
 	// Somebody else's Raft. Its trace, dialect, rules and recording know nothing of processes or of Maelstrom.
 	{folder: ownraft + "diagnosis", own: []string{ownraft + "rules", ownraft + "trace", words}},
-	{folder: ownraft + "recording", own: []string{ownraft + "diagnosis", ownraft + "rules", ownraft + "trace", "core", "server/gateway"}, others: []string{protobuf}},
+	{folder: ownraft + "recording", own: []string{ownraft + "diagnosis", ownraft + "rules", ownraft + "trace", "core", recordings}, others: []string{protobuf}},
 	{folder: ownraft + "trace"},
 	{folder: ownraft + "report", own: []string{ownraft + "diagnosis", ownraft + "rules", ownraft + "trace"}},
 	// The probe is compiled into other people's modules.
@@ -191,7 +198,7 @@ var importRules = []importRule{
 	{folder: "server/health", own: []string{"core/pb", "core/region", words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
-	{folder: "server/gateway", own: []string{"core/balance", "core/event", "core/pb", "server/client", "server/latency", "server/rpc", input, wait, bounds}, others: []string{protobuf, timeRate}},
+	{folder: "server/gateway", own: []string{"core/balance", "core/event", "core/pb", "server/client", "server/latency", "server/rpc", recordings, input, wait, bounds}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
 	{folder: "server/raftwatch", own: []string{"core/event", "core/pb", "core/store", "server/api", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
@@ -248,6 +255,30 @@ func TestGoFilesFollowImportRules(t *testing.T) {
 	}
 	if checked < 20 {
 		t.Errorf("only %d files were checked", checked)
+	}
+}
+
+// The packages in server/internal are helpers that any part of the server may use. Their tests count, too.
+func TestNothingInServerInternalImportsUpwards(t *testing.T) {
+	root := os.DirFS("..")
+	err := fs.WalkDir(root, "server/internal", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".go" {
+			return err
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path.Join("..", name), nil, parser.ImportsOnly)
+		if err != nil {
+			return err
+		}
+		for _, spec := range file.Imports {
+			imported := strings.Trim(spec.Path.Value, `"`)
+			if within(imported, "raftplay/server") && !within(imported, "raftplay/server/internal") {
+				t.Errorf("%s imports %s: move what both need into server/internal, or this package out of it", name, imported)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -23,7 +23,7 @@ var update = flag.Bool("update", false, "write ui/locales/core.pot")
 const (
 	templatePath = "../ui/locales/core.pot"
 	// testsFolder tests other programs.
-	testsFolder = "server/internal/ownraft"
+	testsFolder = "server/ownraft"
 	// namesPath has the words from which the devices of a class get their names.
 	namesPath = "server/classroom/internal/room/names.go"
 )
@@ -36,8 +36,8 @@ var foldersWithTexts = strings.Fields(`
 	core/sim core/store wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
 	server/client server/cluster server/disk server/etcd server/gateway server/health server/node
-	server/internal/ownraft/diagnosis server/internal/ownraft/lab/journal
-	server/internal/ownraft/recording server/internal/ownraft/rules server/internal/ownraft/tester server/transport server/web`)
+	server/ownraft/internal/diagnosis server/ownraft/internal/lab/journal
+	server/ownraft/internal/recording server/ownraft/internal/rules server/ownraft/internal/tester server/transport server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
 // line and the log. A single declaration is left out with the comment //raftplay:untranslated.
@@ -52,9 +52,8 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	server/client/(client|export|keyvalue|health)
 	server/cluster/(admission|config|registry|store|survivor)
 	server/disk/(data_dir|folder|id_allocator|options|owner|verify)
-	server/gateway/recording
 	server/health/health
-	server/internal/ownraft/tester/(maelstrom|services)
+	server/ownraft/internal/tester/(maelstrom|services)
 	server/node/(config|export|prometheus|region_monitor)
 	server/transport/(config|grpc_server|handshake|tls_.*)
 	server/web/(handler|health|http_server|lessons|options|origin|proxy|static_files)`), "|") + `)\.go$`)

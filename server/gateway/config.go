@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"raftplay/server/internal/bounds"
+	"raftplay/server/internal/recordingfile"
 )
 
 // ProtocolVersion is the version of the session protocol; see docs/protocol.md.
-const ProtocolVersion = 1
+const ProtocolVersion = recordingfile.ProtocolVersion
 
 // Config configures a Gateway.
 type Config struct {
@@ -89,10 +90,10 @@ type Limits struct {
 // DefaultLimits returns the limits that apply where a Config sets none.
 func DefaultLimits() Limits {
 	return Limits{
-		StoresMax: 64, ViewersMax: 1_000,
+		StoresMax: recordingfile.StoresMax, ViewersMax: 1_000,
 		EventsPerSecondMax: 5_000, FrameEventsMax: 5_000, FrameBytesMax: 1 << 20,
 		LogEventsMax: 32_768, LogBytesMax: 16 << 20,
-		InFlightMax: 20_000, OperationsMax: 10_000, HeldEventsMax: 20_000,
+		InFlightMax: recordingfile.InFlightMax, OperationsMax: recordingfile.OperationsMax, HeldEventsMax: 20_000,
 		CommandsPerSecondMax: 50, CommandsWaitingMax: 16,
 		FrameWait: 250 * time.Millisecond, FrameInterval: time.Second / 30, FramesPerSecondMax: 400, FrameWaitMax: time.Second, FirstFrameWait: 1500 * time.Millisecond,
 		SenderWait: 250 * time.Millisecond, OrderWait: 50 * time.Millisecond, LostAfter: 3 * time.Second,

@@ -175,34 +175,3 @@ func fill(m protoreflect.Message, draw *rand.Rand, depth int) {
 		}
 	}
 }
-
-// FuzzRecording reads any bytes as a recording. That fails with one sentence, or gives a recording that can be written and
-// read again.
-func FuzzRecording(f *testing.F) {
-	encoded, err := proto.Marshal(exampleRecording())
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(encoded, true)
-	f.Add(encoded, false)
-	f.Add([]byte{}, true)
-	f.Fuzz(func(t *testing.T, data []byte, pack bool) {
-		if pack {
-			data = gzipped(t, data)
-		}
-		r, err := readRecording(bytes.NewReader(data), 1<<20)
-		if err != nil {
-			if strings.Contains(err.Error(), "\n") {
-				t.Errorf("%q is not one sentence", err)
-			}
-			return
-		}
-		var out bytes.Buffer
-		if err := WriteRecording(&out, r); err != nil {
-			t.Fatal(err)
-		}
-		if again, err := ReadRecording(&out); err != nil || !proto.Equal(again, r) {
-			t.Errorf("it comes back as %v, %v", again, err)
-		}
-	})
-}

@@ -9,6 +9,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/recordingfile"
 )
 
 // messageKey identifies a message by its sender.
@@ -118,7 +119,7 @@ func (f *inFlightMessages) list() []*inFlightMessage {
 }
 
 // operationsEndedMax is how many finished operations a keyframe holds.
-const operationsEndedMax = 100
+const operationsEndedMax = recordingfile.OperationsEndedMax
 
 // operationEndWait is how long to wait for the end of an operation after its store has left out events.
 const operationEndWait = 5 * time.Second

@@ -14,8 +14,8 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
-	"raftplay/server/gateway"
 	"raftplay/server/internal/input"
+	"raftplay/server/internal/recordingfile"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -23,7 +23,7 @@ import (
 func ReadTrace(name string, stdin io.Reader) (recording *sessionpb.Recording, run *sessionpb.Run, err error) {
 	err = readContent(name, stdin, "is neither a recording nor an exported run", func(content *input.Content) (err error) {
 		if content.Kind() == input.Recording {
-			recording, err = gateway.ReadRecording(content)
+			recording, err = recordingfile.Read(content)
 		} else {
 			run, err = decodeRun(content)
 		}

@@ -13,11 +13,11 @@ import (
 
 	"golang.org/x/term"
 
-	"raftplay/server/internal/ownraft/report"
+	"raftplay/server/ownraft"
 )
 
 // table returns a line for each test that has run.
-func table(tallies []report.Tally) (lines []string) {
+func table(tallies []ownraft.Tally) (lines []string) {
 	width := 0
 	for _, t := range tallies {
 		width = max(width, len(t.Test))
@@ -41,7 +41,11 @@ func table(tallies []report.Tally) (lines []string) {
 }
 
 func progressLine(ended, total int, left time.Duration) string {
-	line := fmt.Sprintf("%d of %s done", ended, report.Count(total, "run"))
+	runs := "runs"
+	if total == 1 {
+		runs = "run"
+	}
+	line := fmt.Sprintf("%d of %d %s done", ended, total, runs)
 	switch {
 	case left == 0 || ended == total:
 		return line
@@ -117,7 +121,7 @@ func fit(lines []string, columns, rows int) []string {
 		lines = slices.Delete(lines, i, i+1)
 	}
 	for i, line := range lines {
-		line = report.Visible(line)
+		line = ownraft.Visible(line)
 		lines[i] = strings.ToValidUTF8(line[:min(len(line), columns)], "") // No character takes more columns than bytes.
 	}
 	return lines

@@ -14,9 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftplay/server/internal/ownraft/process"
-	"raftplay/server/internal/ownraft/tester"
 	"raftplay/server/internal/parse"
+	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -73,7 +72,7 @@ func (o *options) define(flags *pflag.FlagSet) {
 func word(text string) string { return strings.ToLower(parse.Plain(text)) }
 
 // config returns the first test.
-func (o *options) config() (c tester.Config, err error) {
+func (o *options) config() (c ownraft.Config, err error) {
 	if word(o.workload) != "lin-kv" {
 		return c, fmt.Errorf("there is no workload %.40q: raftplay tests Raft, with lin-kv only", o.workload)
 	}
@@ -92,7 +91,7 @@ func (o *options) config() (c tester.Config, err error) {
 
 var nodeName, reservedName = regexp.MustCompile(`^\w[\w.-]{0,15}$`), regexp.MustCompile(`^(c\d+|(lin|seq|lww)-kv|lin-tso)$`)
 
-func (o *options) readNodes(c *tester.Config) error {
+func (o *options) readNodes(c *ownraft.Config) error {
 	if o.flags.Changed("node-count") {
 		for i := range min(o.nodeCount, nodesMax) {
 			c.Nodes = append(c.Nodes, fmt.Sprint("n", i))
@@ -111,7 +110,7 @@ func (o *options) readNodes(c *tester.Config) error {
 	return cli.CheckRange("the number of --nodes", len(c.Nodes), 1, nodesMax)
 }
 
-func (o *options) readLoad(c *tester.Config) (err error) {
+func (o *options) readLoad(c *ownraft.Config) (err error) {
 	if o.flags.Changed("rate") {
 		c.Rate, err = strconv.ParseFloat(word(o.rate), 64)
 		if c.NoClients = c.Rate == 0; err != nil || !(c.NoClients || c.Rate >= 0.001 && c.Rate <= rateMax) {
@@ -133,17 +132,17 @@ func (o *options) readLoad(c *tester.Config) (err error) {
 }
 
 var (
-	faults        = map[string]tester.Faults{"partition": tester.Partition, "delay": tester.Delay, "loss": tester.Loss, "kill": tester.Kill, "pause": tester.Pause, "none": 0}
-	distributions = map[string]tester.Distribution{"constant": tester.Constant, "uniform": tester.Uniform, "exponential": tester.Exponential}
+	faults        = map[string]ownraft.Faults{"partition": ownraft.Partition, "delay": ownraft.Delay, "loss": ownraft.Loss, "kill": ownraft.Kill, "pause": ownraft.Pause, "none": 0}
+	distributions = map[string]ownraft.Distribution{"constant": ownraft.Constant, "uniform": ownraft.Uniform, "exponential": ownraft.Exponential}
 )
 
-func (o *options) readFaults(c *tester.Config) error {
+func (o *options) readFaults(c *ownraft.Config) error {
 	var known bool
 	if c.Distribution, known = distributions[word(o.distribution)]; !known {
 		return fmt.Errorf("--latency-dist must be constant, uniform or exponential, not %.40q", o.distribution)
 	}
 	if !o.flags.Changed("nemesis") {
-		c.Faults = tester.DefaultFaults
+		c.Faults = ownraft.DefaultFaults
 	}
 	for _, name := range o.nemesis {
 		fault, known := faults[word(name)]
@@ -152,7 +151,7 @@ func (o *options) readFaults(c *tester.Config) error {
 			return fmt.Errorf("--nemesis has no fault %.40q: choose from partition, delay, loss, kill and pause, or none", name)
 		case fault == 0 && len(o.nemesis) > 1:
 			return errors.New("--nemesis cannot have both none and a fault")
-		case fault == tester.Pause && !process.CanPause:
+		case fault == ownraft.Pause && !ownraft.CanPause:
 			return errors.New("--nemesis pause is not available on Windows")
 		}
 	}

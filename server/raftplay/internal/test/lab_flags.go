@@ -12,9 +12,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftplay/server/internal/ownraft/lab"
-	"raftplay/server/internal/ownraft/rules"
 	"raftplay/server/internal/parse"
+	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -32,7 +31,7 @@ type labOptions struct {
 	race, keepGoing      bool
 
 	timeout time.Duration
-	ignored []*rules.Rule
+	ignored []*ownraft.Rule
 }
 
 func (o *labOptions) define(flags *pflag.FlagSet) {
@@ -43,7 +42,7 @@ func (o *labOptions) define(flags *pflag.FlagSet) {
 	flags.BoolVar(&o.race, "race", false, "build with Go's race detector")
 	flags.BoolVar(&o.keepGoing, "keep-going", false, "go on after a failure")
 	flags.StringSliceVar(&o.ignore, "ignore", nil, "`rules` that are not to be checked")
-	flags.String("timeout", "", fmt.Sprintf("`seconds` after which a test counts as hung, and is ended (default %v)", lab.TimeoutDefault.Seconds()))
+	flags.String("timeout", "", fmt.Sprintf("`seconds` after which a test counts as hung, and is ended (default %v)", ownraft.LabTimeoutDefault.Seconds()))
 	flags.StringVar(&o.dialect, "dialect", "", "`file` that corrects how messages are understood; each recording comes with one to start from")
 	flags.StringVar(&o.output, "output", "", "`folder` for the recordings of failures (default: raftplay/lab in your cache folder)")
 }
@@ -57,12 +56,13 @@ func (o *labOptions) read(args []string) error {
 	if !o.flags.Changed("parallel") {
 		o.parallel = min(runtime.NumCPU(), 8)
 	}
+	rules := ownraft.LabRules()
 	for _, name := range o.ignore {
-		i := slices.IndexFunc(rules.Lab, func(r *rules.Rule) bool { return r.Name == word(name) })
+		i := slices.IndexFunc(rules, func(r *ownraft.Rule) bool { return r.Name == word(name) })
 		if i < 0 {
-			return fmt.Errorf("--ignore has no rule %.40q: take the name from the report, as in --ignore %s", name, rules.Lab[0].Name)
+			return fmt.Errorf("--ignore has no rule %.40q: take the name from the report, as in --ignore %s", name, rules[0].Name)
 		}
-		o.ignored = append(o.ignored, rules.Lab[i])
+		o.ignored = append(o.ignored, rules[i])
 	}
 	for _, pattern := range o.alternatives() {
 		if _, err := regexp.Compile(pattern); err != nil {
@@ -71,7 +71,7 @@ func (o *labOptions) read(args []string) error {
 			return fmt.Errorf("--run chooses whole tests, and %.60q names a subtest", pattern)
 		}
 	}
-	o.timeout = lab.TimeoutDefault
+	o.timeout = ownraft.LabTimeoutDefault
 	return cmp.Or(cli.CheckRange("--count", o.count, 1, labCountMax), cli.CheckRange("--parallel", o.parallel, 1, labParallelMax),
 		readDuration(o.flags, &o.timeout, "timeout", "s", time.Second))
 }

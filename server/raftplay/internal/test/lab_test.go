@@ -12,8 +12,8 @@ import (
 	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/ownraft/lab/standin"
-	"raftplay/server/internal/ownraft/report"
+	"raftplay/server/internal/standin"
+	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )
@@ -26,7 +26,7 @@ func writeLab(t *testing.T, edits ...string) string {
 	return dir
 }
 
-func runLab(t *testing.T, args ...string) (code int, r report.Report, stderr string) {
+func runLab(t *testing.T, args ...string) (code int, r ownraft.Report, stderr string) {
 	t.Helper()
 	code, stdout, stderr := clitest.With(Page{}.LabCommand).Run(t, append([]string{"lab", "--json"}, args...)...)
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
@@ -73,7 +73,7 @@ func TestLabReportsAMistakeInATestThatPassesAndOpensIt(t *testing.T) {
 func TestLabRefusesBadInput(t *testing.T) {
 	dir := writeLab(t)
 	refuses := func(want string, lines int, args ...string) {
-		if code, r, stderr := runLab(t, args...); code != 2 || r.Result != report.Failed || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") > lines {
+		if code, r, stderr := runLab(t, args...); code != 2 || r.Result != ownraft.Failed || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") > lines {
 			t.Errorf("%q: exit code %d, %s", args, code, stderr)
 		}
 	}
@@ -99,7 +99,7 @@ func TestLabChoosesTestsAsPeopleTypeThem(t *testing.T) {
 }
 
 func TestASmallTerminalShowsFailuresAndTheTimeLeft(t *testing.T) {
-	lines := append(table([]report.Tally{{Test: "A", Failed: 10}, {Test: "B", Passed: 10}, {Test: "C"}}), progressLine(20, 30, 5*time.Minute))
+	lines := append(table([]ownraft.Tally{{Test: "A", Failed: 10}, {Test: "B", Passed: 10}, {Test: "C"}}), progressLine(20, 30, 5*time.Minute))
 	if got := fit(lines, 31, 2); !slices.Equal(got, []string{"A    0 passed   10 failed", "20 of 30 runs done, about 5 min"}) {
 		t.Errorf("%q", got)
 	}

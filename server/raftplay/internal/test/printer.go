@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/ownraft/report"
 	"raftplay/server/internal/parse"
+	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -27,6 +27,8 @@ type printer struct {
 	page       Page
 	json, open bool
 }
+
+func (s *printer) course() ownraft.Course { return ownraft.Course{Site: s.p.Site, URL: s.page.URL} }
 
 // defineOutput adds the printer's flags. explain may add to an error in any flag.
 func (s *printer) defineOutput(command *cobra.Command, explain func(error) error) {
@@ -56,29 +58,29 @@ func (s *printer) refuse(err error) error {
 	if err == nil {
 		return nil
 	}
-	s.printJSON(&report.Report{Result: report.Failed, Error: err.Error()})
-	return cli.Usagef("%s", report.Visible(err.Error()))
+	s.printJSON(&ownraft.Report{Result: ownraft.Failed, Error: err.Error()})
+	return cli.Usagef("%s", ownraft.Visible(err.Error()))
 }
 
 // print prints a report, and returns the error that stands for its exit code.
-func (s *printer) print(r *report.Report) error {
+func (s *printer) print(r *ownraft.Report) error {
 	if s.printJSON(r); !s.json && r.Error == "" {
 		fmt.Fprint(s.p.Stdout, r.Screen())
 	}
 	if r.Error != "" {
-		s.p.Warnf("%s", report.Visible(r.Error))
+		s.p.Warnf("%s", ownraft.Visible(r.Error))
 		fmt.Fprint(s.p.Stderr, r.LastLines())
 	}
 	switch r.Result {
-	case report.Passed:
+	case ownraft.Passed:
 		return nil
-	case report.Failed:
+	case ownraft.Failed:
 		return cli.Usage(cli.ErrPrinted)
 	}
 	return cli.ErrPrinted
 }
 
-func (s *printer) printJSON(r *report.Report) {
+func (s *printer) printJSON(r *ownraft.Report) {
 	if s.json {
 		_ = r.WriteJSON(s.p.Stdout) // The Program notices.
 	}

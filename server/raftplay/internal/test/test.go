@@ -6,7 +6,6 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"io"
 	"os/signal"
 	"slices"
 	"strings"
@@ -15,15 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/internal/input"
 	"raftplay/server/internal/output"
-	"raftplay/server/internal/ownraft/dialect"
-	"raftplay/server/internal/ownraft/process"
-	"raftplay/server/internal/ownraft/recording"
-	"raftplay/server/internal/ownraft/report"
-	"raftplay/server/internal/ownraft/tester"
-	"raftplay/server/internal/ownraft/trace"
+	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 )
 
@@ -37,7 +30,7 @@ type series struct {
 	options
 	printer
 	args    []string
-	program process.Program
+	program ownraft.Program
 }
 
 // Command returns `raftplay test`.
@@ -87,11 +80,11 @@ func (s *series) schedule() error {
 	return s.p.Schedule(func(ctx context.Context) error { return s.run(ctx, config) })
 }
 
-func (s *series) readFiles(config *tester.Config) (err error) {
+func (s *series) readFiles(config *ownraft.Config) (err error) {
 	if s.bin != "" {
-		s.program, err = process.FindBinary(s.bin, s.args)
+		s.program, err = ownraft.FindBinary(s.bin, s.args)
 	} else {
-		s.program, err = process.Find(s.args[0], s.args[1:])
+		s.program, err = ownraft.FindCommand(s.args[0], s.args[1:])
 	}
 	if err == nil {
 		config.Corrections, err = readDialect(s.dialect)
@@ -100,7 +93,7 @@ func (s *series) readFiles(config *tester.Config) (err error) {
 }
 
 // readDialect returns nil for no path.
-func readDialect(path string) (*dialect.Corrections, error) {
+func readDialect(path string) (*ownraft.Corrections, error) {
 	if path == "" {
 		return nil, nil
 	}
@@ -108,7 +101,7 @@ func readDialect(path string) (*dialect.Corrections, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--dialect: %w", err)
 	}
-	corrections, err := dialect.ParseCorrections(text)
+	corrections, err := ownraft.ParseCorrections(text)
 	if err != nil {
 		return nil, fmt.Errorf("--dialect %s: %w", path, err)
 	}
@@ -123,7 +116,7 @@ func endOnSignals(ctx context.Context) (context.Context, func()) {
 	return signal.NotifyContext(ctx, syscall.SIGQUIT, syscall.SIGHUP)
 }
 
-func (s *series) run(ctx context.Context, config tester.Config) error {
+func (s *series) run(ctx context.Context, config ownraft.Config) error {
 	ctx, stop := endOnSignals(ctx)
 	defer stop()
 	if err := s.readFiles(&config); err != nil {
@@ -135,107 +128,74 @@ func (s *series) run(ctx context.Context, config tester.Config) error {
 		}
 	}
 	for number := 1; ; number++ {
-		r, recorded, err := s.test(ctx, config, number)
+		result, err := s.test(ctx, config, number)
 		if err != nil {
 			return s.refuse(err)
 		}
-		if r.Result == report.Passed && number < s.testCount {
+		if result.SaveError != nil {
+			s.p.Warnf("cannot save the test: %v", result.SaveError)
+		}
+		r := result.Report
+		if r.Result == ownraft.Passed && number < s.testCount {
 			fmt.Fprintln(s.p.Stderr, strings.TrimSpace(fmt.Sprintf("Test %d of %d found nothing: %s. %s", number, s.testCount, r.Figures(), strings.Join(r.Warnings, " "))))
 			config.Seed++
 			continue
 		}
 		verdict := s.print(r)
 		if s.open && ctx.Err() == nil && r.Messages+r.Requests > 0 {
-			s.show(ctx, recorded)
+			s.show(ctx, result.Recording)
 		}
 		return verdict
 	}
 }
 
-// test runs one test and saves it. An error means that it has not begun.
-func (s *series) test(ctx context.Context, config tester.Config, number int) (*report.Report, *sessionpb.Recording, error) {
-	started := time.Now()
-	saved, err := createFolder(s.output, started, fmt.Sprint("seed-", config.Seed), config.Nodes)
-	if err != nil {
-		return nil, nil, err
-	}
-	result, err := s.watch(ctx, config, number, saved.logs())
-	saved.closeLogs()
-	if result == nil {
-		saved.remove()
-		return nil, nil, err
-	}
-	r := report.New(report.Test{
-		Seed: config.Seed, Tests: number, TimeMicros: result.Duration.Microseconds(), Messages: result.Messages, Requests: result.Requests,
-		Served: result.Served, Notes: result.Notes, Dialect: result.Dialect.Describe(), Repeat: s.repeat(config.Seed, s.args),
-	}, result.Trace, result.Violation, result.Coverage, report.Course{Site: s.p.Site, URL: s.page.URL})
-	if failure, ok := errors.AsType[*process.Failure](err); ok {
-		r.Result, r.Error, r.Node, r.Stdout, r.Stderr = report.Failed, failure.Error(), failure.Node, failure.Stdout, failure.Stderr
-	} else if err != nil {
-		r.Result, r.Error = report.Interrupted, fmt.Sprintf("interrupted after %.1f s, in which nothing was found", result.Duration.Seconds())
-	}
-	if err != nil {
-		result.Notes = append(result.Notes, fmt.Sprintf("The test has ended early: %s.", r.Error))
-	}
+// test runs one test, and shows either its progress or what --log-… asks for. An error means that it has not begun.
+func (s *series) test(ctx context.Context, config ownraft.Config, number int) (*ownraft.Result, error) {
 	words := s.args
 	if s.bin != "" {
 		words = append([]string{s.bin}, words...)
 	}
-	recorded := recording.Build(recording.Test{
-		Program: commandLine(words), Started: started, Trace: result.Trace, EmptyIndex: result.Dialect.EmptyIndex(),
-		Violation: result.Violation, Coverage: result.Coverage, Notes: result.Notes,
-	})
-	// What was found counts, even if the disk is full.
-	if err := saved.save(r, recorded, result.Dialect.File()); err != nil {
-		s.p.Warnf("cannot save the test: %v", err)
+	test := ownraft.Test{
+		Program: s.program, Config: config, Output: s.output,
+		Name: commandLine(words), Number: number, Repeat: s.repeat(config.Seed, s.args), Course: s.course(),
 	}
-	return r, recorded, nil
-}
-
-// watch runs a test, and shows either its progress or what --log-… asks for.
-func (s *series) watch(ctx context.Context, config tester.Config, number int, logs []io.Writer) (*tester.Result, error) {
-	options := process.Options{Program: s.program, Logs: logs}
 	if s.logStderr || s.logSent || s.logDelivered {
 		// A slow terminal must not delay the nodes' messages.
 		out := output.New(s.p.Stderr, func(lost int) []byte { return fmt.Appendf(nil, "(%d lines were left out)\n", lost) })
 		defer out.Flush(time.Second)
-		config.Observe = func(e trace.Event) {
-			if what, text := s.logged(e); text != "" {
-				fmt.Fprintf(out, "%8.3f %s %s %s\n", e.At.Seconds(), config.Nodes[e.Node], what, report.Visible(text))
+		test.Log = func(line ownraft.Line) {
+			if label, wanted := s.logLabel(line.Stream); wanted {
+				fmt.Fprintf(out, "%8.3f %s %s %s\n", line.At.Seconds(), line.Node, label, ownraft.Visible(line.Text))
 			}
 		}
-		return process.Run(ctx, config, options)
+		return test.Run(ctx)
 	}
 	bar := s.p.Progress()
 	defer bar.Clear()
-	options.Progress = func(now time.Duration, status tester.Status) {
-		bar.Note(func() string {
-			count, leader := "", "no leader"
-			if s.testCount > 1 {
-				count = fmt.Sprintf("%d/%d, ", number, s.testCount)
-			}
-			if status.Leader != trace.None {
-				leader = fmt.Sprintf("%s leads term %d", config.Nodes[status.Leader], status.Term)
-			}
-			// A line that wraps could not be erased.
-			return fmt.Sprintf("%.76s", fmt.Sprintf("%s%.0f s, %s, %d served: %s", count, now.Seconds(), leader, status.Served, status.Doing))
-		})
+	test.Progress = func(progress ownraft.Progress) {
+		bar.Note(func() string { return s.progressNote(progress, number) })
 	}
-	return process.Run(ctx, config, options)
+	return test.Run(ctx)
 }
 
-func (o *options) logged(e trace.Event) (what, text string) {
-	switch {
-	case e.Kind == trace.Printed && o.logStderr:
-		return "|", e.Text
-	case e.Kind == trace.Sent && o.logSent:
-		return "send", e.Message.Text
-	case e.Kind == trace.Returned && o.logSent:
-		return "send", e.Operation.Reply
-	case e.Kind == trace.Delivered && o.logDelivered:
-		return "recv", e.Message.Text
-	case e.Kind == trace.Called && o.logDelivered:
-		return "recv", e.Operation.Request
+func (o *options) progressNote(progress ownraft.Progress, number int) string {
+	count, leader := "", "no leader"
+	if o.testCount > 1 {
+		count = fmt.Sprintf("%d/%d, ", number, o.testCount)
 	}
-	return "", ""
+	if progress.Leader != "" {
+		leader = fmt.Sprintf("%s leads term %d", progress.Leader, progress.Term)
+	}
+	// A line that wraps could not be erased.
+	return fmt.Sprintf("%.76s", fmt.Sprintf("%s%.0f s, %s, %d served: %s", count, progress.At.Seconds(), leader, progress.Served, progress.Doing))
+}
+
+func (o *options) logLabel(stream ownraft.Stream) (label string, wanted bool) {
+	switch stream {
+	case ownraft.Stdin:
+		return "recv", o.logDelivered
+	case ownraft.Stdout:
+		return "send", o.logSent
+	}
+	return "|", o.logStderr
 }

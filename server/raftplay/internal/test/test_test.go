@@ -5,35 +5,41 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/ownraft/report"
-	"raftplay/server/internal/ownraft/rules"
-	"raftplay/server/internal/ownraft/tester"
-	"raftplay/server/internal/ownraft/testraft"
+	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 	"raftplay/server/raftplay/internal/runs"
 )
 
-var long = flag.Bool("long", false, "run whole tests with real processes")
+// testRaft is the file of a Raft with planted mistakes, once buildTestRaft has returned.
+var testRaft string
 
-// TestMain lets the test binary run as a node.
+var buildTestRaft = sync.OnceValues(func() ([]byte, error) {
+	const source = "../../../ownraft/internal/testraft"
+	_, _ = os.ReadDir(source) // Go then knows that a cached result depends on these files.
+	return exec.Command("go", "build", "-ldflags=-s -w", "-o", testRaft, source+"/main").CombinedOutput()
+})
+
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "testraft" {
-		os.Exit(testraft.Main(os.Args[2:]))
+	folder, err := os.MkdirTemp("", "testraft")
+	if err != nil {
+		panic(err)
 	}
+	defer os.RemoveAll(folder)
+	testRaft = filepath.Join(folder, "testraft.exe")
 	// These tests mostly wait for their nodes' timers.
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)
@@ -44,7 +50,7 @@ func TestMain(m *testing.M) {
 var program = clitest.With(Page{}.Command)
 
 // runJSON fails the test unless the output is one object.
-func runJSON(t *testing.T, args ...string) (code int, r report.Report, stderr string) {
+func runJSON(t *testing.T, args ...string) (code int, r ownraft.Report, stderr string) {
 	t.Helper()
 	code, stdout, stderr := program.Run(t, append([]string{"test", "--output", t.TempDir()}, args...)...)
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || !strings.Contains(stdout, `"rule":`) {
@@ -54,20 +60,24 @@ func runJSON(t *testing.T, args ...string) (code int, r report.Report, stderr st
 }
 
 // raft returns the arguments that test the Raft of the tests.
-func raft(flags, own string) []string {
-	return slices.Concat(strings.Fields(flags), []string{"--bin", os.Args[0], "--", "testraft"}, strings.Fields(own))
+func raft(t *testing.T, flags, own string) []string {
+	t.Helper()
+	if out, err := buildTestRaft(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return slices.Concat(strings.Fields(flags), []string{"--bin", testRaft, "--"}, strings.Fields(own))
 }
 
 func TestMaelstromsFlagsMeanTheSame(t *testing.T) {
 	five := []string{"n1", "n2", "n3", "n4", "n5"}
-	for line, want := range map[string]tester.Config{
-		"": {Nodes: five, Faults: tester.DefaultFaults},
+	for line, want := range map[string]ownraft.Config{
+		"": {Nodes: five, Faults: ownraft.DefaultFaults},
 		"-w lin-kv --bin raft an-argument --node-count 3 --concurrency 4n --rate 30 --time-limit 60 --nemesis partition": {
-			Nodes: []string{"n0", "n1", "n2"}, Concurrency: 12, Rate: 30, TimeLimit: time.Minute, Faults: tester.Partition,
+			Nodes: []string{"n0", "n1", "n2"}, Concurrency: 12, Rate: 30, TimeLimit: time.Minute, Faults: ownraft.Partition,
 		},
 		"--nodes a,b --rate 0 --latency 25 --latency-dist exponential --nemesis-interval 0.5 --nemesis kill,loss --log-stderr --key-count 3": {
-			Nodes: []string{"a", "b"}, NoClients: true, Latency: 25 * time.Millisecond, Distribution: tester.Exponential,
-			FaultInterval: time.Second / 2, Faults: tester.Kill | tester.Loss,
+			Nodes: []string{"a", "b"}, NoClients: true, Latency: 25 * time.Millisecond, Distribution: ownraft.Exponential,
+			FaultInterval: time.Second / 2, Faults: ownraft.Kill | ownraft.Loss,
 		},
 		"--time-limit 2min --latency 1s --concurrency 10 --rate 0.5 --nemesis None": {Nodes: five, TimeLimit: 2 * time.Minute, Latency: time.Second, Concurrency: 10, Rate: 0.5},
 	} {
@@ -91,7 +101,7 @@ func TestBadInputGetsOneSentenceAndOneObject(t *testing.T) {
 		"sh --dialect " + file: "line 2", "sh --dialect none": "--dialect", "sh --output " + file: "another folder",
 	} {
 		code, r, stderr := runJSON(t, strings.Fields(line+" --json")...)
-		if clitest.CheckOneSentence(t, line, stderr); code != cli.ExitUsage || r.Result != report.Failed || r.Rule != nil || !strings.Contains(r.Error, want) {
+		if clitest.CheckOneSentence(t, line, stderr); code != cli.ExitUsage || r.Result != ownraft.Failed || r.Rule != nil || !strings.Contains(r.Error, want) {
 			t.Errorf("%s: code %d, %+v", line, code, r)
 		}
 	}
@@ -110,25 +120,17 @@ func TestAShellReadsTheRepeatedCommandAsItWasGiven(t *testing.T) {
 	}
 }
 
-func TestNoTestOverwritesAnother(t *testing.T) {
-	parent, now := t.TempDir(), time.Now()
-	first, _ := createFolder(parent, now, "seed-0", nil)
-	if second, err := createFolder(parent, now, "seed-0", nil); err != nil || second.path != first.path+"-2" {
-		t.Errorf("%+v, %v", second, err)
-	}
-}
-
 func TestACorrectRaftPassesAndItsFilesCanBeRead(t *testing.T) {
 	t.Parallel()
 	const flags = "--json --node-count 3 --time-limit 0.5 --nemesis none --seed 7"
-	code, r, stderr := runJSON(t, raft(flags+" --test-count 2", "")...)
+	code, r, stderr := runJSON(t, raft(t, flags+" --test-count 2", "")...)
 	if code != cli.ExitFine || r.Rule != nil || r.Tests != 2 || r.Seed != 8 || r.Served == 0 {
 		t.Fatalf("code %d, %s%s", code, r.Text(), stderr)
 	}
 	if _, _, err := runs.ReadTrace(r.Recording, nil); err != nil {
 		t.Error(err)
 	}
-	code, r, stderr = runJSON(t, raft(flags+" --log-stderr --log-net-send --dialect "+r.DialectFile, "")...)
+	code, r, stderr = runJSON(t, raft(t, flags+" --log-stderr --log-net-send --dialect "+r.DialectFile, "")...)
 	if code != cli.ExitFine || !strings.Contains(stderr, "| follower in term") || !strings.Contains(stderr, ` send {"src"`) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
@@ -138,7 +140,7 @@ func TestAMistakeIsReportedAndShown(t *testing.T) {
 	t.Parallel()
 	var shown *sessionpb.Recording
 	page := Page{Show: func(_ context.Context, _ *cli.Program, r *sessionpb.Recording) error { shown = r; return nil }}
-	code, stdout, stderr := clitest.With(page.Command).Run(t, raft("test --open --node-count 3 --nemesis none --latency 10 --rate 300 --output "+t.TempDir(), "-mistake rewrites-entry")...)
+	code, stdout, stderr := clitest.With(page.Command).Run(t, raft(t, "test --open --node-count 3 --nemesis none --latency 10 --rate 300 --output "+t.TempDir(), "-mistake rewrites-entry")...)
 	if code != cli.ExitFailed || !strings.Contains(stdout, "broke the rule log-matching") || !strings.Contains(stdout, `{"src":"n`) || shown == nil {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
@@ -165,56 +167,8 @@ func TestTheSkeletonsOfTheManualServeAloneButNotTogether(t *testing.T) {
 			if code, r, stderr := runJSON(t, append(strings.Fields("--json --node-count 1 --time-limit 0.3 --rate 500 --"), command...)...); code != cli.ExitFine || r.Served == 0 {
 				t.Errorf("alone: code %d, %s%s", code, r.Text(), stderr)
 			}
-			if code, r, stderr := runJSON(t, append(strings.Fields("--json --node-count 2 --"), command...)...); code != cli.ExitFailed || *r.Rule != rules.Linearizability.Name {
+			if code, r, stderr := runJSON(t, append(strings.Fields("--json --node-count 2 --"), command...)...); code != cli.ExitFailed || *r.Rule != "linearizability" {
 				t.Errorf("together: code %d, %s%s", code, r.Text(), stderr)
-			}
-		})
-	}
-	for _, rule := range rules.All {
-		if !strings.Contains(string(manual), "| `"+rule.Name+"` |") {
-			t.Errorf("docs/own-raft.md lacks the rule %s", rule.Name)
-		}
-	}
-}
-
-func dialectName(i int) string { return testraft.Dialects[i%len(testraft.Dialects)].Name }
-
-func TestTheDefaultTestNamesEachMistakeOfRealProcesses(t *testing.T) {
-	if !*long {
-		t.Skip("`make own-raft` runs this")
-	}
-	for i, mistake := range testraft.Mistakes {
-		t.Run(string(mistake), func(t *testing.T) {
-			t.Parallel()
-			flags := "--json"
-			if mistake == testraft.UncheckedHeartbeats || mistake == testraft.IgnoresHeartbeats {
-				i = 0 // These show only in a dialect that answers heartbeats.
-			}
-			if mistake == testraft.PersistsNothing {
-				flags += " --nemesis partition,kill"
-			}
-			code, r, stderr := runJSON(t, raft(flags, fmt.Sprint("-mistake ", mistake, " -dialect ", dialectName(i)))...)
-			if code != cli.ExitFailed || r.Rule == nil || !slices.Contains(mistake.Breaks(), *r.Rule) {
-				t.Fatalf("code %d, %s%s", code, r.Text(), stderr)
-			}
-			t.Logf("%s after %.1f s", *r.Rule, float64(r.AtMicros)/1e6)
-		})
-	}
-}
-
-func TestTheDefaultTestPassesCorrectProcesses(t *testing.T) {
-	if !*long {
-		t.Skip("`make own-raft` runs this")
-	}
-	for i := range 12 {
-		t.Run(fmt.Sprint(i+1), func(t *testing.T) {
-			t.Parallel()
-			flags, own := "--json", fmt.Sprint("-variant ", rand.Uint32(), " -dialect ", dialectName(i))
-			if i >= 10 {
-				flags, own = flags+" --nemesis partition,delay,loss,kill,pause", own+" -state ."
-			}
-			if code, r, stderr := runJSON(t, raft(flags, own)...); code != cli.ExitFine || len(r.Warnings) > 0 {
-				t.Errorf("code %d, %s%s", code, r.Text(), stderr)
 			}
 		})
 	}

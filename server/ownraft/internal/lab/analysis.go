@@ -1,0 +1,107 @@
+package lab
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"raftplay/server/ownraft/internal/diagnosis"
+	"raftplay/server/ownraft/internal/dialect"
+	"raftplay/server/ownraft/internal/lab/checkout"
+	"raftplay/server/ownraft/internal/lab/journal"
+	"raftplay/server/ownraft/internal/recording"
+	"raftplay/server/ownraft/internal/report"
+	"raftplay/server/ownraft/internal/rules"
+	"raftplay/server/ownraft/internal/trace"
+)
+
+// Analysis checks the runs of one lab.
+type Analysis struct {
+	Lab         *checkout.Lab
+	Corrections *dialect.Corrections
+	Ignored     []*rules.Rule
+	Course      report.Course
+}
+
+// Outcome is a run that has been checked.
+type Outcome struct {
+	Report *report.Report
+	// Recording is what one can be built from.
+	Recording recording.Test
+	Dialect   *dialect.Dialect
+	Skipped   bool
+}
+
+// Telling reports whether the run shows a mistake even if its test was cut short.
+func (o *Outcome) Telling() bool {
+	r := o.Report
+	return r.Violation != nil || r.Crash != nil || slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Name == diagnosis.NeverReturned })
+}
+
+// Check reads and checks a run.
+func (a *Analysis) Check(e *Ended) (*Outcome, error) {
+	run, err := journal.Read(e.read(), a.Lab.Service, e.exit)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read what was recorded of %s: %w", e.Test, err)
+	}
+	return a.check(e, run), nil
+}
+
+func (a *Analysis) check(e *Ended, run *journal.Run) *Outcome {
+	t := run.Trace
+	d := dialect.Infer(t, a.Corrections)
+	decoder, checker := d.NewDecoder(), rules.NewFor(t, d.EmptyIndex(), a.Ignored...)
+	for _, event := range t.Events {
+		decoder.Event(event)
+		checker.Event(event)
+	}
+	v, coverage := checker.Violation(), checker.Coverage()
+	var findings []diagnosis.Finding
+	panicked := run.Crash != nil && !journal.IsRace(run.Crash)
+	switch explains := v == nil && e.exit.Failure != "" && !panicked; {
+	case run.Exited != "" && explains:
+		findings = []diagnosis.Finding{{Name: "process-exited", Node: trace.None, What: run.Exited}}
+	case run.Exited != "":
+		run.Notes = append(run.Notes, run.Exited)
+	case explains && run.Whole && !strings.Contains(run.Said, "race detected"):
+		findings = diagnosis.Explain(t, d.EmptyIndex())
+	}
+	lab := report.Lab{Course: report.Verdict{Test: e.Test, Run: e.Number, Passed: e.exit.Failure == "", Hung: e.hung, Interrupted: e.Interrupted, Said: run.Said}, Crash: run.Crash}
+	if i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return f.Name == diagnosis.NeverReturned }); i >= 0 {
+		call := t.Events[findings[i].Evidence[0].Seq]
+		lab.Handler, lab.Blocked = a.function(call), a.blocked(run.Stacks[call.Node])
+	} else if v != nil {
+		lab.Handler = a.handler(t, v)
+	}
+	r := report.New(report.Test{TimeMicros: run.Duration.Microseconds(), Notes: run.Notes, Dialect: d.Describe()}, t, v, coverage, a.Course)
+	r.AddLab(lab, t, findings, a.Course)
+	if r.Result == report.TestFailed && (panicked || run.Exited != "") {
+		r.Stderr = run.LastLines
+	}
+	count(r.Test, t)
+	return &Outcome{Report: r, Dialect: d, Skipped: run.Skipped, Recording: recording.Test{
+		Program: e.Test, Started: e.Started, Trace: t, EmptyIndex: d.EmptyIndex(), Violation: v, Coverage: coverage,
+		Handler: lab.Handler.String(), Findings: findings, Crash: run.Crash, Notes: run.Notes,
+	}}
+}
+
+// count adds the figures of a run, and a warning for each RPC that was not understood.
+func count(test *report.Test, t *trace.Trace) {
+	unknown := map[string]bool{}
+	for _, e := range t.Events {
+		switch e.Kind {
+		case trace.Sent:
+			if test.Messages++; e.Message.RPC.Kind == trace.Unknown {
+				unknown[e.Message.Method] = true
+			}
+		case trace.Proposed:
+			test.Requests++
+		case trace.Applied:
+			test.Served = max(test.Served, e.Item.Index)
+		}
+	}
+	for _, method := range slices.Sorted(maps.Keys(unknown)) {
+		test.Warnings = append(test.Warnings, fmt.Sprintf("Messages of %s were not understood, which has switched rules off; --dialect can name their fields.", method))
+	}
+}
