@@ -43,7 +43,7 @@ type Tally = report.Tally
 // CompileError is the compiler's refusal of the student's own files.
 type CompileError = checkout.CompileError
 
-// Lab is a series of runs of the course's tests, in a student's checkout.
+// Lab is a series of runs of the course's tests, in a student's checkout. None of its functions may be nil.
 type Lab struct {
 	// Dir is any folder or file of the checkout.
 	Dir  string

@@ -57,6 +57,21 @@ func runWholeTest(t *testing.T, faults Faults, raftFlags string) *Report {
 	return result.Report
 }
 
+func TestATestNeedsNoPageAndNoCallbacksToReportAMistake(t *testing.T) {
+	program, err := FindBinary(os.Args[0], strings.Fields("testraft -mistake rewrites-entry"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := Config{Nodes: []string{"a", "b", "c"}, Latency: 10 * time.Millisecond, Rate: 300}
+	result, err := Test{Program: program, Config: config, Output: t.TempDir()}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := result.Report; r.Violation == nil || r.Lesson.Title != r.Lesson.Name || result.SaveError != nil {
+		t.Errorf("%s%s, %v", r.Text(), r.Error, result.SaveError)
+	}
+}
+
 func dialectName(i int) string { return testraft.Dialects[i%len(testraft.Dialects)].Name }
 
 func TestTheDefaultTestNamesEachMistakeOfRealProcesses(t *testing.T) {

@@ -104,13 +104,16 @@ type Unchecked struct {
 
 // Course is where lessons are found.
 type Course struct {
-	// Site is the built page, and URL where `raftplay serve` has it.
+	// Site is the built page or nil, and URL where `raftplay serve` has it.
 	Site fs.FS
 	URL  string
 }
 
 func (c Course) lesson(name string) Lesson {
-	text, _ := fs.ReadFile(c.Site, "lessons/en/"+name+".md") // A program can be built without the page.
+	var text []byte
+	if c.Site != nil {
+		text, _ = fs.ReadFile(c.Site, "lessons/en/"+name+".md") // A program can be built without the page.
+	}
 	heading, _, _ := strings.Cut(string(text), "\n")
 	return Lesson{Name: name, Title: cmp.Or(strings.TrimPrefix(heading, "# "), name), Address: c.URL + "#learn/" + name}
 }
