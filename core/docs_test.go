@@ -96,7 +96,7 @@ func checkDocs(t *testing.T, root fs.FS) []string {
 
 var (
 	markdownLink     = regexp.MustCompile(`\]\(([^)\s]+)[^)]*\)|\b(?:src|href)="([^"]+)"`)
-	repositoryPath   = regexp.MustCompile("`((?:core|server|ui|wasm|static|docs|\\.ci)/[\\w./-]*\\w)/?`")
+	repositoryPath   = regexp.MustCompile("`((?:core|internal|server|ui|wasm|static|docs|\\.ci)/[\\w./-]*\\w)/?`")
 	builtPath        = regexp.MustCompile(`^(static/dist|ui/build|ui/test-results)`)
 	markdownCode     = regexp.MustCompile("`[^`\n]*`")
 	markdownFence    = regexp.MustCompile("^\\s*(`{3,})[^`]*$")

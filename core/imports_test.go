@@ -205,7 +205,7 @@ var importRules = []importRule{
 	// Only for tests: addresses for servers.
 	{folder: "server/loopback"},
 	// Only for tests: real etcd members.
-	{folder: "server/etcd/etcdtest", own: []string{"server/loopback"}, others: []string{grpc, "go.etcd.io/etcd/api/v3"}},
+	{folder: "server/etcd/etcdtest", own: []string{"internal/skip", "server/loopback"}, others: []string{grpc, "go.etcd.io/etcd/api/v3"}},
 	// Shows a running etcd cluster through the gateway.
 	{folder: "server/etcd", own: []string{"core/etcdlog", "core/event", "core/pb", "server/client", "server/gateway", "server/latency", "server/rpc", dialer, oserr, platform, wait}, others: []string{
 		protobuf, grpc, "go.etcd.io/etcd/api/v3", "github.com/prometheus/client_model", "github.com/prometheus/common",
@@ -240,12 +240,14 @@ var importRules = []importRule{
 		protobuf, "github.com/gorilla/websocket", timeRate,
 	}},
 	{folder: "static"},
+	// Only for tests: what a test needs, and whether it is long.
+	{folder: "internal/skip"},
 }
 
 func TestGoFilesFollowImportRules(t *testing.T) {
 	root := os.DirFS("..")
 	checked := 0
-	for _, folder := range []string{"core", "wasm", "server", "static"} {
+	for _, folder := range []string{"core", "wasm", "server", "static", "internal"} {
 		visit(t, root, folder, []string{".go"}, func(name string, source []byte) {
 			checked++
 			for _, problem := range checkGo(name, source) {

@@ -99,6 +99,8 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
     // What a part needs is mostly loaded before it. To add a link for each file takes longer than it saves.
     modulePreload: { resolveDependencies: (_file, files, { hostType }) => (hostType === "html" ? files : files.filter((f) => f.endsWith(".css"))) },
     rolldownOptions: {
+      // It reads like a warning, in every build on a slow machine.
+      checks: { bundlerTimings: false },
       output: {
         // Only the entry script is called index. Svelte has a module of a similar name.
         chunkFileNames: ({ name }) => `assets/${name.replace(/^index-/, "svelte-")}-[hash].js`,
@@ -106,7 +108,7 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
         codeSplitting: isSsrBuild ? undefined : { groups: chunkGroups },
       },
     },
-    // server/web/precompress enforces a budget for the compressed page, wasm included.
+    // A test in server/web/precompress has a budget for the compressed page, wasm included.
     chunkSizeWarningLimit: 600,
   },
   worker: { format: "es", plugins: () => [workerLicenses] },

@@ -44,7 +44,7 @@ var encodings = []struct {
 var plainSuffixes = map[string]bool{".png": true, ".woff2": true, ".br": true, ".gz": true}
 
 // compressAll compresses every file of site.
-func compressAll(site, kept string) error {
+func compressAll(site, kept string, withBrotli bool) error {
 	if err := os.MkdirAll(kept, 0o755); err != nil {
 		return err
 	}
@@ -60,6 +60,9 @@ func compressAll(site, kept string) error {
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for _, name := range names {
 		for encoding := range encodings {
+			if encodings[encoding].suffix == ".br" && !withBrotli {
+				continue
+			}
 			group.Go(func() error { return compressOne(filepath.Join(site, name), kept, encoding, isLater(name, page)) })
 		}
 	}

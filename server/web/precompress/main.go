@@ -1,6 +1,5 @@
-// Command precompress writes compressed variants (.br and .gz) next to the files of the built page, prints the sizes, fails if
-// the page exceeds its size budget, and copies what the binary embeds. It caches compressed files by content, so that only changed
-// files are compressed again.
+// Command precompress writes compressed variants (.br and .gz) next to the files of the built page, and copies what the binary embeds.
+// It caches compressed files by content, so that only changed files are compressed again. With -sizes, it prints the sizes instead.
 package main
 
 import (
@@ -14,9 +13,12 @@ func main() {
 	kept := flag.String("kept", cacheFolder(), "folder with the cache of compressed files")
 	packed := flag.String("packed", "static/packed", "folder that is replaced by the files to embed")
 	only := flag.Bool("sizes", false, "only print the sizes of the files")
+	withBrotli := flag.Bool("brotli", true, "compress with brotli, which takes long, and not only with gzip")
 	flag.Parse()
-	err := run(*site, *kept, *only)
-	if err == nil && !*only {
+	var err error
+	if *only {
+		err = printSizes(*site)
+	} else if err = compressAll(*site, *kept, *withBrotli); err == nil {
 		err = pack(*site, *packed)
 	}
 	if err != nil {
@@ -25,16 +27,11 @@ func main() {
 	}
 }
 
-func run(site, kept string, only bool) error {
-	if !only {
-		if err := compressAll(site, kept); err != nil {
-			return err
-		}
-	}
+func printSizes(site string) error {
 	sizes, err := measure(site)
 	if err != nil {
 		return err
 	}
 	fmt.Print(table(sizes))
-	return checkBudget(sizes)
+	return nil
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -43,7 +44,7 @@ func TestCompressedFilesAreWrittenNextToTheOriginals(t *testing.T) {
 	site := build(t, map[string]string{
 		"index.html": text, "assets/app.js": text + "!", "icon.png": text, "noise.bin": noise(1000), ".gitkeep": "",
 	})
-	if err := run(site, t.TempDir(), false); err != nil {
+	if err := compressAll(site, t.TempDir(), true); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{"index.html": text, "assets/app.js": text + "!"} {
@@ -61,9 +62,25 @@ func TestCompressedFilesAreWrittenNextToTheOriginals(t *testing.T) {
 	}
 }
 
+func TestWithoutBrotliTheGzipFilesAreTheSame(t *testing.T) {
+	files := map[string]string{"index.html": strings.Repeat("follower candidate leader ", 400)}
+	local, whole := build(t, files), build(t, files)
+	if err := errors.Join(compressAll(local, t.TempDir(), false), compressAll(whole, t.TempDir(), true)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(local, "index.html.br")); err == nil {
+		t.Error("index.html.br was written")
+	}
+	got, _ := os.ReadFile(filepath.Join(local, "index.html.gz"))
+	want, err := os.ReadFile(filepath.Join(whole, "index.html.gz"))
+	if err != nil || !bytes.Equal(got, want) {
+		t.Errorf("index.html.gz has %d bytes instead of %d; error %v", len(got), len(want), err)
+	}
+}
+
 func TestUnchangedFilesAreNotCompressedAgain(t *testing.T) {
 	site, kept := build(t, map[string]string{"index.html": strings.Repeat("term ", 100)}), t.TempDir()
-	if err := run(site, kept, false); err != nil {
+	if err := compressAll(site, kept, true); err != nil {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(filepath.Join(kept, "*.br"))
@@ -73,7 +90,7 @@ func TestUnchangedFilesAreNotCompressedAgain(t *testing.T) {
 	if err := os.WriteFile(files[0], []byte("kept"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := run(site, kept, false); err != nil {
+	if err := compressAll(site, kept, true); err != nil {
 		t.Fatal(err)
 	}
 	if got, _ := os.ReadFile(filepath.Join(site, "index.html.br")); string(got) != "kept" {
@@ -85,7 +102,7 @@ func TestTheCacheForgetsOnlyWhatIsNoLongerUsed(t *testing.T) {
 	kept, long := t.TempDir(), time.Now().Add(-2*unusedMax)
 	old, current := build(t, map[string]string{"index.html": "old"}), build(t, map[string]string{"index.html": "current"})
 	for _, site := range []string{old, current} {
-		if err := compressAll(site, kept); err != nil {
+		if err := compressAll(site, kept, true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -95,7 +112,7 @@ func TestTheCacheForgetsOnlyWhatIsNoLongerUsed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := compressAll(current, kept); err != nil {
+	if err := compressAll(current, kept, true); err != nil {
 		t.Fatal(err)
 	}
 	if after, _ := filepath.Glob(filepath.Join(kept, "*")); len(before) != 4 || len(after) != 2 {
@@ -114,26 +131,6 @@ func TestPackingLeavesOutWhatGzipRestores(t *testing.T) {
 	} {
 		if _, err := os.Stat(filepath.Join(packed, name)); (err == nil) != want {
 			t.Errorf("%s is packed: %v, want %v", name, err == nil, want)
-		}
-	}
-}
-
-func TestAPageThatExceedsItsBudgetFails(t *testing.T) {
-	for _, c := range []struct {
-		files map[string]string
-		want  string
-	}{
-		{map[string]string{"index.html": "a.js", "a.js": noise(1_990_000)}, ""},
-		{map[string]string{"index.html": "a.js", "a.js": noise(2_080_000)}, "the first load weighs 2080.0 kB"},
-		{map[string]string{"index.html": "", "worker-1.js": noise(2_100_000)}, "the first load weighs 2100.0 kB"},
-		{map[string]string{"index.html": "a.js", "a.js": "", "b.js": noise(2_100_000)}, ""},
-		{map[string]string{"index.html": "a.wasm", "a.wasm": noise(1_810_000)}, "the wasm weighs 1810.0 kB"},
-		{map[string]string{"index.html": "", "raftplay-1.wasm": noise(1_810_000)}, "the wasm weighs 1810.0 kB"},
-		{nil, "there is no page"},
-	} {
-		err := run(build(t, c.files), t.TempDir(), true)
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("got %v, want %q", err, c.want)
 		}
 	}
 }

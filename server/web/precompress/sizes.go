@@ -2,22 +2,11 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-)
-
-// The budgets, in bytes as sent with brotli.
-const (
-	// visitBytesMax is all that a browser may receive on a first visit until the core runs.
-	visitBytesMax = 2_100_000
-	// otherBytes is set aside for headers, and for the small files that index.html does not name.
-	otherBytes   = 30_000
-	loadBytesMax = visitBytesMax - otherBytes
-	wasmBytesMax = 1_800_000
 )
 
 // size holds the sizes of one file: uncompressed and compressed.
@@ -88,10 +77,6 @@ func firstLoad(sizes []size) size {
 	return total(sizes, "first load", func(s size) bool { return !s.later })
 }
 
-func wasm(sizes []size) size {
-	return total(sizes, "wasm", func(s size) bool { return !s.later && strings.HasSuffix(s.name, ".wasm") })
-}
-
 // table formats the sizes in kB (1,000 bytes).
 func table(sizes []size) string {
 	var b strings.Builder
@@ -103,19 +88,3 @@ func table(sizes []size) string {
 }
 
 func kB(bytes int64) float64 { return float64(bytes) / 1000 }
-
-// checkBudget returns an error for each part of the page that exceeds its budget.
-func checkBudget(sizes []size) error {
-	return errors.Join(
-		over(firstLoad(sizes), loadBytesMax),
-		over(wasm(sizes), wasmBytesMax),
-	)
-}
-
-func over(s size, bytesMax int64) error {
-	if s.brotli <= bytesMax {
-		return nil
-	}
-	return fmt.Errorf("the %s weighs %.1f kB with brotli, %.1f kB over its budget of %.0f kB",
-		s.name, kB(s.brotli), kB(s.brotli-bytesMax), kB(bytesMax))
-}
