@@ -3,8 +3,8 @@
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 .SUFFIXES:
-SHELL := bash
-.SHELLFLAGS := -euo pipefail -c
+# macOS has make 3.81, which ignores .SHELLFLAGS.
+SHELL := bash -euo pipefail
 # The page is built in steps of which most use one core. The program's packages are compiled meanwhile.
 ifeq ($(filter-out build run install,$(MAKECMDGOALS)),)
 MAKEFLAGS += -j3
@@ -32,22 +32,26 @@ tools    := ui/build/tools.wasm
 store    := ui/build/store.wasm
 modules  := ui/node_modules/.package-lock.json
 site     := static/dist/index.html
+brotli   := ui/build/brotli
 raftplay := bin/raftplay
 checker  := ui/build/claims/main.js
 lessons  := ui/build/lessons/main.js
 pictures := ui/build/pictures/lessonsMain.js
 openings := ui/build/recorder/recordOpenings.js
 commit   := bin/commit
+# Brotli takes half a minute, and saves a visitor on the same machine nothing. So the page gets it only if it may be passed on.
+is_local := $(if $(filter-out run quick/%,$(MAKECMDGOALS)),,yes)
+page     := $(if $(is_local),$(site),$(brotli))
 go_build := go build -ldflags='-s -w'
 build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"
 
 # With the same flags everywhere, tests and linters included, Go compiles each package only once. with_tla lets raft report its
-# transitions to `raftplay sim run --tla`.
+# transitions to `raftplay sim run --tla`. Debugging information takes a sixth of the compiler's time, and the linker would drop it.
 export GOFLAGS := $(shell cat .ci/go-flags)
 # Without C, the program runs on any Linux, and can be built for other systems.
 export CGO_ENABLED := 0
 # Trades memory for a fifth of the time, in the compiler as in tests. Benchmarks and the program itself run with Go's default.
-bin/% ui/% static/% test check lint promises proto-check mutate: export GOGC = 400
+bin/% ui/% static/% quick/% rest/% check lint promises proto-check mutate: export GOGC = 400
 
 .PHONY: help
 help: ## list the targets
@@ -58,8 +62,21 @@ run: $(raftplay) ## set up and build everything, and serve the playground on thi
 	@$(raftplay) serve --listen $(LISTEN) $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: test
-test: ## set up what is needed and run all tests, or some parts: make test [PARTS="core page"]
-	@.ci/test $(PARTS)
+test: ## run the quick tests, which need only Go and Node, or all tests of some parts: make test [PARTS="core page"]
+	@.ci/test $(or $(PARTS),--quick)
+
+.PHONY: test-all
+test-all: ## install what is needed and run all tests, as CI does: make test-all [PARTS="core page"]
+	@$(if $(PARTS),.ci/test $(PARTS),.ci/run)
+
+# The other two steps of .ci/run.
+.PHONY: test-tools test-rest
+test-tools:
+	@.ci/need go node $(sort $(foreach list,$(if $(PARTS),$(addprefix tools.,$(PARTS)),$(filter tools.%,$(.VARIABLES))),$($(list))))
+test-rest:
+	@.ci/test --rest
+
+include .ci/jobs.mk
 
 .PHONY: check
 check: ## lint, type-check and unit-test what differs from a commit, and what imports that: make check [REV=HEAD]
@@ -79,13 +96,13 @@ dist: $(raftplay) ## build archives for all systems, deb and rpm packages, the s
 .PHONY: dist-test
 dist-test: dist ## install and run the archives, the packages and `make install`, and build them again elsewhere
 	@.ci/need qemu rpm unzip lintian man
-	@go test -count=1 -timeout 0 -v ./server/internal/disttest -dist
+	@go test -count=1 -timeout 0 -v -run . ./server/internal/disttest -dist
 
 .PHONY: wasm
 wasm: $(wasm) $(wasm_js) $(tools) $(store) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, live store
 
 .PHONY: ui
-ui: $(site) ## build the page into static/dist
+ui: $(page) ## build the page into static/dist
 
 .PHONY: bench
 bench: $(raftplay) bin/bench bin/bench.wasm bin/bench-live bin/bench-etcd bin/bench-dragonboat ## measure speed and size, and print a table
@@ -153,13 +170,13 @@ tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCa
 .PHONY: torture
 torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, strangers and damaged files: make torture CYCLES=200 [SEED=7]
 	@.ci/need nginx
-	@PATH=$$PATH:$$PWD/bin go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
+	@PATH="$$PATH:$$PWD/bin" go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 
 .PHONY: own-raft
 own-raft: need-go ## check that `raftplay test` and `lab` name each mistake of a Raft, and accuse no correct one
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/dialect -seeds 30
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/rules -runs 20000
-	@go test -count=1 -timeout 0 ./server/ownraft/internal/tester -runs 200
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/dialect -run . -seeds 30
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/rules -run . -runs 20000
+	@go test -count=1 -timeout 0 ./server/ownraft/internal/tester -run . -runs 200
 	@go test -count=1 -timeout 0 -parallel 4 -v -run '^TestTheDefaultTest' ./server/ownraft -whole
 
 .PHONY: mutate
@@ -182,7 +199,7 @@ $(commit): FORCE
 .PHONY: FORCE
 
 # What `make install` needs looks for Go and Node only when there is something to build, because sudo has another PATH.
-$(raftplay): $(go_files) go.mod go.sum $(site) $(commit) | bin/compiled
+$(raftplay): $(go_files) go.mod go.sum $(page) $(commit) | bin/compiled
 	@.ci/need go
 	$(build_raftplay) -o $@ ./server/raftplay
 	@touch $@
@@ -247,6 +264,11 @@ bin/precompress: $(wildcard server/web/precompress/*.go) go.mod go.sum | bin/exp
 $(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(openings) $(modules) bin/precompress
 	@.ci/need go node
 	cd ui && node_modules/.bin/vite build --logLevel warn
+	bin/precompress -brotli=false
+	@touch $@
+
+$(brotli): $(site)
+	@.ci/need node
 	bin/precompress
 	@touch $@
 

@@ -9,6 +9,8 @@ import (
 	"os"
 	"testing"
 	"testing/fstest"
+
+	"raftplay/internal/skip"
 )
 
 func gzipped(text string) *fstest.MapFile {
@@ -37,9 +39,11 @@ func TestPackedFilesAreAlsoThereInPlain(t *testing.T) {
 }
 
 func TestTheEmbeddedPageIsTheBuiltOne(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	built := os.DirFS("dist")
 	if _, err := fs.Stat(built, "index.html"); err != nil {
-		t.Skip("the page is not built: run `make ui`")
+		skip.Missing(t, "the page is not built: run `make ui`")
 	}
 	err := fs.WalkDir(built, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

@@ -13,6 +13,7 @@ import (
 
 	"raftplay/core/etcdlog/internal/phrase"
 	"raftplay/core/etcdlog/internal/trouble"
+	"raftplay/internal/skip"
 )
 
 // answer is all that is said about some logs.
@@ -444,6 +445,7 @@ func FuzzAnswer(f *testing.F) {
 
 // TestAnyOrderOfKnownLinesGetsAnAnswer mixes lines that make no sense together.
 func TestAnyOrderOfKnownLinesGetsAnAnswer(t *testing.T) {
+	skip.Long(t)
 	values := map[string][]string{
 		"n": {"0", "1", "2", "3", "4"}, "type": {"MsgVote", "MsgPreVote", "MsgVoteResp", "MsgPreVoteResp", "MsgAppResp", "MsgHeartbeat"},
 		"took": {"2s", "20s"}, "list": {"(1 2 3)", "(1)", "()"}, "error": {"EOF", "unexpected EOF", "refused", "timeout", "tls: bad certificate"},

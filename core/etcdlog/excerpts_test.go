@@ -16,6 +16,7 @@ import (
 	"raftplay/core/etcdlog/internal/finding"
 	"raftplay/core/etcdlog/internal/phrase"
 	"raftplay/core/internal/logline/loglinetest"
+	"raftplay/internal/skip"
 )
 
 var (
@@ -131,6 +132,7 @@ func checkTruth(t *testing.T, what string, truth incident, a answer) {
 }
 
 func TestNoExcerptGetsAWrongAnswer(t *testing.T) {
+	skip.Long(t)
 	for i, folder := range allFolders(t) {
 		truth, logs := readFolder(t, folder)
 		random := rand.New(rand.NewPCG(*seed, uint64(i)))
@@ -171,6 +173,7 @@ func excerpt(random *rand.Rand, logs map[string][]byte) (what string, some map[s
 var place = regexp.MustCompile(`(?m)^  \S+:\d+ +`)
 
 func TestAnyWrappingGivesTheSameAnswer(t *testing.T) {
+	skip.Long(t)
 	folders := []string{
 		"incidents/leader-frozen", "incidents/leader-killed@3.4.23", "incidents/quorum-lost", "troubles/nospace@3.3.15", "troubles/data-wiped",
 		"troubles/majority-lost",

@@ -11,6 +11,7 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 )
 
 // A store can crash at any moment, and then finds a prefix of what it wrote on its disk. These tests crash stores at every
@@ -251,6 +252,7 @@ var outages = []outage{
 var crashAt = flag.String("crash", "", "TestCrashAtEveryPoint: the event at which to crash, instead of all of them")
 
 func TestCrashAtEveryPoint(t *testing.T) {
+	skip.Long(t)
 	for _, e := range crashScenarios {
 		t.Run(e.name, func(t *testing.T) {
 			points := e.run(t, 0, 0, outage{})

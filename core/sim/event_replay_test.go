@@ -11,6 +11,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/skip"
 )
 
 // replayedState is the state that a run's events add up to. It must equal the keyframe, except for what events do not report.
@@ -181,6 +182,7 @@ func seedsOf(all uint64) uint64 {
 }
 
 func TestEventsOfRegionRunsReplayToTheKeyframe(t *testing.T) {
+	skip.Long(t)
 	for seed := range seedsOf(10) {
 		compareWithKeyframes(t, fmt.Sprintf("region run %d", seed), generate.RegionRun(seed))
 	}

@@ -10,6 +10,7 @@ import (
 	"raftplay/core/check"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/skip"
 )
 
 // randomNetwork performs random actions on the network of a cluster, and records them as a run.
@@ -206,6 +207,7 @@ func (s *randomNetwork) checkReplayedState() {
 // Whatever happens to the network, the events report all of it, the run can be replayed with and without observers, no
 // message disappears, and after the faults the cluster serves.
 func TestNetworkStressIsReportedRepeatableAndRecoverable(t *testing.T) {
+	skip.Long(t)
 	told := map[string]int{}
 	seeds := uint64(12)
 	if testing.Short() {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/backup"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
@@ -119,6 +120,7 @@ func randomBytes(n int) string {
 }
 
 func TestAnExportReadsBackIntoAnotherClusterByteForByte(t *testing.T) {
+	skip.UnderRace(t)
 	_, from := three(t)
 	_, to := three(t)
 	pairs := map[string]string{
@@ -207,6 +209,8 @@ func TestImportSortsOutAnyMixtureOfMissingSameAndOtherValues(t *testing.T) {
 
 // Two keys are always written in one command. In a consistent copy of their region, they are equal.
 func TestAnExportIsConsistentPerRegionWhileRegionsSplitAndLeadersCrash(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	e, c := three(t)
 	pairs := map[string]string{}
 	for i := range 40 {

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/classroom/internal/clusters"
 	"raftplay/server/classroom/internal/room"
 )
@@ -149,6 +150,7 @@ func TestAnUploadThatDoesNotContinueEndsWithTheNextOne(t *testing.T) {
 }
 
 func TestADeviceAtAnotherServerGetsTheTeachersFile(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	var urls []string

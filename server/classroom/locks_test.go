@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/auth"
 	"raftplay/server/classroom/internal/clusters"
 	"raftplay/server/gateway"
@@ -91,6 +92,7 @@ func TestAClassThatHoldsItsLockDelaysNoOther(t *testing.T) {
 }
 
 func TestAClassThatHoldsItsLockDelaysTheSharingOfNoOther(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	natsURL := "nats://" + startNATS(t, "127.0.0.1:-1").address
 	busy := openBusyClass(t, sharingLimits, natsURL)

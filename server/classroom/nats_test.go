@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"raftplay/internal/skip"
 )
 
 type logLines chan string
@@ -16,6 +18,7 @@ func (l logLines) Write(line []byte) (int, error) {
 }
 
 func TestTheLogSaysWhenNATSComesAndGoes(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	broker.kill()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/classroom/internal/clusters"
 )
 
@@ -132,6 +133,7 @@ func TestOnlyTheTeacherGetsTheVotes(t *testing.T) {
 }
 
 func TestServersShareTheVotesOfEarlierQuestions(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	share := func() (*Rooms, string) {

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/auth"
 	"raftplay/server/classroom/internal/clusters"
 	"raftplay/server/classroom/internal/room"
@@ -106,9 +107,7 @@ func (p *program) kill() {
 // startNATS starts a NATS server at an address; with port -1, at a free one.
 func startNATS(t testing.TB, address string) *program {
 	t.Helper()
-	if _, err := exec.LookPath("nats-server"); err != nil {
-		t.Skip("nats-server is not installed; `make test` installs it")
-	}
+	skip.WithoutTool(t, "nats-server")
 	host, port, _ := strings.Cut(address, ":")
 	return start(t, exec.Command("nats-server", "--addr", host, "--port", port))
 }
@@ -188,6 +187,7 @@ func (p *page) vote(question string, answer int) {
 }
 
 func TestAClassContinuesOnAnotherServer(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	url := "nats://" + broker.address
@@ -253,6 +253,7 @@ func TestAClassContinuesOnAnotherServer(t *testing.T) {
 }
 
 func TestTheOlderOfTwoClassesKeepsTheirCode(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	broker := startNATS(t, "127.0.0.1:-1")
 	broker.kill()

@@ -7,9 +7,12 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"raftplay/internal/skip"
 )
 
 func TestAStoreClosesAConnectionThatAnswersNoPing(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	m := newMachines(t, 1)
 	m.start(nil, 1)

@@ -12,6 +12,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/loopback"
 )
@@ -29,6 +30,7 @@ func openAlone(t *testing.T, fs vfs.FS, dir string) (*Store, error) {
 }
 
 func TestARecoveryThatCrashedAnywhereChangesNothingOrCanBeRepeated(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	disk := vfs.NewCrashableMem()
 	mustSync := func(dir string) {

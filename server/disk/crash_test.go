@@ -11,6 +11,7 @@ import (
 
 	"raftplay/core/engine"
 	"raftplay/core/engine/enginetest"
+	"raftplay/internal/skip"
 )
 
 const (
@@ -52,6 +53,7 @@ func lastStep(r engine.Reader) (last int, err error) {
 }
 
 func TestACrashLeavesAPrefixThatIncludesEverythingSynced(t *testing.T) {
+	skip.UnderRace(t)
 	kept, lost := 0, 0
 	enginetest.Seeds(t, pkg, 6, func(t *testing.T, draw *rand.Rand) {
 		disk := vfs.NewCrashableMem()
@@ -95,6 +97,7 @@ func TestACrashLeavesAPrefixThatIncludesEverythingSynced(t *testing.T) {
 }
 
 func TestOpenCompletesAFolderWhoseCreationCrashed(t *testing.T) {
+	skip.UnderRace(t)
 	// A second start has to succeed whichever sync of the first start was the last before a crash.
 	crashes := 0
 	for syncs := 0; ; syncs++ {

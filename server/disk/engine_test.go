@@ -12,6 +12,7 @@ import (
 
 	"raftplay/core/engine"
 	"raftplay/core/engine/enginetest"
+	"raftplay/internal/skip"
 )
 
 const pkg = "./server/disk"
@@ -85,6 +86,7 @@ func exercise(t *testing.T, draw *rand.Rand, withoutSync bool) (err error) {
 }
 
 func TestTheEngineMatchesTheModelAcrossCrashes(t *testing.T) {
+	skip.UnderRace(t)
 	enginetest.Seeds(t, pkg, 8, func(t *testing.T, draw *rand.Rand) {
 		if err := exercise(t, draw, false); err != nil {
 			t.Fatal(err)
@@ -102,6 +104,7 @@ func TestTheModelDetectsAnEngineThatDoesNotSync(t *testing.T) {
 }
 
 func TestReadsReturnTheSameAsFromTheMemoryEngine(t *testing.T) {
+	skip.UnderRace(t)
 	enginetest.Seeds(t, pkg, 3, func(t *testing.T, draw *rand.Rand) {
 		o := options(vfs.NewMem())
 		o.MemTableBytes = 64 << 10
@@ -314,6 +317,7 @@ func (f *syncHookFile) Sync() error {
 func (f *syncHookFile) SyncData() error { return f.Sync() }
 
 func TestBlocksAreCachedWhenTheMemtablesHaveTheirFullSize(t *testing.T) {
+	skip.UnderRace(t)
 	o := options(vfs.NewMem())
 	o.CacheBytes, o.MemTableBytes = 1<<20, 2<<20 // in the proportion of the defaults
 	e := mustOpen(t, o)

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"raftplay/core/engine"
+	"raftplay/internal/skip"
 )
 
 // faultInjector makes the n-th write fail, and also all later ones unless once is set.
@@ -120,6 +121,8 @@ func mustHaveFailed(t *testing.T, e *Engine, err error) {
 }
 
 func TestNoAcknowledgedWriteIsLostWhicheverDiskWriteFails(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	for _, c := range []struct {
 		err  error
 		kind error

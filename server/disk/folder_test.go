@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftplay/internal/skip"
 )
 
 // startMember opens a folder as a new member of a cluster does, and returns its roster after each step.
@@ -36,6 +38,7 @@ func startMember(o Options, step func(string, Roster)) (err error) {
 }
 
 func TestAStoreKeepsItsDiskIDWheneverItsFirstStartCrashes(t *testing.T) {
+	skip.UnderRace(t)
 	seen := map[string]int{}
 	for syncs := 1; ; syncs++ {
 		disk := vfs.NewCrashableMem()

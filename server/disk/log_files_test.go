@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/core/engine/enginetest"
+	"raftplay/internal/skip"
 )
 
 func TestSmallWritesDoNotChangeTheSizeOfTheLog(t *testing.T) {
@@ -45,6 +46,7 @@ func TestSmallWritesDoNotChangeTheSizeOfTheLog(t *testing.T) {
 
 // A log that ends in zeros may only be the last one, so no start may leave one behind.
 func TestAnEngineOpensAfterManyShortLives(t *testing.T) {
+	skip.UnderRace(t)
 	enginetest.Seeds(t, pkg, 10, func(t *testing.T, draw *rand.Rand) {
 		disk := vfs.NewCrashableMem()
 		n, synced := 0, 0

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"raftplay/core/engine"
+	"raftplay/internal/skip"
 )
 
 func numberedKey(n int) []byte { return fmt.Appendf(nil, "key%06d", n) }
@@ -48,6 +49,7 @@ func bytesAfterAMinute(t *testing.T, e *Engine) (folder, live int) {
 }
 
 func TestSpaceReturnsWithinAMinute(t *testing.T) {
+	skip.UnderRace(t)
 	const keys = 4000
 	small := func(int) int { return 2000 }
 	fewLarge := func(n int) int { return []int{200_000, 10}[min(n%100, 1)] }
@@ -100,6 +102,7 @@ func TestSpaceReturnsWithinAMinute(t *testing.T) {
 }
 
 func TestOnlySpansWithGarbageAreRewrittenAndAnIdleEngineReadsNothing(t *testing.T) {
+	skip.UnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		var operations atomic.Int64
 		e := mustOpen(t, options(errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {

@@ -19,6 +19,7 @@ import (
 
 	"raftplay/core/engine"
 	"raftplay/core/engine/enginetest"
+	"raftplay/internal/skip"
 )
 
 func check(t *testing.T, errs ...error) {
@@ -192,6 +193,7 @@ func history(t *testing.T) (p promises, earlier []image, killed, stopped image) 
 }
 
 func TestAFolderWithAnyDamagedFileHasEverythingOrIsRefusedUnchanged(t *testing.T) {
+	skip.UnderRace(t)
 	p, earlier, killed, stopped := history(t)
 	refusals := 0
 	for end, files := range map[string]image{"a kill": killed, "a stop": stopped} {
@@ -214,6 +216,7 @@ func TestAFolderWithAnyDamagedFileHasEverythingOrIsRefusedUnchanged(t *testing.T
 
 // Pebble records an ingestion in the manifest, or in a log of its own if a memtable has keys of its range.
 func TestAnIngestedCopyIsNotLostWithADamagedFile(t *testing.T) {
+	skip.UnderRace(t)
 	for _, to := range []string{"b", "z"} {
 		disk := vfs.NewCrashableMem()
 		e := mustOpen(t, options(disk))
@@ -282,6 +285,7 @@ func TestAFolderOpensAfterAnEarlierVersionHasWrittenToIt(t *testing.T) {
 
 // Each life begins with what a kill or a power loss has left before a random write of the one before, which often is a part of its start.
 func TestNoSeriesOfCrashesIsTakenForALoss(t *testing.T) {
+	skip.UnderRace(t)
 	enginetest.Seeds(t, pkg, 10, func(t *testing.T, draw *rand.Rand) {
 		disk, p := vfs.NewCrashableMem(), promises{}
 		for life := range 15 {

@@ -14,6 +14,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/etcd"
 	"raftplay/server/etcd/etcdtest"
 )
@@ -39,6 +40,7 @@ func (p *page) awaitProblem(text string) {
 }
 
 func TestAlarmsAreShownWhicheverMemberTheyName(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.StartWith(t, etcdtest.Options{Members: 1})
 	m := c.Members[0]
@@ -52,6 +54,7 @@ func TestAlarmsAreShownWhicheverMemberTheyName(t *testing.T) {
 }
 
 func TestMetricsComeFromTheURLOfTheirMember(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c, other := etcdtest.StartWith(t, etcdtest.Options{Members: 1}), etcdtest.StartWith(t, etcdtest.Options{Members: 1})
 	m := c.Members[0]
@@ -72,6 +75,7 @@ func TestMetricsComeFromTheURLOfTheirMember(t *testing.T) {
 }
 
 func TestAMemberIsReachedAtTheFirstAttemptAfterItsReturn(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.StartWith(t, etcdtest.Options{Members: 1})
 	m := c.Members[0]
@@ -106,6 +110,7 @@ func TestAMemberIsReachedAtTheFirstAttemptAfterItsReturn(t *testing.T) {
 }
 
 func TestMembersOutOfReachAreShownAsTheOneThatAnswersReportsThem(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.StartWith(t, etcdtest.Options{Members: 3, WrongClientURLs: true})
 	first := c.AwaitLeader(nil)
@@ -136,6 +141,7 @@ func TestMembersOutOfReachAreShownAsTheOneThatAnswersReportsThem(t *testing.T) {
 }
 
 func TestALearnerShowsWhatItKnows(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.StartWith(t, etcdtest.Options{Members: 1})
 	learner := c.RunLearner(c.Members[0])
@@ -159,6 +165,7 @@ func TestALearnerShowsWhatItKnows(t *testing.T) {
 
 // Older versions show their status to everybody, so this test reads a key to see whether it is logged in.
 func TestLoginsAreRepeatedWhenTheTokenIsNoLongerValid(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.StartWith(t, etcdtest.Options{Members: 1})
 	m := c.Members[0]

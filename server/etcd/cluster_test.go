@@ -18,6 +18,7 @@ import (
 	"raftplay/core/event"
 	etcdpb "raftplay/core/pb/etcdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/etcd"
 	"raftplay/server/etcd/etcdtest"
 	"raftplay/server/gateway"
@@ -164,6 +165,7 @@ func (p *page) wasOverloaded(m *etcdtest.Member) bool {
 }
 
 func TestThePageFollowsARealCluster(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.Start(t)
 	p := open(t, etcd.Config{Endpoints: []string{c.Members[1].ClientURL}})
@@ -227,6 +229,7 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 }
 
 func TestLogsShowAnElectionMessageByMessage(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	c := etcdtest.Start(t)
 	first := c.AwaitLeader(nil)

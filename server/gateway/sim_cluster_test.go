@@ -13,6 +13,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/skip"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -92,6 +93,7 @@ func (s *simCluster) deliver(id uint64, waiting []*rpcpb.ObservedEvent) {
 }
 
 func TestMergedEventsOfASimulationLeadToItsState(t *testing.T) {
+	skip.UnderRace(t)
 	for seed := uint64(1); seed <= 3; seed++ {
 		for name, run := range map[string]*sessionpb.Run{"exercise": generate.BusyRun(seed), "regions": generate.RegionRun(seed)} {
 			if what := checkMergedRun(t, run, seed); what != "" {

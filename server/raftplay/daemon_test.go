@@ -20,6 +20,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/skip"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )
@@ -70,6 +71,7 @@ func brokenOutputs(t *testing.T) (redirections []string, files []*os.File) {
 }
 
 func TestServersCarryOnWhateverHappensToTheirOutput(t *testing.T) {
+	skip.Long(t)
 	m := newMachine(t)
 	redirections, files := brokenOutputs(t)
 	for i, redirection := range redirections {

@@ -17,6 +17,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/skip"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )
@@ -93,6 +94,7 @@ func (e *endlessLog) Read(p []byte) (int, error) {
 }
 
 func TestEndlessLogsAreRefused(t *testing.T) {
+	skip.Long(t)
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write(bytes.Repeat([]byte("\n"), 1<<20))

@@ -25,6 +25,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"raftplay/internal/skip"
 	"raftplay/server/cluster"
 	"raftplay/server/loopback"
 	"raftplay/server/transport"
@@ -81,9 +82,8 @@ func onThisMachine(t *testing.T) func(string) string {
 }
 
 func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("there is no curl on this machine, which the page's commands use")
-	}
+	skip.Long(t)
+	skip.WithoutTool(t, "curl")
 	dir := t.TempDir()
 	program, err := os.Executable()
 	if err != nil {

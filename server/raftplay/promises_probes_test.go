@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftplay/core/export"
+	"raftplay/internal/skip"
 	"raftplay/server/loopback"
 )
 
@@ -45,10 +46,20 @@ func repeatProbes(t *testing.T, file string, observe prober) {
 		for lines = lines[1:]; len(lines) > 0 && strings.HasPrefix(lines[0], "\t"); lines = lines[1:] {
 			released = append(released, lines[0][1:])
 		}
-		facts, text := observe(probe)
-		if gone := missing(released, facts); len(gone) > 0 {
-			t.Errorf("%s no longer has %q: %s", probe, gone, text)
+		repeat := func(t *testing.T) {
+			facts, text := observe(probe)
+			if gone := missing(released, facts); len(gone) > 0 {
+				t.Errorf("%s no longer has %q: %s", probe, gone, text)
+			}
 		}
+		if !strings.Contains(probe, " python3 ") {
+			repeat(t)
+			continue
+		}
+		t.Run("python", func(t *testing.T) {
+			skip.WithoutTool(t, "python3")
+			repeat(t)
+		})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftplay/core/event"
+	"raftplay/internal/skip"
 )
 
 // testNode is a RawNode that is watched. shown is what its watcher knows.
@@ -140,6 +141,7 @@ func (n *testNode) check(t *testing.T) {
 }
 
 func TestAWatcherKnowsTheStateOfEachNode(t *testing.T) {
+	skip.UnderRace(t)
 	for seed := range uint64(5) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		voters := []uint64{1, 2, 3}

@@ -9,6 +9,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/skip"
 	"raftplay/server/swarm"
 )
 
@@ -47,6 +48,7 @@ func disturbed(t *testing.T) (w *sim.World, fast uint64) {
 
 // Who is disturbed as Raft allows it must serve once the disturber is down, and the words name the disturber.
 func TestDisturbedRegionServesAfterTheDisturbingStoreStops(t *testing.T) {
+	skip.UnderRace(t)
 	kept := 0
 	for seed := uint64(1); seed <= 6; seed++ {
 		w, fast := disturbed(t)

@@ -13,6 +13,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/skip"
 	"raftplay/server/swarm"
 )
 
@@ -21,9 +22,8 @@ const bugSeedsMax = 100
 
 // Nothing that is known to be broken passes for sound. docs/bugs.md says after how many seeds each was caught.
 func TestSwarmDetectsEveryPlantedBug(t *testing.T) {
-	if testing.Short() {
-		t.Skip("hundreds of runs")
-	}
+	skip.Long(t)
+	skip.UnderRace(t)
 	for number := range sessionpb.Bug_name {
 		bug := sessionpb.Bug(number)
 		if bug == sessionpb.Bug_BUG_UNSPECIFIED {
@@ -53,6 +53,7 @@ func TestSwarmDetectsEveryPlantedBug(t *testing.T) {
 
 // These are the first seeds at which `raftplay sim swarm --revision 0` finds each bug.
 func TestSwarmFindsTheBugsOf02(t *testing.T) {
+	skip.UnderRace(t)
 	for seed, want := range map[uint64]string{
 		8:   "snapshot integrity: ",
 		38:  "replica retention: ",
@@ -83,6 +84,7 @@ func TestSeedsVaryEachOptimizationByItself(t *testing.T) {
 }
 
 func TestResultsDoNotDependOnTheNumberOfWorkers(t *testing.T) {
+	skip.UnderRace(t)
 	results := func(workers int) (all []*swarm.Result) {
 		o := swarm.Options{Seeds: 6, Start: 11, Workers: workers}
 		if _, err := swarm.Run(t.Context(), o, func(r *swarm.Result) bool {
@@ -102,6 +104,7 @@ func TestResultsDoNotDependOnTheNumberOfWorkers(t *testing.T) {
 }
 
 func TestInterruptedSwarmReturnsTheContextsError(t *testing.T) {
+	skip.UnderRace(t)
 	ctx, stop := context.WithCancel(t.Context())
 	tried := 0
 	_, err := swarm.Run(ctx, swarm.Options{Seeds: 1000, Start: 1, Workers: 2}, func(*swarm.Result) bool {
@@ -115,9 +118,7 @@ func TestInterruptedSwarmReturnsTheContextsError(t *testing.T) {
 }
 
 func TestShrunkRunIsShortAndStillFails(t *testing.T) {
-	if testing.Short() {
-		t.Skip("hundreds of runs")
-	}
+	skip.UnderRace(t)
 	o := swarm.Options{Bugs: []sessionpb.Bug{sessionpb.Bug_BUG_NO_FSYNC}}
 	for seed := uint64(1); ; seed++ {
 		run := o.Plan(seed)
@@ -143,6 +144,7 @@ func TestShrunkRunIsShortAndStillFails(t *testing.T) {
 }
 
 func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
+	skip.UnderRace(t)
 	for seed := range uint64(3) {
 		live := &swarm.Options{Live: true}
 		first, again := swarm.RunOne(t.Context(), live.Plan(seed)), swarm.RunOne(t.Context(), live.Plan(seed))
@@ -157,6 +159,7 @@ func TestARunWithLiveStoresPassesRepeatsAndDiffers(t *testing.T) {
 
 // S3 is not healed, and deposes one leader after the other. When the time is up, the last one has not noticed yet.
 func TestAHealedLeaderIsNotBlamedForAStoreThatKeepsCampaigning(t *testing.T) {
+	skip.UnderRace(t)
 	const seed = 205708
 	run := generate.SwarmRun(seed, false)
 	run.Config.Revision, run.Config.Raft.Live = core.Revision02, true // a released revision keeps this situation
@@ -172,6 +175,7 @@ func TestAHealedLeaderIsNotBlamedForAStoreThatKeepsCampaigning(t *testing.T) {
 
 // Without faults, splits and compactions, and with sizes that no run reaches, only the outbox makes a difference.
 func TestLiveStoresNeedFewerEventsForEachOperation(t *testing.T) {
+	skip.UnderRace(t)
 	eventsPerOperation := func(live bool) float64 {
 		run := (&swarm.Options{Live: live}).Plan(1)
 		raft := run.Config.Raft

@@ -11,10 +11,12 @@ import (
 	"testing"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/cluster"
 )
 
 func TestStoresThatAllMoveAtOnceFindEachOther(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3)
 	through := g.peers[1]
@@ -46,6 +48,7 @@ func TestStoresThatAllMoveAtOnceFindEachOther(t *testing.T) {
 }
 
 func TestAddressesMayHaveAnIPv6Zone(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	interfaces, err := net.Interfaces()
 	must(t, err)

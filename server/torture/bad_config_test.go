@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 // Exit codes of raftplay.
@@ -63,6 +65,7 @@ func storeArgs(t testing.TB, more ...string) []string {
 }
 
 func TestAnInvalidConfigurationIsRefusedWithOneSentence(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	file := func(name, content string, mode os.FileMode) string {
@@ -98,6 +101,7 @@ func TestAnInvalidConfigurationIsRefusedWithOneSentence(t *testing.T) {
 }
 
 func TestAPortInUseIsRefusedWithOneSentence(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -109,6 +113,7 @@ func TestAPortInUseIsRefusedWithOneSentence(t *testing.T) {
 
 // A refused process must not change the folder.
 func TestAFolderOfAnotherStoreIsRefusedWithOneSentence(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
 	c := open(t, g.endpoints())
@@ -126,6 +131,7 @@ func TestAFolderOfAnotherStoreIsRefusedWithOneSentence(t *testing.T) {
 
 // The second process has the folder of the first, or an empty one.
 func TestASecondStoreWithTheSameIDIsRefused(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())

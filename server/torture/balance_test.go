@@ -13,12 +13,14 @@ import (
 	"time"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 )
 
 // TestBalancesUnderLoadSurviveKills grows a cluster from three stores to six, and then empties one store after the other. Each time, a
 // store is killed, regions split, and a second balance runs beside the first until it is killed, too.
 func TestBalancesUnderLoadSurviveKills(t *testing.T) {
+	skip.Long(t)
 	cycles, seed := max(*cyclesFlag/5, 2), *seedFlag
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -116,6 +118,7 @@ func spreadOver(t *testing.T, c *client.Client, stores []uint64) error {
 
 // The release replaces S3 with S4. A balance is refused until all stores are upgraded, and then leaves S3 empty.
 func TestABalanceAfterAnEarlyRelease(t *testing.T) {
+	skip.Long(t)
 	if *cyclesFlag == 0 {
 		t.Skip("it builds the release: run make torture")
 	}

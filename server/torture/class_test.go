@@ -27,6 +27,7 @@ import (
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 )
 
 // classHost is a name that browsers do not trust, unlike that of the loopback interface.
@@ -141,7 +142,7 @@ func openClassroom(t testing.TB) *classroom {
 	})
 	lines := bufio.NewScanner(out)
 	if !lines.Scan() {
-		t.Skip("the page is not built: run `make build`")
+		skip.Missing(t, "the page is not built: run `make build`")
 	}
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(lines.Text())
 	go func() {
@@ -347,8 +348,12 @@ func (p *phone) do(key string, value *string) (served bool, err error) {
 // Three browsers are the stores of one cluster, and phones are its clients. One browser after the other is killed or frozen, or its tab is
 // closed or reloaded. Nothing that was acknowledged is lost.
 func TestBrowsersAreACluster(t *testing.T) {
-	if testing.Short() || chromium() == "" {
-		t.Skip("takes a minute, and needs Chromium")
+	skip.Long(t)
+	if testing.Short() {
+		t.Skip("it takes a minute: make torture runs this test")
+	}
+	if chromium() == "" {
+		skip.Missing(t, "there is no Chromium in /usr/bin: install it, or set CHROMIUM to its file")
 	}
 	c := openClassroom(t)
 	c.teach(t, `{"clusters":{"invite":true}}`)

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"raftplay/internal/skip"
 )
 
 // jumpOnSignal is added to the program. SIGUSR1 sets its time of day ahead by a year, and SIGUSR2 back by two.
@@ -70,6 +72,7 @@ func raftplayWithJumpingClock(t *testing.T) string {
 }
 
 func TestStoresServeWhileTheirClocksJump(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("it compiles the program and all its libraries again; make torture runs it")
 	}

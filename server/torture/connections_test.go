@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"raftplay/internal/skip"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -103,6 +104,7 @@ func callAndWait(address string, streams int) func(context.Context) {
 const fewFiles = 256
 
 func TestStoresServeWhileStrangersHoldAllConnections(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	const each = 40
 	for _, attack := range []struct {
@@ -159,6 +161,7 @@ func TestStoresServeWhileStrangersHoldAllConnections(t *testing.T) {
 
 // Several stores share the files of one process.
 func TestAServerWithItsOwnStoresServesWhileStrangersHoldAllConnections(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3) // only for its program and folder
 	host, _, err := net.SplitHostPort(g.peers[1])
@@ -210,6 +213,7 @@ func metricsOf(t testing.TB, address string) string {
 }
 
 func TestTooFewFilesAreRefusedAtStart(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 1)
 	g.openFilesMax = 100

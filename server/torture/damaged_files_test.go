@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 // files returns the paths in a store's folder that match a pattern. There is at least one.
@@ -67,6 +69,7 @@ func damage(t testing.TB, path, kind, olderDir string) {
 
 // Only S1 and S3 have the last write, so S2 and a damaged S3 would be a majority without it.
 func TestAStoreWithADamagedFileDoesNotHelpToLoseAWrite(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	for name, end := range map[string]func(*processCluster, uint64) error{"stopped": (*processCluster).stop, "killed": (*processCluster).kill} {
 		t.Run(name, func(t *testing.T) {
@@ -111,6 +114,7 @@ func restoreFiles(t testing.TB, fromDir string, paths ...string) {
 }
 
 func TestTheLastStoreIsRecoveredWithWhatItsDamagedFolderStillHas(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
 	c := open(t, g.endpoints())
@@ -135,6 +139,7 @@ func TestTheLastStoreIsRecoveredWithWhatItsDamagedFolderStillHas(t *testing.T) {
 
 // In each cycle, a store with a damaged file has to form a majority with one that lacks the latest writes. If it refuses, it gets the file back.
 func TestAcknowledgedWritesSurviveDamagedFiles(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	t.Cleanup(func() {
 		if t.Failed() {

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"raftplay/internal/skip"
 	"raftplay/server/cluster"
 	"raftplay/server/disk"
 )
@@ -42,6 +43,7 @@ func fill(t testing.TB, put func(key string, value []byte) error, stop func() bo
 
 // The other stores continue. With more space, the store starts again and catches up.
 func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3)
 	must(t, os.MkdirAll(g.dataDir(1), 0o700))
@@ -88,6 +90,7 @@ func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
 }
 
 func TestAnotherStoreLeadsWhenTheLeadersDiskIsFull(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	peers := freeAddresses(t, 3)
 	memory := vfs.NewMem()

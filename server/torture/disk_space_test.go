@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 )
 
@@ -24,6 +25,7 @@ func (g *processCluster) allocatedBytes(id uint64) (bytes int64) {
 }
 
 func TestStoresGiveSpaceBackWithinAMinute(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("it writes a gigabyte, and waits for compactions: make torture runs this test")
 	}

@@ -4,5 +4,5 @@
 //
 // Other tests replay what earlier versions have written and sent; see testdata/README.md.
 //
-// Short versions run with the other tests. `make torture CYCLES=200` runs the long one, on processes.
+// `go test` skips them all unless -run selects them. `make test-all` runs their short forms, and `make torture CYCLES=200` the long ones.
 package torture

@@ -31,6 +31,7 @@ import (
 
 	"raftplay/core/event"
 	"raftplay/core/store"
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
 	"raftplay/server/transport"
@@ -175,6 +176,7 @@ func (w *recordedWatch) lastState() (state *sessionpb.StoreState) {
 }
 
 func TestFoldersOfEarlierVersionsAreReadAsTheseVersionsReadThem(t *testing.T) {
+	skip.Long(t)
 	forEachVersion(t, func(t *testing.T, dir string) {
 		peers := openFolders(t, dir, withoutClock, cluster.StoreAddresses{})
 		opened := watches(t, readRecording(t, filepath.Join(dir, "opened.gz")))
@@ -322,6 +324,7 @@ func (r *replay) run(t *testing.T) (want acknowledged, err error) {
 }
 
 func TestAStoreFollowsLeadersOfEarlierVersions(t *testing.T) {
+	skip.Long(t)
 	forEachVersion(t, func(t *testing.T, dir string) {
 		r := &replay{recording: readRecording(t, filepath.Join(dir, "stores.gz")), answers: acknowledged{}}
 		clusterID := decode[rpcpb.SendRequest](t, r.recording[0].Data).GetHeader().GetClusterId()
@@ -373,6 +376,7 @@ func TestAStoreFollowsLeadersOfEarlierVersions(t *testing.T) {
 // TestStoresContinueWithTheFoldersOfEarlierVersions replays what clients sent to the stores of an earlier version. The stores of this version
 // continue with the same folders, and respond alike. S1 leads all regions, as it did then.
 func TestStoresContinueWithTheFoldersOfEarlierVersions(t *testing.T) {
+	skip.Long(t)
 	forEachVersion(t, func(t *testing.T, dir string) {
 		timing := cluster.Timing{BaseTick: 10 * time.Millisecond, ElectionTicks: 30}
 		peers := openFolders(t, dir, timing, cluster.StoreAddresses{})
@@ -522,6 +526,7 @@ func meaning(r *raftcmdpb.RaftCommandResponse) *raftcmdpb.RaftCommandResponse {
 // TestViewersUnderstandTheEventsOfEarlierVersions computes the state of each store from the events that it sent to `raftplay serve`, and
 // compares it with the states that it reported.
 func TestViewersUnderstandTheEventsOfEarlierVersions(t *testing.T) {
+	skip.Long(t)
 	forEachVersion(t, func(t *testing.T, dir string) {
 		for _, w := range watches(t, readRecording(t, filepath.Join(dir, "watch.gz"))) {
 			var c event.Cluster

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 )
 
 // serveHTTP restarts the stores with --http, and returns a function that gets a path of one.
@@ -33,6 +34,7 @@ func (g *slowCluster) serveHTTP() func(id uint64, path string) string {
 }
 
 func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		regions                int
@@ -111,6 +113,7 @@ func (g *slowCluster) mustHaveOnS3() {
 }
 
 func TestReplaceCountsBytesAndFinishesUnderWritesOnASlowLink(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	const regions, values, valueBytes = 8, 10, 100_000
 	g := startSlowCluster(t, regions)
@@ -141,6 +144,7 @@ func TestReplaceCountsBytesAndFinishesUnderWritesOnASlowLink(t *testing.T) {
 }
 
 func TestExportAndImportCrossASlowLinkOnce(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("the link takes long: make torture runs this test")
 	}

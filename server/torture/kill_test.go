@@ -9,12 +9,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"raftplay/internal/skip"
 )
 
 // cyclesShort is the default number of cycles.
 const cyclesShort = 8
 
 func TestAcknowledgedWritesSurviveKilledAndFrozenProcesses(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Parallel()
 	}

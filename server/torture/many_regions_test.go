@@ -9,6 +9,7 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/store"
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
 	"raftplay/server/disk"
@@ -16,6 +17,7 @@ import (
 )
 
 func TestAClientFindsMoreRegionsThanAStoreDescribesAtOnce(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	const regions = 5_000 // a description has 4,096
 	fs := vfs.NewMem()

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/cluster"
 )
 
@@ -46,6 +47,7 @@ func inOwnNetwork(t *testing.T) bool {
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces need root")
 	}
+	skip.WithoutTool(t, "ip")
 	command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", fmt.Sprintf("-test.short=%t", testing.Short()),
 		fmt.Sprintf("-seed=%d", *seedFlag))
 	command.Env = append(os.Environ(), programVariable+"="+raftplay(t), ownNetworkVariable+"=1")
@@ -117,6 +119,7 @@ func (w *namespaces) setRouteLost(from, to uint64, lost bool) {
 }
 
 func TestResponsesAreLinearizableWithLossInTheKernelsNetwork(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	if inOwnNetwork(t) {
 		return

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 	rooms "raftplay/server/classroom"
 	"raftplay/server/classroom/device"
 	"raftplay/server/gateway"
@@ -146,6 +147,7 @@ func useWebsockets(t *testing.T, p *proxied, pause time.Duration) (teacher, stud
 }
 
 func TestThePageALiveClusterAndAClassWorkBehindNginx(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	p := startProxied(t)
 	if response, _ := p.request(t, "GET", proxiedOrigin+"/raft?embed", "", nil); response.Request.URL.String() != proxiedPage+"?embed" {
@@ -184,6 +186,7 @@ func TestThePageALiveClusterAndAClassWorkBehindNginx(t *testing.T) {
 }
 
 func TestIdleWebsocketsStayOpenBehindNginx(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("waits for twice nginx's timeout: make torture runs this test")
 	}
@@ -192,6 +195,7 @@ func TestIdleWebsocketsStayOpenBehindNginx(t *testing.T) {
 }
 
 func TestOtherConfigurationsOfNginxWorkOrAreExplained(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name     string

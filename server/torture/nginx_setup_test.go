@@ -20,6 +20,8 @@ import (
 	"testing"
 
 	"github.com/gorilla/websocket"
+
+	"raftplay/internal/skip"
 )
 
 const (
@@ -61,11 +63,9 @@ func documented(t *testing.T, label string) string {
 
 // startProxied starts both programs. mistakes alternates between texts of nginx's configuration and their replacements.
 func startProxied(t *testing.T, mistakes ...string) *proxied {
-	if _, err := exec.LookPath("nginx"); err != nil {
-		t.Skip("needs nginx, which `make test` downloads")
-	}
+	skip.WithoutTool(t, "nginx")
 	if _, err := os.Stat(filepath.Join("..", "..", "static", "dist", "index.html")); err != nil {
-		t.Skip("the page is not built: run `make build`")
+		skip.Missing(t, "the page is not built: run `make build`")
 	}
 	p := &proxied{dir: t.TempDir()}
 	secrets, addresses := filepath.Join(p.dir, "secrets"), freeAddresses(t, 2)

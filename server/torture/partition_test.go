@@ -9,6 +9,7 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 )
 
 // startWithLinkProxy starts three stores with a proxy between them. Clients connect directly.
@@ -34,6 +35,7 @@ func (x *linkProxy) endpoints() (endpoints []string) {
 
 // Whatever isolates the leader, it must not serve even reads, while the other stores elect a new leader.
 func TestInAPartitionOnlyTheMajorityServes(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	kinds := []linkFaultKind{cut, stalled, blackholed}
 	if testing.Short() {
@@ -92,6 +94,7 @@ func (x *linkProxy) injectRandomFault(draw *rand.Rand) string {
 }
 
 func TestResponsesAreLinearizableWithRandomNetworkFaults(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	logReplayCommand(t)
 	cycles := 8
@@ -123,6 +126,7 @@ func TestResponsesAreLinearizableWithRandomNetworkFaults(t *testing.T) {
 
 // Both ends of the broken link still reach the third store.
 func TestTheClusterServesWithOneBrokenLinkOfThree(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g, x := startWithLinkProxy(t)
 	c := openForFaults(t, x.endpoints())

@@ -18,6 +18,7 @@ import (
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 
+	"raftplay/internal/skip"
 	"raftplay/server/cluster"
 	"raftplay/server/internal/oserr"
 )
@@ -156,6 +157,7 @@ func logReplayCommand(t testing.TB) {
 }
 
 func TestAcknowledgedWritesSurvivePowerCuts(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	logReplayCommand(t)
 	cycles := 30
@@ -184,6 +186,7 @@ func TestAcknowledgedWritesSurvivePowerCuts(t *testing.T) {
 
 // Without this test, the previous one could pass because it detects nothing.
 func TestAStoreThatDoesNotSyncIsDetected(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	all := startMemoryCluster(t, true)
 	// Without workers, no other command can explain why the key is gone.

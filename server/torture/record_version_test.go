@@ -21,6 +21,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 )
 
 var (
@@ -33,6 +34,7 @@ var stopClock = []string{"--tick", "10s"}
 
 // TestRecordAnEarlierVersion writes the test data of a version: folders of its stores, and recordings of their connections.
 func TestRecordAnEarlierVersion(t *testing.T) {
+	skip.Long(t)
 	if *recordFlag == "" {
 		t.Skip("this writes test data; see testdata/README.md")
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 )
 
 // runRaftplay runs a command to its end, without a terminal.
@@ -42,6 +43,7 @@ func mustRun(t testing.TB, args ...string) string {
 }
 
 func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())
@@ -126,6 +128,7 @@ func TestOneSurvivorContinuesAsANewClusterAndGrowsAgain(t *testing.T) {
 }
 
 func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	from, to := startProcessCluster(t, 3), startProcessCluster(t, 1)
 	c := open(t, from.endpoints())
@@ -182,6 +185,7 @@ func TestKilledExportsAndImportsLeaveNothingHalfDone(t *testing.T) {
 
 // S3 is lost. S1 has only the second half of the keys, and S2 only the first.
 func TestTwoSurvivorsWithDifferentRegionsAreMerged(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())

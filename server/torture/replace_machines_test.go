@@ -18,12 +18,14 @@ import (
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 )
 
 // TestMachinesCanBeReplacedUnderLoad replaces, wipes and moves the machines of a cluster, and brings old ones back, one after the other. During
 // each of these changes, another process is killed. Clients must not notice more than a delay, and after each change every region must again
 // have three voters that have all data.
 func TestMachinesCanBeReplacedUnderLoad(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Parallel()
 	}

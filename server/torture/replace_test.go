@@ -9,11 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 )
 
 // A machine is lost for good. The operator's command, and then the new store, are killed while the machine is replaced.
 func TestALostStoreIsReplacedUnderLoad(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	l := startLoad(t, g.endpoints(), *seedFlag)

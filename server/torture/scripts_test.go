@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 // runCommand runs the program with the endpoints of the cluster.
@@ -34,6 +36,7 @@ func (g *processCluster) mustPrint(line string, wantCode int, part string) (stdo
 }
 
 func TestACommandFailsIfItCannotWriteItsResult(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
 	readOnly, err := os.Open(g.log(1))
@@ -51,6 +54,7 @@ func TestACommandFailsIfItCannotWriteItsResult(t *testing.T) {
 }
 
 func TestNegativeOutcomesAreJSON(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 1)
 	g.mustPrint("ctl put a 1 --json --timeout 1m", 0, `{"applied":true}`)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/internal/slowlink"
 )
@@ -96,6 +97,7 @@ func (g *slowCluster) keepWriting() (stop func()) {
 }
 
 func TestAStoreCatchesUpOverASlowLinkAndGetsEverythingOnce(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		regions, values, valueBytes int
@@ -142,6 +144,7 @@ func (g *slowCluster) terms(regions int) (sum int64) {
 // Senders and the receiver are killed while large snapshots cross the link or are installed. In two of three cycles, the receiver
 // continues with a release: the latest, or one without LinkService.
 func TestSnapshotsOverSlowLinksSurviveKills(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}

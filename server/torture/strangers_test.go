@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/health"
 )
 
@@ -88,6 +89,7 @@ func (g *processCluster) earlierCluster() *processCluster {
 }
 
 func TestAClusterFormsWhileAStoreOfAnEarlierOneCalls(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := newProcessCluster(t, 3)
 	earlier := g.earlierCluster()
@@ -103,6 +105,7 @@ func TestAClusterFormsWhileAStoreOfAnEarlierOneCalls(t *testing.T) {
 }
 
 func TestASingleStoreWithKeysIgnoresAMajorityOfAnEarlierCluster(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	earlier := startProcessCluster(t, 1)
 	g := earlier.twin()
@@ -118,6 +121,7 @@ func TestASingleStoreWithKeysIgnoresAMajorityOfAnEarlierCluster(t *testing.T) {
 }
 
 func TestStrangersHarmOnlyThemselves(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	t.Logf("replay with: go test ./server/torture -run %s -seed %d -cycles %d", t.Name(), *seedFlag, *cyclesFlag)
 	g := newProcessCluster(t, 3)
@@ -209,6 +213,7 @@ func (g *processCluster) mustReach(id uint64, value string) {
 }
 
 func TestStrangersOfAnEarlyRelease(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}

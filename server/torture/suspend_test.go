@@ -7,11 +7,13 @@ import (
 	"time"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
+	"raftplay/internal/skip"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // After a suspension, a leader does not know that time has passed. It must not serve reads with its old lease.
 func TestASuspendedLeaderServesNoStaleReads(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	l := startLoad(t, g.endpoints(), *seedFlag)
@@ -57,6 +59,7 @@ func TestASuspendedLeaderServesNoStaleReads(t *testing.T) {
 
 // All stores are suspended, as when a machine sleeps.
 func TestASuspendedClusterContinues(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	l := startLoad(t, g.endpoints(), *seedFlag)

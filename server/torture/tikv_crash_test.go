@@ -8,9 +8,12 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"raftplay/internal/skip"
 )
 
 func TestANewLeaderServesAfterTheLeaderIsKilled(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 5)
 	c := open(t, g.endpoints())
@@ -32,6 +35,7 @@ func TestANewLeaderServesAfterTheLeaderIsKilled(t *testing.T) {
 }
 
 func TestAllDataSurvivesARestartOfAllStores(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())
@@ -59,6 +63,7 @@ func TestAllDataSurvivesARestartOfAllStores(t *testing.T) {
 }
 
 func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	for _, stores := range []int{4, 5} {
 		t.Run(fmt.Sprintf("stores=%d", stores), func(t *testing.T) {
@@ -102,6 +107,7 @@ func TestWritesFailUntilAMajorityIsBack(t *testing.T) {
 }
 
 func TestTheClusterServesWhileRandomStoresAreKilled(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	logReplayCommand(t)
 	rounds := 6

@@ -10,11 +10,13 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/client/clienttest"
 )
 
 func TestPeersCanBeAddedAndRemoved(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())
@@ -92,6 +94,7 @@ func mustSplit(t *testing.T, c *client.Client, key string) (left, right *metapb.
 }
 
 func TestBothHalvesOfASplitRegionServe(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	e, c := embedded(t, 3)
 	mustPut(t, c, "a", "1")
@@ -127,6 +130,7 @@ func TestBothHalvesOfASplitRegionServe(t *testing.T) {
 }
 
 func TestLeadershipCanBeTransferred(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	_, c := embedded(t, 3)
 	mustPut(t, c, "a", "1")
@@ -145,6 +149,7 @@ func TestLeadershipCanBeTransferred(t *testing.T) {
 }
 
 func TestWritesSucceedWhileOneStoreIsPartitioned(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g, x := startWithLinkProxy(t)
 	c := openForFaults(t, x.endpoints())

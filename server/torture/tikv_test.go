@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/core/store"
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 	"raftplay/server/cluster"
 	"raftplay/server/disk"
@@ -62,6 +63,7 @@ func notRefused(err error) error {
 const manyKeys = 299
 
 func TestManyKeysCanBeWrittenReadAndDeleted(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	e, c := embedded(t, 3)
 	for _, value := range []string{"first ", "second "} {
@@ -102,6 +104,7 @@ func TestManyKeysCanBeWrittenReadAndDeleted(t *testing.T) {
 }
 
 func TestSeekFindsTheNextKeyAcrossRegions(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	_, c := embedded(t, 3)
 	seek := func(from, want, value string) {
@@ -156,6 +159,7 @@ func (g *processCluster) appliedData(e *disk.Engine, id uint64) map[string]strin
 
 // When a write is acknowledged, its entry is on a majority of disks. Soon all disks have its result.
 func TestAnAcknowledgedWriteIsOnAMajorityOfDisks(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	g := startProcessCluster(t, 3)
 	c := open(t, g.endpoints())

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client"
 )
 
@@ -53,6 +54,7 @@ func repositoryRoot(t testing.TB) string {
 // TestARollingUpgradeLosesNothing starts a cluster of an earlier version, and replaces the program of one store after the other while clients
 // work. Every store is killed several times, and one of them goes back to the earlier version for a while.
 func TestARollingUpgradeLosesNothing(t *testing.T) {
+	skip.Long(t)
 	if testing.Short() {
 		t.Skip("building an earlier version takes long: make torture runs this test")
 	}

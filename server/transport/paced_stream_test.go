@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"raftplay/internal/skip"
 	"raftplay/server/internal/slowlink"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -59,6 +60,7 @@ func delayOf(t *testing.T, one, two *testStore, messages ...*rpcpb.MessageEnvelo
 }
 
 func TestLargeMessagesUseASlowLinkWithoutDelayingHeartbeatsAndOtherRegions(t *testing.T) {
+	skip.UnderRace(t)
 	for kind, large := range map[string]func(id uint64) *rpcpb.MessageEnvelope{
 		"chunks":  func(id uint64) *rpcpb.MessageEnvelope { return chunk(1, 2, id, 1<<20) },
 		"appends": func(id uint64) *rpcpb.MessageEnvelope { return appendIn(1, id, 1<<20) },

@@ -1,4 +1,4 @@
-/** A real etcd cluster, watched by a server of its own. `make test` installs etcd. */
+/** A real etcd cluster, watched by a server of its own. `make test-all` installs etcd. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

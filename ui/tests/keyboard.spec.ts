@@ -28,7 +28,7 @@ test("every control can be reached with Tab and has a name", async ({ playground
   for (let id = 1; id <= 5; id++) expect([...reached].some((name) => name.startsWith(`S${id},`))).toBe(true);
 });
 
-test("stepping, selecting, crashing, sending a command and playing work by keyboard", async ({ playground, page }) => {
+test("stepping, selecting, crashing, sending a command and playing work by keyboard", { tag: "@main" }, async ({ playground, page }) => {
   await playground.open();
   const leader = await playground.elect();
   const id = leader.slice(1);

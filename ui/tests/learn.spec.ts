@@ -8,7 +8,7 @@ const card = (page: Page) => page.getByRole("region", { name: "Lesson" });
 test.describe("the first visit", () => {
   test.use({ firstVisit: true });
 
-  test("begins with a cluster to break, and ends with a choice", async ({ page }) => {
+  test("begins with a cluster to break, and ends with a choice", { tag: "@main" }, async ({ page }) => {
     await page.goto("./");
     await page.getByRole("button", { name: "Crash S1" }).click();
     await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
@@ -64,7 +64,7 @@ async function finish(page: Page, press: (button: Locator) => Promise<void>, che
   await expect(button("Next lesson")).toBeVisible();
 }
 
-test("a lesson is played with the mouse, and stays finished", async ({ page }) => {
+test("a lesson is played with the mouse, and stays finished", { tag: "@main" }, async ({ page }) => {
   await page.goto("./");
   await page.getByRole("button", { name: "Learn", exact: true }).click();
   await page.getByRole("list", { name: "Lessons" }).getByRole("button", { name: /^2 When is a write really done/ }).click();

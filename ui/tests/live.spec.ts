@@ -18,7 +18,7 @@ function bar({ page }: Playground) {
   return page.getByRole("region", { name: "Live cluster" });
 }
 
-test("shows the leader, and a put is answered and applied by all three stores", async ({ playground }) => {
+test("shows the leader, and a put is answered and applied by all three stores", { tag: "@main" }, async ({ playground }) => {
   await attach(playground);
   await playground.ask("put city Oslo", "ok");
   for (const store of ["S1", "S2", "S3"]) {
@@ -47,7 +47,7 @@ test("its address opens it in a page that shows something else", async ({ playgr
   await expect(bar(playground).getByText("Live · operator")).toBeVisible();
 });
 
-test("crashes and restarts a store, and restores a cut link", async ({ playground }) => {
+test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, async ({ playground }) => {
   await attach(playground);
   const follower = playground.stores.getByRole("listitem", { name: /, follower, / }).first();
   const name = ((await follower.getAttribute("aria-label")) ?? "").split(",")[0];

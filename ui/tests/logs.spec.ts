@@ -6,7 +6,7 @@ import { drop, etcdLogs, expect, test, violations } from "./playground";
 
 test.use({ everythingOpen: true });
 
-test("shows from the logs of etcd why the leader changed, vote by vote, and simulates it", async ({ playground, page }) => {
+test("shows from the logs of etcd why the leader changed, vote by vote, and simulates it", { tag: "@main" }, async ({ playground, page }) => {
   await playground.open();
   await drop(page, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
 

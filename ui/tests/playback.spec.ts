@@ -51,7 +51,7 @@ test("while playing slowly each message in flight is a named element on the stag
   await expect.poll(place).not.toBe(before);
 });
 
-test("acting in the past starts a branch, and the other one can be taken up again", async ({ playground, page }) => {
+test("acting in the past starts a branch, and the other one can be taken up again", { tag: "@main" }, async ({ playground, page }) => {
   await playground.open();
   const leader = await playground.elect();
   const last = /[\d,]+$/.exec((await page.getByText(/^event /).textContent())!)![0];

@@ -33,7 +33,7 @@ test("a worker killed during playback continues playing", async ({ playground, p
   await whileTimePasses(page, () => expect(position).not.toHaveText(before));
 });
 
-test("a share link leads to the same event, and its hash is the run's", async ({ playground, page, context }) => {
+test("a share link leads to the same event, and its hash is the run's", { tag: "@main" }, async ({ playground, page, context }) => {
   await playground.open();
   const leader = await playground.elect();
   await playground.order("put city Kyoto");

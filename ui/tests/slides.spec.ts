@@ -1,4 +1,4 @@
-/** Every scene and every step of every lesson in Present. `make slides` looks at all of them on six screens, and `make test` at a sample. */
+/** Every scene and every step of every lesson in Present. `make slides` looks at all of them on six screens, and `make test-all` at a sample. */
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
 import { expect, test } from "./playground";

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 // module has two globals, a memory that is exported as "m", and a custom section at the end.
@@ -72,6 +74,8 @@ console.log(JSON.stringify({
 }));`
 
 func TestTheSimulationKeepsItsMemoryAndCompressesBetter(t *testing.T) {
+	skip.Long(t)
+	skip.WithoutTool(t, "node")
 	file := filepath.Join(t.TempDir(), "raftplay.wasm")
 	buildSimulation(t, file, "")
 	var before, after struct {
@@ -91,6 +95,7 @@ func TestTheSimulationKeepsItsMemoryAndCompressesBetter(t *testing.T) {
 // One call of reflect's Method or MethodByName with a name that is not a constant, as in text/template, makes the linker keep all exported
 // methods of all types.
 func TestTheLinkerLeavesOutWhatTheSimulationDoesNotNeed(t *testing.T) {
+	skip.Long(t)
 	edges := buildSimulation(t, os.DevNull, "-dumpdep")
 	if !bytes.Contains(edges, []byte("-> raftplay/core/session.")) {
 		t.Fatalf("the linker did not list what it keeps: %.200s", edges)

@@ -8,6 +8,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/skip"
 )
 
 // faultyRun is a run with crashes, a lossy network and workloads of every kind.
@@ -33,6 +34,7 @@ func faultyRun(seed uint64, regions bool) *sessionpb.Run {
 }
 
 func TestHistoryIsLinearizableDespiteCrashesAndLoss(t *testing.T) {
+	skip.Long(t)
 	checked, unknown := 0, 0
 	seeds := uint64(20)
 	if testing.Short() {

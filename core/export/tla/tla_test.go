@@ -11,6 +11,7 @@ import (
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/internal/skip"
 )
 
 // event is a transition of raft as the specification reads it.
@@ -28,7 +29,7 @@ type event struct {
 
 func TestTraceHasOneInitStateForEachStart(t *testing.T) {
 	if !tla.Available {
-		t.Skip("run with -tags with_tla")
+		skip.Missing(t, "raft reports nothing in this build: run the test with -tags with_tla")
 	}
 	config := sim.DefaultConfig()
 	config.Stores, config.Raft.PreVote, config.Raft.CheckQuorum, config.Raft.LeaseReads = 3, false, false, false

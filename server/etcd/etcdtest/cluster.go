@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package etcdtest runs a cluster of real etcd members for tests. `make test` installs etcd.
+// Package etcdtest runs a cluster of real etcd members for tests. `make test-all` installs etcd.
 package etcdtest
 
 import (
@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"raftplay/internal/skip"
 	"raftplay/server/loopback"
 )
 
@@ -68,9 +69,7 @@ func Start(t testing.TB) *Cluster {
 // StartWith is Start for other clusters.
 func StartWith(t testing.TB, options Options) *Cluster {
 	t.Helper()
-	if _, err := exec.LookPath("etcd"); err != nil {
-		t.Skip("etcd is not installed; `make test` installs it")
-	}
+	skip.WithoutTool(t, "etcd")
 	c := &Cluster{t: t, options: options, cut: map[string]bool{}, connections: map[net.Conn][2]string{}}
 	for range options.Members {
 		c.addMember()

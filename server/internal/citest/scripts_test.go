@@ -36,7 +36,7 @@ func TestPasses(t *testing.T)  {}
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	for _, name := range []string{"affected", "go-test", "go-flags", "test", "parts"} {
+	for _, name := range []string{"affected", "go-test", "go-flags", "test", "jobs.mk", "job", "parts", "marked", "need"} {
 		script, err := os.ReadFile("../../../.ci/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +97,7 @@ func TestAFailureEndsWithTheCommandThatRepeatsThatOneTest(t *testing.T) {
 }
 
 func TestAPartFailsAtItsFirstFailedCommandAndTheSummaryEndsWithHowToRepeatIt(t *testing.T) {
-	out, code := shell(t, newModule(t), `set -euo pipefail; source .ci/parts
+	out, code := shell(t, newModule(t), `set -euo pipefail; source .ci/parts; begin_parts
 		early() { false; true; }
 		named() { echo "repeat: one test"; false; }
 		part a "all of a" early & part b "all of b" named & part c "all of c" true & wait

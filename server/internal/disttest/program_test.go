@@ -14,14 +14,17 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 const programBytesMax = 60_000_000
 
 func TestTheBuiltProgramIsSmallAndHasItsLicences(t *testing.T) {
+	skip.Long(t)
 	program := filepath.Join(repository, "bin", "raftplay")
 	if _, err := os.Stat(program); err != nil {
-		t.Skip("the program is not built: run `make build`")
+		skip.Missing(t, "the program is not built: run `make build`")
 	}
 	checkProgramFile(t, program, filepath.Join(repository, "static", "dist", "licenses.txt"))
 }

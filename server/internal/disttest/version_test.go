@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 const repository = "../../.."
@@ -34,9 +36,7 @@ func run(t *testing.T, folder string, args ...string) string {
 // newRepository returns a repository with what .ci/version needs, and a function that commits at a time and returns the version.
 func newRepository(t *testing.T) (folder string, commit func(date string) string) {
 	t.Helper()
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
-	}
+	skip.WithoutTool(t, "git")
 	if _, err := os.Stat(filepath.Join(repository, ".git")); err != nil {
 		t.Skip("in a source archive, the script's commit is filled in")
 	}
@@ -58,9 +58,8 @@ func newRepository(t *testing.T) (folder string, commit func(date string) string
 }
 
 func TestPackageVersionsGrowWithEachCommit(t *testing.T) {
-	if _, err := exec.LookPath("dpkg"); err != nil {
-		t.Skip("dpkg is not installed")
-	}
+	skip.Long(t)
+	skip.WithoutTool(t, "dpkg")
 	folder, commit := newRepository(t)
 	before := commit("2026-12-01T10:00:00Z")
 	// In the same second, with a clock that is behind, and later.
@@ -76,6 +75,7 @@ func TestPackageVersionsGrowWithEachCommit(t *testing.T) {
 }
 
 func TestASourceTreeKnowsItsOwnCommitOrNone(t *testing.T) {
+	skip.Long(t)
 	folder, commit := newRepository(t)
 	commit("2026-12-01T10:00:00Z")
 	first := run(t, folder, "git", "rev-parse", "HEAD")

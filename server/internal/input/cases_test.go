@@ -7,10 +7,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"raftplay/internal/skip"
 )
 
 // ui/src/source/files/savedFile.test.ts has the same test.
 func TestRunsAndRecordingsAreReadAsThePageReadsThem(t *testing.T) {
+	skip.UnderRace(t)
 	var all struct {
 		Run       string
 		Recording []byte

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"raftplay/internal/skip"
 	"raftplay/server/internal/input/inputtest"
 )
 
@@ -57,6 +58,7 @@ func randomText(s *inputtest.Saver) string {
 }
 
 func TestTextIsTheSameHoweverItWasSaved(t *testing.T) {
+	skip.UnderRace(t)
 	inputtest.Seeds(t, pkg, 300, func(t *testing.T, s *inputtest.Saver) {
 		want := randomText(s)
 		var in io.Reader = bytes.NewReader(s.Pack(s.Encode(want)))
@@ -70,6 +72,7 @@ func TestTextIsTheSameHoweverItWasSaved(t *testing.T) {
 }
 
 func TestATruncatedArchiveIsNeverTakenForAShorterText(t *testing.T) {
+	skip.UnderRace(t)
 	inputtest.Seeds(t, pkg, 200, func(t *testing.T, s *inputtest.Saver) {
 		want := randomText(s)
 		file := s.Pack([]byte(want))
@@ -95,6 +98,7 @@ func endless(start, repeated string) io.Reader {
 }
 
 func TestEndlessInputIsRefusedWithTheLimit(t *testing.T) {
+	skip.UnderRace(t)
 	const gzipHeader, padding = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03", "more than 4 MiB of padding"
 	emptyMember := gzipHeader + "\x03\x00" + strings.Repeat("\x00", 8)
 	zipFolder := zipFileMagic + strings.Repeat("\x00", 22) + "\x02\x00\x00\x00a/"

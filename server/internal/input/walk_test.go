@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"raftplay/internal/skip"
 )
 
 // transcribed returns a walk that notes what it finds. Of a problem, it notes what comes before the advice.
@@ -98,6 +100,7 @@ func TestAFolderIsReadInOrderAndEachFileOnce(t *testing.T) {
 }
 
 func TestAWalkRefusesEndlessArchives(t *testing.T) {
+	skip.UnderRace(t)
 	gzipped := func(content []byte) []byte {
 		var packed bytes.Buffer
 		w := gzip.NewWriter(&packed)

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 )
 
 func exampleRecording() *sessionpb.Recording {
@@ -47,6 +48,7 @@ var update = flag.Bool("update", false, "write the files in testdata again")
 
 // The page reads the same files, and must refuse them with the same reasons (recording.test.ts).
 func TestOversizedRecordingsAreRefusedBeforeTheyUseMuchMemory(t *testing.T) {
+	skip.UnderRace(t)
 	segment := func(s *sessionpb.RecordingSegment) *sessionpb.Recording {
 		if s.Keyframe == nil {
 			s.Keyframe = &sessionpb.Keyframe{}
@@ -133,6 +135,7 @@ func TestARecordingCanBeWrittenAndReadAgain(t *testing.T) {
 }
 
 func TestARecordingMayBeLargerUnlessItIsPackedLikeABomb(t *testing.T) {
+	skip.UnderRace(t)
 	for notes, want := range map[int]string{3: "", 5: "not a recording: it is too large: it has more than 4 MiB"} {
 		r := exampleRecording()
 		for i := range notes << 10 {

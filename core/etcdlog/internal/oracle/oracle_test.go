@@ -28,6 +28,7 @@ import (
 	"raftplay/core/etcdlog/internal/phrase"
 	"raftplay/core/etcdlog/internal/report"
 	etcdpb "raftplay/core/pb/etcdpb/v1"
+	"raftplay/internal/skip"
 )
 
 var (
@@ -252,6 +253,7 @@ func (u *usefulness) add(a *answer, said []string) {
 }
 
 func TestStatementsAboutSimulatedLogsAreTrue(t *testing.T) {
+	skip.Long(t)
 	count := 20 * excerptsPerRun
 	if testing.Short() {
 		count = 3 * excerptsPerRun

@@ -21,6 +21,7 @@ import (
 
 	"raftplay/core/etcdlog"
 	"raftplay/core/etcdlog/internal/trouble"
+	"raftplay/internal/skip"
 	"raftplay/server/loopback"
 )
 
@@ -227,9 +228,7 @@ func majorityDown(c *cluster) {
 }
 
 func TestAdvisedCommandsWorkInTheirTrouble(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and runs etcd")
-	}
+	skip.Long(t)
 	var ran sync.Map
 	var passed atomic.Int64
 	var group errgroup.Group // They mostly wait, so more of them run at once than t.Parallel allows.

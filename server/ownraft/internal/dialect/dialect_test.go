@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/testraft"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -182,6 +183,7 @@ func TestADecoderIsSurprisedOnceByANewType(t *testing.T) {
 }
 
 func TestAnUneditedFileChangesNothing(t *testing.T) {
+	skip.UnderRace(t)
 	for _, s := range styles {
 		r := simulate(2, s.allow(testraft.Options{PreVote: true, SnapshotEvery: 5})).write(s)
 		d := Infer(&r.Trace, nil)
@@ -233,6 +235,7 @@ func TestAnErrorInAFileHasItsLine(t *testing.T) {
 }
 
 func TestAnyJSONKeepsTheContractOfAnRPC(t *testing.T) {
+	skip.UnderRace(t)
 	values := []string{
 		"null", "true", "-7", "0", "1e30", "0.5", "2147483647", `""`, `"\u001b[2J: #"`, `"{"`, `"eyJ"`, `"read"`, "[]", "{}", `[[],{"":[null]}]`,
 		strings.Repeat("[", 50) + strings.Repeat("]", 50),

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/trace"
 )
 
@@ -158,6 +159,7 @@ func checkScript(t *testing.T, script, file string) *Dialect {
 }
 
 func TestEachStyleOfLabIsUnderstoodWithAndWithoutItsFile(t *testing.T) {
+	skip.UnderRace(t)
 	for name, edits := range labStyles {
 		t.Run(name, func(t *testing.T) {
 			script := restyle(t, edits...)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/testraft"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -170,6 +171,8 @@ var styles = []style{
 }
 
 func TestEveryStyleIsUnderstoodAndNoStartOfARunIsAccused(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	for i, s := range styles {
 		for n := range *seeds {
 			t.Run(fmt.Sprint(s.name, "/", n), func(t *testing.T) {
@@ -204,6 +207,8 @@ func TestEveryStyleIsUnderstoodAndNoStartOfARunIsAccused(t *testing.T) {
 
 // The mistakes that are easiest to take for a way of writing messages.
 func TestAMistakeIsNamedInAnyStyle(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	for _, mistake := range []testraft.Mistake{
 		testraft.AnswersOldTerm, testraft.AcceptsOldTerm, testraft.UncheckedHeartbeats, testraft.MatchFromOwnLog, testraft.RewritesEntry, testraft.NoLogComparison,
 	} {

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/internal/standin"
 	"raftplay/server/ownraft/internal/diagnosis"
 	"raftplay/server/ownraft/internal/lab/checkout"
@@ -160,6 +160,7 @@ func checkReported(t *testing.T, a *Analysis) {
 }
 
 func TestEachLayoutIsRecordedAndReported(t *testing.T) {
+	skip.Long(t)
 	for _, year := range standin.Years {
 		t.Run(fmt.Sprint(year), func(t *testing.T) {
 			t.Parallel()
@@ -215,6 +216,7 @@ func TestASnapshotThatAChangedCondInstallSnapshotRefusesIsNotRestored(t *testing
 }
 
 func TestAFailureWithoutABrokenRuleIsExplained(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	a := build(t, must(standin.Write(t.TempDir(), 2025)), false)
 	if r := run(t, a, "TestIdle3C").Report; r.Result != report.TestFailed || !strings.HasSuffix(r.Course.Said, ": nobody leads") || len(r.Findings) == 0 {
@@ -265,9 +267,8 @@ func TestAnInterruptedRunIsStillChecked(t *testing.T) {
 }
 
 func TestRecordingHidesNoDataRaceAndAddsNone(t *testing.T) {
-	if _, err := exec.LookPath("gcc"); err != nil {
-		t.Skip("the race detector needs a C compiler")
-	}
+	skip.Long(t)
+	skip.WithoutTool(t, "gcc")
 	t.Setenv("CGO_ENABLED", "1")
 	t.Setenv("GORACE", "atexit_sleep_ms=0")
 	a := build(t, must(standin.Write(t.TempDir(), 2024)), true)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
 	"raftplay/server/ownraft/internal/trace"
@@ -90,6 +91,7 @@ func labRPC(m testraft.Message, request *trace.Message) trace.RPC {
 }
 
 func TestNoCorrectVariantIsAccusedInALab(t *testing.T) {
+	skip.UnderRace(t)
 	t.Parallel()
 	checked := map[*rules.Rule]bool{}
 	for seed := *firstSeed; seed <= *firstSeed+(*runs-1)/10; seed++ {
@@ -109,6 +111,7 @@ func TestNoCorrectVariantIsAccusedInALab(t *testing.T) {
 }
 
 func TestALabNamesEachMistakeUnderItsOwnRule(t *testing.T) {
+	skip.UnderRace(t)
 	for _, mistake := range append([]testraft.Mistake{
 		testraft.IgnoresVote, testraft.ComparesIndexOnly, testraft.AcceptsOldTerm, testraft.AlwaysTruncates, testraft.MatchFromOwnLog, testraft.CommitsOldTerm,
 	}, testraft.LabMistakes...) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
 	"raftplay/server/ownraft/internal/trace"
@@ -121,6 +122,8 @@ func randomRun(seed uint64, options testraft.Options) (*rules.Checker, *rules.Hi
 }
 
 func TestNoCorrectVariantIsAccusedHoweverLittleItsRepliesShow(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	t.Parallel()
 	arose, checked := map[rules.Situation]bool{}, map[*rules.Rule]bool{}
 	var last rules.Coverage

@@ -9,6 +9,7 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
 	"raftplay/core/sim/generate"
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/trace"
 )
@@ -173,6 +174,8 @@ func feedSwarmRun(t *testing.T, seed uint64, bugs ...sessionpb.Bug) *storeFeed {
 }
 
 func TestOurOwnStoreIsNeverAccused(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	t.Parallel()
 	checked := 0
 	for seed := *firstSeed; seed <= *firstSeed+(*runs-1)/50; seed++ {
@@ -187,6 +190,7 @@ func TestOurOwnStoreIsNeverAccused(t *testing.T) {
 }
 
 func TestOurOwnStoreIsAccusedOfPlantedBugs(t *testing.T) {
+	skip.UnderRace(t)
 	t.Parallel()
 	for _, bug := range []sessionpb.Bug{sessionpb.Bug_BUG_WRONG_QUORUM, sessionpb.Bug_BUG_NO_FSYNC} {
 		for seed := uint64(1); feedSwarmRun(t, seed, bug).violation == nil; seed++ {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/rules"
 	"raftplay/server/ownraft/internal/testraft"
 	"raftplay/server/ownraft/internal/trace"
@@ -92,6 +93,7 @@ func TestServicesAnswerAsMaelstromsDo(t *testing.T) {
 }
 
 func TestRateConcurrencyLatencyAndTimeLimitMeanWhatTheySay(t *testing.T) {
+	skip.UnderRace(t)
 	for _, faults := range []Faults{0, Partition, DefaultFaults} {
 		config := Config{Nodes: nodeNames(3), Seed: 1, Faults: faults, TimeLimit: 20 * time.Second, Rate: 10, Concurrency: 6, Latency: 7 * time.Millisecond}
 		r := runVirtual(t, config, testraft.Options{}, dialectOf(0))
@@ -115,6 +117,7 @@ func TestRateConcurrencyLatencyAndTimeLimitMeanWhatTheySay(t *testing.T) {
 }
 
 func TestSettingsThatPreventProgressAreNotHeldAgainstTheProgram(t *testing.T) {
+	skip.UnderRace(t)
 	for name, config := range map[string]Config{"latency": {Latency: 400 * time.Millisecond}, "one client": {Concurrency: 1}, "no clients": {NoClients: true}} {
 		config.Nodes, config.Faults, config.TimeLimit = nodeNames(3), DefaultFaults, 10*time.Second
 		if r := runVirtual(t, config, testraft.Options{}, dialectOf(0)); r.Violation != nil || slices.Contains(r.Coverage.Checked, rules.Progress) {
@@ -124,6 +127,7 @@ func TestSettingsThatPreventProgressAreNotHeldAgainstTheProgram(t *testing.T) {
 }
 
 func TestSlowOrLonelyProgramsPass(t *testing.T) {
+	skip.UnderRace(t)
 	for _, c := range []struct {
 		nodes   int
 		options testraft.Options
@@ -140,6 +144,7 @@ func TestSlowOrLonelyProgramsPass(t *testing.T) {
 }
 
 func TestTheDefaultTestMeetsEverySituationInHalfAMinuteAndASeedRepeatsIt(t *testing.T) {
+	skip.UnderRace(t)
 	var runs [2]*Result
 	for i := range runs {
 		runs[i] = runVirtual(t, defaultTest(3), testraft.Options{}, dialectOf(0))

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/testraft"
 )
 
@@ -90,6 +91,8 @@ func replay(t *testing.T, seed uint64) string {
 }
 
 func TestTheDefaultTestNamesEachMistakeNineTimesOfTen(t *testing.T) {
+	skip.Long(t)
+	skip.UnderRace(t)
 	for _, mistake := range testraft.Mistakes {
 		t.Run(string(mistake), func(t *testing.T) {
 			t.Parallel()
@@ -117,6 +120,7 @@ func TestTheDefaultTestNamesEachMistakeNineTimesOfTen(t *testing.T) {
 }
 
 func TestCorrectVariantsPassInEveryDialect(t *testing.T) {
+	skip.UnderRace(t)
 	t.Parallel()
 	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
 		config, options := defaultTest(seed), testraft.Variant(seed)

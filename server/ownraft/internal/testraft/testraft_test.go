@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft/internal/trace"
 )
 
@@ -82,6 +83,7 @@ func run(seed uint64, options Options, dialect Dialect) error {
 }
 
 func TestCorrectVariantsAgreeAndServeInEveryDialect(t *testing.T) {
+	skip.UnderRace(t)
 	for seed := range uint64(18) {
 		dialect := Dialects[int(seed)%len(Dialects)]
 		if err := run(seed, Variant(seed), dialect); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client/clienttest"
 	"raftplay/server/latency"
 	"raftplay/server/raftplay/internal/cli"
@@ -50,6 +51,7 @@ func TestBenchCountsTheAnsweredCommandsPerSecond(t *testing.T) {
 }
 
 func TestBenchCountsFailedCommands(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	cluster := clienttest.Start(t, clienttest.Options{})
 	code, _, stderr := program.Run(t, "bench", "--endpoints", cluster.Address(1), "--clients", "2", "--for", "1ns", "--value-bytes", "1048576")

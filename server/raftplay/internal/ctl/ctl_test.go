@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
 	"raftplay/server/raftplay/internal/cli"
@@ -152,6 +153,7 @@ func TestCtlShowsTheStatusOfACluster(t *testing.T) {
 }
 
 func TestCtlReportsAnUnknownOutcome(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	cluster := clienttest.Start(t, clienttest.Options{Stores: 1})
 	ctlScript(t, cluster, []ctlStep{{args: "put a 1", stdout: "ok\n"}})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/auth"
 	"raftplay/server/client/clienttest"
 	"raftplay/server/raftplay/internal/cli"
@@ -24,6 +25,7 @@ func TestCtlReplacesNothingForAViewer(t *testing.T) {
 }
 
 func TestCtlReplacesADeadStore(t *testing.T) {
+	skip.Long(t)
 	cluster := clienttest.Start(t, clienttest.Options{Spare: 1})
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 1", stdout: "ok\n"},

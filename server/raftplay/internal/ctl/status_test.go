@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"raftplay/internal/skip"
 	"raftplay/server/client/clienttest"
 	"raftplay/server/health"
 	"raftplay/server/raftplay/internal/cli"
@@ -49,6 +50,7 @@ func checkHealth(t *testing.T, cluster *clienttest.Cluster, state health.State, 
 }
 
 func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
+	skip.Long(t)
 	t.Parallel() // they mostly wait for regions without a leader
 	cluster := clienttest.Start(t, clienttest.Options{Spare: 1})
 	checkHealth(t, cluster, health.Healthy, "the cluster is healthy: its region is fully replicated")
@@ -91,6 +93,7 @@ func TestStatusNamesTheStoresThatARegionNeedsForALeader(t *testing.T) {
 }
 
 func TestStatusTellsRegionsApart(t *testing.T) {
+	skip.Long(t)
 	t.Parallel() // they mostly wait for regions without a leader
 	cluster := clienttest.Start(t, clienttest.Options{Spare: 2})
 	ctlScript(t, cluster, []ctlStep{

@@ -12,12 +12,14 @@ import (
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
 )
 
 // A class whose devices are all clients has a cluster on the server.
 func TestAClassWatchesItsCluster(t *testing.T) {
+	skip.Long(t)
 	p := program.Start(t, "serve", "--classroom", "--listen", "127.0.0.1:0")
 	conn, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(p.URL, "http")+"api/classroom", nil)
 	if err != nil {

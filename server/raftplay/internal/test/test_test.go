@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/internal/skip"
 	"raftplay/server/ownraft"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/clitest"
@@ -147,11 +148,15 @@ func TestAMistakeIsReportedAndShown(t *testing.T) {
 }
 
 func TestTheSkeletonsOfTheManualServeAloneButNotTogether(t *testing.T) {
+	skip.Long(t)
 	t.Parallel()
 	manual, _ := os.ReadFile("../../../../docs/own-raft.md")
 	for _, language := range []string{"python", "go"} {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
+			if language == "python" {
+				skip.WithoutTool(t, "python3")
+			}
 			_, text, _ := program.Run(t, "test", "--skeleton", language)
 			if !strings.Contains(string(manual), "```"+language+"\n"+text+"```") {
 				t.Error("docs/own-raft.md has another skeleton")

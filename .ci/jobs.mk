@@ -1,0 +1,85 @@
+# Included by the Makefile: the jobs of the tests, which .ci/test runs side by side.
+#
+# quick/PART belongs to `make test`, and needs only Go and Node. rest/PART is what `make test-all` adds, and needs the tools in tools.PART.
+# The jobs of a level start in the order of this file, so the longest come first.
+
+# Runs the quoted commands that follow. It records a failure instead of returning it, so that the other jobs still run.
+job = @.ci/job $@
+# Jobs that only compute have a low priority. They use what browsers and real stores leave while these wait for their timers.
+computing_job = @nice .ci/job $@
+
+# The Go packages that belong to no other part.
+server_packages = $$(go list ./... | grep -Ev "^raftplay/(core|server/raftplay|server/torture)(/|$$)")
+
+# It uses one core for most of the level's time, so it must not wait for the others.
+quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(openings)
+	$(job) 'npm --prefix ui test --silent'
+
+quick/core:
+	$(computing_job) '.ci/go-test ./core/...'
+
+quick/server: $(raftplay)
+	$(job) '.ci/go-test $(server_packages)'
+
+quick/commands: $(raftplay)
+	$(job) '.ci/go-test ./server/raftplay/...'
+
+quick/browser: $(raftplay)
+	$(job) '.ci/main-flows'
+
+quick/seeds: bin/seeds bin/seeds.wasm
+	$(computing_job) '.ci/seeds --first'
+
+tools.browser := chromium cjk_fonts etcd nginx
+rest/browser: $(raftplay)
+	$(job) 'npm --prefix ui run --silent e2e -- --grep-invert @main'
+
+# Only the server gets the race detector. core starts no goroutines, which core/imports_test.go enforces. The commands' tests simulate
+# whole runs, and would take three times as long; what they start in a live cluster has tests of its own.
+tools.server := gcc etcd nats git
+rest/server: $(raftplay)
+	$(job) '.ci/go-test -race -short -p 3 -run . $(server_packages); .ci/marked Long,UnderRace $(server_packages)'
+
+rest/core:
+	$(computing_job) '.ci/marked Long ./core/...'
+
+# The short form of long tests is enough in wasm: a difference would show in many of them.
+rest/wasm:
+	$(computing_job) '.ci/go-test -wasm -short -run . ./core/...'
+
+tools.commands := python curl
+rest/commands: $(raftplay)
+	$(job) '.ci/marked Long ./server/raftplay/...'
+
+tools.torture := nats nginx ip
+rest/torture: $(raftplay)
+	$(job) 'RAFTPLAY_TORTURE_PROGRAM=$$PWD/$(raftplay) .ci/go-test -short -run . ./server/torture'
+
+rest/lint: $(raftplay)
+	$(computing_job) '.ci/lint'
+
+rest/fuzz: $(raftplay)
+	$(computing_job) '.ci/fuzz'
+
+rest/seeds: bin/seeds bin/seeds.wasm
+	$(computing_job) '.ci/seeds --others'
+
+swarm := $(raftplay) sim swarm --workers 1
+rest/swarm: $(raftplay)
+	$(computing_job) '$(swarm) --seeds 300 --coverage; \
+		$(swarm) --seeds 30 --start 301 --live; \
+		$(swarm) --seeds 15 --balance; \
+		$(swarm) --seeds 10 --start 16 --balance --live'
+
+rest/promises: $(raftplay) $(lessons)
+	$(computing_job) '.ci/promises'
+
+rest/proto: $(modules)
+	$(computing_job) '.ci/proto-check'
+
+# Compares what the page says in random situations with the truth; `make claims` runs more of them.
+rest/claims: bin/claims $(checker)
+	$(computing_job) 'bin/claims 1 50 | node $(checker)'
+
+rest/lessons: $(raftplay) $(lessons) $(pictures)
+	$(computing_job) '.ci/lessons'
