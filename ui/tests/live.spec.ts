@@ -74,8 +74,10 @@ test("pauses while the cluster goes on, steps, and goes back to live", async ({ 
   const now = playground.page.getByText(/^event [\d,]+ of/);
   const event = async () => (await now.textContent())?.split(" of")[0] ?? "";
   const stood = await event();
-  const newest = async () => (await now.textContent())?.split(" of")[1];
-  await expect.poll(newest, "the cluster goes on").not.toBe(await newest());
+  const newest = async () => Number((await now.textContent())?.split(" of")[1].replace(/\D/g, ""));
+  // A step passes over ticks, so it needs a heartbeat to end at. Fewer ticks than this lie between two of them.
+  const eventsWithHeartbeat = 100;
+  await expect.poll(newest, "the cluster goes on").toBeGreaterThan((await newest()) + eventsWithHeartbeat);
   expect(await event()).toBe(stood);
   await playground.page.keyboard.press("ArrowRight");
   await expect.poll(event).not.toBe(stood);
@@ -131,6 +133,8 @@ test("reconnects when its connection is closed", async ({ playground, page }) =>
     };
   });
   await attach(playground);
+  // With plain requests, the page looks for the cause. If they got through, it would soon blame a proxy instead.
+  await page.route(/api\/live/, (route) => route.abort("internetdisconnected"));
   refused = true;
   close();
   await expect(bar(playground).getByText("Reconnecting…")).toBeVisible();
