@@ -276,7 +276,8 @@ func (l *logs) storesOf(recording *sessionpb.Recording) map[uint64]uint64 {
 	return stores
 }
 
-// convert returns an event of a recording as the member's own, or nil if the member's answers show it as well.
+// convert returns an event of a recording as the member's own, or nil if the member's answers show it as well, or if later lines
+// may prove it wrong.
 func (l *logs) convert(e *sessionpb.Event, messages map[uint64]*sessionpb.Message, stores map[uint64]uint64) *rpcpb.ObservedEvent {
 	o := &rpcpb.ObservedEvent{Event: &sessionpb.Event{StoreId: stores[e.GetStoreId()], Body: e.GetBody()}}
 	// identify finds the message that an event is about. Each reading of the logs numbers them anew.
@@ -316,6 +317,10 @@ func (l *logs) convert(e *sessionpb.Event, messages map[uint64]*sessionpb.Messag
 	case *sessionpb.Event_MessageDelivered:
 		o.Event.Body = &sessionpb.Event_MessageDelivered{MessageDelivered: &sessionpb.MessageDelivered{Id: identify(b.MessageDelivered.GetId())}}
 	case *sessionpb.Event_MessageLost:
+		// The line about its arrival may still come, for example after the voter's sync. The gateway gives up on it in time.
+		if b.MessageLost.GetReason() == sessionpb.LossReason_LOSS_REASON_UNCONFIRMED {
+			return nil
+		}
 		o.Event.Body = &sessionpb.Event_MessageLost{MessageLost: &sessionpb.MessageLost{
 			Id: identify(b.MessageLost.GetId()), Reason: b.MessageLost.GetReason(), Detail: b.MessageLost.GetDetail(),
 		}}

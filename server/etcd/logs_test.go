@@ -25,7 +25,7 @@ func TestAVoteArrivesHoweverLateEachLogIs(t *testing.T) {
 		"500 " + a + " is starting a new election at term 2",
 		"500 " + a + " became candidate at term 3",
 		"500 " + a + " received MsgVoteResp from " + a + " at term 3",
-		"500 " + a + " [logterm: 2, index: 8] sent MsgVote request to " + b + " at term 3",
+		"502 " + a + " [logterm: 2, index: 8] sent MsgVote request to " + b + " at term 3",
 		"520 " + a + " received MsgVoteResp from " + b + " at term 3",
 		"520 " + a + " has received 2 MsgVoteResp votes and 0 vote rejections",
 		"520 " + a + " became leader at term 3",
