@@ -60,7 +60,7 @@ func open(t *testing.T, cfg etcd.Config) *page {
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	// The page requests no frames while the test waits for an election.
-	limits := gateway.Limits{SilenceMax: time.Minute, SenderWait: 20 * time.Second, IdleMax: 10 * time.Minute}
+	limits := gateway.Limits{SilenceMax: time.Minute, SenderWait: 20 * time.Second, LostAfter: time.Minute, IdleMax: 10 * time.Minute}
 	g, err := gateway.Open(gateway.Config{Cluster: c, Hidden: c.Hidden(), Limits: limits})
 	if err != nil {
 		t.Fatal(err)

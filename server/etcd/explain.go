@@ -17,7 +17,7 @@ import (
 const explainAfter = 2 * time.Second
 
 // explainWithin is how long it waits for the metrics of the old leader, which are late if that is overloaded.
-const explainWithin = 3 * measureInterval
+var explainWithin = 3 * measureInterval
 
 // slowSyncMicros is how long a sync must have taken to explain a change: half of etcd's default election timeout.
 const slowSyncMicros = 500_000

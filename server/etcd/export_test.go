@@ -32,4 +32,9 @@ func (c *Cluster) SetToken(token string) {
 func (c *Cluster) ShowsLogs() bool { return time.Since(c.logs.opened) >= historyWait }
 
 // A busy machine must not make a member seem frozen, or its metrics missing.
-func init() { answerWait, searchWait = 10*time.Second, 10*time.Second }
+func init() {
+	answerWait, searchWait = 10*time.Second, 10*time.Second
+	// A member that freezes while it is measured counts as silent only after its metrics, the search for them and its status have
+	// timed out. As with the real limits, an explanation waits longer than that.
+	explainWithin += answerWait + searchWait + answerWait
+}

@@ -122,10 +122,13 @@ func (c *Cluster) Run(m *Member) {
 		c.t.Fatal(err)
 	}
 	defer log.Close()
+	// etcd shortens a member's first election timeout to two heartbeats. After a restart on a busy machine, that would depose the leader.
+	isFirstStart := m.ID == 0
 	m.process = exec.Command("etcd", "--name", m.Name, "--data-dir", m.dir, "--logger", "zap",
 		"--listen-client-urls", m.ClientURL, "--advertise-client-urls", m.advertisedClientURL, "--listen-metrics-urls", m.MetricsURL,
 		"--listen-peer-urls", "http://"+m.listen, "--initial-advertise-peer-urls", "http://"+m.advertised,
 		"--initial-cluster", strings.Join(c.initial, ","), "--initial-cluster-state", m.clusterState, "--strict-reconfig-check=false", "--bcrypt-cost=4",
+		fmt.Sprint("--initial-election-tick-advance=", isFirstStart),
 		"--heartbeat-interval=300", "--election-timeout=3600") // long enough for a busy machine
 	m.process.Stderr = log
 	if err := m.process.Start(); err != nil {
