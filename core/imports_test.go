@@ -112,7 +112,7 @@ var importRules = []importRule{
 		"server/transport", "server/web", dialer, parse,
 	}, others: []string{cobra, pflag}},
 	{folder: commands + "test", own: []string{
-		cli, "core/pb", "server/ownraft", "server/internal/output", input, parse,
+		cli, commands + "notation", "core/pb", "server/ownraft", "server/internal/output", input, parse,
 	}, others: []string{cobra, pflag, "golang.org/x/term"}},
 	{folder: commands + "trace", own: []string{cli, commands + "runs", "core/check/history", "core/export", "core/pb", "core/sim", platform}, others: []string{cobra}},
 	// The list of commands, and what concerns the whole process. A new package below it needs a row of its own.

@@ -18,7 +18,7 @@ import (
 	"raftplay/server/ownraft/internal/rules"
 )
 
-// LabTimeoutDefault is a Timeout that the course's longest tests keep.
+// LabTimeoutDefault is a Timeout that is long enough for the course's longest tests.
 const LabTimeoutDefault = lab.TimeoutDefault
 
 const (

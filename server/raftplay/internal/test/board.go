@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"raftplay/server/ownraft"
+	"raftplay/server/raftplay/internal/notation"
 )
 
 // table returns a line for each test that has run.
@@ -41,11 +42,7 @@ func table(tallies []ownraft.Tally) (lines []string) {
 }
 
 func progressLine(ended, total int, left time.Duration) string {
-	runs := "runs"
-	if total == 1 {
-		runs = "run"
-	}
-	line := fmt.Sprintf("%d of %d %s done", ended, total, runs)
+	line := fmt.Sprintf("%d of %s done", ended, notation.Count(total, "run"))
 	switch {
 	case left == 0 || ended == total:
 		return line
