@@ -40,15 +40,11 @@ type browser struct {
 	port, tab     string
 }
 
-// chromium returns the browser's program, or "".
-func chromium() string {
-	for _, program := range []string{os.Getenv("CHROMIUM"), "/usr/bin/chromium-headless-shell", "/usr/bin/chromium"} {
-		if _, err := os.Stat(program); err == nil {
-			return program
-		}
-	}
-	return ""
-}
+// chromium returns the program of the browser in which the page is tested, or "".
+var chromium = sync.OnceValue(func() string {
+	path, _ := exec.Command("node", "--print", `require("../../ui/chromium.js").executablePath ?? ""`).Output()
+	return strings.TrimSpace(string(path))
+})
 
 func (b *browser) start() error {
 	portFile := filepath.Join(b.profile, "DevToolsActivePort")
@@ -353,7 +349,7 @@ func TestBrowsersAreACluster(t *testing.T) {
 		t.Skip("it takes a minute: make torture runs this test")
 	}
 	if chromium() == "" {
-		skip.Missing(t, "there is no Chromium in /usr/bin: install it, or set CHROMIUM to its file")
+		skip.Missing(t, "Node.js finds no browser: install Chromium or Chrome, or set CHROMIUM to its file")
 	}
 	c := openClassroom(t)
 	c.teach(t, `{"clusters":{"invite":true}}`)

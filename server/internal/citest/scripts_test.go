@@ -107,6 +107,16 @@ func TestAPartFailsAtItsFirstFailedCommandAndTheSummaryEndsWithHowToRepeatIt(t *
 	}
 }
 
+func TestTheSummaryRecallsWhyAPartHasFailed(t *testing.T) {
+	out, _ := shell(t, newModule(t), `set -euo pipefail; source .ci/parts; begin_parts
+		fails() { echo "the cause"; false; }
+		part a "all of a" fails; part b "all of b" echo "later output"
+		summarize`)
+	if want := "later output\n\n== a has failed, and ended with:\nthe cause\n\n1 passed, 1 failed\n"; !strings.Contains(out, want) {
+		t.Errorf("got:\n%s\nwant it to contain:\n%s", out, want)
+	}
+}
+
 func TestAnUnknownPartIsRefusedBeforeAnythingIsInstalled(t *testing.T) {
 	out, code := shell(t, newModule(t), ".ci/test core pgae")
 	if code != 2 || !strings.HasPrefix(out, `make: there is no part "pgae". The parts are: `) || !strings.Contains(out, " page ") {
