@@ -92,7 +92,7 @@ var importRules = []importRule{
 	{folder: commands + "connect", own: []string{cli, commands + "settings", "server/auth", "server/client", "server/transport"}, others: []string{cobra, pflag}},
 	{folder: commands + "runs", own: []string{cli, "core", recordings, input}, others: []string{protobuf}},
 	{folder: commands + "daemon", own: []string{
-		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", parse, tempdir, wait,
+		cli, commands + "settings", "server/auth", "server/cluster", "server/connlimit", "server/disk", "server/transport", "server/web", oserr, parse, tempdir, wait,
 	}, others: []string{cobra, pflag, prometheus}},
 	// The families of commands. None imports another.
 	{folder: commands + "bench", own: []string{cli, commands + "connect", "core/pb", "server/client", "server/latency", wait}, others: []string{cobra}},
@@ -175,7 +175,7 @@ var importRules = []importRule{
 	{folder: "server/internal/citest"},
 	// The services between processes: their schema and its generated code, which core must not carry into wasm.
 	{folder: "server/rpc", own: []string{"core/pb", oserr}, others: []string{protobuf, grpc}},
-	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext, wait}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
+	{folder: "server/disk", own: []string{"core/engine", "core/pb", oserr, errtext, wait, words}, others: []string{"github.com/cockroachdb/pebble/v2", protobuf}},
 	{folder: "server/transport", own: []string{"core/pb", "server/rpc", "server/reload", input, dialer, wait, bounds}, others: []string{protobuf, grpc, prometheus}},
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
@@ -190,15 +190,18 @@ var importRules = []importRule{
 	// Access tokens, for everything that authenticates.
 	{folder: "server/auth", own: []string{"server/reload", input}},
 	// What a live store serves to clients and watchers.
-	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc}},
+	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc, "golang.org/x/sync"}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
 	{folder: "server/client", own: []string{"core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
-	{folder: "server/health", own: []string{"core/pb", "core/region", words}},
+	{folder: "server/health", own: []string{"core/pb", "core/region", "server/rpc", words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
-	{folder: "server/gateway", own: []string{"core/balance", "core/event", "core/pb", "server/client", "server/latency", "server/rpc", recordings, input, wait, bounds}, others: []string{protobuf, timeRate}},
+	{folder: "server/gateway", own: []string{
+		"core/balance", "core/event", "core/pb", "core/region", "server/client", "server/health", "server/latency", "server/rpc",
+		recordings, input, wait, bounds, errtext,
+	}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
 	{folder: "server/raftwatch", own: []string{"core/event", "core/pb", "core/store", "server/api", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
@@ -212,7 +215,7 @@ var importRules = []importRule{
 	}},
 	// Assembles live stores: one or several in a process.
 	{folder: "server/cluster", own: []string{
-		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", oserr, parse, wait, errtext, cmderr,
+		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", "server/health", oserr, parse, wait, errtext, cmderr,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},

@@ -52,10 +52,9 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	server/client/(client|export|keyvalue|health)
 	server/cluster/(admission|config|registry|store|survivor)
 	server/disk/(data_dir|folder|id_allocator|options|owner|verify)
-	server/health/health
 	server/ownraft/internal/tester/(maelstrom|services)
 	server/node/(config|export|prometheus|region_monitor)
-	server/transport/(config|grpc_server|handshake|tls_.*)
+	server/transport/(config|grpc_server|handshake|tls_identity|tls_reload)
 	server/web/(handler|health|http_server|lessons|options|origin|proxy|static_files)`), "|") + `)\.go$`)
 
 // otherTexts are those that the collector cannot see.
@@ -68,6 +67,8 @@ var otherTexts = []string{
 	"one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "down", "durability", "linearizability",
 	// What core/etcdlog calls a member that has no name. Its findings have these as phrases, but its recordings do not.
 	"a member", "the member", "the member in {v1}", "a store", "the store", "the store in {v1}", "node {v1}", "store {d1}",
+	// What a replica lacks, as far as the gateway knows.
+	"the data", "1 snapshot", "1 snapshot ({v1})", "{d1} snapshots", "{d1} snapshots ({v2})",
 	// etcd/raft.
 	"raft proposal dropped", "raft: cannot step raft local message", "raft: cannot step as peer not found",
 	"requested index is unavailable due to compaction", "requested entry at index is unavailable",

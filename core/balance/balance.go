@@ -22,6 +22,8 @@ type Plan struct {
 	Notes []*sessionpb.BalanceNote
 	// Even means that afterwards, the stores that take part differ by at most one in replicas and in leaders.
 	Even bool
+	// SingleReplicas is the number of regions with one voter, if the plan spreads those, or leaves them so although there are stores for three.
+	SingleReplicas int
 }
 
 // InvalidRequest is the error for a request that names the wrong stores.
@@ -33,6 +35,8 @@ const (
 	moveReplica = sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_REPLICA
 	moveLeader  = sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_LEADER
 	moveUndo    = sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_UNDO
+	moveAdd     = sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_ADD
+	moveRemove  = sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_REMOVE
 
 	// moveOverheadBytes is added to the size of each region, so that moving an empty one is not free.
 	moveOverheadBytes = 1 << 10
@@ -40,26 +44,47 @@ const (
 
 // NewPlan makes the numbers of replicas as even as possible while copying the least data. It then does the same for leaders, with the
 // fewest transfers. Moves that were begun earlier are finished or, if that is not possible, undone. Regions in trouble and the learners
-// of operators count for their stores, but stay where they are.
+// of operators count for their stores, but stay where they are. No store gets more than it has room for.
 func NewPlan(c Cluster, request *sessionpb.Balance) (*Plan, error) {
-	p := &planner{numbers: map[uint64]int{}}
+	// Each round gives at least one more store a quota.
+	for limited := (quotas{}); ; {
+		p := &planner{numbers: map[uint64]int{}, voters: int(request.GetVoters()), quotas: limited}
+		if err := p.plan(c, request); err != nil {
+			return nil, err
+		}
+		if !p.limitOverfilledStores() {
+			return &p.Plan, nil
+		}
+	}
+}
+
+type planner struct {
+	Plan
+	stores            []plannedStore
+	numbers           map[uint64]int // by id: the position in stores
+	replicas, leaders spread
+	voters            int // of each region; 0: as many as it has
+	quotas            quotas
+}
+
+func (p *planner) plan(c Cluster, request *sessionpb.Balance) error {
 	if err := p.addStores(c, request); err != nil {
-		return nil, err
+		return err
 	}
 	regions := make([]placement, len(c.Regions))
 	p.replicas.items, p.leaders.items = make([]*item, 0, len(regions)), make([]*item, 0, len(regions))
 	fewest := 0
 	for i, r := range c.Regions {
 		regions[i] = p.addReplicas(r)
-		if err := p.checkRoom(&regions[i]); err != nil {
-			return nil, err
+		if err := p.checkStoreCount(&regions[i]); err != nil {
+			return err
 		}
-		if n := len(regions[i].voters.at); i == 0 || n < fewest {
+		if n := regions[i].needs; i == 0 || n < fewest {
 			fewest = n
 		}
 	}
 	if fewest > len(p.replicas.open) {
-		return nil, p.tooFewStores(&regions[0], len(p.replicas.open))
+		return p.tooFewStores(&regions[0], len(p.replicas.open))
 	}
 	p.replicas.solve()
 	for i := range regions {
@@ -70,14 +95,8 @@ func NewPlan(c Cluster, request *sessionpb.Balance) (*Plan, error) {
 		p.addMoves(&regions[i])
 	}
 	p.Even = p.replicas.isEven() && p.leaders.isEven()
-	return &p.Plan, nil
-}
-
-type planner struct {
-	Plan
-	stores            []plannedStore
-	numbers           map[uint64]int // by id: the position in stores
-	replicas, leaders spread
+	p.countSingleReplicas(regions)
+	return nil
 }
 
 type plannedStore struct {
@@ -93,6 +112,7 @@ type placement struct {
 	Region
 	begun          *sessionpb.BalanceMove // finishes or undoes an earlier move; voters.home is the result
 	voters, leader item
+	needs          int // voters
 	fixed          bool
 }
 
@@ -159,7 +179,8 @@ func (p *planner) addStores(c Cluster, request *sessionpb.Balance) error {
 			}
 		}
 	}
-	p.leaders.loads, p.leaders.open = slices.Clone(p.replicas.loads), p.replicas.open
+	p.leaders.loads = slices.Clone(p.replicas.loads)
+	p.addRestrictions()
 	return nil
 }
 
@@ -174,6 +195,7 @@ func (p *planner) trouble(r Region) (reason, uint64) {
 	case isJointForOthers(r.Region):
 		return changing, 0
 	}
+	surplus := p.surplus(r.Region)
 	for _, member := range r.Region.GetPeers() {
 		s := p.store(member.GetStoreId())
 		down := !s.Up || s.excluded == storeDown || s.excluded == storeRestarted || silence(leader, member) > 0
@@ -181,6 +203,8 @@ func (p *planner) trouble(r Region) (reason, uint64) {
 		case isOperators(member) && !down && isBehind(leader, member):
 			return changing, 0 // this is how a replacement begins
 		case isLearner(member) || s.draining:
+		case !s.Up && surplus > 0:
+			surplus-- // it is the first to go
 		case down:
 			return voterDown, s.ID
 		case isBehind(leader, member):
@@ -197,12 +221,19 @@ func (p *planner) begunMove(r Region) *sessionpb.BalanceMove {
 		return nil
 	}
 	m := &sessionpb.BalanceMove{Kind: moveReplica, RegionId: r.Region.GetId(), FromStore: to.GetMovesFromStore(), ToStore: to.GetStoreId()}
+	needed := isVoter(region.PeerOn(r.Region, m.FromStore))
+	if isAdded(to) {
+		m.Kind, m.FromStore, needed = moveAdd, 0, countVoters(r.Region) < p.voters
+	}
+	leader, destination := r.Status.GetDetail(), p.store(m.ToStore)
 	switch {
 	case !isLearner(to):
-	case !p.store(m.ToStore).isOpen() || !isVoter(region.PeerOn(r.Region, m.FromStore)) || silence(r.Status.GetDetail(), to) > region.UnreachableMicrosMax:
+	case !needed || !destination.isOpen() || silence(leader, to) > region.UnreachableMicrosMax:
+		m.Kind = moveUndo
+	case isBehind(leader, to) && !destination.hasRoomFor(leader.GetSizeBytes()):
 		m.Kind = moveUndo
 	default:
-		m.SizeBytes = r.Status.GetDetail().GetSizeBytes()
+		m.SizeBytes = leader.GetSizeBytes()
 	}
 	return m
 }
@@ -228,7 +259,12 @@ func (p *planner) addReplicas(r Region) placement {
 			voters.home = append(voters.home, number)
 		}
 	}
+	voters.allowed = p.withoutFullStores(&voters, r.Region.GetId())
 	voters.at = append(voters.home[len(voters.home):], voters.home...)
+	place.needs = cmp.Or(p.voters, len(voters.home))
+	if !place.fixed {
+		p.resize(&voters, place.needs)
+	}
 	place.voters = voters
 	if place.fixed {
 		p.note(why, storeID, r.Region.GetId())
@@ -246,35 +282,6 @@ func except(stores, others []int) []int {
 	return slices.DeleteFunc(slices.Clone(stores), func(s int) bool { return slices.Contains(others, s) })
 }
 
-// checkRoom fails if a region's voters have nowhere to go from the stores that are to be emptied.
-func (p *planner) checkRoom(r *placement) error {
-	room, leaves := len(r.voters.allowed), false
-	for _, number := range r.voters.home {
-		if s := p.stores[number]; s.draining {
-			leaves = true
-		} else if !s.isOpen() {
-			room++
-		}
-	}
-	if leaves && room < len(r.voters.home) {
-		return p.tooFewStores(r, len(r.voters.allowed))
-	}
-	return nil
-}
-
-func (p *planner) tooFewStores(r *placement, room int) error {
-	text := fmt.Sprintf("there are too few stores: the voters of region %d need %d, and the cluster has %d for them", r.Region.Region.GetId(), len(r.voters.home), room)
-	for _, n := range p.Notes {
-		switch n.Reason {
-		case storeDown, storeRestarted:
-			return fmt.Errorf("%s while S%d is down", text, n.StoreId)
-		case storeDrained:
-			return fmt.Errorf("%s unless you name S%d, which was emptied on purpose", text, n.StoreId)
-		}
-	}
-	return fmt.Errorf("%s; add a store first", text)
-}
-
 // addLeader counts a region's leader. If its replica moves, any voter is as good as another.
 func (p *planner) addLeader(r *placement) {
 	if r.Status == nil {
@@ -284,21 +291,25 @@ func (p *planner) addLeader(r *placement) {
 	it.allowed = make([]int, 0, len(r.voters.at))
 	it.home, it.price = []int{p.numbers[r.Status.GetLeader().GetStoreId()]}, 1
 	for _, number := range r.voters.at {
-		if p.stores[number].isOpen() && !r.fixed {
+		if p.stores[number].mayLead() && !r.fixed {
 			it.allowed = append(it.allowed, number)
 		}
 	}
 	slices.Sort(it.allowed)
 	at := it.home[0]
-	if len(it.allowed) > 0 && !slices.Contains(r.voters.at, at) {
+	switch {
+	case r.fixed || slices.Contains(r.voters.at, at):
+	case len(it.allowed) > 0:
 		at = p.leaders.emptiest(it)
+	default:
+		at = r.voters.at[0] // none of them should lead, but one has to
 	}
 	it.at = []int{at}
 	p.leaders.add(it)
 }
 
 // addMoves lists a region's moves. Replicas on stores that are down go first. The leader's goes last, and the next leader's arrives
-// first, so that one transfer is enough wherever that is possible.
+// first, so that one transfer is enough wherever that is possible. Surplus voters go before any are copied, and further ones come last.
 func (p *planner) addMoves(r *placement) {
 	if r.begun != nil {
 		p.Moves = append(p.Moves, r.begun)
@@ -306,10 +317,11 @@ func (p *planner) addMoves(r *placement) {
 	if r.fixed {
 		return
 	}
-	add := func(kind sessionpb.BalanceMoveKind, from, to int, size uint64) {
-		p.Moves = append(p.Moves, &sessionpb.BalanceMove{
-			Kind: kind, RegionId: r.Region.Region.GetId(), FromStore: p.stores[from].ID, ToStore: p.stores[to].ID, SizeBytes: size})
+	add := func(kind sessionpb.BalanceMoveKind, from, to, size uint64) {
+		p.Moves = append(p.Moves, &sessionpb.BalanceMove{Kind: kind, RegionId: r.Region.Region.GetId(), FromStore: from, ToStore: to, SizeBytes: size})
 	}
+	id := func(number int) uint64 { return p.stores[number].ID }
+	size := r.Status.GetDetail().GetSizeBytes()
 	leader, next := r.leader.home[0], r.leader.at[0]
 	rank := func(number int) int {
 		switch {
@@ -324,14 +336,26 @@ func (p *planner) addMoves(r *placement) {
 	for _, stores := range [][]int{from, to} {
 		slices.SortFunc(stores, func(a, b int) int { return cmp.Or(rank(a)-rank(b), a-b) })
 	}
+	transfer := func() {
+		add(moveLeader, id(leader), id(next), 0)
+		leader = next
+	}
+	for ; len(from) > len(to); from = from[1:] {
+		if from[0] == leader {
+			transfer()
+		}
+		add(moveRemove, id(from[0]), 0, 0)
+	}
 	for i := range from {
 		if from[i] == leader && to[i] != next {
-			add(moveLeader, leader, next, 0)
-			leader = next
+			transfer()
 		}
-		add(moveReplica, from[i], to[i], r.Status.GetDetail().GetSizeBytes())
+		add(moveReplica, id(from[i]), id(to[i]), size)
+	}
+	for _, number := range to[len(from):] {
+		add(moveAdd, 0, id(number), size)
 	}
 	if leader != next {
-		add(moveLeader, leader, next, 0)
+		transfer()
 	}
 }

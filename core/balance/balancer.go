@@ -20,6 +20,8 @@ type Balancer struct {
 	plan    *Plan
 	notes   []*sessionpb.BalanceNote
 	problem string
+	// singleReplicas is that of the first plan: one warning is enough.
+	singleReplicas uint32
 	// accepted is the trouble that plans no longer wait for, and waitingSince is when other trouble appeared.
 	accepted     []*sessionpb.BalanceNote
 	waitingSince int64
@@ -62,18 +64,19 @@ func TakeOver(before *sessionpb.BalanceProgress, request *sessionpb.Balance) (*s
 	}
 	return &sessionpb.Balance{
 		WithStoreIds: request.GetWithStoreIds(), WithoutStoreIds: request.GetWithoutStoreIds(), Keep: request.GetKeep() || before.GetRequest().GetKeep(),
+		Voters: request.GetVoters(),
 	}, nil
 }
 
 // Look decides what to do next, and keeps the cluster's slices. Only the first call can fail, and then the balance has not begun.
 func (b *Balancer) Look(nowMicros int64, c Cluster) error {
 	beingDrained := b.seen.observe(nowMicros, c)
-	plan, err := NewPlan(c, &sessionpb.Balance{WithStoreIds: b.seen.with, WithoutStoreIds: b.request.GetWithoutStoreIds()})
+	plan, err := NewPlan(c, &sessionpb.Balance{WithStoreIds: b.seen.with, WithoutStoreIds: b.request.GetWithoutStoreIds(), Voters: b.request.GetVoters()})
 	if err != nil {
 		return b.Fail(nowMicros, err)
 	}
 	if b.stage == notStarted {
-		b.accepted = lastingTrouble(c, plan.Notes)
+		b.accepted, b.singleReplicas = lastingTrouble(c, plan.Notes), uint32(plan.SingleReplicas)
 	}
 	if b.rested && len(plan.Moves) > 0 {
 		b.movesDone, b.bytesDone, b.rested = 0, 0, false
@@ -105,13 +108,21 @@ func (b *Balancer) Look(nowMicros int64, c Cluster) error {
 // Fail takes the place of Look if the cluster cannot be balanced at present, or not even be seen.
 func (b *Balancer) Fail(nowMicros int64, err error) error {
 	if b.stage == notStarted {
-		return err
+		return withAdvice(err)
 	}
 	b.notes, b.problem = nil, err.Error()
 	if !b.wait(nowMicros) && !b.request.GetKeep() {
 		b.stage = failed
 	}
 	return nil
+}
+
+// withAdvice adds another way out to the error of a balance that does not begin.
+func withAdvice(err error) error {
+	if tooFew, is := errors.AsType[*tooFewStoresError](err); is && tooFew.stores > 0 {
+		return fmt.Errorf("%w, or ask for fewer voters with --voters %d", err, tooFew.stores)
+	}
+	return err
 }
 
 // wait begins or continues to wait, and reports whether any patience is left.
@@ -132,7 +143,7 @@ func MayPass(n *sessionpb.BalanceNote) bool {
 
 // accepts reports whether a note is no reason to wait.
 func (b *Balancer) accepts(n *sessionpb.BalanceNote) bool {
-	return !MayPass(n) || n.Reason == stuck ||
+	return !MayPass(n) || n.Reason == stuck || n.Reason == noReplicas || n.Reason == noLeaders ||
 		slices.ContainsFunc(b.accepted, func(old *sessionpb.BalanceNote) bool {
 			return old.Reason == n.Reason && old.StoreId == n.StoreId && (n.StoreId != 0 || len(n.RegionIds) <= len(old.RegionIds))
 		})
@@ -178,7 +189,7 @@ func (b *Balancer) enqueue(c Cluster) {
 			b.bytesLeft += moves[n].GetSizeBytes()
 		}
 		if n > 0 {
-			b.queue = append(b.queue, &Task{moves: moves[:n], planned: r.Region, without: b.request.GetWithoutStoreIds(), patienceMicros: b.patienceMicros})
+			b.queue = append(b.queue, &Task{moves: moves[:n], planned: r.Region, request: b.request, patienceMicros: b.patienceMicros})
 		}
 		moves = moves[n:]
 	}
@@ -198,6 +209,8 @@ func (b *Balancer) conclude(c Cluster) {
 			b.problem = fmt.Sprintf("region %d has no leader", r.Region.GetId())
 		} else if r.stuck || arriving(r.Region) != nil {
 			b.problem = fmt.Sprintf("a move of region %d could not be finished", r.Region.GetId())
+		} else if voters := b.request.GetVoters(); voters != 0 && countVoters(r.Region) != int(voters) {
+			b.problem = fmt.Sprintf("the number of voters of region %d is %d, not %d", r.Region.GetId(), countVoters(r.Region), voters)
 		}
 		for _, id := range b.request.GetWithoutStoreIds() {
 			if region.PeerOn(r.Region, id) != nil {
@@ -237,7 +250,7 @@ func (b *Balancer) Finish(t *Task, succeeded bool) (more bool) {
 	if succeeded {
 		b.Copied(t, t.Move().GetSizeBytes())
 		b.moved, b.movesDone, b.movesLeft = t.Move(), b.movesDone+1, b.movesLeft-1
-		*t = Task{moves: t.moves[1:], without: t.without, patienceMicros: t.patienceMicros}
+		*t = Task{moves: t.moves[1:], request: t.request, patienceMicros: t.patienceMicros}
 	} else {
 		b.queue, b.bytesDone, b.bytesLeft = nil, b.bytesDone-t.bytesDone, b.bytesLeft+t.bytesDone
 	}
@@ -256,7 +269,7 @@ func (b *Balancer) Stop() {
 func (b *Balancer) Progress() *sessionpb.BalanceProgress {
 	p := &sessionpb.BalanceProgress{
 		Request: b.request, Stage: b.stage, MovesDone: b.movesDone, MovesTotal: b.movesDone + b.movesLeft, BytesDone: b.bytesDone, BytesLeft: b.bytesLeft,
-		Notes: b.notes, Even: b.plan.Even, Problem: b.problem, Moved: b.moved,
+		Notes: b.notes, Even: b.plan.Even, Problem: b.problem, Moved: b.moved, SingleReplicas: b.singleReplicas,
 	}
 	b.moved = nil
 	if b.stage == planned {

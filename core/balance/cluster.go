@@ -21,6 +21,10 @@ type Store struct {
 	Up bool
 	// Drained has the effect of the store's id in a region's drained_stores.
 	Drained bool
+	// NoLeaders and NoReplicas are why it should get no leader, and no new replica. They are empty if it may.
+	NoLeaders, NoReplicas string
+	// RoomBytes is how much new replicas may bring. 0: there is no known limit.
+	RoomBytes uint64
 	// excluded is a Balancer's reason to leave out a store that is up.
 	excluded reason
 }
@@ -45,6 +49,8 @@ const (
 	changing       = sessionpb.BalanceReason_BALANCE_REASON_CHANGING
 	stuck          = sessionpb.BalanceReason_BALANCE_REASON_STUCK
 	keepsLearner   = sessionpb.BalanceReason_BALANCE_REASON_LEARNER
+	noReplicas     = sessionpb.BalanceReason_BALANCE_REASON_NO_REPLICAS
+	noLeaders      = sessionpb.BalanceReason_BALANCE_REASON_NO_LEADERS
 )
 
 func isLearner(p *metapb.Peer) bool { return p.GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER }
@@ -54,12 +60,17 @@ func isVoter(p *metapb.Peer) bool { return p != nil && !isLearner(p) }
 // isOperators reports whether a peer is a learner that no balance has added.
 func isOperators(p *metapb.Peer) bool { return isLearner(p) && p.GetMovesFromStore() == 0 }
 
-// arriving returns the peer to which a balance is moving one of a region's replicas, or nil.
+// isAdded reports whether a balance has added a peer to give its region one more voter.
+func isAdded(p *metapb.Peer) bool { return p != nil && p.GetMovesFromStore() == p.GetStoreId() }
+
+func countVoters(r *metapb.Region) int { return len(region.Voters(r)[0]) }
+
+// arriving returns the peer to which a balance is copying a region, or nil.
 func arriving(r *metapb.Region) *metapb.Peer {
 	for _, p := range r.GetPeers() {
 		// Only a region's single voter is joined by the new one before it leaves. If there are more than two, an operator has taken over.
 		joined := p.GetRole() == metapb.PeerRole_PEER_ROLE_VOTER
-		if from := p.GetMovesFromStore(); from != 0 && (!joined || len(region.Voters(r)[0]) == 2 && isVoter(region.PeerOn(r, from))) {
+		if from := p.GetMovesFromStore(); from != 0 && (!joined || countVoters(r) == 2 && isVoter(region.PeerOn(r, from))) {
 			return p
 		}
 	}

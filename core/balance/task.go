@@ -16,7 +16,7 @@ import (
 type Task struct {
 	moves          []*sessionpb.BalanceMove // those that are left
 	planned        *metapb.Region           // nil after the first step
-	without        []uint64
+	request        *sessionpb.Balance
 	patienceMicros int64
 
 	// These are about the current move.
@@ -57,7 +57,7 @@ func (t *Task) next(nowMicros int64, status *raftcmdpb.StatusResponse, before *r
 	}
 	t.planned = nil
 	// Copying takes as long as it needs.
-	if confVer := current.GetRegionEpoch().GetConfVer(); confVer != t.confVer || m.GetKind() == moveReplica && isLearner(to) && isBehind(leader, to) {
+	if confVer := current.GetRegionEpoch().GetConfVer(); confVer != t.confVer || Copies(m) && isLearner(to) && isBehind(leader, to) {
 		t.confVer, t.progressAt = confVer, nowMicros
 	}
 	switch {
@@ -68,6 +68,10 @@ func (t *Task) next(nowMicros int64, status *raftcmdpb.StatusResponse, before *r
 		return region.ReplaceStep{}, nil // raft leaves it by itself
 	case m.GetKind() == moveReplica:
 		return t.nextForReplica(status, before)
+	case m.GetKind() == moveAdd:
+		return t.nextForAddition(leader, before)
+	case m.GetKind() == moveRemove:
+		return t.nextForRemoval(status)
 	case m.GetKind() == moveUndo && isLearner(to) && !isOperators(to):
 		return region.RemovalStep(to), nil
 	case m.GetKind() == moveLeader && isVoter(to) && silence(leader, to) == 0:
@@ -86,6 +90,8 @@ func isDone(m *sessionpb.BalanceMove, status *raftcmdpb.StatusResponse) bool {
 		return status.GetLeader().GetStoreId() == m.GetToStore()
 	case moveUndo:
 		return region.PeerOn(current, m.GetToStore()) == nil
+	case moveRemove:
+		return region.PeerOn(current, m.GetFromStore()) == nil
 	}
 	return region.PeerOn(current, m.GetFromStore()) == nil && isVoter(region.PeerOn(current, m.GetToStore()))
 }
@@ -98,9 +104,7 @@ func (t *Task) nextForReplica(status *raftcmdpb.StatusResponse, before *raftcmdp
 	if to != nil {
 		fits, t.arrived = fits && to.GetMovesFromStore() == m.GetFromStore(), true
 	} else {
-		fits = fits && !t.arrived && !slices.ContainsFunc(status.GetDetail().GetDownPeers(), func(down *raftcmdpb.DownPeer) bool {
-			return isVoter(down.GetPeer()) && !slices.Contains(t.without, down.GetPeer().GetStoreId())
-		})
+		fits = fits && !t.arrived && !t.lacksVoter(status.GetDetail())
 	}
 	step, err := region.Replacement{From: m.GetFromStore(), To: m.GetToStore()}.Next(status, before, int(m.GetRegionId()%1024))
 	if !fits || err != nil || step.Waiting {
@@ -110,8 +114,54 @@ func (t *Task) nextForReplica(status *raftcmdpb.StatusResponse, before *raftcmdp
 		if change.GetPeer().GetStoreId() == m.GetToStore() {
 			change.MovesFromStore = m.GetFromStore()
 		} else {
-			change.Drains = slices.Contains(t.without, m.GetFromStore())
+			change.Drains = t.empties(m.GetFromStore())
 		}
 	}
+	return step, nil
+}
+
+func (t *Task) empties(storeID uint64) bool {
+	return slices.Contains(t.request.GetWithoutStoreIds(), storeID)
+}
+
+// lacksVoter reports whether a voter is down that is meant to stay.
+func (t *Task) lacksVoter(leader *raftcmdpb.RegionDetail) bool {
+	return slices.ContainsFunc(leader.GetDownPeers(), func(down *raftcmdpb.DownPeer) bool {
+		return isVoter(down.GetPeer()) && !t.empties(down.GetPeer().GetStoreId())
+	})
+}
+
+// nextForAddition is nextForReplica for one more voter. Each step checks the number, so that two balances together do not exceed it.
+func (t *Task) nextForAddition(leader, before *raftcmdpb.RegionDetail) (region.ReplaceStep, error) {
+	current, storeID := leader.GetRegion(), t.Move().GetToStore()
+	to := region.PeerOn(current, storeID)
+	fits := arriving(current) == to && countVoters(current) < int(t.request.GetVoters())
+	if to != nil {
+		fits, t.arrived = fits && isAdded(to), true
+	} else {
+		fits = fits && !t.arrived && !t.lacksVoter(leader)
+	}
+	step := region.AdditionStep(leader, before, storeID)
+	if !fits || step.Waiting {
+		return region.ReplaceStep{}, errPlanAgain
+	}
+	if to == nil {
+		step.Admin.GetChangePeers().GetChanges()[0].MovesFromStore = storeID
+	}
+	return step, nil
+}
+
+// nextForRemoval removes a voter if the region still has too many. It takes none that works while another is down.
+func (t *Task) nextForRemoval(status *raftcmdpb.StatusResponse) (region.ReplaceStep, error) {
+	leader, storeID := status.GetDetail(), t.Move().GetFromStore()
+	current := leader.GetRegion()
+	from := region.PeerOn(current, storeID)
+	isSurplus := isVoter(from) && arriving(current) == nil && countVoters(current) > int(t.request.GetVoters())
+	isNeeded := status.GetLeader().GetStoreId() == storeID || silence(leader, from) == 0 && t.lacksVoter(leader)
+	if !isSurplus || isNeeded {
+		return region.ReplaceStep{}, errPlanAgain
+	}
+	step := region.RemovalStep(from)
+	step.Admin.GetChangePeers().GetChanges()[0].Drains = t.empties(storeID)
 	return step, nil
 }

@@ -65,15 +65,9 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 	if able := possibleLeaders(detail, r.From); leads && len(able) > 0 {
 		return TransferStep(from, able[number%len(able)]), nil
 	}
-	if to == nil {
-		return change(fmt.Sprintf("copying the data to S%d", r.To),
-			peerChange(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER, &metapb.Peer{StoreId: r.To}))
-	}
 	if !isVoter(to) {
-		if caughtUp, waits := hasCaughtUp(detail, to, before.GetCommit()); waits != "" {
-			return ReplaceStep{Message: waits, Waiting: true}, nil
-		} else if !caughtUp {
-			return ReplaceStep{Message: fmt.Sprintf("copying the data to S%d", r.To)}, nil
+		if step, caughtUp := copyStep(detail, before, r.To); !caughtUp {
+			return step, nil
 		}
 	}
 	remove := peerChange(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_REMOVE, from)
@@ -88,6 +82,30 @@ func (r Replacement) Next(status *raftcmdpb.StatusResponse, before *raftcmdpb.Re
 		return change(caughtUp, promote, remove)
 	}
 	return RemovalStep(from), nil
+}
+
+// copyStep adds a learner on a store that has no voter, and waits until it has caught up.
+func copyStep(detail, before *raftcmdpb.RegionDetail, storeID uint64) (step ReplaceStep, caughtUp bool) {
+	copying := fmt.Sprintf("copying the data to S%d", storeID)
+	learner := PeerOn(detail.GetRegion(), storeID)
+	if learner == nil {
+		return changeStep(copying, peerChange(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_LEARNER, &metapb.Peer{StoreId: storeID})), false
+	}
+	caughtUp, waits := hasCaughtUp(detail, learner, before.GetCommit())
+	if waits != "" {
+		return ReplaceStep{Message: waits, Waiting: true}, false
+	}
+	return ReplaceStep{Message: copying}, caughtUp
+}
+
+// AdditionStep is the next step towards a voter on a store that has none: a learner, which is promoted when it has caught up. before is the
+// leader's previous status, or nil.
+func AdditionStep(detail, before *raftcmdpb.RegionDetail, storeID uint64) ReplaceStep {
+	if step, caughtUp := copyStep(detail, before, storeID); !caughtUp {
+		return step
+	}
+	promote := peerChange(raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, PeerOn(detail.GetRegion(), storeID))
+	return changeStep(fmt.Sprintf("S%d has caught up", storeID), promote)
 }
 
 // MarkDrained lets a step record in its region that the old store was emptied on purpose, so that no balance fills it again.

@@ -55,6 +55,9 @@ func ValidateAction(a *sessionpb.Action) error {
 		}
 		return storeID(a.ReplaceStore.GetStoreId())
 	case *sessionpb.Action_Balance:
+		if voters := a.Balance.GetVoters(); voters > storesMax {
+			return fmt.Errorf("a region can have at most %d voters, not %d", storesMax, voters)
+		}
 		return cmp.Or(validateStores(a.Balance.GetWithStoreIds(), storesMax), validateStores(a.Balance.GetWithoutStoreIds(), storesMax))
 	case *sessionpb.Action_TimeOutStore:
 		return storeID(a.TimeOutStore.GetStoreId())

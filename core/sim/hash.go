@@ -66,11 +66,15 @@ func (h *Hasher) Event(e *sessionpb.Event) {
 	h.events.Write(buf[room-n:])
 }
 
-// hashedPart returns an event without what may change within a revision: the wording of sentences, and digests for the checks.
+// hashedPart returns an event without what may change within a revision: the wording of sentences, warnings, and digests for the checks.
 func (h *Hasher) hashedPart(e *sessionpb.Event) *sessionpb.Event {
 	if e.GetStateDigest() != 0 {
 		e = proto.CloneOf(e)
 		e.StateDigest = 0
+	}
+	if e.GetBalanceProgress().GetSingleReplicas() != 0 {
+		e = proto.CloneOf(e)
+		e.GetBalanceProgress().SingleReplicas = 0
 	}
 	if mayHaveText(e) && !oldSentencesCount(h.revision) {
 		e = proto.CloneOf(e)

@@ -187,7 +187,7 @@ func (s *Store) queueResponse(cmd command, resp *response) {
 
 func (s *Store) runCallbacks() {
 	due := s.responses
-	s.responses = nil
+	s.responses, s.readBytes = nil, 0
 	for _, d := range due {
 		d.callback(d.response)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
@@ -34,7 +35,7 @@ func (p *peer) proposeConfChange(cmd command) *response {
 	change := cmd.request.GetAdmin().GetChangePeers()
 	raftChange, refusal := raftConfChange(p.region, change)
 	if refusal == nil && !change.GetForce() && !change.GetLeaveJoint() {
-		refusal = p.checkQuorumAtRisk(change)
+		refusal = cmp.Or(p.checkQuorumAtRisk(change), p.checkAdmitted(cmd.request))
 	}
 	if refusal != nil {
 		return refusal

@@ -8,6 +8,9 @@ import (
 	"go.etcd.io/raft/v3"
 
 	"raftplay/core/engine"
+	errorpb "raftplay/core/pb/errorpb/v1"
+	metapb "raftplay/core/pb/metapb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 )
 
 // Config configures a Store. DefaultConfig sets the options and limits.
@@ -47,6 +50,9 @@ type Config struct {
 	// AllocateID returns an id that is unique in the cluster. If nil, commands must name all ids, and regions are not split
 	// by size.
 	AllocateID func(IDKind) uint64
+	// Admit may be nil. A leader calls it before it proposes a new command, and responds with its error instead, if there is one. A driver
+	// refuses here what depends on its machine, such as free space. Nothing may be refused when an entry is applied.
+	Admit func(*metapb.Region, *raftcmdpb.RaftCommandRequest) *errorpb.Error
 	// Incarnation must increase with every start of this store.
 	Incarnation uint64
 
@@ -118,6 +124,7 @@ type Limits struct {
 	SnapshotsReceivingMax int    // snapshots that a store receives at the same time
 	SnapshotBatchBytesMax int    // a snapshot that is installed through memory, if the engine is an engine.Copier
 	WriteBehindBytesMax   int    // results of applied commands that are not written yet, per region; see write_behind.go
+	ReadBytesMax          int    // keys and values that reads return between two rounds of callbacks; later reads are refused as busy
 }
 
 // LiveChunkBytes is the size of a live store's chunks.

@@ -96,6 +96,9 @@ func (p *peer) proposeEntry(cmd command) *response {
 	if resp := p.checkOverload(); resp != nil {
 		return resp
 	}
+	if resp := p.checkAdmitted(cmd.request); resp != nil {
+		return resp
+	}
 	data := encode(cmd.request)
 	return p.afterProposal(cmd, len(data), p.rn.Propose(data))
 }
@@ -123,6 +126,17 @@ func (p *peer) checkOverload() *response {
 		return serverIsBusy("ProposalBytesMax", l.ProposalBytesMax)
 	case p.log.raftState.Commit > p.applied.index+uint64(l.ApplyBacklogMax):
 		return serverIsBusy("ApplyBacklogMax", l.ApplyBacklogMax)
+	}
+	return nil
+}
+
+// checkAdmitted returns an error response if the driver refuses a command.
+func (p *peer) checkAdmitted(req *raftcmdpb.RaftCommandRequest) *response {
+	if p.s.cfg.Admit == nil {
+		return nil
+	}
+	if e := p.s.cfg.Admit(p.region, req); e != nil {
+		return &response{Header: &raftcmdpb.ResponseHeader{Error: e}}
 	}
 	return nil
 }

@@ -192,7 +192,11 @@ func (p *peer) serveRead(req *raftcmdpb.RaftCommandRequest, mode raftcmdpb.ReadM
 	if resp := p.checkKeysInRegion(req); resp != nil {
 		return resp
 	}
+	if limit := p.s.cfg.Limits.ReadBytesMax; limit > 0 && p.s.readBytes >= limit {
+		return serverIsBusy(raftcmdpb.ReadBytesLimit, limit)
+	}
 	resp := &response{Header: p.header(), CompareFailed: p.failedCompare(req.GetCompares())}
+	defer func() { p.s.readBytes += raftcmdpb.ResponseBytes(resp) }()
 	resp.Header.Client, resp.Header.Sequence, resp.Header.ReadMode = req.GetHeader().GetClient(), req.GetHeader().GetSequence(), mode
 	if resp.CompareFailed != nil {
 		return resp

@@ -77,6 +77,7 @@ type Store struct {
 
 	round       readyRound
 	responses   []dueResponse // for the next Advance, Respond or Stop, in the order in which they became known
+	readBytes   int           // of the reads among them
 	snapshots   snapshotSenders
 	receivers   snapshotReceivers
 	hibernation hibernation

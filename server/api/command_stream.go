@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,13 +20,14 @@ import (
 // responses. The store's loop only adds responses to a list; while the sender is busy they accumulate, and are sent
 // together.
 type commandStream struct {
-	server  *Server
+	caller  // whose ctx ends with the stream; see authorizeStream
 	rpc     grpc.BidiStreamingServer[rpcpb.StreamRequest, rpcpb.StreamResponse]
-	ctx     context.Context // ends with the stream; see authorizeStream
 	granted auth.Role
 
 	wake      wait.Signal // there is a response to send, or the stream has ended
 	slotFreed wait.Signal // fewer commands are in flight
+	// queued are the reservations of messages that gRPC may still hold. Only the sender uses them.
+	queued []*reservation
 
 	mu sync.Mutex
 	// waiting are the commands without a response; inFlight counts those and the responses that are not sent yet.
@@ -37,14 +39,6 @@ type commandStream struct {
 	closed     bool
 }
 
-// call is a command that waits for its response, and then for the response to be sent.
-type call struct {
-	stream   *commandStream
-	id       uint64
-	request  *raftcmdpb.RaftCommandRequest
-	response *raftcmdpb.RaftCommandResponse // nil while the command waits
-}
-
 // Stream implements rpcpb.CommandServiceServer.
 func (s *Server) Stream(rpc grpc.BidiStreamingServer[rpcpb.StreamRequest, rpcpb.StreamResponse]) error {
 	ctx, end, granted, err := s.authorizeStream(rpc.Context())
@@ -53,9 +47,10 @@ func (s *Server) Stream(rpc grpc.BidiStreamingServer[rpcpb.StreamRequest, rpcpb.
 	}
 	defer end()
 	st := &commandStream{
-		server: s, rpc: rpc, ctx: ctx, granted: granted, wake: wait.NewSignal(), slotFreed: wait.NewSignal(),
+		rpc: rpc, granted: granted, wake: wait.NewSignal(), slotFreed: wait.NewSignal(),
 		waiting: wait.NewPending[*call, time.Time](),
 	}
+	st.caller = caller{server: s, ctx: ctx, memory: s.newResponseMemory(), deliver: st.respond}
 	defer st.close()
 	go st.receive() // ends with the stream, if not before
 	return st.send()
@@ -117,17 +112,18 @@ func (st *commandStream) propose(in *rpcpb.StreamRequest) {
 	if micros := in.GetTimeoutMicros(); micros > 0 && micros < timeout.Microseconds() {
 		timeout = time.Duration(micros) * time.Microsecond
 	}
-	c := &call{stream: st, id: in.GetId(), request: req}
-	st.add(c, timeout, in.GetTakesMore())
+	now := time.Now()
+	c := st.newCall(req, now, timeout)
+	c.id = in.GetId()
+	st.add(c, now, timeout, in.GetTakesMore())
 	if refusal != nil {
-		c.respond(refusal)
+		st.respond(c, refusal, nil)
 		return
 	}
-	st.server.store.Propose(req, c.respond)
+	c.execute()
 }
 
-func (st *commandStream) add(c *call, timeout time.Duration, takesMore bool) {
-	now := time.Now()
+func (st *commandStream) add(c *call, now time.Time, timeout time.Duration, takesMore bool) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.inFlight++
@@ -135,11 +131,10 @@ func (st *commandStream) add(c *call, timeout time.Duration, takesMore bool) {
 	st.waiting.Add(c, now, now.Add(timeout))
 }
 
-// respond is the store's callback. It never blocks.
-func (c *call) respond(response *raftcmdpb.RaftCommandResponse) {
-	st := c.stream
+// respond is caller.deliver.
+func (st *commandStream) respond(c *call, response *raftcmdpb.RaftCommandResponse, reserved *reservation) {
 	st.mu.Lock()
-	first := st.complete(c, response)
+	first := st.complete(c, response, reserved)
 	st.mu.Unlock()
 	if first {
 		st.wake.Notify()
@@ -147,11 +142,12 @@ func (c *call) respond(response *raftcmdpb.RaftCommandResponse) {
 }
 
 // complete queues a response to be sent, and reports whether it is the only one. st.mu is held.
-func (st *commandStream) complete(c *call, response *raftcmdpb.RaftCommandResponse) (first bool) {
+func (st *commandStream) complete(c *call, response *raftcmdpb.RaftCommandResponse, reserved *reservation) (first bool) {
 	if c.response != nil || st.closed {
+		reserved.release()
 		return false
 	}
-	c.response = response
+	c.response, c.reserved = response, reserved
 	st.waiting.Remove(c)
 	st.completed = append(st.completed, c)
 	return len(st.completed) == 1
@@ -195,27 +191,46 @@ const (
 // sendResponses sends as few messages as the client allows.
 func (st *commandStream) sendResponses(calls []*call, takesMore bool) error {
 	all := make([]rpcpb.StreamResponse, len(calls))
-	var first *rpcpb.StreamResponse
-	bytes := 0
-	for i, c := range calls {
-		out := &all[i]
-		out.Id, out.Response = c.id, st.server.limits.limitResponseSize(c.request, c.response)
-		size := responseBytes(out.Response)
-		if first != nil && takesMore && len(first.More)+1 < togetherResponsesMax && bytes+size <= togetherBytesMax {
-			first.More, bytes = append(first.More, out), bytes+size
-			continue
-		}
-		if first != nil {
-			if err := st.rpc.Send(first); err != nil {
-				return err
+	for at := 0; at < len(calls); {
+		end, bytes := at, 0
+		for ; end < len(calls); end++ {
+			c, out := calls[end], &all[end]
+			out.Id, out.Response = c.id, st.server.limits.limitResponseSize(c.request, c.response)
+			size := raftcmdpb.ResponseBytes(out.Response)
+			if end > at {
+				if !takesMore || end-at == togetherResponsesMax || bytes+size > togetherBytesMax {
+					break
+				}
+				all[at].More = append(all[at].More, out)
 			}
+			bytes += size
 		}
-		first, bytes, out.TakesMore = out, size, takesMore
+		all[at].TakesMore = takesMore
+		if err := st.sendMessage(&all[at], calls[at:end], bytes); err != nil {
+			releaseAll(calls[end:])
+			return err
+		}
+		at = end
 	}
-	if first == nil {
-		return nil
+	return nil
+}
+
+// sendMessage sends the responses of some calls, which have so many bytes. gRPC queues about togetherBytesMax for a stream, and one
+// message more, so only a larger one needs its reservation afterwards.
+func (st *commandStream) sendMessage(message *rpcpb.StreamResponse, calls []*call, bytes int) error {
+	if large := calls[0].reserved; large != nil && bytes > togetherBytesMax {
+		defer keepUntilSent(message, large)()
+		st.queued = append(slices.DeleteFunc(st.queued, (*reservation).isReleased), large)
+	} else {
+		defer releaseAll(calls)
 	}
-	return st.rpc.Send(first)
+	return st.rpc.Send(message)
+}
+
+func releaseAll(calls []*call) {
+	for _, c := range calls {
+		c.reserved.release()
+	}
 }
 
 // release lets the client have n more commands in flight.
@@ -230,7 +245,7 @@ func (st *commandStream) release(n int) {
 func (st *commandStream) expire(now time.Time) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	st.waiting.Expire(now, func(c *call, started time.Time) { st.complete(c, timeoutResponse(c.request, now.Sub(started))) })
+	st.waiting.Expire(now, func(c *call, started time.Time) { st.complete(c, timeoutResponse(c.request, now.Sub(started)), nil) })
 }
 
 // close discards the responses to the commands that are still waiting.
@@ -239,5 +254,9 @@ func (st *commandStream) close() {
 	defer st.mu.Unlock()
 	st.closed = true
 	st.waiting.Clear(func(*call, time.Time) {})
+	releaseAll(st.completed)
 	st.completed = nil
+	for _, r := range st.queued {
+		r.release()
+	}
 }

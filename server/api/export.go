@@ -6,8 +6,10 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -44,18 +46,42 @@ func (s *Server) Export(in *rpcpb.ExportRequest, rpc grpc.ServerStreamingServer[
 func (s *Server) readExport(ctx context.Context, key []byte, responses chan<- *rpcpb.ExportResponse) error {
 	stalled := time.NewTimer(s.limits.ExportStallMax)
 	defer stalled.Stop()
+	receiving := wait.NewSignal()
+	s.exportClients.Store(receiving, clientAddress(ctx))
+	defer s.exportClients.Delete(receiving)
 	for response, err := range s.store.Export(key) {
 		if err != nil {
 			return status.Errorf(codes.Unavailable, "%v", err)
 		}
-		stalled.Reset(s.limits.ExportStallMax)
-		select {
-		case responses <- response:
-		case <-stalled.C:
-			return status.Errorf(codes.Aborted, "the client has taken no data for %v", s.limits.ExportStallMax)
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		for taken := false; !taken; {
+			stalled.Reset(s.limits.ExportStallMax)
+			select {
+			case responses <- response:
+				taken = true
+			case <-receiving:
+			case <-stalled.C:
+				return status.Errorf(codes.Aborted, "the client has taken no data for %v", s.limits.ExportStallMax)
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
 		}
 	}
 	return nil
+}
+
+// extendExports tells the exports of a connection that their data is arriving. Flow control shows that only once for each megabyte.
+func (s *Server) extendExports(ctx context.Context) {
+	caller := clientAddress(ctx)
+	for receiving, address := range s.exportClients.Range {
+		if address == caller {
+			receiving.(wait.Signal).Notify()
+		}
+	}
+}
+
+func clientAddress(ctx context.Context) string {
+	if client, known := peer.FromContext(ctx); known && client.Addr != nil {
+		return client.Addr.String()
+	}
+	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/health"
@@ -96,6 +97,9 @@ type Server struct {
 	health   *health.Server
 	watchers atomic.Int64
 	exports  atomic.Int64
+	// exportClients has a wait.Signal for each export as a key, and the address of its client as the value.
+	exportClients sync.Map
+	responseBytes *semaphore.Weighted
 
 	closing   chan struct{}
 	closeOnce sync.Once
@@ -110,6 +114,7 @@ func New(c Config) (*Server, error) {
 		store: c.Store, tokens: c.Tokens, limits: bounds.WithDefaults(c.Limits, DefaultLimits()), onCaller: c.OnCaller,
 		logger: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)), health: health.NewServer(), closing: make(chan struct{}),
 	}
+	s.responseBytes = semaphore.NewWeighted(int64(s.limits.ResponsesBytesMax))
 	if s.onCaller == nil {
 		s.onCaller = func(context.Context) {}
 	}
@@ -195,6 +200,12 @@ func (s *Server) Describe(ctx context.Context, request *rpcpb.DescribeRequest) (
 	granted, err := s.authorize(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if request.GetReceiving() {
+		if request.GetReceivingExport() {
+			s.extendExports(ctx)
+		}
+		return &rpcpb.DescribeResponse{}, nil
 	}
 	d := s.store.Describe(request.GetFromRegionId())
 	if granted < auth.Operate {

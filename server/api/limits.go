@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/keepalive"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
@@ -21,6 +22,9 @@ type Limits struct {
 	// CommandBytesMax bounds the keys and values of a command, and ResponseBytesMax those of a response.
 	CommandBytesMax  int
 	ResponseBytesMax int
+	// ResponsesBytesMax bounds the responses to reads that are on their way to all clients together, apart from small ones. Those of one
+	// stream have at most ResponseBytesMax. Further reads wait.
+	ResponsesBytesMax int
 	// CommandTimeoutMax is how long a command may wait for its response.
 	CommandTimeoutMax time.Duration
 	// StreamCommandsMax bounds the commands in flight on one stream. The server does not read more of them.
@@ -45,6 +49,7 @@ func DefaultLimits() Limits {
 		RequestsMax:          128,
 		CommandBytesMax:      8 << 20,
 		ResponseBytesMax:     32 << 20,
+		ResponsesBytesMax:    128 << 20,
 		CommandTimeoutMax:    30 * time.Second,
 		StreamCommandsMax:    1024,
 		StreamsMax:           64,
@@ -65,8 +70,15 @@ const (
 	bufferBytes           = 64 << 10
 )
 
+// ClientSilenceMax is how long a client may send nothing. It is long, because on a slow link a ping waits behind the data of responses.
+const ClientSilenceMax = 40 * time.Second
+
+// pingTimeout is the end of that time, in which the server waits for the reply to a ping.
+const pingTimeout = 10 * time.Second
+
 // ServerOptions returns the options that a grpc.Server needs for these limits. Later options take precedence: a server that
-// also receives larger messages, from other stores, adds a larger MaxRecvMsgSize.
+// also receives larger messages, from other stores, adds a larger MaxRecvMsgSize. One that sets its own keepalive has to allow clients
+// ClientSilenceMax, and one that sets its own codec passes it through CountingCodec.
 func (l Limits) ServerOptions() []grpc.ServerOption {
 	l = bounds.WithDefaults(l, DefaultLimits())
 	return []grpc.ServerOption{
@@ -77,7 +89,8 @@ func (l Limits) ServerOptions() []grpc.ServerOption {
 		grpc.ReadBufferSize(bufferBytes),
 		grpc.WriteBufferSize(bufferBytes),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: l.KeepaliveIntervalMin, PermitWithoutStream: true}),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: ClientSilenceMax - pingTimeout, Timeout: pingTimeout}),
+		grpc.ForceServerCodecV2(CountingCodec(encoding.GetCodecV2("proto"))),
 	}
 }
 
@@ -120,7 +133,7 @@ func (l *Limits) check(granted auth.Role, req *raftcmdpb.RaftCommandRequest) (re
 
 // limitResponseSize returns the response, or an error response if it is too large.
 func (l *Limits) limitResponseSize(req *raftcmdpb.RaftCommandRequest, response *raftcmdpb.RaftCommandResponse) *raftcmdpb.RaftCommandResponse {
-	bytes := responseBytes(response)
+	bytes := raftcmdpb.ResponseBytes(response)
 	if bytes <= l.ResponseBytesMax {
 		return response
 	}
@@ -129,22 +142,4 @@ func (l *Limits) limitResponseSize(req *raftcmdpb.RaftCommandRequest, response *
 		refusal.Header.Error.Outcome = errorpb.Outcome_OUTCOME_MAY_APPLY
 	}
 	return refusal
-}
-
-// responseBytes returns the size of the keys and values in a response.
-func responseBytes(response *raftcmdpb.RaftCommandResponse) int {
-	bytes := len(response.GetCompareFailed().GetValue())
-	for _, r := range response.GetResponses() {
-		switch r := r.GetResponse().(type) {
-		case *raftcmdpb.Response_Get:
-			bytes += len(r.Get.GetValue())
-		case *raftcmdpb.Response_Seek:
-			bytes += len(r.Seek.GetKey()) + len(r.Seek.GetValue())
-		case *raftcmdpb.Response_Scan:
-			for _, pair := range r.Scan.GetPairs() {
-				bytes += len(pair.GetKey()) + len(pair.GetValue())
-			}
-		}
-	}
-	return bytes
 }

@@ -31,11 +31,19 @@ func (s *Server) Command(ctx context.Context, in *rpcpb.CommandRequest) (*rpcpb.
 		timeout = min(timeout, left-min(left/10, deadlineMarginMax))
 	}
 	started := time.Now()
-	answered := make(chan *raftcmdpb.RaftCommandResponse, 1)
-	s.store.Propose(req, func(response *raftcmdpb.RaftCommandResponse) { answered <- response })
+	answered := make(chan *rpcpb.CommandResponse, 1)
+	from := &caller{server: s, ctx: ctx, memory: s.newResponseMemory()}
+	from.deliver = func(_ *call, response *raftcmdpb.RaftCommandResponse, reserved *reservation) {
+		message := &rpcpb.CommandResponse{Response: s.limits.limitResponseSize(req, response)}
+		if reserved != nil {
+			context.AfterFunc(ctx, keepUntilSent(message, reserved)) // gRPC ends ctx after it has encoded the message
+		}
+		answered <- message
+	}
+	from.newCall(req, started, timeout).execute()
 	select {
-	case response := <-answered:
-		return &rpcpb.CommandResponse{Response: s.limits.limitResponseSize(req, response)}, nil
+	case message := <-answered:
+		return message, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-time.After(timeout):

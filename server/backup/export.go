@@ -18,7 +18,7 @@ func Export(ctx context.Context, c *client.Client, version string, out io.Writer
 	e := exporter{out: out, scratch: scratch, progress: progress}
 	err := writeLine(out, line{Header: &Header{Format: format, ClusterID: c.ClusterID(), Time: time.Now().UTC().Truncate(time.Second), Version: version}})
 	for next := []byte{}; err == nil && next != nil; next = e.end {
-		if err = c.Export(ctx, next, e.receive); err == nil {
+		if err = c.ExportWithProgress(ctx, next, e.receive, e.report); err == nil {
 			err = e.copyRegion()
 		}
 	}
@@ -58,8 +58,16 @@ func (e *exporter) receive(response *rpcpb.ExportResponse) error {
 			return err
 		}
 	}
-	e.progress(Totals{Regions: e.totals.Regions, Keys: e.totals.Keys + e.section.keys})
+	e.report()
 	return nil
+}
+
+func (e *exporter) report() {
+	totals := e.totals
+	if e.section != nil {
+		totals.Keys += e.section.keys
+	}
+	e.progress(totals)
 }
 
 // copyRegion appends the complete region in scratch to out.

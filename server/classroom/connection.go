@@ -49,7 +49,8 @@ func (s *Rooms) servePage(socket *socket, r *http.Request) {
 	connlimit.LimitWriteBuffer(socket.NetConn(), socketBufferBytes)
 	c := &connection{socket: socket, answers: make(chan clusters.KeyAnswer), keys: make(chan struct{}, keyRequestsMax)}
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
-	context.AfterFunc(c.ctx, func() { _ = c.NetConn().SetWriteDeadline(time.Now().Add(closeTimeout)) })
+	// A deadline would not end a write that is stuck: gorilla sets its own again for each fragment of a message.
+	context.AfterFunc(c.ctx, func() { time.AfterFunc(closeTimeout, func() { _ = c.Close() }) })
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	c.page = room.NewPage(address, c.cancel)
 	c.run(c.write, func() { c.cancel(s.read(c)) })

@@ -129,11 +129,11 @@ func (b *balancing) seesAllKeys() bool {
 
 // stores asks all stores how they are, which also updates the known regions.
 func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err error) {
-	infos, err := b.c.Stores(ctx)
+	infos, err := b.c.awaitStores(ctx)
 	if err != nil {
 		return nil, err
 	}
-	inParallel(len(infos), healthChecksMax, func(i int) { b.c.awaitDescription(ctx, &infos[i]) })
+	verdicts := b.c.judgeStores(infos)
 	var old []uint64
 	for _, s := range infos {
 		if s.readOnly && !b.request.GetDryRun() {
@@ -142,7 +142,10 @@ func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err err
 		if s.Err == nil && !s.recordsMoves {
 			old = append(old, s.ID)
 		}
-		stores = append(stores, balance.Store{ID: s.ID, Up: s.Err == nil, Drained: s.lostReplicasIn02})
+		stores = append(stores, balance.Store{
+			ID: s.ID, Up: s.Err == nil, Drained: s.lostReplicasIn02,
+			NoLeaders: verdicts[s.ID].NoLeaders, NoReplicas: verdicts[s.ID].NoReplicas, RoomBytes: roomOf(s),
+		})
 	}
 	if len(old) > 0 {
 		return nil, fmt.Errorf("an older version of raftplay, which cannot record moves, runs on %s: upgrade all stores first", words.List(words.Stores(old)))
@@ -150,10 +153,23 @@ func (b *balancing) stores(ctx context.Context) (stores []balance.Store, err err
 	return stores, nil
 }
 
+// roomOf returns balance.Store.RoomBytes.
+func roomOf(s StoreInfo) uint64 {
+	if s.Facts.GetSpace() == nil {
+		return 0
+	}
+	return max(s.Facts.GetSpace().GetReplicaRoomBytes(), 1)
+}
+
 // isUnchanged reports whether a balance that has nothing to do can spare the leaders its questions, for which they measure their regions.
 func (b *balancing) isUnchanged(stores []balance.Store, routes []regionRoute) bool {
 	mayPass := slices.ContainsFunc(b.last.GetNotes(), balance.MayPass) && time.Since(b.seenAt) > balancePatience
-	return b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WATCHING && !mayPass && slices.Equal(stores, b.seen.Stores) &&
+	// The room changes with every write. If it holds up a move, a note says so.
+	isSame := func(now, then balance.Store) bool {
+		now.RoomBytes = then.RoomBytes
+		return now == then
+	}
+	return b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WATCHING && !mayPass && slices.EqualFunc(stores, b.seen.Stores, isSame) &&
 		slices.EqualFunc(routes, b.seen.Regions, func(now regionRoute, then balance.Region) bool {
 			return region.CompareEpochs(now.region, then.Region) == 0 && (then.Status == nil || now.leader == then.Status.GetLeader().GetStoreId())
 		})
@@ -183,27 +199,13 @@ func (b *balancing) regions(ctx context.Context, stores []balance.Store, routes 
 // until then a region that has just been split looks empty. Regions that take too long keep their estimates, as do all while the balance waits.
 func (b *balancing) measure(ctx context.Context) {
 	plan, err := balance.NewPlan(b.seen, b.request)
-	if err != nil || b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WAITING ||
-		!slices.ContainsFunc(plan.Moves, func(m *sessionpb.BalanceMove) bool {
-			return m.GetKind() == sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_REPLICA
-		}) {
+	// A plan may also fail because estimates are too large for a disk.
+	if b.last.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WAITING || err == nil && !slices.ContainsFunc(plan.Moves, balance.Copies) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, measureTimeMax)
 	defer cancel()
-	inParallel(len(b.seen.Regions), measuresMax, func(i int) {
-		r := b.seen.Regions[i]
-		for more := r.Status != nil; more && ctx.Err() == nil; {
-			response, _ := b.c.callStore(ctx, r.Status.GetLeader().GetStoreId(), &raftcmdpb.RaftCommandRequest{
-				Header: &raftcmdpb.RequestHeader{RegionId: r.Region.GetId(), RegionEpoch: r.Region.GetRegionEpoch()},
-				Status: &raftcmdpb.StatusRequest{Type: raftcmdpb.StatusType_STATUS_TYPE_REGION_DETAIL, ContinueMeasuring: true},
-			})
-			detail := response.GetStatus().GetDetail()
-			if more = detail.GetMeasuring(); detail != nil {
-				r.Status.Detail.SizeBytes = detail.GetSizeBytes()
-			}
-		}
-	})
+	inParallel(len(b.seen.Regions), measuresMax, func(i int) { b.c.finishMeasuring(ctx, b.seen.Regions[i].Status) })
 }
 
 // runTasks carries out a plan, and reports whether all of it has succeeded.

@@ -23,6 +23,7 @@ type Config struct {
 	// Dial connects to an address, which can then be any text. nil means TCP, through the proxy in HTTPS_PROXY if that works.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Token returns the token that is sent with a new call or stream, as `authorization: Bearer <token>`. With nil or "", none is sent.
+	// It may be the content of a token file.
 	Token func() string
 
 	// AttemptTimeout is how long a store may take to respond before another one is tried. Default: 2 s. It doubles each time that

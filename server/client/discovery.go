@@ -33,11 +33,27 @@ type storeDescription struct {
 	err      error
 }
 
+// refusal returns the error of a store that has responded, but that the other stores refuse, or nil.
+func (s storeDescription) refusal() error {
+	if reason := factsOf(s.response).GetRefusal(); s.err == nil && reason != "" {
+		return fmt.Errorf("the other stores refuse S%d at %s: %s", s.response.GetStoreId(), s.address, reason)
+	}
+	return nil
+}
+
+// factsOf returns the facts that a store of any version has reported.
+func factsOf(d *rpcpb.DescribeResponse) *rpcpb.StoreFacts {
+	if d == nil || d.GetFacts() != nil {
+		return d.GetFacts()
+	}
+	return health.FactsOfOlderStore(d.GetProblems())
+}
+
 // discoverGrace is how long the other stores may take once one has responded.
 const discoverGrace = 300 * time.Millisecond
 
-// Discover asks every known store for its regions and for the addresses of other stores. It fails if no store responds, or
-// if an endpoint belongs to another cluster than the others.
+// Discover asks every known store for its regions and for the addresses of other stores. It fails if no store responds
+// that is not refused, or if an endpoint belongs to another cluster than the others.
 func (c *Client) Discover(ctx context.Context) error {
 	_, err := c.discover(ctx)
 	return err
@@ -84,7 +100,7 @@ func (c *Client) describeStores(d *discovery) {
 		select {
 		case description := <-responses:
 			d.stores = append(d.stores, description)
-			if description.err == nil && graceOver == nil {
+			if description.err == nil && description.refusal() == nil && graceOver == nil {
 				graceOver = time.After(discoverGrace)
 			}
 		case <-graceOver:
@@ -95,7 +111,7 @@ func (c *Client) describeStores(d *discovery) {
 	c.clusterMismatch.Store(errors.As(d.err, new(*ClusterMismatch)))
 	var answered []uint64
 	for _, s := range d.stores {
-		if s.err == nil {
+		if s.err == nil && s.refusal() == nil {
 			answered = append(answered, s.response.GetStoreId())
 		}
 	}
@@ -108,6 +124,9 @@ func (c *Client) describeStores(d *discovery) {
 // addressesInterval is how often a client asks a store that it uses for the addresses of the others.
 const addressesInterval = time.Second
 
+// afterAllRegions is the id from which a description has no regions.
+const afterAllRegions = math.MaxUint64
+
 // followAddresses learns of stores that join or move, until ctx ends. Commands cause a discovery only when they fail, and by then all stores
 // that the client knew may have been replaced. These calls also show the store that the client is alive.
 func (s *storeConn) followAddresses(ctx context.Context) {
@@ -115,9 +134,8 @@ func (s *storeConn) followAddresses(ctx context.Context) {
 		if s.awaitingData.Load() > 0 {
 			continue // A stalled export would take the response for progress.
 		}
-		const afterAllRegions = math.MaxUint64
 		d, err := rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, &rpcpb.DescribeRequest{FromRegionId: afterAllRegions})
-		if err == nil && d.GetClusterId() == s.c.ClusterID() {
+		if err == nil && d.GetClusterId() == s.c.ClusterID() && factsOf(d).GetRefusal() == "" {
 			s.c.regions.addDescription(s.address, &rpcpb.DescribeResponse{StoreId: d.GetStoreId(), Stores: d.GetStores()})
 		}
 	}
@@ -126,7 +144,7 @@ func (s *storeConn) followAddresses(ctx context.Context) {
 // discoveryError returns why a discovery failed, or nil.
 func (c *Client) discoveryError(stores []storeDescription) error {
 	responded := false
-	var failed error
+	var failed, refused error
 	var reasons []string
 	advice := ""
 	for _, s := range stores {
@@ -134,7 +152,8 @@ func (c *Client) discoveryError(stores []storeDescription) error {
 		if errors.As(s.err, &mismatch) && slices.Contains(c.cfg.Endpoints, s.address) {
 			return mismatch
 		}
-		responded = responded || s.err == nil
+		refused = cmp.Or(refused, s.refusal())
+		responded = responded || s.err == nil && s.refusal() == nil
 		if s.err != nil && (failed == nil || isPermanent(s.err)) {
 			failed = s.err
 		}
@@ -148,12 +167,19 @@ func (c *Client) discoveryError(stores []storeDescription) error {
 	switch {
 	case responded:
 		return nil
+	case refused != nil && failed == nil:
+		return &onlyRefusedError{refused}
 	case isPermanent(failed):
 		return fmt.Errorf("no store answers: %w", failed)
+	case refused != nil:
+		return fmt.Errorf("%v, and no other store answers: %w", refused, failed)
 	}
 	slices.Sort(reasons)
 	return errtext.New("no store answers: "+strings.Join(reasons[:min(len(reasons), reasonsMax)], "; ")+advice, failed)
 }
+
+// onlyRefusedError means that all known stores are refused. The client must not look for the cluster that refuses them.
+type onlyRefusedError struct{ error }
 
 // reasonsMax is how many stores an error names if none answers.
 const reasonsMax = 3
@@ -192,6 +218,8 @@ type StoreInfo struct {
 	Err     error  // why it does not respond, or nil
 	// Problems are what the store reports about itself, such as a slow disk.
 	Problems []string
+	// Facts are read-only. They are nil if the store does not respond, unless its certificate has expired.
+	Facts *rpcpb.StoreFacts
 
 	recordsMoves, readOnly, lostReplicasIn02 bool
 }
@@ -217,6 +245,10 @@ func (s *StoreInfo) describe(d *rpcpb.DescribeResponse, err error) {
 		d, err = nil, fmt.Errorf("S%d uses this address now", d.GetStoreId())
 	}
 	s.Version, s.Problems, s.Err = d.GetVersion(), d.GetProblems(), err
+	s.Facts = factsOf(d)
+	if isExpiredCertificate(err) {
+		s.Facts = &rpcpb.StoreFacts{CertificateExpired: true}
+	}
 	s.recordsMoves, s.readOnly, s.lostReplicasIn02 = d.GetRecordsMoves(), d.GetReadOnly(), d.GetLostReplicasIn02()
 }
 
@@ -230,8 +262,15 @@ func (c *Client) Stores(ctx context.Context) ([]StoreInfo, error) {
 	for _, s := range descriptions {
 		byAddress[s.address] = s
 	}
+	addresses := c.regions.stores()
+	for _, s := range descriptions {
+		// No member names the address of a store that it refuses.
+		if id := s.response.GetStoreId(); s.refusal() != nil && addresses[id] == "" {
+			addresses[id] = s.address
+		}
+	}
 	var stores []StoreInfo
-	for id, address := range c.regions.stores() {
+	for id, address := range addresses {
 		store := StoreInfo{ID: id, Address: address, Err: errNotAnsweredYet}
 		if s, asked := byAddress[address]; asked {
 			store.describe(s.response, s.err)

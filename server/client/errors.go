@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -112,11 +113,26 @@ func (e *rpcError) Error() string { return e.message }
 
 // isPermanent reports whether every further attempt would fail with the same error.
 func isPermanent(err error) bool {
-	if errors.Is(err, errClosed) || errors.As(err, new(*ClusterMismatch)) {
+	if errors.Is(err, errClosed) || errors.As(err, new(*ClusterMismatch)) || errors.As(err, new(*onlyRefusedError)) {
 		return true
 	}
 	f, is := errors.AsType[*rpcError](err)
 	return is && (f.code == codes.Unauthenticated || f.code == codes.PermissionDenied || f.code == codes.Unimplemented)
+}
+
+// isTimeout reports whether a store has neither answered nor refused.
+func isTimeout(err error) bool {
+	if f, is := errors.AsType[*rpcError](err); is {
+		return f.code == codes.DeadlineExceeded || strings.HasSuffix(f.message, " does not answer") || strings.HasSuffix(f.message, "i/o timeout")
+	}
+	return errors.Is(err, errNoAnswer) || errors.Is(err, errNotAnsweredYet) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// isExpiredCertificate reports whether a connection has failed because the store's certificate has expired. gRPC keeps only the text.
+//
+//raftplay:untranslated
+func isExpiredCertificate(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "x509: certificate has expired") && strings.Contains(err.Error(), " is after ")
 }
 
 // finalError returns the error of a command that is not retried any more.

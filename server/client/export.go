@@ -19,8 +19,13 @@ import (
 // not before the start of the call. If the store fails or falls silent, Export starts over until ctx ends: receive then gets the region
 // again, and must discard the pairs that it has. Export returns an error of receive at once.
 func (c *Client) Export(ctx context.Context, key []byte, receive func(*rpcpb.ExportResponse) error) error {
+	return c.ExportWithProgress(ctx, key, receive, func() {})
+}
+
+// ExportWithProgress is Export, and also calls arriving from time to time while a response is crossing a slow link.
+func (c *Client) ExportWithProgress(ctx context.Context, key []byte, receive func(*rpcpb.ExportResponse) error, arriving func()) error {
 	for doublings := 0; ; {
-		final, err := c.exportOnce(ctx, key, c.cfg.AttemptTimeout<<doublings, receive)
+		final, err := c.exportOnce(ctx, key, c.cfg.AttemptTimeout<<doublings, receive, arriving)
 		if errors.Is(err, errNoAnswer) {
 			doublings = min(doublings+1, doublingsMax) // its disk may only be slow
 		}
@@ -34,13 +39,15 @@ func (c *Client) Export(ctx context.Context, key []byte, receive func(*rpcpb.Exp
 }
 
 // exportOnce also reports whether the outcome is final.
-func (c *Client) exportOnce(ctx context.Context, key []byte, patience time.Duration, receive func(*rpcpb.ExportResponse) error) (final bool, err error) {
+func (c *Client) exportOnce(
+	ctx context.Context, key []byte, patience time.Duration, receive func(*rpcpb.ExportResponse) error, arriving func(),
+) (final bool, err error) {
 	// This finds the leader, and waits until there is one.
-	if _, _, err := c.readRegion(ctx, &raftcmdpb.RequestHeader{ReadMode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX}, nil, &raftcmdpb.Request{
-		Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}); err != nil {
+	route, _ := c.regions.byKey(key)
+	if _, _, err := c.readRegion(ctx, byReadIndex(), nil, smallRead(route.region, key)); err != nil {
 		return true, err
 	}
-	route, _ := c.regions.byKey(key)
+	route, _ = c.regions.byKey(key)
 	address, err := c.storeAddress(ctx, route.leader)
 	if err != nil {
 		return false, err
@@ -60,7 +67,7 @@ func (c *Client) exportOnce(ctx context.Context, key []byte, patience time.Durat
 	}
 	for {
 		var response *rpcpb.ExportResponse
-		err := conn.whileDataArrives(patience, func() (err error) {
+		err := conn.whileDataArrives(patience, arriving, func() (err error) {
 			response, err = stream.Recv()
 			return err
 		})
@@ -80,11 +87,15 @@ func (c *Client) exportOnce(ctx context.Context, key []byte, patience time.Durat
 	}
 }
 
+func byReadIndex() *raftcmdpb.RequestHeader {
+	return &raftcmdpb.RequestHeader{ReadMode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX}
+}
+
 // pingBytesMax is more than the pings of an idle connection amount to.
 const pingBytesMax = 512
 
 // whileDataArrives waits for receive, however long that takes, unless no data arrives for patience. The caller must then make receive return.
-func (s *storeConn) whileDataArrives(patience time.Duration, receive func() error) error {
+func (s *storeConn) whileDataArrives(patience time.Duration, arriving func(), receive func() error) error {
 	s.awaitingData.Add(1)
 	defer s.awaitingData.Add(-1)
 	result := make(chan error, 1)
@@ -98,6 +109,7 @@ func (s *storeConn) whileDataArrives(patience time.Duration, receive func() erro
 			if s.bytesRead.Load()-before <= pingBytesMax {
 				return s.noAnswer(patience)
 			}
+			arriving()
 		}
 	}
 }

@@ -1,20 +1,14 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-	"raftplay/core/region"
 	"raftplay/server/health"
-	"raftplay/server/internal/words"
 )
 
 // ClusterHealth is the state of a cluster with the stores and regions that it follows from.
@@ -48,42 +42,129 @@ const (
 	silencePatience = 5 * time.Second
 	// pollInterval is the longest pause between two looks at a replica that is catching up.
 	pollInterval = 200 * time.Millisecond
-	// healthChecksMax is how many stores or regions are asked at a time.
+	// healthChecksMax is how many stores are asked at a time, or regions that their leaders have to measure.
 	healthChecksMax = 64
+	// assessmentTimeMax bounds one look of AwaitStoppable, so that a store that stays silent does not use up all its time.
+	assessmentTimeMax = 15 * time.Second
 )
 
-// Health asks every store and the leader of every region how they are. It fails if no store answers or the client is refused. Everything else
-// that is wrong is part of the result.
+// Health is Assess, after which the leaders measure their regions as far as there is time. The other sizes are estimates.
 func (c *Client) Health(ctx context.Context) (*ClusterHealth, error) {
-	infos, err := c.Stores(ctx)
-	if err == nil && !c.regions.coverAllKeys() {
-		infos, err = c.Stores(ctx) // a region may have been split while the stores described theirs
-	}
+	h, err := c.Assess(ctx)
 	if err != nil {
 		return nil, err
 	}
-	h := &ClusterHealth{Stores: make([]StoreHealth, len(infos))}
-	inParallel(len(infos), healthChecksMax, func(i int) { h.Stores[i] = c.storeHealth(ctx, infos[i]) })
-	answers, refuses, starting := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}
+	ctx, cancel := withShare(ctx, 2, measureTimeMax)
+	defer cancel()
+	inParallel(len(h.Regions), healthChecksMax, func(i int) {
+		if r := &h.Regions[i]; r.Status != nil && ctx.Err() == nil {
+			status, _ := c.askStore(ctx, r.Status.GetLeader().GetStoreId(), r.Region.Region, raftcmdpb.StatusType_STATUS_TYPE_REGION_DETAIL)
+			if measured := status.GetDetail(); measured != nil {
+				r.Status.Detail.SizeBytes = measured.GetSizeBytes()
+			}
+		}
+	})
+	return h, nil
+}
+
+// Assess asks every store and the leader of every region how they are, and lets package health judge that. It fails if no store answers or
+// the client is refused. Everything else that is wrong is part of the result, and what cannot be asked before ctx's deadline is unknown.
+// It wakes no region that hibernates.
+func (c *Client) Assess(ctx context.Context) (*ClusterHealth, error) {
+	h, err := c.assessOnce(ctx)
+	if err == nil && len(health.Gaps(h.regions())) > 0 {
+		// A region may have been split while the stores were asked.
+		if again, err := c.assessOnce(ctx); err == nil {
+			return again, nil
+		}
+	}
+	return h, err
+}
+
+func (c *Client) assessOnce(ctx context.Context) (*ClusterHealth, error) {
+	infos, err := c.awaitStores(ctx)
+	if err != nil {
+		return nil, err
+	}
+	h := &ClusterHealth{Stores: c.addLoads(ctx, infos)}
+	h.Regions = c.surveyRegions(ctx, h.Stores)
+	c.findLags(ctx, h.Regions)
 	var stores []health.Store
 	for _, s := range h.Stores {
-		answers[s.ID], starting[s.ID] = s.Err == nil, s.Load.GetStarting()
-		refuses[s.ID] = s.Err != nil && strings.Contains(s.Err.Error(), "connection refused") // gRPC keeps only the text
-		stores = append(stores, health.Store{ID: s.ID, Version: s.Release(), Answers: s.Err == nil, Problems: s.Problems})
+		judged := s.forJudging()
+		judged.Starting, judged.TimedOut = s.Load.GetStarting(), judged.TimedOut || s.Err == nil && s.Load == nil
+		stores = append(stores, judged)
 	}
-	routes := c.regions.all()
-	h.Regions = make([]RegionHealth, len(routes))
-	inParallel(len(routes), healthChecksMax, func(i int) { h.Regions[i] = c.regionHealth(ctx, routes[i].region, answers, refuses, starting) })
-	c.findLags(ctx, h.Regions)
-	var regions []health.Region
-	for _, r := range h.Regions {
-		regions = append(regions, r.Region)
-	}
+	h.Report = health.Check(stores, h.regions())
 	for i := range h.Stores {
-		h.Stores[i].Retired = health.IsRetired(stores[i], regions)
+		h.Stores[i].Retired = h.Report.Stores[h.Stores[i].ID].Retired
 	}
-	h.Report = health.Check(stores, regions)
 	return h, nil
+}
+
+func (h *ClusterHealth) regions() (all []health.Region) {
+	for _, r := range h.Regions {
+		all = append(all, r.Region)
+	}
+	return all
+}
+
+func (s StoreInfo) forJudging() health.Store {
+	return health.Store{ID: s.ID, Version: s.Release(), Answers: s.Err == nil, TimedOut: isTimeout(s.Err), Problems: s.Problems, Facts: s.Facts}
+}
+
+// UnreachableStore returns what follows from the error of a connection to a store.
+func UnreachableStore(id uint64, err error) health.Store {
+	info := StoreInfo{ID: id}
+	info.describe(nil, err)
+	return info.forJudging()
+}
+
+// withShare returns a context that ends after one part in divisor of the time that ctx has left, and after limit at the latest. Each step of
+// an assessment gets such a share, so that a silent store leaves time to ask the others.
+func withShare(ctx context.Context, divisor int, limit time.Duration) (context.Context, context.CancelFunc) {
+	if deadline, has := ctx.Deadline(); has {
+		limit = min(limit, time.Until(deadline)/time.Duration(divisor))
+	}
+	return context.WithTimeout(ctx, limit)
+}
+
+// awaitStores is Stores with more time for those that are slower than the others, unless they are retired.
+func (c *Client) awaitStores(ctx context.Context) ([]StoreInfo, error) {
+	infos, err := c.Stores(ctx)
+	if err != nil {
+		return nil, err
+	}
+	regions := c.knownRegions()
+	var awaited []*StoreInfo
+	for i, s := range infos {
+		// An empty store that another one reaches is new, and may be about to get replicas. Older stores do not say whom they reach.
+		isReached := slices.ContainsFunc(infos, func(other StoreInfo) bool { return other.Err == nil && health.Reaches(other.Facts, s.ID) })
+		if s.Err != nil && (isReached || !health.IsRetired(s.forJudging(), regions)) {
+			awaited = append(awaited, &infos[i])
+		}
+	}
+	ctx, cancel := withShare(ctx, 3, c.cfg.ConnectTimeout)
+	defer cancel()
+	inParallel(len(awaited), healthChecksMax, func(i int) { c.awaitDescription(ctx, awaited[i]) })
+	return infos, nil
+}
+
+// knownRegions returns the regions as the stores have described them, without asking their leaders.
+func (c *Client) knownRegions() (regions []health.Region) {
+	for _, route := range c.regions.all() {
+		regions = append(regions, health.Region{Region: route.region, HasLeader: route.leader != 0})
+	}
+	return regions
+}
+
+// judgeStores returns what the stores can take, by id. Whether they are needed takes an assessment.
+func (c *Client) judgeStores(infos []StoreInfo) map[uint64]health.Verdict {
+	var stores []health.Store
+	for _, s := range infos {
+		stores = append(stores, s.forJudging())
+	}
+	return health.Check(stores, c.knownRegions()).Stores
 }
 
 // inParallel calls do for 0 to n-1, for some at a time.
@@ -100,136 +181,41 @@ func inParallel(n, atOnce int, do func(i int)) {
 	work.Wait()
 }
 
-// storeHealth asks a store for its load.
-func (c *Client) storeHealth(ctx context.Context, info StoreInfo) StoreHealth {
-	c.awaitDescription(ctx, &info)
-	s := StoreHealth{StoreInfo: info}
-	if s.Err == nil {
-		s.Load, s.Err = c.StoreStats(ctx, s.ID)
-	}
-	if s.Err != nil && len(s.Problems) > 0 {
-		s.Err = nil // It describes itself, but its disk hangs or the others refuse it.
-	}
-	return s
-}
-
-// regionHealth asks a region's leader for the region's state.
-func (c *Client) regionHealth(ctx context.Context, r *metapb.Region, answers, refuses, starting map[uint64]bool) RegionHealth {
-	patience := quorumPatience
-	if region.HasQuorum(r, func(id uint64) bool { return answers[id] }) {
-		patience = electionPatience
-	}
-	asking, cancel := context.WithTimeout(ctx, patience)
+// addLoads asks the stores that answer for their load.
+func (c *Client) addLoads(ctx context.Context, infos []StoreInfo) []StoreHealth {
+	ctx, cancel := withShare(ctx, 3, c.cfg.AttemptTimeout+storeReplyGrace)
 	defer cancel()
-	status, err := c.Status(asking, r.GetId())
-	leader := status.GetDetail()
-	if err == nil {
-		r = leader.GetRegion()
-	}
-	isSilent := func(id uint64) bool { return !answers[id] || silence(leader, id) > 0 }
-	if _, needed, _ := health.LostVoters(r, isSilent); err == nil && needed > 0 {
-		// Either the leader has not noticed yet that it has lost its quorum, or only this client cannot reach the others. A read shows which.
-		_, _, failed := c.readRegion(asking, &raftcmdpb.RequestHeader{ReadMode: raftcmdpb.ReadMode_READ_MODE_READ_INDEX}, r,
-			&raftcmdpb.Request{Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: r.GetStartKey()}}})
-		if failed == nil || errors.Is(failed, errRegionChanged) {
-			refuses = nil
-		} else {
-			leader, status, err = nil, nil, failed
-		}
-	}
-	h := RegionHealth{Region: health.Region{Region: r, HasLeader: err == nil}, Status: status, Err: err}
-	for _, member := range r.GetPeers() {
-		// The leader may be about to reach a store that has just started, and findLags waits for that.
-		if id := member.GetStoreId(); !starting[id] && isDown(id, answers[id], refuses[id], leader) {
-			h.Down = append(h.Down, id)
-		}
-	}
-	return h
-}
-
-// findLags finds the replicas that are behind. One status cannot tell them from those of a busy region, nor a store that is cut off from
-// one on a busy machine. So it asks the leaders again while there is doubt, for at most a normal lag.
-func (c *Client) findLags(ctx context.Context, regions []RegionHealth) {
-	ctx, cancel := context.WithTimeout(ctx, health.NormalLag)
-	defer cancel()
-	began := time.Now()
-	checks := make([]lagCheck, len(regions))
-	var doubtful []*lagCheck
-	for i := range regions {
-		checks[i] = lagCheck{RegionHealth: &regions[i], paces: map[uint64]health.Pace{}}
-		doubtful = append(doubtful, &checks[i])
-	}
-	for pause := c.cfg.BackoffMin; ; pause = min(2*pause, pollInterval) {
-		doubtful = slices.DeleteFunc(doubtful, func(check *lagCheck) bool { return check.observe(min(time.Since(began), health.NormalLag)) })
-		if len(doubtful) == 0 || c.sleep(ctx, pause) != nil {
-			break
-		}
-		inParallel(len(doubtful), healthChecksMax, func(i int) {
-			if status, err := c.Status(ctx, doubtful[i].Region.Region.GetId()); err == nil {
-				doubtful[i].Status = status
-			}
-		})
-	}
-	for i := range checks {
-		checks[i].conclude()
-	}
-}
-
-// lagCheck follows the members of a region. Each counts as behind until it has shown that it is not.
-type lagCheck struct {
-	*RegionHealth
-	paces map[uint64]health.Pace // by store
-}
-
-// members yields the members that are not known to be down, by store.
-func (c *lagCheck) members(yield func(uint64, *raftcmdpb.PeerProgress) bool) {
-	for _, member := range c.Status.GetDetail().GetProgress() {
-		id := region.Peer(c.Region.Region, member.GetPeerId()).GetStoreId()
-		if id != 0 && id != c.Status.GetLeader().GetStoreId() && !slices.Contains(c.Down, id) && !yield(id, member) {
+	stores := make([]StoreHealth, len(infos))
+	inParallel(len(infos), healthChecksMax, func(i int) {
+		s := &stores[i]
+		if s.StoreInfo = infos[i]; s.Err != nil {
 			return
 		}
-	}
-}
-
-// observe takes the latest status, and reports whether it leaves no doubt.
-func (c *lagCheck) observe(now time.Duration) (certain bool) {
-	leader, certain := c.Status.GetDetail(), true
-	for id, member := range c.members {
-		pace, seen := c.paces[id]
-		pace.Behind = pace.Behind || !seen
-		pace.ObserveMember(now, leader, member)
-		c.paces[id] = pace
-		confirmed := health.BacklogOf(leader, member.GetPeerId()).GetBehind() || health.LagOf(leader, member).Snapshots > 0
-		certain = certain && silence(leader, id) == 0 && (!pace.Behind || confirmed)
-	}
-	return certain
-}
-
-func (c *lagCheck) conclude() {
-	leader := c.Status.GetDetail()
-	for id, member := range c.members {
-		if silence(leader, id) > health.NormalLag {
-			c.Down = append(c.Down, id)
-		} else if c.paces[id].Behind {
-			c.AddLag(id, health.LagOf(leader, member))
+		var err error
+		// With problems, it describes itself, but its disk hangs or the others refuse it.
+		if s.Load, err = c.StoreStats(ctx, s.ID); len(s.Problems) == 0 {
+			s.Err = err
 		}
-	}
+	})
+	return stores
 }
 
-// AwaitStoppable waits until each region with a voter on a store has a majority of other voters that work and have caught up. If ctx ends
-// first, the error says why the store is needed.
+// AwaitStoppable waits until each region with a voter on a store has a majority of other voters that have answered, have caught up and reach
+// each other. If ctx ends first, the error says why the store is needed.
 func (c *Client) AwaitStoppable(ctx context.Context, storeID uint64) error {
 	var reason error
 	for {
-		h, err := c.Health(ctx)
+		looking, cancel := context.WithTimeout(ctx, assessmentTimeMax)
+		h, err := c.Assess(looking)
+		cancel()
 		if err == nil {
 			err = h.needs(storeID)
 		}
 		if err == nil || isPermanent(err) {
 			return err
 		}
-		// A check that was cut short finds problems that do not exist.
-		if deadline, has := ctx.Deadline(); reason == nil || ctx.Err() == nil && (!has || time.Now().Before(deadline)) {
+		// A look with little time left only finds that time is short.
+		if deadline, has := ctx.Deadline(); reason == nil || ctx.Err() == nil && (!has || time.Until(deadline) > health.NormalLag) {
 			reason = err
 		}
 		if c.sleep(ctx, c.cfg.BackoffMax) != nil {
@@ -243,31 +229,8 @@ func (h *ClusterHealth) needs(storeID uint64) error {
 	if h.State == health.Unavailable {
 		return errors.New(h.Summary)
 	}
-	loads := map[uint64]*raftcmdpb.StoreStats{}
-	for _, s := range h.Stores {
-		loads[s.ID] = s.Load
-	}
-	for _, r := range h.Regions {
-		var reasons []string
-		lost := map[uint64]bool{}
-		for _, member := range r.Region.Region.GetPeers() {
-			id := member.GetStoreId()
-			switch lag, behind := r.Lags[id]; {
-			case id == storeID || member.GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER:
-			case loads[id] == nil || slices.Contains(r.Down, id) || silence(r.Status.GetDetail(), id) > 0:
-				reasons = append(reasons, fmt.Sprintf("S%d is down or cut off", id))
-			case behind:
-				reasons = append(reasons, fmt.Sprintf("S%d lacks %v", id, lag))
-			case loads[id].GetStarting():
-				reasons = append(reasons, fmt.Sprintf("S%d has not caught up since it started", id))
-			default:
-				continue
-			}
-			lost[id] = true
-		}
-		if down, _, _ := health.LostVoters(r.Region.Region, func(id uint64) bool { return lost[id] }); slices.Contains(down, storeID) {
-			return fmt.Errorf("region %d needs it for a majority, because %s", r.Region.Region.GetId(), cmp.Or(words.List(reasons), "it has fewer than 3 voters"))
-		}
+	if reason := h.Report.Stores[storeID].Needed; reason != "" {
+		return errors.New(reason)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
@@ -132,6 +133,18 @@ func (c *Client) readRegion(ctx context.Context, header *raftcmdpb.RequestHeader
 		_, err = onlyResponse(response)
 	}
 	return response, runner.region, err
+}
+
+// shortKeyBytesMax is a length that every store allows for a key.
+const shortKeyBytesMax = 1 << 10
+
+// smallRead returns a read that shows whether the region of a key has a leader. It asks for a key that is unlikely to exist, because a large
+// value could take long on a slow link. The region may be nil.
+func smallRead(r *metapb.Region, key []byte) *raftcmdpb.Request {
+	if next := slices.Concat(key, []byte{0}); len(next) <= shortKeyBytesMax && region.Contains(r, next) {
+		return &raftcmdpb.Request{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: next}}}
+	}
+	return &raftcmdpb.Request{Request: &raftcmdpb.Request_Seek{Seek: &raftcmdpb.SeekRequest{Key: key}}}
 }
 
 func (c *Client) lastRegionBefore(ctx context.Context, end []byte) (*metapb.Region, error) {

@@ -41,6 +41,7 @@ type nextStep func(status *raftcmdpb.StatusResponse, before *raftcmdpb.RegionDet
 func (c *Client) moveRegion(ctx context.Context, regionID, to uint64, next nextStep, say func(waiting bool, message string)) error {
 	succeeded, wait, before := time.Now(), c.cfg.BackoffMin, (*raftcmdpb.RegionDetail)(nil)
 	var beforeAt time.Time
+	copying := copyWatch{to: to}
 	for {
 		hopeless := false
 		status, err := c.leaderStatus(ctx, regionID)
@@ -53,6 +54,9 @@ func (c *Client) moveRegion(ctx context.Context, regionID, to uint64, next nextS
 			if progressOn(before, to).GetState() != raftcmdpb.ProgressState_PROGRESS_STATE_REPLICATE || time.Since(beforeAt) > health.NormalLag-pollInterval {
 				before, beforeAt = status.GetDetail(), time.Now()
 			}
+			if reason := copying.whyStalled(ctx, c, status.GetDetail()); reason != "" && step.Admin == nil {
+				step.Message, step.Waiting = fmt.Sprintf("S%d cannot take a replica of region %d: %s", to, regionID, reason), true
+			}
 			if step.Message != "" {
 				say(step.Waiting, step.Message)
 			}
@@ -62,6 +66,7 @@ func (c *Client) moveRegion(ctx context.Context, regionID, to uint64, next nextS
 			if step.Admin != nil {
 				wait = c.cfg.BackoffMin
 				err = c.execute(ctx, status.GetDetail().GetRegion(), step.Admin)
+				hopeless = isDiskFull(err)
 			}
 		} else if ctx.Err() == nil && !isPermanent(err) {
 			err, hopeless = c.whyNoLeader(ctx, regionID)
@@ -91,6 +96,11 @@ func (c *Client) moveRegion(ctx context.Context, regionID, to uint64, next nextS
 func isInvalid(err error) bool {
 	var refused *NotApplied
 	return errors.As(err, &refused) && refused.StoreError.GetInvalidRequest() != nil
+}
+
+func isDiskFull(err error) bool {
+	refused, is := errors.AsType[*NotApplied](err)
+	return is && refused.StoreError.GetDiskFull() != nil
 }
 
 // leaderStatus returns a region's status from its leader.

@@ -163,7 +163,7 @@ func (r *replacement) checkStores(ctx context.Context) error {
 		case !slices.Contains(ids, r.from) && len(r.remaining()) == 0:
 			return &InvalidReplacement{fmt.Sprintf("there is no store S%d; the cluster has %s", r.from, words.List(words.Stores(ids)))}
 		case answers:
-			return nil
+			return r.checkRoom(ctx)
 		case time.Since(began) < r.c.cfg.ConnectTimeout:
 		case to == nil:
 			return &InvalidReplacement{fmt.Sprintf("there is no store S%d: start it first (the cluster has %s)", r.to, words.List(words.Stores(ids)))}
@@ -174,6 +174,37 @@ func (r *replacement) checkStores(ctx context.Context) error {
 			return &NotApplied{Cause: err}
 		}
 	}
+}
+
+// checkRoom refuses a new store that cannot take all replicas that it still lacks.
+func (r *replacement) checkRoom(ctx context.Context) error {
+	lacking := slices.DeleteFunc(r.remaining(), func(id uint64) bool {
+		route, _ := r.c.regions.byID(id)
+		return region.PeerOn(route.region, r.to) != nil
+	})
+	if len(lacking) == 0 {
+		return nil
+	}
+	measuring, cancel := context.WithTimeout(ctx, measureTimeMax)
+	defer cancel()
+	statuses := make([]*raftcmdpb.StatusResponse, len(lacking))
+	inParallel(len(lacking), healthChecksMax, func(i int) { statuses[i], _ = r.c.leaderStatus(measuring, lacking[i]) })
+	whyNot := func() string {
+		var bytes uint64
+		for _, status := range statuses {
+			bytes += status.GetDetail().GetSizeBytes()
+		}
+		return r.c.whyNoReplicas(ctx, r.to, bytes)
+	}
+	if whyNot() == "" {
+		return nil
+	}
+	// The estimates also count what was overwritten or deleted.
+	inParallel(len(statuses), measuresMax, func(i int) { r.c.finishMeasuring(measuring, statuses[i]) })
+	if reason := whyNot(); reason != "" {
+		return &NotApplied{Cause: fmt.Errorf("S%d cannot replace S%d: %s", r.to, r.from, reason)}
+	}
+	return nil
 }
 
 // findStore returns a store and whether it answers, or nil if it is unknown.

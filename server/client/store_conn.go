@@ -7,15 +7,18 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
 
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/internal/dialer"
@@ -90,20 +93,49 @@ func (s *storeConn) connect(ctx context.Context, address string) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	return &socket{Conn: conn, bytesRead: &s.bytesRead, release: context.AfterFunc(s.c.ctx, func() { _ = conn.Close() })}, nil
+	return &socket{Conn: conn, of: s, release: context.AfterFunc(s.c.ctx, func() { _ = conn.Close() }), checkedAt: time.Now()}, nil
 }
 
 // socket counts what it reads, and is closed with the client. gRPC would first wait for seconds if the store does not read.
 type socket struct {
 	net.Conn
-	bytesRead *atomic.Int64
-	release   func() bool
+	of      *storeConn
+	release func() bool
+
+	// hasWritten and unconfirmedBytes are about the time since checkedAt. gRPC reads from one goroutine at a time.
+	hasWritten       atomic.Bool
+	unconfirmedBytes int
+	checkedAt        time.Time
 }
+
+// receivingInterval is how often a client that only receives says so. A store closes a connection that stays silent, and on a slow link,
+// its pings wait behind its data.
+const receivingInterval = time.Second
 
 func (s *socket) Read(p []byte) (int, error) {
 	n, err := s.Conn.Read(p)
-	s.bytesRead.Add(int64(n))
+	s.of.bytesRead.Add(int64(n))
+	s.unconfirmedBytes += n
+	if s.unconfirmedBytes > pingBytesMax && time.Since(s.checkedAt) >= receivingInterval {
+		s.unconfirmedBytes, s.checkedAt = 0, time.Now()
+		if !s.hasWritten.Swap(false) || s.of.awaitingData.Load() > 0 {
+			s.of.c.spawn(s.of.confirmReceiving)
+		}
+	}
 	return n, err
+}
+
+func (s *socket) Write(p []byte) (int, error) {
+	s.hasWritten.Store(true)
+	return s.Conn.Write(p)
+}
+
+// confirmReceiving tells the store that data is arriving. The response does not matter, and would wait behind that data.
+func (s *storeConn) confirmReceiving() {
+	ctx, cancel := context.WithTimeout(s.c.ctx, receivingInterval)
+	defer cancel()
+	request := &rpcpb.DescribeRequest{FromRegionId: afterAllRegions, Receiving: true, ReceivingExport: s.awaitingData.Load() > 0}
+	_, _ = rpcpb.NewCommandServiceClient(s.conn).Describe(ctx, request)
 }
 
 func (s *socket) Close() error {
@@ -130,10 +162,16 @@ func (c reloadingCredentials) Clone() credentials.TransportCredentials {
 type bearer func() string
 
 func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	if token := b(); token != "" {
-		return map[string]string{"authorization": "Bearer " + token}, nil
+	// As in a token file, a byte order mark and white space around the token do not count, nor do further lines.
+	firstLine, _, _ := strings.Cut(strings.TrimSpace(strings.TrimPrefix(b(), "\ufeff")), "\n")
+	token := strings.TrimSpace(firstLine)
+	switch {
+	case token == "":
+		return nil, nil
+	case strings.ContainsFunc(token, func(r rune) bool { return r < ' ' || r > '~' }):
+		return nil, status.Error(codes.Unauthenticated, "the token holds a character that is invisible or not ASCII: copy it again")
 	}
-	return nil, nil
+	return map[string]string{"authorization": "Bearer " + token}, nil
 }
 
 // RequireTransportSecurity returns false: a cluster on one machine may do without TLS.
@@ -308,6 +346,9 @@ func (s *storeConn) describeFrom(ctx context.Context, regionID uint64) (*rpcpb.D
 	if err := s.c.checkCluster(s.address, d.GetClusterId()); err != nil {
 		return nil, err
 	}
-	s.c.regions.addDescription(s.address, d)
+	// What a refused store knows is about the cluster of its original, or of an earlier one.
+	if factsOf(d).GetRefusal() == "" {
+		s.c.regions.addDescription(s.address, d)
+	}
 	return d, nil
 }

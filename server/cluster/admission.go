@@ -40,6 +40,7 @@ type admission struct {
 	heard    map[uint64]uint64 // disk ids of all stores that have asked, by id
 	foreign  map[uint64]uint64 // those of which the log has warned
 	admitted chan struct{}     // closed when the store is a member
+	refused  error             // by a member that has asked
 	waiting  string            // what the store waits for
 	changed  chan struct{}     // closed when waiting changes
 }
@@ -66,6 +67,8 @@ func (a *admission) respond(caller *rpcpb.StoreIdentity) *rpcpb.IdentifyResponse
 		address := recordOf(caller, caller.GetStoreId()).GetAddress()
 		if known := recordOf(caller, a.s.cfg.StoreID).GetDiskId(); known == a.s.diskID {
 			a.callers[caller.GetStoreId()] = address
+		} else if known != 0 && slices.Contains(caller.GetFacts().GetServingStores(), a.s.cfg.StoreID) {
+			a.refused = a.refusalBy(caller)
 		} else if known != 0 && a.foreign[caller.GetStoreId()] != caller.GetDiskId() {
 			a.foreign[caller.GetStoreId()] = caller.GetDiskId()
 			a.s.warnOfForeign(caller)
@@ -76,6 +79,17 @@ func (a *admission) respond(caller *rpcpb.StoreIdentity) *rpcpb.IdentifyResponse
 		a.news.Notify()
 	}
 	return &rpcpb.IdentifyResponse{Callee: a.identity()}
+}
+
+// refusalBy returns why this store must not start: a member that it may not be able to ask knows another folder for its id, and serves a
+// region that counts on that folder. A store that is left from an earlier cluster serves nothing, and cannot keep a new one from starting.
+func (a *admission) refusalBy(member *rpcpb.StoreIdentity) error {
+	known := roster{stores: map[uint64]disk.KnownStore{}}
+	known.learnOthers(member.GetStores())
+	return a.refusal(response{
+		target:           target{member.GetStoreId(), latestStart(member).GetAddress()},
+		IdentifyResponse: &rpcpb.IdentifyResponse{Refusal: rpcpb.Refusal_REFUSAL_OTHER_DISK, UnusedStoreId: known.unusedID()},
+	})
 }
 
 // identity is what this store says about itself. a.mu is held.
@@ -148,9 +162,14 @@ func (a *admission) run(ctx context.Context) error {
 	}
 	for {
 		again, err := round(ctx)
+		a.mu.Lock()
+		refused := a.refused
+		a.mu.Unlock()
 		switch {
 		case err != nil || a.isAdmitted():
 			return err
+		case refused != nil:
+			return refused
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case again:

@@ -44,6 +44,7 @@ func (s *Store) lookForOriginal(known *roster) {
 	if last.StartID == 0 || last.Address == s.address {
 		return
 	}
+	s.standing.hasMoved = len(known.stores) > 1
 	for _, r := range s.probe(s.ctx, target{last.StoreID, last.Address}) {
 		if reason := copyOf(r.address); known.accepts(r.GetCallee()) {
 			s.displace(&reason, true)

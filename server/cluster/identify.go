@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -16,6 +15,7 @@ import (
 	"raftplay/server/api"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/health"
 	"raftplay/server/internal/cmderr"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -93,6 +93,7 @@ func (s *Store) meet(ctx context.Context, other *rpcpb.StoreIdentity) (*rpcpb.Id
 			return refusal, err
 		}
 		s.noteMember(id)
+		s.hearFacts(other)
 		// A store that is connected speaks for itself: the other one may have taken a copy for it.
 		for _, third := range other.GetStores() {
 			if third.GetStoreId() != id && s.receiver.IsConnected(third.GetStoreId()) {
@@ -130,6 +131,9 @@ func (s *Store) identity() (id *rpcpb.StoreIdentity) {
 	}
 	if n != nil && !s.cfg.WithoutSync {
 		id.Positions = encodePositions(n.StartPositions())
+	}
+	if n != nil {
+		id.Facts = s.facts()
 	}
 	id.RefusedStarts = s.copies.starts()
 	id.UptimeMicros = time.Since(s.startedAt).Microseconds()
@@ -172,18 +176,6 @@ func (s *Store) onIdentity(storeID uint64, response *rpcpb.IdentifyResponse) err
 
 func errOtherFolder(storeID uint64) error {
 	return fmt.Errorf("S%d has another data folder than before, or an old copy: replace it by a store with a new id", storeID)
-}
-
-// problems returns what an operator should see to on this store, each in one sentence. `raftplay ctl status` shows them. A source must not
-// wait for the node's loop, which a slow disk blocks.
-func (s *Store) problems() (all []string) {
-	if err := s.refused(); err != nil {
-		all = append(all, err.Error())
-	}
-	if problem := s.node.DiskProblem(); problem != "" {
-		all = append(all, problem)
-	}
-	return slices.Concat(all, s.tls.Problems(), s.cfg.Tokens.Problems())
 }
 
 // admitStream checks the sender of a stream, and records its disk id and its address.
@@ -259,10 +251,13 @@ func (n nodeService) Propose(request *raftcmdpb.RaftCommandRequest, callback fun
 }
 
 func (n nodeService) Describe(fromRegion uint64) *rpcpb.DescribeResponse {
+	n.s.awaitVerdict()
 	d := n.s.node.Describe(fromRegion)
+	facts := n.s.facts()
 	return &rpcpb.DescribeResponse{ // d is shared
 		ClusterId: d.GetClusterId(), StoreId: d.GetStoreId(), Version: d.GetVersion(), Stores: d.GetStores(), Regions: d.GetRegions(),
-		NextRegionId: d.GetNextRegionId(), Problems: n.s.problems(), RecordsMoves: d.GetRecordsMoves(), LostReplicasIn02: d.GetLostReplicasIn02(),
+		NextRegionId: d.GetNextRegionId(), RecordsMoves: d.GetRecordsMoves(), LostReplicasIn02: d.GetLostReplicasIn02(),
+		Facts: facts, Problems: health.ProblemsOf(facts),
 	}
 }
 

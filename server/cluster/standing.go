@@ -18,6 +18,9 @@ type standing struct {
 	// duplicate is set if the original of this store's folder has answered. It lasts until the store stops: otherwise the copy would take
 	// over when the original restarts.
 	duplicate atomic.Bool
+	// hasMoved is set if the store has others, and had another address before this start. judged is closed by the first verdict.
+	hasMoved bool
+	judged   chan struct{}
 
 	mu sync.Mutex
 	// verdicts has why members refuse this store, or "" if they accept it, by id.
@@ -26,7 +29,10 @@ type standing struct {
 	foreign map[uint64]string
 }
 
-func (st *standing) init() { st.verdicts, st.foreign = map[uint64]string{}, map[uint64]string{} }
+func (st *standing) init() {
+	st.verdicts, st.foreign = map[uint64]string{}, map[uint64]string{}
+	st.judged = make(chan struct{})
+}
 
 // isTaken reports whether a store of another cluster was the last to use an id and an address.
 func (st *standing) isTaken(storeID uint64, address string) bool {
@@ -54,6 +60,9 @@ func (s *Store) noteVerdict(by uint64, response *rpcpb.IdentifyResponse) error {
 	st := &s.standing
 	st.mu.Lock()
 	defer st.mu.Unlock()
+	if len(st.verdicts) == 0 {
+		defer close(st.judged)
+	}
 	if st.verdicts[by] = reason; st.isAccepted() && original == "" {
 		s.displace(nil, false)
 	} else {
@@ -107,11 +116,19 @@ func errRefused(reason string) error {
 	return fmt.Errorf("the other stores refuse this one: %s", reason)
 }
 
-// refused is displaced for operators. It also reports a store that has met no member since its start, and finds another cluster at the
-// addresses of most. That changes nothing about what the store does.
+// refused returns an error with the refusal, or nil.
 func (s *Store) refused() error {
-	if err := s.displaced(); err != nil {
-		return err
+	if reason := s.refusal(); reason != "" {
+		return errRefused(reason)
+	}
+	return nil
+}
+
+// refusal returns why the store is displaced, or "". It also reports a store that has met no member since its start, and finds another
+// cluster at the addresses of most. Such a store still leads and votes where it can.
+func (s *Store) refusal() string {
+	if reason := s.standing.displacedBecause.Load(); reason != nil {
+		return *reason
 	}
 	known, taken := s.registry.addresses(), 0
 	st := &s.standing
@@ -123,9 +140,22 @@ func (s *Store) refused() error {
 		}
 	}
 	if 2*taken > len(known) && !st.isAccepted() {
-		return errRefused(s.otherFolder())
+		return s.otherFolder()
 	}
-	return nil
+	return ""
+}
+
+// verdictTimeout is how long after its start a store that has moved lets clients wait for a member's verdict. That takes a probe at most.
+const verdictTimeout = probeTimeout + probeTimeout/2
+
+// awaitVerdict keeps a copy that is about to be refused from leading clients to the cluster of its original.
+func (s *Store) awaitVerdict() {
+	if left := verdictTimeout - time.Since(s.openedAt); s.standing.hasMoved && left > 0 && !s.isDuplicate() {
+		select {
+		case <-s.standing.judged:
+		case <-time.After(left):
+		}
+	}
 }
 
 // noteMember records that an id is used by the member that it belongs to.

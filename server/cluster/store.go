@@ -49,6 +49,7 @@ type Store struct {
 
 	// These are set before opened is closed.
 	opened    chan struct{}
+	openedAt  time.Time
 	disk      *disk.Engine
 	transport *transport.Transport
 	node      *node.Node
@@ -59,6 +60,7 @@ type Store struct {
 
 	standing  standing
 	copies    refusedCopies
+	board     factBoard
 	startedAt time.Time
 
 	ctx     context.Context    // ends when the store begins to stop
@@ -85,6 +87,7 @@ func Open(cfg Config) (*Store, error) {
 	s := &Store{cfg: cfg, serveDone: make(chan struct{}), opened: make(chan struct{}), done: make(chan struct{}), cancel: cancel}
 	s.ctx, s.startedAt = ctx, time.Now()
 	s.standing.init()
+	s.board.byStore, s.board.incarnations = map[uint64]*rpcpb.StoreFacts{}, map[uint64]uint64{}
 	err := s.prepare()
 	if err == nil && s.admission == nil {
 		err = s.open()
@@ -113,11 +116,12 @@ func (s *Store) run(ctx context.Context) {
 			return
 		}
 	}
-	var searches sync.WaitGroup
-	s.searchAll(&searches)
+	var background sync.WaitGroup
+	s.searchAll(&background)
+	background.Go(s.watchFacts)
 	<-s.node.Done()
 	s.cancel()
-	searches.Wait()
+	background.Wait()
 	s.err = s.node.Err()
 }
 
@@ -220,15 +224,19 @@ func (s *Store) open() (err error) {
 		OnAddress: s.transport.SetAddress, OnSender: s.identify(connlimit.Member), Logger: cfg.Logger,
 		SnapshotTraffic: s.snapshotTraffic,
 	})
+	s.measureSpace()
+	s.publishFacts()
 	s.connectToAll()
 	for id, address := range s.alternatives {
 		s.transport.SetAlternative(id, address)
 	}
+	s.openedAt = time.Now()
 	close(s.opened)
 	return nil
 }
 
-// gRPC pings a connection that has been silent for 5 s, and the listener closes it if no reply follows within 3 s. gRPC's own timeout is
+// gRPC has one keepalive for all connections of a server, and the transport's applies: it pings one that has been silent for 5 s. The
+// listener closes a store's connection if no reply follows within 3 s, and a client's after api.ClientSilenceMax. gRPC's own timeout is
 // off because it uses the time of day: after the clock is set back, it would close busy connections and keep dead ones.
 const (
 	silenceMax    = 8 * time.Second
@@ -238,6 +246,7 @@ const (
 // serve starts the gRPC server.
 func (s *Store) serve() {
 	options := append(api.DefaultLimits().ServerOptions(), transport.ServerOptions(transport.Limits{PingTimeout: noPingTimeout})...)
+	options = append(options, grpc.ForceServerCodecV2(api.CountingCodec(transport.Codec())))
 	options = append(options, grpc.ChainUnaryInterceptor(s.interceptUnary), grpc.ChainStreamInterceptor(s.interceptStream))
 	if server := s.tls.Server(); server != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(server)))
@@ -279,7 +288,8 @@ func (s *Store) listen() error {
 		cfg.Listener = listener
 	}
 	s.listener = connlimit.Limit(cfg.Listener, connlimit.Options{
-		ConnectionsMax: cfg.Files.ConnectionsMax, SilenceMax: silenceMax, Log: cfg.Logger, Registerer: cfg.Registerer,
+		ConnectionsMax: cfg.Files.ConnectionsMax, SilenceMax: silenceMax, ClientSilenceMax: api.ClientSilenceMax,
+		Log: cfg.Logger, Registerer: cfg.Registerer,
 	})
 	cfg.Listener = s.listener
 	s.address = cmp.Or(s.address, cfg.Listener.Addr().String())
@@ -336,8 +346,11 @@ func (l linkService) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, r
 }
 
 // Addresses returns the addresses of all known stores, by id. Those that a store of another cluster with the same id uses are left out,
-// because clients cannot tell the difference.
+// because clients cannot tell the difference. A store that is refused names no other, because its clients did not mean their cluster.
 func (s *Store) Addresses() map[uint64]string {
+	if s.refusal() != "" {
+		return map[uint64]string{s.cfg.StoreID: s.address}
+	}
 	all := s.registry.addresses()
 	maps.DeleteFunc(all, s.standing.isTaken)
 	return all
@@ -408,7 +421,15 @@ func (s *Store) Ready() error {
 	case !s.isOpen():
 		return s.errWaiting()
 	}
-	return cmp.Or(s.node.Slow(), s.refused(), s.node.MissingLeader(), s.node.CatchingUp())
+	return cmp.Or(s.node.Slow(), s.refused(), s.expired(), s.node.MissingLeader(), s.node.CatchingUp())
+}
+
+// expired returns an error if the store's certificate has expired.
+func (s *Store) expired() error {
+	if expiry := s.tls.Expiry(); !expiry.IsZero() && time.Now().After(expiry) {
+		return errors.New("the certificate has expired, so nobody can connect: renew it")
+	}
+	return nil
 }
 
 // Stop stops the store gracefully; see node.Node.Stop.
@@ -418,6 +439,7 @@ func (s *Store) Stop(ctx context.Context) error {
 		s.cancel()
 		if s.isOpen() {
 			s.api.SetServing(false)
+			s.publishFacts()
 			err = s.node.Stop(ctx)
 			s.saveAcknowledged()
 		}

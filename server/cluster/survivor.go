@@ -1,14 +1,20 @@
 package cluster
 
 import (
+	"context"
+	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/core/store"
 	"raftplay/server/disk"
+	"raftplay/server/node"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
+	"raftplay/server/transport"
 )
 
 // Survivor is a stopped store that is to continue alone, because a majority of its cluster is lost for good.
@@ -73,6 +79,42 @@ func (s *Survivor) Peers() (StoreAddresses, error) {
 		}
 	}
 	return peers, err
+}
+
+// Refusals says whether a running store and a Survivor could work together.
+type Refusals struct {
+	// OtherIsRefused: the running store has not its latest folder. SurvivorIsRefused: it knows that the survivor has not.
+	OtherIsRefused, SurvivorIsRefused bool
+}
+
+// Meet asks the store at an address who it is. If it does not say, nobody counts as refused. secure may be nil.
+func (s *Survivor) Meet(ctx context.Context, address string, secure func() *tls.Config) Refusals {
+	self, err := s.disk.Roster()
+	if err != nil {
+		return Refusals{}
+	}
+	known := roster{clusterID: s.ClusterID, self: self, stores: map[uint64]disk.KnownStore{}}
+	for _, store := range self.Stores {
+		known.stores[store.StoreID] = store
+	}
+	probe := &rpcpb.StoreIdentity{StoreId: s.StoreID, DiskId: self.DiskID, Joins: true}
+	response, err := transport.Identify(ctx, address, 0, secure, probe)
+	other := response.GetCallee()
+	if !other.GetMember() {
+		// gRPC keeps only the text.
+		return Refusals{OtherIsRefused: err != nil && strings.Contains(err.Error(), errRefused("").Error())}
+	}
+	own := known.identity()
+	record := recordOf(own, other.GetStoreId())
+	for _, position := range self.Acknowledged[other.GetStoreId()] {
+		if record != nil {
+			record.Acknowledged = append(record.Acknowledged, encodePositions([]node.LogPosition{node.LogPosition(position)})...)
+		}
+	}
+	if !known.accepts(other) || lacks(other, []*rpcpb.KnownStore{record}) {
+		return Refusals{OtherIsRefused: true}
+	}
+	return Refusals{SurvivorIsRefused: isOldCopy(knownStore(recordOf(other, s.StoreID)), own.GetStarts())}
 }
 
 // Recover makes the store the only one of a new cluster, and returns the cluster's id. If it is interrupted, the store does not start until

@@ -23,6 +23,8 @@ type Options struct {
 	AddressKey                    func(remote string) string
 	// SilenceMax is how long a connection may deliver nothing before it is closed; 0 means forever.
 	SilenceMax time.Duration
+	// ClientSilenceMax applies to the connections of clients instead, if it is longer.
+	ClientSilenceMax time.Duration
 	// Log and Registerer may be nil.
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -241,9 +243,10 @@ func (c *conn) Read(p []byte) (int, error) {
 // closeWhenSilent enforces Options.SilenceMax. It counts checks, not time: a process that was frozen has yet to read what arrived meanwhile.
 func (c *conn) closeWhenSilent() {
 	const checks = 8
-	for seen, silent := c.readAt.Load(), 0; silent < checks; {
+	interval := c.listener.options.SilenceMax / checks
+	for seen, silent := c.readAt.Load(), 0; silent < checks || time.Duration(silent)*interval < c.longerSilence(); {
 		select {
-		case <-time.After(c.listener.options.SilenceMax / checks):
+		case <-time.After(interval):
 		case <-c.closed:
 			return
 		}
@@ -253,6 +256,16 @@ func (c *conn) closeWhenSilent() {
 		}
 	}
 	_ = c.Close()
+}
+
+// longerSilence returns how long the other end may be silent beyond Options.SilenceMax, or 0.
+func (c *conn) longerSilence() time.Duration {
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	if c.peer == Client {
+		return c.listener.options.ClientSilenceMax
+	}
+	return 0
 }
 
 // Close implements net.Conn. When it returns, the file is closed.

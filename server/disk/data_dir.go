@@ -12,11 +12,13 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftplay/server/internal/errtext"
+	"raftplay/server/internal/oserr"
 )
 
 // Reasons to refuse a folder, for errors.Is. A refused folder has not been changed.
@@ -148,9 +150,14 @@ func (f dataDir) lock() (*pebble.Lock, error) {
 	if err == nil {
 		return lock, nil
 	}
-	// A PathError means that the lock file cannot be created. Any other error means that another process holds the lock.
-	if pathErr := (*fs.PathError)(nil); errors.As(err, &pathErr) {
+	// Pebble returns the system's error as it is, and one of its own if this process holds the lock.
+	_, cannotCreate := errors.AsType[*fs.PathError](err)
+	_, isSystem := errors.AsType[syscall.Errno](err)
+	switch {
+	case cannotCreate:
 		return nil, f.wrapError(err)
+	case isSystem && !oserr.IsLockHeld(err):
+		return nil, errtext.Errorf(ErrIO, "folder %s cannot be locked (%v): check that its file system supports locks", f.dir, err)
 	}
 	return nil, errtext.Errorf(ErrInUse, "folder %s is in use by a running process", f.dir)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"raftplay/core/engine"
+	"raftplay/server/internal/wait"
 )
 
 // Engine is an engine.Engine on a disk. It is safe for concurrent use.
@@ -29,6 +30,11 @@ type Engine struct {
 	// options are those of db, and lastTable numbers the tables that are written for it; see ingest.go.
 	options   *pebble.Options
 	lastTable atomic.Uint64
+	scheduler *scheduler
+	unlisted  *unlistedFS
+	// writtenBytes counts the bytes since written was last signalled.
+	written      wait.Signal
+	writtenBytes atomic.Int64
 
 	idMu     sync.Mutex
 	identity identity
@@ -82,6 +88,7 @@ func open(o Options, folder *Folder) (*Engine, error) {
 		folder: folder, identity: folder.identity, config: o, readOnly: folder.loss != nil,
 		failure:   &failure{storeID: o.StoreID, log: o.Log},
 		synced:    pebble.Sync,
+		written:   wait.NewSignal(),
 		idRanges:  map[uint8]idRange{},
 		snapshots: map[*snapshot]struct{}{},
 	}
@@ -98,9 +105,20 @@ func open(o Options, folder *Folder) (*Engine, error) {
 // start opens Pebble, and counts the start.
 func (e *Engine) start() (err error) {
 	d, recorder := e.folder.dataDir, &e.folder.recorder
+	if e.identity.Starts > 0 && !e.readOnly {
+		if err := d.checkSpaceToStart(); err != nil {
+			return err
+		}
+	}
 	logs := &logFS{FS: d.fs, spareBytesMax: 2*int64(e.config.MemTableBytes) + logAheadBytes}
-	guard := &writeGuardFS{recordingFS{logs, recorder}, e.failure}
+	e.scheduler, e.unlisted = newScheduler(d), &unlistedFS{FS: logs}
+	guard := &writeGuardFS{recordingFS{e.unlisted, recorder}, e.failure}
 	opts := pebbleOptions(&e.config, guard, e.folder.lock, e.failure)
+	opts.Experimental.CompactionScheduler = e.scheduler
+	opts.AddEventListener(pebble.EventListener{
+		WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.scheduler.stalled.Store(true) },
+		WriteStallEnd:   func() { e.scheduler.stalled.Store(false) },
+	})
 	opts.ReadOnly = e.readOnly
 	// Pebble reports a manifest once the marker that names it is durable.
 	opts.EventListener.ManifestCreated = func(info pebble.ManifestCreateInfo) {
@@ -137,14 +155,19 @@ func (e *Engine) start() (err error) {
 }
 
 // closeDB closes Pebble, if it is open.
-func (e *Engine) closeDB() error {
+func (e *Engine) closeDB() (err error) {
 	if e.reclaimer != nil {
 		e.reclaimer.stop()
 	}
-	if e.db == nil {
-		return nil
+	if e.db != nil {
+		err = e.db.Close()
+	} else if e.scheduler != nil {
+		e.scheduler.Unregister() // Pebble does not if its start fails
 	}
-	return e.db.Close()
+	if e.unlisted != nil && errors.Is(e.failure.reason(), ErrFull) {
+		e.unlisted.removeTables()
+	}
+	return err
 }
 
 // Incarnation counts how often the folder has been opened, including this time.
@@ -184,6 +207,7 @@ func (e *Engine) Commit(b *engine.Batch, sync bool) error {
 		return e.Loss()
 	}
 	defer e.reclaimer.note(b)
+	defer e.countWritten(b.SizeBytes())
 	if len(b.Copies()) > 0 {
 		return e.ingest(b)
 	}

@@ -97,7 +97,7 @@ func (l logger) Errorf(format string, args ...any) { l.log.Warn(fmt.Sprintf(form
 // acknowledges anything, and writes nothing more to the folder.
 func (l logger) Fatalf(format string, args ...any) { l.failure.fail(fmt.Errorf(format, args...)) }
 
-// eventListener reports failures in the background, such as in a compaction, and warns about a disk that is slow or nearly full.
+// eventListener reports failures in the background, such as in a compaction, and warns about a disk that is slow.
 func eventListener(log *slog.Logger, f *failure) *pebble.EventListener {
 	return &pebble.EventListener{
 		BackgroundError: func(err error) { f.fail(err) },
@@ -108,9 +108,6 @@ func eventListener(log *slog.Logger, f *failure) *pebble.EventListener {
 			log.Warn("writes are paused until the disk catches up: if this happens often, the disk is too slow for the load", "reason", info.Reason)
 		},
 		WriteStallEnd: func() { log.Info("the disk has caught up, and writes continue") },
-		LowDiskSpace: func(info pebble.LowDiskSpaceInfo) {
-			log.Warn("the disk is nearly full: free some space, or the store will stop when it is full", "availableBytes", info.AvailBytes, "totalBytes", info.TotalBytes)
-		},
 	}
 }
 

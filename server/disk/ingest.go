@@ -24,6 +24,8 @@ import (
 
 var _ engine.Copier = (*Engine)(nil)
 
+const temporarySuffix = ".dbtmp"
+
 // tableBytesMax limits a copy's tables, because a table's index and filter are in memory while it is written.
 const tableBytesMax = 8 << 20
 
@@ -89,7 +91,7 @@ func (e *Engine) writeTable(paths *[]string, fill func(*sstable.Writer) error) e
 		return err
 	}
 	defer e.release()
-	path := e.options.FS.PathJoin(e.folder.dataDir.dir, fmt.Sprintf("temporary.%06d.dbtmp", e.lastTable.Add(1)))
+	path := e.options.FS.PathJoin(e.folder.dataDir.dir, fmt.Sprintf("temporary.%06d%s", e.lastTable.Add(1), temporarySuffix))
 	file, err := e.options.FS.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (s *logFS) Create(path string, category vfs.DiskWriteCategory) (file vfs.Fi
 	if s.current = path; s.first == 0 {
 		s.first = fileNumber(s.PathBase(path))
 	}
-	return &logAheadFile{File: file, size: size}, nil
+	return &logAheadFile{File: file, dir: dataDir{s.FS, s.PathDir(path)}, size: size}, nil
 }
 
 // Remove implements vfs.FS.
@@ -107,6 +107,7 @@ func (s *logFS) Unwrap() vfs.FS { return s.FS }
 
 type logAheadFile struct {
 	vfs.File
+	dir           dataDir
 	written, size int64
 }
 
@@ -126,7 +127,9 @@ func (f *logAheadFile) SyncData() error {
 	err := f.File.SyncData()
 	if err == nil && f.written > f.size {
 		f.size = f.written + logAheadBytes
-		_ = f.File.Preallocate(f.written, logPreallocatedBytes)
+		if f.dir.freeBytes() > 2*logPreallocatedBytes { // It must not take the last space from other files.
+			_ = f.File.Preallocate(f.written, logPreallocatedBytes)
+		}
 		_, _ = f.WriteAt([]byte{0}, f.size-1) // if this fails, the log grows with each write
 	}
 	return err

@@ -28,6 +28,8 @@ const (
 	garbageBytesMin = 512 << 10
 	// compactionBytesMax limits the spans that are compacted together, and so the space that this needs and the time that Close waits.
 	compactionBytesMax = 64 << 20
+	// exhaustedBytes is the free space below which a disk has practically none.
+	exhaustedBytes = 32 << 10
 	// changesMax is how many keys, and how many ranges, are remembered between two rounds.
 	changesMax = 1024
 )
@@ -105,7 +107,7 @@ func (r *reclaimer) round(ctx context.Context) error {
 	r.changes = changes{}
 	r.mu.Unlock()
 	busy := c.bytes >= busyBytesMin
-	if !busy && max(uint64(r.logs.trim()), r.e.db.Metrics().WAL.Size) > quietLogBytesMax {
+	if !busy && max(uint64(r.logs.trim()), r.e.db.Metrics().WAL.Size) > quietLogBytesMax && r.mayFlush() {
 		if _, err := r.e.db.AsyncFlush(); err != nil { // the next round deletes the log
 			return err
 		}
@@ -138,11 +140,24 @@ func (r *reclaimer) round(ctx context.Context) error {
 	for _, s := range spans {
 		garbage += s.garbageBytes
 	}
-	if busy && garbage < r.e.config.MemTableBytes+4*uint64(c.bytes) { // Pebble will soon compact that much by itself
+	dir := r.e.folder.dataDir
+	pebbleWill := busy && garbage < r.e.config.MemTableBytes+4*uint64(c.bytes) && dir.fitsCompaction(0, 0)
+	fits := len(spans) == 0 || dir.fitsCompaction(garbage, flushBytes(r.e.db.Metrics().WAL.Size))
+	if pebbleWill || !fits {
 		r.credit = credit - time.Since(began)
+		r.sweepDue = true
 		return nil
 	}
+	r.e.scheduler.garbageBytes.Store(garbage)
+	defer r.e.scheduler.garbageBytes.Store(0)
 	return r.compact(ctx, spans)
+}
+
+// mayFlush reports whether a flush that is not urgent should begin. If it would not fit, it waits, so that reads and deletes go on. But a
+// disk without any space cannot take the next write either: the flush then stops the store, before a majority has come to depend on it.
+func (r *reclaimer) mayFlush() bool {
+	free := r.e.folder.dataDir.freeBytes()
+	return free < exhaustedBytes || free >= flushBytes(r.e.db.Metrics().WAL.Size)
 }
 
 // findGarbage returns spans that are worth compacting. It reads those with changes first, and then continues the sweep.

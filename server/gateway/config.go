@@ -21,6 +21,8 @@ type Config struct {
 	// Hidden is set if the cluster is of another program, which takes no commands: a sentence about what cannot be seen of it. Stores
 	// may also say so themselves.
 	Hidden string
+	// ReportsHealth lets viewers see what `raftplay ctl status` would say. Its advice is for operators.
+	ReportsHealth bool
 	// Version is the version of raftplay that viewers are told.
 	Version string
 	// Logger may be nil.

@@ -87,7 +87,7 @@ func (s *Session) status(now int64) *sessionpb.Status {
 		MessagesInFlight: uint32(len(w.merger.inFlight.byKey)),
 		Live: &sessionpb.LiveStatus{
 			Unreachable: unreachable, Viewers: uint32(s.g.Viewers()), Events: s.budget.lastEvents, EventsShown: s.budget.lastShown,
-			Replacement: s.replacement, Balance: s.balance, LostReplicas: w.metrics.lostReplicas(),
+			Replacement: s.replacement, Balance: s.balance, LostReplicas: w.metrics.lostReplicas(), Health: w.health,
 		},
 	}
 	if s.needsKeyframe || s.keyframeRequested {

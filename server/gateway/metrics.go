@@ -109,6 +109,14 @@ func (m *clusterMetrics) lostReplicas() (all []*sessionpb.LostReplicas) {
 	return all
 }
 
+// facts returns what a connected store has last reported about itself, or nil.
+func (m *clusterMetrics) facts(storeID uint64) *rpcpb.StoreFacts {
+	if c := m.stores[storeID]; c != nil {
+		return cmp.Or(c.now, c.before).GetFacts()
+	}
+	return nil
+}
+
 // rate returns how many events a store had in the last second, whether it sent them or not. It returns 0 if that is not
 // known.
 func (m *clusterMetrics) rate(storeID uint64) uint64 {

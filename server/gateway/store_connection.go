@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/wait"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -22,6 +23,7 @@ type storeConnection struct {
 	version string
 	// failure is why the store is unreachable. It is empty while the store is connected and before the first attempt has ended.
 	failure string
+	cause   error // of the failure
 	// stateRequestID is the number of the state report to request next, or 0; rate is the event rate to request. wake has a
 	// buffer of one and tells sendRequests that one of them has changed.
 	stateRequestID uint64
@@ -49,7 +51,7 @@ func (w *watch) keepConnected(storeID uint64) {
 func (w *watch) runStream(storeID uint64) error {
 	ctx, cancel := context.WithCancelCause(w.ctx)
 	defer cancel(nil)
-	silent := fmt.Errorf("it has sent nothing for %v", w.g.limits.SilenceMax)
+	silent := errtext.New(fmt.Sprintf("it has sent nothing for %v", w.g.limits.SilenceMax), context.DeadlineExceeded)
 	silence := time.AfterFunc(w.g.limits.SilenceMax, func() { cancel(silent) })
 	defer silence.Stop()
 	because := func(err error) error {
@@ -140,7 +142,8 @@ func (w *watch) onHello(storeID uint64, hello *rpcpb.WatchHello) error {
 	}
 	c := w.connections[storeID]
 	c.stateRequestID = 0 // Left over from an earlier stream.
-	c.hello, c.version, c.failure = hello, hello.GetVersion(), ""
+	c.hello, c.version = hello, hello.GetVersion()
+	c.failure, c.cause = "", nil
 	w.merger.connected(storeID, hello, w.g.micros())
 	w.addStores(hello.GetStores())
 	w.updateHello()
@@ -181,7 +184,7 @@ func (w *watch) onDisconnect(storeID uint64, err error) {
 		w.metrics.forget(storeID)
 		w.overview.forget(storeID)
 	}
-	c.hello, c.failure = nil, reason
+	c.hello, c.failure, c.cause = nil, reason, err
 	w.endWaitFor(storeID)
 	w.advance()
 	w.notifyAll()

@@ -53,6 +53,8 @@ type watch struct {
 	window samplingWindow
 
 	overview overview
+	// health is nil if it is not known. It is replaced, never changed.
+	health *sessionpb.Health
 	// interests has all viewers, with nil before their first request. selection is what the stores are asked for; nil: all regions.
 	interests map[*Session]*viewerInterest
 	selection *rpcpb.RegionSelection
@@ -81,6 +83,9 @@ func startWatch(g *Gateway) *watch {
 	w.merger.state.Links = g.links
 	w.hello = w.buildHello()
 	w.goroutines.Go(w.discoverStores)
+	if g.cfg.ReportsHealth {
+		w.goroutines.Go(w.judgeHealth)
+	}
 	return w
 }
 

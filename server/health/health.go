@@ -1,4 +1,8 @@
 // Package health decides whether a cluster is healthy, and says in one sentence what is wrong and what to do.
+//
+// Stores report facts about themselves, and leaders about their regions. [Check] is a pure function from these to a [Report]: what is served
+// now, which stores must not stop, and which can take a leader or a replica. The commands, the metrics and the page all show its answer.
+// The stores act on the same rules, which are in facts.go and space.go. See docs/decisions/health.md.
 package health
 
 import (
@@ -11,6 +15,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
 	"raftplay/server/internal/words"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // State is how well a cluster works.
@@ -19,9 +24,9 @@ type State uint8
 const (
 	// Healthy means that there is nothing to do.
 	Healthy State = iota
-	// Degraded means that all keys can be read and written, but that an operator should see to something.
+	// Degraded means that all keys are served, but that an operator should see to something. See also Report.RefusesWrites.
 	Degraded
-	// Unavailable means that some keys cannot be read or written.
+	// Unavailable means that some keys cannot be read or written, or that nobody could confirm in time that they can.
 	Unavailable
 )
 
@@ -50,6 +55,17 @@ type Store struct {
 	Answers bool
 	// Problems are what the store reports about itself, such as a slow disk.
 	Problems []string
+	// Facts may be nil. They are only about its certificate if it does not answer.
+	Facts *rpcpb.StoreFacts
+	// TimedOut means that it has neither answered nor refused in time, so its state is unknown.
+	TimedOut bool
+	// Starting means that it has not caught up with all its regions since it started.
+	Starting bool
+}
+
+// IsOut reports whether a store is known to take no part. One that is silent, or whose certificate has expired, may well lead.
+func (s Store) IsOut() bool {
+	return s.Facts.GetRefusal() != "" || !s.Answers && !s.TimedOut && !s.Facts.GetCertificateExpired()
 }
 
 // Region is what is known about a region.
@@ -61,6 +77,10 @@ type Region struct {
 	// Receiving has the stores whose replica works, but lacks committed data beyond a normal lag. Lags says what, if that is known.
 	Receiving []uint64
 	Lags      map[uint64]Lag
+	// Silent has the stores that the leader has not heard from for an election timeout. They may not count as down yet.
+	Silent []uint64
+	// Unknown means that no leader has answered, although there may be one.
+	Unknown bool
 }
 
 // AddLag records that the replica on a store is behind, unless it is down.
@@ -88,6 +108,24 @@ type Report struct {
 	// Summary is the worst problem, or says that there is none.
 	Summary  string
 	Problems []Problem
+	// Unknown means that the state of some regions is not known. They count as unavailable.
+	Unknown bool
+	// RefusesWrites means that some regions serve only reads and deletes, because too few of their voters have room.
+	RefusesWrites bool
+	// Stores has a verdict on each store, by id.
+	Stores map[uint64]Verdict
+	// Risk names the stores whose failure would stop a region of a degraded cluster. It is empty if there are none.
+	Risk string
+}
+
+// Verdict is what follows for one store. Each text is a clause that names the cause, and is empty if there is none.
+type Verdict struct {
+	// Needed is why the store must not stop.
+	Needed string
+	// NoLeaders and NoReplicas are why it should get no leader, and no new replica.
+	NoLeaders, NoReplicas string
+	// Retired means that it does not answer, and that no region needs it any more.
+	Retired bool
 }
 
 func (r *Report) add(state State, format string, args ...any) {
@@ -110,92 +148,167 @@ func (r *Report) sort() {
 
 // Check examines a cluster. The regions are in key order.
 func Check(stores []Store, regions []Region) Report {
-	r := Report{}
-	blamed := r.checkLeaders(regions, len(regions))
+	r, c := Report{}, newCluster(stores, regions, len(regions))
+	blamed := r.checkLeaders(c)
 	r.checkCoverage(stores, regions)
-	r.checkReplicas(stores, regions, blamed)
-	for _, s := range stores {
-		for _, problem := range s.Problems {
-			r.add(Degraded, "S%d: %s", s.ID, problem)
-		}
-	}
+	r.checkRoom(c)
+	r.checkReplicas(c, blamed)
+	r.checkVoterCounts(c)
+	r.checkStores(c)
 	r.checkVersions(stores)
 	if r.sort(); r.State == Healthy {
 		r.Summary = describeHealthy(regions)
 	}
+	r.judgeStores(c)
+	return r
+}
+
+// CheckView is Check for what one store knows: some of the total regions that it has, and the stores of their members.
+func CheckView(stores []Store, regions []Region, total int) Report {
+	r, c := Report{}, newCluster(stores, regions, total)
+	blamed := r.checkLeaders(c)
+	r.checkRoom(c)
+	r.checkReplicas(c, blamed)
+	r.checkStores(c)
+	r.sort()
 	return r
 }
 
 // CheckTroubled examines regions without a leader or with members that are down or behind, of the total that one store has.
 func CheckTroubled(regions []Region, total int) Report {
-	r := Report{}
-	if len(regions) == 0 {
-		return r
-	}
-	blamed := r.checkLeaders(regions, total)
-	lacking, _ := shortages(regions)
-	var down []uint64
+	var ids []uint64
 	for i := range regions {
-		down = append(append(down, regions[i].Down...), regions[i].Receiving...)
+		ids = slices.Concat(ids, regions[i].Down, regions[i].Receiving)
+		slices.Sort(ids)
+		ids = slices.Compact(ids)
 	}
-	slices.Sort(down)
-	for _, id := range slices.Compact(down) {
-		if !blamed[id] {
-			r.checkReplicasOn(Store{ID: id}, regions, lacking, total)
+	var stores []Store
+	for _, id := range ids {
+		stores = append(stores, Store{ID: id})
+	}
+	return CheckView(stores, regions, total)
+}
+
+// cluster is the input of a check.
+type cluster struct {
+	stores  []Store
+	byID    map[uint64]Store
+	regions []Region
+	total   int // of the regions, with those that are left out
+	cuts    []link
+}
+
+func newCluster(stores []Store, regions []Region, total int) *cluster {
+	c := &cluster{stores: stores, byID: map[uint64]Store{}, regions: regions, total: total}
+	for _, s := range stores {
+		c.byID[s.ID] = s
+	}
+	c.cuts = c.findCuts()
+	return c
+}
+
+func (c *cluster) factsOf(storeID uint64) *rpcpb.StoreFacts { return c.byID[storeID].Facts }
+
+// checkStores reports cut links, and what each store says about itself.
+func (r *Report) checkStores(c *cluster) {
+	r.checkLinks(c)
+	for _, s := range c.stores {
+		problems := slices.Clone(s.Problems)
+		for _, problem := range ProblemsOf(s.Facts) {
+			if !slices.Contains(problems, problem) {
+				problems = append(problems, problem)
+			}
+		}
+		for _, problem := range problems {
+			r.add(Degraded, "S%d: %s", s.ID, problem)
 		}
 	}
-	r.sort()
-	return r
 }
 
 // describeHealthy says how many failures the cluster survives.
 func describeHealthy(regions []Region) string {
-	least := len(region.Voters(regions[0].Region)[0])
-	for i := range regions {
-		least = min(least, len(region.Voters(regions[i].Region)[0]))
+	least, fewest := fewestVoters(regions)
+	switch total := len(regions); {
+	case least >= VotersForFailover && total == 1:
+		return "the cluster is healthy: its region is fully replicated"
+	case least >= VotersForFailover:
+		return fmt.Sprintf("the cluster is healthy: all %d regions are fully replicated", total)
+	case total == 1 && least == 1:
+		return "the cluster is healthy, but its region is on a single store, which must not fail"
+	case total == 1:
+		return "the cluster is healthy, but its region is on only 2 stores, neither of which may fail"
+	case least == 1:
+		return fmt.Sprintf("the cluster is healthy, but %s is on a single store, which must not fail", each(fewest, total))
+	default:
+		return fmt.Sprintf("the cluster is healthy, but %s is on only 2 stores, neither of which may fail", each(fewest, total))
 	}
-	which, are := fmt.Sprintf("all %d regions", len(regions)), "are"
-	if len(regions) == 1 {
-		which, are = "its region", "is"
-	}
-	switch least {
-	case 1:
-		return fmt.Sprintf("the cluster is healthy, but %s %s on a single store, which must not fail", which, are)
-	case 2:
-		return fmt.Sprintf("the cluster is healthy, but %s %s on only 2 stores, neither of which may fail", which, are)
-	}
-	return fmt.Sprintf("the cluster is healthy: %s %s fully replicated", which, are)
 }
 
-// checkLeaders reports the regions without a leader, and returns the stores that it names as the cause.
-func (r *Report) checkLeaders(regions []Region, total int) (blamed map[uint64]bool) {
+// checkLeaders reports the regions without a known leader, and returns the stores that it names as the cause.
+func (r *Report) checkLeaders(c *cluster) (blamed map[uint64]bool) {
 	blamed = map[uint64]bool{}
-	var reasons []string
-	leaderless := map[string][]uint64{}
-	for i := range regions {
-		if regions[i].HasLeader {
-			continue
-		}
-		reason := WhyNoLeader(regions[i].Region, regions[i].isDown)
-		if leaderless[reason] == nil {
-			reasons = append(reasons, reason)
-		}
-		leaderless[reason] = append(leaderless[reason], regions[i].Region.GetId())
-		for _, id := range regions[i].Down {
-			blamed[id] = true
+	var leaderless, unknown groups
+	for i := range c.regions {
+		switch of := &c.regions[i]; {
+		case of.HasLeader:
+		case of.Unknown:
+			unknown.add(c.whyUnknown(of.Region), of)
+		default:
+			leaderless.add(c.whyNoLeader(of), of)
+			for _, id := range of.Down {
+				blamed[id] = true
+			}
 		}
 	}
-	for _, reason := range reasons {
-		ids := leaderless[reason]
-		r.add(Unavailable, "%s no leader: %s", subject(ids, total, "has", "have"), reason)
+	for reason, ids := range leaderless.all {
+		r.add(Unavailable, "%s: %s", subject(ids, c.total, "has no leader", "have no leader"), reason)
+	}
+	for reason, ids := range unknown.all {
+		r.Unknown = true
+		r.add(Unavailable, "%s: %s", subject(ids, c.total, "is in an unknown state", "are in an unknown state"), reason)
 	}
 	return blamed
+}
+
+// groups collects regions by what is wrong with them, so that each cause takes one sentence.
+type groups struct {
+	reasons []string
+	ids     map[string][]uint64
+}
+
+func (g *groups) add(reason string, r *Region) {
+	if g.ids == nil {
+		g.ids = map[string][]uint64{}
+	}
+	if g.ids[reason] == nil {
+		g.reasons = append(g.reasons, reason)
+	}
+	g.ids[reason] = append(g.ids[reason], r.Region.GetId())
+}
+
+func (g *groups) all(yield func(reason string, regionIDs []uint64) bool) {
+	for _, reason := range g.reasons {
+		if !yield(reason, g.ids[reason]) {
+			return
+		}
+	}
+}
+
+// each returns "each of the 5 regions" or "each of 2 of the 5 regions".
+func each(count, total int) string {
+	switch count {
+	case total:
+		return fmt.Sprintf("each of the %d regions", total)
+	case 1:
+		return fmt.Sprintf("one of the %d regions", total)
+	}
+	return fmt.Sprintf("each of %d of the %d regions", count, total)
 }
 
 // namedMax is how many regions a sentence names one by one.
 const namedMax = 3
 
-// subject returns "region 1 has", "regions 1 and 2 have" or "7 of 20 regions have".
+// subject puts "region 1", "regions 1 and 2" or "7 of 20 regions" before the form of a predicate that fits.
 func subject(ids []uint64, total int, has, have string) string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("region %d %s", ids[0], has)
@@ -205,7 +318,7 @@ func subject(ids []uint64, total int, has, have string) string {
 		for _, id := range ids {
 			names = append(names, fmt.Sprint(id))
 		}
-		return "regions " + words.List(names) + " " + have
+		return fmt.Sprintf("regions %s %s", words.List(names), have)
 	}
 	return fmt.Sprintf("%d of %d regions %s", len(ids), total, have)
 }
@@ -270,103 +383,6 @@ func IsRetired(s Store, regions []Region) bool {
 
 func hasReplica(storeID uint64, regions []Region) bool {
 	return slices.ContainsFunc(regions, func(r Region) bool { return region.PeerOn(r.Region, storeID) != nil })
-}
-
-// survives returns how many voters a region can lose.
-func survives(r *metapb.Region) int { return (len(region.Voters(r)[0]) - 1) / 2 }
-
-// shortage is what a region lacks to be fully replicated.
-type shortage struct {
-	region *Region
-	// lost has the stores of the voters that do not work, or still wait for their data. If there are none, the region has too few voters.
-	lost []uint64
-}
-
-// shortages returns the regions that lack a replica: all voters should work, and a region should survive as many failures as most others.
-// Learners do not count, because they do not help when a store is lost. lackingReplicas in ui/src/model/describe/redundancy.ts has the same
-// rule; testdata/redundancy.json tests both.
-func shortages(regions []Region) (all []shortage, usual int) {
-	var counts []int
-	for i := range regions {
-		counts = append(counts, survives(regions[i].Region))
-	}
-	slices.Sort(counts)
-	usual = counts[len(counts)/2]
-	for i := range regions {
-		r := &regions[i]
-		lost := slices.DeleteFunc(region.Voters(r.Region)[0], func(id uint64) bool { return !r.isDown(id) && !slices.Contains(r.Receiving, id) })
-		if len(lost) > 0 || survives(r.Region) < usual {
-			all = append(all, shortage{r, lost})
-		}
-	}
-	return all, usual
-}
-
-// checkReplicas reports regions with a leader that lack replicas. Stores that have been blamed for a missing leader are not named again.
-func (r *Report) checkReplicas(stores []Store, regions []Region, blamed map[uint64]bool) {
-	if len(regions) == 0 {
-		return
-	}
-	lacking, usual := shortages(regions)
-	for _, s := range stores {
-		if !blamed[s.ID] {
-			r.checkReplicasOn(s, regions, lacking, len(regions))
-		}
-	}
-	for _, l := range lacking {
-		if len(l.lost) == 0 {
-			id := l.region.Region.GetId()
-			r.add(Degraded, "region %d has only %d voters, and most others have %d; add one with `raftplay ctl peer add STORE --region %d`",
-				id, len(region.Voters(l.region.Region)[0]), 2*usual+1, id)
-		}
-	}
-}
-
-// checkReplicasOn reports what is wrong with the replicas on one store.
-func (r *Report) checkReplicasOn(s Store, regions []Region, lacking []shortage, total int) {
-	var without, receiving, spares []uint64
-	var lag Lag
-	for _, l := range lacking {
-		switch id := l.region.Region.GetId(); {
-		case !slices.Contains(l.lost, s.ID):
-			continue
-		case !l.region.isDown(s.ID):
-			receiving = append(receiving, id)
-			lag.add(l.region.Lags[s.ID])
-			continue
-		default:
-			without = append(without, id)
-		}
-		for _, p := range l.region.Region.GetPeers() {
-			if p.GetRole() != metapb.PeerRole_PEER_ROLE_VOTER && !l.region.isDown(p.GetStoreId()) && !slices.Contains(spares, p.GetStoreId()) {
-				spares = append(spares, p.GetStoreId())
-			}
-		}
-	}
-	isDown, learns := false, false
-	for i := range regions {
-		if regions[i].isDown(s.ID) {
-			isDown, learns = true, learns || region.PeerOn(regions[i].Region, s.ID).GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER
-		}
-	}
-	switch {
-	case len(without) > 0 && s.Answers:
-		r.add(Degraded, "S%d runs, but the other stores do not hear from it, so %s a replica; check its log, its disk and its network",
-			s.ID, subject(without, total, "lacks", "lack"))
-	case len(without) > 0 && len(spares) > 0:
-		r.add(Degraded, "S%d is down, so %s a replica; a new one is being added on %s",
-			s.ID, subject(without, total, "lacks", "lack"), words.List(words.Stores(spares)))
-	case len(without) > 0:
-		r.add(Degraded, "S%d is down, so %s a replica; start it again, or replace it with `raftplay ctl replace %d --with STORE`",
-			s.ID, subject(without, total, "lacks", "lack"), s.ID)
-	case learns:
-		r.add(Degraded, "S%d is down, but has only learners; start it again", s.ID)
-	case !s.Answers && !isDown && hasReplica(s.ID, regions):
-		r.add(Degraded, "S%d does not answer, although other stores reach it", s.ID)
-	}
-	if len(receiving) > 0 {
-		r.add(Degraded, "%s a replica until S%d has received %v", subject(receiving, total, "lacks", "lack"), s.ID, lag)
-	}
 }
 
 // checkVersions mentions an upgrade that is not complete.

@@ -2,9 +2,11 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/core/region"
 	"raftplay/server/internal/words"
 )
 
@@ -25,4 +27,24 @@ func WhyNoLeader(r *metapb.Region, isDown func(storeID uint64) bool) string {
 		return fmt.Sprintf("%d of %d voters are down (%s); start one of them again", len(down), voters, names)
 	}
 	return fmt.Sprintf("%d of %d voters are down (%s); start %d of them again", len(down), voters, names, needed)
+}
+
+// whyNoLeader is WhyNoLeader, unless the region needs voters that run but are refused: starting those again would not help.
+func (c *cluster) whyNoLeader(r *Region) string {
+	isRefused := func(storeID uint64) bool { return c.factsOf(storeID).GetRefusal() != "" }
+	refused, needed, voters := LostVoters(r.Region, isRefused)
+	if needed == 0 {
+		return WhyNoLeader(r.Region, func(storeID uint64) bool { return r.isDown(storeID) || isRefused(storeID) })
+	}
+	return fmt.Sprintf("%d of %d voters are refused (%s); start them with their latest data folders, or if those are lost, "+
+		"stop all stores and run `raftplay recover` on one that is not refused", len(refused), voters, strings.Join(words.Stores(refused), ", "))
+}
+
+// whyUnknown names the voters of a region that have not answered.
+func (c *cluster) whyUnknown(r *metapb.Region) string {
+	silent := slices.DeleteFunc(region.Voters(r)[0], func(storeID uint64) bool { return c.byID[storeID].Answers })
+	if len(silent) == 0 {
+		return "no leader answered before the timeout; the stores may be overloaded"
+	}
+	return fmt.Sprintf("no leader answered before the timeout; check %s", words.List(words.Stores(silent)))
 }

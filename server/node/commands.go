@@ -20,6 +20,8 @@ type command struct {
 	// operation is its id in events, unique among the commands of one incarnation.
 	operation uint64
 	pending   *list.Element // in loop.pending
+	// grows is set if its bytes count in admission.growingBytes.
+	grows bool
 }
 
 // Propose hands a command to the store; nobody may change it afterwards. The callback receives the response exactly once: at once
@@ -57,7 +59,9 @@ func (l *loop) propose(c *command) {
 	l.n.stats.proposed.Add(1)
 	l.events.operationStarted(c)
 	l.leadership.markChanged(c.request.GetHeader().GetRegionId())
+	l.admission.proposing = c
 	l.store.Propose(c.request, func(response *raftcmdpb.RaftCommandResponse) { l.respond(c, response) })
+	l.admission.proposing = nil
 }
 
 // respond ends a command. Once a command has timed out, a later response is ignored.
@@ -68,6 +72,7 @@ func (l *loop) respond(c *command, response *raftcmdpb.RaftCommandResponse) {
 	l.lags.completeStatus(response.GetStatus())
 	l.events.operationEnded(c, response)
 	l.pending.Remove(c.pending)
+	l.admission.forget(c)
 	callback := c.callback
 	c.request, c.callback = nil, nil
 	stats := &l.n.stats

@@ -15,7 +15,7 @@ import (
 )
 
 // Disk is the engine of a live store. The loop reads it while the writer commits a batch, so it must support both at the same time.
-// There is one Commit at a time.
+// There is one Commit at a time. If it has a method Err() error, the store stops within a tick after that has returned one.
 type Disk interface {
 	engine.Snapshotter
 	// Commit applies a batch atomically. With sync, the batch and everything before it is durable when Commit returns; an empty

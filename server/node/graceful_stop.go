@@ -1,18 +1,14 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
-	"go.etcd.io/raft/v3/tracker"
-
 	metapb "raftplay/core/pb/metapb/v1"
-	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
-
 	"raftplay/core/region"
-	"raftplay/core/store"
 )
 
 // Stop accepts no more commands, waits for the responses of pending ones, transfers the leadership of every region that the store
@@ -151,45 +147,15 @@ func (l *loop) transferLeaderships(now int64) (done bool) {
 
 func (l *loop) transferLeadership(regionID uint64, t *leaderTransfer) {
 	r := l.store.Region(regionID)
-	target := l.transferTarget(r)
+	var target *metapb.Peer
+	if region.HasQuorum(r, l.canTakeOver) {
+		fit := l.successor(r, func(storeID uint64) bool { return l.canTakeOver(storeID) && l.isFitToLead(r, storeID) })
+		target = cmp.Or(fit, l.successor(r, l.canTakeOver))
+	}
 	t.toStore, t.impossible = target.GetStoreId(), target == nil
-	if t.impossible {
-		return
+	if !t.impossible {
+		l.transfer(r, target, func() { t.retryAt = l.n.now() + l.tickMicros() })
 	}
-	req := &raftcmdpb.RaftCommandRequest{
-		Header: &raftcmdpb.RequestHeader{RegionId: regionID, RegionEpoch: r.GetRegionEpoch()},
-		Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_TransferLeader{
-			TransferLeader: &raftcmdpb.TransferLeaderRequest{Peer: target}}},
-	}
-	l.store.Propose(req, func(response *raftcmdpb.RaftCommandResponse) {
-		if err := response.GetHeader().GetError(); err != nil {
-			// Another change of the region is in progress, or it has a new leader already.
-			t.retryAt = l.n.now() + l.tickMicros()
-			l.n.log.Debug("a leader transfer was refused and will be retried", "region", regionID, "to", target.GetStoreId(), "reason", err.GetMessage())
-		}
-	})
-	l.leadership.markChanged(regionID)
-	l.runAgain = true
-}
-
-// transferTarget returns the voter on another available store that has most of the region's log. It returns nil if there is none,
-// or if the available stores could not elect it.
-func (l *loop) transferTarget(r *metapb.Region) (target *metapb.Peer) {
-	if !region.HasQuorum(r, l.canTakeOver) {
-		return nil
-	}
-	var best store.PeerProgress
-	l.store.VisitProgress(r.GetId(), func(p store.PeerProgress) {
-		peer := region.Peer(r, p.PeerID)
-		id := peer.GetStoreId()
-		if id == l.n.cfg.Store.StoreID || !slices.Contains(region.Voters(r)[0], id) || !l.canTakeOver(id) || p.State == tracker.StateSnapshot {
-			return
-		}
-		if target == nil || p.RecentActive && !best.RecentActive || p.RecentActive == best.RecentActive && p.Match > best.Match {
-			best, target = p, peer
-		}
-	})
-	return target
 }
 
 // canTakeOver reports whether a store is reachable and is not stopping itself.

@@ -60,6 +60,9 @@ func (l *loop) step(in *inboundMessage) {
 		err = errIsolated
 	}
 	if err == nil {
+		err = l.admitSnapshot(&in.message)
+	}
+	if err == nil {
 		if l.stopping != nil && in.message.Raft.GetType() == raftpb.MsgTimeoutNow {
 			l.stopping.transferringStores[in.fromStore] = true
 		}

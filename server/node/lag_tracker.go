@@ -153,6 +153,9 @@ func (t *lagTracker) completeStatus(status *raftcmdpb.StatusResponse) {
 	}
 	if detail := status.GetDetail(); detail != nil {
 		id := detail.GetRegion().GetId()
+		if view, _ := t.l.store.PeerStatus(id); detail.SizeBytes == 0 {
+			detail.SizeBytes = view.SizeBytes // an estimate, for those who do not ask for a measurement
+		}
 		for _, backlog := range detail.Backlogs {
 			backlog.Behind = t.region(id).members[backlog.GetPeerId()].Behind
 		}

@@ -40,6 +40,8 @@ type loop struct {
 	leadership  leadershipTracker
 	lags        lagTracker
 	monitor     regionMonitor
+	admission   admission
+	handover    handover
 	stopping    *gracefulStop   // nil unless the store is stopping gracefully
 	unreachable map[uint64]bool // stores that messages do not reach
 	// description has the regions from describedFrom on and was made at describedAt; nil if it no longer holds.
@@ -53,10 +55,14 @@ type loop struct {
 	tasks    []func(*loop)
 }
 
+// readBytesMax bounds what one iteration of the loop reads for clients, and so its memory and how long heartbeats wait.
+const readBytesMax = 16 << 20
+
 func newLoop(n *Node) (*loop, error) {
 	l := &loop{n: n, unreachable: map[uint64]bool{}}
 	cfg := n.cfg.Store
 	cfg.Engine, cfg.Now, cfg.Observer, cfg.CommandCache = n.cfg.Disk, n.now, nil, nil
+	cfg.Admit, cfg.Limits.ReadBytesMax = l.admit, readBytesMax
 	s, err := openStore(cfg)
 	if err != nil {
 		return nil, err
@@ -96,11 +102,16 @@ func (l *loop) run() {
 // engine that cannot be read; to continue could make replicas differ.
 func (l *loop) runUntilStopped() (err error) {
 	defer func() {
-		if reason := recover(); reason != nil {
-			l.n.log.Error("the store panicked and stops, so that its data stays consistent: please report this as a bug, unless the disk is broken",
-				"panic", reason, "stack", string(debug.Stack()))
-			err = fmt.Errorf("the store cannot continue: %v", reason)
+		reason := recover()
+		if reason == nil {
+			return
 		}
+		if err = l.diskError(); err != nil { // which every read fails with
+			return
+		}
+		l.n.log.Error("the store panicked and stops, so that its data stays consistent: please report this as a bug, unless the disk is broken",
+			"panic", reason, "stack", string(debug.Stack()))
+		err = fmt.Errorf("the store cannot continue: %v", reason)
 	}()
 	for !l.stopped {
 		if err := l.wait(); err != nil {
@@ -170,6 +181,9 @@ func (l *loop) runOnce() error {
 	}
 	clear(l.commands)
 	if l.tickDue {
+		if err := l.diskError(); err != nil {
+			return err
+		}
 		l.tickOnce()
 	}
 	if err := l.handleReady(); err != nil {
@@ -216,6 +230,8 @@ func (l *loop) tickOnce() {
 	l.leadership.tick()
 	l.monitor.tick()
 	l.n.slowDisk.tick()
+	l.probeDisk()
+	l.handOverIfUnfit(now)
 	l.updateRegionStats()
 }
 

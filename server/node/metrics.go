@@ -86,6 +86,7 @@ func (n *Node) metrics(wall int64) *rpcpb.StoreMetrics {
 		WallMicros: wall, Applied: c.applied.Load(), Answered: c.answered.Load(), LeaderChanges: c.leaderChanges.Load(),
 		Syncs: c.syncs.Load(), Events: c.events.Load(), EventsLeftOut: c.eventsLeftOut.Load(),
 		LatencyBuckets: c.latency.Counts(), SyncBuckets: c.sync.Counts(), Watchers: uint32(n.watchers.Load()),
+		Facts: n.ownFacts(),
 	}
 }
 

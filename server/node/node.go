@@ -55,6 +55,9 @@ type Node struct {
 	slowDisk          slowDiskDetector
 	watchers          atomic.Int64
 	regionHealth      atomic.Pointer[health.Report] // of the regions' leaders and members, as this store sees them
+	viewHealth        atomic.Pointer[health.Report] // the same with the facts of all stores
+	facts             atomic.Pointer[knownFacts]
+	partners          atomic.Pointer[Partners]
 	unregisterMetrics func()
 }
 
@@ -74,6 +77,7 @@ func Open(cfg Config) (*Node, error) {
 		tasks:    queue[func(*loop)]{itemsMax: tasksMax, bytesMax: 1},
 		wakeup:   wait.NewSignal(), killed: make(chan struct{}), done: make(chan struct{}),
 	}
+	n.SetFacts(nil)
 	n.slowDisk.n, n.slowDisk.periodStart = n, n.startedAt
 	n.stats.latency, n.stats.sync = latency.New(latency.MetricsResolution), latency.New(latency.MetricsResolution)
 	if err := n.bootstrap(); err != nil {

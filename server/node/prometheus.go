@@ -8,7 +8,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"raftplay/server/health"
 	"raftplay/server/latency"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
 // registerer is where a node registers its metrics.
@@ -18,7 +20,7 @@ type registerer = prometheus.Registerer
 // a registry.
 type collector struct {
 	n     *Node
-	descs []*prometheus.Desc // of metricDescs, in the same order
+	descs []*prometheus.Desc // of metricDescs and then of healthDescs, in their order
 
 	latency, sync         *prometheus.Desc
 	term, commit, applied *prometheus.Desc
@@ -78,6 +80,50 @@ var metricDescs = []metricDesc{
 	gauge("watchers", "Current watchers.", func(s *Stats) int { return s.Watchers }),
 }
 
+// healthDesc exports what the store knows about itself, or what package health concludes from that. It has no value while that is unknown.
+type healthDesc struct {
+	name, help string
+	value      func(n *Node, own *rpcpb.StoreFacts) (value float64, known bool)
+}
+
+func indicator(name, help string, isSet func(n *Node, own *rpcpb.StoreFacts) bool) healthDesc {
+	return healthDesc{name, help, func(n *Node, own *rpcpb.StoreFacts) (float64, bool) {
+		if isSet(n, own) {
+			return 1, true
+		}
+		return 0, true
+	}}
+}
+
+func diskBytes(name, help string, bytes func(*rpcpb.DiskSpace) uint64) healthDesc {
+	return healthDesc{name, help, func(_ *Node, own *rpcpb.StoreFacts) (float64, bool) {
+		return float64(bytes(own.GetSpace())), own.GetSpace() != nil
+	}}
+}
+
+var healthDescs = []healthDesc{
+	{"health", "The state of the store's regions and their stores, as far as it knows: 0 is healthy, 1 degraded, and 2 unavailable.",
+		func(n *Node, _ *rpcpb.StoreFacts) (float64, bool) { return float64(n.viewHealth.Load().State), true }},
+	{"stores_unreached", "Stores that share a region with this one, and to which it cannot send.",
+		func(_ *Node, own *rpcpb.StoreFacts) (float64, bool) {
+			return float64(len(own.GetUnreachedStores())), true
+		}},
+	indicator("refuses_writes", "1 if a region of the store refuses writes that add data, because too few of its voters have room.",
+		func(n *Node, _ *rpcpb.StoreFacts) bool { return n.viewHealth.Load().RefusesWrites }),
+	indicator("takes_leaders", "0 if the store hands over the regions that it leads.",
+		func(n *Node, own *rpcpb.StoreFacts) bool { return health.WhyNoLeaders(n.cfg.Store.StoreID, own) == "" }),
+	indicator("takes_replicas", "0 if the store should get no new replicas.",
+		func(n *Node, own *rpcpb.StoreFacts) bool {
+			return health.WhyNoReplicas(n.cfg.Store.StoreID, own, 0) == ""
+		}),
+	indicator("disk_nearly_full", "1 if the disk is nearly full, or full.",
+		func(_ *Node, own *rpcpb.StoreFacts) bool { return own.GetSpace().GetNearlyFull() }),
+	indicator("disk_full", "1 if the disk has less free space than the store keeps in reserve.",
+		func(_ *Node, own *rpcpb.StoreFacts) bool { return own.GetSpace().GetFull() }),
+	diskBytes("disk_free_bytes", "Free space on the file system of the data folder.", (*rpcpb.DiskSpace).GetFreeBytes),
+	diskBytes("disk_reserved_bytes", "Free space below which the disk counts as full.", (*rpcpb.DiskSpace).GetReservedBytes),
+}
+
 // registerMetrics registers the node's metrics and returns the function that removes them.
 func (n *Node) registerMetrics() (unregister func(), err error) {
 	if n.cfg.Registerer == nil {
@@ -98,6 +144,9 @@ func (n *Node) registerMetrics() (unregister func(), err error) {
 	for _, m := range metricDescs {
 		c.descs = append(c.descs, describe(m.name, m.help))
 	}
+	for _, m := range healthDescs {
+		c.descs = append(c.descs, describe(m.name, m.help))
+	}
 	if err := n.cfg.Registerer.Register(c); err != nil {
 		return nil, fmt.Errorf("register the metrics of store %d: %w", n.cfg.Store.StoreID, err)
 	}
@@ -116,6 +165,12 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	stats := c.n.Stats()
 	for i, m := range metricDescs {
 		out <- prometheus.MustNewConstMetric(c.descs[i], m.kind, m.value(&stats))
+	}
+	own := c.n.ownFacts()
+	for i, m := range healthDescs {
+		if value, known := m.value(c.n, own); known {
+			out <- prometheus.MustNewConstMetric(c.descs[len(metricDescs)+i], prometheus.GaugeValue, value)
+		}
 	}
 	collectHistogram(out, c.latency, c.n.stats.latency)
 	collectHistogram(out, c.sync, c.n.stats.sync)

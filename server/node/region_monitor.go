@@ -20,6 +20,9 @@ type regionMonitor struct {
 	troubled    map[uint64]troubledRegion
 	lastChecked int // index of the region that was checked last
 	reportAt    int64
+	// layouts are those of the last complete pass over the regions, and passing those of the current one, which has checked so many.
+	layouts, passing layouts
+	passed           int
 
 	// describing is true while another goroutine puts a report into words, which takes too long for the loop if there are many regions. These
 	// fields belong to it: logged is what the log said last, at loggedAt, and troubledAt is when there was a troubled region last.
@@ -50,9 +53,11 @@ const (
 // init checks all regions, so that a store with many of them does not seem ready before they have leaders.
 func (m *regionMonitor) init(l *loop) {
 	m.l, m.troubled = l, map[uint64]troubledRegion{}
+	m.passing = layouts{}
 	for _, id := range l.store.RegionIDs() {
 		m.check(id)
 	}
+	m.endPass()
 	m.describe(m.collect(l.n.now()))
 }
 
@@ -63,6 +68,9 @@ func (m *regionMonitor) tick() {
 		m.lastChecked = (m.lastChecked + 1) % len(ids)
 		m.check(ids[m.lastChecked])
 	}
+	if m.passed >= len(ids) {
+		m.endPass()
+	}
 	if now := m.l.n.now(); now >= m.reportAt || wasTroubled && len(m.troubled) == 0 {
 		m.reportAt = now + regionReportMicros
 		if r := m.collect(now); m.describing.CompareAndSwap(false, true) {
@@ -72,6 +80,11 @@ func (m *regionMonitor) tick() {
 			}()
 		}
 	}
+}
+
+func (m *regionMonitor) endPass() {
+	m.layouts, m.passing = m.passing, layouts{}
+	m.passed = 0
 }
 
 func (m *regionMonitor) check(regionID uint64) {
@@ -90,6 +103,8 @@ func (m *regionMonitor) check(regionID uint64) {
 		}
 	}
 	m.l.lags.check(&r, &view)
+	m.passing.add(r.Region, r.HasLeader)
+	m.passed++
 	before, known := m.troubled[regionID]
 	switch {
 	case r.HasLeader && len(r.Down) == 0 && len(r.Receiving) == 0:
@@ -105,13 +120,14 @@ func (m *regionMonitor) check(regionID uint64) {
 type regionReport struct {
 	at               int64
 	current, lasting []health.Region
+	layouts          layouts
 	total            int // regions of the store
 }
 
 // collect updates the metrics, and returns the troubled regions.
 func (m *regionMonitor) collect(now int64) regionReport {
 	all := m.l.store.RegionIDs()
-	report := regionReport{at: now, total: len(all)}
+	report := regionReport{at: now, layouts: m.layouts, total: len(all)}
 	leaderless, behind, catchingUp, down := 0, 0, 0, map[uint64]bool{}
 	self := m.l.n.cfg.Store.StoreID
 	for _, id := range all {
@@ -175,8 +191,10 @@ func (m *regionMonitor) lostReplicas(regionIDs []uint64) (all []*sessionpb.LostR
 	return all
 }
 
-// describe updates what MissingLeader returns, and the log.
+// describe updates what Partners and MissingLeader return, the metrics of health, and the log.
 func (m *regionMonitor) describe(r regionReport) {
+	m.l.n.partners.Store(r.layouts.partners(m.l.n.cfg.Store.StoreID))
+	m.l.n.viewHealth.Store(new(m.l.n.judgeView(r)))
 	current := health.CheckTroubled(r.current, r.total)
 	m.l.n.regionHealth.Store(&current)
 	m.log(current, health.CheckTroubled(r.lasting, r.total), r.at)

@@ -21,9 +21,14 @@ type slowDiskDetector struct {
 	// problem says why the disk is slow. It is empty if the disk is not, and stays until the disk has been fast for slowDiskPeriod, so that
 	// the log has few lines about a disk that is slow again and again.
 	problem string
+	// lasting is set with a problem that is more than a few slow batches. The store then hands over its leaders.
+	lasting bool
+	// syncedAt is when the last sync ended.
+	syncedAt time.Time
 	// These are about the current period. It ends after slowDiskPeriod, but not before there are enough syncs for an average.
 	periodStart time.Time
 	syncs       int
+	slowSyncs   int // that took at least slowSyncAverage
 	syncTime    time.Duration
 	hasHung     bool
 }
@@ -34,6 +39,10 @@ const (
 	slowSyncAverage = 100 * time.Millisecond
 	// syncsForAverage keeps a single slow sync on an idle store from counting.
 	syncsForAverage = 10
+	// slowSyncsForLasting keeps one long stall, which raises the average too, from moving leaders.
+	slowSyncsForLasting = 5
+	// probeInterval is how often an idle store syncs while its disk is slow. It could not tell otherwise whether that is over.
+	probeInterval = time.Second
 )
 
 func (d *slowDiskDetector) begin() {
@@ -58,6 +67,10 @@ func (d *slowDiskDetector) end(synced bool) {
 	if synced {
 		d.syncs++
 		d.syncTime += took
+		d.syncedAt = time.Now()
+		if took >= slowSyncAverage {
+			d.slowSyncs++
+		}
 	}
 	if d.counted {
 		d.problem = fmt.Sprintf("the disk is slow: it took %v for a single batch; check the disk if this happens often", took.Round(time.Millisecond))
@@ -96,15 +109,24 @@ func (d *slowDiskDetector) tick() {
 	switch {
 	case average >= slowSyncAverage:
 		isNew := d.problem == ""
+		d.lasting = d.lasting || d.slowSyncs >= slowSyncsForLasting
 		d.problem = fmt.Sprintf("the disk is slow: it takes %v on average to sync a batch; check the disk, or use a faster one", average.Round(time.Millisecond))
 		if isNew {
 			d.n.log.Warn(d.problem)
 		}
 	case d.problem != "" && !d.hasHung && !d.counted && average < slowSyncAverage/2:
-		d.problem = ""
+		d.problem, d.lasting = "", false
 		d.n.log.Info("the disk is no longer slow")
 	}
 	d.periodStart, d.syncs, d.syncTime, d.hasHung = time.Now(), 0, 0, false
+	d.slowSyncs = 0
+}
+
+// wantsProbe reports whether the store should sync although it has nothing to write.
+func (d *slowDiskDetector) wantsProbe() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.lasting && time.Since(d.syncedAt) >= probeInterval
 }
 
 func (d *slowDiskDetector) ageLocked() time.Duration {
@@ -127,6 +149,13 @@ func (n *Node) Slow() error {
 		return fmt.Errorf("the disk has been writing for %v", age.Round(time.Millisecond))
 	}
 	return nil
+}
+
+// DiskStaysSlow reports whether the disk is slow for more than a few batches. It never waits.
+func (n *Node) DiskStaysSlow() bool {
+	n.slowDisk.mu.Lock()
+	defer n.slowDisk.mu.Unlock()
+	return n.slowDisk.lasting
 }
 
 // DiskProblem returns why the disk is slow, or "". It never waits. A disk counts as slow for some time after it has been.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftplay/core/engine"
 	"raftplay/core/store"
 )
 
@@ -40,6 +41,26 @@ type pendingWrite struct {
 	busy  bool
 	id    uint64
 	ready store.Ready
+	// probe: the batch is empty, and not the store's. It only measures the disk.
+	probe bool
+}
+
+// probeDisk syncs an empty batch if the disk has to be measured.
+func (l *loop) probeDisk() {
+	if l.write.busy || !l.n.slowDisk.wantsProbe() {
+		return
+	}
+	l.startWrite(store.Ready{Batch: &engine.Batch{}, MustSync: true})
+	l.write.probe = true
+	l.writer.batches <- l.write.ready
+}
+
+// diskError returns the error with which the disk has failed, also in the background, or nil.
+func (l *loop) diskError() error {
+	if disk, reports := l.n.cfg.Disk.(interface{ Err() error }); reports && disk.Err() != nil {
+		return fmt.Errorf("the disk failed: %w", disk.Err())
+	}
+	return nil
 }
 
 func (l *loop) startWrite(ready store.Ready) {
@@ -73,7 +94,9 @@ func (l *loop) finishWrite(result commitResult) error {
 		l.leadership.markChanged(write.ready.Writes[i].RegionID)
 	}
 	l.sender.Send(write.ready.MessagesAfterSync)
-	l.store.Advance()
+	if !write.probe {
+		l.store.Advance()
+	}
 	l.startExports()
 	return nil
 }

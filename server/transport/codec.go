@@ -19,6 +19,9 @@ type carryCodec struct{ encoding.CodecV2 }
 
 var codec = carryCodec{encoding.GetCodecV2("proto")}
 
+// Codec returns the codec of ServerOptions, for a server that adds to it.
+func Codec() encoding.CodecV2 { return codec }
+
 // Marshal implements encoding.CodecV2.
 func (c carryCodec) Marshal(v any) (mem.BufferSlice, error) {
 	r, ok := v.(*rpcpb.CarryRequest)

@@ -36,6 +36,7 @@ type remoteStore struct {
 	retryNow  wait.Signal   // signalled when the store has connected to this one, so that it is running
 	announce  wait.Signal   // signalled when this store has news for the other one
 	connected bool
+	lostAt    time.Time // when it was last connected, or became known
 	lastError string
 }
 
@@ -45,6 +46,7 @@ func newRemoteStore(t *Transport, storeID uint64, address string, cut bool) *rem
 		t: t, storeID: storeID, cut: cut, losses: wait.NewSignal(),
 		addresses: addressList{addresses: []string{address}}, changed: make(chan struct{}), retryNow: wait.NewSignal(), announce: wait.NewSignal(),
 		demand:    wait.NewSignal(),
+		lostAt:    time.Now(),
 		messages:  newQueue(limits.QueueMessagesMax, limits.QueueBytesMax),
 		snapshots: newQueue(limits.SnapshotChunksMax, limits.QueueBytesMax),
 	}
@@ -66,8 +68,7 @@ func (r *remoteStore) enqueue(envelope *rpcpb.MessageEnvelope, bytes int) error 
 		return fmt.Errorf("the queue for S%d is full: %d messages, %d bytes", r.storeID, waiting, waitingBytes)
 	}
 	r.dropped.Add(1)
-	r.wanted.Store(true)
-	r.demand.Notify()
+	r.want()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
@@ -79,6 +80,12 @@ func (r *remoteStore) enqueue(envelope *rpcpb.MessageEnvelope, bytes int) error 
 		return fmt.Errorf("S%d is not connected yet", r.storeID)
 	}
 	return fmt.Errorf("S%d is not connected: %s", r.storeID, r.lastError)
+}
+
+// want keeps the attempts to connect from becoming rare.
+func (r *remoteStore) want() {
+	r.wanted.Store(true)
+	r.demand.Notify()
 }
 
 // reportUnreachable calls Unreachable once for all losses within UnreachableInterval.
@@ -215,7 +222,9 @@ func (r *remoteStore) openQueues() error {
 
 // closeQueues stops accepting messages and drops the queued ones. r.mu is held.
 func (r *remoteStore) closeQueues() {
-	r.connected = false
+	if r.connected {
+		r.connected, r.lostAt = false, time.Now()
+	}
 	if waiting := r.messages.setOpen(false) + r.snapshots.setOpen(false); waiting > 0 {
 		r.dropped.Add(uint64(waiting))
 		r.losses.Notify()

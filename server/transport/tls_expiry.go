@@ -103,6 +103,14 @@ func (t *TLS) Problems() (all []string) {
 	return all
 }
 
+// Expiry returns when the program's own certificate expires, or an intermediate one before it. It is zero without a certificate.
+func (t *TLS) Expiry() time.Time {
+	if t == nil || t.certificate == nil {
+		return time.Time{}
+	}
+	return t.describeFiles()[0].expires
+}
+
 // checkInterval is how often the files are checked if there are no new connections.
 const checkInterval = 10 * time.Second
 

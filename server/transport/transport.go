@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -110,6 +111,34 @@ func (t *Transport) Announce() {
 	defer t.mu.RUnlock()
 	for _, r := range t.remotes {
 		r.announce.Notify()
+	}
+}
+
+// Links returns the stores that are connected, in ascending order, and for how long each of the others has not been.
+func (t *Transport) Links() (connected []uint64, lostFor map[uint64]time.Duration) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	lostFor = map[uint64]time.Duration{}
+	for id, r := range t.remotes {
+		r.mu.Lock()
+		if r.connected {
+			connected = append(connected, id)
+		} else {
+			lostFor[id] = time.Since(r.lostAt)
+		}
+		r.mu.Unlock()
+	}
+	slices.Sort(connected)
+	return connected, lostFor
+}
+
+// Want keeps trying to connect to a store as often as if there were messages for it. Two followers have none for each other until they
+// need the link for an election.
+func (t *Transport) Want(storeID uint64) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	if r := t.remotes[storeID]; r != nil {
+		r.want()
 	}
 }
 

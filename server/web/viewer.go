@@ -68,15 +68,25 @@ const errConnectionLost = disconnected("the connection was lost")
 
 // end makes run close the connection. The reason is a *CloseReason, which is sent to the viewer, or disconnected. A frame
 // that is being written has CloseTimeout left. end is safe for concurrent use. Only the first reason counts.
-func (v *viewer) end(reason error) {
-	v.cancel(reason)
-	_ = v.conn.NetConn().SetWriteDeadline(time.Now().Add(v.h.limits.CloseTimeout))
+func (v *viewer) end(reason error) { v.cancel(reason) }
+
+// interruptWrites closes the connection if run is still writing CloseTimeout after the end. A deadline would not do: gorilla sets its own
+// again for each fragment of a message.
+func (v *viewer) interruptWrites(finished <-chan struct{}) {
+	select {
+	case <-time.After(v.h.limits.CloseTimeout):
+		_ = v.conn.Close()
+	case <-finished:
+	}
 }
 
 // run serves the viewer until the connection ends.
 func (v *viewer) run() {
 	readDone := make(chan struct{})
 	defer v.finish(readDone)
+	finished := make(chan struct{})
+	defer close(finished)
+	context.AfterFunc(v.ctx, func() { v.interruptWrites(finished) })
 	go func() {
 		defer close(readDone)
 		v.read()

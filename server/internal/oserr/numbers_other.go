@@ -9,6 +9,10 @@ const (
 	addressDenied = syscall.EACCES
 )
 
-var diskFull = []error{syscall.ENOSPC, syscall.EDQUOT}
+var (
+	addressMissing = []error{syscall.EADDRNOTAVAIL, syscall.ENODEV}
+	diskFull       = []error{syscall.ENOSPC, syscall.EDQUOT}
+	lockHeld       = []error{syscall.EAGAIN, syscall.EACCES} // POSIX allows both
+)
 
 func unixWords() map[string]string { return nil }

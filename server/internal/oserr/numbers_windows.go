@@ -11,7 +11,11 @@ const (
 	addressDenied = windows.WSAEACCES
 )
 
-var diskFull = []error{windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED, syscall.ENOSPC}
+var (
+	addressMissing = []error{windows.WSAEADDRNOTAVAIL}
+	diskFull       = []error{windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED, syscall.ENOSPC}
+	lockHeld       = []error{windows.ERROR_SHARING_VIOLATION, windows.ERROR_LOCK_VIOLATION, syscall.EAGAIN}
+)
 
 // unixWords asks the system for its texts, which depend on its language.
 func unixWords() map[string]string {

@@ -14,9 +14,17 @@ func IsAddressInUse(err error) bool { return errors.Is(err, addressInUse) }
 // IsAddressDenied reports whether listening failed because this user may not use the address.
 func IsAddressDenied(err error) bool { return errors.Is(err, addressDenied) }
 
+// IsAddressMissing reports whether listening failed because this machine does not have the address, or the interface in its zone.
+func IsAddressMissing(err error) bool { return isAny(err, addressMissing) }
+
 // IsDiskFull reports whether the disk or the user's quota is full.
-func IsDiskFull(err error) bool {
-	return slices.ContainsFunc(diskFull, func(full error) bool { return errors.Is(err, full) })
+func IsDiskFull(err error) bool { return isAny(err, diskFull) }
+
+// IsLockHeld reports whether locking a file failed because another process holds the lock.
+func IsLockHeld(err error) bool { return isAny(err, lockHeld) }
+
+func isAny(err error, kinds []error) bool {
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // InUnixWords returns the text of a network error with the words that Unix has for its cause: "connect: connection refused" and

@@ -97,6 +97,7 @@ type Error struct {
 	//	*Error_SplitKeyRefused
 	//	*Error_CompactionRefused
 	//	*Error_LeaseNotOffered
+	//	*Error_DiskFull
 	Reason        isError_Reason `protobuf_oneof:"reason"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -319,6 +320,15 @@ func (x *Error) GetLeaseNotOffered() *LeaseNotOffered {
 	return nil
 }
 
+func (x *Error) GetDiskFull() *DiskFull {
+	if x != nil {
+		if x, ok := x.Reason.(*Error_DiskFull); ok {
+			return x.DiskFull
+		}
+	}
+	return nil
+}
+
 type isError_Reason interface {
 	isError_Reason()
 }
@@ -403,6 +413,10 @@ type Error_LeaseNotOffered struct {
 	LeaseNotOffered *LeaseNotOffered `protobuf:"bytes,22,opt,name=lease_not_offered,json=leaseNotOffered,proto3,oneof"`
 }
 
+type Error_DiskFull struct {
+	DiskFull *DiskFull `protobuf:"bytes,23,opt,name=disk_full,json=diskFull,proto3,oneof"`
+}
+
 func (*Error_NotLeader) isError_Reason() {}
 
 func (*Error_RegionNotFound) isError_Reason() {}
@@ -442,6 +456,8 @@ func (*Error_SplitKeyRefused) isError_Reason() {}
 func (*Error_CompactionRefused) isError_Reason() {}
 
 func (*Error_LeaseNotOffered) isError_Reason() {}
+
+func (*Error_DiskFull) isError_Reason() {}
 
 type NotLeader struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1147,12 +1163,43 @@ func (x *LeaseNotOffered) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
+// DiskFull: the command would add data to stores that have no room for it. It may succeed once they have.
+type DiskFull struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StoreIds      []uint64               `protobuf:"varint,1,rep,packed,name=store_ids,json=storeIds,proto3" json:"store_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiskFull) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *DiskFull) ProtoReflect() protoreflect.Message {
+	mi := &file_errorpb_v1_errorpb_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *DiskFull) GetStoreIds() []uint64 {
+	if x != nil {
+		return x.StoreIds
+	}
+	return nil
+}
+
 var File_errorpb_v1_errorpb_proto protoreflect.FileDescriptor
 
 const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\n" +
 	"\x18errorpb/v1/errorpb.proto\x12\n" +
-	"errorpb.v1\x1a\x16metapb/v1/metapb.proto\"\xd4\v\n" +
+	"errorpb.v1\x1a\x16metapb/v1/metapb.proto\"\x89\f\n" +
 	"\x05Error\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12-\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x13.errorpb.v1.OutcomeR\aoutcome\x126\n" +
@@ -1178,7 +1225,8 @@ const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\x10transfer_refused\x18\x13 \x01(\v2\x1b.errorpb.v1.TransferRefusedH\x00R\x0ftransferRefused\x12I\n" +
 	"\x11split_key_refused\x18\x14 \x01(\v2\x1b.errorpb.v1.SplitKeyRefusedH\x00R\x0fsplitKeyRefused\x12N\n" +
 	"\x12compaction_refused\x18\x15 \x01(\v2\x1d.errorpb.v1.CompactionRefusedH\x00R\x11compactionRefused\x12I\n" +
-	"\x11lease_not_offered\x18\x16 \x01(\v2\x1b.errorpb.v1.LeaseNotOfferedH\x00R\x0fleaseNotOfferedB\b\n" +
+	"\x11lease_not_offered\x18\x16 \x01(\v2\x1b.errorpb.v1.LeaseNotOfferedH\x00R\x0fleaseNotOffered\x123\n" +
+	"\tdisk_full\x18\x17 \x01(\v2\x14.errorpb.v1.DiskFullH\x00R\bdiskFullB\b\n" +
 	"\x06reason\"Q\n" +
 	"\tNotLeader\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12'\n" +
@@ -1232,14 +1280,16 @@ const file_errorpb_v1_errorpb_proto_rawDesc = "" +
 	"\vfirst_index\x18\x02 \x01(\x04R\n" +
 	"firstIndex\x12#\n" +
 	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\"\x11\n" +
-	"\x0fLeaseNotOffered*R\n" +
+	"\x0fLeaseNotOffered\"'\n" +
+	"\bDiskFull\x12\x1b\n" +
+	"\tstore_ids\x18\x01 \x03(\x04R\bstoreIds*R\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13OUTCOME_NOT_APPLIED\x10\x01\x12\x15\n" +
 	"\x11OUTCOME_MAY_APPLY\x10\x02B%Z#raftplay/core/pb/errorpb/v1;errorpbb\x06proto3"
 
 var file_errorpb_v1_errorpb_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_errorpb_v1_errorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_errorpb_v1_errorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_errorpb_v1_errorpb_proto_goTypes = []any{
 	(Outcome)(0),               // 0: errorpb.v1.Outcome
 	(*Error)(nil),              // 1: errorpb.v1.Error
@@ -1263,8 +1313,9 @@ var file_errorpb_v1_errorpb_proto_goTypes = []any{
 	(*SplitKeyRefused)(nil),    // 19: errorpb.v1.SplitKeyRefused
 	(*CompactionRefused)(nil),  // 20: errorpb.v1.CompactionRefused
 	(*LeaseNotOffered)(nil),    // 21: errorpb.v1.LeaseNotOffered
-	(*v1.Peer)(nil),            // 22: metapb.v1.Peer
-	(*v1.Region)(nil),          // 23: metapb.v1.Region
+	(*DiskFull)(nil),           // 22: errorpb.v1.DiskFull
+	(*v1.Peer)(nil),            // 23: metapb.v1.Peer
+	(*v1.Region)(nil),          // 24: metapb.v1.Region
 }
 var file_errorpb_v1_errorpb_proto_depIdxs = []int32{
 	0,  // 0: errorpb.v1.Error.outcome:type_name -> errorpb.v1.Outcome
@@ -1288,20 +1339,21 @@ var file_errorpb_v1_errorpb_proto_depIdxs = []int32{
 	19, // 18: errorpb.v1.Error.split_key_refused:type_name -> errorpb.v1.SplitKeyRefused
 	20, // 19: errorpb.v1.Error.compaction_refused:type_name -> errorpb.v1.CompactionRefused
 	21, // 20: errorpb.v1.Error.lease_not_offered:type_name -> errorpb.v1.LeaseNotOffered
-	22, // 21: errorpb.v1.NotLeader.leader:type_name -> metapb.v1.Peer
-	23, // 22: errorpb.v1.KeyNotInRegion.right_region:type_name -> metapb.v1.Region
-	23, // 23: errorpb.v1.StaleEpoch.current_regions:type_name -> metapb.v1.Region
-	22, // 24: errorpb.v1.ConfChangeRefused.peer:type_name -> metapb.v1.Peer
-	22, // 25: errorpb.v1.ConfChangeRefused.members:type_name -> metapb.v1.Peer
-	22, // 26: errorpb.v1.QuorumAtRisk.silent:type_name -> metapb.v1.Peer
-	22, // 27: errorpb.v1.LeaderTransferring.peer:type_name -> metapb.v1.Peer
-	22, // 28: errorpb.v1.TransferRefused.peer:type_name -> metapb.v1.Peer
-	22, // 29: errorpb.v1.TransferRefused.voters:type_name -> metapb.v1.Peer
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	22, // 21: errorpb.v1.Error.disk_full:type_name -> errorpb.v1.DiskFull
+	23, // 22: errorpb.v1.NotLeader.leader:type_name -> metapb.v1.Peer
+	24, // 23: errorpb.v1.KeyNotInRegion.right_region:type_name -> metapb.v1.Region
+	24, // 24: errorpb.v1.StaleEpoch.current_regions:type_name -> metapb.v1.Region
+	23, // 25: errorpb.v1.ConfChangeRefused.peer:type_name -> metapb.v1.Peer
+	23, // 26: errorpb.v1.ConfChangeRefused.members:type_name -> metapb.v1.Peer
+	23, // 27: errorpb.v1.QuorumAtRisk.silent:type_name -> metapb.v1.Peer
+	23, // 28: errorpb.v1.LeaderTransferring.peer:type_name -> metapb.v1.Peer
+	23, // 29: errorpb.v1.TransferRefused.peer:type_name -> metapb.v1.Peer
+	23, // 30: errorpb.v1.TransferRefused.voters:type_name -> metapb.v1.Peer
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_errorpb_v1_errorpb_proto_init() }
@@ -1330,6 +1382,7 @@ func file_errorpb_v1_errorpb_proto_init() {
 		(*Error_SplitKeyRefused)(nil),
 		(*Error_CompactionRefused)(nil),
 		(*Error_LeaseNotOffered)(nil),
+		(*Error_DiskFull)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1337,7 +1390,7 @@ func file_errorpb_v1_errorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_errorpb_v1_errorpb_proto_rawDesc), len(file_errorpb_v1_errorpb_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -84,7 +84,8 @@ type Peer struct {
 	Id      uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	StoreId uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
 	Role    PeerRole               `protobuf:"varint,3,opt,name=role,proto3,enum=metapb.v1.PeerRole" json:"role,omitempty"`
-	// Set while a balance moves the replica on that store here. A learner without it is an operator's.
+	// Set while a balance moves the replica on that store here. If the balance adds a voter instead, it is store_id. A learner without it
+	// is an operator's.
 	MovesFromStore uint64 `protobuf:"varint,4,opt,name=moves_from_store,json=movesFromStore,proto3" json:"moves_from_store,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

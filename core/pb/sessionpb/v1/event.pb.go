@@ -501,6 +501,10 @@ const (
 	BalanceMoveKind_BALANCE_MOVE_KIND_LEADER      BalanceMoveKind = 2
 	// Removes the learner on to_store, whose move cannot be finished.
 	BalanceMoveKind_BALANCE_MOVE_KIND_UNDO BalanceMoveKind = 3
+	// Adds a voter on to_store.
+	BalanceMoveKind_BALANCE_MOVE_KIND_ADD BalanceMoveKind = 4
+	// Removes the voter on from_store.
+	BalanceMoveKind_BALANCE_MOVE_KIND_REMOVE BalanceMoveKind = 5
 )
 
 // Enum value maps for BalanceMoveKind.
@@ -510,12 +514,16 @@ var (
 		1: "BALANCE_MOVE_KIND_REPLICA",
 		2: "BALANCE_MOVE_KIND_LEADER",
 		3: "BALANCE_MOVE_KIND_UNDO",
+		4: "BALANCE_MOVE_KIND_ADD",
+		5: "BALANCE_MOVE_KIND_REMOVE",
 	}
 	BalanceMoveKind_value = map[string]int32{
 		"BALANCE_MOVE_KIND_UNSPECIFIED": 0,
 		"BALANCE_MOVE_KIND_REPLICA":     1,
 		"BALANCE_MOVE_KIND_LEADER":      2,
 		"BALANCE_MOVE_KIND_UNDO":        3,
+		"BALANCE_MOVE_KIND_ADD":         4,
+		"BALANCE_MOVE_KIND_REMOVE":      5,
 	}
 )
 
@@ -562,21 +570,27 @@ const (
 	BalanceReason_BALANCE_REASON_STUCK BalanceReason = 8
 	// The regions keep their learner on the store, which no balance has added. Their voters may still move.
 	BalanceReason_BALANCE_REASON_LEARNER BalanceReason = 9
+	// The store gets no more replicas.
+	BalanceReason_BALANCE_REASON_NO_REPLICAS BalanceReason = 10
+	// The store gets no leaders, and gives up those that another voter can take.
+	BalanceReason_BALANCE_REASON_NO_LEADERS BalanceReason = 11
 )
 
 // Enum value maps for BalanceReason.
 var (
 	BalanceReason_name = map[int32]string{
-		0: "BALANCE_REASON_UNSPECIFIED",
-		1: "BALANCE_REASON_STORE_DOWN",
-		2: "BALANCE_REASON_STORE_RESTARTED",
-		3: "BALANCE_REASON_STORE_DRAINED",
-		4: "BALANCE_REASON_NO_LEADER",
-		5: "BALANCE_REASON_VOTER_DOWN",
-		6: "BALANCE_REASON_VOTER_BEHIND",
-		7: "BALANCE_REASON_CHANGING",
-		8: "BALANCE_REASON_STUCK",
-		9: "BALANCE_REASON_LEARNER",
+		0:  "BALANCE_REASON_UNSPECIFIED",
+		1:  "BALANCE_REASON_STORE_DOWN",
+		2:  "BALANCE_REASON_STORE_RESTARTED",
+		3:  "BALANCE_REASON_STORE_DRAINED",
+		4:  "BALANCE_REASON_NO_LEADER",
+		5:  "BALANCE_REASON_VOTER_DOWN",
+		6:  "BALANCE_REASON_VOTER_BEHIND",
+		7:  "BALANCE_REASON_CHANGING",
+		8:  "BALANCE_REASON_STUCK",
+		9:  "BALANCE_REASON_LEARNER",
+		10: "BALANCE_REASON_NO_REPLICAS",
+		11: "BALANCE_REASON_NO_LEADERS",
 	}
 	BalanceReason_value = map[string]int32{
 		"BALANCE_REASON_UNSPECIFIED":     0,
@@ -589,6 +603,8 @@ var (
 		"BALANCE_REASON_CHANGING":        7,
 		"BALANCE_REASON_STUCK":           8,
 		"BALANCE_REASON_LEARNER":         9,
+		"BALANCE_REASON_NO_REPLICAS":     10,
+		"BALANCE_REASON_NO_LEADERS":      11,
 	}
 )
 
@@ -3968,9 +3984,11 @@ type BalanceProgress struct {
 	// FAILED, or WAITING without notes: why, as a clause.
 	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
 	// The move that has just been finished, if that is the news.
-	Moved         *BalanceMove `protobuf:"bytes,11,opt,name=moved,proto3" json:"moved,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Moved *BalanceMove `protobuf:"bytes,11,opt,name=moved,proto3" json:"moved,omitempty"`
+	// How many regions have a single voter, if the balance spreads those over the stores. The failure of any of them then stops some keys.
+	SingleReplicas uint32 `protobuf:"varint,12,opt,name=single_replicas,json=singleReplicas,proto3" json:"single_replicas,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *BalanceProgress) String() string {
@@ -4066,6 +4084,13 @@ func (x *BalanceProgress) GetMoved() *BalanceMove {
 	return nil
 }
 
+func (x *BalanceProgress) GetSingleReplicas() uint32 {
+	if x != nil {
+		return x.SingleReplicas
+	}
+	return 0
+}
+
 type BalanceMove struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Kind      BalanceMoveKind        `protobuf:"varint,1,opt,name=kind,proto3,enum=sessionpb.v1.BalanceMoveKind" json:"kind,omitempty"`
@@ -4131,10 +4156,12 @@ func (x *BalanceMove) GetSizeBytes() uint64 {
 
 // BalanceNote is a reason with the store and the regions that it is about.
 type BalanceNote struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reason        BalanceReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=sessionpb.v1.BalanceReason" json:"reason,omitempty"`
-	StoreId       uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
-	RegionIds     []uint64               `protobuf:"varint,3,rep,packed,name=region_ids,json=regionIds,proto3" json:"region_ids,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Reason    BalanceReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=sessionpb.v1.BalanceReason" json:"reason,omitempty"`
+	StoreId   uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	RegionIds []uint64               `protobuf:"varint,3,rep,packed,name=region_ids,json=regionIds,proto3" json:"region_ids,omitempty"`
+	// With NO_REPLICAS and NO_LEADERS: why, as a clause such as "the disk of S4 is slow".
+	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4174,6 +4201,13 @@ func (x *BalanceNote) GetRegionIds() []uint64 {
 		return x.RegionIds
 	}
 	return nil
+}
+
+func (x *BalanceNote) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 // StoreState is the complete state of a store.
@@ -4950,7 +4984,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x0fTransferStarted\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x19\n" +
 	"\bto_store\x18\x02 \x01(\x04R\atoStore\x12\x17\n" +
-	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\xb3\x03\n" +
+	"\ato_peer\x18\x03 \x01(\x04R\x06toPeer\"\xdc\x03\n" +
 	"\x0fBalanceProgress\x12/\n" +
 	"\arequest\x18\x01 \x01(\v2\x15.sessionpb.v1.BalanceR\arequest\x120\n" +
 	"\x05stage\x18\x02 \x01(\x0e2\x1a.sessionpb.v1.BalanceStageR\x05stage\x12\x1d\n" +
@@ -4967,7 +5001,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x04even\x18\t \x01(\bR\x04even\x12\x18\n" +
 	"\aproblem\x18\n" +
 	" \x01(\tR\aproblem\x12/\n" +
-	"\x05moved\x18\v \x01(\v2\x19.sessionpb.v1.BalanceMoveR\x05moved\"\xb6\x01\n" +
+	"\x05moved\x18\v \x01(\v2\x19.sessionpb.v1.BalanceMoveR\x05moved\x12'\n" +
+	"\x0fsingle_replicas\x18\f \x01(\rR\x0esingleReplicas\"\xb6\x01\n" +
 	"\vBalanceMove\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.sessionpb.v1.BalanceMoveKindR\x04kind\x12\x1b\n" +
 	"\tregion_id\x18\x02 \x01(\x04R\bregionId\x12\x1d\n" +
@@ -4975,12 +5010,13 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"from_store\x18\x03 \x01(\x04R\tfromStore\x12\x19\n" +
 	"\bto_store\x18\x04 \x01(\x04R\atoStore\x12\x1d\n" +
 	"\n" +
-	"size_bytes\x18\x05 \x01(\x04R\tsizeBytes\"|\n" +
+	"size_bytes\x18\x05 \x01(\x04R\tsizeBytes\"\x92\x01\n" +
 	"\vBalanceNote\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.sessionpb.v1.BalanceReasonR\x06reason\x12\x19\n" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
 	"\n" +
-	"region_ids\x18\x03 \x03(\x04R\tregionIds\"\xa6\x05\n" +
+	"region_ids\x18\x03 \x03(\x04R\tregionIds\x12\x14\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xa6\x05\n" +
 	"\n" +
 	"StoreState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x0e\n" +
@@ -5101,12 +5137,14 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x16BALANCE_STAGE_WATCHING\x10\x04\x12\x16\n" +
 	"\x12BALANCE_STAGE_DONE\x10\x05\x12\x19\n" +
 	"\x15BALANCE_STAGE_STOPPED\x10\x06\x12\x18\n" +
-	"\x14BALANCE_STAGE_FAILED\x10\a*\x8d\x01\n" +
+	"\x14BALANCE_STAGE_FAILED\x10\a*\xc6\x01\n" +
 	"\x0fBalanceMoveKind\x12!\n" +
 	"\x1dBALANCE_MOVE_KIND_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19BALANCE_MOVE_KIND_REPLICA\x10\x01\x12\x1c\n" +
 	"\x18BALANCE_MOVE_KIND_LEADER\x10\x02\x12\x1a\n" +
-	"\x16BALANCE_MOVE_KIND_UNDO\x10\x03*\xc5\x02\n" +
+	"\x16BALANCE_MOVE_KIND_UNDO\x10\x03\x12\x19\n" +
+	"\x15BALANCE_MOVE_KIND_ADD\x10\x04\x12\x1c\n" +
+	"\x18BALANCE_MOVE_KIND_REMOVE\x10\x05*\x84\x03\n" +
 	"\rBalanceReason\x12\x1e\n" +
 	"\x1aBALANCE_REASON_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19BALANCE_REASON_STORE_DOWN\x10\x01\x12\"\n" +
@@ -5117,7 +5155,10 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\x1bBALANCE_REASON_VOTER_BEHIND\x10\x06\x12\x1b\n" +
 	"\x17BALANCE_REASON_CHANGING\x10\a\x12\x18\n" +
 	"\x14BALANCE_REASON_STUCK\x10\b\x12\x1a\n" +
-	"\x16BALANCE_REASON_LEARNER\x10\tB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
+	"\x16BALANCE_REASON_LEARNER\x10\t\x12\x1e\n" +
+	"\x1aBALANCE_REASON_NO_REPLICAS\x10\n" +
+	"\x12\x1d\n" +
+	"\x19BALANCE_REASON_NO_LEADERS\x10\vB)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
 var file_sessionpb_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 54)

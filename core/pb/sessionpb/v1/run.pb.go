@@ -1896,7 +1896,9 @@ type Balance struct {
 	// Goes on until it is stopped.
 	Keep bool `protobuf:"varint,4,opt,name=keep,proto3" json:"keep,omitempty"`
 	// Stops the balance in progress, or else dismisses the last result. The other fields are ignored.
-	Stop          bool `protobuf:"varint,5,opt,name=stop,proto3" json:"stop,omitempty"`
+	Stop bool `protobuf:"varint,5,opt,name=stop,proto3" json:"stop,omitempty"`
+	// Brings every region to this number of voters. 0: each keeps its number.
+	Voters        uint32 `protobuf:"varint,6,opt,name=voters,proto3" json:"voters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1950,6 +1952,13 @@ func (x *Balance) GetStop() bool {
 		return x.Stop
 	}
 	return false
+}
+
+func (x *Balance) GetVoters() uint32 {
+	if x != nil {
+		return x.Voters
+	}
+	return 0
 }
 
 var File_sessionpb_v1_run_proto protoreflect.FileDescriptor
@@ -2119,13 +2128,14 @@ const file_sessionpb_v1_run_proto_rawDesc = "" +
 	"\tstore_ids\x18\x01 \x03(\x04R\bstoreIds\"M\n" +
 	"\fReplaceStore\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\"\n" +
-	"\rwith_store_id\x18\x02 \x01(\x04R\vwithStoreId\"\x9c\x01\n" +
+	"\rwith_store_id\x18\x02 \x01(\x04R\vwithStoreId\"\xb4\x01\n" +
 	"\aBalance\x12$\n" +
 	"\x0ewith_store_ids\x18\x01 \x03(\x04R\fwithStoreIds\x12*\n" +
 	"\x11without_store_ids\x18\x02 \x03(\x04R\x0fwithoutStoreIds\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x12\n" +
 	"\x04keep\x18\x04 \x01(\bR\x04keep\x12\x12\n" +
-	"\x04stop\x18\x05 \x01(\bR\x04stop*\xda\x02\n" +
+	"\x04stop\x18\x05 \x01(\bR\x04stop\x12\x16\n" +
+	"\x06voters\x18\x06 \x01(\rR\x06voters*\xda\x02\n" +
 	"\fOptimization\x12\x1c\n" +
 	"\x18OPTIMIZATION_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cOPTIMIZATION_JOINED_MESSAGES\x10\x01\x12\x1d\n" +

@@ -457,6 +457,53 @@ func (x VerdictKind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
+type HealthState int32
+
+const (
+	HealthState_HEALTH_STATE_UNSPECIFIED HealthState = 0
+	HealthState_HEALTH_STATE_HEALTHY     HealthState = 1
+	HealthState_HEALTH_STATE_DEGRADED    HealthState = 2
+	HealthState_HEALTH_STATE_UNAVAILABLE HealthState = 3
+)
+
+// Enum value maps for HealthState.
+var (
+	HealthState_name = map[int32]string{
+		0: "HEALTH_STATE_UNSPECIFIED",
+		1: "HEALTH_STATE_HEALTHY",
+		2: "HEALTH_STATE_DEGRADED",
+		3: "HEALTH_STATE_UNAVAILABLE",
+	}
+	HealthState_value = map[string]int32{
+		"HEALTH_STATE_UNSPECIFIED": 0,
+		"HEALTH_STATE_HEALTHY":     1,
+		"HEALTH_STATE_DEGRADED":    2,
+		"HEALTH_STATE_UNAVAILABLE": 3,
+	}
+)
+
+func (x HealthState) Enum() *HealthState {
+	p := new(HealthState)
+	*p = x
+	return p
+}
+
+func (x HealthState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (HealthState) Descriptor() protoreflect.EnumDescriptor {
+	return file_sessionpb_v1_session_proto_enumTypes[7].Descriptor()
+}
+
+func (HealthState) Type() protoreflect.EnumType {
+	return &file_sessionpb_v1_session_proto_enumTypes[7]
+}
+
+func (x HealthState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
 // Request carries a viewer's commands, and how much time has passed.
 type Request struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -3135,7 +3182,9 @@ type LiveStatus struct {
 	// What the stores report. A replica may be listed more than once.
 	LostReplicas []*LostReplicas `protobuf:"bytes,6,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
 	// The balance that a viewer has started, or its result. A plan lists only its first 100 moves.
-	Balance       *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
+	Balance *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
+	// Only of a cluster of `raftplay store` or `raftplay serve` whose stores all report their replicas.
+	Health        *Health `protobuf:"bytes,13,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3205,6 +3254,71 @@ func (x *LiveStatus) GetBalance() *BalanceProgress {
 	return nil
 }
 
+func (x *LiveStatus) GetHealth() *Health {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+// Health is what `raftplay ctl status` says about a cluster.
+type Health struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	State HealthState            `protobuf:"varint,1,opt,name=state,proto3,enum=sessionpb.v1.HealthState" json:"state,omitempty"`
+	// The worst problem, or that there is none.
+	Summary string `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
+	// All problems, the worst first, and then which single failure would stop a region.
+	Details []string `protobuf:"bytes,3,rep,name=details,proto3" json:"details,omitempty"`
+	// The stores that do not answer, and that no region needs any more.
+	RetiredStores []uint64 `protobuf:"varint,4,rep,packed,name=retired_stores,json=retiredStores,proto3" json:"retired_stores,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Health) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *Health) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *Health) GetState() HealthState {
+	if x != nil {
+		return x.State
+	}
+	return HealthState_HEALTH_STATE_UNSPECIFIED
+}
+
+func (x *Health) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *Health) GetDetails() []string {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+func (x *Health) GetRetiredStores() []uint64 {
+	if x != nil {
+		return x.RetiredStores
+	}
+	return nil
+}
+
 // LostReplicas are voters on one store that would not help their regions to survive a failure.
 type LostReplicas struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -3223,7 +3337,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3400,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3481,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3417,7 +3531,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3615,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3554,7 +3668,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +3727,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +3817,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4111,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\aactions\x18\f \x01(\rR\aactions\x12,\n" +
 	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\x12D\n" +
 	"\x13unhashed_violations\x18\x0e \x03(\v2\x13.sessionpb.v1.EventR\x12unhashedViolations\x12#\n" +
-	"\rcorrected_bug\x18\x0f \x01(\tR\fcorrectedBug\"\xda\x02\n" +
+	"\rcorrected_bug\x18\x0f \x01(\tR\fcorrectedBug\"\x88\x03\n" +
 	"\n" +
 	"LiveStatus\x12@\n" +
 	"\vunreachable\x18\x01 \x03(\v2\x1e.sessionpb.v1.StoreUnreachableR\vunreachable\x12\x18\n" +
@@ -4006,7 +4120,13 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\fevents_shown\x18\x04 \x01(\x04R\veventsShown\x12;\n" +
 	"\vreplacement\x18\x05 \x01(\v2\x19.sessionpb.v1.ReplacementR\vreplacement\x12?\n" +
 	"\rlost_replicas\x18\x06 \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\x127\n" +
-	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance\"\x7f\n" +
+	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance\x12,\n" +
+	"\x06health\x18\r \x01(\v2\x14.sessionpb.v1.HealthR\x06health\"\x94\x01\n" +
+	"\x06Health\x12/\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x19.sessionpb.v1.HealthStateR\x05state\x12\x18\n" +
+	"\asummary\x18\x02 \x01(\tR\asummary\x12\x18\n" +
+	"\adetails\x18\x03 \x03(\tR\adetails\x12%\n" +
+	"\x0eretired_stores\x18\x04 \x03(\x04R\rretiredStores\"\x7f\n" +
 	"\fLostReplicas\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1d\n" +
 	"\n" +
@@ -4129,10 +4249,15 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x18VERDICT_KIND_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19VERDICT_KIND_LINEARIZABLE\x10\x01\x12\x19\n" +
 	"\x15VERDICT_KIND_VIOLATED\x10\x02\x12\x1a\n" +
-	"\x16VERDICT_KIND_UNDECIDED\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
+	"\x16VERDICT_KIND_UNDECIDED\x10\x03*~\n" +
+	"\vHealthState\x12\x1c\n" +
+	"\x18HEALTH_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14HEALTH_STATE_HEALTHY\x10\x01\x12\x19\n" +
+	"\x15HEALTH_STATE_DEGRADED\x10\x02\x12\x1c\n" +
+	"\x18HEALTH_STATE_UNAVAILABLE\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
-var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                 // 1: sessionpb.v1.Capability
@@ -4141,149 +4266,153 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(Pace)(0),                       // 4: sessionpb.v1.Pace
 	(Future)(0),                     // 5: sessionpb.v1.Future
 	(VerdictKind)(0),                // 6: sessionpb.v1.VerdictKind
-	(*Request)(nil),                 // 7: sessionpb.v1.Request
-	(*Attach)(nil),                  // 8: sessionpb.v1.Attach
-	(*EventFilter)(nil),             // 9: sessionpb.v1.EventFilter
-	(*Frame)(nil),                   // 10: sessionpb.v1.Frame
-	(*RegionOverview)(nil),          // 11: sessionpb.v1.RegionOverview
-	(*Gap)(nil),                     // 12: sessionpb.v1.Gap
-	(*MetricsPoint)(nil),            // 13: sessionpb.v1.MetricsPoint
-	(*MemberMetrics)(nil),           // 14: sessionpb.v1.MemberMetrics
-	(*RoundTrip)(nil),               // 15: sessionpb.v1.RoundTrip
-	(*Hello)(nil),                   // 16: sessionpb.v1.Hello
-	(*LiveCluster)(nil),             // 17: sessionpb.v1.LiveCluster
-	(*LiveStore)(nil),               // 18: sessionpb.v1.LiveStore
-	(*Limits)(nil),                  // 19: sessionpb.v1.Limits
-	(*Command)(nil),                 // 20: sessionpb.v1.Command
-	(*Reset)(nil),                   // 21: sessionpb.v1.Reset
-	(*Step)(nil),                    // 22: sessionpb.v1.Step
-	(*Play)(nil),                    // 23: sessionpb.v1.Play
-	(*Pause)(nil),                   // 24: sessionpb.v1.Pause
-	(*SetWatches)(nil),              // 25: sessionpb.v1.SetWatches
-	(*Watch)(nil),                   // 26: sessionpb.v1.Watch
-	(*WatchMet)(nil),                // 27: sessionpb.v1.WatchMet
-	(*Act)(nil),                     // 28: sessionpb.v1.Act
-	(*Seek)(nil),                    // 29: sessionpb.v1.Seek
-	(*GetHash)(nil),                 // 30: sessionpb.v1.GetHash
-	(*ExportRun)(nil),               // 31: sessionpb.v1.ExportRun
-	(*SwitchBranch)(nil),            // 32: sessionpb.v1.SwitchBranch
-	(*GetKeyframe)(nil),             // 33: sessionpb.v1.GetKeyframe
-	(*GetHistory)(nil),              // 34: sessionpb.v1.GetHistory
-	(*CheckRecovery)(nil),           // 35: sessionpb.v1.CheckRecovery
-	(*FindCorrectedBug)(nil),        // 36: sessionpb.v1.FindCorrectedBug
-	(*Reply)(nil),                   // 37: sessionpb.v1.Reply
-	(*GetInside)(nil),               // 38: sessionpb.v1.GetInside
-	(*History)(nil),                 // 39: sessionpb.v1.History
-	(*RecoveryResult)(nil),          // 40: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),          // 41: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                 // 42: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),              // 43: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),              // 44: sessionpb.v1.HashResult
-	(*ActResult)(nil),               // 45: sessionpb.v1.ActResult
-	(*Status)(nil),                  // 46: sessionpb.v1.Status
-	(*LiveStatus)(nil),              // 47: sessionpb.v1.LiveStatus
-	(*LostReplicas)(nil),            // 48: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),             // 49: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),        // 50: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),               // 51: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),        // 52: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                    // 53: sessionpb.v1.Work
-	(*Branch)(nil),                  // 54: sessionpb.v1.Branch
-	(*BranchList)(nil),              // 55: sessionpb.v1.BranchList
-	(MessageType)(0),                // 56: sessionpb.v1.MessageType
-	(*Keyframe)(nil),                // 57: sessionpb.v1.Keyframe
-	(*Event)(nil),                   // 58: sessionpb.v1.Event
-	(*v1.Region)(nil),               // 59: metapb.v1.Region
-	(*Config)(nil),                  // 60: sessionpb.v1.Config
-	(*ReplaceStore)(nil),            // 61: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                     // 62: sessionpb.v1.Run
-	(*Action)(nil),                  // 63: sessionpb.v1.Action
-	(*Operation)(nil),               // 64: sessionpb.v1.Operation
-	(*v11.RaftCommandResponse)(nil), // 65: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),         // 66: sessionpb.v1.BalanceProgress
+	(HealthState)(0),                // 7: sessionpb.v1.HealthState
+	(*Request)(nil),                 // 8: sessionpb.v1.Request
+	(*Attach)(nil),                  // 9: sessionpb.v1.Attach
+	(*EventFilter)(nil),             // 10: sessionpb.v1.EventFilter
+	(*Frame)(nil),                   // 11: sessionpb.v1.Frame
+	(*RegionOverview)(nil),          // 12: sessionpb.v1.RegionOverview
+	(*Gap)(nil),                     // 13: sessionpb.v1.Gap
+	(*MetricsPoint)(nil),            // 14: sessionpb.v1.MetricsPoint
+	(*MemberMetrics)(nil),           // 15: sessionpb.v1.MemberMetrics
+	(*RoundTrip)(nil),               // 16: sessionpb.v1.RoundTrip
+	(*Hello)(nil),                   // 17: sessionpb.v1.Hello
+	(*LiveCluster)(nil),             // 18: sessionpb.v1.LiveCluster
+	(*LiveStore)(nil),               // 19: sessionpb.v1.LiveStore
+	(*Limits)(nil),                  // 20: sessionpb.v1.Limits
+	(*Command)(nil),                 // 21: sessionpb.v1.Command
+	(*Reset)(nil),                   // 22: sessionpb.v1.Reset
+	(*Step)(nil),                    // 23: sessionpb.v1.Step
+	(*Play)(nil),                    // 24: sessionpb.v1.Play
+	(*Pause)(nil),                   // 25: sessionpb.v1.Pause
+	(*SetWatches)(nil),              // 26: sessionpb.v1.SetWatches
+	(*Watch)(nil),                   // 27: sessionpb.v1.Watch
+	(*WatchMet)(nil),                // 28: sessionpb.v1.WatchMet
+	(*Act)(nil),                     // 29: sessionpb.v1.Act
+	(*Seek)(nil),                    // 30: sessionpb.v1.Seek
+	(*GetHash)(nil),                 // 31: sessionpb.v1.GetHash
+	(*ExportRun)(nil),               // 32: sessionpb.v1.ExportRun
+	(*SwitchBranch)(nil),            // 33: sessionpb.v1.SwitchBranch
+	(*GetKeyframe)(nil),             // 34: sessionpb.v1.GetKeyframe
+	(*GetHistory)(nil),              // 35: sessionpb.v1.GetHistory
+	(*CheckRecovery)(nil),           // 36: sessionpb.v1.CheckRecovery
+	(*FindCorrectedBug)(nil),        // 37: sessionpb.v1.FindCorrectedBug
+	(*Reply)(nil),                   // 38: sessionpb.v1.Reply
+	(*GetInside)(nil),               // 39: sessionpb.v1.GetInside
+	(*History)(nil),                 // 40: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 41: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 42: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 43: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 44: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 45: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 46: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 47: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 48: sessionpb.v1.LiveStatus
+	(*Health)(nil),                  // 49: sessionpb.v1.Health
+	(*LostReplicas)(nil),            // 50: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 51: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 52: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 53: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 54: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 55: sessionpb.v1.Work
+	(*Branch)(nil),                  // 56: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 57: sessionpb.v1.BranchList
+	(MessageType)(0),                // 58: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 59: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 60: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 61: metapb.v1.Region
+	(*Config)(nil),                  // 62: sessionpb.v1.Config
+	(*ReplaceStore)(nil),            // 63: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                     // 64: sessionpb.v1.Run
+	(*Action)(nil),                  // 65: sessionpb.v1.Action
+	(*Operation)(nil),               // 66: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 67: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 68: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
-	20, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
-	8,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
-	9,  // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	56, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
-	16, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	57, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	58, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
-	37, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	46, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	55, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
-	13, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
-	12, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
-	27, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
-	11, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
-	59, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
-	14, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
-	15, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
+	21, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
+	9,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
+	10, // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
+	58, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	17, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
+	59, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	60, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	38, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
+	47, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	57, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	14, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
+	13, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
+	28, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
+	12, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
+	61, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	15, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
+	16, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	60, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
-	19, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
-	17, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
-	18, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
+	62, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	20, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
+	18, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
+	19, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
 	2,  // 23: sessionpb.v1.LiveCluster.role:type_name -> sessionpb.v1.ViewerRole
-	21, // 24: sessionpb.v1.Command.reset:type_name -> sessionpb.v1.Reset
-	22, // 25: sessionpb.v1.Command.step:type_name -> sessionpb.v1.Step
-	23, // 26: sessionpb.v1.Command.play:type_name -> sessionpb.v1.Play
-	24, // 27: sessionpb.v1.Command.pause:type_name -> sessionpb.v1.Pause
-	28, // 28: sessionpb.v1.Command.act:type_name -> sessionpb.v1.Act
-	29, // 29: sessionpb.v1.Command.seek:type_name -> sessionpb.v1.Seek
-	30, // 30: sessionpb.v1.Command.get_hash:type_name -> sessionpb.v1.GetHash
-	31, // 31: sessionpb.v1.Command.export_run:type_name -> sessionpb.v1.ExportRun
-	32, // 32: sessionpb.v1.Command.switch_branch:type_name -> sessionpb.v1.SwitchBranch
-	33, // 33: sessionpb.v1.Command.get_keyframe:type_name -> sessionpb.v1.GetKeyframe
-	34, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
-	35, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
-	9,  // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	61, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
-	25, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	55, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	38, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
-	36, // 41: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
-	62, // 42: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	22, // 24: sessionpb.v1.Command.reset:type_name -> sessionpb.v1.Reset
+	23, // 25: sessionpb.v1.Command.step:type_name -> sessionpb.v1.Step
+	24, // 26: sessionpb.v1.Command.play:type_name -> sessionpb.v1.Play
+	25, // 27: sessionpb.v1.Command.pause:type_name -> sessionpb.v1.Pause
+	29, // 28: sessionpb.v1.Command.act:type_name -> sessionpb.v1.Act
+	30, // 29: sessionpb.v1.Command.seek:type_name -> sessionpb.v1.Seek
+	31, // 30: sessionpb.v1.Command.get_hash:type_name -> sessionpb.v1.GetHash
+	32, // 31: sessionpb.v1.Command.export_run:type_name -> sessionpb.v1.ExportRun
+	33, // 32: sessionpb.v1.Command.switch_branch:type_name -> sessionpb.v1.SwitchBranch
+	34, // 33: sessionpb.v1.Command.get_keyframe:type_name -> sessionpb.v1.GetKeyframe
+	35, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
+	36, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
+	10, // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
+	63, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	26, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
+	57, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	39, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	37, // 41: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
+	64, // 42: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
 	3,  // 43: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
 	4,  // 44: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	26, // 45: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	63, // 46: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	27, // 45: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	65, // 46: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
 	5,  // 47: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	44, // 48: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	62, // 49: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	45, // 50: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	39, // 51: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	40, // 52: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	64, // 53: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	41, // 54: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	45, // 48: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	64, // 49: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	46, // 50: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	40, // 51: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	41, // 52: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	66, // 53: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	42, // 54: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
 	6,  // 55: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	43, // 56: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	44, // 56: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
 	6,  // 57: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	65, // 58: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	53, // 59: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	47, // 60: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	58, // 61: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
-	50, // 62: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	49, // 63: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	48, // 64: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	66, // 65: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	16, // 66: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	52, // 67: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	13, // 68: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	57, // 69: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	58, // 70: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	12, // 71: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	11, // 72: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	62, // 73: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	54, // 74: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	26, // 75: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	76, // [76:76] is the sub-list for method output_type
-	76, // [76:76] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	67, // 58: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	55, // 59: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	48, // 60: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	60, // 61: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
+	52, // 62: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	51, // 63: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	50, // 64: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	68, // 65: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	49, // 66: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	7,  // 67: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 68: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	54, // 69: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 70: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	59, // 71: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	60, // 72: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 73: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 74: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	64, // 75: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	56, // 76: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	27, // 77: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	78, // [78:78] is the sub-list for method output_type
+	78, // [78:78] is the sub-list for method input_type
+	78, // [78:78] is the sub-list for extension type_name
+	78, // [78:78] is the sub-list for extension extendee
+	0,  // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -4327,8 +4456,8 @@ func file_sessionpb_v1_session_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   49,
+			NumEnums:      8,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

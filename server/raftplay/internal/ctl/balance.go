@@ -14,6 +14,7 @@ import (
 	"raftplay/core/balance"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/client"
+	"raftplay/server/health"
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/words"
 	"raftplay/server/raftplay/internal/cli"
@@ -32,6 +33,7 @@ type balanceLine struct {
 	BytesLeft uint64        `json:"bytesLeft"`
 	Moves     []balanceMove `json:"moves"` // the plan of a dry run, or the move that has just been made
 	Notes     []balanceNote `json:"notes"`
+	Warning   string        `json:"warning,omitempty"`
 }
 
 type balanceMove struct {
@@ -56,12 +58,14 @@ func (o *ctl) balanceCommand() *cobra.Command {
 		Use:   "balance",
 		Short: "Spread replicas and leaders evenly over the stores",
 		Long: "balance moves replicas and leaders until the stores that are up differ by at most one in both, and copies as little data as\n" +
-			"it can. Each region keeps its number of voters, and never has fewer working ones than before.\n\n" +
+			"it can. Each region keeps its number of voters, and never has fewer working ones than before, unless you set --voters.\n" +
+			"No store gets more than its disk has room for, and one that `status` finds unfit to lead gets no leaders.\n\n" +
 			"It leaves these alone, and says so: regions in trouble, learners that you have added, and stores that `replace` or --without\n" +
 			"has emptied. It fails if a region has no leader, a move cannot be finished, or a store in --without is not empty at the end.\n\n" +
 			"You can interrupt the command at any time; to continue, repeat it. It takes as long as it needs unless you set --timeout.",
 		Example: "  raftplay ctl balance --dry-run\n" +
 			"  raftplay ctl balance\n" +
+			"  raftplay ctl balance --voters 3    # give every region three voters\n" +
 			"  raftplay ctl balance --without 3   # empty store 3\n" +
 			"  raftplay ctl balance --with 3      # use it again",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -73,6 +77,9 @@ func (o *ctl) balanceCommand() *cobra.Command {
 		RunE: func(command *cobra.Command, _ []string) (err error) {
 			if request.GetDryRun() && request.GetKeep() {
 				return errors.New("--dry-run prints one plan, so it cannot be combined with --keep")
+			}
+			if command.Flags().Changed("voters") && request.GetVoters() == 0 {
+				return errors.New("--voters must be at least 1")
 			}
 			if request.WithStoreIds, err = storeIDs("with", with); err != nil {
 				return err
@@ -87,6 +94,7 @@ func (o *ctl) balanceCommand() *cobra.Command {
 	flags := command.Flags()
 	flags.StringArrayVar(&with, "with", nil, "refill a `STORE` that was emptied; separate several with commas")
 	flags.StringArrayVar(&without, "without", nil, "empty a `STORE`, which may be down; separate several with commas")
+	flags.Uint32Var(&request.Voters, "voters", 0, "bring every region to `N` voters; without it, each keeps its number")
 	flags.BoolVar(&request.DryRun, "dry-run", false, "print the plan, and move nothing")
 	flags.BoolVar(&request.Keep, "keep", false, "go on until interrupted, and follow splits and new stores")
 	return command
@@ -116,6 +124,9 @@ func (o *ctl) balance(ctx context.Context, c *client.Client, request *sessionpb.
 	var printed balanceLine
 	err := c.Balance(ctx, request, func(p *sessionpb.BalanceProgress) {
 		line := newBalanceLine(p)
+		if last == nil && line.Warning != "" && !o.json {
+			fmt.Fprintln(o.Stderr, "warning:", line.Warning)
+		}
 		isNews := line.Message != printed.Message
 		switch p.GetStage() {
 		case sessionpb.BalanceStage_BALANCE_STAGE_MOVING:
@@ -146,7 +157,7 @@ func printBalance(out io.Writer, p *sessionpb.BalanceProgress, line balanceLine)
 	case sessionpb.BalanceStage_BALANCE_STAGE_MOVING, sessionpb.BalanceStage_BALANCE_STAGE_WAITING:
 	default:
 		for _, m := range p.GetMoves() {
-			fmt.Fprintln(out, describeMove(m, "move", "remove"))
+			fmt.Fprintln(out, describeMove(m, planned))
 		}
 		for _, n := range line.Notes {
 			fmt.Fprintln(out, "left alone:", n.Message)
@@ -162,6 +173,7 @@ func newBalanceLine(p *sessionpb.BalanceProgress) balanceLine {
 	line := balanceLine{
 		State: name(p.GetStage(), "BALANCE_STAGE_"), Message: describeBalance(p), Balanced: isBalanced(p), Moved: p.GetMovesDone(), Total: p.GetMovesTotal(),
 		BytesDone: p.GetBytesDone(), BytesLeft: p.GetBytesLeft(), Moves: []balanceMove{}, Notes: []balanceNote{},
+		Warning: describeSingleReplicas(p),
 	}
 	var moves []*sessionpb.BalanceMove
 	if p.GetRequest().GetDryRun() {
@@ -201,7 +213,7 @@ func describeBalance(p *sessionpb.BalanceProgress) string {
 	}
 	switch moves := notation.Count(int(p.GetMovesTotal()), "move"); {
 	case p.GetMoved() != nil:
-		return describeCounts(p) + ": " + describeMove(p.GetMoved(), "moved", "removed")
+		return describeCounts(p) + ": " + describeMove(p.GetMoved(), made)
 	case p.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_MOVING:
 		return describeCounts(p)
 	case p.GetStage() == sessionpb.BalanceStage_BALANCE_STAGE_WAITING:
@@ -230,14 +242,36 @@ func describeWait(notes []*sessionpb.BalanceNote) string {
 	return describeNote(notes[0])
 }
 
-func describeMove(m *sessionpb.BalanceMove, move, remove string) string {
+func describeSingleReplicas(p *sessionpb.BalanceProgress) string {
+	subject := fmt.Sprintf("%d regions have", p.GetSingleReplicas())
+	switch p.GetSingleReplicas() {
+	case 0:
+		return ""
+	case 1:
+		subject = "1 region has"
+	}
+	return fmt.Sprintf("%s only one voter, and spreading adds none: if any store with such a region fails, its keys are unavailable; "+
+		"`raftplay ctl balance --voters %d` adds voters", subject, health.VotersForFailover)
+}
+
+// verbs are those for moves, in one tense.
+type verbs struct{ move, add, remove string }
+
+var planned, made = verbs{"move", "add", "remove"}, verbs{"moved", "added", "removed"}
+
+func describeMove(m *sessionpb.BalanceMove, verb verbs) string {
+	id, from, to, size := m.GetRegionId(), m.GetFromStore(), m.GetToStore(), words.Size(m.GetSizeBytes())
 	switch m.GetKind() {
 	case sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_LEADER:
-		return fmt.Sprintf("%s the leader of region %d from S%d to S%d", move, m.GetRegionId(), m.GetFromStore(), m.GetToStore())
+		return fmt.Sprintf("%s the leader of region %d from S%d to S%d", verb.move, id, from, to)
 	case sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_UNDO:
-		return fmt.Sprintf("%s the unfinished copy of region %d from S%d", remove, m.GetRegionId(), m.GetToStore())
+		return fmt.Sprintf("%s the unfinished copy of region %d from S%d", verb.remove, id, to)
+	case sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_ADD:
+		return fmt.Sprintf("%s a voter of region %d on S%d (%s)", verb.add, id, to, size)
+	case sessionpb.BalanceMoveKind_BALANCE_MOVE_KIND_REMOVE:
+		return fmt.Sprintf("%s the voter of region %d from S%d", verb.remove, id, from)
 	}
-	return fmt.Sprintf("%s a replica of region %d from S%d to S%d (%s)", move, m.GetRegionId(), m.GetFromStore(), m.GetToStore(), words.Size(m.GetSizeBytes()))
+	return fmt.Sprintf("%s a replica of region %d from S%d to S%d (%s)", verb.move, id, from, to, size)
 }
 
 var noteTexts = map[sessionpb.BalanceReason]string{
@@ -250,6 +284,8 @@ var noteTexts = map[sessionpb.BalanceReason]string{
 	sessionpb.BalanceReason_BALANCE_REASON_CHANGING:        "somebody else is changing the members of {regions}",
 	sessionpb.BalanceReason_BALANCE_REASON_STUCK:           "several attempts have not moved {regions}",
 	sessionpb.BalanceReason_BALANCE_REASON_LEARNER:         "the learner on S{store} in {regions} was not added by a balance",
+	sessionpb.BalanceReason_BALANCE_REASON_NO_REPLICAS:     "S{store} gets no more replicas: {cause}",
+	sessionpb.BalanceReason_BALANCE_REASON_NO_LEADERS:      "S{store} gets no leaders: {cause}",
 }
 
 // regionsNamedMax bounds the regions in a sentence.
@@ -268,5 +304,6 @@ func describeNote(n *sessionpb.BalanceNote) string {
 	if len(ids) == 1 {
 		regions = "region "
 	}
-	return strings.NewReplacer("{store}", fmt.Sprint(n.GetStoreId()), "{regions}", regions+words.List(ids)).Replace(noteTexts[n.GetReason()])
+	values := strings.NewReplacer("{store}", fmt.Sprint(n.GetStoreId()), "{regions}", regions+words.List(ids), "{cause}", n.GetCause())
+	return values.Replace(noteTexts[n.GetReason()])
 }

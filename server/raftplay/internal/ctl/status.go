@@ -23,6 +23,10 @@ type healthResult struct {
 	// Summary is a sentence about the worst problem, or says that there is none.
 	Summary  string           `json:"summary"`
 	Problems []health.Problem `json:"problems"`
+	// These are those of health.Report.
+	Unknown       bool   `json:"unknown,omitempty"`
+	RefusesWrites bool   `json:"refusesWrites,omitempty"`
+	Risk          string `json:"risk,omitempty"`
 }
 
 // unavailable is the state of a cluster that cannot be asked.
@@ -48,6 +52,12 @@ type storeResult struct {
 	Leaders uint32 `json:"leaders"`
 	// Release is the Version, with what else is known to tell releases apart.
 	Release string `json:"release,omitempty"`
+	// FreeBytes is nil if the store does not say.
+	FreeBytes *uint64 `json:"freeBytes,omitempty"`
+	// These are those of health.Verdict.
+	Needed     string `json:"needed,omitempty"`
+	NoLeaders  string `json:"noLeaders,omitempty"`
+	NoReplicas string `json:"noReplicas,omitempty"`
 }
 
 type regionResult struct {
@@ -64,6 +74,9 @@ type regionResult struct {
 	// Reported by the leader; nil if that does not respond.
 	Log   *logResult `json:"log,omitempty"`
 	Error string     `json:"error,omitempty"`
+
+	// Unknown means that no leader has answered in time, although there may be one.
+	Unknown bool `json:"unknown,omitempty"`
 
 	startText, endText string // as people read them
 }
@@ -103,12 +116,13 @@ func (o *ctl) statusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Print the stores and regions of the cluster, and whether it is healthy",
 		Long: "status prints the stores, the regions, and everything that is wrong, the worst problem last.\n\n" +
-			"Exit codes: 0 if all keys can be read and written; 1 if some cannot, or if no store answers; 2 if the input is invalid.",
+			"Exit codes: 0 if all keys are served; 1 if some are not, if that is unknown, or if no store answers;\n" +
+			"2 if the input is invalid.",
 		Example: "  raftplay ctl status\n  raftplay ctl status --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			o.failed = func(err error) any { return o.statusResult(0, &client.ClusterHealth{}, unavailable(err)) }
-			return o.runHealthCheck(func(c *client.Client, observed *client.ClusterHealth, h healthResult) error {
+			return o.runHealthCheck((*client.Client).Health, func(c *client.Client, observed *client.ClusterHealth, h healthResult) error {
 				result := o.statusResult(c.ClusterID(), observed, h)
 				return o.print(result, result.print)
 			})
@@ -121,13 +135,13 @@ func (o *ctl) healthCommand() *cobra.Command {
 		Use:   "health",
 		Short: "Check the cluster in a script: print nothing if it is healthy, and otherwise the worst problem",
 		Long: "health is for scripts. It prints nothing if the cluster is healthy, and otherwise one line. With --json it always prints a line.\n\n" +
-			"Exit codes: 0 if all keys can be read and written, even if a line says that something needs attention, such as a store\n" +
-			"that is down; 1 if some keys cannot be read and written, or if no store answers; 2 if the input is invalid.",
+			"Exit codes: 0 if all keys are served, even if a line says that something needs attention, such as a store that is down\n" +
+			"or a full disk; 1 if some are not, if that is unknown, or if no store answers; 2 if the input is invalid.",
 		Example: "  raftplay ctl health\n  raftplay ctl health --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			o.failed = func(err error) any { return unavailable(err) }
-			return o.runHealthCheck(func(_ *client.Client, _ *client.ClusterHealth, h healthResult) error {
+			return o.runHealthCheck((*client.Client).Assess, func(_ *client.Client, _ *client.ClusterHealth, h healthResult) error {
 				if h.State == health.Healthy && !o.json {
 					return nil
 				}
@@ -148,8 +162,8 @@ func (o *ctl) okToStopCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ok-to-stop STORE",
 		Short: "Wait until no region needs a store for its majority",
-		Long: "ok-to-stop waits until each region of a store has a majority of other voters that run and have caught up. Run it before\n" +
-			"you stop a store, as in an upgrade. It changes nothing.\n\n" +
+		Long: "ok-to-stop waits until each region of a store has a majority of other voters that have answered, have caught up,\n" +
+			"reach each other and are fit to serve. Run it before you stop a store, as in an upgrade. It changes nothing.\n\n" +
 			"Exit codes: 0 if the store can be stopped; 1 if it is still needed after --timeout, or if no store answers; 2 if the input\n" +
 			"is invalid.",
 		Example: "  raftplay ctl ok-to-stop 2 --timeout 10m",
@@ -174,16 +188,21 @@ func (o *ctl) okToStopCommand() *cobra.Command {
 }
 
 // runHealthCheck is run for work that prints the state of the cluster and of the client's own certificate. It fails if keys are unavailable.
-func (o *ctl) runHealthCheck(print func(*client.Client, *client.ClusterHealth, healthResult) error) error {
+func (o *ctl) runHealthCheck(
+	assess func(*client.Client, context.Context) (*client.ClusterHealth, error), print func(*client.Client, *client.ClusterHealth, healthResult) error,
+) error {
 	return o.run(func(ctx context.Context, c *client.Client) error {
-		h, err := c.Health(ctx)
+		h, err := assess(c, ctx)
 		if err != nil {
 			return err
 		}
 		for _, problem := range o.CertificateProblems() {
 			h.Add(health.Problem{State: health.Degraded, Text: problem})
 		}
-		err = print(c, h, healthResult{State: h.State, Summary: h.Summary, Problems: append([]health.Problem{}, h.Problems...)})
+		err = print(c, h, healthResult{
+			State: h.State, Summary: h.Summary, Problems: append([]health.Problem{}, h.Problems...),
+			Unknown: h.Unknown, RefusesWrites: h.RefusesWrites, Risk: h.Risk,
+		})
 		if h.State == health.Unavailable {
 			return cli.ErrPrinted
 		}
@@ -197,6 +216,11 @@ func (o *ctl) statusResult(clusterID uint64, h *client.ClusterHealth, summary he
 		store := storeResult{
 			ID: s.ID, Address: s.Address, Version: s.Version, Retired: s.Retired, Regions: s.Load.GetRegions(), Leaders: s.Load.GetLeaders()}
 		store.Release = s.Release()
+		verdict := h.Report.Stores[s.ID]
+		store.Needed, store.NoLeaders, store.NoReplicas = verdict.Needed, verdict.NoLeaders, verdict.NoReplicas
+		if space := s.Facts.GetSpace(); space != nil {
+			store.FreeBytes = new(space.GetFreeBytes())
+		}
 		if s.Err != nil {
 			store.Error = s.Err.Error()
 		}
@@ -217,7 +241,7 @@ func (o *ctl) regionStatus(h *client.RegionHealth) *regionResult {
 		}
 	}
 	if h.Err != nil {
-		r.Error = h.Err.Error()
+		r.Error, r.Unknown = h.Err.Error(), h.Unknown
 		return r
 	}
 	d := h.Status.GetDetail()
@@ -250,6 +274,8 @@ func (s *statusResult) print(out io.Writer) {
 		leader, log := "none", "-\t-\t-"
 		if r.Leader != 0 {
 			leader = fmt.Sprintf("S%d", r.Leader)
+		} else if r.Unknown {
+			leader = "unknown"
 		}
 		if r.Log != nil {
 			log = fmt.Sprintf("%d-%d\t%d\t%d", r.Log.FirstIndex, r.Log.LastIndex, r.Log.Applied, r.Log.SizeBytes)
@@ -259,6 +285,9 @@ func (s *statusResult) print(out io.Writer) {
 	}
 	_ = table.Flush()
 	fmt.Fprintln(out)
+	if s.Risk != "" {
+		fmt.Fprintln(out, s.Risk)
+	}
 	for _, problem := range slices.Backward(s.Problems) {
 		if problem.Text != s.Summary {
 			fmt.Fprintln(out, problem.Text)

@@ -21,6 +21,7 @@ import (
 	"raftplay/server/cluster"
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
+	"raftplay/server/internal/oserr"
 	"raftplay/server/internal/wait"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/web"
@@ -100,7 +101,7 @@ func (d *Daemon) FailWith(wait func() error) {
 
 // ListenHTTP opens the port that a flag names.
 func (d *Daemon) ListenHTTP(ctx context.Context, flag, address string) (net.Listener, error) {
-	if err := d.AwaitName(ctx, flag, address); err != nil {
+	if err := d.AwaitAddress(ctx, flag, address); err != nil {
 		return nil, err
 	}
 	listener, err := web.Listen(address)
@@ -126,7 +127,32 @@ const (
 	// mistyped name is refused after this time.
 	nameWait     = 10 * time.Second
 	nameInterval = 250 * time.Millisecond
+	// addressWait is the same for the address itself, which DHCP may take longer to assign.
+	addressWait = 30 * time.Second
 )
+
+// AwaitAddress waits until this machine has an address to listen on, but not for ever: listening then fails with the reason. It returns
+// ctx.Err() if the server is stopped meanwhile.
+func (d *Daemon) AwaitAddress(ctx context.Context, flag, address string) error {
+	if err := d.AwaitName(ctx, flag, address); err != nil {
+		return err
+	}
+	host, _, _ := net.SplitHostPort(address)
+	for began, said := time.Now(), false; time.Since(began) < addressWait && ctx.Err() == nil; said = true {
+		trial, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+		if err == nil {
+			return trial.Close()
+		}
+		if !oserr.IsAddressMissing(err) {
+			return nil
+		}
+		if !said {
+			fmt.Fprintf(d.Stdout, "waiting up to %v until this machine has the address %s\n", addressWait, host)
+		}
+		wait.Sleep(ctx, nameInterval)
+	}
+	return ctx.Err()
+}
 
 // AwaitName waits until the host of an address to listen on is known. It returns ctx.Err() if the server is stopped meanwhile.
 func (d *Daemon) AwaitName(ctx context.Context, flag, address string) error {

@@ -42,7 +42,7 @@ func (s *server) openCluster() (*gateway.Gateway, error) {
 		return nil, cli.Usagef("--attach: %w", err)
 	}
 	s.OnClose(c.Close)
-	config.Cluster = gateway.NewClientCluster(c)
+	config.Cluster, config.ReportsHealth = gateway.NewClientCluster(c), true
 	s.endpoints = reach.Endpoints
 	s.notes += "endpoints " + strings.Join(s.endpoints, ",") + "\n"
 	return s.openGateway(config)

@@ -125,7 +125,11 @@ type runningStore struct {
 	id      uint64
 	address string // empty if unknown
 	runs    bool
+	cluster.Refusals
 }
+
+// votes reports whether the store would count for a majority.
+func (r runningStore) votes() bool { return r.runs && !r.OtherIsRefused }
 
 // findRunningStores asks the stores that were members of the survivor's regions.
 func findRunningStores(ctx context.Context, p *cli.Program, o *recoverOptions, s *cluster.Survivor) ([]runningStore, error) {
@@ -169,6 +173,11 @@ func findRunningStores(ctx context.Context, p *cli.Program, o *recoverOptions, s
 				if address != "" && !stores[i].runs {
 					stores[i].address, stores[i].runs = address, stillRuns(ctx, config, address, s.ClusterID)
 				}
+			}
+			if stores[i].runs {
+				meeting, cancel := context.WithTimeout(ctx, askTimeout)
+				defer cancel()
+				stores[i].Refusals = s.Meet(meeting, stores[i].address, config.TLS)
 			}
 		})
 	}
@@ -221,9 +230,14 @@ func printRunning(out io.Writer, others []runningStore) {
 	fmt.Fprintln(table, "STORE\tADDRESS\tSTATE")
 	for _, other := range others {
 		state := "does not answer"
-		if other.runs {
+		switch {
+		case other.OtherIsRefused:
+			state = "is running, but is refused: its folder is not its latest"
+		case other.SurvivorIsRefused:
+			state = "is running, and refuses this store's folder as an old copy: prefer to recover that store"
+		case other.runs:
 			state = "is running"
-		} else if other.address == "" {
+		case other.address == "":
 			state = "was not asked: include its address in --peers"
 		}
 		fmt.Fprintf(table, "S%d\t%s\t%s\n", other.id, cmp.Or(other.address, "-"), state)
@@ -251,18 +265,19 @@ func printConsequences(out io.Writer, s *cluster.Survivor) {
 func checkRecovery(s *cluster.Survivor, others []runningStore, force bool) error {
 	running := 0
 	for _, other := range others {
-		if other.runs {
+		if other.votes() {
 			running++
 		}
 	}
 	majority := 2*running > len(others)+1 // without this store
-	whole := s.Loss() == nil              // otherwise the store cannot be started
-	needed := !whole
+	isRefused := slices.ContainsFunc(others, func(other runningStore) bool { return other.SurvivorIsRefused })
+	whole := s.Loss() == nil && !isRefused // otherwise the store cannot be started, or would not vote
+	needed := s.Loss() != nil
 	for _, r := range s.Recovery.Regions {
 		alone := !r.Created && !slices.ContainsFunc(r.Region.GetPeers(), func(member *metapb.Peer) bool { return member.GetStoreId() != s.StoreID })
 		needed = needed || !alone
 		majority = majority || !r.Created && !alone && region.HasQuorum(r.Region, func(id uint64) bool {
-			return id == s.StoreID && whole || slices.ContainsFunc(others, func(other runningStore) bool { return other.id == id && other.runs })
+			return id == s.StoreID && whole || slices.ContainsFunc(others, func(other runningStore) bool { return other.id == id && other.votes() })
 		})
 	}
 	switch {

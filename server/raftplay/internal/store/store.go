@@ -183,7 +183,7 @@ func (o *storeOptions) start(ctx context.Context, d *daemon.Daemon, config clust
 			return err
 		}
 	}
-	if err := d.AwaitName(ctx, listenFlag, listen); err != nil {
+	if err := d.AwaitAddress(ctx, listenFlag, listen); err != nil {
 		return err
 	}
 	if err := o.DataDir.Use(config.Logger); err != nil {

@@ -104,6 +104,8 @@ type StoreIdentity struct {
 	UptimeMicros int64 `protobuf:"varint,9,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
 	// Of a member: the ids of starts that it has refused as those of copies.
 	RefusedStarts []uint64 `protobuf:"varint,10,rep,packed,name=refused_starts,json=refusedStarts,proto3" json:"refused_starts,omitempty"`
+	// Of a member that serves. Stores of 0.2 and earlier report none.
+	Facts         *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +196,218 @@ func (x *StoreIdentity) GetRefusedStarts() []uint64 {
 	return nil
 }
 
+func (x *StoreIdentity) GetFacts() *StoreFacts {
+	if x != nil {
+		return x.Facts
+	}
+	return nil
+}
+
+// StoreFacts is what a store knows about its own ability to work. server/health decides what follows from it.
+type StoreFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The time since the store's start. It also orders the reports of one start.
+	UptimeMicros int64 `protobuf:"varint,1,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
+	// Unset if the file system does not say.
+	Space *DiskSpace `protobuf:"bytes,2,opt,name=space,proto3" json:"space,omitempty"`
+	// Most syncs have been slow for some time. One slow batch is only among the problems.
+	DiskSlow bool `protobuf:"varint,3,opt,name=disk_slow,json=diskSlow,proto3" json:"disk_slow,omitempty"`
+	// The disk has been writing one batch for longer than a second.
+	DiskHangs bool `protobuf:"varint,4,opt,name=disk_hangs,json=diskHangs,proto3" json:"disk_hangs,omitempty"`
+	// The stores to which it can send at present.
+	ReachedStores []uint64 `protobuf:"varint,5,rep,packed,name=reached_stores,json=reachedStores,proto3" json:"reached_stores,omitempty"`
+	// The stores that share a region with it, and to which it has been unable to send for longer than a reconnect takes.
+	UnreachedStores []uint64 `protobuf:"varint,6,rep,packed,name=unreached_stores,json=unreachedStores,proto3" json:"unreached_stores,omitempty"`
+	// The stores that have a member of one of its regions that has a leader.
+	ServingStores []uint64 `protobuf:"varint,7,rep,packed,name=serving_stores,json=servingStores,proto3" json:"serving_stores,omitempty"`
+	// When its certificate expires, in microseconds since 1970. 0: it has none.
+	CertificateExpiresMicros int64 `protobuf:"varint,8,opt,name=certificate_expires_micros,json=certificateExpiresMicros,proto3" json:"certificate_expires_micros,omitempty"`
+	// By the store's own clock.
+	CertificateExpired bool `protobuf:"varint,9,opt,name=certificate_expired,json=certificateExpired,proto3" json:"certificate_expired,omitempty"`
+	// Why the other stores refuse it; empty: they do not.
+	Refusal string `protobuf:"bytes,10,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// It has begun to stop.
+	Stopping bool `protobuf:"varint,11,opt,name=stopping,proto3" json:"stopping,omitempty"`
+	// What an operator should see to, each in one sentence, apart from the space.
+	Problems      []string `protobuf:"bytes,12,rep,name=problems,proto3" json:"problems,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *StoreFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *StoreFacts) GetUptimeMicros() int64 {
+	if x != nil {
+		return x.UptimeMicros
+	}
+	return 0
+}
+
+func (x *StoreFacts) GetSpace() *DiskSpace {
+	if x != nil {
+		return x.Space
+	}
+	return nil
+}
+
+func (x *StoreFacts) GetDiskSlow() bool {
+	if x != nil {
+		return x.DiskSlow
+	}
+	return false
+}
+
+func (x *StoreFacts) GetDiskHangs() bool {
+	if x != nil {
+		return x.DiskHangs
+	}
+	return false
+}
+
+func (x *StoreFacts) GetReachedStores() []uint64 {
+	if x != nil {
+		return x.ReachedStores
+	}
+	return nil
+}
+
+func (x *StoreFacts) GetUnreachedStores() []uint64 {
+	if x != nil {
+		return x.UnreachedStores
+	}
+	return nil
+}
+
+func (x *StoreFacts) GetServingStores() []uint64 {
+	if x != nil {
+		return x.ServingStores
+	}
+	return nil
+}
+
+func (x *StoreFacts) GetCertificateExpiresMicros() int64 {
+	if x != nil {
+		return x.CertificateExpiresMicros
+	}
+	return 0
+}
+
+func (x *StoreFacts) GetCertificateExpired() bool {
+	if x != nil {
+		return x.CertificateExpired
+	}
+	return false
+}
+
+func (x *StoreFacts) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *StoreFacts) GetStopping() bool {
+	if x != nil {
+		return x.Stopping
+	}
+	return false
+}
+
+func (x *StoreFacts) GetProblems() []string {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+// DiskSpace describes the file system of a store's data folder.
+type DiskSpace struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	FreeBytes  uint64                 `protobuf:"varint,1,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	TotalBytes uint64                 `protobuf:"varint,2,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	// The free space that the store keeps for flushes, compactions and deletes. Below it, the disk is full.
+	ReservedBytes uint64 `protobuf:"varint,3,opt,name=reserved_bytes,json=reservedBytes,proto3" json:"reserved_bytes,omitempty"`
+	// About how many bytes of keys and values new replicas may bring. 0: the disk is nearly full.
+	ReplicaRoomBytes uint64 `protobuf:"varint,4,opt,name=replica_room_bytes,json=replicaRoomBytes,proto3" json:"replica_room_bytes,omitempty"`
+	// Both end only when there is clearly more space. A disk that is full is also nearly full.
+	NearlyFull    bool `protobuf:"varint,5,opt,name=nearly_full,json=nearlyFull,proto3" json:"nearly_full,omitempty"`
+	Full          bool `protobuf:"varint,6,opt,name=full,proto3" json:"full,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiskSpace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *DiskSpace) ProtoReflect() protoreflect.Message {
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *DiskSpace) GetFreeBytes() uint64 {
+	if x != nil {
+		return x.FreeBytes
+	}
+	return 0
+}
+
+func (x *DiskSpace) GetTotalBytes() uint64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
+func (x *DiskSpace) GetReservedBytes() uint64 {
+	if x != nil {
+		return x.ReservedBytes
+	}
+	return 0
+}
+
+func (x *DiskSpace) GetReplicaRoomBytes() uint64 {
+	if x != nil {
+		return x.ReplicaRoomBytes
+	}
+	return 0
+}
+
+func (x *DiskSpace) GetNearlyFull() bool {
+	if x != nil {
+		return x.NearlyFull
+	}
+	return false
+}
+
+func (x *DiskSpace) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
+}
+
 // LogPosition is a peer's term and the last index of its log.
 type LogPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -210,7 +424,7 @@ func (x *LogPosition) String() string {
 }
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[1]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +478,7 @@ func (x *StoreStart) String() string {
 }
 
 func (x *StoreStart) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[2]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -312,7 +526,7 @@ func (x *KnownStore) String() string {
 }
 
 func (x *KnownStore) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[3]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -379,7 +593,7 @@ func (x *IdentifyRequest) String() string {
 }
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[4]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +635,7 @@ func (x *IdentifyResponse) String() string {
 }
 
 func (x *IdentifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[5]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -484,7 +698,7 @@ func (x *StreamHeader) String() string {
 }
 
 func (x *StreamHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[6]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +772,7 @@ func (x *SendRequest) String() string {
 }
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[7]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +815,7 @@ func (x *MessageEnvelope) String() string {
 }
 
 func (x *MessageEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[8]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,7 +858,7 @@ func (x *SendResponse) String() string {
 }
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[9]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +882,7 @@ func (x *SendSnapshotRequest) String() string {
 }
 
 func (x *SendSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[10]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -704,7 +918,7 @@ func (x *SendSnapshotResponse) String() string {
 }
 
 func (x *SendSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[11]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +941,7 @@ func (x *ExportRequest) String() string {
 }
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[12]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -760,7 +974,7 @@ func (x *ExportResponse) String() string {
 }
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[13]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +1014,7 @@ func (x *ExportedRegion) String() string {
 }
 
 func (x *ExportedRegion) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[14]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -835,9 +1049,13 @@ func (x *ExportedRegion) GetTerm() uint64 {
 type DescribeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only regions with this id or a higher one are described.
-	FromRegionId  uint64 `protobuf:"varint,1,opt,name=from_region_id,json=fromRegionId,proto3" json:"from_region_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FromRegionId uint64 `protobuf:"varint,1,opt,name=from_region_id,json=fromRegionId,proto3" json:"from_region_id,omitempty"`
+	// The client only says that data is reaching it, however slowly. The response may be empty.
+	Receiving bool `protobuf:"varint,2,opt,name=receiving,proto3" json:"receiving,omitempty"`
+	// With receiving: an export waits for that data.
+	ReceivingExport bool `protobuf:"varint,3,opt,name=receiving_export,json=receivingExport,proto3" json:"receiving_export,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DescribeRequest) String() string {
@@ -845,7 +1063,7 @@ func (x *DescribeRequest) String() string {
 }
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[15]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,13 +1081,27 @@ func (x *DescribeRequest) GetFromRegionId() uint64 {
 	return 0
 }
 
+func (x *DescribeRequest) GetReceiving() bool {
+	if x != nil {
+		return x.Receiving
+	}
+	return false
+}
+
+func (x *DescribeRequest) GetReceivingExport() bool {
+	if x != nil {
+		return x.ReceivingExport
+	}
+	return false
+}
+
 type DescribeResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId uint64                 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	StoreId   uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
 	// The version of raftplay.
 	Version string `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
-	// All stores known to this one, itself included.
+	// All stores known to this one, itself included. A store that the others refuse names only itself.
 	Stores []*StoreAddress `protobuf:"bytes,4,rep,name=stores,proto3" json:"stores,omitempty"`
 	// The regions that have a peer on this store, in the order of their ids.
 	Regions []*RegionInfo `protobuf:"bytes,5,rep,name=regions,proto3" json:"regions,omitempty"`
@@ -883,8 +1115,10 @@ type DescribeResponse struct {
 	ReadOnly bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// The store lost replicas while it ran 0.2 or earlier, so it may have been emptied on purpose without a record of that.
 	LostReplicasIn02 bool `protobuf:"varint,10,opt,name=lost_replicas_in02,json=lostReplicasIn02,proto3" json:"lost_replicas_in02,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Stores of 0.2 and earlier report none.
+	Facts         *StoreFacts `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeResponse) String() string {
@@ -892,7 +1126,7 @@ func (x *DescribeResponse) String() string {
 }
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[16]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,6 +1207,13 @@ func (x *DescribeResponse) GetLostReplicasIn02() bool {
 	return false
 }
 
+func (x *DescribeResponse) GetFacts() *StoreFacts {
+	if x != nil {
+		return x.Facts
+	}
+	return nil
+}
+
 type StoreAddress struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	StoreId uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
@@ -989,7 +1230,7 @@ func (x *StoreAddress) String() string {
 }
 
 func (x *StoreAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[17]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1277,7 @@ func (x *RegionInfo) String() string {
 }
 
 func (x *RegionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[18]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1321,7 @@ func (x *CommandRequest) String() string {
 }
 
 func (x *CommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[19]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1351,7 @@ func (x *CommandResponse) String() string {
 }
 
 func (x *CommandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[20]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1389,7 @@ func (x *StreamRequest) String() string {
 }
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[21]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1452,7 @@ func (x *StreamResponse) String() string {
 }
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[22]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1514,7 @@ func (x *WatchRequest) String() string {
 }
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[23]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1565,7 @@ func (x *RegionSelection) String() string {
 }
 
 func (x *RegionSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[24]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1603,7 @@ func (x *WatchResponse) String() string {
 }
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[25]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,7 +1663,7 @@ func (x *ReplicaChanges) String() string {
 }
 
 func (x *ReplicaChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[26]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1711,7 @@ func (x *ReplicaReport) String() string {
 }
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[27]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1797,7 @@ func (x *WatchHello) String() string {
 }
 
 func (x *WatchHello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[28]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1875,7 @@ func (x *RaftTiming) String() string {
 }
 
 func (x *RaftTiming) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[29]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1949,7 @@ func (x *ObservedEvent) String() string {
 }
 
 func (x *ObservedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[30]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +2007,9 @@ type StoreMetrics struct {
 	// Only of etcd's members.
 	Member *v13.MemberMetrics `protobuf:"bytes,11,opt,name=member,proto3" json:"member,omitempty"`
 	// In the regions that the store leads, and its own replicas that hear no leader.
-	LostReplicas  []*v13.LostReplicas `protobuf:"bytes,12,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
+	LostReplicas []*v13.LostReplicas `protobuf:"bytes,12,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
+	// Stores of 0.2 and earlier report none.
+	Facts         *StoreFacts `protobuf:"bytes,13,opt,name=facts,proto3" json:"facts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1776,7 +2019,7 @@ func (x *StoreMetrics) String() string {
 }
 
 func (x *StoreMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_rpcpb_v1_rpc_proto_msgTypes[31]
+	mi := &file_rpcpb_v1_rpc_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,11 +2114,18 @@ func (x *StoreMetrics) GetLostReplicas() []*v13.LostReplicas {
 	return nil
 }
 
+func (x *StoreMetrics) GetFacts() *StoreFacts {
+	if x != nil {
+		return x.Facts
+	}
+	return nil
+}
+
 var File_rpcpb_v1_rpc_proto protoreflect.FileDescriptor
 
 const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
-	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\xed\x02\n" +
+	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\x99\x03\n" +
 	"\rStoreIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -1888,7 +2138,34 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\tpositions\x18\b \x03(\v2\x15.rpcpb.v1.LogPositionR\tpositions\x12#\n" +
 	"\ruptime_micros\x18\t \x01(\x03R\fuptimeMicros\x12%\n" +
 	"\x0erefused_starts\x18\n" +
-	" \x03(\x04R\rrefusedStarts\"m\n" +
+	" \x03(\x04R\rrefusedStarts\x12*\n" +
+	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\"\xd2\x03\n" +
+	"\n" +
+	"StoreFacts\x12#\n" +
+	"\ruptime_micros\x18\x01 \x01(\x03R\fuptimeMicros\x12)\n" +
+	"\x05space\x18\x02 \x01(\v2\x13.rpcpb.v1.DiskSpaceR\x05space\x12\x1b\n" +
+	"\tdisk_slow\x18\x03 \x01(\bR\bdiskSlow\x12\x1d\n" +
+	"\n" +
+	"disk_hangs\x18\x04 \x01(\bR\tdiskHangs\x12%\n" +
+	"\x0ereached_stores\x18\x05 \x03(\x04R\rreachedStores\x12)\n" +
+	"\x10unreached_stores\x18\x06 \x03(\x04R\x0funreachedStores\x12%\n" +
+	"\x0eserving_stores\x18\a \x03(\x04R\rservingStores\x12<\n" +
+	"\x1acertificate_expires_micros\x18\b \x01(\x03R\x18certificateExpiresMicros\x12/\n" +
+	"\x13certificate_expired\x18\t \x01(\bR\x12certificateExpired\x12\x18\n" +
+	"\arefusal\x18\n" +
+	" \x01(\tR\arefusal\x12\x1a\n" +
+	"\bstopping\x18\v \x01(\bR\bstopping\x12\x1a\n" +
+	"\bproblems\x18\f \x03(\tR\bproblems\"\xd5\x01\n" +
+	"\tDiskSpace\x12\x1d\n" +
+	"\n" +
+	"free_bytes\x18\x01 \x01(\x04R\tfreeBytes\x12\x1f\n" +
+	"\vtotal_bytes\x18\x02 \x01(\x04R\n" +
+	"totalBytes\x12%\n" +
+	"\x0ereserved_bytes\x18\x03 \x01(\x04R\rreservedBytes\x12,\n" +
+	"\x12replica_room_bytes\x18\x04 \x01(\x04R\x10replicaRoomBytes\x12\x1f\n" +
+	"\vnearly_full\x18\x05 \x01(\bR\n" +
+	"nearlyFull\x12\x12\n" +
+	"\x04full\x18\x06 \x01(\bR\x04full\"m\n" +
 	"\vLogPosition\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x17\n" +
 	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12\x12\n" +
@@ -1945,9 +2222,11 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x0eExportedRegion\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x03 \x01(\x04R\x04term\"7\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term\"\x80\x01\n" +
 	"\x0fDescribeRequest\x12$\n" +
-	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\"\xf8\x02\n" +
+	"\x0efrom_region_id\x18\x01 \x01(\x04R\ffromRegionId\x12\x1c\n" +
+	"\treceiving\x18\x02 \x01(\bR\treceiving\x12)\n" +
+	"\x10receiving_export\x18\x03 \x01(\bR\x0freceivingExport\"\xa4\x03\n" +
 	"\x10DescribeResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -1960,7 +2239,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\rrecords_moves\x18\b \x01(\bR\frecordsMoves\x12\x1b\n" +
 	"\tread_only\x18\t \x01(\bR\breadOnly\x12,\n" +
 	"\x12lost_replicas_in02\x18\n" +
-	" \x01(\bR\x10lostReplicasIn02\"W\n" +
+	" \x01(\bR\x10lostReplicasIn02\x12*\n" +
+	"\x05facts\x18\v \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\"W\n" +
 	"\fStoreAddress\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
@@ -2040,7 +2320,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
 	"from_store\x18\x02 \x01(\x04R\tfromStore\x12)\n" +
 	"\x10from_incarnation\x18\x03 \x01(\x04R\x0ffromIncarnation\x12(\n" +
-	"\x10state_request_id\x18\x04 \x01(\x04R\x0estateRequestId\"\xc0\x03\n" +
+	"\x10state_request_id\x18\x04 \x01(\x04R\x0estateRequestId\"\xec\x03\n" +
 	"\fStoreMetrics\x12\x1f\n" +
 	"\vwall_micros\x18\x01 \x01(\x03R\n" +
 	"wallMicros\x12\x18\n" +
@@ -2055,7 +2335,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\bwatchers\x18\n" +
 	" \x01(\rR\bwatchers\x123\n" +
 	"\x06member\x18\v \x01(\v2\x1b.sessionpb.v1.MemberMetricsR\x06member\x12?\n" +
-	"\rlost_replicas\x18\f \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas*\x84\x01\n" +
+	"\rlost_replicas\x18\f \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\x12*\n" +
+	"\x05facts\x18\r \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts*\x84\x01\n" +
 	"\aRefusal\x12\x17\n" +
 	"\x13REFUSAL_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12REFUSAL_OTHER_DISK\x10\x01\x12\x17\n" +
@@ -2075,110 +2356,116 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x05Watch\x12\x16.rpcpb.v1.WatchRequest\x1a\x17.rpcpb.v1.WatchResponse(\x010\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(Refusal)(0),                    // 0: rpcpb.v1.Refusal
 	(*StoreIdentity)(nil),           // 1: rpcpb.v1.StoreIdentity
-	(*LogPosition)(nil),             // 2: rpcpb.v1.LogPosition
-	(*StoreStart)(nil),              // 3: rpcpb.v1.StoreStart
-	(*KnownStore)(nil),              // 4: rpcpb.v1.KnownStore
-	(*IdentifyRequest)(nil),         // 5: rpcpb.v1.IdentifyRequest
-	(*IdentifyResponse)(nil),        // 6: rpcpb.v1.IdentifyResponse
-	(*StreamHeader)(nil),            // 7: rpcpb.v1.StreamHeader
-	(*SendRequest)(nil),             // 8: rpcpb.v1.SendRequest
-	(*MessageEnvelope)(nil),         // 9: rpcpb.v1.MessageEnvelope
-	(*SendResponse)(nil),            // 10: rpcpb.v1.SendResponse
-	(*SendSnapshotRequest)(nil),     // 11: rpcpb.v1.SendSnapshotRequest
-	(*SendSnapshotResponse)(nil),    // 12: rpcpb.v1.SendSnapshotResponse
-	(*ExportRequest)(nil),           // 13: rpcpb.v1.ExportRequest
-	(*ExportResponse)(nil),          // 14: rpcpb.v1.ExportResponse
-	(*ExportedRegion)(nil),          // 15: rpcpb.v1.ExportedRegion
-	(*DescribeRequest)(nil),         // 16: rpcpb.v1.DescribeRequest
-	(*DescribeResponse)(nil),        // 17: rpcpb.v1.DescribeResponse
-	(*StoreAddress)(nil),            // 18: rpcpb.v1.StoreAddress
-	(*RegionInfo)(nil),              // 19: rpcpb.v1.RegionInfo
-	(*CommandRequest)(nil),          // 20: rpcpb.v1.CommandRequest
-	(*CommandResponse)(nil),         // 21: rpcpb.v1.CommandResponse
-	(*StreamRequest)(nil),           // 22: rpcpb.v1.StreamRequest
-	(*StreamResponse)(nil),          // 23: rpcpb.v1.StreamResponse
-	(*WatchRequest)(nil),            // 24: rpcpb.v1.WatchRequest
-	(*RegionSelection)(nil),         // 25: rpcpb.v1.RegionSelection
-	(*WatchResponse)(nil),           // 26: rpcpb.v1.WatchResponse
-	(*ReplicaChanges)(nil),          // 27: rpcpb.v1.ReplicaChanges
-	(*ReplicaReport)(nil),           // 28: rpcpb.v1.ReplicaReport
-	(*WatchHello)(nil),              // 29: rpcpb.v1.WatchHello
-	(*RaftTiming)(nil),              // 30: rpcpb.v1.RaftTiming
-	(*ObservedEvent)(nil),           // 31: rpcpb.v1.ObservedEvent
-	(*StoreMetrics)(nil),            // 32: rpcpb.v1.StoreMetrics
-	(*v1.RaftMessage)(nil),          // 33: raftserverpb.v1.RaftMessage
-	(*v11.Pair)(nil),                // 34: raftcmdpb.v1.Pair
-	(*v12.Region)(nil),              // 35: metapb.v1.Region
-	(*v12.Peer)(nil),                // 36: metapb.v1.Peer
-	(*v11.RaftCommandRequest)(nil),  // 37: raftcmdpb.v1.RaftCommandRequest
-	(*v11.RaftCommandResponse)(nil), // 38: raftcmdpb.v1.RaftCommandResponse
-	(*v13.Event)(nil),               // 39: sessionpb.v1.Event
-	(*v13.MemberMetrics)(nil),       // 40: sessionpb.v1.MemberMetrics
-	(*v13.LostReplicas)(nil),        // 41: sessionpb.v1.LostReplicas
+	(*StoreFacts)(nil),              // 2: rpcpb.v1.StoreFacts
+	(*DiskSpace)(nil),               // 3: rpcpb.v1.DiskSpace
+	(*LogPosition)(nil),             // 4: rpcpb.v1.LogPosition
+	(*StoreStart)(nil),              // 5: rpcpb.v1.StoreStart
+	(*KnownStore)(nil),              // 6: rpcpb.v1.KnownStore
+	(*IdentifyRequest)(nil),         // 7: rpcpb.v1.IdentifyRequest
+	(*IdentifyResponse)(nil),        // 8: rpcpb.v1.IdentifyResponse
+	(*StreamHeader)(nil),            // 9: rpcpb.v1.StreamHeader
+	(*SendRequest)(nil),             // 10: rpcpb.v1.SendRequest
+	(*MessageEnvelope)(nil),         // 11: rpcpb.v1.MessageEnvelope
+	(*SendResponse)(nil),            // 12: rpcpb.v1.SendResponse
+	(*SendSnapshotRequest)(nil),     // 13: rpcpb.v1.SendSnapshotRequest
+	(*SendSnapshotResponse)(nil),    // 14: rpcpb.v1.SendSnapshotResponse
+	(*ExportRequest)(nil),           // 15: rpcpb.v1.ExportRequest
+	(*ExportResponse)(nil),          // 16: rpcpb.v1.ExportResponse
+	(*ExportedRegion)(nil),          // 17: rpcpb.v1.ExportedRegion
+	(*DescribeRequest)(nil),         // 18: rpcpb.v1.DescribeRequest
+	(*DescribeResponse)(nil),        // 19: rpcpb.v1.DescribeResponse
+	(*StoreAddress)(nil),            // 20: rpcpb.v1.StoreAddress
+	(*RegionInfo)(nil),              // 21: rpcpb.v1.RegionInfo
+	(*CommandRequest)(nil),          // 22: rpcpb.v1.CommandRequest
+	(*CommandResponse)(nil),         // 23: rpcpb.v1.CommandResponse
+	(*StreamRequest)(nil),           // 24: rpcpb.v1.StreamRequest
+	(*StreamResponse)(nil),          // 25: rpcpb.v1.StreamResponse
+	(*WatchRequest)(nil),            // 26: rpcpb.v1.WatchRequest
+	(*RegionSelection)(nil),         // 27: rpcpb.v1.RegionSelection
+	(*WatchResponse)(nil),           // 28: rpcpb.v1.WatchResponse
+	(*ReplicaChanges)(nil),          // 29: rpcpb.v1.ReplicaChanges
+	(*ReplicaReport)(nil),           // 30: rpcpb.v1.ReplicaReport
+	(*WatchHello)(nil),              // 31: rpcpb.v1.WatchHello
+	(*RaftTiming)(nil),              // 32: rpcpb.v1.RaftTiming
+	(*ObservedEvent)(nil),           // 33: rpcpb.v1.ObservedEvent
+	(*StoreMetrics)(nil),            // 34: rpcpb.v1.StoreMetrics
+	(*v1.RaftMessage)(nil),          // 35: raftserverpb.v1.RaftMessage
+	(*v11.Pair)(nil),                // 36: raftcmdpb.v1.Pair
+	(*v12.Region)(nil),              // 37: metapb.v1.Region
+	(*v12.Peer)(nil),                // 38: metapb.v1.Peer
+	(*v11.RaftCommandRequest)(nil),  // 39: raftcmdpb.v1.RaftCommandRequest
+	(*v11.RaftCommandResponse)(nil), // 40: raftcmdpb.v1.RaftCommandResponse
+	(*v13.Event)(nil),               // 41: sessionpb.v1.Event
+	(*v13.MemberMetrics)(nil),       // 42: sessionpb.v1.MemberMetrics
+	(*v13.LostReplicas)(nil),        // 43: sessionpb.v1.LostReplicas
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
-	4,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
-	3,  // 1: rpcpb.v1.StoreIdentity.starts:type_name -> rpcpb.v1.StoreStart
-	2,  // 2: rpcpb.v1.StoreIdentity.positions:type_name -> rpcpb.v1.LogPosition
-	2,  // 3: rpcpb.v1.KnownStore.acknowledged:type_name -> rpcpb.v1.LogPosition
-	1,  // 4: rpcpb.v1.IdentifyRequest.caller:type_name -> rpcpb.v1.StoreIdentity
-	1,  // 5: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
-	0,  // 6: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
-	7,  // 7: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
-	9,  // 8: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
-	33, // 9: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
-	7,  // 10: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
-	9,  // 11: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
-	15, // 12: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
-	34, // 13: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
-	35, // 14: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
-	18, // 15: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
-	19, // 16: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
-	35, // 17: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
-	36, // 18: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
-	37, // 19: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	38, // 20: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	37, // 21: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
-	22, // 22: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
-	38, // 23: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	23, // 24: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
-	25, // 25: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
-	29, // 26: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
-	31, // 27: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
-	32, // 28: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
-	27, // 29: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
-	28, // 30: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
-	35, // 31: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
-	18, // 32: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
-	30, // 33: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
-	39, // 34: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
-	40, // 35: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
-	41, // 36: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	8,  // 37: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
-	11, // 38: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
-	5,  // 39: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
-	16, // 40: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
-	20, // 41: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
-	22, // 42: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
-	13, // 43: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
-	24, // 44: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	10, // 45: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	12, // 46: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	6,  // 47: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	17, // 48: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	21, // 49: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	23, // 50: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	14, // 51: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	26, // 52: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	45, // [45:53] is the sub-list for method output_type
-	37, // [37:45] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	6,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
+	5,  // 1: rpcpb.v1.StoreIdentity.starts:type_name -> rpcpb.v1.StoreStart
+	4,  // 2: rpcpb.v1.StoreIdentity.positions:type_name -> rpcpb.v1.LogPosition
+	2,  // 3: rpcpb.v1.StoreIdentity.facts:type_name -> rpcpb.v1.StoreFacts
+	3,  // 4: rpcpb.v1.StoreFacts.space:type_name -> rpcpb.v1.DiskSpace
+	4,  // 5: rpcpb.v1.KnownStore.acknowledged:type_name -> rpcpb.v1.LogPosition
+	1,  // 6: rpcpb.v1.IdentifyRequest.caller:type_name -> rpcpb.v1.StoreIdentity
+	1,  // 7: rpcpb.v1.IdentifyResponse.callee:type_name -> rpcpb.v1.StoreIdentity
+	0,  // 8: rpcpb.v1.IdentifyResponse.refusal:type_name -> rpcpb.v1.Refusal
+	9,  // 9: rpcpb.v1.SendRequest.header:type_name -> rpcpb.v1.StreamHeader
+	11, // 10: rpcpb.v1.SendRequest.messages:type_name -> rpcpb.v1.MessageEnvelope
+	35, // 11: rpcpb.v1.MessageEnvelope.message:type_name -> raftserverpb.v1.RaftMessage
+	9,  // 12: rpcpb.v1.SendSnapshotRequest.header:type_name -> rpcpb.v1.StreamHeader
+	11, // 13: rpcpb.v1.SendSnapshotRequest.message:type_name -> rpcpb.v1.MessageEnvelope
+	17, // 14: rpcpb.v1.ExportResponse.region:type_name -> rpcpb.v1.ExportedRegion
+	36, // 15: rpcpb.v1.ExportResponse.pairs:type_name -> raftcmdpb.v1.Pair
+	37, // 16: rpcpb.v1.ExportedRegion.region:type_name -> metapb.v1.Region
+	20, // 17: rpcpb.v1.DescribeResponse.stores:type_name -> rpcpb.v1.StoreAddress
+	21, // 18: rpcpb.v1.DescribeResponse.regions:type_name -> rpcpb.v1.RegionInfo
+	2,  // 19: rpcpb.v1.DescribeResponse.facts:type_name -> rpcpb.v1.StoreFacts
+	37, // 20: rpcpb.v1.RegionInfo.region:type_name -> metapb.v1.Region
+	38, // 21: rpcpb.v1.RegionInfo.leader:type_name -> metapb.v1.Peer
+	39, // 22: rpcpb.v1.CommandRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	40, // 23: rpcpb.v1.CommandResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	39, // 24: rpcpb.v1.StreamRequest.request:type_name -> raftcmdpb.v1.RaftCommandRequest
+	24, // 25: rpcpb.v1.StreamRequest.more:type_name -> rpcpb.v1.StreamRequest
+	40, // 26: rpcpb.v1.StreamResponse.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	25, // 27: rpcpb.v1.StreamResponse.more:type_name -> rpcpb.v1.StreamResponse
+	27, // 28: rpcpb.v1.WatchRequest.selection:type_name -> rpcpb.v1.RegionSelection
+	31, // 29: rpcpb.v1.WatchResponse.hello:type_name -> rpcpb.v1.WatchHello
+	33, // 30: rpcpb.v1.WatchResponse.events:type_name -> rpcpb.v1.ObservedEvent
+	34, // 31: rpcpb.v1.WatchResponse.metrics:type_name -> rpcpb.v1.StoreMetrics
+	29, // 32: rpcpb.v1.WatchResponse.replicas:type_name -> rpcpb.v1.ReplicaChanges
+	30, // 33: rpcpb.v1.ReplicaChanges.reports:type_name -> rpcpb.v1.ReplicaReport
+	37, // 34: rpcpb.v1.ReplicaReport.region:type_name -> metapb.v1.Region
+	20, // 35: rpcpb.v1.WatchHello.stores:type_name -> rpcpb.v1.StoreAddress
+	32, // 36: rpcpb.v1.WatchHello.timing:type_name -> rpcpb.v1.RaftTiming
+	41, // 37: rpcpb.v1.ObservedEvent.event:type_name -> sessionpb.v1.Event
+	42, // 38: rpcpb.v1.StoreMetrics.member:type_name -> sessionpb.v1.MemberMetrics
+	43, // 39: rpcpb.v1.StoreMetrics.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	2,  // 40: rpcpb.v1.StoreMetrics.facts:type_name -> rpcpb.v1.StoreFacts
+	10, // 41: rpcpb.v1.PeerService.Send:input_type -> rpcpb.v1.SendRequest
+	13, // 42: rpcpb.v1.PeerService.SendSnapshot:input_type -> rpcpb.v1.SendSnapshotRequest
+	7,  // 43: rpcpb.v1.PeerService.Identify:input_type -> rpcpb.v1.IdentifyRequest
+	18, // 44: rpcpb.v1.CommandService.Describe:input_type -> rpcpb.v1.DescribeRequest
+	22, // 45: rpcpb.v1.CommandService.Command:input_type -> rpcpb.v1.CommandRequest
+	24, // 46: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
+	15, // 47: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
+	26, // 48: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
+	12, // 49: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	14, // 50: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	8,  // 51: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	19, // 52: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	23, // 53: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	25, // 54: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	16, // 55: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	28, // 56: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	49, // [49:57] is the sub-list for method output_type
+	41, // [41:49] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_rpcpb_v1_rpc_proto_init() }
@@ -2186,14 +2473,14 @@ func file_rpcpb_v1_rpc_proto_init() {
 	if File_rpcpb_v1_rpc_proto != nil {
 		return
 	}
-	file_rpcpb_v1_rpc_proto_msgTypes[27].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpcpb_v1_rpc_proto_rawDesc), len(file_rpcpb_v1_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   32,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

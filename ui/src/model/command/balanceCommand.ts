@@ -1,4 +1,7 @@
-/** "balance with S4 without S3 dry run", "balance keep", "balance off". The options can also be written as for `raftplay ctl balance`. */
+/**
+ * "balance with S4 without S3 dry run", "balance voters 3", "balance keep", "balance off". The options can also be written as for
+ * `raftplay ctl balance`.
+ */
 import { t } from "../../i18n";
 import { balance } from "../actions/builders";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
@@ -15,7 +18,7 @@ export function parseBalance(given: readonly Token[], limits: CommandLimits): Fa
     .filter((word) => !/^(and)?$/i.test(word));
   if (/^(keep )?(off|stop)$/i.test(words.join(" "))) return newFaultCommand(balance({ stop: true }), "");
 
-  const how = { withStoreIds: [] as bigint[], withoutStoreIds: [] as bigint[], dryRun: false, keep: false };
+  const how = { withStoreIds: [] as bigint[], withoutStoreIds: [] as bigint[], dryRun: false, keep: false, voters: takeVoters(words) };
   let stores = how.withStoreIds;
   for (const [at, text] of words.entries()) {
     const word = text.toLowerCase();
@@ -39,6 +42,19 @@ export function parseBalance(given: readonly Token[], limits: CommandLimits): Fa
   return newFaultCommand(balance(how), "");
 }
 
+/** Removes "voters 3" or "3 voters" from the words, and returns the number. It is 0 if there is none. */
+function takeVoters(words: string[]): number {
+  const at = words.findIndex((word) => /^voters?$/i.test(word));
+  if (at < 0) return 0;
+  const numberAt = [at + 1, at - 1].find((i) => /^\d+$/.test(words[i] ?? ""));
+  if (numberAt === undefined || !/^[1-9]\d?$/.test(words[numberAt])) {
+    throw new CommandSyntaxError(t("balance voters takes a number from 1 to 99, for example: balance voters 3"));
+  }
+  const voters = Number(words[numberAt]);
+  words.splice(Math.min(at, numberAt), 2);
+  return voters;
+}
+
 /** What may follow the words before, which are in lower case. */
 export function completeBalance(before: readonly string[], word: string, stores: readonly string[]): readonly string[] {
   const used = before.map((text) => text.replace(/^--/, ""));
@@ -46,8 +62,9 @@ export function completeBalance(before: readonly string[], word: string, stores:
   const last = used[used.length - 1];
   if (last === "off") return [];
   if (last === "dry") return ["run"];
+  if (last === "voters") return ["3", "5"];
   if (last.startsWith("with") || word.startsWith("s")) return unused(stores);
-  const options = unused(["without", "with", "dry-run", "keep"]);
+  const options = unused(["without", "with", "voters", "dry-run", "keep"]);
   if (word.startsWith("-")) return options.map((option) => `--${option}`);
   return used.length === 1 ? [...options, "off"] : options;
 }

@@ -91,6 +91,7 @@ const helpSections = (): readonly HelpSection[] => [
       ["balance", t("spreads replicas and leaders evenly over the stores that are up"), Capability.BALANCE],
       ["balance dry run", t("only shows which moves that would take"), Capability.BALANCE],
       ["balance without S3", t("also empties S3, which then stays empty until you type balance with S3"), Capability.BALANCE],
+      ["balance voters 3", t("also adds or removes voters until every region has 3"), Capability.BALANCE],
       ["balance keep", t("goes on after splits and new stores; balance off stops any balance"), Capability.BALANCE],
       ["status S2", t("shows what S2 itself knows about the region"), Capability.READ],
       ["timeout S3", t("makes the election timer of S3 fire now"), Capability.TIME_OUT_STORES],

@@ -57,6 +57,16 @@ export function listBalanceDetails({ stage, problem, moves, notes }: BalanceProg
   return [fromCore(problem), ...moves.map(describeMove), ...regionsFirst.map(describeNote)].filter(Boolean);
 }
 
+/** What a balance cannot give regions with one voter, or "". */
+export function warnOfSingleReplicas({ singleReplicas }: BalanceProgress): string {
+  if (singleReplicas === 0) return "";
+  return tn(
+    singleReplicas,
+    "{count} region has only one voter, so the failure of its store makes its keys unavailable. To add voters, type balance voters 3.",
+    "{count} regions have only one voter, so the failure of any of their stores makes some keys unavailable. To add voters, type balance voters 3.",
+  );
+}
+
 /** One line, with the first detail. A plan's first move would read as if it were happening. */
 export function summarizeBalance(progress: BalanceProgress): string {
   const [first] = listBalanceDetails(progress.stage === BalanceStage.PLANNED ? { ...progress, moves: [] } : progress);
@@ -70,6 +80,10 @@ function describeMove({ kind, regionId, fromStore, toStore }: BalanceMove): stri
       return t("the leadership of region {region} moves from {from} to {to}", values);
     case BalanceMoveKind.UNDO:
       return t("the unfinished move of region {region} to {to} is undone", values);
+    case BalanceMoveKind.ADD:
+      return t("region {region} gets a voter on {to}", values);
+    case BalanceMoveKind.REMOVE:
+      return t("region {region} gives up its voter on {from}", values);
     default:
       return t("a replica of region {region} moves from {from} to {to}", values);
   }
@@ -81,8 +95,8 @@ function nameRegions(ids: readonly bigint[]): string {
   return tn(ids.length, "region {ids}", "regions {ids}", { ids: formatList(named) });
 }
 
-function describeNote({ reason, storeId, regionIds }: BalanceNote): string {
-  const values = { store: storeName(Number(storeId)), regions: nameRegions(regionIds) };
+function describeNote({ reason, storeId, regionIds, cause }: BalanceNote): string {
+  const values = { store: storeName(Number(storeId)), regions: nameRegions(regionIds), cause: fromCore(cause) };
   switch (reason) {
     case BalanceReason.STORE_DOWN:
       return t("{store} is left out, because it is down or cut off", values);
@@ -102,6 +116,10 @@ function describeNote({ reason, storeId, regionIds }: BalanceNote): string {
       return t("{regions} did not move in several attempts", values);
     case BalanceReason.LEARNER:
       return t("{store} stays a learner of {regions}, because no balance has added it", values);
+    case BalanceReason.NO_REPLICAS:
+      return t("{store} gets no more replicas: {cause}", values);
+    case BalanceReason.NO_LEADERS:
+      return t("{store} gets no leaders: {cause}", values);
     default:
       return "";
   }

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { balance } from "../../model/actions/builders";
-  import { isBalancing, listBalanceDetails, summarizeBalance } from "../../model/describe/balance";
+  import { isBalancing, listBalanceDetails, summarizeBalance, warnOfSingleReplicas } from "../../model/describe/balance";
   import { toSentence } from "../../model/format";
   import { BalanceStage } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -15,14 +15,23 @@
   const keeps = $derived(running && progress?.request?.keep === true);
   const isPlan = $derived(progress?.stage === BalanceStage.PLANNED);
   const details = $derived(progress ? listBalanceDetails(progress) : []);
+  const warning = $derived(progress ? warnOfSingleReplicas(progress) : "");
   const hasControls = $derived(onScreen.can(Capability.BALANCE) && !contributions.activity.guided);
+
+  /** 0: each region keeps its number. It follows a balance that is running or planned, until another number is chosen. */
+  const votersRequested = $derived(running || isPlan ? (progress?.request?.voters ?? 0) : 0);
+  let voters = $derived(votersRequested);
+  // An even number survives no more failures than the odd one below it, so it has to be typed.
+  const voterChoices = $derived(
+    Array.from({ length: Math.max(onScreen.cluster.stores.length, voters) }, (_, at) => at + 1).filter((n) => n % 2 === 1 || n === voters),
+  );
 
   const stop = () => void commands.act(balance({ stop: true }));
 
   /** A balance that is running, or a plan that is shown, keeps the stores that it names. */
   function start(keep: boolean): void {
     const named = running || isPlan ? progress?.request : undefined;
-    void commands.act(balance({ withStoreIds: named?.withStoreIds, withoutStoreIds: named?.withoutStoreIds, keep }));
+    void commands.act(balance({ withStoreIds: named?.withStoreIds, withoutStoreIds: named?.withoutStoreIds, voters, keep }));
   }
 
   /** The switch shows the cluster's state, so it does not move if the action is refused. */
@@ -40,6 +49,13 @@
         {running ? t("Stop balancing") : t("Balance")}
       </button>
       <label><input type="checkbox" role="switch" checked={keeps} {onchange} /> {t("Keep balanced")}</label>
+      <label>
+        {t("Voters per region")}
+        <select bind:value={voters} disabled={running}>
+          <option value={0}>{t("unchanged")}</option>
+          {#each voterChoices as count (count)}<option value={count}>{count}</option>{/each}
+        </select>
+      </label>
     {/if}
     <div class="text" class:bad={progress?.stage === BalanceStage.FAILED}>
       {#if !progress}
@@ -59,6 +75,7 @@
       {:else}
         {toSentence(summarizeBalance(progress))}
       {/if}
+      {#if warning}<div class="bad">{warning}</div>{/if}
     </div>
     {#if hasControls && progress && !running}<button class="as-link" type="button" onclick={stop}>{t("Dismiss")}</button>{/if}
   </div>

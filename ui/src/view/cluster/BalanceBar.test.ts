@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alert, ask, click, elect, find, findAll, items, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
+import { alert, ask, click, elect, find, findAll, items, select, send, settle, textOf, until, usePage } from "../../../tools/testing/page";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 
@@ -44,4 +44,18 @@ test("with one region, the bar appears only for a balance that has begun", async
   expect(bar()).toContain("nothing to move");
   await click("Dismiss");
   expect(findAll("group", "Balancing")).toEqual([]);
+});
+
+test("a balance warns of single replicas, and the chosen number of voters adds some", async () => {
+  await splitOnce();
+  await send("balance voters 1");
+  await until("the balance is done");
+  expect(bar()).not.toContain("only one voter");
+  await send("balance dry run");
+  expect(bar()).toContain("2 regions have only one voter");
+  await select("Voters per region", "3");
+  await click("Balance");
+  await until("the balance is done");
+  expect(onScreen.regions.map((r) => r.region.members.length)).toEqual([3, 3]);
+  expect(bar()).not.toContain("only one voter");
 });

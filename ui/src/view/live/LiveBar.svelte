@@ -7,7 +7,7 @@
   import { redundancy } from "../../model/describe/redundancy";
   import { withDetail } from "../../model/format";
   import { memberOn } from "../../model/members";
-  import { Capability, ViewerRole } from "../../pb/sessionpb/v1/session_pb";
+  import { Capability, HealthState, ViewerRole } from "../../pb/sessionpb/v1/session_pb";
   import { router } from "../navigation/router.svelte";
   import { announcer } from "../session/announcer.svelte";
   import { commands } from "../session/commands";
@@ -16,6 +16,7 @@
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import ConnectDialog from "./ConnectDialog.svelte";
   import EventFilterDialog from "./EventFilterDialog.svelte";
+  import HealthNotice from "./HealthNotice.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { describeLiveFilter, isUnfiltered } from "./liveEventFilter";
   import { formatDelay, describeReplacement, describeShownShare } from "./statusText";
@@ -44,7 +45,10 @@
   const replacement = $derived(live?.replacement);
   // Thousands of regions are only counted again when their overview changes.
   const overview = $derived(onScreen.cluster.allRegions && onScreen.cluster.overview);
+  // Without it, as for a class or another program, the page counts the replicas itself.
+  const health = $derived(live?.health);
   const replicas = $derived.by(() => {
+    if (health) return null;
     const { cluster, regions } = overview ? untrack(() => ({ cluster: onScreen.cluster, regions: onScreen.regions })) : onScreen;
     return redundancy(cluster, regions, overview ? [] : live?.lostReplicas);
   });
@@ -52,11 +56,14 @@
   /** Alarms of etcd, and members that are out of reach. With these, nothing is said about replicas. */
   const problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));
 
-  let lackedReplica = false;
+  let wasTroubled = false;
   $effect(() => {
-    if (!replicas) return;
-    if (lackedReplica && replicas.full) announcer.announce(t("{state} again.", { state: replicas.label }));
-    lackedReplica = !replicas.full;
+    if (!health && !replicas) return;
+    const isTroubled = health ? health.state !== HealthState.HEALTHY : !replicas?.full;
+    if (wasTroubled && !isTroubled) {
+      announcer.announce(replicas ? t("{state} again.", { state: replicas.label }) : t("The cluster is healthy again."));
+    }
+    wasTroubled = isTroubled;
   });
 
   let skippedNotice = $state("");
@@ -87,7 +94,7 @@
     {/if}
     {#if shownShare}<span class="notice" title={t("There are more events than a page can receive. The list of events shows where some are missing")}>{shownShare}</span>{/if}
     {#each unreachable as { storeId, reason } (storeId)}
-      {@const needed = storeId === 0n || onScreen.regions.some((r) => memberOn(r.region, Number(storeId)))}
+      {@const needed = storeId === 0n || (health ? !health.retiredStores.includes(storeId) : onScreen.regions.some((r) => memberOn(r.region, Number(storeId))))}
       {@const statement = storeId > 0n ? t("{store} is not reachable", { store: storeName(Number(storeId)) }) : t("The cluster is not reachable")}
       <span class="notice" class:bad={needed} class:muted={!needed} title={needed ? undefined : t("No region has a replica on it")}>
         {reason && needed ? withDetail(statement, fromCore(reason)) : statement}
@@ -99,6 +106,7 @@
         <button class="btn" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
       {/if}
     {/if}
+    {#if health}<HealthNotice {health} />{/if}
     {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
       <span class="notice" class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
     {/if}

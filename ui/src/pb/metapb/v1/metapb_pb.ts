@@ -36,7 +36,8 @@ export type Peer = Message<"metapb.v1.Peer"> & {
   role: PeerRole;
 
   /**
-   * Set while a balance moves the replica on that store here. A learner without it is an operator's.
+   * Set while a balance moves the replica on that store here. If the balance adds a voter instead, it is store_id. A learner without it
+   * is an operator's.
    *
    * @generated from field: uint64 moves_from_store = 4;
    */

@@ -1,0 +1,155 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"raftplay/server/health"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
+)
+
+// A store collects its facts here. Clients get them with its description, other stores with its identity, and its own node through SetFacts.
+
+const (
+	// factsInterval is how often a store looks at its disk, its links and its certificate.
+	factsInterval = 250 * time.Millisecond
+	// ampleRoomBytes is more than a store writes in a factsInterval. With less room, it also measures its disk after writes, and tells the
+	// others whenever the room has changed by one part in roomChangeDivisor.
+	ampleRoomBytes    = 1 << 30
+	roomChangeDivisor = 4
+)
+
+type factBoard struct {
+	// space is the last measurement, or nil.
+	space atomic.Pointer[rpcpb.DiskSpace]
+
+	mu sync.Mutex
+	// byStore has the latest facts of this store and of others, and incarnations says which start of another store they are from.
+	byStore      map[uint64]*rpcpb.StoreFacts
+	incarnations map[uint64]uint64
+	// announced are this store's facts when it last told the others.
+	announced *rpcpb.StoreFacts
+}
+
+// facts returns the present facts of an open store. It waits neither for the node's loop nor for the disk.
+func (s *Store) facts() *rpcpb.StoreFacts {
+	partners := s.node.Partners()
+	reached, lostFor := s.transport.Links()
+	f := &rpcpb.StoreFacts{
+		UptimeMicros: time.Since(s.startedAt).Microseconds(), Stopping: s.ctx.Err() != nil,
+		Space: s.board.space.Load(), DiskSlow: s.node.DiskStaysSlow(), DiskHangs: s.node.Slow() != nil,
+		CertificateExpired: s.expired() != nil,
+		ReachedStores:      reached, ServingStores: partners.Serving, Refusal: s.refusal(),
+	}
+	for _, id := range partners.All {
+		if lostFor[id] >= health.LinkPatience {
+			f.UnreachedStores = append(f.UnreachedStores, id)
+		}
+	}
+	if expiry := s.tls.Expiry(); !expiry.IsZero() {
+		f.CertificateExpiresMicros = expiry.UnixMicro()
+	}
+	if f.Refusal != "" {
+		f.Problems = append(f.Problems, errRefused(f.Refusal).Error())
+	}
+	if problem := s.node.DiskProblem(); problem != "" {
+		f.Problems = append(f.Problems, problem)
+	}
+	f.Problems = slices.Concat(f.Problems, s.tls.Problems(), s.cfg.Tokens.Problems())
+	return f
+}
+
+// watchFacts keeps the facts up to date until the store begins to stop.
+func (s *Store) watchFacts() {
+	ticker := time.NewTicker(factsInterval)
+	defer ticker.Stop()
+	for {
+		var written <-chan struct{}
+		if health.WriteRoom(s.board.space.Load()) < ampleRoomBytes {
+			written = s.disk.Written()
+		}
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-ticker.C:
+		case <-written:
+		}
+		s.measureSpace()
+		s.publishFacts()
+	}
+}
+
+// measureSpace also logs when the disk becomes full or nearly full, and when that ends.
+func (s *Store) measureSpace() {
+	measured, known := s.disk.Space()
+	if !known {
+		return
+	}
+	before := s.board.space.Load()
+	space := health.NewDiskSpace(before, measured.FreeBytes, measured.TotalBytes, measured.WorkBytes)
+	s.board.space.Store(space)
+	switch log := s.cfg.Logger; {
+	case space.GetFull() == before.GetFull() && space.GetNearlyFull() == before.GetNearlyFull():
+	case space.GetNearlyFull():
+		log.Warn(health.DescribeSpace(space), "store", s.cfg.StoreID)
+	default:
+		log.Info("the disk has enough space again", "store", s.cfg.StoreID, "freeBytes", space.GetFreeBytes())
+	}
+}
+
+// publishFacts passes this store's facts to its node, and to the other stores if they have changed.
+func (s *Store) publishFacts() {
+	b := &s.board
+	own := s.facts()
+	for _, id := range own.GetUnreachedStores() {
+		s.transport.Want(id)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.byStore[s.cfg.StoreID] = own
+	s.node.SetFacts(maps.Clone(b.byStore))
+	if isNews(b.announced, own) {
+		b.announced = own
+		s.transport.Announce()
+	}
+}
+
+// isNews reports whether other stores may act differently on some facts than on those that they know.
+func isNews(known, now *rpcpb.StoreFacts) bool {
+	knownRoom := min(health.WriteRoom(known.GetSpace()), ampleRoomBytes)
+	room := min(health.WriteRoom(now.GetSpace()), ampleRoomBytes)
+	roomHasChanged := max(room, knownRoom)-min(room, knownRoom) > knownRoom/roomChangeDivisor
+	return known == nil || roomHasChanged || !proto.Equal(withoutMeasurements(known), withoutMeasurements(now))
+}
+
+// withoutMeasurements returns the facts without the numbers that change all the time, of which problems have some.
+func withoutMeasurements(facts *rpcpb.StoreFacts) *rpcpb.StoreFacts {
+	f := proto.CloneOf(facts)
+	f.UptimeMicros = 0
+	f.Space = &rpcpb.DiskSpace{Full: f.GetSpace().GetFull(), NearlyFull: f.GetSpace().GetNearlyFull()}
+	clear(f.Problems)
+	return f
+}
+
+// hearFacts keeps the facts of a member that this store has accepted, unless later ones have overtaken them.
+func (s *Store) hearFacts(member *rpcpb.StoreIdentity) {
+	b, id := &s.board, member.GetStoreId()
+	incarnation := latestStart(member).GetIncarnation()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	isOfSameStart := incarnation == b.incarnations[id]
+	isOlder := incarnation < b.incarnations[id] || isOfSameStart && member.GetFacts().GetUptimeMicros() < b.byStore[id].GetUptimeMicros()
+	if isOlder || id == s.cfg.StoreID {
+		return
+	}
+	b.byStore[id] = member.GetFacts()
+	b.incarnations[id] = incarnation
+	if n := s.openedNode.Load(); n != nil {
+		n.SetFacts(maps.Clone(b.byStore))
+	}
+}

@@ -1,0 +1,130 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
+	"raftplay/server/client"
+	"raftplay/server/health"
+	"raftplay/server/internal/wait"
+)
+
+const (
+	judgeInterval = 500 * time.Millisecond
+	// judgeRest is how many times as long as a judgment took the next one waits, if that is longer. It matters with thousands of regions.
+	judgeRest = 20
+	// statePatience is how long another state has to last before viewers are told. The reports of a split or a transfer take less to arrive.
+	statePatience = 1500 * time.Millisecond
+	// detailsMax bounds the problems that viewers get.
+	detailsMax = 20
+)
+
+// judgeHealth keeps the watch's health up to date. It judges what the stores report anyway, so it sends them no commands.
+func (w *watch) judgeHealth() {
+	var steady steadyHealth
+	for pause := judgeInterval; wait.Sleep(w.ctx, pause); {
+		began := time.Now()
+		w.mu.Lock()
+		stores, regions, complete := w.reportedCluster()
+		w.mu.Unlock()
+		var judged *sessionpb.Health
+		if complete {
+			judged = describeHealth(health.Check(stores, regions))
+		}
+		w.mu.Lock()
+		w.health = steady.update(began, judged)
+		w.mu.Unlock()
+		pause = max(judgeInterval, judgeRest*time.Since(began))
+	}
+}
+
+// steadyHealth hides states that pass by themselves. Nil is a state too: the health is not known.
+type steadyHealth struct {
+	shown *sessionpb.Health
+	// agreedAt is when a judgment last had the state that is shown.
+	agreedAt time.Time
+}
+
+func (s *steadyHealth) update(now time.Time, judged *sessionpb.Health) (shown *sessionpb.Health) {
+	if s.shown == nil || judged.GetState() == s.shown.GetState() || now.Sub(s.agreedAt) >= statePatience {
+		s.shown, s.agreedAt = judged, now
+	}
+	return s.shown
+}
+
+// reportedCluster returns the input of health.Check. It is not complete while a store has neither failed nor sent its reports, which those of
+// 0.2 never do. The caller holds the mutex.
+func (w *watch) reportedCluster() (stores []health.Store, regions []health.Region, complete bool) {
+	byID := map[uint64]health.Store{}
+	for _, id := range slices.Sorted(maps.Keys(w.connections)) {
+		c := w.connections[id]
+		switch facts := w.metrics.facts(id); {
+		case c.cause != nil:
+			byID[id] = client.UnreachableStore(id, c.cause)
+		case facts == nil || w.overview.reports[id] == nil:
+			return nil, nil, false
+		default:
+			byID[id] = health.Store{ID: id, Version: c.version, Answers: true, Facts: facts}
+		}
+		stores = append(stores, byID[id])
+	}
+	for _, r := range w.overview.regions {
+		regions = append(regions, w.overview.healthOf(r.newest, byID))
+	}
+	slices.SortFunc(regions, func(a, b health.Region) int {
+		return cmp.Or(bytes.Compare(a.Region.GetStartKey(), b.Region.GetStartKey()), cmp.Compare(a.Region.GetId(), b.Region.GetId()))
+	})
+	return stores, regions, len(regions) > 0
+}
+
+// healthOf returns a region as its members have reported it.
+func (o *overview) healthOf(of *metapb.Region, stores map[uint64]health.Store) health.Region {
+	leader, _ := o.leaderOf(of)
+	led := o.reports[leader][of.GetId()]
+	r := health.Region{Region: of}
+	for _, member := range of.GetPeers() {
+		switch id := member.GetStoreId(); {
+		case stores[id].IsOut() || slices.Contains(led.GetSilentStores(), id):
+			r.Down = append(r.Down, id)
+		case slices.Contains(led.GetSnapshotStores(), id):
+			r.AddLag(id, health.Lag{Snapshots: 1, Bytes: led.GetSizeBytes()})
+		case slices.Contains(led.GetBehindStores(), id):
+			r.AddLag(id, health.Lag{})
+		}
+	}
+	r.HasLeader = leader != 0 && region.HasQuorum(of, func(id uint64) bool { return !slices.Contains(r.Down, id) })
+	// The leader may be on a store that only the gateway cannot reach.
+	r.Unknown = leader == 0 && region.HasQuorum(of, func(id uint64) bool {
+		named := o.reports[id][of.GetId()].GetLeaderStore()
+		return !stores[id].IsOut() && (!stores[id].Answers || named != 0 && !stores[named].IsOut() && !stores[named].Answers)
+	})
+	return r
+}
+
+var healthStates = map[health.State]sessionpb.HealthState{
+	health.Healthy:     sessionpb.HealthState_HEALTH_STATE_HEALTHY,
+	health.Degraded:    sessionpb.HealthState_HEALTH_STATE_DEGRADED,
+	health.Unavailable: sessionpb.HealthState_HEALTH_STATE_UNAVAILABLE,
+}
+
+func describeHealth(report health.Report) *sessionpb.Health {
+	h := &sessionpb.Health{State: healthStates[report.State], Summary: report.Summary}
+	for _, problem := range report.Problems[:min(len(report.Problems), detailsMax)] {
+		h.Details = append(h.Details, problem.Text)
+	}
+	if report.Risk != "" {
+		h.Details = append(h.Details, report.Risk)
+	}
+	for _, id := range slices.Sorted(maps.Keys(report.Stores)) {
+		if report.Stores[id].Retired {
+			h.RetiredStores = append(h.RetiredStores, id)
+		}
+	}
+	return h
+}

@@ -1,0 +1,74 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
+)
+
+// What follows from the facts of one store. Nothing follows from facts that it does not report, so all functions take nil.
+
+// ProblemsOf returns what an operator should see to on a store, each in one sentence.
+func ProblemsOf(facts *rpcpb.StoreFacts) []string {
+	problems := slices.Clone(facts.GetProblems())
+	if space := DescribeSpace(facts.GetSpace()); space != "" {
+		problems = append(problems, space)
+	}
+	return problems
+}
+
+// whyUndependable returns why no majority should depend on a store, although it may be working at present.
+func whyUndependable(storeID uint64, facts *rpcpb.StoreFacts) string {
+	switch {
+	case facts.GetRefusal() != "":
+		return fmt.Sprintf("the other stores refuse S%d", storeID)
+	case facts.GetStopping():
+		return fmt.Sprintf("S%d is stopping", storeID)
+	case facts.GetCertificateExpired():
+		return fmt.Sprintf("the certificate of S%d has expired", storeID)
+	case facts.GetSpace().GetFull():
+		return fmt.Sprintf("the disk of S%d is full", storeID)
+	case facts.GetDiskHangs():
+		return fmt.Sprintf("the disk of S%d hangs", storeID)
+	}
+	return ""
+}
+
+// WhyNoLeaders returns why a store should leave the leading of regions to others, or "".
+func WhyNoLeaders(storeID uint64, facts *rpcpb.StoreFacts) string {
+	if reason := whyUndependable(storeID, facts); reason != "" {
+		return reason
+	}
+	if facts.GetDiskSlow() {
+		return fmt.Sprintf("the disk of S%d is slow", storeID)
+	}
+	return ""
+}
+
+// WhyNoReplicas returns why a store cannot take new replicas with so many bytes of keys and values, or "".
+func WhyNoReplicas(storeID uint64, facts *rpcpb.StoreFacts, bytes uint64) string {
+	if reason := whyUndependable(storeID, facts); reason != "" {
+		return reason
+	}
+	return WhyNoRoom(storeID, facts.GetSpace(), bytes)
+}
+
+// FactsOfOlderStore returns the facts that a store of 0.2 or earlier has put into the sentences of its problems. Those versions are
+// released, so their words no longer change.
+//
+//raftplay:untranslated
+func FactsOfOlderStore(problems []string) *rpcpb.StoreFacts {
+	facts := &rpcpb.StoreFacts{}
+	for _, problem := range problems {
+		if reason, is := strings.CutPrefix(problem, "the other stores refuse this one: "); is {
+			facts.Refusal = reason
+		}
+		facts.DiskSlow = facts.DiskSlow || strings.Contains(problem, "on average to sync a batch")
+		facts.DiskHangs = facts.DiskHangs || strings.HasPrefix(problem, "the disk has been writing for ")
+		hasExpired := strings.HasPrefix(problem, "the certificate in ") && strings.Contains(problem, " expired on ")
+		facts.CertificateExpired = facts.CertificateExpired || hasExpired
+	}
+	return facts
+}

@@ -1,0 +1,132 @@
+package health
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/core/region"
+	"raftplay/server/internal/words"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
+)
+
+const (
+	// The margin is the space for deletes, and for writes that are on their way when a disk becomes full. It is a part of the disk, within
+	// bounds, so that no percentage makes a disk with gigabytes left count as full.
+	marginDivisor  = 10
+	marginBytesMin = 2 << 20
+	marginBytesMax = 256 << 20
+
+	// A snapshot is on the disk twice until it is installed, and compactions need as much again. That stops growing beyond
+	// replicaCostBytesMax, because only a few regions are installed or compacted at a time.
+	replicaCost         = 4
+	replicaCostBytesMax = 512 << 20
+)
+
+// NewDiskSpace decides whether a disk is full. workBytes is what its engine needs for flushes and compactions. before is the previous
+// result, or nil: a state ends only with half a margin more than it began with, so that it does not come and go.
+func NewDiskSpace(before *rpcpb.DiskSpace, freeBytes, totalBytes, workBytes uint64) *rpcpb.DiskSpace {
+	margin := min(max(totalBytes/marginDivisor, marginBytesMin), marginBytesMax)
+	reserved := workBytes + margin
+	comfortable := reserved + margin
+	if before.GetFull() {
+		reserved += margin / 2
+	}
+	if before.GetNearlyFull() {
+		comfortable += margin / 2
+	}
+	space := &rpcpb.DiskSpace{
+		FreeBytes: freeBytes, TotalBytes: totalBytes, ReservedBytes: reserved,
+		Full: freeBytes < reserved, NearlyFull: freeBytes < comfortable,
+	}
+	if !space.NearlyFull {
+		spare := freeBytes - comfortable
+		space.ReplicaRoomBytes = spare - (replicaCost-1)*min(spare/replicaCost, replicaCostBytesMax)
+	}
+	return space
+}
+
+// WriteRoom returns how many bytes a disk can take before it is full. There is no limit if its space is unknown.
+func WriteRoom(space *rpcpb.DiskSpace) uint64 {
+	if space == nil {
+		return math.MaxUint64
+	}
+	return space.GetFreeBytes() - min(space.GetReservedBytes(), space.GetFreeBytes())
+}
+
+// DescribeSpace returns the problem of a disk that is full or nearly full, or "".
+func DescribeSpace(space *rpcpb.DiskSpace) string {
+	switch left := words.Size(space.GetFreeBytes()); {
+	case space.GetFull():
+		return fmt.Sprintf("the disk is full: it has %s left, and the store needs %s; free some space, or delete keys",
+			left, words.Size(space.GetReservedBytes()))
+	case space.GetNearlyFull():
+		return fmt.Sprintf("the disk is nearly full: it has %s left, so the store takes no new replicas; free some space", left)
+	}
+	return ""
+}
+
+// WhyNoRoom returns why a store's disk cannot take new replicas with so many bytes of keys and values, or "".
+func WhyNoRoom(storeID uint64, space *rpcpb.DiskSpace, bytes uint64) string {
+	switch {
+	case space.GetFull():
+		return fmt.Sprintf("the disk of S%d is full", storeID)
+	case space.GetNearlyFull():
+		return fmt.Sprintf("the disk of S%d is nearly full", storeID)
+	case space != nil && bytes > space.GetReplicaRoomBytes():
+		return fmt.Sprintf("the disk of S%d has room for only %s of replicas, not for %s", storeID,
+			words.Size(space.GetReplicaRoomBytes()), words.Size(bytes))
+	}
+	return ""
+}
+
+// FullVoters returns the running voters with a full disk if the region has no majority without them, and otherwise nil. Such a region refuses
+// writes that add data.
+func FullVoters(r *metapb.Region, isDown func(storeID uint64) bool, factsOf func(storeID uint64) *rpcpb.StoreFacts) []uint64 {
+	isFull := func(storeID uint64) bool { return factsOf(storeID).GetSpace().GetFull() }
+	if region.HasQuorum(r, func(storeID uint64) bool { return !isDown(storeID) && !isFull(storeID) }) {
+		return nil
+	}
+	full := slices.DeleteFunc(allVoters(r), func(storeID uint64) bool { return isDown(storeID) || !isFull(storeID) })
+	if len(full) == 0 {
+		return nil
+	}
+	return full
+}
+
+// DescribeRefusal says why a region refuses writes that add data. full is the result of FullVoters.
+func DescribeRefusal(regionID uint64, full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts) string {
+	return describeRefusal([]uint64{regionID}, 1, describeFull(full, factsOf))
+}
+
+func describeRefusal(regionIDs []uint64, total int, cause string) string {
+	return fmt.Sprintf("%s: %s; free some space, or delete keys",
+		subject(regionIDs, total, "refuses writes that add data", "refuse writes that add data"), cause)
+}
+
+func describeFull(full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts) string {
+	var left uint64
+	for _, id := range full {
+		left = max(left, factsOf(id).GetSpace().GetFreeBytes())
+	}
+	if len(full) == 1 {
+		return fmt.Sprintf("the disk of S%d is full, with %s left", full[0], words.Size(left))
+	}
+	return fmt.Sprintf("the disks of %s are full, with at most %s left", words.List(words.Stores(full)), words.Size(left))
+}
+
+// checkRoom reports the regions that refuse writes.
+func (r *Report) checkRoom(c *cluster) {
+	var refusing groups
+	for i := range c.regions {
+		of := &c.regions[i]
+		if full := FullVoters(of.Region, of.isDown, c.factsOf); of.HasLeader && full != nil {
+			refusing.add(describeFull(full, c.factsOf), of)
+		}
+	}
+	for cause, ids := range refusing.all {
+		r.RefusesWrites = true
+		r.add(Degraded, "%s", describeRefusal(ids, c.total, cause))
+	}
+}
