@@ -165,10 +165,11 @@ tortures := TestAcknowledgedWritesSurviveKilledAndFrozenProcesses TestMachinesCa
 	TestStoresServeWhileTheirClocksJump TestIdleWebsocketsStayOpenBehindNginx TestAcknowledgedWritesSurviveDamagedFiles \
 	TestStoresGiveSpaceBackWithinAMinute TestStrangersHarmOnlyThemselves TestStrangersOfAnEarlyRelease \
 	TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded TestReplaceCountsBytesAndFinishesUnderWritesOnASlowLink TestExportAndImportCrossASlowLinkOnce \
-	TestBalancesUnderLoadSurviveKills TestABalanceAfterAnEarlyRelease
+	TestBalancesUnderLoadSurviveKills TestABalanceAfterAnEarlyRelease TestAcknowledgedWritesSurviveDisksThatFillAndEmpty \
+	TestASlowDiskGetsNoLeadersFromABalance TestAnExportOfSmallValuesFinishesOnAVerySlowLink TestAnAddressThatNeverBecomesThisMachinesIsRefused
 
 .PHONY: torture
-torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, strangers and damaged files: make torture CYCLES=200 [SEED=7]
+torture: need-go $(site) ## put real stores under load through kills, upgrades, slow links, full disks, strangers and damaged files: make torture CYCLES=200 [SEED=7]
 	@.ci/need nginx
 	@PATH="$$PATH:$$PWD/bin" go test -count=1 -timeout 0 -v -run '^($(subst $() ,|,$(tortures)))$$' ./server/torture -cycles=$(or $(CYCLES),200) -seed=$(SEED)
 

@@ -90,6 +90,17 @@ func describe(moves []*sessionpb.BalanceMove, notes []*sessionpb.BalanceNote) st
 
 func without(ids ...uint64) *sessionpb.Balance { return &sessionpb.Balance{WithoutStoreIds: ids} }
 
+func voters(n uint32, without ...uint64) *sessionpb.Balance {
+	return &sessionpb.Balance{Voters: n, WithoutStoreIds: without}
+}
+
+// restrict changes a store, but not its id.
+func restrict(c balance.Cluster, id uint64, s balance.Store) balance.Cluster {
+	s.ID, s.Up = id, true
+	c.Stores[id-1] = s
+	return c
+}
+
 func TestPlans(t *testing.T) {
 	const tooFew = "there are too few stores: the voters of region 1 need 3, and the cluster has 2 for them"
 	for _, test := range []struct {
@@ -116,6 +127,22 @@ func TestPlans(t *testing.T) {
 		{"too few stores", parse("uuu", "1 2 3"), without(3), tooFew + "; add a store first"},
 		{"too few are up", parse("uuud", "1 2 3"), without(3), tooFew + " while S4 is down"},
 		{"too few are in use", parse("uuuu", "1 2 3 -4"), without(3), tooFew + " unless you name S4, which was emptied on purpose"},
+		{"one voter becomes three", parse("uuu", "1"), voters(3), "r1 ADD 0>2, r1 ADD 0>3"},
+		{"but not on two stores", parse("uu", "1"), voters(3), tooFew + "; add a store first"},
+		{"five become three", parse("uuuuu", "1 2 3 4 5"), voters(3, 4, 5), "r1 REMOVE 4>0, r1 REMOVE 5>0"},
+		{"a leader hands over first", parse("uuu", "1 2 3"), voters(2, 1), "r1 LEADER 1>2, r1 REMOVE 1>0"},
+		{"voters that are down go first", parse("ududu", "1 2 3 4 5"), voters(3), "r1 REMOVE 2>0, r1 REMOVE 4>0, STORE_DOWN 2 [], STORE_DOWN 4 []"},
+		{"unless one of them would stay", parse("ududuu", "1 2 3 4 5"), voters(4), "STORE_DOWN 2 [], STORE_DOWN 4 [], VOTER_DOWN 4 [1]"},
+		{"a begun addition is finished", parse("uuu", "1 2 3>3"), voters(3), "r1 ADD 0>3"},
+		{"or undone if nobody asks for it", parse("uuu", "1 2 3>3"), nil, "r1 UNDO 0>3"},
+		{"a full store gets nothing", restrict(parse("uu", "1", "1"), 2, balance.Store{NoReplicas: "full"}), nil, "NO_REPLICAS 2 []"},
+		{"but gives", restrict(parse("uu", "1", "1"), 1, balance.Store{NoReplicas: "full"}), nil, "r1 REPLICA 1>2, r1 LEADER 1>2, NO_REPLICAS 1 []"},
+		{"and is named", restrict(parse("uuuu", "1 2 3"), 4, balance.Store{NoReplicas: "it is full"}), without(3), tooFew + " while it is full"},
+		{"room counts for all regions", restrict(parse("uu", "1", "1", "1", "1", "1", "1"), 2, balance.Store{RoomBytes: 2}), nil,
+			"r1 REPLICA 1>2, r1 LEADER 1>2, r2 REPLICA 1>2, r2 LEADER 1>2, NO_REPLICAS 2 []"},
+		{"a slow store leads nothing", restrict(parse("uu", "1 2", "1 2"), 1, balance.Store{NoLeaders: "slow"}), nil,
+			"r1 LEADER 1>2, r2 LEADER 1>2, NO_LEADERS 1 []"},
+		{"unless it has to", restrict(parse("uu", "1", "1"), 2, balance.Store{NoLeaders: "slow"}), nil, "r1 REPLICA 1>2, r1 LEADER 1>2, NO_LEADERS 2 []"},
 		{"an unknown store", parse("uuu", "1 2 3"), without(7), "the cluster has no store S7"},
 		{"a contradiction", parse("uu", "1"), &sessionpb.Balance{WithStoreIds: []uint64{2}, WithoutStoreIds: []uint64{2}}, "S2 cannot be both filled and emptied"},
 	} {

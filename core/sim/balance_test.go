@@ -138,3 +138,23 @@ func TestASplitWaitsForTheJointConfigurationOfAMove(t *testing.T) {
 		c.mustBalance(&sessionpb.Balance{})
 	})
 }
+
+func TestABalanceBringsEveryRegionToANumberOfVotersEvenIfItIsStoppedAfterEachStep(t *testing.T) {
+	for _, change := range [][2]uint32{{1, 3}, {5, 3}, {3, 1}, {3, 6}} {
+		from, to := change[0], change[1]
+		forUnbalanced(t, from, func(c *cluster) {
+			for range 20 {
+				c.act(sim.NewAction(&sessionpb.Balance{Voters: to}))
+				c.pass(second / 8)
+				c.act(sim.NewAction(&sessionpb.Balance{Stop: true}))
+			}
+			if done := c.mustBalance(&sessionpb.Balance{Voters: to}); done.GetSingleReplicas() != 0 {
+				c.t.Errorf("it warns of what was asked for: %v", done)
+			}
+			c.wantEach(fmt.Sprintf("%d/1", to))
+			if again := c.mustBalance(&sessionpb.Balance{}); again.GetMovesTotal() != 0 || (again.GetSingleReplicas() == 6) != (to == 1) {
+				c.t.Errorf("again: %v", again)
+			}
+		})
+	}
+}

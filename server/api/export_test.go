@@ -55,3 +55,26 @@ func TestAStalledExportMakesRoomForOthers(t *testing.T) {
 		})
 	}
 }
+
+func TestAnExportWaitsForAClientThatSaysItIsReceiving(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const stallMax = time.Minute
+		store := newManualStore()
+		store.exported = slices.Repeat([]*rpcpb.ExportResponse{{Pairs: []*raftcmdpb.Pair{{Value: make([]byte, windowBytes)}}}}, 10)
+		_, conn := serve(t, api.Config{Store: store, Limits: api.Limits{ExportStallMax: stallMax}})
+		service := rpcpb.NewCommandServiceClient(conn)
+		stream, err := service.Export(t.Context(), &rpcpb.ExportRequest{})
+		must(t, err)
+		for range 5 {
+			time.Sleep(stallMax / 2)
+			_, err := service.Describe(t.Context(), &rpcpb.DescribeRequest{Receiving: true, ReceivingExport: true})
+			must(t, err)
+		}
+		for err == nil {
+			_, err = stream.Recv()
+		}
+		if err != io.EOF {
+			t.Error(err)
+		}
+	})
+}

@@ -191,8 +191,10 @@ func TestAWrongTokenIsRefusedAtOnce(t *testing.T) {
 			t.Errorf("token %q watches: %v", token, err)
 		}
 	}
-	operator := open(t, client.Config{Endpoints: cluster.Endpoints(), Token: func() string { return "operator-token-01234" }})
-	must(t, operator.Put(ctx, []byte("a"), []byte("1")))
+	for _, asRead := range []string{"operator-token-01234", "operator-token-01234\n", "\ufeff operator-token-01234\r\n"} {
+		operator := open(t, client.Config{Endpoints: cluster.Endpoints(), Token: func() string { return asRead }})
+		must(t, operator.Put(ctx, []byte("a"), []byte("1")))
+	}
 	viewer := open(t, client.Config{Endpoints: cluster.Endpoints(), Token: func() string { return "viewer-token-0123456" }})
 	if got := read(t, viewer, "a"); got != "1" {
 		t.Errorf("a viewer reads %s", got)

@@ -148,7 +148,18 @@ func (s *Store) refusal() string {
 // verdictTimeout is how long after its start a store that has moved lets clients wait for a member's verdict. That takes a probe at most.
 const verdictTimeout = probeTimeout + probeTimeout/2
 
-// awaitVerdict keeps a copy that is about to be refused from leading clients to the cluster of its original.
+// mayBeCopy reports whether the store has moved, and no member has accepted it since. Those of 0.1 give no verdict, but replicate with it.
+func (s *Store) mayBeCopy() bool {
+	select {
+	case <-s.standing.judged:
+		return false
+	default:
+		n := s.openedNode.Load()
+		return s.standing.hasMoved && (n == nil || len(n.Partners().Serving) == 0)
+	}
+}
+
+// awaitVerdict lets the first clients of a store that has moved get the others' addresses, or else the refusal.
 func (s *Store) awaitVerdict() {
 	if left := verdictTimeout - time.Since(s.openedAt); s.standing.hasMoved && left > 0 && !s.isDuplicate() {
 		select {

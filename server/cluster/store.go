@@ -347,8 +347,9 @@ func (l linkService) Carry(stream grpc.BidiStreamingServer[rpcpb.CarryRequest, r
 
 // Addresses returns the addresses of all known stores, by id. Those that a store of another cluster with the same id uses are left out,
 // because clients cannot tell the difference. A store that is refused names no other, because its clients did not mean their cluster.
+// Nor does one that may yet turn out to be a copy.
 func (s *Store) Addresses() map[uint64]string {
-	if s.refusal() != "" {
+	if s.refusal() != "" || s.mayBeCopy() {
 		return map[uint64]string{s.cfg.StoreID: s.address}
 	}
 	all := s.registry.addresses()

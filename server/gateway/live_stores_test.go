@@ -258,7 +258,7 @@ func (c *liveStores) open() (*Gateway, *client.Client) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	g, err := Open(Config{Cluster: NewClientCluster(cl), Operator: c, Embedded: true, Version: "test", Limits: Limits{EventsPerSecondMax: 20_000}})
+	g, err := Open(Config{Cluster: NewClientCluster(cl), Operator: c, Embedded: true, ReportsHealth: true, Version: "test", Limits: Limits{EventsPerSecondMax: 20_000}})
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -93,11 +93,19 @@ func TestAnInvalidConfigurationIsRefusedWithOneSentence(t *testing.T) {
 		{"a tick that cannot be", "a tick lasts from", []string{"--tick", "1us"}},
 		{"heartbeats longer than elections", "election timeout", []string{"--heartbeat-ticks", "20"}},
 		{"a setting that is none", "unknown", []string{"--nothing"}},
-		{"an address that is not this machine's", "cannot", []string{"--listen", "192.0.2.1:7000", "--insecure"}},
 		{"everybody let in", "--insecure", []string{"--listen", "0.0.0.0:0"}},
 	} {
 		mustRefuseToStart(t, c.what, c.want, storeArgs(t, c.args...)...)
 	}
+}
+
+func TestAnAddressThatNeverBecomesThisMachinesIsRefused(t *testing.T) {
+	skip.Long(t)
+	if testing.Short() {
+		t.Skip("the store waits for 30 s: make torture runs this test")
+	}
+	t.Parallel()
+	mustRefuseToStart(t, "an address that is not this machine's", "cannot", storeArgs(t, "--listen", "192.0.2.1:7000", "--insecure")...)
 }
 
 func TestAPortInUseIsRefusedWithOneSentence(t *testing.T) {

@@ -5,9 +5,6 @@ package torture
 import (
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -19,75 +16,6 @@ import (
 	"raftplay/server/cluster"
 	"raftplay/server/disk"
 )
-
-const (
-	fullValueBytes = 64 << 10
-	// fullWritesMax writes do not fit on the small disk.
-	fullWritesMax = 1000
-)
-
-// fill writes large values until stop returns true, and returns the acknowledged keys.
-func fill(t testing.TB, put func(key string, value []byte) error, stop func() bool) (acknowledged []string) {
-	t.Helper()
-	value := make([]byte, fullValueBytes)
-	for i := 0; i < fullWritesMax && !stop(); i++ {
-		key := fmt.Sprint("large", i)
-		must(t, put(key, value))
-		acknowledged = append(acknowledged, key)
-	}
-	if !stop() {
-		t.Fatalf("after %d writes the disk is not full", fullWritesMax)
-	}
-	return acknowledged
-}
-
-// The other stores continue. With more space, the store starts again and catches up.
-func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
-	skip.Long(t)
-	t.Parallel()
-	g := newProcessCluster(t, 3)
-	must(t, os.MkdirAll(g.dataDir(1), 0o700))
-	if said, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", g.dataDir(1)).CombinedOutput(); err != nil {
-		t.Skipf("a small disk cannot be mounted here: %v: %s", err, said)
-	}
-	t.Cleanup(func() {
-		must(t, g.kill(1))
-		must(t, exec.Command("umount", g.dataDir(1)).Run())
-	})
-	g.startAll()
-	c := open(t, g.endpoints())
-	full := g.store(1)
-	full.expectEnd()
-	keys := fill(t, func(key string, value []byte) error { return c.Put(within(t), []byte(key), value) }, func() bool {
-		select {
-		case <-full.ended:
-			return true
-		default:
-			return false
-		}
-	})
-	if code, said := full.command.ProcessState.ExitCode(), g.logTail(1); code != exitFailed ||
-		!strings.Contains(said[strings.LastIndex(said, "\n")+1:], "raftplay: store 1 has stopped: ") || !strings.Contains(said, "the disk is full") {
-		t.Errorf("code %d: %s", code, said)
-	}
-	mustPut(t, c, "after", "1")
-	// Without more space, it cannot start.
-	if p, err := g.launch(1); err != nil || p.awaitServing() == nil {
-		t.Log("there was enough space to start") // Pebble may have freed some
-		p.expectEnd()
-		must(t, p.kill())
-	} else {
-		p.expectEnd()
-	}
-	must(t, exec.Command("mount", "-o", "remount,size=256m", g.dataDir(1)).Run())
-	must(t, g.start(1))
-	awaitValue(t, c, 1, "after", "1")
-	for _, key := range keys {
-		if value, found, err := c.Get(within(t), []byte(key), readIndex); err != nil || !found || len(value) != fullValueBytes {
-			t.Fatalf("%s was acknowledged and is %d bytes, %v, %v", key, len(value), found, err)
-		}
-	}
-}
 
 func TestAnotherStoreLeadsWhenTheLeadersDiskIsFull(t *testing.T) {
 	skip.Long(t)

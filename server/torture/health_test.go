@@ -166,3 +166,25 @@ func TestExportAndImportCrossASlowLinkOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExportOfSmallValuesFinishesOnAVerySlowLink(t *testing.T) {
+	skip.Long(t)
+	if testing.Short() {
+		t.Skip("the link takes long: make torture runs this test")
+	}
+	t.Parallel()
+	const values, valueBytes = 3000, 1000
+	g := startSlowCluster(t, 1)
+	g.mustPrint("ctl ok-to-stop 1 --timeout 1m", 0, "")
+	for _, line := range []string{"transfer 3", "peer remove 1", "peer remove 2"} {
+		g.mustPrint("ctl --timeout 1m "+line, 0, "")
+	}
+	g.fill(1, values, valueBytes, false)
+	g.link.Set(8*100_000, 20*time.Millisecond)
+	before, began := g.link.Bytes(), time.Now()
+	g.mustPrint("ctl export "+filepath.Join(g.dir, "backup.gz"), 0, fmt.Sprintf("exported %d keys", values))
+	t.Logf("it took %v", time.Since(began).Round(time.Second))
+	if sent := g.link.Bytes() - before; sent > values*valueBytes*12/10 {
+		t.Errorf("%d bytes were sent for 3 MB", sent)
+	}
+}

@@ -3,6 +3,7 @@
 package torture
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -178,4 +179,24 @@ func TestResponsesAreLinearizableWithLossInTheKernelsNetwork(t *testing.T) {
 		awaitValue(t, l.patient, id, key+"/last", "1")
 	}
 	l.h.mustBeLinearizable(t, g.dir)
+}
+
+func TestAStoreWaitsUntilTheMachineHasItsAddress(t *testing.T) {
+	skip.Long(t)
+	t.Parallel()
+	if inOwnNetwork(t) {
+		return
+	}
+	const host = "192.0.2.1"
+	store := exec.CommandContext(t.Context(), raftplay(t), "store", "--id", "1", "--peers", "1="+host+":7000", "--data-dir", t.TempDir(), "--insecure")
+	stdout, err := store.StdoutPipe()
+	must(t, err)
+	must(t, store.Start())
+	defer func() { _, _ = store.Process.Kill(), store.Wait() }()
+	lines := bufio.NewScanner(stdout)
+	if lines.Scan(); !strings.HasSuffix(lines.Text(), "until this machine has the address "+host) {
+		t.Fatalf("it says %q", lines.Text())
+	}
+	must(t, ip("address", "add", host+"/32", "dev", "lo"))
+	mustPut(t, open(t, []string{host + ":7000"}), "city", "Oslo")
 }

@@ -180,7 +180,7 @@ func (p *process) unexpectedExit() error {
 }
 
 var (
-	cyclesFlag = flag.Int("cycles", 0, "cycles of faults in TestAcknowledgedWritesSurviveKilledAndFrozenProcesses; 0: a few")
+	cyclesFlag = flag.Int("cycles", 0, "cycles of faults in the tests that repeat them; 0: a few")
 	seedFlag   = flag.Uint64("seed", 1, "seed of the faults and of the clients' commands")
 )
 

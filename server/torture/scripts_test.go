@@ -3,6 +3,7 @@
 package torture
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -33,6 +34,23 @@ func (g *processCluster) mustPrint(line string, wantCode int, part string) (stdo
 		g.t.Fatalf("%s: want code %d and %q, got code %d and\n%s%s", line, wantCode, part, code, &out, stderr)
 	}
 	return out.String()
+}
+
+// awaitPrint repeats a command until it has an exit code, and a part in its output or its errors.
+func (g *processCluster) awaitPrint(line string, wantCode int, part string) (output string) {
+	g.t.Helper()
+	defer func() {
+		if g.t.Failed() {
+			g.t.Logf("%s has printed:\n%s", line, output)
+		}
+	}()
+	eventually(g.t, fmt.Sprintf("%s ends with code %d and %q", line, wantCode, part), func() bool {
+		var out strings.Builder
+		code, stderr := g.runCommand(&out, line)
+		output = out.String() + stderr
+		return code == wantCode && strings.Contains(output, part)
+	})
+	return output
 }
 
 func TestACommandFailsIfItCannotWriteItsResult(t *testing.T) {

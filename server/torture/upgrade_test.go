@@ -52,7 +52,8 @@ func repositoryRoot(t testing.TB) string {
 }
 
 // TestARollingUpgradeLosesNothing starts a cluster of an earlier version, and replaces the program of one store after the other while clients
-// work. Every store is killed several times, and one of them goes back to the earlier version for a while.
+// work. Every store is killed several times, and one of them goes back to the earlier version for a while. In the end, all go back if
+// that is the last release.
 func TestARollingUpgradeLosesNothing(t *testing.T) {
 	skip.Long(t)
 	if testing.Short() {
@@ -100,6 +101,12 @@ func upgradeFrom(t *testing.T, commit string) {
 			if _, err := c.TransferLeader(within(t), lastRegion(t, c), uint64(other+1)); err == nil {
 				step("S%d leads", other+1)
 			}
+		}
+	}
+	if commit == latestCommit {
+		for _, at := range draw.Perm(stores) {
+			g.restart(t, draw, uint64(at+1), earlier)
+			step("S%d has gone back", at+1)
 		}
 	}
 	l.stop()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,6 +57,29 @@ func TestCloseDoesNotWaitForAViewerThatDoesNotRead(t *testing.T) {
 		defer cancel()
 		if err := h.handler.Close(ctx); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// Each fragment that the viewer takes would let gorilla renew a write deadline.
+func TestCloseDoesNotWaitForAViewerThatReadsSlowly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := startInMemory(t, Options{Sessions: &fakeSessions{answer: answerLargeFrame}})
+		conn := h.dial(t)
+		sendRequests(t, conn, attach(""))
+		synctest.Wait()
+		var reading sync.WaitGroup
+		defer reading.Wait()
+		reading.Go(func() {
+			for part := make([]byte, 16<<10); ; time.Sleep(100 * time.Millisecond) {
+				if _, err := conn.NetConn().Read(part); err != nil {
+					return
+				}
+			}
+		})
+		began := time.Now()
+		if err := h.handler.Close(t.Context()); err != nil || time.Since(began) > 2*h.handler.limits.CloseTimeout {
+			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})
 }

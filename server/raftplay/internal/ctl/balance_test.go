@@ -28,6 +28,10 @@ func TestCtlBalances(t *testing.T) {
 		{args: "balance --without=", code: cli.ExitUsage, stderr: "--without names no store"},
 		{args: "balance --with two", code: cli.ExitUsage, stderr: `--with: "two" is not the ID of a store`},
 		{args: "balance --without 7", code: cli.ExitUsage, stderr: "the cluster has no store S7"},
+		{args: "balance --voters 2 --dry-run", stdout: "add a voter of region 1 on S2 (0 B)\nthe plan has 1 move, and copies 0 B; nothing has moved\n"},
+		{args: "balance --voters 3", code: cli.ExitFailed, stderr: "need 3, and the cluster has 2 for them; add a store first"},
+		{args: "balance --voters 0", code: cli.ExitUsage, stderr: "--voters must be at least 1"},
+		{args: "balance --voters three", code: cli.ExitUsage, stderr: "--voters"},
 		{args: "balance --keep --dry-run", code: cli.ExitUsage, stderr: "cannot be combined"},
 	})
 	code, stdout, stderr := runCtl(t, cluster, "", "balance", "--without", "1")
