@@ -26,6 +26,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus: check whether its store runs."
+      - alert: RaftplayWritesRefused
+        expr: max by (job) (raftplay_refuses_writes) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Some regions refuse puts, because their disks are full: free some space, or delete keys."
+      - alert: RaftplayDiskNearlyFull
+        expr: raftplay_disk_nearly_full == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of S{{ $labels.store }} is nearly full: free some space, or add a store and balance."
+      - alert: RaftplayStoreUnreached
+        expr: raftplay_stores_unreached > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "S{{ $labels.store }} cannot send to {{ $value }} other stores: `raftplay ctl status` says whether they are down or cut off."
       - alert: RaftplayDiskSlow
         expr: raftplay_disk_slow == 1
         for: 1m

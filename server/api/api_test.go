@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/encoding"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/metadata"
 	reflectionpb "google.golang.org/grpc/reflection/grpc_reflection_v1"
@@ -95,7 +94,7 @@ func serve(t *testing.T, cfg api.Config) (*api.Server, *grpc.ClientConn) {
 	t.Helper()
 	a, err := api.New(cfg)
 	must(t, err)
-	server := grpc.NewServer(append(cfg.Limits.ServerOptions(), grpc.ForceServerCodecV2(api.CountingCodec(encoding.GetCodecV2("proto"))))...)
+	server := grpc.NewServer(cfg.Limits.ServerOptions()...)
 	a.Register(server)
 	listener := bufconn.Listen(windowBytes)
 	served := make(chan struct{})

@@ -91,7 +91,19 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 	}
 	// The commands use the name raftplay, which refers to the test binary here. Its ctl takes as long as it needs.
 	script := fmt.Sprintf("#!/bin/sh\n[ \"$1\" != ctl ] || { shift; set -- ctl --timeout %v \"$@\"; }\nexec '%s' \"$@\"\n", hangLimit, program)
-	if err := os.WriteFile(filepath.Join(dir, "raftplay"), []byte(script), 0o700); err != nil {
+	// Each machine is a folder, which has only what the page copies there.
+	folderOf := func(machine string) string { return filepath.Join(dir, machine) }
+	for name, text := range map[string]string{
+		"raftplay": script,
+		"ssh":      "#!/bin/sh -e\nmkdir -p ../$1\ncd ../$1\nshift\nexec \"$@\"\n",
+		"scp":      "#!/bin/bash -e\nto=${!#}\nexec cp \"${@:1:$#-1}\" \"../${to/:/\"/\"}\"\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const ownMachine = "10.0.0.9"
+	if err := os.Mkdir(folderOf(ownMachine), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	environment := append(os.Environ(), "RAFTPLAY_TEST_MAIN=1", "PATH="+dir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+dir, "no_proxy=*")
@@ -99,16 +111,21 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 	shells, started := 0, 0
 	var running []func() // stop the commands in the background
 	for _, b := range blocksOf(t, filepath.Join("..", "..", "docs", "operating.md")) {
+		folder := folderOf(ownMachine)
+		if rest, isElsewhere := strings.CutPrefix(b.text, "# on "); isElsewhere {
+			machine, commands, _ := strings.Cut(rest, "\n")
+			folder, b.text = folderOf(machine), commands
+		}
 		text := here(b.text)
 		where := fmt.Sprintf("docs/operating.md:%d", b.line)
 		switch {
 		case b.kind == "yaml":
-			if err := os.WriteFile(filepath.Join(dir, b.name), []byte(text), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(folder, b.name), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		case b.kind == "bash" && b.name == "background":
 			started++
-			running = append(running, runInBackground(t, dir, environment, where, strings.TrimSpace(text)))
+			running = append(running, runInBackground(t, folder, environment, where, strings.TrimSpace(text)))
 		case b.kind == "bash" && b.name == "proxied": // server/torture runs it behind nginx.
 		case b.kind == "bash":
 			shells++
@@ -120,7 +137,7 @@ func TestTheCommandsInTheOperatingGuideWork(t *testing.T) {
 			// A store that has just started may have no leader yet. All commands but curl wait for that.
 			text = strings.ReplaceAll(text, "curl -sf", fmt.Sprintf("curl -sf --retry %.0f --retry-delay 1", hangLimit.Seconds()))
 			command := exec.Command("bash", "-euo", "pipefail", "-c", text)
-			command.Dir, command.Env = dir, environment
+			command.Dir, command.Env = folder, environment
 			if out, err := command.CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v\n%s\n%s", where, err, text, out)
 			} else {

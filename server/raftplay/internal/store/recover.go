@@ -49,7 +49,7 @@ func RecoverCommand(p *cli.Program) *cobra.Command {
 			"of the stores is lost for good: without a majority, no region accepts writes. What only the lost stores had is lost.\n\n" +
 			"First it shows the store's regions and asks the other stores whether they still run. It changes nothing until you type the\n" +
 			"store's ID, or name it with --confirm-store on the command line.",
-		Example: "  raftplay recover --config store1.yaml\n" +
+		Example: "  raftplay recover --config store.yaml\n" +
 			"  raftplay recover --data-dir data/store1 --peers 1=10.0.0.1:7000,2=10.0.0.2:7000,3=10.0.0.3:7000 --confirm-store 1",
 		Args: cobra.NoArgs,
 		// Settings files and variables are applied later: they must never confirm anything.
