@@ -60,7 +60,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 // otherTexts are those that the collector cannot see.
 var otherTexts = []string{
 	// What joins other texts.
-	"{s1}: {s2}", "{s1}; {s2}", "{s1}\n{s2}", "S{d1}, {s2}", "S{d1} and S{d2}",
+	"{s1}: {s2}", "{s1}; {s2}", "{s1}\n{s2}", "S{d1}, {s2}", "S{d1} and S{d2}", "{d1}, {s2}", "{d1} and {d2}",
 	// A key and its value, which must not be taken for words.
 	"{v1} = {q2}", "{v1} = {q2}…",
 	// Single words in core/sim/recovery.go and core/check.

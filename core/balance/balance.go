@@ -94,6 +94,7 @@ func (p *planner) plan(c Cluster, request *sessionpb.Balance) error {
 	for i := range regions {
 		p.addMoves(&regions[i])
 	}
+	p.liftRestrictions()
 	p.Even = p.replicas.isEven() && p.leaders.isEven()
 	p.countSingleReplicas(regions)
 	return nil

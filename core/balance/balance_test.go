@@ -157,6 +157,14 @@ func TestPlans(t *testing.T) {
 	}
 }
 
+func TestAClusterIsNotEvenIfItsLeadersCannotMove(t *testing.T) {
+	slow := balance.Store{NoLeaders: "slow"}
+	plan, err := balance.NewPlan(restrict(restrict(parse("uu", "1 2", "1 2"), 1, slow), 2, slow), nil)
+	if err != nil || plan.Even || len(plan.Moves) > 0 {
+		t.Errorf("%+v, %v", plan, err)
+	}
+}
+
 // drawCluster crowds the first stores. A messy cluster has stores that are down or drained, learners, and different numbers of voters.
 func drawCluster(draw *rand.Rand, stores, regions int, messy bool) (c balance.Cluster, request *sessionpb.Balance) {
 	request = without()

@@ -39,6 +39,14 @@ func (p *planner) addRestrictions() {
 	}
 }
 
+// liftRestrictions lets the stores that get no leaders count again, once the plan is made: the others may be even without them, but the cluster is not.
+func (p *planner) liftRestrictions() {
+	for _, number := range except(p.replicas.open, p.leaders.open) {
+		p.leaders.loads[number] -= overload
+	}
+	p.leaders.open = p.replicas.open
+}
+
 // withoutFullStores returns the stores that are allowed for a region's voters, except those that have neither a voter nor room for one.
 func (p *planner) withoutFullStores(voters *item, regionID uint64) []int {
 	if len(p.quotas) == 0 {

@@ -24,10 +24,14 @@ const (
 	replicaCostBytesMax = 512 << 20
 )
 
+func marginOf(totalBytes uint64) uint64 {
+	return min(max(totalBytes/marginDivisor, marginBytesMin), marginBytesMax)
+}
+
 // NewDiskSpace decides whether a disk is full. workBytes is what its engine needs for flushes and compactions. before is the previous
 // result, or nil: a state ends only with half a margin more than it began with, so that it does not come and go.
 func NewDiskSpace(before *rpcpb.DiskSpace, freeBytes, totalBytes, workBytes uint64) *rpcpb.DiskSpace {
-	margin := min(max(totalBytes/marginDivisor, marginBytesMin), marginBytesMax)
+	margin := marginOf(totalBytes)
 	reserved := workBytes + margin
 	comfortable := reserved + margin
 	if before.GetFull() {
@@ -81,10 +85,13 @@ func WhyNoRoom(storeID uint64, space *rpcpb.DiskSpace, bytes uint64) string {
 	return ""
 }
 
-// FullVoters returns the running voters with a full disk if the region has no majority without them, and otherwise nil. Such a region refuses
-// writes that add data.
-func FullVoters(r *metapb.Region, isDown func(storeID uint64) bool, factsOf func(storeID uint64) *rpcpb.StoreFacts) []uint64 {
-	isFull := func(storeID uint64) bool { return factsOf(storeID).GetSpace().GetFull() }
+// FullVoters returns the running voters whose disk is full, or too full for a write that takes so many bytes, if the region has no majority
+// without them. Otherwise it returns nil. The last write that fits may use half the margin.
+func FullVoters(r *metapb.Region, isDown func(storeID uint64) bool, factsOf func(storeID uint64) *rpcpb.StoreFacts, bytes uint64) []uint64 {
+	isFull := func(storeID uint64) bool {
+		space := factsOf(storeID).GetSpace()
+		return space.GetFull() || space != nil && bytes > WriteRoom(space)+marginOf(space.GetTotalBytes())/2
+	}
 	if region.HasQuorum(r, func(storeID uint64) bool { return !isDown(storeID) && !isFull(storeID) }) {
 		return nil
 	}
@@ -97,12 +104,15 @@ func FullVoters(r *metapb.Region, isDown func(storeID uint64) bool, factsOf func
 
 // DescribeRefusal says why a region refuses writes that add data. full is the result of FullVoters.
 func DescribeRefusal(regionID uint64, full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts) string {
+	if !slices.ContainsFunc(full, func(storeID uint64) bool { return factsOf(storeID).GetSpace().GetFull() }) {
+		return fmt.Sprintf("region %d refuses a write of this size: there is too little room on %s; free some space, or delete keys",
+			regionID, words.List(words.Stores(full)))
+	}
 	return describeRefusal([]uint64{regionID}, 1, describeFull(full, factsOf))
 }
 
 func describeRefusal(regionIDs []uint64, total int, cause string) string {
-	return fmt.Sprintf("%s: %s; free some space, or delete keys",
-		subject(regionIDs, total, "refuses writes that add data", "refuse writes that add data"), cause)
+	return fmt.Sprintf("%s: %s", subject(regionIDs, total, "refuses writes that add data", "refuse writes that add data"), cause)
 }
 
 func describeFull(full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts) string {
@@ -111,9 +121,10 @@ func describeFull(full []uint64, factsOf func(storeID uint64) *rpcpb.StoreFacts)
 		left = max(left, factsOf(id).GetSpace().GetFreeBytes())
 	}
 	if len(full) == 1 {
-		return fmt.Sprintf("the disk of S%d is full, with %s left", full[0], words.Size(left))
+		return fmt.Sprintf("the disk of S%d is full, with %s left; free some space, or delete keys", full[0], words.Size(left))
 	}
-	return fmt.Sprintf("the disks of %s are full, with at most %s left", words.List(words.Stores(full)), words.Size(left))
+	return fmt.Sprintf("the disks of %s are full, with at most %s left; free some space, or delete keys",
+		words.List(words.Stores(full)), words.Size(left))
 }
 
 // checkRoom reports the regions that refuse writes.
@@ -121,7 +132,7 @@ func (r *Report) checkRoom(c *cluster) {
 	var refusing groups
 	for i := range c.regions {
 		of := &c.regions[i]
-		if full := FullVoters(of.Region, of.isDown, c.factsOf); of.HasLeader && full != nil {
+		if full := FullVoters(of.Region, of.isDown, c.factsOf, 0); of.HasLeader && full != nil {
 			refusing.add(describeFull(full, c.factsOf), of)
 		}
 	}

@@ -19,17 +19,40 @@ import (
 type admission struct {
 	// proposing is the client's command that the store is being given, or nil.
 	proposing *command
-	// growingBytes is the size of the admitted writes that add data and have no response yet. No disk has reported their space.
-	growingBytes int
+	// These are the sizes of admitted writes that add data, and that the facts may not include yet: those without a response, and those that
+	// got one in the current period of reportMicros, or in the one before.
+	pendingBytes, currentBytes, previousBytes int
+	period                                    int64
 }
 
-// growthCost is how many bytes of room a write needs for each of its own. It is logged and then applied, both are flushed, and other stores
-// lead regions on the same disks.
-const growthCost = 8
+const (
+	// growthCost is how many bytes of room a write needs for each of its own: it is logged and then applied, and both are flushed.
+	growthCost = 4
+	// reportMicros is how long the stores may take to measure their disks and tell each other.
+	reportMicros = 250_000
+)
 
-func (a *admission) forget(c *command) {
+func (a *admission) forget(c *command, now func() int64) {
 	if c.grows {
-		a.growingBytes -= c.bytes
+		a.advance(now())
+		a.pendingBytes -= c.bytes
+		a.currentBytes += c.bytes
+	}
+}
+
+// unreportedBytes returns the size of the writes that the facts may not include.
+func (a *admission) unreportedBytes(now int64) int {
+	a.advance(now)
+	return a.pendingBytes + a.currentBytes + a.previousBytes
+}
+
+func (a *admission) advance(now int64) {
+	switch period := now / reportMicros; period - a.period {
+	case 0:
+	case 1:
+		a.period, a.previousBytes, a.currentBytes = period, a.currentBytes, 0
+	default:
+		a.period, a.previousBytes, a.currentBytes = period, 0, 0
 	}
 }
 
@@ -43,29 +66,31 @@ func (l *loop) admit(r *metapb.Region, req *raftcmdpb.RaftCommandRequest) *error
 	if c == nil || !slices.ContainsFunc(req.GetRequests(), isPut) {
 		return nil
 	}
-	if refusal := l.checkRoom(r); refusal != nil {
+	if refusal := l.checkRoom(r, c.bytes); refusal != nil {
 		return refusal
 	}
 	c.grows = true
-	l.admission.growingBytes += c.bytes
+	l.admission.pendingBytes += c.bytes
 	return nil
 }
 
 // checkRoom refuses a write if no majority has room. If one has little, writes take turns, so that they do not overshoot it together.
-func (l *loop) checkRoom(r *metapb.Region) *errorpb.Error {
-	facts, needed := l.n.facts.Load(), uint64(growthCost*l.admission.growingBytes)
-	if facts.leastRoom > needed {
+func (l *loop) checkRoom(r *metapb.Region, bytes int) *errorpb.Error {
+	facts, unreported := l.n.facts.Load(), l.admission.unreportedBytes(l.n.now())
+	// The stores of the other members lead regions on the same disks, and may admit as much.
+	cost := func(bytes int) uint64 { return uint64(growthCost * len(r.GetPeers()) * bytes) }
+	if facts.leastRoom > cost(unreported+bytes) {
 		return nil
 	}
 	inactive := l.store.InactiveStores(r.GetId())
 	isDown := func(storeID uint64) bool { return !l.isReachable(storeID) || slices.Contains(inactive, storeID) }
-	if full := health.FullVoters(r, isDown, facts.of); full != nil {
+	if full := health.FullVoters(r, isDown, facts.of, cost(bytes)); full != nil {
 		return diskFull(health.DescribeRefusal(r.GetId(), full, facts.of), full...)
 	}
 	hasRoom := func(storeID uint64) bool {
-		return !isDown(storeID) && health.WriteRoom(facts.of(storeID).GetSpace()) >= needed
+		return !isDown(storeID) && health.WriteRoom(facts.of(storeID).GetSpace()) >= cost(unreported+bytes)
 	}
-	if needed == 0 || region.HasQuorum(r, hasRoom) {
+	if unreported == 0 || region.HasQuorum(r, hasRoom) {
 		return nil
 	}
 	return shortOfRoom("the store is busy: its disks have little room, so writes take turns")

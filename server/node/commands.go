@@ -72,7 +72,7 @@ func (l *loop) respond(c *command, response *raftcmdpb.RaftCommandResponse) {
 	l.lags.completeStatus(response.GetStatus())
 	l.events.operationEnded(c, response)
 	l.pending.Remove(c.pending)
-	l.admission.forget(c)
+	l.admission.forget(c, l.n.now)
 	callback := c.callback
 	c.request, c.callback = nil, nil
 	stats := &l.n.stats

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -43,6 +45,29 @@ func TestALeaderRefusesPutsOnlyWhileNoMajorityHasRoom(t *testing.T) {
 
 		c.tell(nil)
 		c.mustPut("a", "3")
+	})
+}
+
+func TestWritesTakeTurnsWithLittleRoomAndOneThatCannotFitIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, nil)
+		defer c.close()
+		leader := c.nodes[c.leader()]
+		c.tell(&rpcpb.StoreFacts{Space: &rpcpb.DiskSpace{FreeBytes: 5 << 20, ReservedBytes: 3 << 20, TotalBytes: 20 << 20}}, 1, 2, 3)
+		write := func(bytes int) *errorpb.Error {
+			return propose(leader, put("a", strings.Repeat("x", bytes))).GetHeader().GetError()
+		}
+		if e := write(1 << 20); !strings.HasPrefix(e.GetMessage(), "region 1 refuses a write of this size: there is too little room on S1, S2 and S3") {
+			t.Errorf("a large write: %v", e)
+		}
+		// The first has a response, but the facts do not include it yet.
+		if first, second := write(100<<10), write(100<<10); first != nil || second.GetServerIsBusy() == nil {
+			t.Errorf("two writes: %v, %v", first, second)
+		}
+		time.Sleep(2 * reportMicros * time.Microsecond)
+		if e := write(100 << 10); e != nil {
+			t.Errorf("a later write: %v", e)
+		}
 	})
 }
 

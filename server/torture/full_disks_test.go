@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -37,9 +39,9 @@ func putLargeValues(t testing.TB, c *client.Client, bytes int) (count int) {
 	return count
 }
 
-func mustHaveLargeValues(t testing.TB, c *client.Client, from, to int) {
+func mustHaveLargeValues(t testing.TB, c *client.Client, count int) {
 	t.Helper()
-	for number := from; number < to; number++ {
+	for number := range count {
 		if value, _, err := c.Get(within(t), []byte(largeKey(number)), readIndex); err != nil || string(value) != largeValue(number) {
 			t.Fatalf("%s was acknowledged, and has %d bytes: %v", largeKey(number), len(value), err)
 		}
@@ -98,7 +100,7 @@ func TestAStoreWithAFullDiskStopsWithAnError(t *testing.T) {
 	disk.empty()
 	must(t, g.start(1))
 	awaitValue(t, c, 1, "after", "1")
-	mustHaveLargeValues(t, c, 0, written)
+	mustHaveLargeValues(t, c, written)
 }
 
 func TestDisksThatAnotherProgramHasFilledRefuseWritesUntilThereIsRoom(t *testing.T) {
@@ -139,28 +141,36 @@ func TestDisksThatAnotherProgramHasFilledRefuseWritesUntilThereIsRoom(t *testing
 func TestAClusterThatClientsFillKeepsRunningAndWritesAgainAfterDeletes(t *testing.T) {
 	skip.Long(t)
 	t.Parallel()
-	g, _ := startOnSmallDisks(t, 48*mebibyte)
+	const regions, writers = 3, 32
+	g, _ := startOnSmallDisks(t, 64*mebibyte)
 	c := open(t, g.endpoints())
-	written := 0
-	for ; ; written++ {
-		err := c.Put(within(t), []byte(largeKey(written)), []byte(largeValue(written)))
-		if isRefusedAsFull(err) {
-			break
-		}
+	for r := 1; r < regions; r++ {
+		mustSplit(t, c, fmt.Sprint(r))
+	}
+	g.mustPrint("ctl balance", 0, "") // so that several leaders fill each disk
+	keyOf := func(number int64) string { return fmt.Sprintf("%d/%d", number%regions, number) }
+	var sent atomic.Int64
+	var writing sync.WaitGroup
+	for w := range writers {
+		writing.Go(func() {
+			value, random := make([]byte, mebibyte), rand.NewChaCha8([32]byte{byte(w)})
+			var err error
+			for err == nil || errors.As(err, new(*client.UnknownOutcome)) && g.unexpectedExits() == nil { // A full leader hands over.
+				_, _ = random.Read(value)
+				err = c.Put(within(t), []byte(keyOf(sent.Add(1))), value)
+			}
+			if !isRefusedAsFull(err) {
+				t.Error(err)
+			}
+		})
+	}
+	writing.Wait()
+	must(t, g.unexpectedExits())
+	for number := range sent.Load() + 1 {
+		_, err := c.Do(within(t), remove(keyOf(number)))
 		must(t, err)
 	}
-	t.Logf("%d KiB of values fit", written*largeValueBytes>>10)
-	mustHaveLargeValues(t, c, 0, written)
-	for number := range written {
-		g.mustDelete(c, largeKey(number))
-	}
 	g.awaitPrint("ctl put again 1", 0, "ok")
-}
-
-func (g *processCluster) mustDelete(c *client.Client, key string) {
-	g.t.Helper()
-	_, err := c.Do(within(g.t), remove(key))
-	must(g.t, err)
 }
 
 func TestAStartOnAFullDiskSaysHowMuchItNeedsAndUsesUpNothing(t *testing.T) {
@@ -191,7 +201,7 @@ func TestAStartOnAFullDiskSaysHowMuchItNeedsAndUsesUpNothing(t *testing.T) {
 	must(t, err)
 	disk.leave(disk.free() + more*mebibyte)
 	must(t, g.start(1))
-	mustHaveLargeValues(t, open(t, g.endpoints()), 0, count)
+	mustHaveLargeValues(t, open(t, g.endpoints()), count)
 }
 
 func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
@@ -229,7 +239,7 @@ func TestNothingMovesToAStoreWithoutRoom(t *testing.T) {
 		t.Errorf("replicas by store: %v", replicas)
 	}
 	g.awaitPrint("ctl status", 0, "the cluster is healthy")
-	mustHaveLargeValues(t, c, 0, count)
+	mustHaveLargeValues(t, c, count)
 }
 
 // Another program fills the disks of any stores, to the last byte or not, and empties them again. Only a store without any space may stop.

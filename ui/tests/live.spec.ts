@@ -60,7 +60,7 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
   await playground.send("cut S1 S2");
   await playground.send("cut S1 S3");
-  await expect(bar(playground).getByText(/lacks? a replica/)).toBeVisible();
+  await expect(bar(playground).getByText(/lacks? a replica/).first()).toBeVisible();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toContainText("S1");
   await playground.button("Heal all").click();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toHaveCount(0);

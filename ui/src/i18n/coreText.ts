@@ -68,7 +68,7 @@ function lookUp(text: string, context: string): string {
     formats = Object.keys(current.core)
       .map((key) => (key.startsWith(testPrefix) ? [key.slice(testPrefix.length), testPrefix] : [key, ""]))
       .filter(([format]) => !format.includes("\u0004"))
-      .sort(([a], [b]) => specificity(b) - specificity(a))
+      .sort(([a], [b]) => specificity(b) - specificity(a) || Number(onlyJoins.test(a)) - Number(onlyJoins.test(b)))
       .map(([format, prefix]) => [format, patternOf(format), prefix]);
   }
   const found = cache.get(context + text) ?? translate(text, 0, context) ?? text;

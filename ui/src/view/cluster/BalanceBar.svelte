@@ -51,7 +51,7 @@
       <label><input type="checkbox" role="switch" checked={keeps} {onchange} /> {t("Keep balanced")}</label>
       <label>
         {t("Voters per region")}
-        <select bind:value={voters} disabled={running}>
+        <select class="field" bind:value={voters} disabled={running}>
           <option value={0}>{t("unchanged")}</option>
           {#each voterChoices as count (count)}<option value={count}>{count}</option>{/each}
         </select>
@@ -98,6 +98,11 @@
   }
   input {
     vertical-align: middle;
+  }
+  .field {
+    width: auto;
+    min-height: 0;
+    padding: 0.1rem 0.3rem;
   }
   .text {
     flex: 1 1 20em;

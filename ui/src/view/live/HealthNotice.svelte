@@ -1,7 +1,7 @@
 <!-- What `raftplay ctl status` would say: the worst problem, which unfolds to all. -->
 <script lang="ts">
-  import { fromCore, t } from "../../i18n";
-  import { toSentence } from "../../model/format";
+  import { t } from "../../i18n";
+  import { describeProblem } from "../../model/describe/health";
   import { HealthState, type Health } from "../../pb/sessionpb/v1/session_pb";
   import WholeFlags from "../widgets/WholeFlags.svelte";
 
@@ -13,7 +13,7 @@
 
 <!-- Commands stand between backticks. -->
 {#snippet sentence(text: string)}
-  {#each toSentence(fromCore(text)).split("`") as piece, at (at)}
+  {#each describeProblem(text).split("`") as piece, at (at)}
     {#if at % 2 === 1}<code translate="no"><WholeFlags text={piece} /></code>{:else}{piece}{/if}
   {/each}
 {/snippet}
@@ -44,7 +44,7 @@
 
   ul {
     max-height: 7em;
-    margin: 0;
+    margin: 0.3em 0 0;
     padding-left: 1em;
     overflow-y: auto;
     list-style: none;
