@@ -20,7 +20,7 @@ type command struct {
 	// operation is its id in events, unique among the commands of one incarnation.
 	operation uint64
 	pending   *list.Element // in loop.pending
-	// grows is set if its bytes count in admission.growingBytes.
+	// grows is set if its bytes count in loop.admission.
 	grows bool
 }
 

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,6 +19,7 @@ import (
 type BalanceCheck struct {
 	failure *Failure                 // the first
 	moves   []*sessionpb.BalanceMove // in progress
+	voters  int                      // that it was asked for, or 0
 	regions map[regionVersion]*metapb.Region
 }
 
@@ -59,7 +61,7 @@ func (c *BalanceCheck) remember(r *metapb.Region) {
 func (c *BalanceCheck) check(e *sessionpb.Event) error {
 	switch b := e.GetBody().(type) {
 	case *sessionpb.Event_BalanceProgress:
-		c.moves = b.BalanceProgress.GetMoves()
+		c.moves, c.voters = b.BalanceProgress.GetMoves(), int(b.BalanceProgress.GetRequest().GetVoters())
 	case *sessionpb.Event_RegionChanged:
 		c.remember(b.RegionChanged.GetRegion())
 	case *sessionpb.Event_PeerCreated:
@@ -71,14 +73,14 @@ func (c *BalanceCheck) check(e *sessionpb.Event) error {
 		h := op.GetRequest().GetHeader()
 		if op.GetAnyStore() && slices.ContainsFunc(c.moves, func(m *sessionpb.BalanceMove) bool { return m.GetRegionId() == h.GetRegionId() }) {
 			if r := c.regions[regionVersion{h.GetRegionId(), h.GetRegionEpoch().GetConfVer()}]; r != nil {
-				return checkChange(r, op.GetRequest().GetAdmin().GetChangePeers())
+				return checkChange(r, op.GetRequest().GetAdmin().GetChangePeers(), c.voters)
 			}
 		}
 	}
 	return nil
 }
 
-func checkChange(r *metapb.Region, change *raftcmdpb.ChangePeersRequest) error {
+func checkChange(r *metapb.Region, change *raftcmdpb.ChangePeersRequest, voters int) error {
 	before := len(region.Voters(r)[0])
 	after := before
 	for _, c := range change.GetChanges() {
@@ -96,7 +98,8 @@ func checkChange(r *metapb.Region, change *raftcmdpb.ChangePeersRequest) error {
 	succeeded := slices.ContainsFunc(r.GetPeers(), func(p *metapb.Peer) bool {
 		return p.GetRole() == metapb.PeerRole_PEER_ROLE_VOTER && p.GetMovesFromStore() != 0
 	})
-	if after == before || before == 1 && after == 2 || before == 2 && after == 1 && succeeded {
+	isAskedFor := voters != 0 && after-before == cmp.Compare(voters, before)
+	if after == before || isAskedFor || before == 1 && after == 2 || before == 2 && after == 1 && succeeded {
 		return nil
 	}
 	return fmt.Errorf("region %d: a balance changes the number of voters from %d to %d", r.GetId(), before, after)

@@ -64,8 +64,8 @@ func (c Coverage) countEvent(e *sessionpb.Event) {
 			c["crash that keeps a batch that was not synced"]++
 		}
 	case *sessionpb.Event_BalanceProgress:
-		if m := b.BalanceProgress.GetMoved(); m != nil {
-			c[moveNames[m.GetKind()]]++
+		if name, counts := moveNames[b.BalanceProgress.GetMoved().GetKind()]; counts {
+			c[name]++
 		}
 	case *sessionpb.Event_StoreStopped:
 		c["store stops for a reason of its own"]++
