@@ -1,7 +1,10 @@
 package health
 
 import (
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -80,5 +83,28 @@ func TestAStoreThatHasNotAnsweredInTimeNeverCounts(t *testing.T) {
 		report.Stores[1].Needed != "region 1 needs it for a majority, because S3 did not answer before the timeout" ||
 		report.Risk != "one more failure could stop some keys: keep S1 and S2 running" {
 		t.Errorf("%+v", report)
+	}
+}
+
+func TestACutIsNamedAsTheCauseUnlessTheStoreHasNoLinkLeft(t *testing.T) {
+	for want, cuts := range map[string][]link{
+		"S2 cannot reach S3, so region 1 lacks a replica; ":   {{2, 3}},
+		"S2 runs, but the other stores do not hear from it, ": {{2, 3}, {2, 1}},
+	} {
+		stores := storesExcept(3)
+		for i := range stores {
+			facts := &rpcpb.StoreFacts{UptimeMicros: time.Hour.Microseconds()}
+			for _, other := range stores {
+				if slices.Contains(cuts, link{stores[i].ID, other.ID}) {
+					facts.UnreachedStores = append(facts.UnreachedStores, other.ID)
+				} else if other.ID != stores[i].ID {
+					facts.ReachedStores = append(facts.ReachedStores, other.ID)
+				}
+			}
+			stores[i].Facts = facts
+		}
+		if got := Check(stores, []Region{regionOn(1, "", "", 1, 2, 3).down(2)}).Summary; !strings.HasPrefix(got, want) {
+			t.Errorf("%v: %s", cuts, got)
+		}
 	}
 }

@@ -62,3 +62,13 @@ func (c *cluster) brokenLink(storeIDs []uint64) (_ link, found bool) {
 	}
 	return link{}, false
 }
+
+// partialCut returns a cut link of a store that still exchanges messages with another one.
+func (c *cluster) partialCut(storeID uint64) (_ link, found bool) {
+	at := slices.IndexFunc(c.cuts, func(l link) bool { return l.from == storeID || l.to == storeID })
+	isConnected := func(other uint64) bool { return slices.Contains(c.factsOf(other).GetReachedStores(), storeID) }
+	if at < 0 || !slices.ContainsFunc(c.factsOf(storeID).GetReachedStores(), isConnected) {
+		return link{}, false
+	}
+	return c.cuts[at], true
+}

@@ -62,7 +62,7 @@ func (r *Report) checkReplicas(c *cluster, blamed map[uint64]bool) {
 	lacking, _ := shortages(c.regions)
 	for _, s := range c.stores {
 		if !blamed[s.ID] {
-			r.checkReplicasOn(s, c.regions, lacking, c.total)
+			r.checkReplicasOn(c, s, lacking)
 		}
 	}
 }
@@ -87,7 +87,8 @@ func (r *Report) checkVoterCounts(c *cluster) {
 }
 
 // checkReplicasOn reports what is wrong with the replicas on one store.
-func (r *Report) checkReplicasOn(s Store, regions []Region, lacking []shortage, total int) {
+func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
+	regions := c.regions
 	var without, receiving, spares []uint64
 	var lag Lag
 	for _, l := range lacking {
@@ -113,13 +114,16 @@ func (r *Report) checkReplicasOn(s Store, regions []Region, lacking []shortage, 
 			isDown, learns = true, learns || region.PeerOn(regions[i].Region, s.ID).GetRole() == metapb.PeerRole_PEER_ROLE_LEARNER
 		}
 	}
-	lack := func(ids []uint64) string { return subject(ids, total, "lacks a replica", "lack a replica") }
+	lack := func(ids []uint64) string { return subject(ids, c.total, "lacks a replica", "lack a replica") }
+	cut, isPartlyCut := c.partialCut(s.ID)
 	switch {
 	case s.Facts.GetCertificateExpired() && !s.Answers && hasReplica(s.ID, regions):
 		r.add(Degraded, "the certificate of S%d has expired, so nobody can connect to it; renew it", s.ID)
 	case len(without) > 0 && s.Facts.GetRefusal() != "":
 		r.add(Degraded, "S%d is refused, so %s; start it with its latest data folder, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, lack(without), s.ID)
+	case len(without) > 0 && isPartlyCut:
+		r.add(Degraded, "S%d cannot reach S%d, so %s; check the network between them, and their logs", cut.from, cut.to, lack(without))
 	case len(without) > 0 && s.Answers:
 		r.add(Degraded, "S%d runs, but the other stores do not hear from it, so %s; check its log, its disk and its network",
 			s.ID, lack(without))
