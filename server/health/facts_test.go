@@ -108,3 +108,10 @@ func TestACutIsNamedAsTheCauseUnlessTheStoreHasNoLinkLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoreDoesNotCallAnotherOneSilentThatIsOnlyBehind(t *testing.T) {
+	report := CheckTroubled([]Region{regionOn(1, "", "", 1, 2, 3).receiving(3)}, 1)
+	if len(report.Problems) != 1 || report.Summary != "region 1 lacks a replica until S3 has received the data" {
+		t.Errorf("%+v", report.Problems)
+	}
+}

@@ -184,7 +184,8 @@ func CheckTroubled(regions []Region, total int) Report {
 	}
 	var stores []Store
 	for _, id := range ids {
-		stores = append(stores, Store{ID: id})
+		isDown := slices.ContainsFunc(regions, func(r Region) bool { return r.isDown(id) })
+		stores = append(stores, Store{ID: id, Answers: !isDown})
 	}
 	return CheckView(stores, regions, total)
 }

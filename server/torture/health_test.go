@@ -63,7 +63,11 @@ func TestAStoreThatLacksDataIsNotReadyAndMakesTheClusterDegraded(t *testing.T) {
 			for r := c.regions - 1; r > 0; r-- {
 				mustSplit(t, g.client, fmt.Sprintf("%d/", r))
 			}
-			g.fill(c.regions, 16/c.regions, 1<<20, c.compact)
+			values := 16 / c.regions
+			if !c.compact {
+				values-- // or the log would exceed its limit, and be compacted once the leader has missed S3
+			}
+			g.fill(c.regions, values, 1<<20, c.compact)
 			g.link.Set(1e6, 20*time.Millisecond) // which takes longer than the test may
 			must(t, g.start(3))
 			await := func(line string, wantCode int, want string) {
