@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -145,9 +147,11 @@ func (s *Session) propose(ctx context.Context, p *sessionpb.Propose) (*sessionpb
 	if p.GetRequest() == nil {
 		return nil, errors.New("the proposal contains no command")
 	}
-	p.Request.Header = cmp.Or(p.Request.Header, &raftcmdpb.RequestHeader{})
-	p.Request.Header.Interactive = true
-	response, err := s.g.cfg.Cluster.Do(ctx, p.GetStoreId(), p.GetRequest())
+	// The proposal belongs to the caller of Handle, which may have returned by now.
+	request := proto.CloneOf(p.GetRequest())
+	request.Header = cmp.Or(request.Header, &raftcmdpb.RequestHeader{})
+	request.Header.Interactive = true
+	response, err := s.g.cfg.Cluster.Do(ctx, p.GetStoreId(), request)
 	if err != nil && !raftcmdpb.IsWriteOrAdmin(p.GetRequest()) {
 		return nil, fmt.Errorf("the cluster did not respond: %w", err)
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	errorpb "raftplay/core/pb/errorpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -75,6 +77,32 @@ func TestActionsOfAnOperatorAreCarriedOutAndConfirmed(t *testing.T) {
 			t.Errorf("the viewer got the events %q and the links %v", other.events, other.state.Links)
 		}
 	})
+}
+
+// A proposal is still being executed when Handle returns, so it must not write to what the caller may be using.
+func TestAProposalIsMarkedAsInteractiveWithoutChangingTheRequest(t *testing.T) {
+	for _, header := range []*raftcmdpb.RequestHeader{nil, {RegionId: 1}} {
+		c := newFakeCluster(1)
+		received := make(chan *raftcmdpb.RaftCommandRequest, 1)
+		c.do = func(_ context.Context, _ uint64, r *raftcmdpb.RaftCommandRequest) (*raftcmdpb.RaftCommandResponse, error) {
+			received <- r
+			return &raftcmdpb.RaftCommandResponse{}, nil
+		}
+		withFakeTime(t, c, Limits{}, func(t *testing.T, g *Gateway) {
+			command := actCommand(1, putAction())
+			command.GetAct().GetAction().GetPropose().GetRequest().Header = header
+			before := proto.CloneOf(command)
+			v := attach(t, g, operator, nil)
+			v.request(command)
+			v.requestFor(time.Second)
+			if got := (<-received).GetHeader(); !got.GetInteractive() || got.GetRegionId() != header.GetRegionId() {
+				t.Errorf("with the header %v, the cluster got %v", header, got)
+			}
+			if !proto.Equal(command, before) {
+				t.Errorf("the command %v became %v", before, command)
+			}
+		})
+	}
 }
 
 func TestTheReplyToAProposalNamesItsOperation(t *testing.T) {
