@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect } from "@playwright/test";
 import { slideProblems } from "../tests/slideProblems";
 import { test } from "./fixtures";
-import { responses } from "./probe";
+import { recordResponses } from "./probe";
 import type { Tab } from "./tab";
 
 const raftplay = fileURLToPath(new URL("../../bin/raftplay", import.meta.url));
@@ -28,7 +28,7 @@ test("the first minute is played to its end", async ({ served, tab }) => {
 
 test("the core runs after at most 4 MB, from the server and from the static site", async ({ served, staticHost, tab }) => {
   for (const url of [served, `${staticHost}course/`]) {
-    responses.length = 0;
+    const responses = recordResponses(url);
     await tab.open(url);
     // The page asks for its service worker when the core runs.
     const worker = (): number => responses.findIndex(({ path }) => path.endsWith("/sw.js"));

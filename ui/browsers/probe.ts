@@ -34,8 +34,22 @@ const scriptPath = "/probe.js";
 /** WebKit lays out a page differently while a style sheet loads. With this delay, the faults of that state show in every run. */
 const styleSheetDelayMillis = 500;
 
-/** What the proxies of this process have passed on. */
-export const responses: { path: string; bytes: number }[] = [];
+interface ProxiedResponse {
+  path: string;
+  bytes: number;
+}
+
+const responsesByHost = new Map<string, ProxiedResponse[]>();
+
+/**
+ * Returns a list that grows with what the proxy at this URL passes on from now on. Each proxy has its own, because the service worker of a
+ * site goes on filling its cache after the tab has left for another.
+ */
+export function recordResponses(url: string): readonly ProxiedResponse[] {
+  const responses: ProxiedResponse[] = [];
+  responsesByHost.set(new URL(url).host, responses);
+  return responses;
+}
 
 /** Calls use with the proxy's URL for the server on this port. */
 export async function withProbe(port: number, use: (url: string) => Promise<void>): Promise<void> {
@@ -46,7 +60,7 @@ export async function withProbe(port: number, use: (url: string) => Promise<void
     const isPage = /(\/|\.html)(\?|$)/.test(path);
     if (isPage) delete headers["accept-encoding"];
     const forwarded = request({ host, port, method, path, headers }, async (response) => {
-      responses.push({ path, bytes: Number(response.headers["content-length"] ?? 0) });
+      responsesByHost.get(headers.host!)?.push({ path, bytes: Number(response.headers["content-length"] ?? 0) });
       if (path.endsWith(".css")) await setTimeout(styleSheetDelayMillis);
       if (isPage) delete response.headers["content-length"];
       outgoing.writeHead(response.statusCode!, response.headers);
