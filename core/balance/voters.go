@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	metapb "raftplay/core/pb/metapb/v1"
+	"raftplay/core/region"
 )
 
 // This file is about how many voters each region gets, and whether there are enough stores for them.
@@ -51,13 +52,10 @@ func (p *planner) resize(voters *item, places int) {
 	}
 }
 
-// votersForFailover is the smallest number of voters with which a region survives the failure of one.
-const votersForFailover = 3
-
 func (p *planner) countSingleReplicas(regions []placement) {
 	stores := len(p.replicas.open)
 	spreads := stores > 1 && slices.ContainsFunc(p.Moves, Copies)
-	if p.voters != 0 || !spreads && stores < votersForFailover {
+	if p.voters != 0 || !spreads && stores < region.VotersForFailover {
 		return
 	}
 	for i := range regions {

@@ -51,6 +51,9 @@ func PeerOn(r *metapb.Region, storeID uint64) *metapb.Peer {
 	return nil
 }
 
+// VotersForFailover is the smallest number of voters with which a region survives the failure of one.
+const VotersForFailover = 3
+
 // Voters returns the stores of the voters of each configuration that must agree: one configuration, or in a joint
 // configuration the incoming and the outgoing one (Raft dissertation, 4.3).
 func Voters(r *metapb.Region) [][]uint64 {

@@ -13,8 +13,8 @@ import (
 
 	"raftplay/core/balance"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/core/region"
 	"raftplay/server/client"
-	"raftplay/server/health"
 	"raftplay/server/internal/errtext"
 	"raftplay/server/internal/words"
 	"raftplay/server/raftplay/internal/cli"
@@ -251,7 +251,7 @@ func describeSingleReplicas(p *sessionpb.BalanceProgress) string {
 		subject = "1 region has"
 	}
 	return fmt.Sprintf("%s only one voter, and spreading adds none: if any store with such a region fails, its keys are unavailable; "+
-		"`raftplay ctl balance --voters %d` adds voters", subject, health.VotersForFailover)
+		"`raftplay ctl balance --voters %d` adds voters", subject, region.VotersForFailover)
 }
 
 // verbs are those for moves, in one tense.
