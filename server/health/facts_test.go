@@ -86,25 +86,47 @@ func TestAStoreThatHasNotAnsweredInTimeNeverCounts(t *testing.T) {
 	}
 }
 
-func TestACutIsNamedAsTheCauseUnlessTheStoreHasNoLinkLeft(t *testing.T) {
-	for want, cuts := range map[string][]link{
-		"S2 cannot reach S3, so region 1 lacks a replica; ":   {{2, 3}},
-		"S2 runs, but the other stores do not hear from it, ": {{2, 3}, {2, 1}},
-	} {
-		stores := storesExcept(3)
-		for i := range stores {
-			facts := &rpcpb.StoreFacts{UptimeMicros: time.Hour.Microseconds()}
-			for _, other := range stores {
-				if slices.Contains(cuts, link{stores[i].ID, other.ID}) {
-					facts.UnreachedStores = append(facts.UnreachedStores, other.ID)
-				} else if other.ID != stores[i].ID {
-					facts.ReachedStores = append(facts.ReachedStores, other.ID)
-				}
+// storesWithCuts returns three stores that have run for long, and reach each other except over some links.
+func storesWithCuts(cuts []link) []Store {
+	stores := storesExcept(3)
+	for i := range stores {
+		facts := &rpcpb.StoreFacts{UptimeMicros: time.Hour.Microseconds()}
+		for _, other := range stores {
+			if slices.Contains(cuts, link{stores[i].ID, other.ID}) {
+				facts.UnreachedStores = append(facts.UnreachedStores, other.ID)
+			} else if other.ID != stores[i].ID {
+				facts.ReachedStores = append(facts.ReachedStores, other.ID)
 			}
-			stores[i].Facts = facts
 		}
-		if got := Check(stores, []Region{regionOn(1, "", "", 1, 2, 3).down(2)}).Summary; !strings.HasPrefix(got, want) {
-			t.Errorf("%v: %s", cuts, got)
+		stores[i].Facts = facts
+	}
+	return stores
+}
+
+func TestEachCutTakesOneSentenceWithTheReplicaThatItCosts(t *testing.T) {
+	whole := regionOn(1, "", "", 1, 2, 3)
+	for _, c := range []struct {
+		cuts   []link
+		region Region
+		want   []string // up to the advice
+	}{
+		{[]link{{2, 3}}, whole, []string{"S2 cannot reach S3"}},
+		{[]link{{2, 3}, {3, 2}}, whole, []string{"S2 and S3 cannot reach each other"}},
+		{[]link{{2, 3}}, whole.down(2), []string{"S2 cannot reach S3, so region 1 lacks a replica"}},
+		{[]link{{3, 2}}, whole.down(2), []string{"S3 cannot reach S2, so region 1 lacks a replica"}},
+		{[]link{{2, 3}, {3, 2}}, whole.down(3), []string{"S2 and S3 cannot reach each other, so region 1 lacks a replica"}},
+		{[]link{{2, 3}, {3, 1}}, whole.down(2), []string{"S2 cannot reach S3, so region 1 lacks a replica", "S3 cannot reach S1"}},
+		// No single link is the cause if the store has none left.
+		{[]link{{2, 3}, {2, 1}}, whole.down(2), []string{
+			"S2 runs, but the other stores do not hear from it, so region 1 lacks a replica", "S2 cannot reach S1", "S2 cannot reach S3"}},
+	} {
+		var got []string
+		for _, problem := range Check(storesWithCuts(c.cuts), []Region{c.region}).Problems {
+			finding, _, _ := strings.Cut(problem.Text, ";")
+			got = append(got, finding)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("with the cuts %v: %q, want %q", c.cuts, got, c.want)
 		}
 	}
 }

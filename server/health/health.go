@@ -197,10 +197,12 @@ type cluster struct {
 	regions []Region
 	total   int // of the regions, with those that are left out
 	cuts    []link
+	// namedCuts has the cuts that a problem names already.
+	namedCuts map[link]bool
 }
 
 func newCluster(stores []Store, regions []Region, total int) *cluster {
-	c := &cluster{stores: stores, byID: map[uint64]Store{}, regions: regions, total: total}
+	c := &cluster{stores: stores, byID: map[uint64]Store{}, regions: regions, total: total, namedCuts: map[link]bool{}}
 	for _, s := range stores {
 		c.byID[s.ID] = s
 	}
@@ -230,9 +232,9 @@ func (r *Report) checkStores(c *cluster) {
 func describeHealthy(regions []Region) string {
 	least, fewest := fewestVoters(regions)
 	switch total := len(regions); {
-	case least >= VotersForFailover && total == 1:
+	case least >= region.VotersForFailover && total == 1:
 		return "the cluster is healthy: its region is fully replicated"
-	case least >= VotersForFailover:
+	case least >= region.VotersForFailover:
 		return fmt.Sprintf("the cluster is healthy: all %d regions are fully replicated", total)
 	case total == 1 && least == 1:
 		return "the cluster is healthy, but its region is on a single store, which must not fail"

@@ -39,16 +39,24 @@ func (c *cluster) findCuts() (cuts []link) {
 	return cuts
 }
 
-// checkLinks reports the cut links.
+// checkLinks reports the cut links that no problem has named yet.
 func (r *Report) checkLinks(c *cluster) {
 	for _, l := range c.cuts {
-		switch {
-		case !slices.Contains(c.cuts, link{l.to, l.from}):
-			r.add(Degraded, "S%d cannot reach S%d; check the network between them, and their logs", l.from, l.to)
-		case l.from < l.to:
-			r.add(Degraded, "S%d and S%d cannot reach each other; check the network between them, and their logs", l.from, l.to)
+		if !c.namedCuts[l] {
+			r.add(Degraded, "%s; check the network between them, and their logs", c.nameCut(l))
 		}
 	}
+}
+
+// nameCut describes a cut link, together with the way back if that is cut too, and records that a problem names them.
+func (c *cluster) nameCut(l link) string {
+	back := link{l.to, l.from}
+	c.namedCuts[l] = true
+	if !slices.Contains(c.cuts, back) {
+		return l.String()
+	}
+	c.namedCuts[back] = true
+	return fmt.Sprintf("S%d and S%d cannot reach each other", min(l.from, l.to), max(l.from, l.to))
 }
 
 // brokenLink returns a link between two of some stores that does not work at present.

@@ -8,9 +8,6 @@ import (
 	"raftplay/server/internal/words"
 )
 
-// VotersForFailover is the smallest number of voters with which a region survives the failure of one.
-const VotersForFailover = 3
-
 // fewestVoters returns the smallest number of voters that a region has, and how many regions have it.
 func fewestVoters(regions []Region) (voters, count int) {
 	for i := range regions {
@@ -81,7 +78,7 @@ func (r *Report) checkVoterCounts(c *cluster) {
 		}
 	}
 	answering := slices.DeleteFunc(slices.Clone(c.stores), func(s Store) bool { return !s.Answers })
-	if usual == 0 && len(answering) >= VotersForFailover {
+	if usual == 0 && len(answering) >= region.VotersForFailover {
 		r.add(Healthy, "there are enough stores for three voters in each region, which survive a failure: run `raftplay ctl balance --voters 3`")
 	}
 }
@@ -123,7 +120,7 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 		r.add(Degraded, "S%d is refused, so %s; start it with its latest data folder, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, lack(without), s.ID)
 	case len(without) > 0 && isPartlyCut:
-		r.add(Degraded, "S%d cannot reach S%d, so %s; check the network between them, and their logs", cut.from, cut.to, lack(without))
+		r.add(Degraded, "%s, so %s; check the network between them, and their logs", c.nameCut(cut), lack(without))
 	case len(without) > 0 && s.Answers:
 		r.add(Degraded, "S%d runs, but the other stores do not hear from it, so %s; check its log, its disk and its network",
 			s.ID, lack(without))

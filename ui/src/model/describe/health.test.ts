@@ -13,6 +13,10 @@ test.each([
   "region 1 is in an unknown state: no leader answered before the timeout; check S1 and S2",
   "regions 1 and 2 lack a replica until S3 has received 2 snapshots (5.0 MiB)",
   "S3 runs, but the other stores do not hear from it, so region 1 lacks a replica; check its log, its disk and its network",
+  "S2 cannot reach S3; check the network between them, and their logs",
+  "S2 and S3 cannot reach each other; check the network between them, and their logs",
+  "S2 cannot reach S3, so region 1 lacks a replica; check the network between them, and their logs",
+  "S2 and S3 cannot reach each other, so regions 1 and 2 lack a replica; check the network between them, and their logs",
   "the cluster is healthy, but each of the 3 regions is on a single store, which must not fail",
 ])("the parts of a sentence about health are all translated: %s", (text) => {
   expect(describeProblem(text).toLowerCase()).toBe(`${text}.`.toLowerCase());
