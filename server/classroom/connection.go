@@ -49,7 +49,7 @@ func (s *Rooms) servePage(socket *socket, r *http.Request) {
 	connlimit.LimitWriteBuffer(socket.NetConn(), socketBufferBytes)
 	c := &connection{socket: socket, answers: make(chan clusters.KeyAnswer), keys: make(chan struct{}, keyRequestsMax)}
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
-	// A deadline would not end a write that is stuck: gorilla sets its own again for each fragment of a message.
+	// A deadline would not do: the next message, or the next fragment of one, sets its own.
 	context.AfterFunc(c.ctx, func() { time.AfterFunc(closeTimeout, func() { _ = c.Close() }) })
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	c.page = room.NewPage(address, c.cancel)

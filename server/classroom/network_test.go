@@ -3,15 +3,18 @@ package classroom
 import (
 	"context"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gorilla/websocket"
 	"google.golang.org/grpc/test/bufconn"
 
 	"raftplay/server/classroom/internal/clusters"
+	"raftplay/server/classroom/internal/room"
 )
 
 // memoryServer is a server without sockets. Its tests run on the clock of synctest, with the product's own timeouts.
@@ -94,4 +97,27 @@ func TestTheBufferOfAPageIsLimitedBehindAnotherListener(t *testing.T) {
 	if len(listener.bufferBytes) == 0 || <-listener.bufferBytes != socketBufferBytes {
 		t.Errorf("the buffer is not limited to %d bytes", socketBufferBytes)
 	}
+}
+
+func TestCloseDoesNotWaitForAPageThatStopsReadingBetweenTwoMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serveInMemory(t, DefaultLimits)
+		teacher, code := openRoom(t, s.url)
+		student := join(t, s.url, code)
+		// Neither run fits into the connection's buffer, so the second waits behind the first.
+		first, second := strings.Repeat("a", room.MessageBytesMax/2), strings.Repeat("b", room.MessageBytesMax/2)
+		for _, run := range []string{first, second} {
+			teacher.send(`{"shown":{"run":%q}}`, run)
+			synctest.Wait()
+		}
+		began := time.Now()
+		var closing sync.WaitGroup
+		closing.Go(s.rooms.Close)
+		synctest.Wait()
+		student.await("shown.run", first)
+		closing.Wait()
+		if took := time.Since(began); took > closeTimeout {
+			t.Errorf("it took %v", took)
+		}
+	})
 }

@@ -131,21 +131,24 @@ func TestASilentConnectionIsClosed(t *testing.T) {
 	mustBeClosed(t, "the silent member", client)
 }
 
-func TestSilenceCountsFromTheLastByte(t *testing.T) {
-	client, server := listen(t, Options{ConnectionsMax: 1}).dial(Member)
-	synctest.Test(t, func(t *testing.T) {
-		c := &conn{TCPConn: server.(*conn).TCPConn, listener: Limit(nil, Options{SilenceMax: 8 * time.Second}), closed: make(chan struct{})}
-		go c.closeWhenSilent()
-		for range 5 {
-			time.Sleep(7500 * time.Millisecond)
-			mustWork(t, "a connection that is seldom used", client, c)
-		}
-		lastByte := time.Now()
-		<-c.closed
-		if silence := time.Since(lastByte); silence < 8*time.Second || silence > 9*time.Second {
-			t.Errorf("it is closed after %v of silence, want 8 to 9 s", silence)
-		}
-	})
+func TestSilenceCountsFromTheLastByteAndAClientGetsLonger(t *testing.T) {
+	options := Options{SilenceMax: 8 * time.Second, ClientSilenceMax: 40 * time.Second}
+	for peer, allowed := range map[Peer]time.Duration{Stranger: options.SilenceMax, Member: options.SilenceMax, Client: options.ClientSilenceMax} {
+		client, server := listen(t, Options{ConnectionsMax: 1}).dial(Member)
+		synctest.Test(t, func(t *testing.T) {
+			c := &conn{TCPConn: server.(*conn).TCPConn, listener: Limit(nil, options), peer: peer, closed: make(chan struct{})}
+			go c.closeWhenSilent()
+			for range 5 {
+				time.Sleep(allowed - 500*time.Millisecond)
+				mustWork(t, "a connection that is seldom used", client, c)
+			}
+			lastByte := time.Now()
+			<-c.closed
+			if silence := time.Since(lastByte); silence < allowed || silence > allowed+time.Second {
+				t.Errorf("peer %d is closed after %v of silence, want %v or up to a second more", peer, silence, allowed)
+			}
+		})
+	}
 }
 
 func TestANewConnectionReplacesAStranger(t *testing.T) {

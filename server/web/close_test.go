@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -61,10 +62,19 @@ func TestCloseDoesNotWaitForAViewerThatDoesNotRead(t *testing.T) {
 	})
 }
 
-// Each fragment that the viewer takes would let gorilla renew a write deadline.
+// answerTwoFragments returns a frame whose own part has 64 KiB, and whose shared part has 1 MiB.
+func answerTwoFragments(context.Context, *sessionpb.Request) *sessionpb.Frame {
+	report := &sessionpb.StoreStateReported{Reason: strings.Repeat("x", 1<<20)}
+	return &sessionpb.Frame{
+		Replies: []*sessionpb.Reply{{Failure: strings.Repeat("x", 64<<10)}},
+		Events:  []*sessionpb.Event{{Body: &sessionpb.Event_StoreStateReported{StoreStateReported: report}}},
+	}
+}
+
+// The viewer takes the first fragment within CloseTimeout. gorilla then sets the write deadline again for the second.
 func TestCloseDoesNotWaitForAViewerThatReadsSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := startInMemory(t, Options{Sessions: &fakeSessions{answer: answerLargeFrame}})
+		h := startInMemory(t, Options{Sessions: &fakeSessions{answer: answerTwoFragments}})
 		conn := h.dial(t)
 		sendRequests(t, conn, attach(""))
 		synctest.Wait()
