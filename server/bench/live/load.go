@@ -71,14 +71,22 @@ func (p plan) loadNewCluster(ctx context.Context) ([]result, error) {
 }
 
 func compareWithEtcd(ctx context.Context, p plan) error {
-	if p.etcd == "" {
-		return compare(ctx, p, "etcd", nil)
-	}
-	return compare(ctx, p, "etcd", func(ctx context.Context) ([]result, error) {
+	var c comparison
+	ours := func() ([]result, error) { return p.loadNewCluster(ctx) }
+	theirs := func() ([]result, error) {
+		if p.etcd == "" {
+			return nil, nil
+		}
 		return measure(ctx, p.etcd, "--clients", p.clients, "--seconds", fmt.Sprint(p.length.Seconds()))
-	})
+	}
+	if err := c.takeTurns(p.rounds, ours, theirs); err != nil {
+		return err
+	}
+	return c.print(p.rounds, "etcd")
 }
 
+// compareWithEarlier looks for differences of a few percent, and the machine's speed drifts by more within seconds. So both clusters keep
+// running, and each measurement is followed at once by the same one on the other.
 func compareWithEarlier(ctx context.Context, p plan) error {
 	fmt.Println()
 	if p.earlier == "" {
@@ -87,49 +95,93 @@ func compareWithEarlier(ctx context.Context, p plan) error {
 	}
 	earlier := p
 	earlier.raftplay = p.earlier
-	return compare(ctx, p, "earlier", earlier.loadNewCluster)
+	ourStores, err := openStores(ctx, p.raftplay)
+	if err != nil {
+		return err
+	}
+	defer ourStores.close()
+	theirStores, err := openStores(ctx, earlier.raftplay)
+	if err != nil {
+		return err
+	}
+	defer theirStores.close()
+	var c comparison
+	for _, reads := range []string{"0", "100"} {
+		for clients := range strings.SplitSeq(p.clients, ",") {
+			ours := func() ([]result, error) { return p.load(ctx, ourStores.endpoints, clients, reads) }
+			theirs := func() ([]result, error) { return earlier.load(ctx, theirStores.endpoints, clients, reads) }
+			if err := c.takeTurns(p.rounds, ours, theirs); err != nil {
+				return err
+			}
+		}
+	}
+	return c.print(p.rounds, "earlier")
 }
 
-// compare measures raftplay and another system, which may be nil, in turn, so that each has the machine for itself.
-func compare(ctx context.Context, p plan, name string, other func(context.Context) ([]result, error)) error {
-	ours, theirs := map[string][]result{}, map[string][]result{}
-	var order []result
-	for round := range p.rounds {
-		figures, err := p.loadNewCluster(ctx)
-		if err != nil {
-			return err
+// comparison has the results of raftplay and of another system, in the order of their rounds.
+type comparison struct{ ours, theirs []result }
+
+// takeTurns measures one system at a time, so that each has the machine for itself. Each goes first in every other round.
+func (c *comparison) takeTurns(rounds int, ours, theirs func() ([]result, error)) error {
+	turns := []struct {
+		measure func() ([]result, error)
+		results *[]result
+	}{{ours, &c.ours}, {theirs, &c.theirs}}
+	for range rounds {
+		for _, turn := range turns {
+			figures, err := turn.measure()
+			if err != nil {
+				return err
+			}
+			*turn.results = append(*turn.results, figures...)
 		}
-		for _, f := range figures {
-			ours[f.key()] = append(ours[f.key()], f)
-		}
-		if round == 0 {
-			order = figures
-		}
-		if other == nil {
-			continue
-		}
-		figures, err = other(ctx)
-		if err != nil {
-			return err
-		}
-		for _, f := range figures {
-			theirs[f.key()] = append(theirs[f.key()], f)
-		}
+		slices.Reverse(turns)
 	}
-	fmt.Printf("Three stores and the clients on this machine, with synced writes of 128-byte values; medians of %d rounds.\n\n", p.rounds)
+	return nil
+}
+
+// print prints a line for each operation and number of clients. name is that of the other system.
+func (c *comparison) print(rounds int, name string) error {
+	keys, ours := groupResults(c.ours)
+	_, theirs := groupResults(c.theirs)
+	fmt.Printf("Three stores and the clients on this machine, with synced writes of 128-byte values; medians of %d rounds.\n\n", rounds)
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "op\tclients\traftplay/s\tp50\tp99\t"+name+"/s\tp50\tp99\tratio\t")
-	for _, f := range order {
-		a := medians(ours[f.key()])
-		if other == nil {
-			fmt.Fprintf(table, "%s\t%d\t%.0f\t%s\t%s\t\t\t\t\t\n", f.Op, f.Clients, a.PerSecond, millis(a.P50Micros), millis(a.P99Micros))
+	fmt.Fprintln(table, "op\tclients\traftplay/s\tp50\tp99\t"+name+"/s\tp50\tp99\tratio (middle half)\t")
+	for _, key := range keys {
+		a := medians(ours[key])
+		fmt.Fprintf(table, "%s\t%d\t%.0f\t%s\t%s\t", a.Op, a.Clients, a.PerSecond, millis(a.P50Micros), millis(a.P99Micros))
+		if len(theirs[key]) == 0 {
+			fmt.Fprintln(table, "\t\t\t\t")
 			continue
 		}
-		b := medians(theirs[f.key()])
-		fmt.Fprintf(table, "%s\t%d\t%.0f\t%s\t%s\t%.0f\t%s\t%s\t%.2f\t\n", f.Op, f.Clients, a.PerSecond, millis(a.P50Micros),
-			millis(a.P99Micros), b.PerSecond, millis(b.P50Micros), millis(b.P99Micros), a.PerSecond/max(b.PerSecond, 1))
+		b := medians(theirs[key])
+		fmt.Fprintf(table, "%.0f\t%s\t%s\t%s\t\n", b.PerSecond, millis(b.P50Micros), millis(b.P99Micros), describeRatios(ours[key], theirs[key]))
 	}
 	return table.Flush()
+}
+
+// groupResults returns results by their keys, and the keys in the order in which they first occur.
+func groupResults(all []result) (keys []string, byKey map[string][]result) {
+	byKey = map[string][]result{}
+	for _, f := range all {
+		if byKey[f.key()] == nil {
+			keys = append(keys, f.key())
+		}
+		byKey[f.key()] = append(byKey[f.key()], f)
+	}
+	return keys, byKey
+}
+
+// describeRatios returns the median of the rounds' ratios, and the range of their middle half. A ratio is taken within a round, because the
+// machine's speed drifts between rounds.
+func describeRatios(ours, theirs []result) string {
+	var ratios []float64
+	for round := range min(len(ours), len(theirs)) {
+		ratios = append(ratios, ours[round].PerSecond/max(theirs[round].PerSecond, 1))
+	}
+	slices.Sort(ratios)
+	quarter := len(ratios) / 4
+	return fmt.Sprintf("%.2f (%.2f to %.2f)", ratios[len(ratios)/2], ratios[quarter], ratios[len(ratios)-1-quarter])
 }
 
 // medians returns the median of each number separately.
