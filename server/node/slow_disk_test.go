@@ -57,6 +57,7 @@ func TestADiskIsSlowWhileSyncsTakeLongOnAverage(t *testing.T) {
 		c := newCluster(t, 1, func(cfg *Config) { cfg.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 		defer c.close()
 		n := c.nodes[c.leader()]
+		synctest.Wait() // The store logs that it leads after it has said so in its statistics.
 		// work writes for a minute. Every fifth batch takes longer.
 		work := func(usual, fifth time.Duration) string {
 			for i, began := 0, time.Now(); time.Since(began) < time.Minute; i++ {
@@ -70,6 +71,7 @@ func TestADiskIsSlowWhileSyncsTakeLongOnAverage(t *testing.T) {
 				}
 				time.Sleep(100 * time.Millisecond)
 			}
+			synctest.Wait()
 			return n.DiskProblem()
 		}
 		const average = "the disk is slow: it takes 150ms on average to sync a batch; check the disk, or use a faster one"
