@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -38,10 +39,22 @@ func TestACutLinkBetweenTheFollowersMakesTheLeaderIndispensable(t *testing.T) {
 	mustPut(t, c, "a", "1")
 	g.awaitPrint(ctl+" ok-to-stop 1", 0, "can be stopped")
 	g.awaitPrint(ctl+" transfer 1", 0, "")
-	// If a busy machine lets S2 or S3 lead instead, the sentences go on differently.
 	x.setFault(link{2, 3}, linkFault{kind: cut})
-	g.awaitPrint(ctl+" health", 0, "S2 cannot reach S3")
-	g.awaitPrint(ctl+" ok-to-stop 1 --timeout 2s", exitFailed, "region 1 needs it for a majority")
+	// The results hold while S1 leads. A busy machine may cause an election, so each look first gives S1 the leadership.
+	awaitUnderS1 := func(command string, wantCode int, part string) {
+		t.Helper()
+		eventually(t, fmt.Sprintf("%s ends with code %d and %q", command, wantCode, part), func() bool {
+			if code, _ := g.runCommand(io.Discard, ctl+" transfer 1"); code != 0 {
+				return false
+			}
+			var out strings.Builder
+			code, stderr := g.runCommand(&out, ctl+" "+command)
+			return code == wantCode && strings.Contains(out.String()+stderr, part)
+		})
+	}
+	awaitUnderS1("health", 0, "S2 cannot reach S3; check the network between them")
+	awaitUnderS1("ok-to-stop 1 --timeout 2s", exitFailed, "region 1 needs it for a majority, because S2 cannot reach S3")
+	awaitUnderS1("ok-to-stop 3 --timeout 2s", 0, "can be stopped")
 	mustPut(t, c, "a", "2")
 	x.heal()
 	g.awaitPrint(ctl+" status", 0, "the cluster is healthy")
