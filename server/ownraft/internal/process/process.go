@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -211,11 +212,16 @@ func (c *cluster) watchReaders() (longest time.Duration, err error) {
 	return longest, err
 }
 
-// awaitReaders finds out, after a test, whether a node that has not read for a while has stopped for good.
+// awaitReaders finds out, after a test, whether a node that has not read for a while has stopped for good, or fails meanwhile.
 func (c *cluster) awaitReaders(ctx context.Context) error {
 	for ; ctx.Err() == nil; time.Sleep(watchInterval) {
 		if longest, err := c.watchReaders(); err != nil || longest < stepMax {
 			return err
+		}
+		for _, e := range c.events.take(math.MaxInt) {
+			if e.stream == nil && !e.child.killed {
+				return &tester.NodeError{Node: e.child.node, Problem: e.text}
+			}
 		}
 		c.tick()
 	}
