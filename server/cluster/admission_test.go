@@ -309,11 +309,16 @@ func mustHaveChanged(t *testing.T, c *client.Client, err error, hasChanged func(
 	})
 }
 
-// addVoter adds a voter to the first region.
+// addVoter adds a voter to the first region, once enough of its members are up to date.
 func addVoter(t *testing.T, c *client.Client, storeID uint64) {
 	t.Helper()
-	_, err := c.ChangePeers(within(t), firstRegionID, &raftcmdpb.ChangePeersRequest{
-		Changes: []*raftcmdpb.PeerChange{{Type: raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, Peer: &metapb.Peer{StoreId: storeID}}}})
+	var err error
+	eventually(t, "the leader finds a quorum up to date", func() bool {
+		_, err = c.ChangePeers(within(t), firstRegionID, &raftcmdpb.ChangePeersRequest{
+			Changes: []*raftcmdpb.PeerChange{{Type: raftcmdpb.PeerChangeType_PEER_CHANGE_TYPE_ADD_VOTER, Peer: &metapb.Peer{StoreId: storeID}}}})
+		refused, isRefused := errors.AsType[*client.NotApplied](err)
+		return !isRefused || refused.StoreError.GetQuorumAtRisk() == nil
+	})
 	mustHaveChanged(t, c, err, func(r *metapb.Region) bool { return region.PeerOn(r, storeID) != nil })
 }
 
