@@ -46,6 +46,8 @@ const (
 	tempdir    = "server/internal/tempdir"
 	jsbytes    = "wasm/internal/jsbytes"
 	recordings = "server/internal/recordingfile"
+	journal    = "server/internal/journal"
+	story      = "server/internal/story"
 	classes    = "server/classroom/internal/"
 	commands   = "server/raftplay/internal/"
 	ownraft    = "server/ownraft/internal/"
@@ -99,6 +101,7 @@ var importRules = []importRule{
 	{folder: commands + "cert", own: []string{cli, "server/transport", input}, others: []string{cobra}},
 	{folder: commands + "ctl", own: []string{
 		cli, commands + "connect", commands + "notation", "core", "server/backup", "server/client", "server/health", platform, wait, errtext, words,
+		journal, story, parse,
 	}, others: []string{cobra}},
 	{folder: commands + "explain", own: []string{cli, commands + "notation", "core/etcdlog", input}, others: []string{cobra}},
 	{folder: commands + "serve", own: []string{
@@ -146,6 +149,9 @@ var importRules = []importRule{
 	{folder: "server/internal/lessons", own: []string{input}, others: []string{"golang.org/x/text"}},
 	// The file format of recordings, for the gateway and for tests of other Rafts.
 	{folder: recordings, own: []string{"core/pb", input}, others: []string{protobuf}},
+	// The rare events of a live store, and what those of all stores tell.
+	{folder: journal, own: []string{"core/pb", "core/region", wait}, others: []string{protobuf}},
+	{folder: story, own: []string{"core/event", "core/pb", "core/region", journal, words}, others: []string{protobuf}},
 	// Only for tests: a checkout that is shaped like the lab of 6.5840.
 	{folder: "server/internal/standin"},
 	{folder: "server/ownraft", exact: true, own: []string{"core/pb", platform, tempdir}},
@@ -180,7 +186,7 @@ var importRules = []importRule{
 	// Follows files that change, such as certificates and tokens.
 	{folder: "server/reload"},
 	// One live store: the loop around core/store.
-	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait, bounds, cmderr}, others: []string{
+	{folder: "server/node", own: []string{"core", "server/disk", "server/health", "server/latency", "server/transport", "server/rpc", wait, bounds, cmderr, journal}, others: []string{
 		raft, protobuf, prometheus,
 	}},
 	// Latency histograms with the same buckets for stores, gateway and benchmarks.
@@ -193,14 +199,14 @@ var importRules = []importRule{
 	{folder: "server/api", own: []string{"core/pb", "server/rpc", "server/auth", wait, bounds, cmderr}, others: []string{protobuf, grpc, "golang.org/x/sync"}},
 	// Only for tests: real stores behind real sockets.
 	{folder: "server/client/clienttest", own: []string{"core", "server/api", "server/loopback", "server/rpc", wait}, others: []string{raft, protobuf, grpc}},
-	{folder: "server/client", own: []string{"core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words}, others: []string{protobuf, grpc}},
+	{folder: "server/client", own: []string{"core/balance", "core/pb", "core/region", "server/health", "server/rpc", oserr, dialer, wait, errtext, words, journal}, others: []string{protobuf, grpc}},
 	// Decides whether a cluster is healthy, for clients and stores.
 	{folder: "server/health", own: []string{"core/pb", "core/region", "server/rpc", words}},
 	// The file that `raftplay ctl export` writes.
 	{folder: "server/backup", own: []string{"core/pb", "server/client", "server/rpc", input}, others: []string{"golang.org/x/sync"}},
 	{folder: "server/gateway", own: []string{
 		"core/balance", "core/event", "core/pb", "core/region", "server/client", "server/health", "server/latency", "server/rpc",
-		recordings, input, wait, bounds, errtext,
+		recordings, input, wait, bounds, errtext, journal, story,
 	}, others: []string{protobuf, timeRate}},
 	{folder: "server/raftwatch/example", own: []string{"server/raftwatch"}, others: []string{raft, protobuf}},
 	// Lets other programs on raft show themselves on the page.
@@ -216,6 +222,7 @@ var importRules = []importRule{
 	// Assembles live stores: one or several in a process.
 	{folder: "server/cluster", own: []string{
 		"core", "server/node", "server/disk", "server/transport", "server/api", "server/rpc", "server/connlimit", "server/health", oserr, parse, wait, errtext, cmderr,
+		journal, platform,
 	}, others: []string{protobuf, grpc, prometheus, "github.com/cockroachdb/pebble/v2/vfs"}},
 	// Random situations for the claims checker in ui/tools/claims.
 	{folder: "server/claims", own: []string{"core"}, others: []string{protobuf}},

@@ -35,7 +35,7 @@ var foldersWithTexts = strings.Fields(`
 	core/etcdlog/internal/phrase core/etcdlog/internal/recording core/etcdlog/internal/report core/etcdlog/internal/trouble
 	core/sim core/store wasm wasm/store wasm/tools
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
-	server/client server/cluster server/disk server/etcd server/gateway server/health server/node
+	server/client server/cluster server/disk server/etcd server/gateway server/health server/internal/journal server/internal/story server/node
 	server/ownraft/internal/diagnosis server/ownraft/internal/lab/journal
 	server/ownraft/internal/recording server/ownraft/internal/rules server/ownraft/internal/tester server/transport server/web`)
 
@@ -69,6 +69,8 @@ var otherTexts = []string{
 	"a member", "the member", "the member in {v1}", "a store", "the store", "the store in {v1}", "node {v1}", "store {d1}",
 	// What a replica lacks, as far as the gateway knows.
 	"the data", "1 snapshot", "1 snapshot ({v1})", "{d1} snapshots", "{d1} snapshots ({v2})",
+	// Durations of server/internal/words.
+	"{d1} min {d2} s", "{d1} h {d2} min", "{d1} d {d2} h",
 	// etcd/raft.
 	"raft proposal dropped", "raft: cannot step raft local message", "raft: cannot step as peer not found",
 	"requested index is unavailable due to compaction", "requested entry at index is unavailable",

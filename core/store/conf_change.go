@@ -153,7 +153,7 @@ func (p *peer) applyConfChange(e *raftpb.Entry, ready *Ready) (resp *response) {
 	recordMoves(before, p.region, req.GetAdmin().GetChangePeers().GetChanges())
 	resp = p.adminResponse(e, &raftcmdpb.AdminResponse{Response: &raftcmdpb.AdminResponse_ChangePeers{
 		ChangePeers: &raftcmdpb.ChangePeersResponse{Region: p.region}}})
-	if o := p.s.cfg.Observer; o != nil {
+	for _, o := range p.s.observers {
 		o.RegionChanged(RegionChange{Region: p.region, Before: before, Index: e.GetIndex()})
 	}
 	p.storeMembers(ready.Batch)

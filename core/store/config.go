@@ -71,6 +71,8 @@ type Config struct {
 
 	// Observer may be nil, which costs nothing.
 	Observer Observer
+	// RareObserver may be nil. It is notified in addition to Observer.
+	RareObserver RareObserver
 	// TraceRaft may be nil. It receives every transition of raft in a region if the program is built with the tag with_tla. Raft then
 	// waits for a millisecond before each message that it handles.
 	TraceRaft func(regionID uint64, e *raft.TracingEvent)

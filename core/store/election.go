@@ -71,8 +71,8 @@ func (p *peer) roleChanged(term uint64, role raft.StateType) {
 		p.failPending(p.notLeader)
 		p.s.cancelSnapshots(p, "the sender no longer leads the region", anySnapshot)
 	}
-	if p.s.cfg.Observer != nil {
-		p.s.cfg.Observer.RoleChanged(change)
+	for _, o := range p.s.observers {
+		o.RoleChanged(change)
 	}
 }
 

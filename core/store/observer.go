@@ -22,6 +22,28 @@ type Observer interface {
 	TransferStarted(regionID uint64, to *metapb.Peer)
 }
 
+// RareObserver is the part of an Observer that no read or write calls, so a store can afford to have one all the time.
+type RareObserver interface {
+	RoleChanged(RoleChange)
+	PeerCreated(PeerCreated)
+	PeerDestroyed(regionID, peerID uint64, reason string)
+	RegionChanged(RegionChange)
+	SnapshotProgress(SnapshotProgress)
+	SnapshotRestored(regionID uint64)
+	TransferStarted(regionID uint64, to *metapb.Peer)
+}
+
+// listObservers returns those that are notified of rare changes.
+func (c *Config) listObservers() (observers []RareObserver) {
+	if c.Observer != nil {
+		observers = append(observers, c.Observer)
+	}
+	if c.RareObserver != nil {
+		observers = append(observers, c.RareObserver)
+	}
+	return observers
+}
+
 // RaftLogger receives the lines that the raft of one peer logs, and what has caused them. It must only read its arguments.
 type RaftLogger interface {
 	raft.Logger

@@ -134,8 +134,8 @@ func (s *Store) registerPeer(p *peer) {
 	}
 	s.add(p)
 	p.afterStep()
-	if s.cfg.Observer != nil {
-		s.cfg.Observer.PeerCreated(PeerCreated{RegionID: p.region.GetId(), PeerID: p.id})
+	for _, o := range s.observers {
+		o.PeerCreated(PeerCreated{RegionID: p.region.GetId(), PeerID: p.id})
 	}
 }
 
@@ -202,8 +202,8 @@ func (p *peer) destroy(batch *engine.Batch, reason string) {
 		p.region.Peers = slices.DeleteFunc(p.region.Peers, func(member *metapb.Peer) bool { return member.GetId() == p.id })
 	}
 	p.leaveTombstone(batch)
-	if s.cfg.Observer != nil {
-		s.cfg.Observer.PeerDestroyed(regionID, p.id, reason)
+	for _, o := range s.observers {
+		o.PeerDestroyed(regionID, p.id, reason)
 	}
 }
 

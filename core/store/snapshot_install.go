@@ -50,8 +50,8 @@ func (p *peer) restoreSnapshot(s *raftpb.Snapshot, ready *Ready) {
 	p.putRegionState(batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
 	p.size.invalidate()
 	p.incoming.receiver.stage = snapshotRestored
-	if p.s.cfg.Observer != nil {
-		p.s.cfg.Observer.SnapshotRestored(p.region.GetId())
+	for _, o := range p.s.observers {
+		o.SnapshotRestored(p.region.GetId())
 	}
 }
 

@@ -315,7 +315,7 @@ func (o *snapshotSender) progress(stage SnapshotStage, reason string) SnapshotPr
 }
 
 func (o *snapshotSender) report(stage SnapshotStage, reason string) {
-	if observer := o.peer.s.cfg.Observer; observer != nil {
+	for _, observer := range o.peer.s.observers {
 		observer.SnapshotProgress(o.progress(stage, reason))
 	}
 }

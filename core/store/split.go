@@ -91,7 +91,7 @@ func (p *peer) applySplit(req *raftcmdpb.RaftCommandRequest, e *raftpb.Entry, re
 	p.region = left
 	p.size.invalidate()
 	p.putRegionState(ready.Batch, raftserverpb.PeerState_PEER_STATE_NORMAL)
-	if o := p.s.cfg.Observer; o != nil {
+	for _, o := range p.s.observers {
 		o.RegionChanged(RegionChange{Region: left, Before: before, Split: true, Index: e.GetIndex()})
 	}
 	p.createRightPeer(right, ready)
@@ -136,8 +136,8 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 		existing.handOverVote(hard, ready)
 		existing.deleteState(batch)
 		s.remove(existing)
-		if s.cfg.Observer != nil {
-			s.cfg.Observer.PeerDestroyed(right.GetId(), existing.id, "it was replaced by the peer that a split created")
+		for _, o := range s.observers {
+			o.PeerDestroyed(right.GetId(), existing.id, "it was replaced by the peer that a split created")
 		}
 	}
 	regionID := right.GetId()
@@ -162,8 +162,8 @@ func (p *peer) createRightPeer(right *metapb.Region, ready *Ready) {
 	created.afterStep()
 	ready.Writes = append(ready.Writes, PeerWrite{
 		RegionID: regionID, Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, LastIndex: hard.LastIndex})
-	if s.cfg.Observer != nil {
-		s.cfg.Observer.PeerCreated(PeerCreated{RegionID: regionID, PeerID: id, Parent: p.region.GetId()})
+	for _, o := range s.observers {
+		o.PeerCreated(PeerCreated{RegionID: regionID, PeerID: id, Parent: p.region.GetId()})
 	}
 	if p.role == raft.StateLeader && !created.isLearner() && created.mayVote() {
 		// The leader of the whole region campaigns at once, so that the right region is not without a leader for long.

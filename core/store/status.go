@@ -82,6 +82,20 @@ func (s *Store) PeerStatus(regionID uint64) (PeerStatus, bool) {
 	}, true
 }
 
+// LogEnd returns the index and the term of the last entry that Ready has returned for a region, or zeros.
+func (s *Store) LogEnd(regionID uint64) (index, term uint64) {
+	p := s.peers[regionID]
+	if p == nil {
+		return 0, 0
+	}
+	index = p.log.raftState.LastIndex
+	term, err := p.log.Term(index)
+	if err != nil {
+		return 0, 0
+	}
+	return index, term
+}
+
 // PeerProgress is a leader's view of one peer (raft's tracker.Progress).
 type PeerProgress struct {
 	PeerID       uint64

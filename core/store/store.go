@@ -67,6 +67,8 @@ import (
 // Store holds one peer of each of its regions and drives them together. See the package documentation.
 type Store struct {
 	cfg Config
+	// observers has those of cfg.
+	observers []RareObserver
 	// peers has every peer that is not destroyed, by the id of its region, and regionIDs has these ids in ascending order.
 	peers     map[uint64]*peer
 	regionIDs []uint64
@@ -114,6 +116,7 @@ func Open(cfg Config) (*Store, error) {
 	}
 	cfg.resolveRevision()
 	s := &Store{cfg: cfg, peers: map[uint64]*peer{}, overlay: engine.NewOverlay(cfg.Engine), scanBudget: scanBudgetFull}
+	s.observers = cfg.listObservers()
 	s.snapshots = newSnapshotSenders(cfg.Incarnation)
 	if err := s.openPeers(); err != nil {
 		return nil, fmt.Errorf("open store %d: %w", cfg.StoreID, err)
@@ -243,6 +246,7 @@ func (s *Store) ReportUnreachable(storeID uint64) {
 // SetObserver replaces Config.Observer. Nil removes it.
 func (s *Store) SetObserver(o Observer) {
 	s.cfg.Observer = o
+	s.observers = s.cfg.listObservers()
 	for _, id := range s.regionIDs {
 		s.peers[id].observeCommitsFromHere()
 	}

@@ -34,8 +34,8 @@ func (p *peer) transferLeader(req *raftcmdpb.TransferLeaderRequest) *response {
 	}
 	p.wake()
 	p.endLeaseForTransfer()
-	if p.s.cfg.Observer != nil {
-		p.s.cfg.Observer.TransferStarted(p.region.GetId(), to)
+	for _, o := range p.s.observers {
+		o.TransferStarted(p.region.GetId(), to)
 	}
 	p.rn.TransferLeader(to.GetId())
 	p.afterStep()

@@ -97,6 +97,8 @@ type Server struct {
 	health   *health.Server
 	watchers atomic.Int64
 	exports  atomic.Int64
+	// journalReaders have the same limit as watchers.
+	journalReaders atomic.Int64
 	// exportClients has a wait.Signal for each export as a key, and the address of its client as the value.
 	exportClients sync.Map
 	responseBytes *semaphore.Weighted
@@ -126,6 +128,9 @@ func New(c Config) (*Server, error) {
 func (s *Server) Register(server *grpc.Server) {
 	rpcpb.RegisterCommandServiceServer(server, s)
 	rpcpb.RegisterWatchServiceServer(server, s)
+	if keeper, keeps := s.store.(journalKeeper); keeps {
+		rpcpb.RegisterJournalServiceServer(server, journalService{s: s, keeper: keeper})
+	}
 	healthpb.RegisterHealthServer(server, s.health)
 	reflection.Register(server)
 }

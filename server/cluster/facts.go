@@ -80,7 +80,7 @@ func (s *Store) watchFacts() {
 		case <-written:
 		}
 		s.measureSpace()
-		s.publishFacts()
+		s.journalFacts(s.publishFacts())
 	}
 }
 
@@ -102,8 +102,8 @@ func (s *Store) measureSpace() {
 	}
 }
 
-// publishFacts passes this store's facts to its node, and to the other stores if they have changed.
-func (s *Store) publishFacts() {
+// publishFacts passes this store's facts to its node, and to the other stores if they have changed. It returns them.
+func (s *Store) publishFacts() *rpcpb.StoreFacts {
 	b := &s.board
 	own := s.facts()
 	for _, id := range own.GetUnreachedStores() {
@@ -117,6 +117,7 @@ func (s *Store) publishFacts() {
 		b.announced = own
 		s.transport.Announce()
 	}
+	return own
 }
 
 // isNews reports whether other stores may act differently on some facts than on those that they know.

@@ -23,6 +23,7 @@ import (
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
 	"raftplay/server/internal/errtext"
+	"raftplay/server/internal/journal"
 	"raftplay/server/internal/oserr"
 	"raftplay/server/internal/wait"
 	"raftplay/server/node"
@@ -51,6 +52,7 @@ type Store struct {
 	opened    chan struct{}
 	openedAt  time.Time
 	disk      *disk.Engine
+	journal   *journal.Journal
 	transport *transport.Transport
 	node      *node.Node
 	receiver  *transport.Server
@@ -61,6 +63,7 @@ type Store struct {
 	standing  standing
 	copies    refusedCopies
 	board     factBoard
+	journaled journaledFacts
 	startedAt time.Time
 
 	ctx     context.Context    // ends when the store begins to stop
@@ -213,6 +216,8 @@ func (s *Store) open() (err error) {
 	if err != nil {
 		return err
 	}
+	s.measureSpace()
+	s.openJournal(clusterID)
 	if s.node, err = node.Open(s.nodeConfig(clusterID, joined)); err != nil {
 		return err
 	}
@@ -224,7 +229,6 @@ func (s *Store) open() (err error) {
 		OnAddress: s.transport.SetAddress, OnSender: s.identify(connlimit.Member), Logger: cfg.Logger,
 		SnapshotTraffic: s.snapshotTraffic,
 	})
-	s.measureSpace()
 	s.publishFacts()
 	s.connectToAll()
 	for id, address := range s.alternatives {
@@ -306,7 +310,7 @@ func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	c.AllocateID = func(kind store.IDKind) uint64 { return s.disk.AllocateID(uint8(kind)) }
 	config := node.Config{
 		ClusterID: clusterID, Store: c, Disk: s.disk, Transport: s.transport, Address: s.address, Addresses: s.Addresses,
-		Version: cfg.Version, Logger: cfg.Logger, Registerer: cfg.Registerer,
+		Version: cfg.Version, Logger: cfg.Logger, Registerer: cfg.Registerer, DiskID: s.diskID, Journal: s.journal,
 	}
 	if !cfg.Join && !joined {
 		config.Bootstrap = firstRegion(cfg.Peers)
@@ -456,6 +460,7 @@ func (s *Store) Kill() {
 		s.cancel()
 		if s.isOpen() {
 			s.node.Kill()
+			s.journal.Kill()
 		}
 		s.api.Close()
 		_ = s.closeParts()
@@ -496,6 +501,7 @@ func (s *Store) closeParts() error {
 	} else if s.cfg.Listener != nil {
 		err = s.cfg.Listener.Close()
 	}
+	s.journal.Close()
 	if s.disk != nil {
 		err = errors.Join(err, s.disk.Close())
 	} else if s.folder != nil {

@@ -71,9 +71,10 @@ func (m *merger) alive(storeID uint64, wallMicros int64) {
 	}
 }
 
-// disconnected records that a store's event stream has ended.
-func (m *merger) disconnected(storeID uint64, reason string, now int64) {
-	m.enqueue(storeID, queuedEvent{disconnectReason: reason, receivedMicros: now, endMicros: max(m.store(storeID).newestMicros, m.store(storeID).aliveMicros)})
+// disconnected records that a store's event stream has ended. Its last response came at the time of day silentSince.
+func (m *merger) disconnected(storeID uint64, reason string, now, silentSince int64) {
+	end := max(m.store(storeID).newestMicros, m.store(storeID).aliveMicros)
+	m.enqueue(storeID, queuedEvent{disconnectReason: reason, receivedMicros: now, endMicros: end, silentSince: silentSince})
 }
 
 // observe adds an event that a store has sent.
@@ -236,6 +237,7 @@ func (m *merger) endStream(s *storeQueue, h *queuedEvent, now int64) {
 	m.inFlight.expireTo(s.id)
 	state := event.CopyStore(m.state.Store(s.id))
 	state.Up, state.Paused, state.Writes, state.WrittenIds, state.Snapshots = false, false, nil, nil, nil
+	state.SilentSinceMicros = new(h.silentSince)
 	m.emit(&sessionpb.Event{StoreId: s.id, TimeMicros: m.monotonicTime(h.endMicros), Body: &sessionpb.Event_StoreStateReported{
 		StoreStateReported: &sessionpb.StoreStateReported{Store: state, Reason: h.disconnectReason}}}, eventSubject{stores: [2]uint64{s.id}}, 0)
 }
@@ -258,7 +260,8 @@ type queuedEvent struct {
 	disconnectReason string
 	hello            *rpcpb.WatchHello
 	// endMicros is set at the end of a stream: the time of the store's last event, on the session clock.
-	endMicros int64
+	endMicros   int64
+	silentSince int64
 }
 
 // storeMicros is the time of the event on the store's own clock.

@@ -155,7 +155,7 @@ func TestADeliveryDoesNotWaitForASendingThatWasLeftOut(t *testing.T) {
 func TestMessagesOfARestartedStoreAreDistinguishedByIncarnation(t *testing.T) {
 	p := newMergerTest(t, 1, 2)
 	p.observe(1, 0, messageSent(0, 2, 1))
-	p.m.disconnected(1, "it stopped", 1*ms)
+	p.m.disconnected(1, "it stopped", 1*ms, 0)
 	p.connect(1, 2, 20*ms)
 	p.observe(1, 20*ms, stateReported(1, 900*ms, 0)) // its clock has changed
 	p.observe(1, 21*ms, messageSent(901*ms, 2, 1))
@@ -284,7 +284,7 @@ func TestAnEventWaitsForEarlierEventsOfOtherStores(t *testing.T) {
 
 func TestADisconnectedStoreDoesNotDelayTheOthers(t *testing.T) {
 	p := newMergerTest(t, 1, 2)
-	p.m.disconnected(2, "gone", 1*ms)
+	p.m.disconnected(2, "gone", 1*ms, 0)
 	p.observe(1, 10*ms, ticked(10*ms))
 	p.expect("S2 0ms shown up=false: gone", "S1 10ms ticked")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	errorpb "raftplay/core/pb/errorpb/v1"
+	journalpb "raftplay/core/pb/journalpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/client"
@@ -71,6 +72,10 @@ func (r clientCluster) Watch(ctx context.Context, storeID uint64) (Stream, error
 		return nil, err
 	}
 	return stream, nil
+}
+
+func (r clientCluster) ReadJournal(ctx context.Context, storeID uint64, request *journalpb.ReadRequest, receive func(*journalpb.ReadResponse)) error {
+	return r.c.ReadJournal(ctx, storeID, request, receive)
 }
 
 func (r clientCluster) ReplaceStore(ctx context.Context, from, to uint64, report func(client.ReplaceProgress)) (int, error) {

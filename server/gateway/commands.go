@@ -39,6 +39,8 @@ func (s *Session) command(c *sessionpb.Command) {
 		s.requestKeyframe(id)
 	case *sessionpb.Command_ReplaceStore:
 		s.act(id, &sessionpb.Action{Action: &sessionpb.Action_ReplaceStore{ReplaceStore: body.ReplaceStore}})
+	case *sessionpb.Command_GetPast:
+		s.getPast(id, body.GetPast)
 	case nil:
 		s.refuse(id, "the command is empty")
 	default:
@@ -109,8 +111,16 @@ func (s *Session) act(id uint64, a *sessionpb.Action) {
 	}
 }
 
-// runAsync runs work in a goroutine and sends the reply when it is done.
+// runAsync is replyAsync for an action.
 func (s *Session) runAsync(id uint64, work func(context.Context) (*sessionpb.ActResult, error)) {
+	s.replyAsync(id, func(ctx context.Context) (*sessionpb.Reply, error) {
+		result, err := work(ctx)
+		return &sessionpb.Reply{Result: &sessionpb.Reply_Act{Act: result}}, err
+	})
+}
+
+// replyAsync runs work in a goroutine and sends the reply when it is done.
+func (s *Session) replyAsync(id uint64, work func(context.Context) (*sessionpb.Reply, error)) {
 	s.mu.Lock()
 	full := s.commandsRunning >= s.g.limits.CommandsWaitingMax
 	if !full {
@@ -130,7 +140,7 @@ func (s *Session) runAsync(id uint64, work func(context.Context) (*sessionpb.Act
 	s.w.goroutines.Go(func() {
 		ctx, cancel := context.WithTimeout(s.w.ctx, s.g.limits.CommandWait)
 		defer cancel()
-		result, err := work(ctx)
+		reply, err := work(ctx)
 		s.mu.Lock()
 		s.commandsRunning--
 		s.mu.Unlock()
@@ -138,7 +148,8 @@ func (s *Session) runAsync(id uint64, work func(context.Context) (*sessionpb.Act
 			s.refuse(id, "%s", strings.ToValidUTF8(err.Error(), "?"))
 			return
 		}
-		s.reply(&sessionpb.Reply{CommandId: id, Result: &sessionpb.Reply_Act{Act: result}})
+		reply.CommandId = id
+		s.reply(reply)
 	})
 }
 
@@ -151,7 +162,9 @@ func (s *Session) propose(ctx context.Context, p *sessionpb.Propose) (*sessionpb
 	request := proto.CloneOf(p.GetRequest())
 	request.Header = cmp.Or(request.Header, &raftcmdpb.RequestHeader{})
 	request.Header.Interactive = true
+	s.prepareWhole(ctx)
 	response, err := s.g.cfg.Cluster.Do(ctx, p.GetStoreId(), request)
+	s.extendWhole()
 	if err != nil && !raftcmdpb.IsWriteOrAdmin(p.GetRequest()) {
 		return nil, fmt.Errorf("the cluster did not respond: %w", err)
 	}

@@ -23,6 +23,9 @@ type Config struct {
 	Hidden string
 	// ReportsHealth lets viewers see what `raftplay ctl status` would say. Its advice is for operators.
 	ReportsHealth bool
+	// Remembers lets viewers see what happened before they came. The gateway then reads the journals of the stores from Open on, and watches
+	// those that keep none.
+	Remembers bool
 	// Version is the version of raftplay that viewers are told.
 	Version string
 	// Logger may be nil.

@@ -3,7 +3,7 @@
 //
 // # From the stores to the log
 //
-// A Gateway watches the stores only while it has viewers. Each store has a connection (store_connection.go) that feeds the merger
+// A Gateway watches the stores while it has viewers, or has to remember for them. Each store has a connection (store_connection.go) that feeds the merger
 // (causal_order.go). The merger keeps the order of each store, lets no message arrive before it was sent, and translates the
 // stores' clocks and IDs (translate.go). A message whose arrival no store reports counts as lost (in_flight.go). The merged events
 // look like those of a simulation. They update the state of the cluster (core/event) and go into one log of bounded size
@@ -22,8 +22,14 @@
 // Beside the events, viewers get an overview of all regions each second (overview.go). In a cluster of many regions, the stores send
 // states and events only for those that viewers show (selection.go).
 //
+// # The past
+//
+// A gateway that remembers reads the journals of the stores all the time (memory.go), and makes the records itself for stores that keep
+// none (observer.go). Package story tells what they know. Viewers get its entries with their frames, and ask for replays (past.go). The
+// journals also have the counters of the last hour (past_points.go).
+//
 // # Locks
 //
 // A watch is everything above, from the first viewer to the last. Its mutex is held only for moments, and never while waiting for a
-// store, an operator or a viewer. The order of locking is Gateway, Session, watch.
+// store, an operator or a viewer. The order of locking is Gateway, Session, watch, memory.
 package gateway

@@ -45,6 +45,7 @@ func (s *Session) nextFrame() *EncodedFrame {
 		d.frame.Overview, s.overview = w.overview.after(s.overview), w.overview.number
 	}
 	d.frame.Metrics, s.nextPoint = w.metrics.after(s.nextPoint)
+	d.frame.Past = s.nextPast()
 	d.frame.Status = s.status(now)
 	return d
 }
@@ -88,8 +89,10 @@ func (s *Session) status(now int64) *sessionpb.Status {
 		Live: &sessionpb.LiveStatus{
 			Unreachable: unreachable, Viewers: uint32(s.g.Viewers()), Events: s.budget.lastEvents, EventsShown: s.budget.lastShown,
 			Replacement: s.replacement, Balance: s.balance, LostReplicas: w.metrics.lostReplicas(), Health: w.health,
+			LateMicros: w.metrics.lateMicros(now), Stores: w.metrics.storeStatuses(), IsSampled: now < w.window.sampledUntilMicros,
 		},
 	}
+	status.Live.WallMicros = s.g.wallMicros(status.NowMicros)
 	if s.needsKeyframe || s.keyframeRequested {
 		status.Work = &sessionpb.Work{Description: "collecting the state of the stores"}
 	}

@@ -42,9 +42,13 @@ type Gateway struct {
 	operating sync.Mutex
 	replacer  *storeReplacer
 	balancer  *balancer
+	// memory is nil unless the gateway remembers.
+	memory *memory
+	// recording serializes the making of a past for a recording.
+	recording sync.Mutex
 }
 
-// Open creates a gateway. It does not contact the cluster before the first viewer attaches.
+// Open creates a gateway. Unless it remembers, it does not contact the cluster before the first viewer attaches.
 func Open(cfg Config) (*Gateway, error) {
 	if cfg.Cluster == nil {
 		return nil, errors.New("gateway: Config.Cluster is missing")
@@ -53,14 +57,24 @@ func Open(cfg Config) (*Gateway, error) {
 		cfg.Now = time.Now
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	return &Gateway{
+	g := &Gateway{
 		cfg: cfg, limits: cfg.Limits.withDefaults(), log: cfg.Logger, opened: cfg.Now(), sessions: map[*Session]struct{}{},
 		replacer: newStoreReplacer(cfg.Cluster, cfg.Now), balancer: &balancer{cluster: cfg.Cluster, now: cfg.Now},
-	}, nil
+	}
+	if cfg.Remembers {
+		g.startMemory()
+	}
+	return g, nil
 }
 
 // micros returns the session clock: microseconds since the gateway was opened.
 func (g *Gateway) micros() int64 { return g.cfg.Now().Sub(g.opened).Microseconds() }
+
+// wallMicros converts a session time to the time of day, in microseconds since 1970.
+func (g *Gateway) wallMicros(micros int64) int64 {
+	now := g.cfg.Now()
+	return now.UnixMicro() - now.Sub(g.opened).Microseconds() + micros
+}
 
 // ErrTooManyViewers is wrapped by the error of Gateway.Open and Gateway.Watch when ViewersMax viewers are attached.
 var ErrTooManyViewers = errors.New("viewers are connected, which is the maximum: try again later")
@@ -100,10 +114,7 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 	case attached >= g.limits.ViewersMax:
 		return nil, fmt.Errorf("%d %w", g.limits.ViewersMax, ErrTooManyViewers)
 	}
-	if g.watch == nil {
-		g.watch = startWatch(g)
-		g.watches.Go(g.watch.run)
-	}
+	g.ensureWatch()
 	s := newSession(g, g.watch, role, newEventFilter(attach.GetEventFilter()))
 	if onlyWatches {
 		s.onlyWatches = true
@@ -113,7 +124,18 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 	_, s.phase = math.Modf(float64(g.viewersEver) / math.Phi) // Multiples of the golden ratio spread any number of viewers evenly.
 	g.sessions[s] = struct{}{}
 	g.viewers.Store(int64(len(g.sessions)))
+	if len(g.sessions) == 1 {
+		g.watch.wantsStory.Notify()
+	}
 	return s, nil
+}
+
+// ensureWatch starts one unless there is one. The caller holds the mutex.
+func (g *Gateway) ensureWatch() {
+	if g.watch == nil {
+		g.watch = startWatch(g)
+		g.watches.Go(g.watch.run)
+	}
 }
 
 // shouldEnd ends the sessions of idle viewers, and reports whether the watch has to end.
@@ -131,7 +153,7 @@ func (g *Gateway) shouldEnd(w *watch) bool {
 			}
 		}
 	}
-	if !g.closed && (len(g.sessions) > 0 || now.Sub(g.emptySince) < g.limits.Linger) {
+	if !g.closed && (len(g.sessions) > 0 || now.Sub(g.emptySince) < g.limits.Linger || g.memory.needsWatch()) {
 		return false
 	}
 	if g.watch == w {
@@ -196,6 +218,7 @@ func (g *Gateway) Close() error {
 	}
 	g.mu.Unlock()
 	g.watches.Wait()
+	g.memory.close()
 	g.replacer.close()
 	g.balancer.close()
 	return nil

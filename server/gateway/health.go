@@ -32,9 +32,13 @@ func (w *watch) judgeHealth() {
 		began := time.Now()
 		w.mu.Lock()
 		stores, regions, complete := w.reportedCluster()
+		unreachable := len(w.unreachable())
+		isSilent := unreachable > 0 && unreachable >= len(w.connections)
 		w.mu.Unlock()
 		var judged *sessionpb.Health
-		if complete {
+		if isSilent {
+			judged = &sessionpb.Health{State: sessionpb.HealthState_HEALTH_STATE_UNAVAILABLE, Summary: "no store answers"}
+		} else if complete {
 			judged = describeHealth(health.Check(stores, regions))
 		}
 		w.mu.Lock()

@@ -22,7 +22,20 @@ type samplingWindow struct {
 	// afterRound.
 	previousLimited bool
 	afterRound      uint64
+	// hasNews says that a journal has, so that the roles may have changed among the events that are left out.
+	hasNews bool
+	// heldUntilMicros is how long a viewer's own command needs the window to last.
+	heldUntilMicros int64
+	// sampledUntilMicros is how long viewers are told that events are left out.
+	sampledUntilMicros int64
 }
+
+const (
+	// newsWindowMicros is the length of a window with news, so that viewers soon get the state that follows from them.
+	newsWindowMicros = 250_000
+	// sampledMicros keeps the note about that from coming and going.
+	sampledMicros = 3 * secondMicros
+)
 
 // keyframesPerSecond is about how many viewers get a keyframe each second. With more viewers, limited windows last longer.
 const keyframesPerSecond = 20
@@ -36,6 +49,12 @@ func (w *watch) windowOver(now int64) bool {
 	length := int64(secondMicros)
 	if w.window.limited || w.window.throttled {
 		length = w.limitedWindowMicros()
+		if now < min(w.window.heldUntilMicros, w.window.startedMicros+length+heldMicrosMax) {
+			return false
+		}
+		if w.window.hasNews && w.g.Viewers() <= keyframesPerSecond {
+			length = newsWindowMicros
+		}
 	}
 	return now-w.window.startedMicros >= length
 }
@@ -48,8 +67,10 @@ func (w *watch) advanceWindow(now int64) {
 	s := &w.window
 	s.number, s.startedMicros = s.number+1, now
 	s.previousLimited, s.limited = s.limited || s.throttled, false
+	s.hasNews = false
 	if s.previousLimited {
 		s.afterRound = w.requestKeyframe()
+		s.sampledUntilMicros = now + w.limitedWindowMicros() + sampledMicros
 	}
 	w.setStoreRates()
 	if s.previousLimited {
@@ -107,6 +128,8 @@ type viewerBudget struct {
 	shown, events uint64
 	// limited says that the limit was reached in this window.
 	limited bool
+	// isLifted says that the limit does not apply at present.
+	isLifted bool
 	// lastShown and lastEvents are the counts of the previous window, per second.
 	lastShown, lastEvents uint64
 }
@@ -121,12 +144,18 @@ func (p *viewerBudget) startWindow(number uint64, now int64) {
 }
 
 // remaining returns how many more events may be shown in this window.
-func (p *viewerBudget) remaining() int { return max(0, p.eventsMax-int(p.shown)) }
+func (p *viewerBudget) remaining() int {
+	if p.isLifted {
+		return p.eventsMax
+	}
+	return max(0, p.eventsMax-int(p.shown))
+}
 
 // enterWindow moves the viewer to the current window. It reports whether the viewer has been too slow, so that the log no
 // longer holds its position.
 func (s *Session) enterWindow(now int64) (tooSlow bool) {
 	w := s.w
+	s.budget.isLifted = now < s.wholeUntilMicros
 	if !s.needsKeyframe && s.position < w.log.first {
 		if !s.waitsForWindow(now) {
 			return true

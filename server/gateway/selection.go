@@ -29,6 +29,7 @@ type viewerInterest struct {
 func (s *Session) showRegion(regionID uint64) {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
+	s.shownRegionID = regionID
 	interest := viewerInterest{regionID, s.nextFilter}
 	if before, attached := s.w.interests[s]; attached && (before == nil || *before != interest) {
 		s.w.interests[s] = &interest

@@ -68,6 +68,11 @@ type Session struct {
 	unreachable string                     // the unreachable stores that the viewer was last told about
 	replacement *sessionpb.Replacement     // that the viewer was last told about
 	balance     *sessionpb.BalanceProgress // likewise
+
+	shownRegionID uint64
+	past          pastPosition
+	// wholeUntilMicros is until when the viewer's budget does not apply.
+	wholeUntilMicros int64
 }
 
 func newSession(g *Gateway, w *watch, role sessionpb.ViewerRole, of *eventFilter) *Session {
@@ -231,6 +236,9 @@ func (s *Session) staggerFrame(ctx context.Context, interval time.Duration) {
 // ready reports whether there is something to show. The caller holds the watch's mutex.
 func (s *Session) ready() bool {
 	w := s.w
+	if s.helloVersion != 0 && s.lacksPast() {
+		return true
+	}
 	if fresh := w.latest != nil && w.latest.round > s.afterRound; s.needsKeyframe || s.keyframeRequested && s.gap == nil && fresh {
 		return fresh
 	}

@@ -19,8 +19,11 @@ type storeConnection struct {
 	address string
 	// hello is nil while the store is not connected.
 	hello *rpcpb.WatchHello
-	// version is the last one that the store has reported.
+	// version and diskID are the last ones that the store has reported.
 	version string
+	diskID  uint64
+	// silentSince is the time of day of its last response, or 0 if that is unknown.
+	silentSince int64
 	// failure is why the store is unreachable. It is empty while the store is connected and before the first attempt has ended.
 	failure string
 	cause   error // of the failure
@@ -142,7 +145,8 @@ func (w *watch) onHello(storeID uint64, hello *rpcpb.WatchHello) error {
 	}
 	c := w.connections[storeID]
 	c.stateRequestID = 0 // Left over from an earlier stream.
-	c.hello, c.version = hello, hello.GetVersion()
+	c.hello = hello
+	c.version, c.diskID = hello.GetVersion(), hello.GetDiskId()
 	c.failure, c.cause = "", nil
 	w.merger.connected(storeID, hello, w.g.micros())
 	w.addStores(hello.GetStores())
@@ -155,7 +159,9 @@ func (w *watch) onResponse(storeID uint64, response *rpcpb.WatchResponse) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.g.micros()
+	w.connections[storeID].silentSince = w.g.wallMicros(now)
 	w.overview.update(storeID, response)
+	w.observer.compareReplicas(storeID, response.GetReplicas())
 	if response.GetReplicas() != nil && w.selection == nil {
 		w.updateSelection()
 	}
@@ -180,11 +186,14 @@ func (w *watch) onDisconnect(storeID uint64, err error) {
 		w.g.log.Info("store unreachable", "store", storeID, "reason", reason)
 	}
 	if c.hello != nil {
-		w.merger.disconnected(storeID, reason, w.g.micros())
+		w.merger.disconnected(storeID, reason, w.g.micros(), c.silentSince)
 		w.metrics.forget(storeID)
 		w.overview.forget(storeID)
 	}
 	c.hello, c.failure, c.cause = nil, reason, err
+	if w.past != nil {
+		w.dateSilences(w.past.story)
+	}
 	w.endWaitFor(storeID)
 	w.advance()
 	w.notifyAll()

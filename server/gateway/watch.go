@@ -23,7 +23,8 @@ const (
 	discoverInterval = 5 * time.Second
 )
 
-// watch follows the stores of a cluster, from the arrival of the first viewer until Linger after the last one has left.
+// watch follows the stores of a cluster, from the arrival of the first viewer until Linger after the last one has left, or for as long
+// as the memory needs it.
 type watch struct {
 	g          *Gateway
 	ctx        context.Context
@@ -55,6 +56,10 @@ type watch struct {
 	overview overview
 	// health is nil if it is not known. It is replaced, never changed.
 	health *sessionpb.Health
+	// past is nil until the story has been told. wantsStory is notified when the first viewer comes.
+	past       *toldPast
+	wantsStory wait.Signal
+	observer   observer
 	// interests has all viewers, with nil before their first request. selection is what the stores are asked for; nil: all regions.
 	interests map[*Session]*viewerInterest
 	selection *rpcpb.RegionSelection
@@ -78,13 +83,23 @@ func startWatch(g *Gateway) *watch {
 		roundMicros: now - g.limits.RoundInterval.Microseconds(), window: samplingWindow{startedMicros: now},
 		overview: newOverview(), interests: map[*Session]*viewerInterest{},
 	}
-	w.merger.onEvent, w.merger.onStateReported = w.log.append, func(of *sessionpb.StoreState, _ uint64) { w.endWaitFor(of.GetId()) }
+	w.wantsStory = wait.NewSignal()
+	w.observer = observer{w: w, stores: map[uint64]*observedStore{}, ballots: map[uint64]*sessionpb.Message{}}
+	w.merger.onEvent = func(e *sessionpb.Event, subject eventSubject, leftOut uint64) {
+		w.log.append(e, subject, leftOut)
+		w.observer.observe(e)
+	}
+	w.merger.onStateReported = func(of *sessionpb.StoreState, _ uint64) { w.endWaitFor(of.GetId()) }
 	w.merger.lastMicros = now
 	w.merger.state.Links = g.links
 	w.hello = w.buildHello()
 	w.goroutines.Go(w.discoverStores)
 	if g.cfg.ReportsHealth {
 		w.goroutines.Go(w.judgeHealth)
+	}
+	if g.memory != nil {
+		w.metrics.pointsMax = rememberedPointsMax
+		w.goroutines.Go(w.keepTelling)
 	}
 	return w
 }
@@ -181,10 +196,13 @@ func (w *watch) addStores(stores []*rpcpb.StoreAddress) {
 		changed = true
 		w.connections[id] = &storeConnection{address: s.GetAddress(), wake: wait.NewSignal()}
 		w.merger.addStore(id)
-		w.emitOwnEvent(id, &sessionpb.Event{Body: &sessionpb.Event_StoreAdded{StoreAdded: &sessionpb.StoreAdded{Store: &sessionpb.StoreState{Id: id, Name: s.GetName()}}}})
+		state := &sessionpb.StoreState{Id: id, Name: s.GetName(), SilentSinceMicros: new(int64(0))}
+		w.emitOwnEvent(id, &sessionpb.Event{Body: &sessionpb.Event_StoreAdded{StoreAdded: &sessionpb.StoreAdded{Store: state}}})
+		w.g.memory.addStore(id)
 		w.goroutines.Go(func() { w.keepConnected(id) })
 	}
 	if changed {
+		w.observer.updateStores()
 		w.setStoreRates()
 		w.updateHello()
 	}
@@ -226,7 +244,7 @@ func (w *watch) buildHello() *sessionpb.Hello {
 	cluster := &sessionpb.LiveCluster{Embedded: w.g.cfg.Embedded, Hidden: w.g.cfg.Hidden}
 	raft := &sessionpb.RaftOptions{}
 	for id, c := range w.connections {
-		cluster.Stores = append(cluster.Stores, &sessionpb.LiveStore{StoreId: id, Address: c.address, Version: c.version})
+		cluster.Stores = append(cluster.Stores, &sessionpb.LiveStore{StoreId: id, Address: c.address, Version: c.version, DiskId: c.diskID})
 		if c.hello == nil {
 			continue
 		}
@@ -266,6 +284,9 @@ func helloFor(original *sessionpb.Hello, role sessionpb.ViewerRole, cfg *Config)
 	hello.Live = event.ShallowCopy(original.GetLive())
 	hello.Live.Role = role
 	hello.Capabilities = []sessionpb.Capability{sessionpb.Capability_CAPABILITY_RECORD, sessionpb.Capability_CAPABILITY_FILTER_EVENTS}
+	if cfg.Remembers {
+		hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_GET_PAST)
+	}
 	switch {
 	case hello.Live.Hidden != "": // another program, which takes no commands
 	case role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR:

@@ -47,6 +47,14 @@ func WhyNoLeaders(storeID uint64, facts *rpcpb.StoreFacts) string {
 	return ""
 }
 
+// Condition returns the worst thing that is wrong with a store, or "". It has no measurements, so it changes rarely.
+func Condition(storeID uint64, facts *rpcpb.StoreFacts) string {
+	if reason := WhyNoLeaders(storeID, facts); reason != "" || !facts.GetSpace().GetNearlyFull() {
+		return reason
+	}
+	return WhyNoRoom(storeID, facts.GetSpace(), 0)
+}
+
 // WhyNoReplicas returns why a store cannot take new replicas with so many bytes of keys and values, or "".
 func WhyNoReplicas(storeID uint64, facts *rpcpb.StoreFacts, bytes uint64) string {
 	if reason := whyUndependable(storeID, facts); reason != "" {

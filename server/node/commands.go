@@ -71,12 +71,16 @@ func (l *loop) respond(c *command, response *raftcmdpb.RaftCommandResponse) {
 	}
 	l.lags.completeStatus(response.GetStatus())
 	l.events.operationEnded(c, response)
+	l.events.whole.commandEnded(c, l.n.now)
 	l.pending.Remove(c.pending)
 	l.admission.forget(c, l.n.now)
 	callback := c.callback
 	c.request, c.callback = nil, nil
 	stats := &l.n.stats
 	stats.answered.Add(1)
+	if response.GetHeader().GetError() != nil {
+		stats.failed.Add(1)
+	}
 	stats.latency.Add(l.n.now() - c.started)
 	l.n.commandsPending.Add(-1)
 	callback(response)
@@ -91,6 +95,17 @@ func (l *loop) timeOutCommands(now int64) {
 		l.n.stats.timedOut.Add(1)
 		l.respond(c, timeoutResponse(c.request, now-c.started))
 	}
+}
+
+// waitingMicrosMin is how long a command may take before watchers are told that it waits.
+const waitingMicrosMin = 500_000
+
+// countWaiting returns how many commands have taken longer than that.
+func (l *loop) countWaiting(now int64) (count uint64) {
+	for e := l.pending.Front(); e != nil && now-e.Value.(*command).started >= waitingMicrosMin; e = e.Next() {
+		count++
+	}
+	return count
 }
 
 const (

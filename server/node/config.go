@@ -11,6 +11,7 @@ import (
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/store"
 	"raftplay/server/internal/bounds"
+	"raftplay/server/internal/journal"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
 
@@ -44,6 +45,10 @@ type Config struct {
 	Addresses func() map[uint64]string
 	// Version is the version of raftplay.
 	Version string
+	// DiskID identifies the store's data folder to watchers. It may be 0.
+	DiskID uint64
+	// Journal gets the store's rare events. It may be nil.
+	Journal *journal.Journal
 	// Logger and Registerer may be nil.
 	Logger     *slog.Logger
 	Registerer registerer

@@ -8,8 +8,9 @@
 // Another goroutine writes and syncs the batches (write_batch.go). Meanwhile the loop continues, and whatever the Store has to
 // write by then shares the next batch: this is group commit.
 //
-// The loop never waits for a watcher. Events are built only while there is one (publish.go). A watcher that is too slow, or wants
-// fewer events than happen, misses some. It learns how many, and gets the state of the store instead (watcher.go).
+// The loop never waits for a watcher or for the journal, which gets the rare events (journal.go). Other events are built only while
+// there is a watcher (publish.go). One that is too slow, or wants fewer events than happen, misses some. It learns how many, and gets
+// the state of the store instead (watcher.go).
 //
 // If the disk fails or an invariant is broken, the node stops with an error and does not touch the disk again.
 package node

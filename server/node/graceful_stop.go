@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
 )
@@ -72,6 +74,7 @@ func (l *loop) beginGracefulStop() {
 	if l == nil || l.stopping != nil {
 		return
 	}
+	l.n.cfg.Journal.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_STOPPING})
 	l.store.PrepareStop()
 	l.stopping = &gracefulStop{
 		deadline:  l.n.now() + l.n.cfg.Limits.DrainTimeout.Microseconds(),
@@ -154,7 +157,7 @@ func (l *loop) transferLeadership(regionID uint64, t *leaderTransfer) {
 	}
 	t.toStore, t.impossible = target.GetStoreId(), target == nil
 	if !t.impossible {
-		l.transfer(r, target, func() { t.retryAt = l.n.now() + l.tickMicros() })
+		l.transfer(r, target, fmt.Sprintf("S%d is stopping", l.n.cfg.Store.StoreID), func() { t.retryAt = l.n.now() + l.tickMicros() })
 	}
 }
 

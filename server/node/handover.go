@@ -52,7 +52,7 @@ func (l *loop) handOverIfUnfit(now int64) {
 			h.logged = true
 			l.n.log.Warn("the store hands over the regions that it leads", "reason", reason)
 		}
-		l.transfer(r, target, func() {})
+		l.transfer(r, target, reason, func() {})
 	}
 }
 
@@ -79,9 +79,11 @@ func (l *loop) successor(r *metapb.Region, isEligible func(storeID uint64) bool)
 	return target
 }
 
-// transfer starts the transfer of a region's leadership. refused is called if another change of the region is in progress, or if it has a new
-// leader already.
-func (l *loop) transfer(r *metapb.Region, target *metapb.Peer, refused func()) {
+// transfer starts the transfer of a region's leadership, for a reason that the journal gets. refused is called if another change of the region is
+// in progress, or if it has a new leader already.
+func (l *loop) transfer(r *metapb.Region, target *metapb.Peer, reason string, refused func()) {
+	l.journal.transferReason = reason
+	defer func() { l.journal.transferReason = "" }()
 	req := &raftcmdpb.RaftCommandRequest{
 		Header: &raftcmdpb.RequestHeader{RegionId: r.GetId(), RegionEpoch: r.GetRegionEpoch()},
 		Admin: &raftcmdpb.AdminRequest{Request: &raftcmdpb.AdminRequest_TransferLeader{

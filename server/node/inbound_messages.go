@@ -20,6 +20,7 @@ type inboundMessage struct {
 	fromStore       uint64
 	fromIncarnation uint64
 	leaderCommit    uint64
+	isWatched       bool
 	refused         error
 }
 
@@ -30,6 +31,7 @@ const envelopeBytes = 64
 // The envelope belongs to the node afterwards.
 func (n *Node) Deliver(fromStore, fromIncarnation uint64, envelope *rpcpb.MessageEnvelope) {
 	in := inboundMessage{id: envelope.GetId(), fromStore: fromStore, fromIncarnation: fromIncarnation, leaderCommit: envelope.GetLeaderCommit()}
+	in.isWatched = envelope.GetIsWatched()
 	m := envelope.GetMessage()
 	bytes := envelopeBytes + len(m.GetMessage())
 	if m.GetExtra() != nil {
@@ -60,6 +62,7 @@ func (l *loop) step(in *inboundMessage) {
 		err = errIsolated
 	}
 	if err == nil {
+		l.journal.receiving(in)
 		err = l.admitSnapshot(&in.message)
 	}
 	if err == nil {

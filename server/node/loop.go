@@ -37,6 +37,7 @@ type loop struct {
 
 	sender      sender
 	events      eventPublisher
+	journal     journalKeeper
 	leadership  leadershipTracker
 	lags        lagTracker
 	monitor     regionMonitor
@@ -63,6 +64,7 @@ func newLoop(n *Node) (*loop, error) {
 	cfg := n.cfg.Store
 	cfg.Engine, cfg.Now, cfg.Observer, cfg.CommandCache = n.cfg.Disk, n.now, nil, nil
 	cfg.Admit, cfg.Limits.ReadBytesMax = l.admit, readBytesMax
+	cfg.RareObserver = l.journal.init(l)
 	s, err := openStore(cfg)
 	if err != nil {
 		return nil, err
@@ -170,11 +172,12 @@ func (l *loop) runOnce() error {
 	clear(l.tasks)
 	l.reportUnreachable()
 	l.messages = takeInput(l, &l.n.messages, l.messages)
+	l.commands = takeInput(l, &l.n.commands, l.commands)
+	l.events.prepareFor(l.messages, l.commands)
 	for i := range l.messages {
 		l.step(&l.messages[i])
 	}
 	clear(l.messages)
-	l.commands = takeInput(l, &l.n.commands, l.commands)
 	for _, c := range l.commands {
 		l.sender.Proposed()
 		l.propose(c)
@@ -225,6 +228,7 @@ func (l *loop) tickOnce() {
 	l.tickTimer.Reset(time.Duration(l.nextTick-now) * time.Microsecond)
 	l.n.stats.ticks.Add(1)
 	l.reportSnapshotTraffic()
+	l.journal.tick()
 	l.events.tick()
 	l.timeOutCommands(now)
 	l.leadership.tick()
@@ -257,6 +261,9 @@ func (l *loop) shutDown(err error) {
 	for _, c := range n.commands.close() {
 		n.commandsPending.Add(-1)
 		c.callback(cmderr.Stopped(c.request, notApplied, message))
+	}
+	if !errors.Is(err, errKilled) {
+		l.journal.stopped(err)
 	}
 	n.messages.close()
 	n.stats.leaders.Store(0)

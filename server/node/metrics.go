@@ -14,7 +14,7 @@ type counters struct {
 	applied, leaderChanges, writes, slowWrites, syncs atomic.Uint64
 	messagesSent, messagesDelivered, messagesRefused  atomic.Uint64
 	messagesDropped, messagesUnsent                   atomic.Uint64
-	events, eventsLeftOut                             atomic.Uint64
+	failed, events, eventsLeftOut                     atomic.Uint64
 	leaders, regions, leaderless, membersDown         atomic.Int64
 	replicasBehind, catchingUp                        atomic.Int64
 	latency, sync                                     *latency.Histogram
@@ -86,7 +86,7 @@ func (n *Node) metrics(wall int64) *rpcpb.StoreMetrics {
 		WallMicros: wall, Applied: c.applied.Load(), Answered: c.answered.Load(), LeaderChanges: c.leaderChanges.Load(),
 		Syncs: c.syncs.Load(), Events: c.events.Load(), EventsLeftOut: c.eventsLeftOut.Load(),
 		LatencyBuckets: c.latency.Counts(), SyncBuckets: c.sync.Counts(), Watchers: uint32(n.watchers.Load()),
-		Facts: n.ownFacts(),
+		Facts: n.ownFacts(), Failed: new(c.failed.Load()),
 	}
 }
 

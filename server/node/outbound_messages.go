@@ -42,8 +42,10 @@ func (s *sender) toTransport(m *store.Message) {
 		err = errIsolated
 	}
 	if err == nil {
-		err = l.n.cfg.Transport.Send(m.ToStore, &rpcpb.MessageEnvelope{Id: s.lastID, Message: encoded, LeaderCommit: l.lags.leaderCommit(m)})
+		envelope := &rpcpb.MessageEnvelope{Id: s.lastID, Message: encoded, LeaderCommit: l.lags.leaderCommit(m), IsWatched: l.events.whole.isExecuting}
+		err = l.n.cfg.Transport.Send(m.ToStore, envelope)
 	}
+	l.journal.sent(m, s.lastID, err)
 	if err != nil {
 		l.n.stats.messagesUnsent.Add(1)
 		l.events.messageUnsent(m, s.lastID, err)

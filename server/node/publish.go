@@ -32,6 +32,7 @@ type eventPublisher struct {
 	// hidesWrite: the write in progress is only about such regions.
 	hidesWrite bool
 	replicas   *replicaReporter // while watched
+	whole      wholeCommands
 
 	ticker      *time.Ticker // runs while watched
 	nextState   int64        // on the node's clock: the earliest time
@@ -241,6 +242,7 @@ func (p *eventPublisher) publish() {
 	p.l.n.watchers.Add(int64(len(open) - len(p.watchers)))
 	p.watchers = open
 	for _, w := range p.watchers {
+		w.isUnlimited = now < p.whole.untilMicros
 		stats.eventsLeftOut.Add(w.addEvents(p.built, p.count, now))
 		w.unselected += p.unselected
 		w.applySelection(p.l.store)
@@ -254,6 +256,7 @@ func (p *eventPublisher) publish() {
 		p.nextMetrics = now + metricsMicros
 		metrics := p.l.n.metrics(p.wall())
 		metrics.LostReplicas = p.l.monitor.lostReplicas(p.regions())
+		metrics.Waiting = p.l.countWaiting(now)
 		p.replicas.collect()
 		for _, w := range p.watchers {
 			w.setReplicas(p.replicas.last)

@@ -47,6 +47,8 @@ type Watcher struct {
 	gap        watcherGap
 	selected   *regionSet
 	unselected uint64
+	// isUnlimited says that only the size of the queue limits its events at present.
+	isUnlimited bool
 }
 
 // responsePeriod is the least time between two responses, unless one is full: each is sent by itself and wakes its receiver.
@@ -77,7 +79,7 @@ func (n *Node) hello() *rpcpb.WatchHello {
 	cfg := &n.cfg.Store
 	return &rpcpb.WatchHello{
 		ClusterId: n.cfg.ClusterID, StoreId: cfg.StoreID, Incarnation: cfg.Incarnation, Version: n.cfg.Version,
-		Stores: n.addresses(),
+		Stores: n.addresses(), DiskId: n.cfg.DiskID,
 		Timing: &rpcpb.RaftTiming{
 			BaseTickMicros: cfg.TickMicros, HeartbeatTicks: uint32(cfg.HeartbeatTicks),
 			ElectionTicksMin: uint32(cfg.ElectionTicksMin), PreVote: cfg.PreVote, CheckQuorum: cfg.CheckQuorum,
@@ -266,6 +268,9 @@ func (w *Watcher) addEvents(events []builtEvent, count int, now int64) (leftOut 
 		if now-w.gap.windowStart >= micros {
 			w.gap.windowEvents, w.gap.windowStart = 0, now
 		}
+		if w.isUnlimited {
+			eventsMax = w.gap.windowEvents + count
+		}
 		added, full := w.enqueue(events, eventsMax-w.gap.windowEvents)
 		w.gap.windowEvents += added
 		if count -= added; count == 0 {
@@ -315,7 +320,7 @@ func (w *Watcher) wantsState(now int64) bool {
 	}
 	micros, _ := w.window()
 	pause := w.pauseMicros.Load()
-	return w.gap.first || now-w.gap.windowStart >= max(micros, pause) || pause > 0 && w.stateRequest.Load() != 0
+	return w.gap.first || w.isUnlimited || now-w.gap.windowStart >= max(micros, pause) || pause > 0 && w.stateRequest.Load() != 0
 }
 
 // addState queues the store's state, which ends a gap. incomplete says what the state leaves out, if anything.

@@ -43,7 +43,7 @@ func (c carryCodec) Marshal(v any) (mem.BufferSlice, error) {
 func isUnusual(e *rpcpb.MessageEnvelope) bool {
 	onlyIDs := func(p *metapb.Peer) bool { return p != nil && p.Role == 0 && p.MovesFromStore == 0 }
 	m := e.GetMessage()
-	return len(m.GetMessage()) == 0 || m.Extra != nil || m.RegionEpoch == nil || !onlyIDs(m.FromPeer) || !onlyIDs(m.ToPeer)
+	return e.GetIsWatched() || len(m.GetMessage()) == 0 || m.Extra != nil || m.RegionEpoch == nil || !onlyIDs(m.FromPeer) || !onlyIDs(m.ToPeer)
 }
 
 // appendEnvelope appends one of a request's messages. The fields around raft's message are encoded first, so that it is copied only once.

@@ -13,7 +13,7 @@ import (
 type Bounds struct {
 	// EntriesMax of the log's newest, and KeysMax of the region's first, are included.
 	EntriesMax, KeysMax int
-	// KeysCountedMax are counted; for a region that has more of them, keys_total is this. 0: all.
+	// KeysCountedMax are counted; for a region that has more of them, keys_total is this, and has_more_keys is set. 0: all.
 	KeysCountedMax int
 	// BytesMax is about how large the entries may be, and the keys. 0: no bound.
 	BytesMax int
@@ -45,12 +45,16 @@ func PeerState(s *store.Store, regionID uint64, entries *EntryCache, b Bounds) *
 	}
 	bytes := 0
 	_ = s.VisitPairs(regionID, func(key, value []byte, revision uint64) bool {
+		if b.KeysCountedMax != 0 && int(p.KeysTotal) == b.KeysCountedMax {
+			p.HasMoreKeys = true
+			return false
+		}
 		p.KeysTotal++
 		bytes += len(key) + min(len(value), ValueBytesMax) + keyOverheadBytes
 		if int(p.KeysTotal) <= b.KeysMax && (b.BytesMax == 0 || bytes <= b.BytesMax) {
 			p.Keys = append(p.Keys, keyChange(key, value, revision, false, &sessionpb.KeyChange{}))
 		}
-		return b.KeysCountedMax == 0 || int(p.KeysTotal) < b.KeysCountedMax
+		return true
 	})
 	return p
 }

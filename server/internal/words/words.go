@@ -1,9 +1,10 @@
-// Package words formats lists and sizes for sentences.
+// Package words formats lists, sizes and durations for sentences.
 package words
 
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // List returns "a, b and c".
@@ -31,4 +32,23 @@ func Size(bytes uint64) string {
 		return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
 	}
 	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+}
+
+// Duration returns "40 ms", "1.8 s", "20 s", "2 min 33 s", "3 h 5 min" or "2 d 3 h".
+func Duration(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch seconds := d.Round(time.Second); {
+	case d.Round(time.Millisecond) < time.Second:
+		return fmt.Sprintf("%d ms", max(d.Round(time.Millisecond).Milliseconds(), 1))
+	case seconds < 10*time.Second:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	case seconds < time.Minute:
+		return fmt.Sprintf("%d s", seconds/time.Second)
+	case seconds < time.Hour:
+		return fmt.Sprintf("%d min %d s", seconds/time.Minute, seconds%time.Minute/time.Second)
+	case seconds < day:
+		return fmt.Sprintf("%d h %d min", seconds/time.Hour, seconds%time.Hour/time.Minute)
+	default:
+		return fmt.Sprintf("%d d %d h", seconds/day, seconds%day/time.Hour)
+	}
 }

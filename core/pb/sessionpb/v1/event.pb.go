@@ -687,7 +687,7 @@ type Event struct {
 	//	*Event_LogInferred
 	//	*Event_Observed
 	Body isEvent_Body `protobuf_oneof:"body"`
-	// Of an inferred cluster: the event in a sentence, where the usual one would claim more than is known.
+	// Of an inferred cluster or a replay: the event in a sentence, where the usual one would claim more than is known.
 	Description string `protobuf:"bytes,47,opt,name=description,proto3" json:"description,omitempty"`
 	// Of an inferred cluster: the message, request or response, as it was written.
 	Text string `protobuf:"bytes,48,opt,name=text,proto3" json:"text,omitempty"`
@@ -4239,9 +4239,13 @@ type StoreState struct {
 	// match indexes, are what those show. Its role may be unspecified, and nothing else is known.
 	Inferred bool `protobuf:"varint,16,opt,name=inferred,proto3" json:"inferred,omitempty"`
 	// Of an inferred store: what to add to an index to get the program's own. Sentences have the program's.
-	IndexOffset   int64 `protobuf:"varint,17,opt,name=index_offset,json=indexOffset,proto3" json:"index_offset,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	IndexOffset int64 `protobuf:"varint,17,opt,name=index_offset,json=indexOffset,proto3" json:"index_offset,omitempty"`
+	// Of a live store that is not up: only that it does not answer is known, since that time, counted from 1970. 0: the time is unknown.
+	SilentSinceMicros *int64 `protobuf:"varint,18,opt,name=silent_since_micros,json=silentSinceMicros,proto3,oneof" json:"silent_since_micros,omitempty"`
+	// In a replay from journals: that of this store has nothing about this time. Only what the others know of it is shown.
+	JournalMissing bool `protobuf:"varint,19,opt,name=journal_missing,json=journalMissing,proto3" json:"journal_missing,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StoreState) String() string {
@@ -4379,6 +4383,20 @@ func (x *StoreState) GetIndexOffset() int64 {
 	return 0
 }
 
+func (x *StoreState) GetSilentSinceMicros() int64 {
+	if x != nil && x.SilentSinceMicros != nil {
+		return *x.SilentSinceMicros
+	}
+	return 0
+}
+
+func (x *StoreState) GetJournalMissing() bool {
+	if x != nil {
+		return x.JournalMissing
+	}
+	return false
+}
+
 type PeerState struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Region  *v11.Region            `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
@@ -4407,7 +4425,9 @@ type PeerState struct {
 	// When the leader's lease expires; 0: it has none.
 	LeaseUntilMicros int64 `protobuf:"varint,19,opt,name=lease_until_micros,json=leaseUntilMicros,proto3" json:"lease_until_micros,omitempty"`
 	// Total size of the region's keys and values.
-	SizeBytes     uint64 `protobuf:"varint,20,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	SizeBytes uint64 `protobuf:"varint,20,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	// A live store has stopped counting at keys_total.
+	HasMoreKeys   bool `protobuf:"varint,21,opt,name=has_more_keys,json=hasMoreKeys,proto3" json:"has_more_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4566,6 +4586,13 @@ func (x *PeerState) GetSizeBytes() uint64 {
 		return x.SizeBytes
 	}
 	return 0
+}
+
+func (x *PeerState) GetHasMoreKeys() bool {
+	if x != nil {
+		return x.HasMoreKeys
+	}
+	return false
 }
 
 // Keyframe is the complete state after the event seq, from which a viewer can start.
@@ -5016,7 +5043,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12\x1d\n" +
 	"\n" +
 	"region_ids\x18\x03 \x03(\x04R\tregionIds\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xa6\x05\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x9c\x06\n" +
 	"\n" +
 	"StoreState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x0e\n" +
@@ -5040,7 +5067,10 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\fout_of_reach\x18\x0f \x01(\bR\n" +
 	"outOfReach\x12\x1a\n" +
 	"\binferred\x18\x10 \x01(\bR\binferred\x12!\n" +
-	"\findex_offset\x18\x11 \x01(\x03R\vindexOffset\"\xba\x05\n" +
+	"\findex_offset\x18\x11 \x01(\x03R\vindexOffset\x123\n" +
+	"\x13silent_since_micros\x18\x12 \x01(\x03H\x00R\x11silentSinceMicros\x88\x01\x01\x12'\n" +
+	"\x0fjournal_missing\x18\x13 \x01(\bR\x0ejournalMissingB\x16\n" +
+	"\x14_silent_since_micros\"\xde\x05\n" +
 	"\tPeerState\x12)\n" +
 	"\x06region\x18\x01 \x01(\v2\x11.metapb.v1.RegionR\x06region\x12\x17\n" +
 	"\apeer_id\x18\x02 \x01(\x04R\x06peerId\x12&\n" +
@@ -5066,7 +5096,8 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\runinitialized\x18\x12 \x01(\bR\runinitialized\x12,\n" +
 	"\x12lease_until_micros\x18\x13 \x01(\x03R\x10leaseUntilMicros\x12\x1d\n" +
 	"\n" +
-	"size_bytes\x18\x14 \x01(\x04R\tsizeBytes\"\x89\x03\n" +
+	"size_bytes\x18\x14 \x01(\x04R\tsizeBytes\x12\"\n" +
+	"\rhas_more_keys\x18\x15 \x01(\bR\vhasMoreKeys\"\x89\x03\n" +
 	"\bKeyframe\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x04R\x04step\x12\x1f\n" +
@@ -5419,6 +5450,7 @@ func file_sessionpb_v1_event_proto_init() {
 		(*Event_LogInferred)(nil),
 		(*Event_Observed)(nil),
 	}
+	file_sessionpb_v1_event_proto_msgTypes[51].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -115,6 +115,8 @@ const (
 	Capability_CAPABILITY_GET_INSIDE Capability = 26
 	// Replicas and leaders can be spread over the stores.
 	Capability_CAPABILITY_BALANCE Capability = 27
+	// Frames have the history of the cluster, and get_past returns its details.
+	Capability_CAPABILITY_GET_PAST Capability = 28
 )
 
 // Enum value maps for Capability.
@@ -148,6 +150,7 @@ var (
 		25: "CAPABILITY_WATCH",
 		26: "CAPABILITY_GET_INSIDE",
 		27: "CAPABILITY_BALANCE",
+		28: "CAPABILITY_GET_PAST",
 	}
 	Capability_value = map[string]int32{
 		"CAPABILITY_UNSPECIFIED":      0,
@@ -178,6 +181,7 @@ var (
 		"CAPABILITY_WATCH":            25,
 		"CAPABILITY_GET_INSIDE":       26,
 		"CAPABILITY_BALANCE":          27,
+		"CAPABILITY_GET_PAST":         28,
 	}
 )
 
@@ -707,7 +711,9 @@ type Frame struct {
 	// For each action carried out since the keyframe, or since the previous frame, the last event before it.
 	ActionSeqs []uint64 `protobuf:"varint,11,rep,packed,name=action_seqs,json=actionSeqs,proto3" json:"action_seqs,omitempty"`
 	// Live clusters of several regions only: about once a second, if it has changed.
-	Overview      *RegionOverview `protobuf:"bytes,12,opt,name=overview,proto3" json:"overview,omitempty"`
+	Overview *RegionOverview `protobuf:"bytes,12,opt,name=overview,proto3" json:"overview,omitempty"`
+	// With CAPABILITY_GET_PAST, if it has changed: an encoded journalpb.v1.Past. Simulations do not need its schema.
+	Past          []byte `protobuf:"bytes,13,opt,name=past,proto3" json:"past,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -808,6 +814,13 @@ func (x *Frame) GetActionSeqs() []uint64 {
 func (x *Frame) GetOverview() *RegionOverview {
 	if x != nil {
 		return x.Overview
+	}
+	return nil
+}
+
+func (x *Frame) GetPast() []byte {
+	if x != nil {
+		return x.Past
 	}
 	return nil
 }
@@ -942,7 +955,13 @@ type MetricsPoint struct {
 	Events        uint64 `protobuf:"varint,10,opt,name=events,proto3" json:"events,omitempty"`
 	EventsLeftOut uint64 `protobuf:"varint,11,opt,name=events_left_out,json=eventsLeftOut,proto3" json:"events_left_out,omitempty"`
 	// Only of clusters of etcd.
-	Members       []*MemberMetrics `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*MemberMetrics `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
+	// Those of `answered` that got an error, such as "not the leader"; unset if a store does not count them.
+	Failed *uint64 `protobuf:"varint,13,opt,name=failed,proto3,oneof" json:"failed,omitempty"`
+	// Commands that had been waiting for more than half a second at the end of the interval.
+	Waiting uint64 `protobuf:"varint,14,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// What some store has counted is missing, although it may have been running.
+	IsPartial     bool `protobuf:"varint,15,opt,name=is_partial,json=isPartial,proto3" json:"is_partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1045,6 +1064,27 @@ func (x *MetricsPoint) GetMembers() []*MemberMetrics {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *MetricsPoint) GetFailed() uint64 {
+	if x != nil && x.Failed != nil {
+		return *x.Failed
+	}
+	return 0
+}
+
+func (x *MetricsPoint) GetWaiting() uint64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *MetricsPoint) GetIsPartial() bool {
+	if x != nil {
+		return x.IsPartial
+	}
+	return false
 }
 
 // MemberMetrics is what a member of an etcd cluster reports about itself. Latencies are those of the last seconds.
@@ -1322,10 +1362,12 @@ func (x *LiveCluster) GetHidden() string {
 }
 
 type LiveStore struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	StoreId       uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
-	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	Version       string                 `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	StoreId uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	Address string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Version string                 `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
+	// It identifies the store's data folder. 0: unknown.
+	DiskId        uint64 `protobuf:"varint,4,opt,name=disk_id,json=diskId,proto3" json:"disk_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,6 +1407,13 @@ func (x *LiveStore) GetVersion() string {
 		return x.Version
 	}
 	return ""
+}
+
+func (x *LiveStore) GetDiskId() uint64 {
+	if x != nil {
+		return x.DiskId
+	}
+	return 0
 }
 
 // Limits are the bounds of the values that a viewer may send.
@@ -1512,6 +1561,7 @@ type Command struct {
 	//	*Command_SetBranches
 	//	*Command_GetInside
 	//	*Command_FindCorrectedBug
+	//	*Command_GetPast
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1709,6 +1759,15 @@ func (x *Command) GetFindCorrectedBug() *FindCorrectedBug {
 	return nil
 }
 
+func (x *Command) GetGetPast() *GetPast {
+	if x != nil {
+		if x, ok := x.Command.(*Command_GetPast); ok {
+			return x.GetPast
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1787,6 +1846,10 @@ type Command_FindCorrectedBug struct {
 	FindCorrectedBug *FindCorrectedBug `protobuf:"bytes,19,opt,name=find_corrected_bug,json=findCorrectedBug,proto3,oneof"`
 }
 
+type Command_GetPast struct {
+	GetPast *GetPast `protobuf:"bytes,20,opt,name=get_past,json=getPast,proto3,oneof"`
+}
+
 func (*Command_Reset_) isCommand_Command() {}
 
 func (*Command_Step) isCommand_Command() {}
@@ -1822,6 +1885,8 @@ func (*Command_SetBranches) isCommand_Command() {}
 func (*Command_GetInside) isCommand_Command() {}
 
 func (*Command_FindCorrectedBug) isCommand_Command() {}
+
+func (*Command_GetPast) isCommand_Command() {}
 
 // Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
 // the position stored in the run.
@@ -2422,6 +2487,54 @@ func (x *FindCorrectedBug) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
+// GetPast asks a live cluster about an entry of its history: for its replay in a region or, without one, for some of its events. Without
+// an entry, it asks for all that a recording needs.
+type GetPast struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EntryId       uint64                 `protobuf:"fixed64,1,opt,name=entry_id,json=entryId,proto3" json:"entry_id,omitempty"`
+	RegionId      *uint64                `protobuf:"varint,2,opt,name=region_id,json=regionId,proto3,oneof" json:"region_id,omitempty"`
+	FirstEvent    uint32                 `protobuf:"varint,3,opt,name=first_event,json=firstEvent,proto3" json:"first_event,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetPast) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *GetPast) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *GetPast) GetEntryId() uint64 {
+	if x != nil {
+		return x.EntryId
+	}
+	return 0
+}
+
+func (x *GetPast) GetRegionId() uint64 {
+	if x != nil && x.RegionId != nil {
+		return *x.RegionId
+	}
+	return 0
+}
+
+func (x *GetPast) GetFirstEvent() uint32 {
+	if x != nil {
+		return x.FirstEvent
+	}
+	return 0
+}
+
 type Reply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0: a notice that belongs to no command, for example that an action of the run was refused and skipped.
@@ -2438,7 +2551,9 @@ type Reply struct {
 	//	*Reply_CorrectedBug
 	Result isReply_Result `protobuf_oneof:"result"`
 	// The result of GetInside, in order: each is an encoded insidepb.v1.Inside.
-	Insides       [][]byte `protobuf:"bytes,8,rep,name=insides,proto3" json:"insides,omitempty"`
+	Insides [][]byte `protobuf:"bytes,8,rep,name=insides,proto3" json:"insides,omitempty"`
+	// The result of GetPast: an encoded journalpb.v1.Past.
+	Past          []byte `protobuf:"bytes,10,opt,name=past,proto3" json:"past,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2448,7 +2563,7 @@ func (x *Reply) String() string {
 }
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[30]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2541,6 +2656,13 @@ func (x *Reply) GetInsides() [][]byte {
 	return nil
 }
 
+func (x *Reply) GetPast() []byte {
+	if x != nil {
+		return x.Past
+	}
+	return nil
+}
+
 type isReply_Result interface {
 	isReply_Result()
 }
@@ -2599,7 +2721,7 @@ func (x *GetInside) String() string {
 }
 
 func (x *GetInside) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[31]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2768,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[32]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2812,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2876,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2941,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2886,7 +3008,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3081,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3114,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3174,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3306,15 @@ type LiveStatus struct {
 	// The balance that a viewer has started, or its result. A plan lists only its first 100 moves.
 	Balance *BalanceProgress `protobuf:"bytes,12,opt,name=balance,proto3" json:"balance,omitempty"`
 	// Only of a cluster of `raftplay store` or `raftplay serve` whose stores all report their replicas.
-	Health        *Health `protobuf:"bytes,13,opt,name=health,proto3" json:"health,omitempty"`
+	Health *Health `protobuf:"bytes,13,opt,name=health,proto3" json:"health,omitempty"`
+	// Status.now_micros as the server's time of day, in microseconds since 1970.
+	WallMicros int64 `protobuf:"varint,14,opt,name=wall_micros,json=wallMicros,proto3" json:"wall_micros,omitempty"`
+	// How much later than usual the reports of the slowest store are.
+	LateMicros int64 `protobuf:"varint,15,opt,name=late_micros,json=lateMicros,proto3" json:"late_micros,omitempty"`
+	// Those that answer and report such facts.
+	Stores []*StoreStatus `protobuf:"bytes,16,rep,name=stores,proto3" json:"stores,omitempty"`
+	// Some events of the last seconds were left out, for all viewers or for this one.
+	IsSampled     bool `protobuf:"varint,17,opt,name=is_sampled,json=isSampled,proto3" json:"is_sampled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3194,7 +3324,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3261,6 +3391,89 @@ func (x *LiveStatus) GetHealth() *Health {
 	return nil
 }
 
+func (x *LiveStatus) GetWallMicros() int64 {
+	if x != nil {
+		return x.WallMicros
+	}
+	return 0
+}
+
+func (x *LiveStatus) GetLateMicros() int64 {
+	if x != nil {
+		return x.LateMicros
+	}
+	return 0
+}
+
+func (x *LiveStatus) GetStores() []*StoreStatus {
+	if x != nil {
+		return x.Stores
+	}
+	return nil
+}
+
+func (x *LiveStatus) GetIsSampled() bool {
+	if x != nil {
+		return x.IsSampled
+	}
+	return false
+}
+
+type StoreStatus struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	StoreId      uint64                 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	UptimeMicros int64                  `protobuf:"varint,2,opt,name=uptime_micros,json=uptimeMicros,proto3" json:"uptime_micros,omitempty"`
+	// Of its disk. The total is 0 if they are unknown.
+	FreeBytes     uint64 `protobuf:"varint,3,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	TotalBytes    uint64 `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *StoreStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *StoreStatus) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *StoreStatus) GetUptimeMicros() int64 {
+	if x != nil {
+		return x.UptimeMicros
+	}
+	return 0
+}
+
+func (x *StoreStatus) GetFreeBytes() uint64 {
+	if x != nil {
+		return x.FreeBytes
+	}
+	return 0
+}
+
+func (x *StoreStatus) GetTotalBytes() uint64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
 // Health is what `raftplay ctl status` says about a cluster.
 type Health struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3280,7 +3493,7 @@ func (x *Health) String() string {
 }
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3550,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3613,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3481,7 +3694,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3521,7 +3734,9 @@ type Recording struct {
 	// Of recordings from logs: an encoded etcdpb.v1.Answer. If the logs show no election, the recording has no stores and no events.
 	Answer []byte `protobuf:"bytes,7,opt,name=answer,proto3" json:"answer,omitempty"`
 	// Of a test of another program: an encoded ownraftpb.v1.Report. The recording has one segment.
-	Report        []byte `protobuf:"bytes,8,opt,name=report,proto3" json:"report,omitempty"`
+	Report []byte `protobuf:"bytes,8,opt,name=report,proto3" json:"report,omitempty"`
+	// Of a live cluster: its history, as an encoded journalpb.v1.Past.
+	Past          []byte `protobuf:"bytes,9,opt,name=past,proto3" json:"past,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3531,7 +3746,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3598,6 +3813,13 @@ func (x *Recording) GetReport() []byte {
 	return nil
 }
 
+func (x *Recording) GetPast() []byte {
+	if x != nil {
+		return x.Past
+	}
+	return nil
+}
+
 // RecordingSegment is a state and the events that followed without a gap.
 type RecordingSegment struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -3615,7 +3837,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3668,7 +3890,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +3949,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +4039,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +4092,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"region_ids\x18\x01 \x03(\x04R\tregionIds\x12\x1b\n" +
 	"\tstore_ids\x18\x02 \x03(\x04R\bstoreIds\x12>\n" +
 	"\rexclude_types\x18\x03 \x03(\x0e2\x19.sessionpb.v1.MessageTypeR\fexcludeTypes\x12#\n" +
-	"\rexclude_ticks\x18\x04 \x01(\bR\fexcludeTicks\"\xb2\x04\n" +
+	"\rexclude_ticks\x18\x04 \x01(\bR\fexcludeTicks\"\xc6\x04\n" +
 	"\x05Frame\x12)\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.sessionpb.v1.HelloR\x05hello\x122\n" +
 	"\bkeyframe\x18\x02 \x01(\v2\x16.sessionpb.v1.KeyframeR\bkeyframe\x12+\n" +
@@ -3887,7 +4109,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"watchesMet\x12\x1f\n" +
 	"\vaction_seqs\x18\v \x03(\x04R\n" +
 	"actionSeqs\x128\n" +
-	"\boverview\x18\f \x01(\v2\x1c.sessionpb.v1.RegionOverviewR\boverview\"\xac\x01\n" +
+	"\boverview\x18\f \x01(\v2\x1c.sessionpb.v1.RegionOverviewR\boverview\x12\x12\n" +
+	"\x04past\x18\r \x01(\fR\x04past\"\xac\x01\n" +
 	"\x0eRegionOverview\x12\x1f\n" +
 	"\vtime_micros\x18\x01 \x01(\x03R\n" +
 	"timeMicros\x12\x18\n" +
@@ -3897,7 +4120,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\tselective\x18\x05 \x01(\bR\tselective\"5\n" +
 	"\x03Gap\x12\x16\n" +
 	"\x06events\x18\x01 \x01(\x04R\x06events\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xd0\x03\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xb1\x04\n" +
 	"\fMetricsPoint\x12\x1f\n" +
 	"\vtime_micros\x18\x01 \x01(\x03R\n" +
 	"timeMicros\x12\x1f\n" +
@@ -3913,7 +4136,12 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x06events\x18\n" +
 	" \x01(\x04R\x06events\x12&\n" +
 	"\x0fevents_left_out\x18\v \x01(\x04R\reventsLeftOut\x125\n" +
-	"\amembers\x18\f \x03(\v2\x1b.sessionpb.v1.MemberMetricsR\amembers\"\xd9\x02\n" +
+	"\amembers\x18\f \x03(\v2\x1b.sessionpb.v1.MemberMetricsR\amembers\x12\x1b\n" +
+	"\x06failed\x18\r \x01(\x04H\x00R\x06failed\x88\x01\x01\x12\x18\n" +
+	"\awaiting\x18\x0e \x01(\x04R\awaiting\x12\x1d\n" +
+	"\n" +
+	"is_partial\x18\x0f \x01(\bR\tisPartialB\t\n" +
+	"\a_failed\"\xd9\x02\n" +
 	"\rMemberMetrics\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12%\n" +
 	"\x0edatabase_bytes\x18\x02 \x01(\x04R\rdatabaseBytes\x12.\n" +
@@ -3943,11 +4171,12 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x06stores\x18\x02 \x03(\v2\x17.sessionpb.v1.LiveStoreR\x06stores\x12\x1a\n" +
 	"\bembedded\x18\x03 \x01(\bR\bembedded\x12,\n" +
 	"\x04role\x18\x04 \x01(\x0e2\x18.sessionpb.v1.ViewerRoleR\x04role\x12\x16\n" +
-	"\x06hidden\x18\x05 \x01(\tR\x06hidden\"Z\n" +
+	"\x06hidden\x18\x05 \x01(\tR\x06hidden\"s\n" +
 	"\tLiveStore\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\tR\aversion\"\xfd\x03\n" +
+	"\aversion\x18\x03 \x01(\tR\aversion\x12\x17\n" +
+	"\adisk_id\x18\x04 \x01(\x04R\x06diskId\"\xfd\x03\n" +
 	"\x06Limits\x12\x1d\n" +
 	"\n" +
 	"stores_max\x18\x01 \x01(\rR\tstoresMax\x12,\n" +
@@ -3964,7 +4193,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x1aelection_timeout_ticks_max\x18\n" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
-	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\xa7\b\n" +
+	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\xdb\b\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -3989,7 +4218,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\fset_branches\x18\x11 \x01(\v2\x18.sessionpb.v1.BranchListH\x00R\vsetBranches\x128\n" +
 	"\n" +
 	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInside\x12N\n" +
-	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBugB\t\n" +
+	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBug\x122\n" +
+	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPastB\t\n" +
 	"\acommand\"\x80\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
@@ -4038,7 +4268,14 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\rCheckRecovery\x12\x12\n" +
 	"\x04seed\x18\x01 \x01(\x04R\x04seed\x12'\n" +
 	"\x0fwithout_healing\x18\x02 \x01(\bR\x0ewithoutHealing\"\x12\n" +
-	"\x10FindCorrectedBug\"\xfe\x02\n" +
+	"\x10FindCorrectedBug\"u\n" +
+	"\aGetPast\x12\x19\n" +
+	"\bentry_id\x18\x01 \x01(\x06R\aentryId\x12 \n" +
+	"\tregion_id\x18\x02 \x01(\x04H\x00R\bregionId\x88\x01\x01\x12\x1f\n" +
+	"\vfirst_event\x18\x03 \x01(\rR\n" +
+	"firstEventB\f\n" +
+	"\n" +
+	"_region_id\"\x92\x03\n" +
 	"\x05Reply\x12\x1d\n" +
 	"\n" +
 	"command_id\x18\x01 \x01(\x04R\tcommandId\x12\x18\n" +
@@ -4049,7 +4286,9 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\ahistory\x18\x06 \x01(\v2\x15.sessionpb.v1.HistoryH\x00R\ahistory\x12:\n" +
 	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12%\n" +
 	"\rcorrected_bug\x18\t \x01(\tH\x00R\fcorrectedBug\x12\x18\n" +
-	"\ainsides\x18\b \x03(\fR\ainsidesB\b\n" +
+	"\ainsides\x18\b \x03(\fR\ainsides\x12\x12\n" +
+	"\x04past\x18\n" +
+	" \x01(\fR\x04pastB\b\n" +
 	"\x06result\"f\n" +
 	"\tGetInside\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1b\n" +
@@ -4111,7 +4350,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\aactions\x18\f \x01(\rR\aactions\x12,\n" +
 	"\x04live\x18\r \x01(\v2\x18.sessionpb.v1.LiveStatusR\x04live\x12D\n" +
 	"\x13unhashed_violations\x18\x0e \x03(\v2\x13.sessionpb.v1.EventR\x12unhashedViolations\x12#\n" +
-	"\rcorrected_bug\x18\x0f \x01(\tR\fcorrectedBug\"\x88\x03\n" +
+	"\rcorrected_bug\x18\x0f \x01(\tR\fcorrectedBug\"\x9c\x04\n" +
 	"\n" +
 	"LiveStatus\x12@\n" +
 	"\vunreachable\x18\x01 \x03(\v2\x1e.sessionpb.v1.StoreUnreachableR\vunreachable\x12\x18\n" +
@@ -4121,7 +4360,21 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\vreplacement\x18\x05 \x01(\v2\x19.sessionpb.v1.ReplacementR\vreplacement\x12?\n" +
 	"\rlost_replicas\x18\x06 \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\x127\n" +
 	"\abalance\x18\f \x01(\v2\x1d.sessionpb.v1.BalanceProgressR\abalance\x12,\n" +
-	"\x06health\x18\r \x01(\v2\x14.sessionpb.v1.HealthR\x06health\"\x94\x01\n" +
+	"\x06health\x18\r \x01(\v2\x14.sessionpb.v1.HealthR\x06health\x12\x1f\n" +
+	"\vwall_micros\x18\x0e \x01(\x03R\n" +
+	"wallMicros\x12\x1f\n" +
+	"\vlate_micros\x18\x0f \x01(\x03R\n" +
+	"lateMicros\x121\n" +
+	"\x06stores\x18\x10 \x03(\v2\x19.sessionpb.v1.StoreStatusR\x06stores\x12\x1d\n" +
+	"\n" +
+	"is_sampled\x18\x11 \x01(\bR\tisSampled\"\x8d\x01\n" +
+	"\vStoreStatus\x12\x19\n" +
+	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12#\n" +
+	"\ruptime_micros\x18\x02 \x01(\x03R\fuptimeMicros\x12\x1d\n" +
+	"\n" +
+	"free_bytes\x18\x03 \x01(\x04R\tfreeBytes\x12\x1f\n" +
+	"\vtotal_bytes\x18\x04 \x01(\x04R\n" +
+	"totalBytes\"\x94\x01\n" +
 	"\x06Health\x12/\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x19.sessionpb.v1.HealthStateR\x05state\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\tR\asummary\x12\x18\n" +
@@ -4147,7 +4400,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"bytes_left\x18\b \x01(\x04R\tbytesLeft\"E\n" +
 	"\x10StoreUnreachable\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa9\x02\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xbd\x02\n" +
 	"\tRecording\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12)\n" +
 	"\x05hello\x18\x02 \x01(\v2\x13.sessionpb.v1.HelloR\x05hello\x12\x1f\n" +
@@ -4157,7 +4410,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\ametrics\x18\x05 \x03(\v2\x1a.sessionpb.v1.MetricsPointR\ametrics\x12\x14\n" +
 	"\x05notes\x18\x06 \x03(\tR\x05notes\x12\x16\n" +
 	"\x06answer\x18\a \x01(\fR\x06answer\x12\x16\n" +
-	"\x06report\x18\b \x01(\fR\x06report\"\xd4\x01\n" +
+	"\x06report\x18\b \x01(\fR\x06report\x12\x12\n" +
+	"\x04past\x18\t \x01(\fR\x04past\"\xd4\x01\n" +
 	"\x10RecordingSegment\x122\n" +
 	"\bkeyframe\x18\x01 \x01(\v2\x16.sessionpb.v1.KeyframeR\bkeyframe\x12+\n" +
 	"\x06events\x18\x02 \x03(\v2\x13.sessionpb.v1.EventR\x06events\x12#\n" +
@@ -4188,7 +4442,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x17SOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SOURCE_KIND_SIMULATION\x10\x01\x12\x14\n" +
 	"\x10SOURCE_KIND_LIVE\x10\x02\x12\x19\n" +
-	"\x15SOURCE_KIND_RECORDING\x10\x03*\x80\x06\n" +
+	"\x15SOURCE_KIND_RECORDING\x10\x03*\x99\x06\n" +
 	"\n" +
 	"Capability\x12\x1a\n" +
 	"\x16CAPABILITY_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -4219,7 +4473,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x0fCAPABILITY_READ\x10\x18\x12\x14\n" +
 	"\x10CAPABILITY_WATCH\x10\x19\x12\x19\n" +
 	"\x15CAPABILITY_GET_INSIDE\x10\x1a\x12\x16\n" +
-	"\x12CAPABILITY_BALANCE\x10\x1b*[\n" +
+	"\x12CAPABILITY_BALANCE\x10\x1b\x12\x17\n" +
+	"\x13CAPABILITY_GET_PAST\x10\x1c*[\n" +
 	"\n" +
 	"ViewerRole\x12\x1b\n" +
 	"\x17VIEWER_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -4257,7 +4512,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x18HEALTH_STATE_UNAVAILABLE\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                 // 1: sessionpb.v1.Capability
@@ -4297,59 +4552,61 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*GetHistory)(nil),              // 35: sessionpb.v1.GetHistory
 	(*CheckRecovery)(nil),           // 36: sessionpb.v1.CheckRecovery
 	(*FindCorrectedBug)(nil),        // 37: sessionpb.v1.FindCorrectedBug
-	(*Reply)(nil),                   // 38: sessionpb.v1.Reply
-	(*GetInside)(nil),               // 39: sessionpb.v1.GetInside
-	(*History)(nil),                 // 40: sessionpb.v1.History
-	(*RecoveryResult)(nil),          // 41: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),          // 42: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                 // 43: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),              // 44: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),              // 45: sessionpb.v1.HashResult
-	(*ActResult)(nil),               // 46: sessionpb.v1.ActResult
-	(*Status)(nil),                  // 47: sessionpb.v1.Status
-	(*LiveStatus)(nil),              // 48: sessionpb.v1.LiveStatus
-	(*Health)(nil),                  // 49: sessionpb.v1.Health
-	(*LostReplicas)(nil),            // 50: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),             // 51: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),        // 52: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),               // 53: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),        // 54: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                    // 55: sessionpb.v1.Work
-	(*Branch)(nil),                  // 56: sessionpb.v1.Branch
-	(*BranchList)(nil),              // 57: sessionpb.v1.BranchList
-	(MessageType)(0),                // 58: sessionpb.v1.MessageType
-	(*Keyframe)(nil),                // 59: sessionpb.v1.Keyframe
-	(*Event)(nil),                   // 60: sessionpb.v1.Event
-	(*v1.Region)(nil),               // 61: metapb.v1.Region
-	(*Config)(nil),                  // 62: sessionpb.v1.Config
-	(*ReplaceStore)(nil),            // 63: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                     // 64: sessionpb.v1.Run
-	(*Action)(nil),                  // 65: sessionpb.v1.Action
-	(*Operation)(nil),               // 66: sessionpb.v1.Operation
-	(*v11.RaftCommandResponse)(nil), // 67: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),         // 68: sessionpb.v1.BalanceProgress
+	(*GetPast)(nil),                 // 38: sessionpb.v1.GetPast
+	(*Reply)(nil),                   // 39: sessionpb.v1.Reply
+	(*GetInside)(nil),               // 40: sessionpb.v1.GetInside
+	(*History)(nil),                 // 41: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 42: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 43: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 44: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 45: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 46: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 47: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 48: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 49: sessionpb.v1.LiveStatus
+	(*StoreStatus)(nil),             // 50: sessionpb.v1.StoreStatus
+	(*Health)(nil),                  // 51: sessionpb.v1.Health
+	(*LostReplicas)(nil),            // 52: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 53: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 54: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 55: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 56: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 57: sessionpb.v1.Work
+	(*Branch)(nil),                  // 58: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 59: sessionpb.v1.BranchList
+	(MessageType)(0),                // 60: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 61: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 62: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 63: metapb.v1.Region
+	(*Config)(nil),                  // 64: sessionpb.v1.Config
+	(*ReplaceStore)(nil),            // 65: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                     // 66: sessionpb.v1.Run
+	(*Action)(nil),                  // 67: sessionpb.v1.Action
+	(*Operation)(nil),               // 68: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 69: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 70: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	21, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	9,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	10, // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	58, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	60, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	17, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	59, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	60, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
-	38, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	47, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	57, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	61, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	62, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	39, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
+	48, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	59, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	14, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	13, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
 	28, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
 	12, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
-	61, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	63, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
 	15, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
 	16, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	62, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	64, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	20, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	18, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	19, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
@@ -4367,52 +4624,54 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	35, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
 	36, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	10, // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	63, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	65, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
 	26, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	57, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
-	39, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
+	59, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	40, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
 	37, // 41: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
-	64, // 42: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	3,  // 43: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 44: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	27, // 45: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	65, // 46: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 47: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	45, // 48: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	64, // 49: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	46, // 50: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	40, // 51: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	41, // 52: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	66, // 53: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	42, // 54: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 55: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	44, // 56: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 57: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	67, // 58: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	55, // 59: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	48, // 60: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	60, // 61: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
-	52, // 62: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	51, // 63: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	50, // 64: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	68, // 65: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	49, // 66: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
-	7,  // 67: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
-	17, // 68: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	54, // 69: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	14, // 70: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	59, // 71: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	60, // 72: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	13, // 73: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	12, // 74: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	64, // 75: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	56, // 76: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	27, // 77: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	78, // [78:78] is the sub-list for method output_type
-	78, // [78:78] is the sub-list for method input_type
-	78, // [78:78] is the sub-list for extension type_name
-	78, // [78:78] is the sub-list for extension extendee
-	0,  // [0:78] is the sub-list for field type_name
+	38, // 42: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
+	66, // 43: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	3,  // 44: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 45: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	27, // 46: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	67, // 47: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 48: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	46, // 49: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	66, // 50: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	47, // 51: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	41, // 52: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	42, // 53: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	68, // 54: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	43, // 55: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 56: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	45, // 57: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 58: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	69, // 59: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	57, // 60: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	49, // 61: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	62, // 62: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
+	54, // 63: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	53, // 64: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	52, // 65: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	70, // 66: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	51, // 67: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	50, // 68: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
+	7,  // 69: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 70: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	56, // 71: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 72: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	61, // 73: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	62, // 74: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 75: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 76: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	66, // 77: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	58, // 78: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	27, // 79: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -4423,6 +4682,7 @@ func file_sessionpb_v1_session_proto_init() {
 	file_sessionpb_v1_event_proto_init()
 	file_sessionpb_v1_fault_proto_init()
 	file_sessionpb_v1_run_proto_init()
+	file_sessionpb_v1_session_proto_msgTypes[6].OneofWrappers = []any{}
 	file_sessionpb_v1_session_proto_msgTypes[13].OneofWrappers = []any{
 		(*Command_Reset_)(nil),
 		(*Command_Step)(nil),
@@ -4442,8 +4702,10 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_SetBranches)(nil),
 		(*Command_GetInside)(nil),
 		(*Command_FindCorrectedBug)(nil),
+		(*Command_GetPast)(nil),
 	}
-	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{
+	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{}
+	file_sessionpb_v1_session_proto_msgTypes[31].OneofWrappers = []any{
 		(*Reply_Hash)(nil),
 		(*Reply_Run)(nil),
 		(*Reply_Act)(nil),
@@ -4457,7 +4719,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   50,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

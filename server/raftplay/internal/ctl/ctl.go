@@ -10,6 +10,7 @@
 //	replace.go   replace
 //	balance.go   balance
 //	status.go    status, health and ok-to-stop
+//	events.go    events
 //	backup.go    export and import
 //	encoding.go  keys and values in arguments and output
 package ctl
@@ -68,7 +69,7 @@ func Command(p *cli.Program) *cobra.Command {
 	},
 		o.getCommand(), o.putCommand(), o.deleteCommand(), o.seekCommand(), o.scanCommand(),
 		o.splitCommand(), o.peerCommand(), o.transferCommand(), o.compactCommand(), o.replaceCommand(), o.balanceCommand(),
-		o.statusCommand(), o.healthCommand(), o.okToStopCommand(), o.exportCommand(), o.importCommand(),
+		o.statusCommand(), o.healthCommand(), o.okToStopCommand(), o.eventsCommand(), o.exportCommand(), o.importCommand(),
 	)
 	flags := command.PersistentFlags()
 	o.AddTo(command)

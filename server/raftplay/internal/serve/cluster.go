@@ -17,7 +17,7 @@ import (
 
 // openCluster starts or attaches to the cluster that the page shows.
 func (s *server) openCluster() (*gateway.Gateway, error) {
-	config := gateway.Config{Version: core.Version, Logger: s.Log}
+	config := gateway.Config{Version: core.Version, Logger: s.Log, Remembers: true}
 	if len(s.o.etcd.endpoints) > 0 {
 		return s.openEtcd(config)
 	}

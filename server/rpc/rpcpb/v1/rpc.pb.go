@@ -5,13 +5,14 @@
 // source: rpcpb/v1/rpc.proto
 
 // gRPC services of a live store: for other stores (PeerService), clients (CommandService) and observers
-// (WatchService).
+// (WatchService and JournalService).
 
 package rpcpb
 
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	v14 "raftplay/core/pb/journalpb/v1"
 	v12 "raftplay/core/pb/metapb/v1"
 	v11 "raftplay/core/pb/raftcmdpb/v1"
 	v1 "raftplay/core/pb/raftserverpb/v1"
@@ -805,7 +806,9 @@ type MessageEnvelope struct {
 	Message *v1.RaftMessage `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// With a heartbeat: the leader's commit index. The heartbeat's own is capped at what the follower has. 0 from 0.2 and
 	// earlier.
-	LeaderCommit  uint64 `protobuf:"varint,3,opt,name=leader_commit,json=leaderCommit,proto3" json:"leader_commit,omitempty"`
+	LeaderCommit uint64 `protobuf:"varint,3,opt,name=leader_commit,json=leaderCommit,proto3" json:"leader_commit,omitempty"`
+	// The sender is executing a command that was typed on a page, so the receiver leaves out none of the events that follow.
+	IsWatched     bool `protobuf:"varint,4,opt,name=is_watched,json=isWatched,proto3" json:"is_watched,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -845,6 +848,13 @@ func (x *MessageEnvelope) GetLeaderCommit() uint64 {
 		return x.LeaderCommit
 	}
 	return 0
+}
+
+func (x *MessageEnvelope) GetIsWatched() bool {
+	if x != nil {
+		return x.IsWatched
+	}
+	return false
 }
 
 type SendResponse struct {
@@ -1787,7 +1797,9 @@ type WatchHello struct {
 	Stores      []*StoreAddress        `protobuf:"bytes,5,rep,name=stores,proto3" json:"stores,omitempty"`
 	Timing      *RaftTiming            `protobuf:"bytes,6,opt,name=timing,proto3" json:"timing,omitempty"`
 	// Set if the store is of another program, which takes no commands: a sentence about what cannot be seen of it.
-	Hidden        string `protobuf:"bytes,7,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	Hidden string `protobuf:"bytes,7,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	// See StoreIdentity. 0: unknown.
+	DiskId        uint64 `protobuf:"varint,8,opt,name=disk_id,json=diskId,proto3" json:"disk_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1855,6 +1867,13 @@ func (x *WatchHello) GetHidden() string {
 		return x.Hidden
 	}
 	return ""
+}
+
+func (x *WatchHello) GetDiskId() uint64 {
+	if x != nil {
+		return x.DiskId
+	}
+	return 0
 }
 
 // RaftTiming holds the raft settings of a live store.
@@ -2009,7 +2028,11 @@ type StoreMetrics struct {
 	// In the regions that the store leads, and its own replicas that hear no leader.
 	LostReplicas []*v13.LostReplicas `protobuf:"bytes,12,rep,name=lost_replicas,json=lostReplicas,proto3" json:"lost_replicas,omitempty"`
 	// Stores of 0.2 and earlier report none.
-	Facts         *StoreFacts `protobuf:"bytes,13,opt,name=facts,proto3" json:"facts,omitempty"`
+	Facts *StoreFacts `protobuf:"bytes,13,opt,name=facts,proto3" json:"facts,omitempty"`
+	// Stores of 0.2 and earlier report neither. Those of `answered` that got an error, and the commands that have been waiting for more than
+	// half a second.
+	Failed        *uint64 `protobuf:"varint,14,opt,name=failed,proto3,oneof" json:"failed,omitempty"`
+	Waiting       uint64  `protobuf:"varint,15,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2121,11 +2144,25 @@ func (x *StoreMetrics) GetFacts() *StoreFacts {
 	return nil
 }
 
+func (x *StoreMetrics) GetFailed() uint64 {
+	if x != nil && x.Failed != nil {
+		return *x.Failed
+	}
+	return 0
+}
+
+func (x *StoreMetrics) GetWaiting() uint64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
 var File_rpcpb_v1_rpc_proto protoreflect.FileDescriptor
 
 const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
-	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\x99\x03\n" +
+	"\x12rpcpb/v1/rpc.proto\x12\brpcpb.v1\x1a\x1ajournalpb/v1/journal.proto\x1a\x16metapb/v1/metapb.proto\x1a\x1craftcmdpb/v1/raftcmdpb.proto\x1a\"raftserverpb/v1/raftserverpb.proto\x1a\x18sessionpb/v1/event.proto\x1a\x1asessionpb/v1/session.proto\"\x99\x03\n" +
 	"\rStoreIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x19\n" +
@@ -2204,11 +2241,13 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"from_start\x18\a \x01(\x04R\tfromStart\"t\n" +
 	"\vSendRequest\x12.\n" +
 	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06header\x125\n" +
-	"\bmessages\x18\x02 \x03(\v2\x19.rpcpb.v1.MessageEnvelopeR\bmessages\"~\n" +
+	"\bmessages\x18\x02 \x03(\v2\x19.rpcpb.v1.MessageEnvelopeR\bmessages\"\x9d\x01\n" +
 	"\x0fMessageEnvelope\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x126\n" +
 	"\amessage\x18\x02 \x01(\v2\x1c.raftserverpb.v1.RaftMessageR\amessage\x12#\n" +
-	"\rleader_commit\x18\x03 \x01(\x04R\fleaderCommit\"\x0e\n" +
+	"\rleader_commit\x18\x03 \x01(\x04R\fleaderCommit\x12\x1d\n" +
+	"\n" +
+	"is_watched\x18\x04 \x01(\bR\tisWatched\"\x0e\n" +
 	"\fSendResponse\"z\n" +
 	"\x13SendSnapshotRequest\x12.\n" +
 	"\x06header\x18\x01 \x01(\v2\x16.rpcpb.v1.StreamHeaderR\x06header\x123\n" +
@@ -2295,7 +2334,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\rsilent_stores\x18\x06 \x03(\x04R\fsilentStores\x12#\n" +
 	"\rbehind_stores\x18\a \x03(\x04R\fbehindStores\x12'\n" +
 	"\x0fsnapshot_stores\x18\b \x03(\x04R\x0esnapshotStoresB\r\n" +
-	"\v_size_bytes\"\xf8\x01\n" +
+	"\v_size_bytes\"\x91\x02\n" +
 	"\n" +
 	"WatchHello\x12\x1d\n" +
 	"\n" +
@@ -2305,7 +2344,8 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\aversion\x18\x04 \x01(\tR\aversion\x12.\n" +
 	"\x06stores\x18\x05 \x03(\v2\x16.rpcpb.v1.StoreAddressR\x06stores\x12,\n" +
 	"\x06timing\x18\x06 \x01(\v2\x14.rpcpb.v1.RaftTimingR\x06timing\x12\x16\n" +
-	"\x06hidden\x18\a \x01(\tR\x06hidden\"\xec\x01\n" +
+	"\x06hidden\x18\a \x01(\tR\x06hidden\x12\x17\n" +
+	"\adisk_id\x18\b \x01(\x04R\x06diskId\"\xec\x01\n" +
 	"\n" +
 	"RaftTiming\x12(\n" +
 	"\x10base_tick_micros\x18\x01 \x01(\x03R\x0ebaseTickMicros\x12'\n" +
@@ -2320,7 +2360,7 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\n" +
 	"from_store\x18\x02 \x01(\x04R\tfromStore\x12)\n" +
 	"\x10from_incarnation\x18\x03 \x01(\x04R\x0ffromIncarnation\x12(\n" +
-	"\x10state_request_id\x18\x04 \x01(\x04R\x0estateRequestId\"\xec\x03\n" +
+	"\x10state_request_id\x18\x04 \x01(\x04R\x0estateRequestId\"\xae\x04\n" +
 	"\fStoreMetrics\x12\x1f\n" +
 	"\vwall_micros\x18\x01 \x01(\x03R\n" +
 	"wallMicros\x12\x18\n" +
@@ -2336,7 +2376,10 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	" \x01(\rR\bwatchers\x123\n" +
 	"\x06member\x18\v \x01(\v2\x1b.sessionpb.v1.MemberMetricsR\x06member\x12?\n" +
 	"\rlost_replicas\x18\f \x03(\v2\x1a.sessionpb.v1.LostReplicasR\flostReplicas\x12*\n" +
-	"\x05facts\x18\r \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts*\x84\x01\n" +
+	"\x05facts\x18\r \x01(\v2\x14.rpcpb.v1.StoreFactsR\x05facts\x12\x1b\n" +
+	"\x06failed\x18\x0e \x01(\x04H\x00R\x06failed\x88\x01\x01\x12\x18\n" +
+	"\awaiting\x18\x0f \x01(\x04R\awaitingB\t\n" +
+	"\a_failed*\x84\x01\n" +
 	"\aRefusal\x12\x17\n" +
 	"\x13REFUSAL_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12REFUSAL_OTHER_DISK\x10\x01\x12\x17\n" +
@@ -2353,7 +2396,9 @@ const file_rpcpb_v1_rpc_proto_rawDesc = "" +
 	"\x06Stream\x12\x17.rpcpb.v1.StreamRequest\x1a\x18.rpcpb.v1.StreamResponse(\x010\x01\x12=\n" +
 	"\x06Export\x12\x17.rpcpb.v1.ExportRequest\x1a\x18.rpcpb.v1.ExportResponse0\x012L\n" +
 	"\fWatchService\x12<\n" +
-	"\x05Watch\x12\x16.rpcpb.v1.WatchRequest\x1a\x17.rpcpb.v1.WatchResponse(\x010\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
+	"\x05Watch\x12\x16.rpcpb.v1.WatchRequest\x1a\x17.rpcpb.v1.WatchResponse(\x010\x012Q\n" +
+	"\x0eJournalService\x12?\n" +
+	"\x04Read\x12\x19.journalpb.v1.ReadRequest\x1a\x1a.journalpb.v1.ReadResponse0\x01B$Z\"raftplay/server/rpc/rpcpb/v1;rpcpbb\x06proto3"
 
 var file_rpcpb_v1_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_rpcpb_v1_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
@@ -2402,6 +2447,8 @@ var file_rpcpb_v1_rpc_proto_goTypes = []any{
 	(*v13.Event)(nil),               // 41: sessionpb.v1.Event
 	(*v13.MemberMetrics)(nil),       // 42: sessionpb.v1.MemberMetrics
 	(*v13.LostReplicas)(nil),        // 43: sessionpb.v1.LostReplicas
+	(*v14.ReadRequest)(nil),         // 44: journalpb.v1.ReadRequest
+	(*v14.ReadResponse)(nil),        // 45: journalpb.v1.ReadResponse
 }
 var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	6,  // 0: rpcpb.v1.StoreIdentity.stores:type_name -> rpcpb.v1.KnownStore
@@ -2453,16 +2500,18 @@ var file_rpcpb_v1_rpc_proto_depIdxs = []int32{
 	24, // 46: rpcpb.v1.CommandService.Stream:input_type -> rpcpb.v1.StreamRequest
 	15, // 47: rpcpb.v1.CommandService.Export:input_type -> rpcpb.v1.ExportRequest
 	26, // 48: rpcpb.v1.WatchService.Watch:input_type -> rpcpb.v1.WatchRequest
-	12, // 49: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
-	14, // 50: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
-	8,  // 51: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
-	19, // 52: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
-	23, // 53: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
-	25, // 54: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
-	16, // 55: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
-	28, // 56: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
-	49, // [49:57] is the sub-list for method output_type
-	41, // [41:49] is the sub-list for method input_type
+	44, // 49: rpcpb.v1.JournalService.Read:input_type -> journalpb.v1.ReadRequest
+	12, // 50: rpcpb.v1.PeerService.Send:output_type -> rpcpb.v1.SendResponse
+	14, // 51: rpcpb.v1.PeerService.SendSnapshot:output_type -> rpcpb.v1.SendSnapshotResponse
+	8,  // 52: rpcpb.v1.PeerService.Identify:output_type -> rpcpb.v1.IdentifyResponse
+	19, // 53: rpcpb.v1.CommandService.Describe:output_type -> rpcpb.v1.DescribeResponse
+	23, // 54: rpcpb.v1.CommandService.Command:output_type -> rpcpb.v1.CommandResponse
+	25, // 55: rpcpb.v1.CommandService.Stream:output_type -> rpcpb.v1.StreamResponse
+	16, // 56: rpcpb.v1.CommandService.Export:output_type -> rpcpb.v1.ExportResponse
+	28, // 57: rpcpb.v1.WatchService.Watch:output_type -> rpcpb.v1.WatchResponse
+	45, // 58: rpcpb.v1.JournalService.Read:output_type -> journalpb.v1.ReadResponse
+	50, // [50:59] is the sub-list for method output_type
+	41, // [41:50] is the sub-list for method input_type
 	41, // [41:41] is the sub-list for extension type_name
 	41, // [41:41] is the sub-list for extension extendee
 	0,  // [0:41] is the sub-list for field type_name
@@ -2474,6 +2523,7 @@ func file_rpcpb_v1_rpc_proto_init() {
 		return
 	}
 	file_rpcpb_v1_rpc_proto_msgTypes[29].OneofWrappers = []any{}
+	file_rpcpb_v1_rpc_proto_msgTypes[33].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -2482,7 +2532,7 @@ func file_rpcpb_v1_rpc_proto_init() {
 			NumEnums:      1,
 			NumMessages:   34,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_rpcpb_v1_rpc_proto_goTypes,
 		DependencyIndexes: file_rpcpb_v1_rpc_proto_depIdxs,

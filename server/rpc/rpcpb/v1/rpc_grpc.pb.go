@@ -7,7 +7,7 @@
 // source: rpcpb/v1/rpc.proto
 
 // gRPC services of a live store: for other stores (PeerService), clients (CommandService) and observers
-// (WatchService).
+// (WatchService and JournalService).
 
 package rpcpb
 
@@ -16,6 +16,7 @@ import (
 	grpc "google.golang.org/grpc"
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
+	v1 "raftplay/core/pb/journalpb/v1"
 )
 
 // This is a compile-time assertion to ensure that this generated file
@@ -535,6 +536,117 @@ var WatchService_ServiceDesc = grpc.ServiceDesc{
 			Handler:       _WatchService_Watch_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
+		},
+	},
+	Metadata: "rpcpb/v1/rpc.proto",
+}
+
+const (
+	JournalService_Read_FullMethodName = "/rpcpb.v1.JournalService/Read"
+)
+
+// JournalServiceClient is the client API for JournalService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// JournalService streams a store's journal. Stores of 0.2 and earlier do not have it.
+type JournalServiceClient interface {
+	// Read returns the records that the reader lacks, and then new ones as they are made.
+	Read(ctx context.Context, in *v1.ReadRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[v1.ReadResponse], error)
+}
+
+type journalServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewJournalServiceClient(cc grpc.ClientConnInterface) JournalServiceClient {
+	return &journalServiceClient{cc}
+}
+
+func (c *journalServiceClient) Read(ctx context.Context, in *v1.ReadRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[v1.ReadResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &JournalService_ServiceDesc.Streams[0], JournalService_Read_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[v1.ReadRequest, v1.ReadResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type JournalService_ReadClient = grpc.ServerStreamingClient[v1.ReadResponse]
+
+// JournalServiceServer is the server API for JournalService service.
+// All implementations must embed UnimplementedJournalServiceServer
+// for forward compatibility.
+//
+// JournalService streams a store's journal. Stores of 0.2 and earlier do not have it.
+type JournalServiceServer interface {
+	// Read returns the records that the reader lacks, and then new ones as they are made.
+	Read(*v1.ReadRequest, grpc.ServerStreamingServer[v1.ReadResponse]) error
+	mustEmbedUnimplementedJournalServiceServer()
+}
+
+// UnimplementedJournalServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedJournalServiceServer struct{}
+
+func (UnimplementedJournalServiceServer) Read(*v1.ReadRequest, grpc.ServerStreamingServer[v1.ReadResponse]) error {
+	return status.Error(codes.Unimplemented, "method Read not implemented")
+}
+func (UnimplementedJournalServiceServer) mustEmbedUnimplementedJournalServiceServer() {}
+func (UnimplementedJournalServiceServer) testEmbeddedByValue()                        {}
+
+// UnsafeJournalServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to JournalServiceServer will
+// result in compilation errors.
+type UnsafeJournalServiceServer interface {
+	mustEmbedUnimplementedJournalServiceServer()
+}
+
+func RegisterJournalServiceServer(s grpc.ServiceRegistrar, srv JournalServiceServer) {
+	// If the following call panics, it indicates UnimplementedJournalServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&JournalService_ServiceDesc, srv)
+}
+
+func _JournalService_Read_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(v1.ReadRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(JournalServiceServer).Read(m, &grpc.GenericServerStream[v1.ReadRequest, v1.ReadResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type JournalService_ReadServer = grpc.ServerStreamingServer[v1.ReadResponse]
+
+// JournalService_ServiceDesc is the grpc.ServiceDesc for JournalService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var JournalService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "rpcpb.v1.JournalService",
+	HandlerType: (*JournalServiceServer)(nil),
+	Methods:     []grpc.MethodDesc{},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "Read",
+			Handler:       _JournalService_Read_Handler,
+			ServerStreams: true,
 		},
 	},
 	Metadata: "rpcpb/v1/rpc.proto",

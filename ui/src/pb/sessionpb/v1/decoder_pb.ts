@@ -662,6 +662,7 @@ function readFrame(reader: Reader, end: number): Frame {
     closed: "",
     watchesMet: [],
     actionSeqs: [],
+    past: noBytes,
   };
   while (reader.pos < end) {
     switch (reader.uint32()) {
@@ -700,6 +701,9 @@ function readFrame(reader: Reader, end: number): Frame {
         break;
       case 98:
         message.overview = fromBinary(RegionOverviewSchema, reader.bytes());
+        break;
+      case 106:
+        message.past = reader.bytes();
         break;
       default:
         reader.pos = end;

@@ -23,7 +23,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file sessionpb/v1/session.proto.
  */
 export const file_sessionpb_v1_session: GenFile = /*@__PURE__*/
-  fileDesc("ChpzZXNzaW9ucGIvdjEvc2Vzc2lvbi5wcm90bxIMc2Vzc2lvbnBiLnYxIrwBCgdSZXF1ZXN0EicKCGNvbW1hbmRzGAEgAygLMhUuc2Vzc2lvbnBiLnYxLkNvbW1hbmQSFgoOZWxhcHNlZF9taWNyb3MYAiABKAMSFQoNYnVkZ2V0X21pY3JvcxgDIAEoAxIkCgZhdHRhY2gYBCABKAsyFC5zZXNzaW9ucGIudjEuQXR0YWNoEhoKEm9taXRfa25vd25fYWN0aW9ucxgFIAEoCBIXCg9zaG93bl9yZWdpb25faWQYBiABKAQiYgoGQXR0YWNoEhgKEHByb3RvY29sX3ZlcnNpb24YASABKA0SDQoFdG9rZW4YAiABKAkSLwoMZXZlbnRfZmlsdGVyGAMgASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVyIn0KC0V2ZW50RmlsdGVyEhIKCnJlZ2lvbl9pZHMYASADKAQSEQoJc3RvcmVfaWRzGAIgAygEEjAKDWV4Y2x1ZGVfdHlwZXMYAyADKA4yGS5zZXNzaW9ucGIudjEuTWVzc2FnZVR5cGUSFQoNZXhjbHVkZV90aWNrcxgEIAEoCCLEAwoFRnJhbWUSIgoFaGVsbG8YASABKAsyEy5zZXNzaW9ucGIudjEuSGVsbG8SKAoIa2V5ZnJhbWUYAiABKAsyFi5zZXNzaW9ucGIudjEuS2V5ZnJhbWUSIwoGZXZlbnRzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLkV2ZW50EiQKB3JlcGxpZXMYBCADKAsyEy5zZXNzaW9ucGIudjEuUmVwbHkSJAoGc3RhdHVzGAUgASgLMhQuc2Vzc2lvbnBiLnYxLlN0YXR1cxItCgticmFuY2hfbGlzdBgGIAEoCzIYLnNlc3Npb25wYi52MS5CcmFuY2hMaXN0EisKB21ldHJpY3MYByADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg4KBmNsb3NlZBgIIAEoCRIeCgNnYXAYCSABKAsyES5zZXNzaW9ucGIudjEuR2FwEisKC3dhdGNoZXNfbWV0GAogAygLMhYuc2Vzc2lvbnBiLnYxLldhdGNoTWV0EhMKC2FjdGlvbl9zZXFzGAsgAygEEi4KCG92ZXJ2aWV3GAwgASgLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvbk92ZXJ2aWV3InwKDlJlZ2lvbk92ZXJ2aWV3EhMKC3RpbWVfbWljcm9zGAEgASgDEg8KB3JlZ2lvbnMYAiABKA0SIgoHY2hhbmdlZBgDIAMoCzIRLm1ldGFwYi52MS5SZWdpb24SDQoFdGFibGUYBCABKAwSEQoJc2VsZWN0aXZlGAUgASgIIiUKA0dhcBIOCgZldmVudHMYASABKAQSDgoGcmVhc29uGAIgASgJIrQCCgxNZXRyaWNzUG9pbnQSEwoLdGltZV9taWNyb3MYASABKAMSEwoLc3Bhbl9taWNyb3MYAiABKAMSEAoIYW5zd2VyZWQYAyABKAQSDwoHYXBwbGllZBgEIAEoBBIaChJsYXRlbmN5X3A1MF9taWNyb3MYBSABKAMSGgoSbGF0ZW5jeV9wOTlfbWljcm9zGAYgASgDEhYKDmxlYWRlcl9jaGFuZ2VzGAcgASgEEhcKD3N5bmNfcDUwX21pY3JvcxgIIAEoAxIXCg9zeW5jX3A5OV9taWNyb3MYCSABKAMSDgoGZXZlbnRzGAogASgEEhcKD2V2ZW50c19sZWZ0X291dBgLIAEoBBIsCgdtZW1iZXJzGAwgAygLMhsuc2Vzc2lvbnBiLnYxLk1lbWJlck1ldHJpY3Mi5gEKDU1lbWJlck1ldHJpY3MSEAoIc3RvcmVfaWQYASABKAQSFgoOZGF0YWJhc2VfYnl0ZXMYAiABKAQSGwoTZGF0YWJhc2VfYnl0ZXNfdXNlZBgDIAEoBBIaChJkYXRhYmFzZV9ieXRlc19tYXgYBCABKAQSEAoIcHJvYmxlbXMYBSADKAkSFwoPc3luY19wOTlfbWljcm9zGAYgASgDEhkKEWNvbW1pdF9wOTlfbWljcm9zGAcgASgDEiwKC3JvdW5kX3RyaXBzGAggAygLMhcuc2Vzc2lvbnBiLnYxLlJvdW5kVHJpcCIxCglSb3VuZFRyaXASEAoIdG9fc3RvcmUYASABKAQSEgoKcDk5X21pY3JvcxgCIAEoAyKOAgoFSGVsbG8SGAoQcHJvdG9jb2xfdmVyc2lvbhgBIAEoDRItCgtzb3VyY2Vfa2luZBgCIAEoDjIYLnNlc3Npb25wYi52MS5Tb3VyY2VLaW5kEg8KB3ZlcnNpb24YAyABKAkSLgoMY2FwYWJpbGl0aWVzGAQgAygOMhguc2Vzc2lvbnBiLnYxLkNhcGFiaWxpdHkSLAoOY29uZmlnX2RlZmF1bHQYBSABKAsyFC5zZXNzaW9ucGIudjEuQ29uZmlnEiQKBmxpbWl0cxgGIAEoCzIULnNlc3Npb25wYi52MS5MaW1pdHMSJwoEbGl2ZRgHIAEoCzIZLnNlc3Npb25wYi52MS5MaXZlQ2x1c3RlciKUAQoLTGl2ZUNsdXN0ZXISEgoKY2x1c3Rlcl9pZBgBIAEoBBInCgZzdG9yZXMYAiADKAsyFy5zZXNzaW9ucGIudjEuTGl2ZVN0b3JlEhAKCGVtYmVkZGVkGAMgASgIEiYKBHJvbGUYBCABKA4yGC5zZXNzaW9ucGIudjEuVmlld2VyUm9sZRIOCgZoaWRkZW4YBSABKAkiPwoJTGl2ZVN0b3JlEhAKCHN0b3JlX2lkGAEgASgEEg8KB2FkZHJlc3MYAiABKAkSDwoHdmVyc2lvbhgDIAEoCSK+AgoGTGltaXRzEhIKCnN0b3Jlc19tYXgYASABKA0SGgoSbGF0ZW5jeV9taWNyb3NfbWluGAIgASgDEhoKEmxhdGVuY3lfbWljcm9zX21heBgDIAEoAxIUCgxsb3NzX3BwbV9tYXgYBCABKA0SFwoPZGlza19taWNyb3NfbWF4GAUgASgDEhUKDWtleV9ieXRlc19tYXgYBiABKA0SFwoPdmFsdWVfYnl0ZXNfbWF4GAcgASgNEhQKDHJlcXVlc3RzX21heBgIIAEoDRITCgtjbGllbnRzX21heBgJIAEoDRIiChplbGVjdGlvbl90aW1lb3V0X3RpY2tzX21heBgKIAEoDRIYChByZWdpb25fYnl0ZXNfbWluGAsgASgEEiAKGHNuYXBzaG90X2NodW5rX2J5dGVzX21pbhgMIAEoDSLgBgoHQ29tbWFuZBIKCgJpZBgBIAEoBBIkCgVyZXNldBgCIAEoCzITLnNlc3Npb25wYi52MS5SZXNldEgAEiIKBHN0ZXAYAyABKAsyEi5zZXNzaW9ucGIudjEuU3RlcEgAEiIKBHBsYXkYBCABKAsyEi5zZXNzaW9ucGIudjEuUGxheUgAEiQKBXBhdXNlGAUgASgLMhMuc2Vzc2lvbnBiLnYxLlBhdXNlSAASIAoDYWN0GAYgASgLMhEuc2Vzc2lvbnBiLnYxLkFjdEgAEiIKBHNlZWsYByABKAsyEi5zZXNzaW9ucGIudjEuU2Vla0gAEikKCGdldF9oYXNoGAggASgLMhUuc2Vzc2lvbnBiLnYxLkdldEhhc2hIABItCgpleHBvcnRfcnVuGAkgASgLMhcuc2Vzc2lvbnBiLnYxLkV4cG9ydFJ1bkgAEjMKDXN3aXRjaF9icmFuY2gYCiABKAsyGi5zZXNzaW9ucGIudjEuU3dpdGNoQnJhbmNoSAASMQoMZ2V0X2tleWZyYW1lGAsgASgLMhkuc2Vzc2lvbnBiLnYxLkdldEtleWZyYW1lSAASLwoLZ2V0X2hpc3RvcnkYDCABKAsyGC5zZXNzaW9ucGIudjEuR2V0SGlzdG9yeUgAEjUKDmNoZWNrX3JlY292ZXJ5GA0gASgLMhsuc2Vzc2lvbnBiLnYxLkNoZWNrUmVjb3ZlcnlIABI1ChBzZXRfZXZlbnRfZmlsdGVyGA4gASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVySAASMwoNcmVwbGFjZV9zdG9yZRgPIAEoCzIaLnNlc3Npb25wYi52MS5SZXBsYWNlU3RvcmVIABIvCgtzZXRfd2F0Y2hlcxgQIAEoCzIYLnNlc3Npb25wYi52MS5TZXRXYXRjaGVzSAASMAoMc2V0X2JyYW5jaGVzGBEgASgLMhguc2Vzc2lvbnBiLnYxLkJyYW5jaExpc3RIABItCgpnZXRfaW5zaWRlGBIgASgLMhcuc2Vzc2lvbnBiLnYxLkdldEluc2lkZUgAEjwKEmZpbmRfY29ycmVjdGVkX2J1ZxgTIAEoCzIeLnNlc3Npb25wYi52MS5GaW5kQ29ycmVjdGVkQnVnSABCCQoHY29tbWFuZCJaCgVSZXNldBIeCgNydW4YASABKAsyES5zZXNzaW9ucGIudjEuUnVuEhgKEHJlc3RvcmVfcG9zaXRpb24YAiABKAgSFwoPbGF0ZXN0X3JldmlzaW9uGAMgASgIIlIKBFN0ZXASJAoEdW5pdBgBIAEoDjIWLnNlc3Npb25wYi52MS5TdGVwVW5pdBIQCghzdG9yZV9pZBgCIAEoBBISCgpub3dfbWljcm9zGAMgASgDImUKBFBsYXkSIAoEcGFjZRgBIAEoDjISLnNlc3Npb25wYi52MS5QYWNlEhEKCXNwZWVkX3BwbRgCIAEoAxIVCg1mbGlnaHRfbWljcm9zGAMgASgDEhEKCXVudGlsX3NlcRgEIAEoBCIHCgVQYXVzZSIyCgpTZXRXYXRjaGVzEiQKB3dhdGNoZXMYASADKAsyEy5zZXNzaW9ucGIudjEuV2F0Y2giawoFV2F0Y2gSCgoCaWQYASABKA0SEQoJY29uZGl0aW9uGAIgASgJEhEKCWFmdGVyX3NlcRgDIAEoBBINCgVwYXVzZRgEIAEoCBINCgVhZ2FpbhgFIAEoCBISCgptaWNyb3NfbWF4GAYgASgDIjQKCFdhdGNoTWV0EgoKAmlkGAEgASgNEgsKA3NlcRgCIAEoBBIPCgdleHBpcmVkGAMgASgIIisKA0FjdBIkCgZhY3Rpb24YASABKAsyFC5zZXNzaW9ucGIudjEuQWN0aW9uIk0KBFNlZWsSCwoDc2VxGAEgASgEEhIKCm5vd19taWNyb3MYAiABKAMSJAoGZnV0dXJlGAMgASgOMhQuc2Vzc2lvbnBiLnYxLkZ1dHVyZSIJCgdHZXRIYXNoIgsKCUV4cG9ydFJ1biIhCgxTd2l0Y2hCcmFuY2gSEQoJYnJhbmNoX2lkGAEgASgNIg0KC0dldEtleWZyYW1lIgwKCkdldEhpc3RvcnkiNgoNQ2hlY2tSZWNvdmVyeRIMCgRzZWVkGAEgASgEEhcKD3dpdGhvdXRfaGVhbGluZxgCIAEoCCISChBGaW5kQ29ycmVjdGVkQnVnIrACCgVSZXBseRISCgpjb21tYW5kX2lkGAEgASgEEg8KB2ZhaWx1cmUYAiABKAkSKAoEaGFzaBgDIAEoCzIYLnNlc3Npb25wYi52MS5IYXNoUmVzdWx0SAASIAoDcnVuGAQgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bkgAEiYKA2FjdBgFIAEoCzIXLnNlc3Npb25wYi52MS5BY3RSZXN1bHRIABIoCgdoaXN0b3J5GAYgASgLMhUuc2Vzc2lvbnBiLnYxLkhpc3RvcnlIABIwCghyZWNvdmVyeRgHIAEoCzIcLnNlc3Npb25wYi52MS5SZWNvdmVyeVJlc3VsdEgAEhcKDWNvcnJlY3RlZF9idWcYCSABKAlIABIPCgdpbnNpZGVzGAggAygMQggKBnJlc3VsdCJGCglHZXRJbnNpZGUSEAoIc3RvcmVfaWQYASABKAQSEQoJZnJvbV9zdGVwGAIgASgEEhQKDHRocm91Z2hfc3RlcBgDIAEoBCJKCgdIaXN0b3J5EisKCm9wZXJhdGlvbnMYASADKAsyFy5zZXNzaW9ucGIudjEuT3BlcmF0aW9uEhIKCm5vd19taWNyb3MYAiABKAMihgEKDlJlY292ZXJ5UmVzdWx0EhAKCHJlY292ZXJzGAEgASgIEg8KB21lc3NhZ2UYAiABKAkSEQoJc3RvcmVfaWRzGAMgAygEEi0KB3JlZ2lvbnMYBCADKAsyHC5zZXNzaW9ucGIudjEuUmVnaW9uUmVjb3ZlcnkSDwoHbGFnZ2luZxgFIAMoCSJvCg5SZWdpb25SZWNvdmVyeRIRCglyZWdpb25faWQYASABKAQSDgoGc2VydmVzGAIgASgIEhQKDGFmdGVyX21pY3JvcxgDIAEoAxIOCgZyZWFzb24YBCABKAkSFAoMbGVhZGVyX3N0b3JlGAUgASgEIpYBCgdWZXJkaWN0EicKBGtpbmQYASABKA4yGS5zZXNzaW9ucGIudjEuVmVyZGljdEtpbmQSDwoHbWVzc2FnZRgCIAEoCRIPCgdjaGVja2VkGAMgASgNEhAKCGxlZnRfb3V0GAQgASgNEi4KDGtleV92ZXJkaWN0cxgFIAMoCzIYLnNlc3Npb25wYi52MS5LZXlWZXJkaWN0Iq8BCgpLZXlWZXJkaWN0EgwKBGtleXMYASADKAwSJwoEa2luZBgCIAEoDjIZLnNlc3Npb25wYi52MS5WZXJkaWN0S2luZBIPCgdtZXNzYWdlGAMgASgJEhUKDW9wZXJhdGlvbl9pZHMYBCADKAQSIQoZbG9uZ2VzdF9saW5lYXJpemF0aW9uX2lkcxgFIAMoBBIPCgdjaGVja2VkGAYgASgNEg4KBnN0YXRlcxgHIAEoBCIaCgpIYXNoUmVzdWx0EgwKBGhhc2gYASABKAkiVgoJQWN0UmVzdWx0EhQKDG9wZXJhdGlvbl9pZBgBIAEoBBIzCghyZXNwb25zZRgCIAEoCzIhLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlc3BvbnNlIu4CCgZTdGF0dXMSEgoKbm93X21pY3JvcxgBIAEoAxILCgNzZXEYAiABKAQSEAoIaGVhZF9zZXEYAyABKAQSDQoFc3RlcHMYBCABKAQSDwoHcGxheWluZxgFIAEoCBIUCgxmYXN0X2ZvcndhcmQYBiABKAgSEQoJc3BlZWRfcHBtGAcgASgDEhEKCWJyYW5jaF9pZBgIIAEoDRIgCgR3b3JrGAkgASgLMhIuc2Vzc2lvbnBiLnYxLldvcmsSFQoNYWN0aW9uc19haGVhZBgKIAEoDRIaChJtZXNzYWdlc19pbl9mbGlnaHQYCyABKA0SDwoHYWN0aW9ucxgMIAEoDRImCgRsaXZlGA0gASgLMhguc2Vzc2lvbnBiLnYxLkxpdmVTdGF0dXMSMAoTdW5oYXNoZWRfdmlvbGF0aW9ucxgOIAMoCzITLnNlc3Npb25wYi52MS5FdmVudBIVCg1jb3JyZWN0ZWRfYnVnGA8gASgJIrECCgpMaXZlU3RhdHVzEjMKC3VucmVhY2hhYmxlGAEgAygLMh4uc2Vzc2lvbnBiLnYxLlN0b3JlVW5yZWFjaGFibGUSDwoHdmlld2VycxgCIAEoDRIOCgZldmVudHMYAyABKAQSFAoMZXZlbnRzX3Nob3duGAQgASgEEi4KC3JlcGxhY2VtZW50GAUgASgLMhkuc2Vzc2lvbnBiLnYxLlJlcGxhY2VtZW50EjEKDWxvc3RfcmVwbGljYXMYBiADKAsyGi5zZXNzaW9ucGIudjEuTG9zdFJlcGxpY2FzEi4KB2JhbGFuY2UYDCABKAsyHS5zZXNzaW9ucGIudjEuQmFsYW5jZVByb2dyZXNzEiQKBmhlYWx0aBgNIAEoCzIULnNlc3Npb25wYi52MS5IZWFsdGgibAoGSGVhbHRoEigKBXN0YXRlGAEgASgOMhkuc2Vzc2lvbnBiLnYxLkhlYWx0aFN0YXRlEg8KB3N1bW1hcnkYAiABKAkSDwoHZGV0YWlscxgDIAMoCRIWCg5yZXRpcmVkX3N0b3JlcxgEIAMoBCJYCgxMb3N0UmVwbGljYXMSEAoIc3RvcmVfaWQYASABKAQSEgoKcmVnaW9uX2lkcxgCIAMoBBIOCgZiZWhpbmQYAyABKAgSEgoKYnl0ZXNfbGVmdBgEIAEoBCKmAQoLUmVwbGFjZW1lbnQSEAoIc3RvcmVfaWQYASABKAQSFQoNd2l0aF9zdG9yZV9pZBgCIAEoBBIVCg1yZWdpb25zX21vdmVkGAMgASgNEg8KB3JlZ2lvbnMYBCABKA0SDwoHcHJvYmxlbRgFIAEoCRINCgVlbmRlZBgGIAEoCBISCgpieXRlc19kb25lGAcgASgEEhIKCmJ5dGVzX2xlZnQYCCABKAQiNAoQU3RvcmVVbnJlYWNoYWJsZRIQCghzdG9yZV9pZBgBIAEoBBIOCgZyZWFzb24YAiABKAki4wEKCVJlY29yZGluZxIPCgd2ZXJzaW9uGAEgASgJEiIKBWhlbGxvGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkhlbGxvEhMKC3dhbGxfbWljcm9zGAMgASgDEjAKCHNlZ21lbnRzGAQgAygLMh4uc2Vzc2lvbnBiLnYxLlJlY29yZGluZ1NlZ21lbnQSKwoHbWV0cmljcxgFIAMoCzIaLnNlc3Npb25wYi52MS5NZXRyaWNzUG9pbnQSDQoFbm90ZXMYBiADKAkSDgoGYW5zd2VyGAcgASgMEg4KBnJlcG9ydBgIIAEoDCKyAQoQUmVjb3JkaW5nU2VnbWVudBIoCghrZXlmcmFtZRgBIAEoCzIWLnNlc3Npb25wYi52MS5LZXlmcmFtZRIjCgZldmVudHMYAiADKAsyEy5zZXNzaW9ucGIudjEuRXZlbnQSHgoDZ2FwGAMgASgLMhEuc2Vzc2lvbnBiLnYxLkdhcBIvCglvdmVydmlld3MYBCADKAsyHC5zZXNzaW9ucGIudjEuUmVnaW9uT3ZlcnZpZXciOAoEV29yaxITCgtkZXNjcmlwdGlvbhgBIAEoCRIMCgRkb25lGAIgASgEEg0KBXRvdGFsGAMgASgEIsMBCgZCcmFuY2gSCgoCaWQYASABKA0SEQoJcGFyZW50X2lkGAIgASgNEhAKCGZvcmtfc2VxGAMgASgEEhMKC2ZvcmtfbWljcm9zGAQgASgDEg8KB2FjdGlvbnMYBSABKA0SEAoIaGVhZF9zZXEYBiABKAQSHgoDcnVuGAcgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bhIVCg1hY3Rpb25zX2tub3duGAggASgNEhkKEWFjdGlvbnNfb2ZfcGFyZW50GAkgASgNIm0KCkJyYW5jaExpc3QSJgoIYnJhbmNoZXMYASADKAsyFC5zZXNzaW9ucGIudjEuQnJhbmNoEhEKCWJyYW5jaF9pZBgCIAEoDRIkCgd3YXRjaGVzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLldhdGNoKnYKClNvdXJjZUtpbmQSGwoXU09VUkNFX0tJTkRfVU5TUEVDSUZJRUQQABIaChZTT1VSQ0VfS0lORF9TSU1VTEFUSU9OEAESFAoQU09VUkNFX0tJTkRfTElWRRACEhkKFVNPVVJDRV9LSU5EX1JFQ09SRElORxADKoAGCgpDYXBhYmlsaXR5EhoKFkNBUEFCSUxJVFlfVU5TUEVDSUZJRUQQABITCg9DQVBBQklMSVRZX1NURVAQARITCg9DQVBBQklMSVRZX1BMQVkQAhIWChJDQVBBQklMSVRZX0dPX0JBQ0sQAxIWChJDQVBBQklMSVRZX1BST1BPU0UQBBIbChdDQVBBQklMSVRZX0NSQVNIX1NUT1JFUxAFEh8KG0NBUEFCSUxJVFlfQ09OVFJPTF9NRVNTQUdFUxAGEh4KGkNBUEFCSUxJVFlfVElNRV9PVVRfU1RPUkVTEAcSHQoZQ0FQQUJJTElUWV9DSEFOR0VfTkVUV09SSxAIEhoKFkNBUEFCSUxJVFlfQ0hBTkdFX0RJU0sQCRIUChBDQVBBQklMSVRZX1JFU0VUEAoSGQoVQ0FQQUJJTElUWV9FWFBPUlRfUlVOEAsSGQoVQ0FQQUJJTElUWV9BRERfU1RPUkVTEAwSHQoZQ0FQQUJJTElUWV9DSEFOR0VfUkVHSU9OUxANEhsKF0NBUEFCSUxJVFlfQ0hBTkdFX0xJTktTEA4SGQoVQ0FQQUJJTElUWV9GQUlMX0RJU0tTEA8SGwoXQ0FQQUJJTElUWV9QQVVTRV9TVE9SRVMQEBIcChhDQVBBQklMSVRZX0NIQU5HRV9DTE9DS1MQERIYChRDQVBBQklMSVRZX1dPUktMT0FEUxASEhoKFkNBUEFCSUxJVFlfR0VUX0hJU1RPUlkQExIdChlDQVBBQklMSVRZX0NIRUNLX1JFQ09WRVJZEBQSFQoRQ0FQQUJJTElUWV9SRUNPUkQQFRIcChhDQVBBQklMSVRZX0ZJTFRFUl9FVkVOVFMQFhIdChlDQVBBQklMSVRZX1JFUExBQ0VfU1RPUkVTEBcSEwoPQ0FQQUJJTElUWV9SRUFEEBgSFAoQQ0FQQUJJTElUWV9XQVRDSBAZEhkKFUNBUEFCSUxJVFlfR0VUX0lOU0lERRAaEhYKEkNBUEFCSUxJVFlfQkFMQU5DRRAbKlsKClZpZXdlclJvbGUSGwoXVklFV0VSX1JPTEVfVU5TUEVDSUZJRUQQABIWChJWSUVXRVJfUk9MRV9WSUVXRVIQARIYChRWSUVXRVJfUk9MRV9PUEVSQVRPUhACKrUBCghTdGVwVW5pdBIZChVTVEVQX1VOSVRfVU5TUEVDSUZJRUQQABITCg9TVEVQX1VOSVRfRVZFTlQQARIfChtTVEVQX1VOSVRfRVZFTlRfRVhDRVBUX1RJQ0sQAhISCg5TVEVQX1VOSVRfVElDSxADEhUKEVNURVBfVU5JVF9NRVNTQUdFEAQSGQoVU1RFUF9VTklUX0lOVEVSRVNUSU5HEAUSEgoOU1RFUF9VTklUX1RJTUUQBipOCgRQYWNlEhQKEFBBQ0VfVU5TUEVDSUZJRUQQABIOCgpQQUNFX1NUT1JZEAESDgoKUEFDRV9GSVhFRBACEhAKDFBBQ0VfSU5TVEFOVBADKlgKBkZ1dHVyZRIWChJGVVRVUkVfVU5TUEVDSUZJRUQQABIPCgtGVVRVUkVfS0VFUBABEhEKDUZVVFVSRV9CUkFOQ0gQAhISCg5GVVRVUkVfRElTQ0FSRBADKoEBCgtWZXJkaWN0S2luZBIcChhWRVJESUNUX0tJTkRfVU5TUEVDSUZJRUQQABIdChlWRVJESUNUX0tJTkRfTElORUFSSVpBQkxFEAESGQoVVkVSRElDVF9LSU5EX1ZJT0xBVEVEEAISGgoWVkVSRElDVF9LSU5EX1VOREVDSURFRBADKn4KC0hlYWx0aFN0YXRlEhwKGEhFQUxUSF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFEhFQUxUSF9TVEFURV9IRUFMVEhZEAESGQoVSEVBTFRIX1NUQVRFX0RFR1JBREVEEAISHAoYSEVBTFRIX1NUQVRFX1VOQVZBSUxBQkxFEANCKVoncmFmdHBsYXkvY29yZS9wYi9zZXNzaW9ucGIvdjE7c2Vzc2lvbnBiYgZwcm90bzM", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_event, file_sessionpb_v1_fault, file_sessionpb_v1_run]);
+  fileDesc("ChpzZXNzaW9ucGIvdjEvc2Vzc2lvbi5wcm90bxIMc2Vzc2lvbnBiLnYxIrwBCgdSZXF1ZXN0EicKCGNvbW1hbmRzGAEgAygLMhUuc2Vzc2lvbnBiLnYxLkNvbW1hbmQSFgoOZWxhcHNlZF9taWNyb3MYAiABKAMSFQoNYnVkZ2V0X21pY3JvcxgDIAEoAxIkCgZhdHRhY2gYBCABKAsyFC5zZXNzaW9ucGIudjEuQXR0YWNoEhoKEm9taXRfa25vd25fYWN0aW9ucxgFIAEoCBIXCg9zaG93bl9yZWdpb25faWQYBiABKAQiYgoGQXR0YWNoEhgKEHByb3RvY29sX3ZlcnNpb24YASABKA0SDQoFdG9rZW4YAiABKAkSLwoMZXZlbnRfZmlsdGVyGAMgASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVyIn0KC0V2ZW50RmlsdGVyEhIKCnJlZ2lvbl9pZHMYASADKAQSEQoJc3RvcmVfaWRzGAIgAygEEjAKDWV4Y2x1ZGVfdHlwZXMYAyADKA4yGS5zZXNzaW9ucGIudjEuTWVzc2FnZVR5cGUSFQoNZXhjbHVkZV90aWNrcxgEIAEoCCLSAwoFRnJhbWUSIgoFaGVsbG8YASABKAsyEy5zZXNzaW9ucGIudjEuSGVsbG8SKAoIa2V5ZnJhbWUYAiABKAsyFi5zZXNzaW9ucGIudjEuS2V5ZnJhbWUSIwoGZXZlbnRzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLkV2ZW50EiQKB3JlcGxpZXMYBCADKAsyEy5zZXNzaW9ucGIudjEuUmVwbHkSJAoGc3RhdHVzGAUgASgLMhQuc2Vzc2lvbnBiLnYxLlN0YXR1cxItCgticmFuY2hfbGlzdBgGIAEoCzIYLnNlc3Npb25wYi52MS5CcmFuY2hMaXN0EisKB21ldHJpY3MYByADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg4KBmNsb3NlZBgIIAEoCRIeCgNnYXAYCSABKAsyES5zZXNzaW9ucGIudjEuR2FwEisKC3dhdGNoZXNfbWV0GAogAygLMhYuc2Vzc2lvbnBiLnYxLldhdGNoTWV0EhMKC2FjdGlvbl9zZXFzGAsgAygEEi4KCG92ZXJ2aWV3GAwgASgLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvbk92ZXJ2aWV3EgwKBHBhc3QYDSABKAwifAoOUmVnaW9uT3ZlcnZpZXcSEwoLdGltZV9taWNyb3MYASABKAMSDwoHcmVnaW9ucxgCIAEoDRIiCgdjaGFuZ2VkGAMgAygLMhEubWV0YXBiLnYxLlJlZ2lvbhINCgV0YWJsZRgEIAEoDBIRCglzZWxlY3RpdmUYBSABKAgiJQoDR2FwEg4KBmV2ZW50cxgBIAEoBBIOCgZyZWFzb24YAiABKAki+QIKDE1ldHJpY3NQb2ludBITCgt0aW1lX21pY3JvcxgBIAEoAxITCgtzcGFuX21pY3JvcxgCIAEoAxIQCghhbnN3ZXJlZBgDIAEoBBIPCgdhcHBsaWVkGAQgASgEEhoKEmxhdGVuY3lfcDUwX21pY3JvcxgFIAEoAxIaChJsYXRlbmN5X3A5OV9taWNyb3MYBiABKAMSFgoObGVhZGVyX2NoYW5nZXMYByABKAQSFwoPc3luY19wNTBfbWljcm9zGAggASgDEhcKD3N5bmNfcDk5X21pY3JvcxgJIAEoAxIOCgZldmVudHMYCiABKAQSFwoPZXZlbnRzX2xlZnRfb3V0GAsgASgEEiwKB21lbWJlcnMYDCADKAsyGy5zZXNzaW9ucGIudjEuTWVtYmVyTWV0cmljcxITCgZmYWlsZWQYDSABKARIAIgBARIPCgd3YWl0aW5nGA4gASgEEhIKCmlzX3BhcnRpYWwYDyABKAhCCQoHX2ZhaWxlZCLmAQoNTWVtYmVyTWV0cmljcxIQCghzdG9yZV9pZBgBIAEoBBIWCg5kYXRhYmFzZV9ieXRlcxgCIAEoBBIbChNkYXRhYmFzZV9ieXRlc191c2VkGAMgASgEEhoKEmRhdGFiYXNlX2J5dGVzX21heBgEIAEoBBIQCghwcm9ibGVtcxgFIAMoCRIXCg9zeW5jX3A5OV9taWNyb3MYBiABKAMSGQoRY29tbWl0X3A5OV9taWNyb3MYByABKAMSLAoLcm91bmRfdHJpcHMYCCADKAsyFy5zZXNzaW9ucGIudjEuUm91bmRUcmlwIjEKCVJvdW5kVHJpcBIQCgh0b19zdG9yZRgBIAEoBBISCgpwOTlfbWljcm9zGAIgASgDIo4CCgVIZWxsbxIYChBwcm90b2NvbF92ZXJzaW9uGAEgASgNEi0KC3NvdXJjZV9raW5kGAIgASgOMhguc2Vzc2lvbnBiLnYxLlNvdXJjZUtpbmQSDwoHdmVyc2lvbhgDIAEoCRIuCgxjYXBhYmlsaXRpZXMYBCADKA4yGC5zZXNzaW9ucGIudjEuQ2FwYWJpbGl0eRIsCg5jb25maWdfZGVmYXVsdBgFIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJAoGbGltaXRzGAYgASgLMhQuc2Vzc2lvbnBiLnYxLkxpbWl0cxInCgRsaXZlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkxpdmVDbHVzdGVyIpQBCgtMaXZlQ2x1c3RlchISCgpjbHVzdGVyX2lkGAEgASgEEicKBnN0b3JlcxgCIAMoCzIXLnNlc3Npb25wYi52MS5MaXZlU3RvcmUSEAoIZW1iZWRkZWQYAyABKAgSJgoEcm9sZRgEIAEoDjIYLnNlc3Npb25wYi52MS5WaWV3ZXJSb2xlEg4KBmhpZGRlbhgFIAEoCSJQCglMaXZlU3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDwoHYWRkcmVzcxgCIAEoCRIPCgd2ZXJzaW9uGAMgASgJEg8KB2Rpc2tfaWQYBCABKAQivgIKBkxpbWl0cxISCgpzdG9yZXNfbWF4GAEgASgNEhoKEmxhdGVuY3lfbWljcm9zX21pbhgCIAEoAxIaChJsYXRlbmN5X21pY3Jvc19tYXgYAyABKAMSFAoMbG9zc19wcG1fbWF4GAQgASgNEhcKD2Rpc2tfbWljcm9zX21heBgFIAEoAxIVCg1rZXlfYnl0ZXNfbWF4GAYgASgNEhcKD3ZhbHVlX2J5dGVzX21heBgHIAEoDRIUCgxyZXF1ZXN0c19tYXgYCCABKA0SEwoLY2xpZW50c19tYXgYCSABKA0SIgoaZWxlY3Rpb25fdGltZW91dF90aWNrc19tYXgYCiABKA0SGAoQcmVnaW9uX2J5dGVzX21pbhgLIAEoBBIgChhzbmFwc2hvdF9jaHVua19ieXRlc19taW4YDCABKA0iiwcKB0NvbW1hbmQSCgoCaWQYASABKAQSJAoFcmVzZXQYAiABKAsyEy5zZXNzaW9ucGIudjEuUmVzZXRIABIiCgRzdGVwGAMgASgLMhIuc2Vzc2lvbnBiLnYxLlN0ZXBIABIiCgRwbGF5GAQgASgLMhIuc2Vzc2lvbnBiLnYxLlBsYXlIABIkCgVwYXVzZRgFIAEoCzITLnNlc3Npb25wYi52MS5QYXVzZUgAEiAKA2FjdBgGIAEoCzIRLnNlc3Npb25wYi52MS5BY3RIABIiCgRzZWVrGAcgASgLMhIuc2Vzc2lvbnBiLnYxLlNlZWtIABIpCghnZXRfaGFzaBgIIAEoCzIVLnNlc3Npb25wYi52MS5HZXRIYXNoSAASLQoKZXhwb3J0X3J1bhgJIAEoCzIXLnNlc3Npb25wYi52MS5FeHBvcnRSdW5IABIzCg1zd2l0Y2hfYnJhbmNoGAogASgLMhouc2Vzc2lvbnBiLnYxLlN3aXRjaEJyYW5jaEgAEjEKDGdldF9rZXlmcmFtZRgLIAEoCzIZLnNlc3Npb25wYi52MS5HZXRLZXlmcmFtZUgAEi8KC2dldF9oaXN0b3J5GAwgASgLMhguc2Vzc2lvbnBiLnYxLkdldEhpc3RvcnlIABI1Cg5jaGVja19yZWNvdmVyeRgNIAEoCzIbLnNlc3Npb25wYi52MS5DaGVja1JlY292ZXJ5SAASNQoQc2V0X2V2ZW50X2ZpbHRlchgOIAEoCzIZLnNlc3Npb25wYi52MS5FdmVudEZpbHRlckgAEjMKDXJlcGxhY2Vfc3RvcmUYDyABKAsyGi5zZXNzaW9ucGIudjEuUmVwbGFjZVN0b3JlSAASLwoLc2V0X3dhdGNoZXMYECABKAsyGC5zZXNzaW9ucGIudjEuU2V0V2F0Y2hlc0gAEjAKDHNldF9icmFuY2hlcxgRIAEoCzIYLnNlc3Npb25wYi52MS5CcmFuY2hMaXN0SAASLQoKZ2V0X2luc2lkZRgSIAEoCzIXLnNlc3Npb25wYi52MS5HZXRJbnNpZGVIABI8ChJmaW5kX2NvcnJlY3RlZF9idWcYEyABKAsyHi5zZXNzaW9ucGIudjEuRmluZENvcnJlY3RlZEJ1Z0gAEikKCGdldF9wYXN0GBQgASgLMhUuc2Vzc2lvbnBiLnYxLkdldFBhc3RIAEIJCgdjb21tYW5kIloKBVJlc2V0Eh4KA3J1bhgBIAEoCzIRLnNlc3Npb25wYi52MS5SdW4SGAoQcmVzdG9yZV9wb3NpdGlvbhgCIAEoCBIXCg9sYXRlc3RfcmV2aXNpb24YAyABKAgiUgoEU3RlcBIkCgR1bml0GAEgASgOMhYuc2Vzc2lvbnBiLnYxLlN0ZXBVbml0EhAKCHN0b3JlX2lkGAIgASgEEhIKCm5vd19taWNyb3MYAyABKAMiZQoEUGxheRIgCgRwYWNlGAEgASgOMhIuc2Vzc2lvbnBiLnYxLlBhY2USEQoJc3BlZWRfcHBtGAIgASgDEhUKDWZsaWdodF9taWNyb3MYAyABKAMSEQoJdW50aWxfc2VxGAQgASgEIgcKBVBhdXNlIjIKClNldFdhdGNoZXMSJAoHd2F0Y2hlcxgBIAMoCzITLnNlc3Npb25wYi52MS5XYXRjaCJrCgVXYXRjaBIKCgJpZBgBIAEoDRIRCgljb25kaXRpb24YAiABKAkSEQoJYWZ0ZXJfc2VxGAMgASgEEg0KBXBhdXNlGAQgASgIEg0KBWFnYWluGAUgASgIEhIKCm1pY3Jvc19tYXgYBiABKAMiNAoIV2F0Y2hNZXQSCgoCaWQYASABKA0SCwoDc2VxGAIgASgEEg8KB2V4cGlyZWQYAyABKAgiKwoDQWN0EiQKBmFjdGlvbhgBIAEoCzIULnNlc3Npb25wYi52MS5BY3Rpb24iTQoEU2VlaxILCgNzZXEYASABKAQSEgoKbm93X21pY3JvcxgCIAEoAxIkCgZmdXR1cmUYAyABKA4yFC5zZXNzaW9ucGIudjEuRnV0dXJlIgkKB0dldEhhc2giCwoJRXhwb3J0UnVuIiEKDFN3aXRjaEJyYW5jaBIRCglicmFuY2hfaWQYASABKA0iDQoLR2V0S2V5ZnJhbWUiDAoKR2V0SGlzdG9yeSI2Cg1DaGVja1JlY292ZXJ5EgwKBHNlZWQYASABKAQSFwoPd2l0aG91dF9oZWFsaW5nGAIgASgIIhIKEEZpbmRDb3JyZWN0ZWRCdWciVgoHR2V0UGFzdBIQCghlbnRyeV9pZBgBIAEoBhIWCglyZWdpb25faWQYAiABKARIAIgBARITCgtmaXJzdF9ldmVudBgDIAEoDUIMCgpfcmVnaW9uX2lkIr4CCgVSZXBseRISCgpjb21tYW5kX2lkGAEgASgEEg8KB2ZhaWx1cmUYAiABKAkSKAoEaGFzaBgDIAEoCzIYLnNlc3Npb25wYi52MS5IYXNoUmVzdWx0SAASIAoDcnVuGAQgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bkgAEiYKA2FjdBgFIAEoCzIXLnNlc3Npb25wYi52MS5BY3RSZXN1bHRIABIoCgdoaXN0b3J5GAYgASgLMhUuc2Vzc2lvbnBiLnYxLkhpc3RvcnlIABIwCghyZWNvdmVyeRgHIAEoCzIcLnNlc3Npb25wYi52MS5SZWNvdmVyeVJlc3VsdEgAEhcKDWNvcnJlY3RlZF9idWcYCSABKAlIABIPCgdpbnNpZGVzGAggAygMEgwKBHBhc3QYCiABKAxCCAoGcmVzdWx0IkYKCUdldEluc2lkZRIQCghzdG9yZV9pZBgBIAEoBBIRCglmcm9tX3N0ZXAYAiABKAQSFAoMdGhyb3VnaF9zdGVwGAMgASgEIkoKB0hpc3RvcnkSKwoKb3BlcmF0aW9ucxgBIAMoCzIXLnNlc3Npb25wYi52MS5PcGVyYXRpb24SEgoKbm93X21pY3JvcxgCIAEoAyKGAQoOUmVjb3ZlcnlSZXN1bHQSEAoIcmVjb3ZlcnMYASABKAgSDwoHbWVzc2FnZRgCIAEoCRIRCglzdG9yZV9pZHMYAyADKAQSLQoHcmVnaW9ucxgEIAMoCzIcLnNlc3Npb25wYi52MS5SZWdpb25SZWNvdmVyeRIPCgdsYWdnaW5nGAUgAygJIm8KDlJlZ2lvblJlY292ZXJ5EhEKCXJlZ2lvbl9pZBgBIAEoBBIOCgZzZXJ2ZXMYAiABKAgSFAoMYWZ0ZXJfbWljcm9zGAMgASgDEg4KBnJlYXNvbhgEIAEoCRIUCgxsZWFkZXJfc3RvcmUYBSABKAQilgEKB1ZlcmRpY3QSJwoEa2luZBgBIAEoDjIZLnNlc3Npb25wYi52MS5WZXJkaWN0S2luZBIPCgdtZXNzYWdlGAIgASgJEg8KB2NoZWNrZWQYAyABKA0SEAoIbGVmdF9vdXQYBCABKA0SLgoMa2V5X3ZlcmRpY3RzGAUgAygLMhguc2Vzc2lvbnBiLnYxLktleVZlcmRpY3QirwEKCktleVZlcmRpY3QSDAoEa2V5cxgBIAMoDBInCgRraW5kGAIgASgOMhkuc2Vzc2lvbnBiLnYxLlZlcmRpY3RLaW5kEg8KB21lc3NhZ2UYAyABKAkSFQoNb3BlcmF0aW9uX2lkcxgEIAMoBBIhChlsb25nZXN0X2xpbmVhcml6YXRpb25faWRzGAUgAygEEg8KB2NoZWNrZWQYBiABKA0SDgoGc3RhdGVzGAcgASgEIhoKCkhhc2hSZXN1bHQSDAoEaGFzaBgBIAEoCSJWCglBY3RSZXN1bHQSFAoMb3BlcmF0aW9uX2lkGAEgASgEEjMKCHJlc3BvbnNlGAIgASgLMiEucmFmdGNtZHBiLnYxLlJhZnRDb21tYW5kUmVzcG9uc2Ui7gIKBlN0YXR1cxISCgpub3dfbWljcm9zGAEgASgDEgsKA3NlcRgCIAEoBBIQCghoZWFkX3NlcRgDIAEoBBINCgVzdGVwcxgEIAEoBBIPCgdwbGF5aW5nGAUgASgIEhQKDGZhc3RfZm9yd2FyZBgGIAEoCBIRCglzcGVlZF9wcG0YByABKAMSEQoJYnJhbmNoX2lkGAggASgNEiAKBHdvcmsYCSABKAsyEi5zZXNzaW9ucGIudjEuV29yaxIVCg1hY3Rpb25zX2FoZWFkGAogASgNEhoKEm1lc3NhZ2VzX2luX2ZsaWdodBgLIAEoDRIPCgdhY3Rpb25zGAwgASgNEiYKBGxpdmUYDSABKAsyGC5zZXNzaW9ucGIudjEuTGl2ZVN0YXR1cxIwChN1bmhhc2hlZF92aW9sYXRpb25zGA4gAygLMhMuc2Vzc2lvbnBiLnYxLkV2ZW50EhUKDWNvcnJlY3RlZF9idWcYDyABKAkimgMKCkxpdmVTdGF0dXMSMwoLdW5yZWFjaGFibGUYASADKAsyHi5zZXNzaW9ucGIudjEuU3RvcmVVbnJlYWNoYWJsZRIPCgd2aWV3ZXJzGAIgASgNEg4KBmV2ZW50cxgDIAEoBBIUCgxldmVudHNfc2hvd24YBCABKAQSLgoLcmVwbGFjZW1lbnQYBSABKAsyGS5zZXNzaW9ucGIudjEuUmVwbGFjZW1lbnQSMQoNbG9zdF9yZXBsaWNhcxgGIAMoCzIaLnNlc3Npb25wYi52MS5Mb3N0UmVwbGljYXMSLgoHYmFsYW5jZRgMIAEoCzIdLnNlc3Npb25wYi52MS5CYWxhbmNlUHJvZ3Jlc3MSJAoGaGVhbHRoGA0gASgLMhQuc2Vzc2lvbnBiLnYxLkhlYWx0aBITCgt3YWxsX21pY3JvcxgOIAEoAxITCgtsYXRlX21pY3JvcxgPIAEoAxIpCgZzdG9yZXMYECADKAsyGS5zZXNzaW9ucGIudjEuU3RvcmVTdGF0dXMSEgoKaXNfc2FtcGxlZBgRIAEoCCJfCgtTdG9yZVN0YXR1cxIQCghzdG9yZV9pZBgBIAEoBBIVCg11cHRpbWVfbWljcm9zGAIgASgDEhIKCmZyZWVfYnl0ZXMYAyABKAQSEwoLdG90YWxfYnl0ZXMYBCABKAQibAoGSGVhbHRoEigKBXN0YXRlGAEgASgOMhkuc2Vzc2lvbnBiLnYxLkhlYWx0aFN0YXRlEg8KB3N1bW1hcnkYAiABKAkSDwoHZGV0YWlscxgDIAMoCRIWCg5yZXRpcmVkX3N0b3JlcxgEIAMoBCJYCgxMb3N0UmVwbGljYXMSEAoIc3RvcmVfaWQYASABKAQSEgoKcmVnaW9uX2lkcxgCIAMoBBIOCgZiZWhpbmQYAyABKAgSEgoKYnl0ZXNfbGVmdBgEIAEoBCKmAQoLUmVwbGFjZW1lbnQSEAoIc3RvcmVfaWQYASABKAQSFQoNd2l0aF9zdG9yZV9pZBgCIAEoBBIVCg1yZWdpb25zX21vdmVkGAMgASgNEg8KB3JlZ2lvbnMYBCABKA0SDwoHcHJvYmxlbRgFIAEoCRINCgVlbmRlZBgGIAEoCBISCgpieXRlc19kb25lGAcgASgEEhIKCmJ5dGVzX2xlZnQYCCABKAQiNAoQU3RvcmVVbnJlYWNoYWJsZRIQCghzdG9yZV9pZBgBIAEoBBIOCgZyZWFzb24YAiABKAki8QEKCVJlY29yZGluZxIPCgd2ZXJzaW9uGAEgASgJEiIKBWhlbGxvGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkhlbGxvEhMKC3dhbGxfbWljcm9zGAMgASgDEjAKCHNlZ21lbnRzGAQgAygLMh4uc2Vzc2lvbnBiLnYxLlJlY29yZGluZ1NlZ21lbnQSKwoHbWV0cmljcxgFIAMoCzIaLnNlc3Npb25wYi52MS5NZXRyaWNzUG9pbnQSDQoFbm90ZXMYBiADKAkSDgoGYW5zd2VyGAcgASgMEg4KBnJlcG9ydBgIIAEoDBIMCgRwYXN0GAkgASgMIrIBChBSZWNvcmRpbmdTZWdtZW50EigKCGtleWZyYW1lGAEgASgLMhYuc2Vzc2lvbnBiLnYxLktleWZyYW1lEiMKBmV2ZW50cxgCIAMoCzITLnNlc3Npb25wYi52MS5FdmVudBIeCgNnYXAYAyABKAsyES5zZXNzaW9ucGIudjEuR2FwEi8KCW92ZXJ2aWV3cxgEIAMoCzIcLnNlc3Npb25wYi52MS5SZWdpb25PdmVydmlldyI4CgRXb3JrEhMKC2Rlc2NyaXB0aW9uGAEgASgJEgwKBGRvbmUYAiABKAQSDQoFdG90YWwYAyABKAQiwwEKBkJyYW5jaBIKCgJpZBgBIAEoDRIRCglwYXJlbnRfaWQYAiABKA0SEAoIZm9ya19zZXEYAyABKAQSEwoLZm9ya19taWNyb3MYBCABKAMSDwoHYWN0aW9ucxgFIAEoDRIQCghoZWFkX3NlcRgGIAEoBBIeCgNydW4YByABKAsyES5zZXNzaW9ucGIudjEuUnVuEhUKDWFjdGlvbnNfa25vd24YCCABKA0SGQoRYWN0aW9uc19vZl9wYXJlbnQYCSABKA0ibQoKQnJhbmNoTGlzdBImCghicmFuY2hlcxgBIAMoCzIULnNlc3Npb25wYi52MS5CcmFuY2gSEQoJYnJhbmNoX2lkGAIgASgNEiQKB3dhdGNoZXMYAyADKAsyEy5zZXNzaW9ucGIudjEuV2F0Y2gqdgoKU291cmNlS2luZBIbChdTT1VSQ0VfS0lORF9VTlNQRUNJRklFRBAAEhoKFlNPVVJDRV9LSU5EX1NJTVVMQVRJT04QARIUChBTT1VSQ0VfS0lORF9MSVZFEAISGQoVU09VUkNFX0tJTkRfUkVDT1JESU5HEAMqmQYKCkNhcGFiaWxpdHkSGgoWQ0FQQUJJTElUWV9VTlNQRUNJRklFRBAAEhMKD0NBUEFCSUxJVFlfU1RFUBABEhMKD0NBUEFCSUxJVFlfUExBWRACEhYKEkNBUEFCSUxJVFlfR09fQkFDSxADEhYKEkNBUEFCSUxJVFlfUFJPUE9TRRAEEhsKF0NBUEFCSUxJVFlfQ1JBU0hfU1RPUkVTEAUSHwobQ0FQQUJJTElUWV9DT05UUk9MX01FU1NBR0VTEAYSHgoaQ0FQQUJJTElUWV9USU1FX09VVF9TVE9SRVMQBxIdChlDQVBBQklMSVRZX0NIQU5HRV9ORVRXT1JLEAgSGgoWQ0FQQUJJTElUWV9DSEFOR0VfRElTSxAJEhQKEENBUEFCSUxJVFlfUkVTRVQQChIZChVDQVBBQklMSVRZX0VYUE9SVF9SVU4QCxIZChVDQVBBQklMSVRZX0FERF9TVE9SRVMQDBIdChlDQVBBQklMSVRZX0NIQU5HRV9SRUdJT05TEA0SGwoXQ0FQQUJJTElUWV9DSEFOR0VfTElOS1MQDhIZChVDQVBBQklMSVRZX0ZBSUxfRElTS1MQDxIbChdDQVBBQklMSVRZX1BBVVNFX1NUT1JFUxAQEhwKGENBUEFCSUxJVFlfQ0hBTkdFX0NMT0NLUxAREhgKFENBUEFCSUxJVFlfV09SS0xPQURTEBISGgoWQ0FQQUJJTElUWV9HRVRfSElTVE9SWRATEh0KGUNBUEFCSUxJVFlfQ0hFQ0tfUkVDT1ZFUlkQFBIVChFDQVBBQklMSVRZX1JFQ09SRBAVEhwKGENBUEFCSUxJVFlfRklMVEVSX0VWRU5UUxAWEh0KGUNBUEFCSUxJVFlfUkVQTEFDRV9TVE9SRVMQFxITCg9DQVBBQklMSVRZX1JFQUQQGBIUChBDQVBBQklMSVRZX1dBVENIEBkSGQoVQ0FQQUJJTElUWV9HRVRfSU5TSURFEBoSFgoSQ0FQQUJJTElUWV9CQUxBTkNFEBsSFwoTQ0FQQUJJTElUWV9HRVRfUEFTVBAcKlsKClZpZXdlclJvbGUSGwoXVklFV0VSX1JPTEVfVU5TUEVDSUZJRUQQABIWChJWSUVXRVJfUk9MRV9WSUVXRVIQARIYChRWSUVXRVJfUk9MRV9PUEVSQVRPUhACKrUBCghTdGVwVW5pdBIZChVTVEVQX1VOSVRfVU5TUEVDSUZJRUQQABITCg9TVEVQX1VOSVRfRVZFTlQQARIfChtTVEVQX1VOSVRfRVZFTlRfRVhDRVBUX1RJQ0sQAhISCg5TVEVQX1VOSVRfVElDSxADEhUKEVNURVBfVU5JVF9NRVNTQUdFEAQSGQoVU1RFUF9VTklUX0lOVEVSRVNUSU5HEAUSEgoOU1RFUF9VTklUX1RJTUUQBipOCgRQYWNlEhQKEFBBQ0VfVU5TUEVDSUZJRUQQABIOCgpQQUNFX1NUT1JZEAESDgoKUEFDRV9GSVhFRBACEhAKDFBBQ0VfSU5TVEFOVBADKlgKBkZ1dHVyZRIWChJGVVRVUkVfVU5TUEVDSUZJRUQQABIPCgtGVVRVUkVfS0VFUBABEhEKDUZVVFVSRV9CUkFOQ0gQAhISCg5GVVRVUkVfRElTQ0FSRBADKoEBCgtWZXJkaWN0S2luZBIcChhWRVJESUNUX0tJTkRfVU5TUEVDSUZJRUQQABIdChlWRVJESUNUX0tJTkRfTElORUFSSVpBQkxFEAESGQoVVkVSRElDVF9LSU5EX1ZJT0xBVEVEEAISGgoWVkVSRElDVF9LSU5EX1VOREVDSURFRBADKn4KC0hlYWx0aFN0YXRlEhwKGEhFQUxUSF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFEhFQUxUSF9TVEFURV9IRUFMVEhZEAESGQoVSEVBTFRIX1NUQVRFX0RFR1JBREVEEAISHAoYSEVBTFRIX1NUQVRFX1VOQVZBSUxBQkxFEANCKVoncmFmdHBsYXkvY29yZS9wYi9zZXNzaW9ucGIvdjE7c2Vzc2lvbnBiYgZwcm90bzM", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_event, file_sessionpb_v1_fault, file_sessionpb_v1_run]);
 
 /**
  * Request carries a viewer's commands, and how much time has passed.
@@ -227,6 +227,13 @@ export type Frame = Message<"sessionpb.v1.Frame"> & {
    * @generated from field: sessionpb.v1.RegionOverview overview = 12;
    */
   overview?: RegionOverview | undefined;
+
+  /**
+   * With CAPABILITY_GET_PAST, if it has changed: an encoded journalpb.v1.Past. Simulations do not need its schema.
+   *
+   * @generated from field: bytes past = 13;
+   */
+  past: Uint8Array;
 };
 
 /**
@@ -389,6 +396,27 @@ export type MetricsPoint = Message<"sessionpb.v1.MetricsPoint"> & {
    * @generated from field: repeated sessionpb.v1.MemberMetrics members = 12;
    */
   members: MemberMetrics[];
+
+  /**
+   * Those of `answered` that got an error, such as "not the leader"; unset if a store does not count them.
+   *
+   * @generated from field: optional uint64 failed = 13;
+   */
+  failed?: bigint | undefined;
+
+  /**
+   * Commands that had been waiting for more than half a second at the end of the interval.
+   *
+   * @generated from field: uint64 waiting = 14;
+   */
+  waiting: bigint;
+
+  /**
+   * What some store has counted is missing, although it may have been running.
+   *
+   * @generated from field: bool is_partial = 15;
+   */
+  isPartial: boolean;
 };
 
 /**
@@ -594,6 +622,13 @@ export type LiveStore = Message<"sessionpb.v1.LiveStore"> & {
    * @generated from field: string version = 3;
    */
   version: string;
+
+  /**
+   * It identifies the store's data folder. 0: unknown.
+   *
+   * @generated from field: uint64 disk_id = 4;
+   */
+  diskId: bigint;
 };
 
 /**
@@ -807,6 +842,12 @@ export type Command = Message<"sessionpb.v1.Command"> & {
      */
     value: FindCorrectedBug;
     case: "findCorrectedBug";
+  } | {
+    /**
+     * @generated from field: sessionpb.v1.GetPast get_past = 20;
+     */
+    value: GetPast;
+    case: "getPast";
   } | { case: undefined; value?: undefined };
 };
 
@@ -1209,6 +1250,36 @@ export const FindCorrectedBugSchema: GenMessage<FindCorrectedBug> = /*@__PURE__*
   messageDesc(file_sessionpb_v1_session, 29);
 
 /**
+ * GetPast asks a live cluster about an entry of its history: for its replay in a region or, without one, for some of its events. Without
+ * an entry, it asks for all that a recording needs.
+ *
+ * @generated from message sessionpb.v1.GetPast
+ */
+export type GetPast = Message<"sessionpb.v1.GetPast"> & {
+  /**
+   * @generated from field: fixed64 entry_id = 1;
+   */
+  entryId: bigint;
+
+  /**
+   * @generated from field: optional uint64 region_id = 2;
+   */
+  regionId?: bigint | undefined;
+
+  /**
+   * @generated from field: uint32 first_event = 3;
+   */
+  firstEvent: number;
+};
+
+/**
+ * Describes the message sessionpb.v1.GetPast.
+ * Use `create(GetPastSchema)` to create a new message.
+ */
+export const GetPastSchema: GenMessage<GetPast> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 30);
+
+/**
  * @generated from message sessionpb.v1.Reply
  */
 export type Reply = Message<"sessionpb.v1.Reply"> & {
@@ -1275,6 +1346,13 @@ export type Reply = Message<"sessionpb.v1.Reply"> & {
    * @generated from field: repeated bytes insides = 8;
    */
   insides: Uint8Array[];
+
+  /**
+   * The result of GetPast: an encoded journalpb.v1.Past.
+   *
+   * @generated from field: bytes past = 10;
+   */
+  past: Uint8Array;
 };
 
 /**
@@ -1282,7 +1360,7 @@ export type Reply = Message<"sessionpb.v1.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 30);
+  messageDesc(file_sessionpb_v1_session, 31);
 
 /**
  * GetInside asks what the loop of a store holds during some steps of the current branch, in the past or in the future. It changes
@@ -1314,7 +1392,7 @@ export type GetInside = Message<"sessionpb.v1.GetInside"> & {
  * Use `create(GetInsideSchema)` to create a new message.
  */
 export const GetInsideSchema: GenMessage<GetInside> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 31);
+  messageDesc(file_sessionpb_v1_session, 32);
 
 /**
  * History holds client operations in the order in which they were started.
@@ -1340,7 +1418,7 @@ export type History = Message<"sessionpb.v1.History"> & {
  * Use `create(HistorySchema)` to create a new message.
  */
 export const HistorySchema: GenMessage<History> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 32);
+  messageDesc(file_sessionpb_v1_session, 33);
 
 /**
  * @generated from message sessionpb.v1.RecoveryResult
@@ -1383,7 +1461,7 @@ export type RecoveryResult = Message<"sessionpb.v1.RecoveryResult"> & {
  * Use `create(RecoveryResultSchema)` to create a new message.
  */
 export const RecoveryResultSchema: GenMessage<RecoveryResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 33);
+  messageDesc(file_sessionpb_v1_session, 34);
 
 /**
  * @generated from message sessionpb.v1.RegionRecovery
@@ -1424,7 +1502,7 @@ export type RegionRecovery = Message<"sessionpb.v1.RegionRecovery"> & {
  * Use `create(RegionRecoverySchema)` to create a new message.
  */
 export const RegionRecoverySchema: GenMessage<RegionRecovery> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 34);
+  messageDesc(file_sessionpb_v1_session, 35);
 
 /**
  * Verdict is the result of a linearizability check (Herlihy and Wing) by porcupine.
@@ -1466,7 +1544,7 @@ export type Verdict = Message<"sessionpb.v1.Verdict"> & {
  * Use `create(VerdictSchema)` to create a new message.
  */
 export const VerdictSchema: GenMessage<Verdict> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 35);
+  messageDesc(file_sessionpb_v1_session, 36);
 
 /**
  * KeyVerdict is the result for a set of keys that had to be checked together.
@@ -1519,7 +1597,7 @@ export type KeyVerdict = Message<"sessionpb.v1.KeyVerdict"> & {
  * Use `create(KeyVerdictSchema)` to create a new message.
  */
 export const KeyVerdictSchema: GenMessage<KeyVerdict> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 36);
+  messageDesc(file_sessionpb_v1_session, 37);
 
 /**
  * @generated from message sessionpb.v1.HashResult
@@ -1538,7 +1616,7 @@ export type HashResult = Message<"sessionpb.v1.HashResult"> & {
  * Use `create(HashResultSchema)` to create a new message.
  */
 export const HashResultSchema: GenMessage<HashResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 37);
+  messageDesc(file_sessionpb_v1_session, 38);
 
 /**
  * @generated from message sessionpb.v1.ActResult
@@ -1564,7 +1642,7 @@ export type ActResult = Message<"sessionpb.v1.ActResult"> & {
  * Use `create(ActResultSchema)` to create a new message.
  */
 export const ActResultSchema: GenMessage<ActResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 38);
+  messageDesc(file_sessionpb_v1_session, 39);
 
 /**
  * @generated from message sessionpb.v1.Status
@@ -1668,7 +1746,7 @@ export type Status = Message<"sessionpb.v1.Status"> & {
  * Use `create(StatusSchema)` to create a new message.
  */
 export const StatusSchema: GenMessage<Status> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 39);
+  messageDesc(file_sessionpb_v1_session, 40);
 
 /**
  * LiveStatus is the status of a live session.
@@ -1727,6 +1805,34 @@ export type LiveStatus = Message<"sessionpb.v1.LiveStatus"> & {
    * @generated from field: sessionpb.v1.Health health = 13;
    */
   health?: Health | undefined;
+
+  /**
+   * Status.now_micros as the server's time of day, in microseconds since 1970.
+   *
+   * @generated from field: int64 wall_micros = 14;
+   */
+  wallMicros: bigint;
+
+  /**
+   * How much later than usual the reports of the slowest store are.
+   *
+   * @generated from field: int64 late_micros = 15;
+   */
+  lateMicros: bigint;
+
+  /**
+   * Those that answer and report such facts.
+   *
+   * @generated from field: repeated sessionpb.v1.StoreStatus stores = 16;
+   */
+  stores: StoreStatus[];
+
+  /**
+   * Some events of the last seconds were left out, for all viewers or for this one.
+   *
+   * @generated from field: bool is_sampled = 17;
+   */
+  isSampled: boolean;
 };
 
 /**
@@ -1734,7 +1840,41 @@ export type LiveStatus = Message<"sessionpb.v1.LiveStatus"> & {
  * Use `create(LiveStatusSchema)` to create a new message.
  */
 export const LiveStatusSchema: GenMessage<LiveStatus> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 40);
+  messageDesc(file_sessionpb_v1_session, 41);
+
+/**
+ * @generated from message sessionpb.v1.StoreStatus
+ */
+export type StoreStatus = Message<"sessionpb.v1.StoreStatus"> & {
+  /**
+   * @generated from field: uint64 store_id = 1;
+   */
+  storeId: bigint;
+
+  /**
+   * @generated from field: int64 uptime_micros = 2;
+   */
+  uptimeMicros: bigint;
+
+  /**
+   * Of its disk. The total is 0 if they are unknown.
+   *
+   * @generated from field: uint64 free_bytes = 3;
+   */
+  freeBytes: bigint;
+
+  /**
+   * @generated from field: uint64 total_bytes = 4;
+   */
+  totalBytes: bigint;
+};
+
+/**
+ * Describes the message sessionpb.v1.StoreStatus.
+ * Use `create(StoreStatusSchema)` to create a new message.
+ */
+export const StoreStatusSchema: GenMessage<StoreStatus> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 42);
 
 /**
  * Health is what `raftplay ctl status` says about a cluster.
@@ -1774,7 +1914,7 @@ export type Health = Message<"sessionpb.v1.Health"> & {
  * Use `create(HealthSchema)` to create a new message.
  */
 export const HealthSchema: GenMessage<Health> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 41);
+  messageDesc(file_sessionpb_v1_session, 43);
 
 /**
  * LostReplicas are voters on one store that would not help their regions to survive a failure.
@@ -1812,7 +1952,7 @@ export type LostReplicas = Message<"sessionpb.v1.LostReplicas"> & {
  * Use `create(LostReplicasSchema)` to create a new message.
  */
 export const LostReplicasSchema: GenMessage<LostReplicas> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 42);
+  messageDesc(file_sessionpb_v1_session, 44);
 
 /**
  * Replacement is the progress of ReplaceStore.
@@ -1873,7 +2013,7 @@ export type Replacement = Message<"sessionpb.v1.Replacement"> & {
  * Use `create(ReplacementSchema)` to create a new message.
  */
 export const ReplacementSchema: GenMessage<Replacement> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 43);
+  messageDesc(file_sessionpb_v1_session, 45);
 
 /**
  * @generated from message sessionpb.v1.StoreUnreachable
@@ -1897,7 +2037,7 @@ export type StoreUnreachable = Message<"sessionpb.v1.StoreUnreachable"> & {
  * Use `create(StoreUnreachableSchema)` to create a new message.
  */
 export const StoreUnreachableSchema: GenMessage<StoreUnreachable> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 44);
+  messageDesc(file_sessionpb_v1_session, 46);
 
 /**
  * Recording is the content of a recording file, which is gzipped: what a viewer received from a live cluster.
@@ -1954,6 +2094,13 @@ export type Recording = Message<"sessionpb.v1.Recording"> & {
    * @generated from field: bytes report = 8;
    */
   report: Uint8Array;
+
+  /**
+   * Of a live cluster: its history, as an encoded journalpb.v1.Past.
+   *
+   * @generated from field: bytes past = 9;
+   */
+  past: Uint8Array;
 };
 
 /**
@@ -1961,7 +2108,7 @@ export type Recording = Message<"sessionpb.v1.Recording"> & {
  * Use `create(RecordingSchema)` to create a new message.
  */
 export const RecordingSchema: GenMessage<Recording> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 45);
+  messageDesc(file_sessionpb_v1_session, 47);
 
 /**
  * RecordingSegment is a state and the events that followed without a gap.
@@ -1997,7 +2144,7 @@ export type RecordingSegment = Message<"sessionpb.v1.RecordingSegment"> & {
  * Use `create(RecordingSegmentSchema)` to create a new message.
  */
 export const RecordingSegmentSchema: GenMessage<RecordingSegment> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 46);
+  messageDesc(file_sessionpb_v1_session, 48);
 
 /**
  * @generated from message sessionpb.v1.Work
@@ -2024,7 +2171,7 @@ export type Work = Message<"sessionpb.v1.Work"> & {
  * Use `create(WorkSchema)` to create a new message.
  */
 export const WorkSchema: GenMessage<Work> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 47);
+  messageDesc(file_sessionpb_v1_session, 49);
 
 /**
  * Branch is one continuation of a run. It shares its past with its parent.
@@ -2092,7 +2239,7 @@ export type Branch = Message<"sessionpb.v1.Branch"> & {
  * Use `create(BranchSchema)` to create a new message.
  */
 export const BranchSchema: GenMessage<Branch> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 48);
+  messageDesc(file_sessionpb_v1_session, 50);
 
 /**
  * @generated from message sessionpb.v1.BranchList
@@ -2123,7 +2270,7 @@ export type BranchList = Message<"sessionpb.v1.BranchList"> & {
  * Use `create(BranchListSchema)` to create a new message.
  */
 export const BranchListSchema: GenMessage<BranchList> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 49);
+  messageDesc(file_sessionpb_v1_session, 51);
 
 /**
  * @generated from enum sessionpb.v1.SourceKind
@@ -2322,6 +2469,13 @@ export enum Capability {
    * @generated from enum value: CAPABILITY_BALANCE = 27;
    */
   BALANCE = 27,
+
+  /**
+   * Frames have the history of the cluster, and get_past returns its details.
+   *
+   * @generated from enum value: CAPABILITY_GET_PAST = 28;
+   */
+  GET_PAST = 28,
 }
 
 /**

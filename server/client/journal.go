@@ -1,0 +1,55 @@
+package client
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	journalpb "raftplay/core/pb/journalpb/v1"
+	"raftplay/server/internal/journal"
+	rpcpb "raftplay/server/rpc/rpcpb/v1"
+)
+
+// ErrNoJournal is the error of ReadJournal for a store of 0.2 or earlier, or of another program.
+var ErrNoJournal = journal.ErrNotKept
+
+// ReadJournal passes each response of a store's journal to receive, until ctx ends or the stream fails. It always returns an error.
+func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journalpb.ReadRequest, receive func(*journalpb.ReadResponse)) error {
+	address, err := c.storeAddress(ctx, storeID)
+	if err != nil {
+		return err
+	}
+	conn, err := c.connTo(address)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.ctx, cancel)()
+	var stream grpc.ServerStreamingClient[journalpb.ReadResponse]
+	if err := conn.openInTime(cancel, func() (err error) {
+		stream, err = rpcpb.NewJournalServiceClient(conn.conn).Read(ctx, request)
+		return err
+	}); err != nil {
+		return err
+	}
+	c.spawn(func() { conn.followAddresses(ctx) }) // If the client is closed, the stream ends.
+	for {
+		response, err := stream.Recv()
+		switch {
+		case status.Code(err) == codes.Unimplemented:
+			return ErrNoJournal
+		case err != nil:
+			return describeRPCError(address, err)
+		case response.GetStoreId() != storeID:
+			return fmt.Errorf("S%d answered at its address", response.GetStoreId())
+		}
+		if err := c.checkCluster(address, response.GetClusterId()); err != nil {
+			return err
+		}
+		receive(response)
+	}
+}

@@ -1,0 +1,84 @@
+package gateway
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	journalpb "raftplay/core/pb/journalpb/v1"
+	"raftplay/server/internal/journal"
+	"raftplay/server/internal/wait"
+)
+
+// journalSource is a Cluster whose stores may keep journals. Its method is like that of client.Client.
+type journalSource interface {
+	ReadJournal(ctx context.Context, storeID uint64, request *journalpb.ReadRequest, receive func(*journalpb.ReadResponse)) error
+}
+
+// rememberInterval is how often the memory checks whether it needs a watch.
+const rememberInterval = 250 * time.Millisecond
+
+// memory reads the journals of the stores for as long as the gateway is open, so it still has that of a store which has stopped. If a store
+// keeps none, it keeps the stores watched, and the watch records what it sees (observer.go).
+type memory struct {
+	*journal.Reader
+	// hasJournals says that the stores can be asked for them.
+	hasJournals bool
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
+}
+
+func (g *Gateway) startMemory() {
+	cfg := journal.ReaderConfig{StoresMax: g.limits.StoresMax, Now: g.cfg.Now, RecordsLosses: true}
+	source, hasJournals := g.cfg.Cluster.(journalSource)
+	if hasJournals {
+		cfg.Read = source.ReadJournal
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	m := &memory{Reader: journal.NewReader(cfg), hasJournals: hasJournals, cancel: cancel}
+	g.memory = m
+	m.running.Go(func() {
+		for hasJournals && !g.findJournals(ctx) && wait.Sleep(ctx, time.Second) {
+			continue
+		}
+		for ok := true; ok; ok = wait.Sleep(ctx, rememberInterval) {
+			g.mu.Lock()
+			if m.needsWatch() && !g.closed {
+				g.ensureWatch()
+			}
+			g.mu.Unlock()
+		}
+	})
+}
+
+// findJournals reports whether the cluster has named its stores. Their journals name those that join later.
+func (g *Gateway) findJournals(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, discoverInterval)
+	defer cancel()
+	stores, err := g.cfg.Cluster.Stores(ctx)
+	for _, s := range stores {
+		g.memory.addStore(s.GetStoreId())
+	}
+	return err == nil
+}
+
+// The methods below take nil for the memory of a gateway that remembers nothing.
+
+func (m *memory) addStore(storeID uint64) {
+	if m != nil && m.hasJournals {
+		m.AddStores(storeID)
+	}
+}
+
+// needsWatch reports whether some store has to be watched without a viewer.
+func (m *memory) needsWatch() bool {
+	return m != nil && (!m.hasJournals || len(m.WithoutJournal()) > 0)
+}
+
+func (m *memory) close() {
+	if m != nil {
+		m.cancel()
+		m.running.Wait()
+		m.Close()
+	}
+}

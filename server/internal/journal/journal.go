@@ -1,0 +1,393 @@
+// Package journal keeps the rare events of a live store, with or without a viewer. docs/decisions/journal.md has the reasons.
+//
+//	journal.go   a store's journal: in memory, and written to a file in the background
+//	frames.go    the format of that file
+//	trim.go      what gives way when a journal is full
+//	recorder.go  which of a store's events become records
+//	contacts.go  when another store counts as silent
+//	copy.go      a reader's copy of a journal, and the difference between their clocks
+//	reader.go    keeps the copies of all stores up to date
+package journal
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sort"
+	"sync"
+	"time"
+
+	journalpb "raftplay/core/pb/journalpb/v1"
+	"raftplay/server/internal/wait"
+)
+
+const (
+	// BytesMax is the size at which a journal is trimmed to trimmedBytes.
+	BytesMax     = 3 << 20
+	trimmedBytes = 2 << 20
+	// heldBytesMax bounds the memory while the disk hangs, because nothing is trimmed then.
+	heldBytesMax = 2 * BytesMax
+	// responseBytesMax is well below gRPC's limit on a message.
+	responseBytesMax = 512 << 10
+
+	// writeInterval is the least time between two writes, so that an election shares one sync. A crash loses what is newer.
+	writeInterval = 200 * time.Millisecond
+	// retryInterval is the pause after a write has failed.
+	retryInterval = 5 * time.Second
+	// closeWait is how long a store that stops waits for its journal.
+	closeWait = 2 * time.Second
+
+	// clockInterval is how often a journal looks at the clocks.
+	clockInterval = 250 * time.Millisecond
+	// pauseMicrosMin is how late that look must be to count as a pause of the process, and jumpMicrosMin how far the time of day must jump.
+	pauseMicrosMin = 1_250_000
+	jumpMicrosMin  = 1_000_000
+	// HeartbeatInterval is how often a reader gets a response without records.
+	HeartbeatInterval = 500 * time.Millisecond
+)
+
+// File is where a journal is kept. One goroutine uses it.
+type File interface {
+	// Load returns the content, which is empty if there is no file.
+	Load(bytesMax int64) ([]byte, error)
+	// Append follows a Load or a Replace that has succeeded.
+	Append(data []byte, sync bool) error
+	// Replace is atomic and durable.
+	Replace(data []byte) error
+	Close() error
+}
+
+// Config says whose journal it is.
+type Config struct {
+	ClusterID, StoreID, DiskID, Incarnation uint64
+	Version                                 string
+	// File may be nil. The journal then ends with the process.
+	File File
+	// Elapsed reads a clock that is never set. It defaults to Go's monotonic one.
+	Elapsed func() time.Duration
+	// Logger may be nil.
+	Logger *slog.Logger
+}
+
+// Journal is safe for concurrent use. Only Open and Close wait for the disk. A nil Journal ignores all records.
+type Journal struct {
+	cfg Config
+	// zeroMicros is the journal's clock when Elapsed is 0.
+	zeroMicros int64
+	cancel     context.CancelFunc
+	done       chan struct{}
+	unwritten  wait.Signal
+
+	mu sync.Mutex
+	// frames only grows, until it is replaced, so parts of it can be used without the mutex.
+	frames     []byte
+	index      []position
+	lastNumber uint64
+	// mustSync says that a record other than counts has not been written.
+	mustSync bool
+	// isOverfull says that a record was refused since the last one that was added.
+	isOverfull   bool
+	isKilled     bool
+	writeProblem string
+	// grown is closed and replaced when there are new records.
+	grown chan struct{}
+
+	// The file has frames up to writtenBytes, unless it has to be replaced. Both belong to the goroutine that writes.
+	writtenBytes int
+	mustReplace  bool
+}
+
+// position says where a record ends in the frames.
+type position struct {
+	incarnation, number uint64
+	end                 int
+}
+
+// Open loads a journal and records the start of its store. It cannot fail: what it cannot read is marked as a gap.
+func Open(cfg Config) *Journal {
+	opened := time.Now()
+	if cfg.Elapsed == nil {
+		cfg.Elapsed = func() time.Duration { return time.Since(opened) }
+	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	j := &Journal{cfg: cfg, done: make(chan struct{}), unwritten: wait.NewSignal(), grown: make(chan struct{})}
+	j.zeroMicros = opened.UnixMicro() - cfg.Elapsed().Microseconds()
+	loss := j.load()
+	j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_START, Text: cfg.Version})
+	if loss != "" {
+		cfg.Logger.Warn("a part of the journal is lost; the store's data is not affected", "store", cfg.StoreID, "reason", loss)
+		j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_GAP, Text: loss})
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	j.cancel = cancel
+	go j.watchClocks(ctx)
+	go j.keepWritten(ctx)
+	return j
+}
+
+// load returns why some of the file is lost, or "".
+func (j *Journal) load() (loss string) {
+	if j.cfg.File == nil {
+		return ""
+	}
+	data, err := j.cfg.File.Load(heldBytesMax + frameBytesMax)
+	if err != nil {
+		j.mustReplace = true
+		return fmt.Sprintf("its file could not be read: %v", err)
+	}
+	all, damage := Decode(data)
+	// A journal that was copied from another folder may be ahead of this store.
+	records := ascending(all, j.cfg.Incarnation)
+	j.frames, j.index = encodeAll(records)
+	j.writtenBytes = len(j.frames)
+	j.mustReplace = len(j.frames) != len(data)
+	if damage == Damaged || len(records) < len(all) {
+		return "its file was damaged"
+	}
+	return ""
+}
+
+// ascending returns the records that follow their predecessors, and are from before a start.
+func ascending(all []*journalpb.Record, incarnation uint64) (records []*journalpb.Record) {
+	var last position
+	for _, r := range all {
+		if r.Incarnation < incarnation && last.isBefore(r.Incarnation, r.Number) {
+			last = position{incarnation: r.Incarnation, number: r.Number}
+			records = append(records, r)
+		}
+	}
+	return records
+}
+
+func (p position) isBefore(incarnation, number uint64) bool {
+	return p.incarnation < incarnation || p.incarnation == incarnation && p.number < number
+}
+
+func encodeAll(records []*journalpb.Record) (frames []byte, index []position) {
+	index = make([]position, len(records))
+	for i, r := range records {
+		frames = appendFrame(frames, r)
+		index[i] = position{r.Incarnation, r.Number, len(frames)}
+	}
+	return frames, index
+}
+
+// Now returns the time on the journal's clock.
+func (j *Journal) Now() int64 {
+	if j == nil {
+		return 0
+	}
+	return j.zeroMicros + j.cfg.Elapsed().Microseconds()
+}
+
+// Add numbers a record, and gives it the present time. It never waits for the disk.
+func (j *Journal) Add(r *journalpb.Record) {
+	if j == nil {
+		return
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if len(j.frames) > heldBytesMax {
+		j.isOverfull = true
+		return
+	}
+	if j.isOverfull {
+		j.isOverfull = false
+		j.append(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_GAP, Text: "events came faster than they could be written"})
+	}
+	j.append(r)
+	close(j.grown)
+	j.grown = make(chan struct{})
+	j.unwritten.Notify()
+}
+
+func (j *Journal) append(r *journalpb.Record) {
+	j.lastNumber++
+	r.Incarnation, r.Number = j.cfg.Incarnation, j.lastNumber
+	r.Micros = j.Now()
+	j.frames = appendFrame(j.frames, r)
+	j.index = append(j.index, position{r.Incarnation, r.Number, len(j.frames)})
+	j.mustSync = j.mustSync || r.Kind != journalpb.RecordKind_RECORD_KIND_COUNTS
+}
+
+// watchClocks records when the process has not run, and when the time of day is set.
+func (j *Journal) watchClocks(ctx context.Context) {
+	before, ahead := j.Now(), int64(0)
+	for wait.Sleep(ctx, clockInterval) {
+		now, wall := j.Now(), time.Now().UnixMicro()
+		if now-before >= pauseMicrosMin {
+			j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: before})
+		}
+		if change := wall - now - ahead; max(change, -change) >= jumpMicrosMin {
+			ahead = wall - now
+			j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_CLOCK, WallMicros: wall})
+		}
+		before = now
+	}
+}
+
+// keepWritten trims and writes the journal until ctx ends, and then once more.
+func (j *Journal) keepWritten(ctx context.Context) {
+	defer close(j.done)
+	for ctx.Err() == nil {
+		select {
+		case <-j.unwritten:
+		case <-ctx.Done():
+		}
+		pause := writeInterval
+		if !j.write() {
+			pause = retryInterval
+			j.unwritten.Notify()
+		}
+		wait.Sleep(ctx, pause)
+	}
+	j.write()
+	if j.cfg.File != nil {
+		_ = j.cfg.File.Close() // All that matters has been synced.
+	}
+}
+
+// write brings the file up to date, and reports whether that has worked.
+func (j *Journal) write() bool {
+	j.trim()
+	j.mu.Lock()
+	frames, mustSync, isKilled := j.frames, j.mustSync, j.isKilled
+	j.mustSync = false
+	j.mu.Unlock()
+
+	var err error
+	switch {
+	case j.cfg.File == nil || isKilled:
+	case j.mustReplace:
+		err = j.cfg.File.Replace(frames)
+	case len(frames) > j.writtenBytes:
+		err = j.cfg.File.Append(frames[j.writtenBytes:], mustSync)
+	}
+	// An append that has failed may have written a part.
+	j.writtenBytes, j.mustReplace = len(frames), err != nil
+	j.setWriteProblem(err)
+	return err == nil
+}
+
+func (j *Journal) setWriteProblem(err error) {
+	problem := ""
+	if err != nil {
+		problem = cutText(err.Error())
+	}
+	j.mu.Lock()
+	isNew := j.writeProblem == "" && problem != ""
+	j.writeProblem = problem
+	j.mu.Unlock()
+	if isNew {
+		j.cfg.Logger.Warn("the journal cannot be written, so a restart would lose its newest events", "store", j.cfg.StoreID, "reason", problem)
+	}
+}
+
+// trim makes room if the journal is full. Records can be added meanwhile.
+func (j *Journal) trim() {
+	j.mu.Lock()
+	full, count := j.frames, len(j.index)
+	j.mu.Unlock()
+	if len(full) <= BytesMax {
+		return
+	}
+	records, _ := Decode(full)
+	frames, index := encodeAll(Trim(records, trimmedBytes))
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, added := range j.index[count:] {
+		added.end += len(frames) - len(full)
+		index = append(index, added)
+	}
+	j.frames = append(frames, j.frames[len(full):]...)
+	j.index = index
+	j.mustReplace = true
+}
+
+// Close writes the last records, unless the disk takes too long.
+func (j *Journal) Close() {
+	if j == nil {
+		return
+	}
+	j.cancel()
+	select {
+	case <-j.done:
+	case <-time.After(closeWait):
+	}
+}
+
+// Kill is Close as after kill -9: nothing more is written.
+func (j *Journal) Kill() {
+	if j == nil {
+		return
+	}
+	j.mu.Lock()
+	j.isKilled = true
+	j.mu.Unlock()
+	j.Close()
+}
+
+// Serve sends a reader the records that it lacks, and then new ones, until ctx ends or send fails. The first response has no records, so
+// that it measures the clock with little delay. The reader still gets what was added before ctx ended.
+func (j *Journal) Serve(ctx context.Context, request *journalpb.ReadRequest, send func(*journalpb.ReadResponse) error) error {
+	first := j.emptyResponse()
+	last := position{incarnation: request.GetIncarnation(), number: request.GetNumber()}
+	if request.GetDiskId() != j.cfg.DiskID || last.incarnation > j.cfg.Incarnation {
+		first.IsOtherJournal, last = true, position{}
+	}
+	if err := send(first); err != nil {
+		return err
+	}
+	for {
+		isLast := ctx.Err() != nil
+		response := j.emptyResponse()
+		grown := j.fill(response, &last)
+		if err := send(response); err != nil || isLast {
+			return cmp.Or(err, context.Cause(ctx))
+		}
+		if response.IsComplete {
+			awaitRecords(ctx, grown)
+		}
+	}
+}
+
+// gatherInterval lets the records of one election share a response.
+const gatherInterval = 20 * time.Millisecond
+
+func awaitRecords(ctx context.Context, grown <-chan struct{}) {
+	select {
+	case <-grown:
+		wait.Sleep(ctx, gatherInterval)
+	case <-time.After(HeartbeatInterval):
+	case <-ctx.Done():
+	}
+}
+
+func (j *Journal) emptyResponse() *journalpb.ReadResponse {
+	return &journalpb.ReadResponse{
+		ClusterId: j.cfg.ClusterID, StoreId: j.cfg.StoreID, DiskId: j.cfg.DiskID, Incarnation: j.cfg.Incarnation,
+		NowMicros: j.Now(), WallMicros: time.Now().UnixMicro(),
+	}
+}
+
+// fill adds the records after last to a response, and moves last. The channel is closed when there are more.
+func (j *Journal) fill(response *journalpb.ReadResponse, last *position) <-chan struct{} {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	from := sort.Search(len(j.index), func(i int) bool { return last.isBefore(j.index[i].incarnation, j.index[i].number) })
+	begin := 0
+	if from > 0 {
+		begin = j.index[from-1].end
+	}
+	to := sort.Search(len(j.index), func(i int) bool { return j.index[i].end > begin+responseBytesMax })
+	if to > from {
+		*last = j.index[to-1]
+		response.Records = slices.Clip(j.frames[begin:last.end])
+	}
+	response.IsComplete = to == len(j.index)
+	response.WriteProblem = j.writeProblem
+	return j.grown
+}

@@ -1,0 +1,183 @@
+package story
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	journalpb "raftplay/core/pb/journalpb/v1"
+	"raftplay/core/region"
+	"raftplay/server/internal/journal"
+)
+
+// span is a time from one instant to another, both included.
+type span struct{ from, to int64 }
+
+const forever = math.MaxInt64
+
+func (s span) has(at int64) bool { return s.from <= at && at <= s.to }
+
+// witness is what the reader has of one store.
+type witness struct {
+	// own is the store's own journal, and starts its parts. It is nil if the reader has only observed the store.
+	own    *journal.Copy
+	starts []*start
+	// covered has the times for which that journal would say if the store had not run.
+	covered []span
+	// observedFrom is since when the reader has recorded the store's events itself.
+	observedFrom int64
+	// keptFrom has the time of the oldest record of each class, if older ones have given way.
+	keptFrom [journal.Classes]int64
+	// isNew says that the journal begins with the store's first start.
+	isNew bool
+}
+
+func (s *Story) witness(storeID uint64) *witness {
+	if w := s.witnesses[storeID]; w != nil {
+		return w
+	}
+	return &witness{observedFrom: forever}
+}
+
+func (s *Story) addWitness(of *journal.Copy, starts []*start) {
+	w := s.witness(of.StoreID)
+	s.witnesses[of.StoreID] = w
+	for _, part := range starts {
+		for _, it := range part.items {
+			if it.GetIsOldest() {
+				w.keptFrom[journal.ClassOf(it.Record)] = it.at
+			}
+		}
+	}
+	if of.IsObserved {
+		if len(starts) > 0 {
+			w.observedFrom = starts[0].firstMicros
+		}
+		return
+	}
+	w.own, w.starts = of, starts
+	for i, part := range starts {
+		if i == 0 || part.incarnation != starts[i-1].incarnation+1 {
+			w.covered = append(w.covered, span{from: part.firstMicros + part.offset})
+		}
+		w.covered[len(w.covered)-1].to = part.end()
+	}
+	if last := len(w.covered) - 1; last >= 0 {
+		w.covered[last].to = max(w.covered[last].to, of.ReadMicros)
+		w.isNew = starts[0].incarnation == 1
+	}
+}
+
+// covers reports whether the store's own journal has a time.
+func (w *witness) covers(at int64) bool {
+	return at >= w.keptFrom[journal.OfStore] && slices.ContainsFunc(w.covered, func(s span) bool { return s.has(at) })
+}
+
+// hasVotes reports whether the store's roles and ballots at a time are known.
+func (w *witness) hasVotes(at int64) bool {
+	isUnborn := w.isNew && at < w.covered[0].from
+	return at >= w.keptFrom[journal.OfVotes] && (w.covers(at) || isUnborn || at >= w.observedFrom && !w.isRead())
+}
+
+// isRead reports whether the reader gets the store's journal at present.
+func (w *witness) isRead() bool { return w.own != nil && w.own.Problem == "" }
+
+// Offset returns what to add to the times that a store has recorded in one of its starts. It reports whether the story has that start.
+func (s *Story) Offset(storeID, incarnation uint64) (offset int64, isKnown bool) {
+	for _, part := range slices.Backward(s.witness(storeID).starts) {
+		if part.incarnation == incarnation {
+			return part.offset, true
+		}
+	}
+	return 0, false
+}
+
+// Uncounted returns a function that reports whether a store that holds a region may have run at a time, without its journal having that time.
+func (s *Story) Uncounted() func(micros int64) bool {
+	members := map[uint64]bool{}
+	for _, id := range s.regionIDs {
+		for _, peer := range s.regionAt(id, s.now).GetPeers() {
+			members[peer.GetStoreId()] = true
+		}
+	}
+	return func(at int64) bool {
+		for id := range members {
+			w := s.witness(id)
+			isKnown := w.covers(at) || w.isNew && at < w.covered[0].from || w.isRead() && at > w.own.ReadMicros && w.own.ReadMicros != 0
+			if !isKnown && s.outageAt(id, at) == nil {
+				return true
+			}
+		}
+		return false
+	}
+}
+
+// writeNotes says whose journal is missing, and how far back the others reach.
+func (s *Story) writeNotes() {
+	var keptFrom int64
+	for _, id := range slices.Sorted(maps.Keys(s.witnesses)) {
+		w := s.witnesses[id]
+		keptFrom = max(keptFrom, w.keptFrom[journal.OfStore], w.keptFrom[journal.OfRegions])
+		switch {
+		case w.own == nil:
+		case w.own.Problem != "" && w.observedFrom != forever && len(w.starts) == 0:
+		case w.own.Problem != "" && len(w.starts) == 0:
+			s.Notes = append(s.Notes, say(fmt.Sprintf("The journal of S%d is missing: %s", id, w.own.Problem)))
+		case w.own.Problem != "":
+			end := w.covered[len(w.covered)-1].to
+			s.Notes = append(s.Notes, sayAt(end, fmt.Sprintf("The journal of S%d is missing from %s on: %s", id, timeValue(end), w.own.Problem)))
+		case w.own.WriteProblem != "":
+			s.Notes = append(s.Notes, say(fmt.Sprintf("S%d cannot write its journal, so a restart would lose the newest events: %s", id, w.own.WriteProblem)))
+		}
+	}
+	s.noteObserved()
+	if keptFrom != 0 {
+		s.Notes = append(s.Notes, sayAt(keptFrom, fmt.Sprintf("Some events before %s have made room for newer ones", timeValue(keptFrom))))
+	}
+}
+
+func (s *Story) noteObserved() {
+	var ids []uint64
+	var since int64
+	for _, id := range slices.Sorted(maps.Keys(s.witnesses)) {
+		if w := s.witnesses[id]; id != 0 && w.observedFrom != forever && len(w.starts) == 0 {
+			ids, since = append(ids, id), max(since, w.observedFrom)
+		}
+	}
+	if len(ids) > 0 {
+		text := fmt.Sprintf("There is no journal on %s, so this is what this server has seen since %s", listStores(ids), timeValue(since))
+		s.Notes = append(s.Notes, sayAt(since, text))
+	}
+}
+
+// regionOn returns a region that has a member on one of some stores at a time, or 0.
+func (s *Story) regionOn(storeIDs []uint64, at int64) uint64 {
+	for _, id := range s.regionIDs {
+		if r := s.regionAt(id, at); slices.ContainsFunc(storeIDs, func(storeID uint64) bool { return region.PeerOn(r, storeID) != nil }) {
+			return id
+		}
+	}
+	return 0
+}
+
+// returningStore returns the store of which an item says that it works again, or 0.
+func (it *item) returningStore() uint64 {
+	switch it.GetKind() {
+	case journalpb.RecordKind_RECORD_KIND_START, journalpb.RecordKind_RECORD_KIND_PAUSE:
+		return it.store
+	case journalpb.RecordKind_RECORD_KIND_LINK_BACK, journalpb.RecordKind_RECORD_KIND_HEARD:
+		return it.GetOtherStore()
+	default:
+		return 0
+	}
+}
+
+// firstReturn returns when a store was next known to work after a time, or forever.
+func (s *Story) firstReturn(storeID uint64, after int64) int64 {
+	times := s.returns[storeID]
+	if i, _ := slices.BinarySearch(times, after+1); i < len(times) {
+		return times[i]
+	}
+	return forever
+}

@@ -1,0 +1,93 @@
+package story
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+func (t *teller) tellElections(elections []*election) {
+	if len(elections) > listedMax {
+		t.isSummary = true
+		t.countElections(elections)
+		return
+	}
+	for _, e := range elections {
+		at, where := e.first.at, t.inRegion(e.regionID)
+		switch {
+		case e.transfer != nil:
+			t.add(e.transfer.at, say(fmt.Sprintf("S%d handed the leadership to S%d%s", e.transfer.store, e.store, where)))
+		case e.isSighting:
+			t.addTimed(at, fmt.Sprintf("S%d was seen to lead", e.store), where)
+		case len(t.lines) == 0 && e.previous != nil && e.previous.store != e.store:
+			t.add(at, say(fmt.Sprintf("S%d was elected in place of S%d%s", e.store, e.previous.store, where)))
+		default:
+			t.addTimed(at, fmt.Sprintf("S%d was elected", e.store), where)
+		}
+	}
+}
+
+func (t *teller) countElections(elections []*election) {
+	regions, transfers, sightings := map[uint64]bool{}, 0, 0
+	for _, e := range elections {
+		regions[e.regionID] = true
+		if e.transfer != nil {
+			transfers++
+		} else if e.isSighting {
+			sightings++
+		}
+	}
+	first, last := elections[0].first.at, elections[len(elections)-1].first.at
+	switch {
+	case len(regions) < len(elections):
+		t.add(first, sayAt(last, fmt.Sprintf("There were %d changes of leader until %s", len(elections), timeValue(last))))
+	case transfers == len(elections):
+		t.add(first, say(fmt.Sprintf("The leadership of %d regions was handed over within %s", len(regions), duration(last-t.in.from))))
+	case sightings == len(elections):
+		t.add(first, say(fmt.Sprintf("The leaders of %d regions were seen, but not their elections", len(regions))))
+	case last-t.in.from <= laterMicrosMax:
+		t.add(first, say(fmt.Sprintf("%d regions had new leaders within %s", len(regions), duration(last-t.in.from))))
+	default:
+		t.add(first, sayAt(last, fmt.Sprintf("%d regions had new leaders by %s", len(regions), timeValue(last))))
+	}
+}
+
+func (t *teller) tellStepDowns(stepDowns []*item) {
+	if len(stepDowns) > listedMax {
+		t.isSummary = true
+		t.add(stepDowns[0].at, say(fmt.Sprintf("Leaders heard from no majority, and stepped down %d times", len(stepDowns))))
+		return
+	}
+	for _, it := range stepDowns {
+		t.addTimed(it.at, fmt.Sprintf("S%d, which heard from no majority, stepped down", it.store), t.inRegion(it.GetRegionId()))
+	}
+}
+
+// tellCampaigns adds up the failed ones of each store.
+func (t *teller) tellCampaigns(campaigns []*campaign) {
+	byStore := map[uint64][]*campaign{}
+	for _, c := range campaigns {
+		byStore[c.first.store] = append(byStore[c.first.store], c)
+	}
+	for _, storeID := range slices.Sorted(maps.Keys(byStore)) {
+		own := byStore[storeID]
+		regions, failures := map[uint64]bool{}, uint64(0)
+		for _, c := range own {
+			regions[c.first.GetRegionId()] = true
+			failures += c.failures
+		}
+		where := t.inRegion(own[0].first.GetRegionId())
+		if len(regions) > 1 {
+			t.isSummary = true
+			where = fmt.Sprintf(" in %d regions", len(regions))
+		}
+		t.add(own[0].first.at, say(describeCampaigns(storeID, failures, where)))
+	}
+}
+
+func describeCampaigns(storeID, failures uint64, where string) string {
+	if failures == 1 {
+		return fmt.Sprintf("S%d campaigned once without success%s", storeID, where)
+	}
+	return fmt.Sprintf("S%d campaigned %d times without success%s", storeID, failures, where)
+}

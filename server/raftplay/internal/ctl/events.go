@@ -1,0 +1,267 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"raftplay/server/client"
+	"raftplay/server/internal/journal"
+	"raftplay/server/internal/parse"
+	"raftplay/server/internal/story"
+	"raftplay/server/internal/wait"
+)
+
+const (
+	// journalsMax is how many stores are read.
+	journalsMax = 1_000
+	// followInterval is how often --follow looks for news. An event waits for one interval, so that the other journals can add to it.
+	followInterval = 250 * time.Millisecond
+	// sameEventMicros is how far the time of an event may move when another journal adds to it.
+	sameEventMicros = 2_000_000
+)
+
+// eventLine is a line of `ctl events --json`.
+type eventLine struct {
+	Time   string     `json:"time"`
+	Kind   story.Kind `json:"kind"`
+	Text   string     `json:"text"`
+	Region uint64     `json:"region,omitempty"`
+	Store  uint64     `json:"store,omitempty"`
+	Other  uint64     `json:"otherStore,omitempty"`
+	Term   uint64     `json:"term,omitempty"`
+}
+
+func (o *ctl) eventsCommand() *cobra.Command {
+	var sinceText string
+	var follows bool
+	command := &cobra.Command{
+		Use:   "events",
+		Short: "Print the history of the cluster: outages, elections, transfers and other changes",
+		Long: "events prints what the journals of the stores know, oldest first, in the time of day of this machine. Events that belong together\n" +
+			"share a line, as on the page. With --json, and for what --follow adds, each event has a line of its own. A viewer's token is enough.\n\n" +
+			"A journal that cannot be read is named on standard error. The others then say what they know of its store.\n\n" +
+			"Exit codes: 0 if a journal was read; 1 if none was; 2 if the input is invalid.",
+		Example: "  raftplay ctl events\n  raftplay ctl events --since 2h --region 1\n  raftplay ctl events --since 03:00 --follow --json",
+		Args:    cobra.NoArgs,
+		RunE: func(command *cobra.Command, _ []string) error {
+			p := &eventPrinter{ctl: o, printed: map[eventIdentity][]int64{}}
+			if command.Flags().Changed("since") {
+				since, err := parse.Since(sinceText, time.Now())
+				if err != nil {
+					return fmt.Errorf("--since: %w", err)
+				}
+				p.sinceMicros = since.UnixMicro()
+			}
+			if command.Flags().Changed("region") && o.regionID == 0 {
+				return errors.New("--region: the ids of regions begin at 1")
+			}
+			o.endless = follows
+			return o.run(func(ctx context.Context, c *client.Client) error { return p.run(ctx, c, follows) })
+		},
+	}
+	flags := command.Flags()
+	flags.StringVar(&sinceText, "since", "", "only from this `time` on, such as 90m, 2d, 03:00 or \"2026-12-29 03:00\"")
+	flags.Uint64Var(&o.regionID, "region", 0, "`ID` of the only region to print, beside what concerns whole stores")
+	flags.BoolVar(&follows, "follow", false, "go on printing new events until interrupted")
+	return command
+}
+
+// eventPrinter prints each event once, although the story is told again whenever there are news.
+type eventPrinter struct {
+	*ctl
+	sinceMicros int64
+	// printed has the times of the events that were printed, and notes the last notes.
+	printed map[eventIdentity][]int64
+	notes   []story.Sentence
+}
+
+// eventIdentity is what stays the same when the story learns more about an event.
+type eventIdentity struct {
+	kind                              story.Kind
+	regionID, store, otherStore, term uint64
+}
+
+func (p *eventPrinter) run(ctx context.Context, c *client.Client, follows bool) error {
+	reader := journal.NewReader(journal.ReaderConfig{Read: c.ReadJournal, StoresMax: journalsMax, Now: time.Now})
+	defer reader.Close()
+	copies, err := p.readAll(ctx, c, reader)
+	if err != nil {
+		return err
+	}
+	told := story.Tell(copies, p.regionID, time.Now().UnixMicro())
+	if p.regionID != 0 && !told.HasRegion(p.regionID) {
+		fmt.Fprintf(p.Stderr, "raftplay: no journal has an event of region %d\n", p.regionID)
+	}
+	if err := p.printHistory(told); err != nil || !follows {
+		return err
+	}
+	for isDue := told.IsProvisional; wait.Sleep(ctx, followInterval); {
+		select {
+		case <-reader.News:
+		default:
+			if !isDue {
+				continue
+			}
+		}
+		now := time.Now()
+		told = story.Tell(reader.Copies(), p.regionID, now.UnixMicro())
+		p.printNotes(told)
+		events := p.newEvents(told)
+		due := len(events)
+		for due > 0 && events[due-1].Micros > now.Add(-followInterval).UnixMicro() {
+			due--
+		}
+		isDue = told.IsProvisional || due < len(events)
+		if err := p.printEvents(events[:due]); err != nil {
+			return err
+		}
+		// A long story must not take all the time of a processor.
+		wait.Sleep(ctx, time.Since(now))
+	}
+	return nil
+}
+
+// readAll returns the journals when all stores have sent theirs or have failed, or when the time is nearly up.
+func (p *eventPrinter) readAll(ctx context.Context, c *client.Client, reader *journal.Reader) ([]journal.Copy, error) {
+	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
+	defer cancel()
+	stores, err := c.Stores(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range stores {
+		reader.AddStores(s.ID)
+	}
+	for !reader.IsComplete() && ctx.Err() == nil {
+		select {
+		case <-reader.News:
+		case <-ctx.Done():
+		}
+	}
+	copies := reader.Copies()
+	if slices.ContainsFunc(copies, func(of journal.Copy) bool { return len(of.Records) > 0 }) {
+		return copies, nil
+	}
+	if len(reader.WithoutJournal()) > 0 {
+		return nil, errors.New("these stores keep no journal: upgrade them, or see on the page of `raftplay serve --attach` what that has seen of them")
+	}
+	if len(copies) == 0 {
+		return nil, errors.New("the cluster names no store")
+	}
+	return nil, fmt.Errorf("no journal could be read: S%d: %s", copies[0].StoreID, copies[0].Problem)
+}
+
+func (p *eventPrinter) printHistory(told *story.Story) error {
+	defer p.printNotes(told)
+	events := p.newEvents(told)
+	if p.json {
+		return p.printEvents(events)
+	}
+	p.markPrinted(events)
+	for _, entry := range told.Entries {
+		if entry.EndMicros < p.sinceMicros && !entry.IsOngoing {
+			continue
+		}
+		if err := p.printLine(entry.Micros, entry.Sentences...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newEvents returns those that have not been printed, oldest first. Each printed event stands for only one of the story, so that one which
+// repeats quickly is still new.
+func (p *eventPrinter) newEvents(told *story.Story) (events []story.Event) {
+	var all []story.Event
+	for _, entry := range told.Entries {
+		all = append(all, entry.Events...)
+	}
+	slices.SortStableFunc(all, func(a, b story.Event) int { return cmp.Compare(a.Micros, b.Micros) })
+	unmatched := maps.Clone(p.printed)
+	for _, e := range all {
+		id := identityOf(e)
+		times := unmatched[id]
+		first, _ := slices.BinarySearch(times, e.Micros-sameEventMicros)
+		switch {
+		case e.Micros < p.sinceMicros:
+		case first < len(times) && times[first] <= e.Micros+sameEventMicros, e.Kind == story.KindLeader && len(times) > 0:
+			unmatched[id] = times[min(first+1, len(times)):]
+		default:
+			events = append(events, e)
+		}
+	}
+	return events
+}
+
+func identityOf(e story.Event) eventIdentity {
+	return eventIdentity{e.Kind, e.RegionID, e.StoreID, e.OtherStore, e.Term}
+}
+
+func (p *eventPrinter) markPrinted(events []story.Event) {
+	for _, e := range events {
+		id := identityOf(e)
+		at, _ := slices.BinarySearch(p.printed[id], e.Micros)
+		p.printed[id] = slices.Insert(p.printed[id], at, e.Micros)
+	}
+}
+
+// jsonTimeLayout is RFC 3339 with all digits, so that times sort as text.
+const jsonTimeLayout = "2006-01-02T15:04:05.000000Z07:00"
+
+func (p *eventPrinter) printEvents(events []story.Event) error {
+	p.markPrinted(events)
+	for _, e := range events {
+		var err error
+		if p.json {
+			err = json.NewEncoder(p.Stdout).Encode(eventLine{
+				Time: time.UnixMicro(e.Micros).Format(jsonTimeLayout), Kind: e.Kind, Text: e.In(time.Local, e.Micros) + ".",
+				Region: e.RegionID, Store: e.StoreID, Other: e.OtherStore, Term: e.Term,
+			})
+		} else {
+			err = p.printLine(e.Micros, e.Sentence)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *eventPrinter) printLine(micros int64, sentences ...story.Sentence) error {
+	line := time.UnixMicro(micros).Format(time.DateTime) + " "
+	for _, s := range sentences {
+		line += " " + s.In(time.Local, micros) + "."
+	}
+	_, err := fmt.Fprintln(p.Stdout, withoutControls(line))
+	return err
+}
+
+// printNotes prints those that are new.
+func (p *eventPrinter) printNotes(told *story.Story) {
+	for _, note := range told.Notes {
+		if !slices.Contains(p.notes, note) {
+			fmt.Fprintf(p.Stderr, "raftplay: %s.\n", withoutControls(note.In(time.Local, time.Now().UnixMicro())))
+		}
+	}
+	p.notes = told.Notes
+}
+
+// withoutControls keeps the error of a store from breaking the line, or from commanding the terminal.
+func withoutControls(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text)
+}
