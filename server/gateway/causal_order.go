@@ -104,6 +104,9 @@ func (m *merger) drain(now int64) {
 		if f == nil {
 			break
 		}
+		if f.isUnreported {
+			continue
+		}
 		m.emit(&sessionpb.Event{StoreId: f.message.GetToStore(), TimeMicros: m.monotonicTime(settled), Body: &sessionpb.Event_MessageLost{
 			MessageLost: &sessionpb.MessageLost{
 				Id: f.message.GetId(), Reason: sessionpb.LossReason_LOSS_REASON_UNCONFIRMED, Detail: reason,

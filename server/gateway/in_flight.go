@@ -28,6 +28,8 @@ type inFlightMessage struct {
 	queuedUntilMicros int64
 	queue             *linkQueue
 	ended             bool
+	// isUnreported says that its receiver has left out events since, so that nothing follows from the lack of its arrival.
+	isUnreported bool
 }
 
 // inFlightMessages holds the messages in flight. Once there are more than max, the oldest count as lost.
@@ -59,6 +61,16 @@ func (f *inFlightMessages) expireTo(storeID uint64) {
 	for on, q := range f.queues {
 		if on.to == storeID {
 			q.unreportedID = q.sentID
+		}
+	}
+}
+
+// markUnreported follows a gap in the events of a store. Viewers take the messages to it off the stage then.
+func (f *inFlightMessages) markUnreported(storeID uint64) {
+	f.expireTo(storeID)
+	for _, m := range f.inOrder {
+		if m.message.GetToStore() == storeID && !m.message.GetIsWatched() {
+			m.isUnreported = true
 		}
 	}
 }
@@ -113,7 +125,7 @@ func (f *inFlightMessages) expired(now, afterMicros int64) (*inFlightMessage, st
 
 // list returns the messages in flight in the order of sending.
 func (f *inFlightMessages) list() []*inFlightMessage {
-	list := slices.DeleteFunc(slices.Clone(f.inOrder), func(m *inFlightMessage) bool { return m.ended })
+	list := slices.DeleteFunc(slices.Clone(f.inOrder), func(m *inFlightMessage) bool { return m.ended || m.isUnreported })
 	slices.SortFunc(list, func(a, b *inFlightMessage) int { return cmp.Compare(a.message.GetId(), b.message.GetId()) })
 	return list
 }

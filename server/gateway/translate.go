@@ -184,7 +184,7 @@ func (m *merger) reportState(s *storeQueue, h *queuedEvent, shown *sessionpb.Sto
 	if leftOut > 0 {
 		s.sent.afterGap = true
 		m.operations.expireFrom(s.id, now)
-		m.inFlight.expireTo(s.id)
+		m.inFlight.markUnreported(s.id)
 	}
 	m.onStateReported(shown.Store, leftOut)
 	if h.observed.GetStateRequestId() != 0 && leftOut == 0 && s.reported {

@@ -216,7 +216,7 @@ func (w *watch) unreachable() []*sessionpb.StoreUnreachable {
 	}
 	for id, c := range w.connections {
 		if c.failure != "" {
-			list = append(list, &sessionpb.StoreUnreachable{StoreId: id, Reason: c.failure})
+			list = append(list, &sessionpb.StoreUnreachable{StoreId: id, Reason: c.failure, SilentSinceMicros: c.silentSince})
 		}
 	}
 	slices.SortFunc(list, func(a, b *sessionpb.StoreUnreachable) int { return cmp.Compare(a.GetStoreId(), b.GetStoreId()) })

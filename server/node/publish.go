@@ -120,6 +120,7 @@ func (p *eventPublisher) messageSent(m *store.Message, id uint64) {
 		e := record.MessageSent(m)
 		message := e.GetMessageSent().Message
 		message.Id, message.SentMicros = id, p.wall()
+		message.IsWatched = p.whole.isExecuting
 		p.add(e)
 	}
 }

@@ -129,7 +129,7 @@
 
 {#snippet panels()}
   {#if !card}
-    <aside class="cluster" class:explained={Explanation} aria-label={t("Cluster")}>
+    <aside class="cluster" class:explained={Explanation} class:stale={activity.stale} aria-label={t("Cluster")}>
       <Explanation />
       <StoreList onchoose={choose} />
       <ClusterPanels />
@@ -167,6 +167,8 @@
             owners={contributions.of("owners")}
             awaitDevices={contributions.of("awaitDevices")}
             ownOperations={activity.operations}
+            traffic={activity.traffic}
+            stale={activity.stale}
             trace={sharedSelection.trace}
             showsKeys={focus.panels?.has("keys")}
             showsCommands={contributions.shows("commands")}
@@ -336,6 +338,10 @@
     overflow: auto;
     border-right: 1px solid var(--line);
     background: var(--panel);
+  }
+
+  .cluster.stale :global(ul) {
+    filter: grayscale(1);
   }
 
   .stage {

@@ -130,6 +130,11 @@ func (r *Reader) receive(s *readStore, response *journalpb.ReadResponse) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s.err, s.answeredAt = nil, now
+	if losses := r.observed[0]; losses != nil && response.GetIsOtherJournal() && s.diskID != 0 {
+		// They were those of another store with this id.
+		losses.Records = slices.DeleteFunc(slices.Clone(losses.Records), func(r *journalpb.Record) bool { return r.GetOtherStore() == s.StoreID })
+		s.isLost = false
+	}
 	if s.isLost {
 		s.isLost = false
 		r.observe(0, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_BACK, OtherStore: s.StoreID}, now.UnixMicro())

@@ -173,7 +173,9 @@ func (s *Story) tellCut(losses []*loss, end int64) {
 // addLosses adds their events. A silence says nothing new if the connection was lost too.
 func (in *incident) addLosses(losses []*loss) {
 	for _, l := range losses {
-		isSameLink := func(other *loss) bool { return other.isOfLink() && other.observer == l.observer && other.other == l.other }
+		isSameLink := func(other *loss) bool {
+			return other.isOfLink() && other.observer == l.observer && other.other == l.other
+		}
 		if l.observer == 0 || !l.isOfLink() && slices.ContainsFunc(losses, isSameLink) {
 			continue
 		}

@@ -214,6 +214,9 @@ func (s *Story) writeEntries() {
 		if regionID := s.mainRegion(in); regionID != 0 {
 			entry.replay = &journalpb.ReplayKey{EntryId: in.id, RegionId: regionID}
 		}
+		if len(in.outages) > 0 {
+			entry.downStores = in.stores
+		}
 		s.Entries = append(s.Entries, entry)
 
 		// Otherwise the list would end with what happened while the store was away.

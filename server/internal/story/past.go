@@ -28,7 +28,7 @@ func (s *Story) Listed() (entries []*journalpb.Entry) {
 	for _, e := range s.listed() {
 		entry := &journalpb.Entry{
 			Id: e.ID, TimeMicros: e.Micros, EndMicros: e.EndMicros, Sentences: ToProto(e.Sentences),
-			IsFault: e.IsFault, IsOngoing: e.IsOngoing, Replay: e.replay,
+			IsFault: e.IsFault, IsOngoing: e.IsOngoing, Replay: e.replay, StoreIds: e.downStores,
 		}
 		if e.IsSummary {
 			entry.Events = uint32(len(e.Events))

@@ -153,7 +153,7 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 		switch {
 		case o != nil && o.kind == paused:
 			state.Paused = true
-		case o != nil || slices.ContainsFunc(r.s.outagesOf[id], func(o *outage) bool { return o.kind == unborn && o.anchor.GetIncarnation() == 1 && o.to >= r.from }):
+		case o != nil || r.s.isUnborn(id, r.from):
 			state.Up, state.SilentSinceMicros = false, new(int64(0))
 		default:
 			state.JournalMissing = r.checkJournal(id, r.from-1)
@@ -171,6 +171,13 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 	config := cmp.Or(proto.CloneOf(r.stage.Config), &sessionpb.Config{})
 	config.Stores, config.Links = uint32(len(r.peerIDs)), r.cutLinks()
 	r.segment = &sessionpb.RecordingSegment{Keyframe: &sessionpb.Keyframe{Config: config, Stores: r.state.CopyStores()}}
+}
+
+// isUnborn reports whether a store is known not to have had its first start before a time.
+func (s *Story) isUnborn(storeID uint64, at int64) bool {
+	return slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool {
+		return o.kind == unborn && o.anchor.GetIncarnation() == 1 && o.to >= at
+	})
 }
 
 // checkJournal reports whether that of a running store is missing at a time.
@@ -208,6 +215,9 @@ func (r *replayer) firstPeer(of *sessionpb.StoreState, first *metapb.Region, ite
 	}
 	if i := slices.IndexFunc(items, isOwnRole); i >= 0 && !items[i].GetRole().GetIsFound() {
 		peer.Role, peer.Term = items[i].GetRole().GetRoleBefore(), items[i].GetRole().GetTermBefore()
+	} else if of.GetUp() {
+		// Its journal has no role up to this time: it may have had no peer yet, or its records have made room.
+		of.JournalMissing, r.missing[of.GetId()] = true, true
 	}
 	return peer
 }

@@ -121,11 +121,26 @@ func (r *replayer) showRole(at int64, it *item) {
 		change.RoleBefore = cmp.Or(before.GetRole(), change.Role)
 		e.Description = fmt.Sprintf("The role of S%d in term %d is seen, but not how it got there", it.store, it.GetTerm())
 	}
+	if r.followsSplit(it) {
+		e.Description = fmt.Sprintf("S%d campaigns at once, because it led the region from which this one was split", it.store)
+	}
 	if r.s.lostMajority[it] {
 		text := fmt.Sprintf("S%d checks whether a majority has answered", it.store)
 		r.emit(at, it.store, &sessionpb.Event{Description: text, Body: &sessionpb.Event_Ticked{Ticked: &sessionpb.Ticked{}}})
 	}
 	r.emit(at, it.store, e)
+}
+
+// followsSplit reports whether a store begins a campaign in the step in which it has created the region.
+func (r *replayer) followsSplit(it *item) bool {
+	role := it.GetRole()
+	if r.s.splits[r.regionID] == nil || role.GetRoleBefore() != sessionpb.Role_ROLE_FOLLOWER || role.GetRole() == role.GetRoleBefore() {
+		return false
+	}
+	own := it.start.items
+	return slices.ContainsFunc(own[firstFrom(own, it.at-sameStepMicros):firstFrom(own, it.at+1)], func(other *item) bool {
+		return other.GetNewRegionId() == r.regionID
+	})
 }
 
 // showUnrecordedLeader updates the stores without a journal, when a record names a leader: that one leads, and the role of an earlier leader

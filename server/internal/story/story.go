@@ -1,15 +1,17 @@
 // Package story tells what the journals of a cluster know: for the page, and for `raftplay ctl events`. It is a pure function of the copies that
 // a reader has, and says nothing that they do not.
 //
-//	timeline.go   the records of all journals on one clock, causes first
-//	coverage.go   which times each journal has
-//	contact.go    when a store lost contact with another, and the cuts that no outage explains
-//	outages.go    when a store did not run, or did not answer
-//	elections.go  leaders, step-downs and failed campaigns, and which fault each belongs to
-//	changes.go    membership changes, splits, snapshots, health, and gaps
-//	incident.go   the events that belong together, and their sentences
-//	past.go       the messages for viewers
-//	replay.go     an incident as the events of a recording
+//	timeline.go            the records of all journals on one clock, causes first
+//	coverage.go            which times each journal has
+//	contact.go             when a store lost contact with another, and the cuts that no outage explains
+//	outages.go             when a store did not run, or did not answer
+//	elections.go           leaders, step-downs and failed campaigns, and which fault each belongs to
+//	election_sentences.go  their sentences
+//	changes.go             membership changes, splits, snapshots, health, and gaps
+//	incident.go            the events that belong together, and their sentences
+//	past.go                the messages for viewers
+//	replay.go              an incident as a recording: its first state, its outages and its cuts
+//	replay_records.go      the events for the records in it
 package story
 
 import (
@@ -70,6 +72,8 @@ type Entry struct {
 	IsSummary bool
 
 	replay *journalpb.ReplayKey
+	// downStores did not run, or did not answer.
+	downStores []uint64
 }
 
 // Event is one fact. Its fields are zero where they do not apply.

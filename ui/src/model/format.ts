@@ -1,5 +1,5 @@
 /** Formats bytes, times, counts and lists. */
-import { formatNumber, joinParts, locale, t, tc } from "../i18n";
+import { formatNumber, joinParts, locale, t, tc, tn } from "../i18n";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const bytesPerCharacterMax = 4;
@@ -53,24 +53,54 @@ export function encodeText(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** When the run started, counted from 1970, if times are shown as in a cluster's logs, in UTC. 0: they are seconds since the start. */
+/** When the run started, counted from 1970, if times are shown as times of day. 0: they are seconds since the start. */
 export let startMicros = 0;
+/** They are in the user's time zone. Those of a cluster's logs are in UTC. */
+let isLocal = false;
 
-export function showClockTimes(from: number): void {
+export function showClockTimes(from: number, zone: "UTC" | "local" = "UTC"): void {
   startMicros = from;
+  isLocal = zone === "local";
 }
 
-/** "12.430 s": virtual time since the start of the run. Or, from logs, "16:52:12.430". */
+/** "2026-12-17T16:52:12.430Z" for a time since 1970, with the digits of the user's time zone if it is to be local. */
+function isoTime(micros: number, local: boolean): string {
+  const millis = micros / 1000;
+  const date = new Date(millis - (local ? new Date(millis).getTimezoneOffset() * 60_000 : 0));
+  // A damaged recording may have any number.
+  return (Number.isNaN(date.getTime()) ? new Date(0) : date).toISOString();
+}
+
+/** "12.430 s": virtual time since the start of the run. Or, of real stores, "16:52:12.430". */
 export function formatSeconds(micros: number, decimals = 3): string {
   if (startMicros === 0) return `${formatDecimal(micros / 1e6, decimals)} s`;
   const at = startMicros + Math.round(micros);
   const fraction = String(at % 1_000_000).padStart(6, "0").slice(0, decimals);
-  return new Date(at / 1000).toISOString().slice(11, 19) + (fraction && `.${fraction}`);
+  return isoTime(at, isLocal).slice(11, 19) + (fraction && `.${fraction}`);
 }
 
 /** "2026-12-17", if clock times are shown. */
 export function formatDate(micros: number): string {
-  return new Date((startMicros + micros) / 1000).toISOString().slice(0, 10);
+  return isoTime(startMicros + micros, isLocal).slice(0, 10);
+}
+
+/** "2026-12-17": the user's date at a time since 1970. */
+export const localDate = (micros: number): string => isoTime(micros, true).slice(0, 10);
+
+/** "16:52:12": the user's time of day at a time since 1970. It has its date unless it is on the day of sameDayMicros. */
+export function formatMoment(micros: number, sameDayMicros = Date.now() * 1000): string {
+  const time = isoTime(micros, true).slice(11, 19);
+  return localDate(micros) === localDate(sameDayMicros) ? time : `${localDate(micros)} ${time}`;
+}
+
+/** "0.8 s", "12 s", "3 min", "5 h", "12 days". */
+export function formatAge(micros: number): string {
+  const seconds = micros / 1e6;
+  if (seconds < 10) return `${formatDecimal(seconds, 1)} s`;
+  if (seconds < 120) return `${Math.round(seconds)} s`;
+  const [minutes, hours] = [Math.round(seconds / 60), Math.round(seconds / 3600)];
+  if (minutes < 120) return t("{minutes} min", { minutes });
+  return hours < 48 ? t("{hours} h", { hours }) : tn(Math.round(hours / 24), "{count} day", "{count} days");
 }
 
 /** Formats a duration: "41 ms", "2.5 ms", "300 µs", "1.2 s". */

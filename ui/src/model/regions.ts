@@ -107,7 +107,7 @@ export function findSnapshotTo(cluster: Cluster, regionId: number, storeId: numb
 
 /** The size of all keys and values; null if not all of them are known. */
 export function peerSizeBytes(peer: Peer): number | null {
-  if (peer.keysTotal > peer.keys.length) return null;
+  if (!listsAllKeys(peer)) return null;
   return peer.keys.reduce((sum, k) => sum + k.keyBytes.length + k.valueSizeBytes, 0);
 }
 
@@ -126,4 +126,14 @@ export function regionFromProto(r: PbRegion | undefined): Region {
       }))
       .sort((a, b) => a.storeId - b.storeId),
   };
+}
+
+/** Reports whether the page knows all keys of a peer, and not only the first ones. */
+export function listsAllKeys({ keys, keysTotal, hasMoreKeys }: Peer): boolean {
+  return keysTotal <= keys.length && !hasMoreKeys;
+}
+
+/** "8.4", as `raftplay ctl status` prints it. */
+export function formatEpoch({ version, confVer }: Region): string {
+  return `${version}.${confVer}`;
 }

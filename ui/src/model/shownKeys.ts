@@ -1,6 +1,7 @@
 /** Which keys the stage shows below the stores. All stores show the same ones, so that their values can be compared. */
 import { firstIndexWhere } from "./binarySearch";
 import { compareBytes } from "./format";
+import { listsAllKeys } from "./regions";
 import { readPairs, writtenPairs } from "./staleRead";
 import type { KeyRecord, Operation, Peer } from "./state";
 
@@ -46,6 +47,6 @@ function findKey(peer: Peer, key: Uint8Array): KeyRecord | undefined {
 /** A store's value of a key. null: it has no such key. undefined: the page only knows its first keys, and this one would come later. */
 export function valueAt(peer: Peer, { keyBytes }: KeyRecord): string | null | undefined {
   const last = peer.keys.at(-1);
-  const isKnown = peer.keysTotal <= peer.keys.length || (last !== undefined && compareBytes(keyBytes, last.keyBytes) <= 0);
+  const isKnown = listsAllKeys(peer) || (last !== undefined && compareBytes(keyBytes, last.keyBytes) <= 0);
   return findKey(peer, keyBytes)?.value ?? (isKnown ? null : undefined);
 }

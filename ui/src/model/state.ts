@@ -69,6 +69,14 @@ export interface Store {
   readonly logMissing?: boolean;
   /** In a live etcd cluster: the server cannot reach the member, and its state is what the others report. */
   readonly outOfReach?: boolean;
+  /** Of a live store that is not up: only that it has not answered since this time, counted from 1970, is known. 0: the time is unknown. */
+  readonly silentSinceMicros?: number;
+  /** When the event was that has shown such a store as down, if the page has had one. */
+  readonly downMicros?: number;
+  /** It does not answer, and no region needs it any more. */
+  readonly retired?: boolean;
+  /** In a replay: its journal has nothing about this time. Only what the others know of it is shown. */
+  readonly journalMissing?: boolean;
   /** A node of another program, of which only messages are seen. indexOffset: what to add to an index to get the program's own. */
   readonly inferred?: { readonly indexOffset: number };
   /** The disk's active or scheduled fault. */
@@ -189,6 +197,8 @@ export interface Peer {
   readonly keys: readonly KeyRecord[];
   /** The number of all keys; `keys` has only the first 1,000. */
   readonly keysTotal: number;
+  /** It has at least keysTotal keys. A live store stops counting, and a put beyond `keys` may or may not add one. */
+  readonly hasMoreKeys?: boolean;
   /** The store that this leader is transferring leadership to; 0 for none. */
   readonly transferTo: number;
 }
@@ -286,6 +296,8 @@ export interface Message {
   readonly willBeLost: boolean;
   /** Between inferred stores: all that is understood of it, in English. */
   readonly summary?: string;
+  /** Its live receiver reports its arrival, even if it has been leaving out events. */
+  readonly isWatched?: boolean;
   /** The message that this is a copy of; 0 for none. */
   readonly copyOf: number;
   /** Why the message is held. Its due time is meaningless meanwhile. */

@@ -8,6 +8,8 @@ export interface Change {
   readonly frame?: Frame;
   readonly reset?: boolean;
   readonly replayed?: boolean;
+  /** The state is that of another run, which has begun earlier. */
+  readonly switched?: boolean;
 }
 
 export class StateViewer implements Viewer {

@@ -48,12 +48,12 @@ const (
 	// It has waited in vain for a message of other_store since since_micros; it has received one, from other_incarnation.
 	RecordKind_RECORD_KIND_SILENCE RecordKind = 10
 	RecordKind_RECORD_KIND_HEARD   RecordKind = 11
-	// A peer's role, term, vote or leader has changed. A record with a new role other than follower has the region.
+	// A peer's role, term, vote or leader has changed. It has the region if a campaign begins, or if there is a leader.
 	RecordKind_RECORD_KIND_ROLE RecordKind = 12
 	// A ballot to other_store, or from its other_incarnation.
 	RecordKind_RECORD_KIND_SENT     RecordKind = 13
 	RecordKind_RECORD_KIND_RECEIVED RecordKind = 14
-	// The leader of the term begins to hand over to other_store. text: why, unless it was asked to.
+	// The leader begins to hand over to other_store. text: why, unless it was asked to.
 	RecordKind_RECORD_KIND_TRANSFER RecordKind = 15
 	RecordKind_RECORD_KIND_MEMBERS  RecordKind = 16
 	// The keys from the end of region on belong to new_region_id now.

@@ -159,8 +159,10 @@ type Entry struct {
 	IsFault   bool `protobuf:"varint,5,opt,name=is_fault,json=isFault,proto3" json:"is_fault,omitempty"`
 	IsOngoing bool `protobuf:"varint,6,opt,name=is_ongoing,json=isOngoing,proto3" json:"is_ongoing,omitempty"`
 	// How many events it unfolds to; 0 if its sentences say all.
-	Events        uint32     `protobuf:"varint,7,opt,name=events,proto3" json:"events,omitempty"`
-	Replay        *ReplayKey `protobuf:"bytes,8,opt,name=replay,proto3" json:"replay,omitempty"`
+	Events uint32     `protobuf:"varint,7,opt,name=events,proto3" json:"events,omitempty"`
+	Replay *ReplayKey `protobuf:"bytes,8,opt,name=replay,proto3" json:"replay,omitempty"`
+	// Those that did not run, or did not answer.
+	StoreIds      []uint64 `protobuf:"varint,9,rep,packed,name=store_ids,json=storeIds,proto3" json:"store_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -233,6 +235,13 @@ func (x *Entry) GetEvents() uint32 {
 func (x *Entry) GetReplay() *ReplayKey {
 	if x != nil {
 		return x.Replay
+	}
+	return nil
+}
+
+func (x *Entry) GetStoreIds() []uint64 {
+	if x != nil {
+		return x.StoreIds
 	}
 	return nil
 }
@@ -513,7 +522,7 @@ const file_journalpb_v1_past_proto_rawDesc = "" +
 	"\bSentence\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1f\n" +
 	"\vtime_micros\x18\x02 \x01(\x03R\n" +
-	"timeMicros\"\x90\x02\n" +
+	"timeMicros\"\xad\x02\n" +
 	"\x05Entry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1f\n" +
 	"\vtime_micros\x18\x02 \x01(\x03R\n" +
@@ -525,7 +534,8 @@ const file_journalpb_v1_past_proto_rawDesc = "" +
 	"\n" +
 	"is_ongoing\x18\x06 \x01(\bR\tisOngoing\x12\x16\n" +
 	"\x06events\x18\a \x01(\rR\x06events\x12/\n" +
-	"\x06replay\x18\b \x01(\v2\x17.journalpb.v1.ReplayKeyR\x06replay\"C\n" +
+	"\x06replay\x18\b \x01(\v2\x17.journalpb.v1.ReplayKeyR\x06replay\x12\x1b\n" +
+	"\tstore_ids\x18\t \x03(\x04R\bstoreIds\"C\n" +
 	"\tReplayKey\x12\x19\n" +
 	"\bentry_id\x18\x01 \x01(\x06R\aentryId\x12\x1b\n" +
 	"\tregion_id\x18\x02 \x01(\x04R\bregionId\"v\n" +

@@ -1611,8 +1611,11 @@ type Message struct {
 	// seq of the event that sent it.
 	Summary        string         `protobuf:"bytes,28,opt,name=summary,proto3" json:"summary,omitempty"`
 	SnapshotSignal SnapshotSignal `protobuf:"varint,29,opt,name=snapshot_signal,json=snapshotSignal,proto3,enum=sessionpb.v1.SnapshotSignal" json:"snapshot_signal,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Between live stores: it was sent while a command from a page was executed. The receiver reports its arrival, even if it has been
+	// leaving out events.
+	IsWatched     bool `protobuf:"varint,30,opt,name=is_watched,json=isWatched,proto3" json:"is_watched,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Message) String() string {
@@ -1832,6 +1835,13 @@ func (x *Message) GetSnapshotSignal() SnapshotSignal {
 		return x.SnapshotSignal
 	}
 	return SnapshotSignal_SNAPSHOT_SIGNAL_UNSPECIFIED
+}
+
+func (x *Message) GetIsWatched() bool {
+	if x != nil {
+		return x.IsWatched
+	}
+	return false
 }
 
 // MessageHeld: a message in flight stops until it is released.
@@ -4767,7 +4777,7 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\tPeerTimer\x12\x1b\n" +
 	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12#\n" +
 	"\relapsed_ticks\x18\x02 \x01(\rR\felapsedTicks\x12#\n" +
-	"\rtimeout_ticks\x18\x03 \x01(\rR\ftimeoutTicks\"\xb2\a\n" +
+	"\rtimeout_ticks\x18\x03 \x01(\rR\ftimeoutTicks\"\xd1\a\n" +
 	"\aMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1b\n" +
 	"\tregion_id\x18\x02 \x01(\x04R\bregionId\x12\x1d\n" +
@@ -4806,7 +4816,9 @@ const file_sessionpb_v1_event_proto_rawDesc = "" +
 	"\acopy_of\x18\x1a \x01(\x04R\x06copyOf\x12,\n" +
 	"\x04held\x18\x1b \x01(\x0e2\x18.sessionpb.v1.HoldReasonR\x04held\x12\x18\n" +
 	"\asummary\x18\x1c \x01(\tR\asummary\x12E\n" +
-	"\x0fsnapshot_signal\x18\x1d \x01(\x0e2\x1c.sessionpb.v1.SnapshotSignalR\x0esnapshotSignal\"O\n" +
+	"\x0fsnapshot_signal\x18\x1d \x01(\x0e2\x1c.sessionpb.v1.SnapshotSignalR\x0esnapshotSignal\x12\x1d\n" +
+	"\n" +
+	"is_watched\x18\x1e \x01(\bR\tisWatched\"O\n" +
 	"\vMessageHeld\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x120\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\x18.sessionpb.v1.HoldReasonR\x06reason\"C\n" +

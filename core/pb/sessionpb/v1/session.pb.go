@@ -3683,10 +3683,12 @@ func (x *Replacement) GetBytesLeft() uint64 {
 type StoreUnreachable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0: the whole cluster, whose stores are not known yet.
-	StoreId       uint64 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
-	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	StoreId uint64 `protobuf:"varint,1,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	Reason  string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The time of day of its last answer, in microseconds since 1970; 0 if that is not known.
+	SilentSinceMicros int64 `protobuf:"varint,3,opt,name=silent_since_micros,json=silentSinceMicros,proto3" json:"silent_since_micros,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StoreUnreachable) String() string {
@@ -3717,6 +3719,13 @@ func (x *StoreUnreachable) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *StoreUnreachable) GetSilentSinceMicros() int64 {
+	if x != nil {
+		return x.SilentSinceMicros
+	}
+	return 0
 }
 
 // Recording is the content of a recording file, which is gzipped: what a viewer received from a live cluster.
@@ -4397,10 +4406,11 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\n" +
 	"bytes_done\x18\a \x01(\x04R\tbytesDone\x12\x1d\n" +
 	"\n" +
-	"bytes_left\x18\b \x01(\x04R\tbytesLeft\"E\n" +
+	"bytes_left\x18\b \x01(\x04R\tbytesLeft\"u\n" +
 	"\x10StoreUnreachable\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xbd\x02\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12.\n" +
+	"\x13silent_since_micros\x18\x03 \x01(\x03R\x11silentSinceMicros\"\xbd\x02\n" +
 	"\tRecording\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12)\n" +
 	"\x05hello\x18\x02 \x01(\v2\x13.sessionpb.v1.HelloR\x05hello\x12\x1f\n" +

@@ -6,6 +6,7 @@ import { formatCommand } from "./operations";
 import { formatRequest } from "./requests";
 import { describeResponse } from "./responses";
 import { formatBytes, formatDuration } from "../format";
+import type { Traffic } from "../past/metricsPoints";
 import { findMissedWrite, readPairs, writtenPairs, type Pair } from "../staleRead";
 import type { Cluster, Operation } from "../state";
 
@@ -38,12 +39,16 @@ const recentMicros = 1_500_000;
 /** An answer stays stale when the write that it has missed is forgotten, and each frame asks about the same ones. */
 const missedWrites = new WeakMap<Operation, Pair | null>();
 
-/** own: the user's commands, if the cluster's list does not say which those are. */
-export function describeClient(cluster: Cluster, own: readonly Operation[] | undefined, nowMicros: number): Client {
+/**
+ * own: the user's commands, if the cluster's list does not say which those are. traffic: what real stores have counted; null if that is
+ * not known for this time. Their list is only a sample, so nothing about the other clients is concluded from it.
+ */
+export function describeClient(cluster: Cluster, own: readonly Operation[] | undefined, nowMicros: number, traffic?: Traffic | null): Client {
   const { operations } = cluster;
   const isRecent = (o: Operation): boolean => !o.response || nowMicros - o.endedMicros < recentMicros;
   const mine = own?.filter((o) => o.startedMicros <= nowMicros) ?? operations.filter((o) => o.workloadClient === 0);
-  const others = operations.filter((o) => (own ? true : o.workloadClient > 0) && isRecent(o));
+  const isQuiet = traffic === null || (traffic?.answeredPerSecond === 0 && traffic.waiting === 0);
+  const others = isQuiet ? [] : operations.filter((o) => (own ? true : o.workloadClient > 0) && isRecent(o));
   const clients = cluster.config?.workloads.reduce((sum, workload) => sum + workload.clients, 0) ?? 0;
   const newest = mine.at(-1);
 
@@ -59,8 +64,9 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
 
   const isMine = operation === newest;
   const busyStores = [...new Set(others.map((o) => o.toStore))].filter((id) => id > 0).sort();
-  const title = clientTitle(clients, isMine, others.length > 0);
+  const title = clientTitle(clients, isMine, traffic ? !isQuiet : others.length > 0);
   const idle = { title, operation, command: "", note: "", written: "", read: "", storeId: 0, redirectedTo: 0, busyStores };
+  if (!operation && traffic !== undefined) return { ...idle, ...describeTraffic(traffic) };
   if (!operation) {
     const waiting = others.filter((o) => !o.response && nowMicros - o.startedMicros > recentMicros / 3).length;
     if (waiting > 0)
@@ -105,9 +111,22 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
     return { ...answered, tone: "stale", note, storeId };
   }
   if (own && isMine && !seen && tone === "good" && isRecent(operation)) return { ...answered, tone, note: t("not in the picture yet") };
-  const { startedMicros, endedMicros } = seen ?? operation;
-  const note = from === 0 ? "" : describeSource(storeName(from), endedMicros - startedMicros, response.header?.readMode);
+  // A live command has one latency: that which its store has measured.
+  const timed = own && isMine ? seen : operation;
+  const tookMicros = timed ? timed.endedMicros - timed.startedMicros : 0;
+  const note = from === 0 ? "" : describeSource(storeName(from), tookMicros, response.header?.readMode);
   return { ...answered, tone, note, storeId };
+}
+
+function describeTraffic(traffic: Traffic | null): Pick<Client, "tone" | "answer"> & Partial<Client> {
+  const { answeredPerSecond: answered = 0, failedPerSecond: failed = null, waiting = 0 } = traffic ?? {};
+  const answers = tn(answered, "{count} answer a second", "{count} answers a second");
+  if (waiting > 0) return { tone: "waiting", answer: tn(waiting, "{count} command has no answer yet", "{count} commands have no answer yet"), note: answers };
+  if (answered === 0) return { tone: "idle", answer: traffic ? t("no commands now") : t("no command yet") };
+  if (failed === null) return { tone: "idle", answer: answers };
+  if (failed === 0) return { tone: "good", answer: answers, note: t("no errors") };
+  // A client tries again if it is sent to another store, so these need not be failures.
+  return { tone: failed < answered ? "unsure" : "bad", answer: answers, note: tn(failed, "{count} is an error or a redirect", "{count} are errors or redirects") };
 }
 
 function clientTitle(clients: number, isMine: boolean, areOthersBusy: boolean): string {

@@ -5,7 +5,7 @@ import type { PeerProgress } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { LossReason, PeerOrigin, RegionChangeReason, Role, SnapshotStage, type Event, type FoundInLog, type PeerTimer, type PeerWrite, type RoleChanged, type SnapshotProgress, type StoreStarted, type StoreStateReported } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
 import { clockAfterSet } from "../clock";
-import { formatBytes, formatDuration, formatList, formatSize, joinClauses, withDetail, withRemark } from "../format";
+import { formatAge, formatBytes, formatCount, formatDuration, formatList, formatSize, joinClauses, withDetail, withRemark } from "../format";
 import { isJoint, memberOn } from "../members";
 import { describeKeyRange, findPeer, regionFromProto } from "../regions";
 import type { Entry, Message, Operation, Peer, Region, Store } from "../state";
@@ -30,6 +30,8 @@ export interface EventContext {
   readonly config: Config | null;
   /** All stores, if the event changes the settings. */
   readonly storeIds: readonly number[];
+  /** If a live store answers again: for how long it was shown as down; 0 if that is not known. */
+  readonly silentMicros?: number;
 }
 
 /** Describes an event in one sentence that starts with its store, if it has one. */
@@ -133,7 +135,7 @@ export function describeEvent(event: Event, context: EventContext): string {
       if (body.value.leaderChange.length > 0) return describeLeaderChange(body.value);
       return t("{store} logs: {line}", { store: who, line: body.value.text });
     case "storeStateReported":
-      return describeStoreReport(who, body.value);
+      return describeStoreReport(who, body.value, context.silentMicros);
     case "balanceProgress":
       return summarizeBalance(body.value);
     case "storeAdded":
@@ -168,6 +170,7 @@ export function describeEvent(event: Event, context: EventContext): string {
     case "snapshotRestored": {
       const peer = body.value.peer;
       const values = { store: who, region: peer?.region?.id ?? 0n, index: peer?.applied ?? 0n };
+      if (peer?.hasMoreKeys) return t("{store} applies the snapshot of region {region} at entry {index}: more than {count} keys", { ...values, count: formatCount(Number(peer.keysTotal)) });
       return tn(peer?.keysTotal ?? 0n, "{store} applies the snapshot of region {region} at entry {index}: {count} key", "{store} applies the snapshot of region {region} at entry {index}: {count} keys", values);
     }
     case "transferStarted":
@@ -187,8 +190,10 @@ function describeRestart(store: string, started: StoreStarted): string {
 }
 
 /** Describes a store state that was sent because events before it were left out, or because the store seems to be down. */
-function describeStoreReport(store: string, { eventsLeftOut, reason, store: state }: StoreStateReported): string {
+function describeStoreReport(store: string, { eventsLeftOut, reason, store: state }: StoreStateReported, silentMicros?: number): string {
   const explained = (statement: string): string => withRemark(statement, fromCore(reason));
+  if (silentMicros === 0) return t("{store} is back", { store });
+  if (silentMicros) return t("{store} is back after {duration}", { store, duration: formatAge(silentMicros) });
   if (state?.logMissing) return explained(t("The state of {store} is assumed", { store }));
   if (eventsLeftOut === 0n) return explained(state?.up === false ? t("{store} is shown as down", { store }) : t("The current state of {store} is shown", { store }));
   return joinClauses([explained(tn(eventsLeftOut, "{count} event was not shown", "{count} events were not shown")), t("the current state of {store} is shown instead", { store })]);

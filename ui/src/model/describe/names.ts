@@ -6,7 +6,7 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { formatList, formatSeries, joinFacts } from "../format";
 import { displayRole, isJoint, learners, voterRoles, voters, votersOld, type DisplayRole } from "../members";
 import { findPeer } from "../regions";
-import type { Region, Store } from "../state";
+import type { Peer, Region, Store } from "../state";
 
 let names: ReadonlyMap<number, string> = new Map();
 let inferred: Store["inferred"];
@@ -59,7 +59,7 @@ export function listStores(ids: readonly number[]): string {
 
 /** "leader", "pre-candidate" and so on, as shown in the list of stores. */
 export function roleLabel(role: Role): string {
-  if (role === Role.UNSPECIFIED && inferred) return t("unknown");
+  if (role === Role.UNSPECIFIED) return t("unknown");
   return displayRoleLabel(voterRoles[role] ?? "follower", 0);
 }
 
@@ -85,13 +85,24 @@ export function displayRoleLabel(role: DisplayRole, regionId: number): string {
   }
 }
 
+/** The same for a store, which may be retired, or have a role that is not known. */
+export function storeRoleLabel(store: Store, regionId: number): string {
+  const peer = findPeer(store, regionId);
+  if (store.retired) return tc("store", "retired");
+  return store.up && peer?.role === Role.UNSPECIFIED ? t("unknown") : displayRoleLabel(displayRole(store, peer), regionId);
+}
+
+/** Of a store that is known only from others, 0 stands for a term that is not known. */
+export function hasKnownTerm({ logMissing, journalMissing, inferred, silentSinceMicros }: Store, peer: Peer): boolean {
+  return peer.term > 0 || !(logMissing || journalMissing || inferred || silentSinceMicros !== undefined);
+}
+
 /** "S3, leader, term 4" or "S3, down, term 4"; "S6, no peer of region 1". */
 export function describeStore(store: Store, regionId: number): string {
   const peer = findPeer(store, regionId);
-  const role = displayRole(store, peer);
-  const isUnseen = peer?.role === Role.UNSPECIFIED;
-  const term = peer && role !== "waiting" && !(inferred && peer.term === 0) && t("term {term}", { term: peer.term });
-  return joinFacts([storeName(store.id), isUnseen && store.up ? t("unknown") : displayRoleLabel(role, regionId), term, store.paused && tc("store", "paused"), store.logMissing && t("no log")]);
+  const term = peer && displayRole(store, peer) !== "waiting" && hasKnownTerm(store, peer) && t("term {term}", { term: peer.term });
+  const missing = [store.logMissing && t("no log"), store.journalMissing && t("no journal")];
+  return joinFacts([storeName(store.id), storeRoleLabel(store, regionId), term, store.paused && tc("store", "paused"), ...missing]);
 }
 
 /** A member's role: "voter", "learner", "new voter". */

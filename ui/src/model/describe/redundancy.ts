@@ -1,7 +1,7 @@
 /** Whether the regions have all their replicas. */
 import { t } from "../../i18n";
 import { storeNames } from "./names";
-import { isVoter, voters } from "../members";
+import { hasQuorum, isVoter, majorities, voters } from "../members";
 import type { Cluster, Region, RegionStatus, ReplicaState } from "../state";
 import { findPeer, replicatesTo, type RegionView } from "../regions";
 import { formatSize, joinClauses, withDetail } from "../format";
@@ -10,6 +10,8 @@ import type { LostReplicas } from "../../pb/sessionpb/v1/session_pb";
 export interface Redundancy {
   /** All regions have as many working replicas as they should. */
   readonly full: boolean;
+  /** Every region has a leader, as far as is known. */
+  readonly available: boolean;
   /** "All 5 regions are fully replicated", "2 of 5 regions lack a replica". */
   readonly label: string;
   /** The number of replicas, or what is missing. */
@@ -75,19 +77,23 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[], rep
       : t("region {region}: only {voters} of {usual} voters", { region: view.id, voters: voters(view.region).length, usual }),
   );
   const total = regions.length;
+  const leaderless = leaderlessLabel(cluster, regions, reported);
   if (missing.length > 0) {
     const values = { regions: joinClauses(details), more: missing.length - detailsMax };
     return {
       full: false,
-      label: leaderlessLabel(cluster, regions, reported) ?? lackingLabel(missing.length, total, reported),
+      available: leaderless === null,
+      label: leaderless ?? lackingLabel(missing.length, total, reported),
       detail: values.more > 0 ? t("Missing in {regions} and {more} more", values) : t("Missing in {regions}", values),
     };
   }
+  if (leaderless !== null) return { full: false, available: false, label: leaderless, detail: "" };
   const [fewest, most] = [counts[0], counts[counts.length - 1]];
-  if (failuresSurvived(usual) === 0) return { full: true, label: fewReplicasLabel(total, fewest, most), detail: t("No store may fail") };
-  if (total === 1) return { full: true, label: t("The region is fully replicated"), detail: t("{replicas} replicas, all on stores that are running", { replicas: most }) };
+  if (failuresSurvived(usual) === 0) return { full: true, available: true, label: fewReplicasLabel(total, fewest, most), detail: t("No store may fail") };
+  if (total === 1) return { full: true, available: true, label: t("The region is fully replicated"), detail: t("{replicas} replicas, all on stores that are running", { replicas: most }) };
   return {
     full: true,
+    available: true,
     label: t("All {total} regions are fully replicated", { total }),
     detail: fewest === most ? t("{replicas} replicas each, all on stores that are running", { replicas: most }) : t("{fewest} to {most} replicas each, all on stores that are running", { fewest, most }),
   };
@@ -95,11 +101,16 @@ export function redundancy(cluster: Cluster, regions: readonly RegionView[], rep
 
 /** Counts the regions in which no majority has contact with a leader. Returns null if there are none. */
 function leaderlessLabel(cluster: Cluster, regions: readonly RegionView[], reported: readonly LostReplicas[]): string | null {
-  const cutOff = reported.filter((r) => !r.behind);
-  const affected = new Set(cutOff.flatMap((r) => r.regionIds.map(Number)));
+  const cutOff = new Set(reported.flatMap(({ behind, storeId, regionIds }) => (behind ? [] : regionIds.map((id) => `${id} ${storeId}`))));
+  const isLed = ({ id, region }: RegionView): boolean => {
+    // A member of etcd that is out of reach may well be running.
+    const running = cluster.stores.filter((s) => (s.up || s.outOfReach) && !cutOff.has(`${id} ${s.id}`));
+    const knowsLeader = running.some((s) => s.up && (findPeer(s, id)?.leader ?? 0) > 0);
+    return knowsLeader && hasQuorum(majorities(region, running.map((s) => s.id)));
+  };
   const leaderless = cluster.allRegions
     ? cluster.overview!.filter(({ health }) => health === "noLeader" || health === "noQuorum").length
-    : lackingReplicas(cluster, regions, cutOff).filter(({ view, lost }) => affected.has(view.id) && lost.length > failuresSurvived(voters(view.region).length)).length;
+    : regions.filter((view) => !isLed(view)).length;
   if (leaderless === 0) return null;
   return regions.length > 1 ? t("No leader in {leaderless} of {total} regions", { leaderless, total: regions.length }) : t("The region has no leader");
 }

@@ -1,24 +1,33 @@
 /** Sentences about a store: what it has of a region, its log, and what it knows about the members. */
 import { fromCore, t, tc, tn } from "../../i18n";
 import { displayRole } from "../members";
-import { findPeer, describeKeyRange } from "../regions";
+import { findPeer, describeKeyRange, formatEpoch } from "../regions";
 import type { Cluster, Peer, Region, Store } from "../state";
-import { describeMembers, displayRoleLabel, storeName } from "./names";
-import { joinFacts, withRemark } from "../format";
+import { describeMembers, hasKnownTerm, storeName, storeRoleLabel } from "./names";
+import { formatMoment, joinFacts, withRemark } from "../format";
 
 /** "follower · term 3", "paused · leader", "no peer of region 2". */
 export function describeRole(store: Store, regionId: number): string {
   const peer = findPeer(store, regionId);
   const role = displayRole(store, peer);
-  const label = displayRoleLabel(role, regionId);
+  const label = storeRoleLabel(store, regionId);
   if (store.paused) return `${tc("store", "paused")} · ${label}`;
-  const hasNoTerm = store.logMissing && peer?.term === 0;
-  return peer && role !== "waiting" && !hasNoTerm ? `${label} · ${t("term {term}", { term: peer.term })}` : label;
+  return peer && role !== "waiting" && hasKnownTerm(store, peer) ? `${label} · ${t("term {term}", { term: peer.term })}` : label;
 }
 
 export function describeStopped(store: Store): string {
   if (store.outOfReach) return t("It cannot be reached from here.");
-  return fromCore(store.stoppedReason) || t("Its process is not running. Its disk keeps everything that was synced.");
+  if (store.retired) return t("It is retired: it does not answer, and no region needs it.");
+  if (store.stoppedReason) return fromCore(store.stoppedReason);
+  if (store.silentSinceMicros === undefined) return t("Its process is not running. Its disk keeps everything that was synced.");
+  return store.silentSinceMicros > 0 ? t("It has not answered since {time}.", { time: formatMoment(store.silentSinceMicros) }) : t("It does not answer.");
+}
+
+/** "and 3,940 more", after some of a peer's keys; empty if those are all. */
+export function describeMoreKeys({ keysTotal, hasMoreKeys }: Peer, shown: number): string {
+  const more = keysTotal - shown;
+  if (!hasMoreKeys) return more > 0 ? tn(more, "and {count} more", "and {count} more") : "";
+  return more > 0 ? tn(more, "and at least {count} more", "and at least {count} more") : t("and perhaps more");
 }
 
 /** Why there is nothing to show of a region on a store; empty if there is. */
@@ -78,6 +87,6 @@ export function describeRegion(region: Region, leader: number): string {
     describeKeyRange(region),
     leader ? t("leader {store}", { store: storeName(leader) }) : t("no leader"),
     describeMembers(region),
-    t("epoch {epoch}", { epoch: `${region.confVer}.${region.version}` }),
+    t("epoch {epoch}", { epoch: formatEpoch(region) }),
   ]);
 }

@@ -9,20 +9,30 @@ export interface EventFilter {
   readonly regionId: number;
   /** With groups null: from this event on, the list has every event in detail. */
   readonly detailedFrom: number;
+  /** With groups null: the list also has the cluster's history, which tells of elections, outages and changes. */
+  readonly hasHistory?: boolean;
 }
 
 /** Everything that a reader can follow step by step. */
 export const groupsInDetail: ReadonlySet<EventGroup> = new Set(eventGroups.filter((g) => g !== "ticks" && g !== "workloads"));
 
-export function matchesFilter(event: HistoryEvent, { groups, regionId, detailedFrom }: EventFilter): boolean {
-  const listed = groups ? groups.has(event.group) : matters(event) || (event.seq >= detailedFrom && groupsInDetail.has(event.group));
-  const endsElection = event.context.failedElection !== undefined && (groups?.has("roles") ?? true);
+export function matchesFilter(event: HistoryEvent, { groups, regionId, detailedFrom, hasHistory }: EventFilter): boolean {
+  const isImportant = matters(event) && (!hasHistory || addsToHistory(event));
+  const listed = groups ? groups.has(event.group) : isImportant || (event.seq >= detailedFrom && groupsInDetail.has(event.group));
+  const endsElection = event.context.failedElection !== undefined && (groups?.has("roles") ?? !hasHistory);
   return (listed || endsElection) && (regionId === 0 || event.regionId === 0 || event.regionId === regionId);
 }
 
 /** Reports whether an event is one of those that a reader should see in any case. */
-export function matters({ group, kind, event }: HistoryEvent): boolean {
+export function matters({ group, kind, event, context }: HistoryEvent): boolean {
+  // That events were left out is said once, in the bar.
+  if (event.body.case === "storeStateReported") return !event.body.value.store?.up || context.silentMicros !== undefined;
   return group === "client" || kind === "runStarted" || (group !== "workloads" && isInteresting(event));
+}
+
+/** No journal has the commands and faults that come from a page, or what etcd has logged. */
+function addsToHistory({ group, kind }: HistoryEvent): boolean {
+  return group === "client" || kind === "settingsChanged" || kind === "foundInLog";
 }
 
 /** Matching events up to seq and not before seqMin, newest first; at most `max`. */
@@ -42,15 +52,16 @@ const blockEvents = 256;
 const blockCounts = new WeakMap<HistoryEvent, EventFilter & { readonly count: number }>();
 
 function countBlock(events: readonly HistoryEvent[], from: number, to: number, filter: EventFilter): number {
-  const { groups, regionId } = filter;
+  const { groups, regionId, hasHistory } = filter;
   const last = events[to - 1];
   const detailedFrom = Math.min(Math.max(filter.detailedFrom, events[from].seq), last.seq + 1);
   const isWhole = to - from === blockEvents;
   const known = isWhole ? blockCounts.get(last) : undefined;
-  if (known?.groups === groups && known.regionId === regionId && known.detailedFrom === detailedFrom) return known.count;
+  const isSame = known?.groups === groups && known.regionId === regionId && known.hasHistory === hasHistory;
+  if (isSame && known.detailedFrom === detailedFrom) return known.count;
   let count = 0;
   for (let at = from; at < to; at++) if (matchesFilter(events[at], filter)) count++;
-  if (isWhole) blockCounts.set(last, { groups, regionId, detailedFrom, count });
+  if (isWhole) blockCounts.set(last, { groups, regionId, detailedFrom, hasHistory, count });
   return count;
 }
 

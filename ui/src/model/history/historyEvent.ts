@@ -1,5 +1,5 @@
 /** An event with its group, its subject and its description. */
-import { catalog, type Catalog } from "../../i18n";
+import { catalog, msg, type Catalog } from "../../i18n";
 import type { Applied, Event } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { describeEvent, isHeartbeat, type EventContext } from "../describe";
@@ -24,6 +24,9 @@ export const eventGroups = [
   "ticks",
 ] as const;
 export type EventGroup = (typeof eventGroups)[number];
+
+/** The description of a delivery that only takes a message off the stage. */
+export const unseenEnd = msg("What became of a message is among the events that were left out").text;
 
 interface Context extends EventContext {
   /** The election that has no winner from this event on. */
@@ -117,7 +120,10 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Con
   const storeIds = body.case === "settingsChanged" ? before.stores.map((s) => s.id) : noStores;
   const entry = body.case === "applied" ? findAppliedEntry(before, storeId, body.value) : null;
   const failedElection = before.stores[0]?.inferred ? undefined : findFailedElection(before, event, after, message);
-  return { message, store, operation, entry, peerStores: before.peerStores, config, storeIds, failedElection };
+  const context = { message, store, operation, entry, peerStores: before.peerStores, config, storeIds, failedElection };
+  const silent = body.case === "storeStateReported" && body.value.store?.up ? before.stores.find((s) => s.id === storeId) : undefined;
+  if (silent?.silentSinceMicros === undefined || silent.peers.length === 0) return context;
+  return { ...context, silentMicros: silent.downMicros === undefined ? 0 : Number(event.timeMicros) - silent.downMicros };
 }
 
 /**
@@ -204,7 +210,8 @@ function eventGroup(kind: EventKind, { message, operation }: EventContext): Even
     case "operationStarted":
     case "operationSent":
     case "operationEnded":
-      return operation && operation.workloadClient > 0 ? "workloads" : "client";
+      // A busy live cluster may report the end of a command whose start was left out.
+      return !operation || operation.workloadClient > 0 ? "workloads" : "client";
     default:
       return "faults";
   }

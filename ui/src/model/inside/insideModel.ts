@@ -2,7 +2,7 @@
 import { fromCore, msg, t, tc, tn } from "../../i18n";
 import { LossReason } from "../../pb/sessionpb/v1/event_pb";
 import type { RaftCommandRequest, RaftCommandResponse } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { describeResponse, displayRoleLabel, formatRequest, messageKindLabel, storeName, storeNames } from "../describe";
+import { describeMoreKeys, describeResponse, displayRoleLabel, formatRequest, messageKindLabel, storeName, storeNames } from "../describe";
 import {
   cutText,
   formatBytes,
@@ -16,7 +16,7 @@ import {
   withDetail,
 } from "../format";
 import { displayRole, type DisplayRole } from "../members";
-import { describeKeyRange, findEntry, findPeer } from "../regions";
+import { describeKeyRange, findEntry, findPeer, formatEpoch } from "../regions";
 import type { Cluster } from "../state";
 import { envelope, isInput, sendingPart, type Callback, type Envelope, type Input, type Ready, type Some } from "./loop";
 import { countMessages } from "./messageCounts";
@@ -136,7 +136,7 @@ function peerRows({ store, regionId, loop }: InsideInstant, isActive: boolean): 
       ? t("hibernates")
       : tn(timeoutTicks, "timer {elapsed} of {count} tick", "timer {elapsed} of {count} ticks", { elapsed });
     const details = [
-      t("term {term}, epoch {epoch}", { term: peer.term, epoch: `${peer.region.confVer}.${peer.region.version}` }),
+      t("term {term}, epoch {epoch}", { term: peer.term, epoch: formatEpoch(peer.region) }),
       describeKeyRange(peer.region),
       ...(hibernates || (role !== "leader" && role !== "learner" && peer.timer.timeoutTicks > 0) ? [timer] : []),
     ];
@@ -327,7 +327,8 @@ function applyRows({ store, regionId: shownRegionId, round, missing }: InsideIns
   const newest = peer.keys.toSorted((a, b) => b.revision - a.revision).slice(0, shownMax.keys);
   for (const key of peer.keys.filter((k) => newest.includes(k)))
     rows.push({ spans: spans`${code(key.key, valueLengthMax)} = ${value(key.value)}` });
-  return [...rows, ...moreRow(peer.keysTotal - newest.length)];
+  const more = peer.keysTotal - newest.length;
+  return [...rows, ...(peer.hasMoreKeys ? [plainRow(describeMoreKeys(peer, newest.length), "muted")] : moreRow(more))];
 }
 
 function callbackRows(instant: InsideInstant): Row[] {

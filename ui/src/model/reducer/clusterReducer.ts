@@ -98,8 +98,7 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
     case "applied":
       return withPeer(cluster, storeId, body.value.regionId, (peer) => {
         const { index, changes } = body.value;
-        const { keys, keysTotal } = changes.length > 0 ? applyKeyChanges(peer.keys, peer.keysTotal, changes) : peer;
-        return { ...peer, applied: Number(index), keys, keysTotal };
+        return { ...peer, applied: Number(index), ...(changes.length > 0 ? applyKeyChanges(peer, changes) : {}) };
       });
     case "progressChanged":
       return withPeer(cluster, storeId, body.value.regionId, (peer) => ({
@@ -134,8 +133,12 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
       const { store, eventsLeftOut } = body.value;
       if (!store) return cluster;
       // Messages to the store ended in the events that were left out.
-      const next = eventsLeftOut > 0n ? { ...cluster, messages: cluster.messages.filter((m) => m.to !== storeId) } : cluster;
-      return next.stores.some((s) => s.id === Number(store.id)) ? withStoreState(next, store) : withAddedStore(next, store, timeMicros);
+      const next = eventsLeftOut > 0n ? { ...cluster, messages: cluster.messages.filter((m) => m.to !== storeId || m.isWatched) } : cluster;
+      const before = next.stores.find((s) => s.id === Number(store.id));
+      if (!before) return withAddedStore(next, store, timeMicros);
+      const reported = withStoreState(next, store);
+      if (store.silentSinceMicros === undefined) return reported;
+      return withStore(reported, before.id, (now) => ({ ...now, downMicros: before.up ? timeMicros : before.downMicros }));
     }
     case "electionTimeoutSet": {
       const timer = body.value.timer;

@@ -62,6 +62,7 @@ export function messageFromProto(m: PbMessage): Message {
     holdReason: m.held,
     ...(m.held === HoldReason.PAUSED ? { queuedAtStore: true } : {}),
     ...(m.summary ? { summary: m.summary } : {}),
+    ...(m.isWatched ? { isWatched: true } : {}),
     delayed: false,
     segmentStartMicros: Number(m.sentMicros),
     segmentStartPosition: firstPosition(m.held),
@@ -167,12 +168,14 @@ export function storeFromProto(s: StoreState, peerStores: ReadonlyMap<number, nu
     name: s.name,
     up: s.up,
     stoppedReason: s.stoppedReason,
-    peers: s.peers.map((p) => peerFromProto(p, id, peerStores, s.inferred)).sort((a, b) => a.regionId - b.regionId),
+    peers: s.peers.map((p) => peerFromProto(p, id, peerStores, s.inferred || s.journalMissing)).sort((a, b) => a.regionId - b.regionId),
     writes: s.writes.map((w) => ({ ...writeFromProto(w, 0), written: writtenIds.has(Number(w.writeId)) })),
     snapshots: s.snapshots.map((t) => snapshotTransferFromProto(t, id)),
     paused: s.paused,
     logMissing: s.logMissing,
     outOfReach: s.outOfReach,
+    ...(s.silentSinceMicros === undefined ? {} : { silentSinceMicros: Number(s.silentSinceMicros) }),
+    ...(s.journalMissing ? { journalMissing: true } : {}),
     inferred: s.inferred ? { indexOffset: Number(s.indexOffset) } : undefined,
     diskFault: s.diskFault,
     crashMoment: s.crashMoment,
@@ -194,7 +197,10 @@ export function snapshotTransferFromProto(t: SnapshotProgress, from: number): Sn
   };
 }
 
-export function peerFromProto(p: PeerState, storeId: number, peerStores: ReadonlyMap<number, number>, isInferred = false): Peer {
+/** How many keys a peer has; if the store has stopped counting them, how many it has at least. */
+export const countKeys = ({ keysTotal, hasMoreKeys }: PeerState): number => Number(keysTotal) + Number(hasMoreKeys);
+
+export function peerFromProto(p: PeerState, storeId: number, peerStores: ReadonlyMap<number, number>, mayLackRole = false): Peer {
   const store = (id: bigint) => peerStores.get(Number(id)) ?? 0;
   return {
     regionId: Number(p.region?.id ?? 0n),
@@ -202,7 +208,7 @@ export function peerFromProto(p: PeerState, storeId: number, peerStores: Readonl
     uninitialized: p.uninitialized,
     peerId: Number(p.peerId),
     storeId,
-    role: p.role === Role.UNSPECIFIED && !isInferred ? Role.FOLLOWER : p.role,
+    role: p.role === Role.UNSPECIFIED && !mayLackRole ? Role.FOLLOWER : p.role,
     term: Number(p.term),
     vote: store(p.vote),
     leader: store(p.leader),
@@ -216,7 +222,8 @@ export function peerFromProto(p: PeerState, storeId: number, peerStores: Readonl
     votes: p.votes.map(store).sort((a, b) => a - b),
     progress: mergeProgress([], p.progress, peerStores),
     keys: p.keys.map(keyRecordFromProto).sort((a, b) => compareBytes(a.keyBytes, b.keyBytes)),
-    keysTotal: Number(p.keysTotal),
+    keysTotal: countKeys(p),
+    ...(p.hasMoreKeys ? { hasMoreKeys: true } : {}),
     transferTo: 0,
   };
 }

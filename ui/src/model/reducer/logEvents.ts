@@ -2,6 +2,7 @@
 import type { DiskCorrupted, KeyChange, LogEntry, PeerWrite, WriteStarted } from "../../pb/sessionpb/v1/event_pb";
 import { firstIndexWhere } from "../binarySearch";
 import { compareBytes, formatBytes } from "../format";
+import { listsAllKeys } from "../regions";
 import type { Entry, KeyRecord, Peer, Store } from "../state";
 import { entryFromProto, keyRecordFromProto, writeFromProto } from "./fromProto";
 import { replaceAt } from "./immutableUpdates";
@@ -65,14 +66,21 @@ export function withSynced(store: Store, writeId: number): Store {
   return { ...store, peers, writes: waiting };
 }
 
-export function applyKeyChanges(known: readonly KeyRecord[], knownTotal: number, changes: readonly KeyChange[]) {
-  const keys = known.slice();
-  let keysTotal = knownTotal;
+type Keys = Pick<Peer, "keys" | "keysTotal" | "hasMoreKeys">;
+
+export function applyKeyChanges(peer: Peer, changes: readonly KeyChange[]): Keys {
+  const keys = peer.keys.slice();
+  let { keysTotal, hasMoreKeys } = peer;
+  const listsAll = listsAllKeys(peer);
   for (const change of changes) {
     const record = keyRecordFromProto(change);
     const at = keyIndex(keys, record.keyBytes);
     const found = at < keys.length && compareBytes(keys[at].keyBytes, record.keyBytes) === 0;
-    if (change.deleted) {
+    if (at === keys.length && !listsAll) {
+      // Whether the key was there is not known.
+      hasMoreKeys = true;
+      if (change.deleted) keysTotal = Math.max(keys.length, keysTotal - 1);
+    } else if (change.deleted) {
       if (found) {
         keys.splice(at, 1);
         keysTotal--;
@@ -84,7 +92,7 @@ export function applyKeyChanges(known: readonly KeyRecord[], knownTotal: number,
       keysTotal++;
     }
   }
-  return { keys: keys.length > keysMax ? keys.slice(0, keysMax) : keys, keysTotal };
+  return { keys: keys.length > keysMax ? keys.slice(0, keysMax) : keys, keysTotal, ...(hasMoreKeys ? { hasMoreKeys } : {}) };
 }
 
 /** From now on, the store reads the value that is on its disk. */
@@ -101,11 +109,11 @@ function keyIndex(keys: readonly KeyRecord[], key: Uint8Array): number {
 }
 
 /** The keys that remain when the peer's region now ends at `end`. Later keys belong to another region. */
-export function keysBefore(peer: Peer, end: Uint8Array): { keys: readonly KeyRecord[]; keysTotal: number } {
+export function keysBefore(peer: Peer, end: Uint8Array): Keys {
   const at = keyIndex(peer.keys, end);
   // Keys beyond those listed are subtracted when the other region reports how many it has.
   if (at === peer.keys.length) return { keys: peer.keys, keysTotal: peer.keysTotal };
-  return { keys: peer.keys.slice(0, at), keysTotal: at };
+  return { keys: peer.keys.slice(0, at), keysTotal: at, ...(peer.hasMoreKeys ? { hasMoreKeys: false } : {}) };
 }
 
 /** The log now begins at firstIndex. */

@@ -10,7 +10,7 @@ import {
   type SnapshotProgress,
   type StoreState,
 } from "../../pb/sessionpb/v1/event_pb";
-import { regionFromProto } from "../regions";
+import { listsAllKeys, regionFromProto } from "../regions";
 import type { Cluster, Store } from "../state";
 import { peerFromProto, snapshotTransferFromProto } from "./fromProto";
 import { replaceAt, withPeer, withStore } from "./immutableUpdates";
@@ -20,12 +20,13 @@ export function withCreatedPeer(cluster: Cluster, storeId: number, event: PeerCr
   if (!event.peer) return cluster;
   const next = withPeerState(cluster, storeId, event.peer);
   if (event.origin !== PeerOrigin.SPLIT) return next;
-  const taken = Number(event.peer.keysTotal);
-  return withPeer(next, storeId, event.parentRegionId, (parent) =>
-    parent.keysTotal > parent.keys.length
-      ? { ...parent, keysTotal: Math.max(parent.keys.length, parent.keysTotal - taken) }
-      : parent,
-  );
+  const { keysTotal: taken, hasMoreKeys } = event.peer;
+  return withPeer(next, storeId, event.parentRegionId, (parent) => {
+    if (listsAllKeys(parent)) return parent;
+    // If it is not known how many were taken, only those that are listed are known to be left.
+    if (hasMoreKeys) return { ...parent, keysTotal: parent.keys.length, hasMoreKeys };
+    return { ...parent, keysTotal: Math.max(parent.keys.length, parent.keysTotal - Number(taken)) };
+  });
 }
 
 export function withChangedRegion(cluster: Cluster, storeId: number, event: RegionChanged): Cluster {

@@ -13,6 +13,7 @@ import { withFullStop } from "../format";
 /** Adds what ended the contact between two events: the sender stopped, or its messages did not arrive. Reports whether it was found. */
 export function explainLostContact(x: Explanation, from: number, to: number, after: number, before: number): boolean {
   const { past, regionId } = x;
+  if (past.isSample) return explainSeenSilence(x, from, to, after, before);
   const stop = past.findFirst(after, (e) => stops(e, from, regionId), before) ?? stoppedBefore(past, from, after);
   const isOnTheWay = (e: HistoryEvent) => e.message?.from === from && e.message.to === to && (e.regionId === regionId || e.regionId === 0);
   const failures = past.findAll(after, (e) => (e.kind === "messageLost" || e.kind === "messageHeld") && isOnTheWay(e), stop?.seq ?? before);
@@ -28,6 +29,17 @@ export function explainLostContact(x: Explanation, from: number, to: number, aft
   return cause !== undefined || failures.length > 0;
 }
 
+/** Of real stores, only a stop or a cut that still holds is a known cause. A message that nobody has reported need not be lost. */
+function explainSeenSilence(x: Explanation, from: number, to: number, after: number, before: number): boolean {
+  const { past, regionId } = x;
+  const store = past.storeBefore(before, from);
+  const isCut = (config: Config | null): boolean => linkState(config, from, to).cut;
+  let cause = past.findLast(before, (e) => stops(e, from, regionId), store?.up && !store.paused ? after : 0);
+  if (!cause && isCut(past.stateBefore(before).config)) cause = settingSince(past, before, isCut);
+  if (cause) x.because(cause);
+  return cause !== undefined;
+}
+
 /** The last message of a store may arrive after the store has stopped. */
 function stoppedBefore(past: Past, storeId: number, seq: number): HistoryEvent | undefined {
   if (seq <= past.firstSeq) return undefined;
@@ -39,6 +51,7 @@ function stoppedBefore(past: Past, storeId: number, seq: number): HistoryEvent |
 export function stops(event: HistoryEvent, storeId: number, regionId: number): boolean {
   if (event.storeId !== storeId) return false;
   if (stepsDown(event, regionId)) return true;
+  if (event.kind === "storeStateReported") return bodyOf(event, "storeStateReported")!.store?.silentSinceMicros !== undefined;
   return event.kind === "storeCrashed" || event.kind === "storeStopped" || event.kind === "storePaused" || (event.kind === "peerDestroyed" && event.regionId === regionId);
 }
 

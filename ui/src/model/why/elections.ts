@@ -17,7 +17,7 @@ export function explainLeader(x: Explanation, event: HistoryEvent): void {
   const { storeId } = event;
   const { term, votes } = bodyOf(event, "roleChanged")!;
   const region = past.peerBefore(event.seq, storeId, regionId)!.region;
-  const election = past.findLast(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, storeId));
+  const election = past.findLatest(event.seq, (e) => becomes(e, Role.CANDIDATE, regionId, storeId));
   const granted = ballots(past, election, event, MessageType.VOTE, MessageType.VOTE_RESPONSE);
   x.add(event, describeVictory(storeId, term, region, storesOf(past, event.seq, votes)), granted);
   x.because(election);
@@ -32,7 +32,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
   const values = { store: storeName(storeId), term };
   const byStart = (alone: string, forVotes: string, forPreVotes: string): string => (sole ? alone : role === Role.CANDIDATE ? forVotes : forPreVotes);
   if (roleBefore === Role.PRE_CANDIDATE) {
-    const start = past.findLast(event.seq, (e) => becomes(e, Role.PRE_CANDIDATE, regionId, storeId));
+    const start = past.findLatest(event.seq, (e) => becomes(e, Role.PRE_CANDIDATE, regionId, storeId));
     const granted = ballots(past, start, event, MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE);
     const voters = listStores(storesOf(past, event.seq, votes));
     if (!sole) x.add(event, t("{store} has the pre-votes of {voters} and asks for votes in term {term}.", { ...values, voters }), granted);
@@ -50,7 +50,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
       t("{leader} hands its leadership over to {store}, which asks for pre-votes at once.", handover),
     );
     x.add(event, sentence, [request]);
-    x.because(past.findLast(event.seq, (e) => e.storeId === request.from && e.regionId === regionId && Number(bodyOf(e, "transferStarted")?.toStore) === storeId));
+    x.because(past.findLatest(event.seq, (e) => e.storeId === request.from && e.regionId === regionId && Number(bodyOf(e, "transferStarted")?.toStore) === storeId));
   } else if (trigger?.kind === "timedOut") {
     const sentence = byStart(
       t("{store}'s election timer is fired manually, and it starts an election.", values),
@@ -66,6 +66,10 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
       t("{store} led region {parent} when region {region} was split from it, and asks for pre-votes at once.", split),
     );
     x.add(event, sentence);
+  } else if (past.isSample && role === Role.CANDIDATE && past.stateBefore(event.seq).config?.raft?.preVote) {
+    // With pre-votes, only a transfer makes a store ask for votes at once. Its order was not seen.
+    x.add(event);
+    x.because(undefined);
   } else {
     const fires = byStart(
       t("Its election timer fires, and it starts an election."),
@@ -85,6 +89,7 @@ function explainSilence(x: Explanation, event: HistoryEvent): string {
   if (leader > 0 && leader !== storeId) {
     const heard = past.findLast(seq, (e) => hears(e, storeId, leader, regionId));
     explainLostContact(x, leader, storeId, heard?.seq ?? past.firstSeq - 1, seq);
+    if (past.isSample) return t("{store} has heard nothing from its leader, {leader}.", values);
     if (heard) return t("{store} has heard nothing from its leader, {leader}, for {duration}.", { ...values, duration: formatDuration(event.timeMicros - heard.timeMicros) });
     x.because(undefined);
     return t("{store} has heard nothing from its leader, {leader}.", values);
@@ -96,34 +101,43 @@ function explainSilence(x: Explanation, event: HistoryEvent): string {
 /** Adds how the last leader ended, and an election that failed since then. */
 export function explainNoLeader(x: Explanation, seq: number): void {
   const { past, regionId } = x;
-  const elected = past.findLast(seq, (e) => becomes(e, Role.LEADER, regionId));
+  const elected = past.findLatest(seq, (e) => becomes(e, Role.LEADER, regionId));
   const failed = past.findLast(seq, (e) => becomes(e, Role.CANDIDATE, regionId), elected?.seq);
-  if (failed) x.add(failed, t("{store} asks for votes in term {term}, but does not get a majority in time.", { store: storeName(failed.storeId), term: roleChange(failed, regionId)!.term }));
+  // A real store may still be waiting for its votes.
+  if (failed && !past.isSample) x.add(failed, t("{store} asks for votes in term {term}, but does not get a majority in time.", { store: storeName(failed.storeId), term: roleChange(failed, regionId)!.term }));
   if (elected) {
     const stop = past.findFirst(elected.seq, (e) => stops(e, elected.storeId, regionId), seq);
     if (stop) x.because(stop);
   } else if (past.start) {
     x.add(past.start, t("The run starts, and no store leads yet."));
   } else {
-    x.because(undefined);
+    x.because(past.isSample ? lastLeaderStop(past, regionId, seq) : undefined);
   }
+}
+
+/** How a leader ended whose election was not seen. */
+function lastLeaderStop(past: Past, regionId: number, before: number): HistoryEvent | undefined {
+  return past.findLatest(before, (e) => stops(e, e.storeId, regionId) && past.peerBefore(e.seq, e.storeId, regionId)?.role === Role.LEADER);
 }
 
 /** event: a leader becomes follower. */
 export function explainStepDown(x: Explanation, event: HistoryEvent): void {
   const { past, regionId } = x;
   const { storeId, seq } = event;
-  const { termBefore } = bodyOf(event, "roleChanged")!;
+  const { term, termBefore } = bodyOf(event, "roleChanged")!;
   const values = { store: storeName(storeId), term: termBefore, region: regionId };
   const trigger = past.triggerOf(event);
   const message = delivered(trigger);
   const removal = past.findLast(seq, (e) => e.kind === "regionChanged" && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
-  if (message && message.term > termBefore) {
+  if (message && message.term > termBefore && (!past.isSample || BigInt(message.term) === term)) {
     const received = { ...values, sender: storeName(message.from), messageType: messageTypeLabel(message.type), newTerm: message.term };
     x.add(event, t("{store} receives {sender}'s {messageType} of term {newTerm} and steps down as leader of term {term}.", received), [message]);
     x.because(past.findLast(seq, (e) => becomes(e, Role.CANDIDATE, regionId) && Number(roleChange(e, regionId)!.term) === message.term));
   } else if (removal) {
     x.add(event, t("{store} is no longer a voter of region {region} and steps down as leader of term {term}.", values));
+  } else if (past.isSample && term > termBefore) {
+    x.add(event, t("{store} learns of term {newTerm} and steps down as leader of term {term}.", { ...values, newTerm: term }));
+    x.because(past.findLast(seq, (e) => becomes(e, Role.CANDIDATE, regionId) && roleChange(e, regionId)!.term === term));
   } else if (trigger?.kind === "ticked") {
     x.add(event, t("{store} has had no answer from a majority of the voters for an election timeout and steps down as leader of term {term}.", values));
     explainLostQuorum(x, past.peerBefore(seq, storeId, regionId)!, seq);

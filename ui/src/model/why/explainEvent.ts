@@ -15,6 +15,10 @@ import { explainRefusal } from "./votes";
 export function explainEvent(x: Explanation, event: HistoryEvent): void {
   // The disk of a store works for all of its regions.
   if (event.regionId > 0 && event.regionId !== x.regionId) return x.add(event);
+  // The server has worded all that the journals know of it.
+  const isWorded = event.event.description !== "" && x.past.isSample;
+  if (isWorded && !isRefusal(event)) return x.add(event);
+  if (isWorded) x.add(event);
   const change = bodyOf(event, "roleChanged");
   if (change && change.role !== change.roleBefore) {
     if (change.role === Role.LEADER) return explainLeader(x, event);

@@ -2,7 +2,7 @@
 import { Role, type Event, type RoleChanged } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { eventAt, firstSeq, lastSeq, stateAt, type History } from "../history/history";
-import type { EventKind, HistoryEvent } from "../history/historyEvent";
+import { unseenEnd, type EventKind, type HistoryEvent } from "../history/historyEvent";
 import { findPeer } from "../regions";
 import type { Cluster, Message, Peer, Store } from "../state";
 
@@ -46,6 +46,15 @@ export class Past {
     return first?.kind === "runStarted" ? first : undefined;
   }
 
+  /** The events are those of real stores. They may be a sample, so nothing follows from the absence of one. */
+  get isSample(): boolean {
+    // Each of them counts as a step, and only a simulation has a seed.
+    const first = this.#events.eventAt(this.firstSeq);
+    if (!first || first.step !== first.seq || this.start) return false;
+    const { config, stores } = this.stateBefore(this.firstSeq);
+    return !config?.seed && !stores[0]?.inferred;
+  }
+
   eventAt(seq: number): HistoryEvent | undefined {
     return seq <= this.lastSeq ? this.#events.eventAt(seq) : undefined;
   }
@@ -57,6 +66,12 @@ export class Past {
       if (event && matches(event)) return event;
     }
     return undefined;
+  }
+
+  /** The same, unless events were left out since then, among which there may have been a newer one. */
+  findLatest(before: number, matches: (event: HistoryEvent) => boolean, after = 0): HistoryEvent | undefined {
+    const found = this.findLast(before, (e) => matches(e) || isGap(e), after);
+    return found && matches(found) ? found : undefined;
   }
 
   /** The oldest matching event after one event and before another. */
@@ -96,10 +111,20 @@ export class Past {
    * What made a store act: the message, tick, finished write or command just before an event of that store. In a simulation, they
    * belong to the same step; commands that reach a store after a pause are not shown.
    */
-  triggerOf({ seq, step, storeId }: HistoryEvent): HistoryEvent | undefined {
-    const trigger = this.findLast(seq, (e) => e.storeId === storeId && inputKinds.has(e.kind));
+  triggerOf({ seq, step, storeId, timeMicros }: HistoryEvent): HistoryEvent | undefined {
+    const trigger = this.findLatest(seq, (e) => e.storeId === storeId && inputKinds.has(e.kind));
+    if (trigger && this.isSample) return timeMicros - trigger.timeMicros <= triggerMicrosMax ? trigger : undefined;
     return trigger?.step === step ? trigger : undefined;
   }
+}
+
+/** A real store acts on an input within this time. */
+const triggerMicrosMax = 100_000;
+
+/** A store's state is reported in place of events. */
+function isGap(event: HistoryEvent): boolean {
+  const report = bodyOf(event, "storeStateReported");
+  return report !== undefined && (report.eventsLeftOut > 0n || (report.reason !== "" && report.store?.up === true));
 }
 
 const inputKinds: ReadonlySet<EventKind> = new Set<EventKind>([
@@ -115,7 +140,7 @@ const inputKinds: ReadonlySet<EventKind> = new Set<EventKind>([
 
 /** The message that an event delivers, if it does. */
 export function delivered(event: HistoryEvent | undefined): Message | undefined {
-  return event?.kind === "messageDelivered" ? (event.message ?? undefined) : undefined;
+  return event?.kind === "messageDelivered" && event.event.description !== unseenEnd ? (event.message ?? undefined) : undefined;
 }
 
 /** A change of a store's role in a region. */

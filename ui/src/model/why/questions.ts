@@ -38,10 +38,10 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
       return [
         ...askAbout(past.storeBefore(end, id)?.up === false || past.storeBefore(end, id)?.paused ? past.findLast(end, (e) => stops(e, id, 0)) : undefined),
         ...(hasLeader ? [] : [ask(t("Why is there no leader?"), (x) => explainNoLeader(x, end))]),
-        ...askAbout(peer?.role === Role.FOLLOWER ? undefined : past.findLast(end, (e) => becomes(e, peer?.role ?? Role.LEADER, regionId, id))),
-        ...askAbout(past.findLast(end, (e) => stepsDown(e, regionId, id))),
+        ...askAbout(peer?.role === Role.FOLLOWER ? undefined : past.findLatest(end, (e) => becomes(e, peer?.role ?? Role.LEADER, regionId, id))),
+        ...askAbout(past.findLatest(end, (e) => stepsDown(e, regionId, id))),
         ...askAbout(past.findLast(end, (e) => e.storeId === id && e.regionId === regionId && isRefusal(e))),
-        ...askAbout(peer?.role === Role.FOLLOWER ? past.findLast(end, (e) => e.storeId === id && e.regionId === regionId && e.kind === "roleChanged") : undefined),
+        ...askAbout(peer?.role === Role.FOLLOWER ? past.findLatest(end, (e) => e.storeId === id && e.regionId === regionId && e.kind === "roleChanged") : undefined),
       ];
     }
     case "message": {
@@ -80,7 +80,7 @@ export function questionsAbout(past: Past, selection: Selection, regionId: numbe
       });
     case "event": {
       const event = past.eventAt(selection.seq);
-      const since = event && quietSince(past, event, regionOf(event) || regionId);
+      const since = event && !past.isSample && quietSince(past, event, regionOf(event) || regionId);
       if (!since) return askAbout(event);
       const text = t("Why did nothing happen for {duration} before?", { duration: formatDuration(event.timeMicros - since.timeMicros) });
       return [...askAbout(event), ask(text, (x) => explainQuiet(x, since, event), regionOf(event) || regionId)];
@@ -109,6 +109,7 @@ function questionAbout(event: HistoryEvent): string {
     return t("Why did {store} give up its election?", { store });
   }
   if (isRefusal(event)) return t("Why did {store} refuse to vote for {candidate}?", { store, candidate: sent!.receiver });
+  if (event.kind === "storeStateReported" && stops(event, event.storeId, 0)) return t("Why is {store} down?", { store });
   switch (event.kind) {
     case "storeCrashed":
     case "storeStopped":

@@ -122,6 +122,15 @@ export class EventBuffer implements KnownEvents {
     return Math.max(this.#lastMicros, Number(sourceMicros) + this.#offsets.micros);
   }
 
+  /** What is added to the times of the source. A connection may set it before its first keyframe, which raises it if time would go back. */
+  get offsetMicros(): number {
+    return this.#offsets.micros;
+  }
+
+  set offsetMicros(micros: number) {
+    this.#offsets.micros = micros;
+  }
+
   toPageOperationId(id: bigint): bigint {
     return id === 0n ? 0n : id + this.#offsets.operation;
   }
@@ -322,7 +331,7 @@ export class EventBuffer implements KnownEvents {
 
   /** applyEvent ends these messages, too. */
   #endFlightsTo(storeId: bigint): void {
-    for (const [id, message] of this.#inFlight) if (message.toStore === storeId) this.#inFlight.delete(id);
+    for (const [id, message] of this.#inFlight) if (message.toStore === storeId && !message.isWatched) this.#inFlight.delete(id);
   }
 
   #push(event: Event): void {

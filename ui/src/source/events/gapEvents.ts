@@ -1,6 +1,7 @@
 /** Creates the events that lead from one state to a later one when nothing in between was received. */
 import { create, equals, type MessageInitShape } from "@bufbuild/protobuf";
 import { msg } from "../../i18n";
+import { unseenEnd } from "../../model/history/historyEvent";
 import type { Cluster } from "../../model/state";
 import { EventSchema, SettingsChangedSchema, type Event, type Keyframe, type SettingsChanged } from "../../pb/sessionpb/v1/event_pb";
 import type { Config } from "../../pb/sessionpb/v1/run_pb";
@@ -14,13 +15,13 @@ const reasonDefault = msg("the page reconnected").text;
  */
 export function createGapEvents(before: Cluster, keyframe: Keyframe, gap: Gap | null): Event[] {
   const events: Event[] = [];
-  const add = (storeId: bigint, body: MessageInitShape<typeof EventSchema>["body"]) =>
-    events.push(create(EventSchema, { storeId, timeMicros: keyframe.timeMicros, body }));
+  const add = (storeId: bigint, body: MessageInitShape<typeof EventSchema>["body"], description = "") =>
+    events.push(create(EventSchema, { storeId, timeMicros: keyframe.timeMicros, body, description }));
   const known = new Set(before.messages.map((m) => BigInt(m.id)));
   const inFlight = new Set(keyframe.messages.map((m) => m.id));
   for (const message of before.messages) {
     const id = BigInt(message.id);
-    if (!inFlight.has(id)) add(BigInt(message.to), { case: "messageDelivered", value: { id } });
+    if (!inFlight.has(id)) add(BigInt(message.to), { case: "messageDelivered", value: { id } }, unseenEnd);
   }
   let eventsLeftOut = gap?.events ?? 0n;
   const reason = gap?.reason || reasonDefault;

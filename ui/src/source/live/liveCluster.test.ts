@@ -5,7 +5,7 @@ import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { HelloSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { noSessionState } from "../../model/history/sessionState";
 import { FakeSocket } from "../../../tools/testing/fakeSocket";
-import { LiveCluster } from "./liveCluster";
+import { LiveCluster, type LiveClusterListener } from "./liveCluster";
 import { LiveScript } from "../../../tools/testing/liveScript";
 import { decodeRecording } from "../recording/recording";
 import type { EventFilterInit } from "./serverConnection";
@@ -27,10 +27,10 @@ afterEach(() => {
 
 const withoutHeartbeats: EventFilterInit = { excludeTypes: [MessageType.HEARTBEAT] };
 
-function live(interest?: EventFilterInit, past?: Recording) {
+function live(interest?: EventFilterInit, past?: Recording, listener: Partial<LiveClusterListener> = {}) {
   const nothing = () => {};
   const viewer = { frame: () => noSessionState, update: () => noSessionState, condition: nothing, replayed: nothing };
-  const source = new LiveCluster("ws://here/api/live", "", viewer, { connectionChanged: nothing, positionChanged: nothing, eventsSkipped: nothing, metricsReceived: nothing, reconnected: nothing }, interest, past);
+  const source = new LiveCluster("ws://here/api/live", "", viewer, { connectionChanged: nothing, positionChanged: nothing, statusReceived: nothing, metricsReceived: nothing, pastReceived: nothing, reconnected: nothing, clusterReplaced: nothing, ...listener }, interest, past);
   source.start();
   wire().onopen?.();
   return { source, script: new LiveScript() };

@@ -1,6 +1,9 @@
 /** A live cluster as a source: events come over a websocket, a playback shows them at a readable pace, and actions go to the server. */
-import { clone, create } from "@bufbuild/protobuf";
+import { clone, create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
+import { applyPast, type KnownPast } from "../../model/past/knownPast";
+import { mergePoints } from "../../model/past/metricsPoints";
+import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import {
   CommandSchema,
   GapSchema,
@@ -8,16 +11,20 @@ import {
   ReplySchema,
   type Frame,
   type Hello,
+  type LiveStatus,
   type MetricsPoint,
   type Recording,
   type Reply,
+  type Status,
 } from "../../pb/sessionpb/v1/session_pb";
 import { Playback, playbackCapabilities, type PlaybackPosition } from "../playback/playback";
 import { encodeRecording } from "../recording/recording";
+import { ClusterIdentity } from "./clusterIdentity";
 import { ServerConnection, type EventFilterInit, type ConnectionState } from "./serverConnection";
 import type { CommandInit, KnownEvents, Source, Viewer } from "../source";
 
-export const metricsMax = 900;
+/** The axis of time moves only if the server's time of day has jumped by more than this. */
+const clockJumpMicrosMin = 500_000;
 /** Requests a keyframe after this many events, because the buffer can only drop events up to a keyframe. */
 const keyframeEvents = 10_000;
 /** The same for the bytes of overviews. */
@@ -43,22 +50,32 @@ export interface Excerpt {
 export interface LiveClusterListener {
   connectionChanged(link: ConnectionState): void;
   positionChanged(standing: PlaybackPosition): void;
-  eventsSkipped(events: number): void;
+  /** It is called for each frame, also while playback is paused or the tab is hidden. */
+  statusReceived(status: LiveStatus): void;
+  /** In the page's time. */
   metricsReceived(points: readonly MetricsPoint[]): void;
-  /** The connection was restored after a loss. gapEvents: how many events were missed. */
-  reconnected(gapEvents: number | null): void;
+  pastReceived(past: KnownPast): void;
+  /** The connection was restored after a loss. */
+  reconnected(): void;
+  /** The server shows another cluster than before. All that was known of the earlier one is gone. */
+  clusterReplaced(): void;
 }
 
 export class LiveCluster implements Source {
   readonly #viewer: Viewer;
   readonly #listener: LiveClusterListener;
-  readonly #past: Recording | null;
+  readonly #excerpt: Recording | null;
   readonly #socket: ServerConnection;
-  readonly playback: Playback;
+  #playback: Playback;
+  readonly #identity = new ClusterIdentity();
   #waiting = new Map<bigint, (reply: Reply | null) => void>();
   #commandId = 0n;
   #hello: Hello | null = null;
-  #metrics: MetricsPoint[] = [];
+  /** The points of this connection, and those that only earlier ones have had. */
+  #points: readonly MetricsPoint[] = [];
+  #earlierPoints: readonly MetricsPoint[] = [];
+  #knownPast: KnownPast | null = null;
+  #zeroMicros = 0;
   #awaitsKeyframe = false;
   /** Commands that change the event filter. The keyframe that comes with the reply replaces the buffer's state. */
   #filterCommands = new Set<bigint>();
@@ -67,16 +84,33 @@ export class LiveCluster implements Source {
   #overviewBytes = 0;
   readonly knownPosition = null;
 
-  /** past: what happened before this page was connected. */
-  constructor(url: string, token: string, viewer: Viewer, listener: LiveClusterListener, eventFilter: EventFilterInit = {}, past: Recording | null = null) {
+  /** excerpt: what happened before this page was connected. */
+  constructor(url: string, token: string, viewer: Viewer, listener: LiveClusterListener, eventFilter: EventFilterInit = {}, excerpt: Recording | null = null) {
     this.#viewer = viewer;
     this.#listener = listener;
-    this.#past = past;
-    this.playback = new Playback(viewer, listener, true);
+    this.#excerpt = excerpt;
+    this.#playback = new Playback(viewer, listener, true);
     this.#socket = new ServerConnection(url, token, {
       frameReceived: (frame, first) => this.#receive(frame, first),
       stateChanged: (link) => this.#onConnectionChange(link),
     }, eventFilter);
+  }
+
+  get playback(): Playback {
+    return this.#playback;
+  }
+
+  get hello(): Hello | null {
+    return this.#hello;
+  }
+
+  /** The server's time of day at the page's time 0, in microseconds since 1970; 0 if the server does not say. */
+  get zeroMicros(): number {
+    return this.#zeroMicros;
+  }
+
+  get #metrics(): readonly MetricsPoint[] {
+    return this.#earlierPoints.length > 0 ? mergePoints(this.#earlierPoints, this.#points) : this.#points;
   }
 
   start(): void {
@@ -142,12 +176,24 @@ export class LiveCluster implements Source {
     return { seq: this.playback.buffer.keyframeSeq, point: this.#metrics.at(-1) };
   }
 
-  /** The events since a moment as a file, or all events if that moment has been dropped. */
-  saveRecording(from: RecordingStart | null = null): Promise<Blob> {
+  /** The events since a moment as a file, or all events if that moment has been dropped. It includes the cluster's history. */
+  async saveRecording(from: RecordingStart | null = null): Promise<Blob> {
     const segments = this.playback.buffer.recordFrom(from?.seq);
-    const metrics = from?.point ? this.#metrics.slice(this.#metrics.indexOf(from.point) + 1) : this.#metrics;
-    const wallMicros = BigInt(Math.round(Date.now() * 1000 - this.playback.liveMicros));
-    return encodeRecording({ version: this.#hello?.version ?? "", hello: this.#hello!, wallMicros, segments, metrics });
+    const metrics = this.#metrics.filter(({ timeMicros }) => !from?.point || timeMicros > from.point.timeMicros);
+    const wallMicros = BigInt(Math.round(this.#zeroMicros || Date.now() * 1000 - this.playback.liveMicros));
+    const hello = this.#hello!;
+    return encodeRecording({ version: hello.version, hello, wallMicros, segments, metrics, past: await this.#recordPast() });
+  }
+
+  /** Without a connection, it lacks the replays. */
+  async #recordPast(): Promise<Uint8Array | undefined> {
+    const known = this.#knownPast;
+    if (!known) return undefined;
+    const reply = await this.send({ case: "getPast", value: {} });
+    if (reply?.past.length) return reply.past;
+    const { entries, notes, leaderships } = known;
+    const entryIds = entries.map(({ id }) => id);
+    return toBinary(PastSchema, create(PastSchema, { entryIds, entries: [...entries], notes: [...notes], leaderships: [...leaderships] }));
   }
 
   async excerptAround(seq: number): Promise<Excerpt> {
@@ -183,31 +229,74 @@ export class LiveCluster implements Source {
     if (first) this.#connections++;
     // The filter was changed between the first request and its response.
     if (first && this.#socket.filterOutdated) void this.#sendEventFilter();
-    if (resumed) this.#listener.reconnected(frame.gap ? Number(frame.gap.events) : null);
+    if (resumed) this.#resume(frame.status);
     if (frame.hello) {
+      if (frame.hello.live && this.#identity.update(frame.hello.live)) this.#replaceCluster(frame);
       this.#hello = clone(HelloSchema, frame.hello);
       const hello = clone(HelloSchema, frame.hello);
       hello.capabilities.push(...playbackCapabilities);
       this.playback.hello(hello);
       if (this.#connections === 1) this.#viewer.condition({ kind: "running" });
     }
-    if (this.#past && this.playback.buffer.empty) {
-      this.playback.buffer.addSegments(this.#past.segments);
+    if (this.#excerpt && this.playback.buffer.empty) {
+      this.playback.buffer.addSegments(this.#excerpt.segments);
       this.playback.begin();
       this.playback.disconnected();
     }
     const filterChanged = frame.replies.some((r) => this.#filterCommands.has(r.commandId) && !r.failure);
     // No events were left out, but the earlier state was based on another filter.
     if (filterChanged) frame.gap ??= create(GapSchema, { reason: filterChangedReason });
+    this.#measureClock(frame.status);
     this.playback.receive(frame);
-    if (frame.metrics.length > 0) {
-      this.#metrics = [...this.#metrics, ...frame.metrics].slice(-metricsMax);
-      this.#listener.metricsReceived(this.#metrics);
-    }
+    if (frame.status?.live) this.#listener.statusReceived(frame.status.live);
+    if (frame.past.length > 0) this.#receivePast(fromBinary(PastSchema, frame.past));
+    this.#receivePoints(frame.metrics);
     for (const reply of frame.replies) this.#onReply(reply);
     this.#overviewBytes = frame.keyframe ? 0 : this.#overviewBytes + (frame.overview?.table.length ?? 0);
     const isDue = this.playback.buffer.eventsSinceKeyframe > keyframeEvents || this.#overviewBytes > keyframeOverviewBytes;
     if (isDue && !this.#awaitsKeyframe) void this.#requestKeyframe();
+  }
+
+  /** A server that was restarted counts its time from 0 again. Its time of day keeps both connections on one axis. */
+  #resume(status: Status | undefined): void {
+    this.#earlierPoints = this.#metrics;
+    this.#points = [];
+    const { buffer } = this.playback;
+    const sessionZero = zeroOf(status);
+    const offset = sessionZero - this.#zeroMicros;
+    if (sessionZero !== 0 && this.#zeroMicros !== 0 && Math.abs(offset - buffer.offsetMicros) > clockJumpMicrosMin) buffer.offsetMicros = offset;
+    this.#listener.reconnected();
+  }
+
+  #measureClock(status: Status | undefined): void {
+    const sessionZero = zeroOf(status);
+    const zero = sessionZero - this.playback.buffer.offsetMicros;
+    if (sessionZero !== 0 && Math.abs(zero - this.#zeroMicros) > clockJumpMicrosMin) this.#zeroMicros = zero;
+  }
+
+  #replaceCluster(frame: Frame): void {
+    const { offsetMicros } = this.playback.buffer;
+    this.playback.stop();
+    this.#playback = new Playback(this.#viewer, this.#listener, true);
+    this.playback.buffer.offsetMicros = offsetMicros;
+    this.#earlierPoints = [];
+    this.#listener.metricsReceived(this.#points);
+    this.#listener.clusterReplaced();
+    if (!frame.keyframe) void this.#requestKeyframe();
+  }
+
+  #receivePast(received: Past): void {
+    this.#knownPast = applyPast(this.#knownPast, received);
+    this.#listener.pastReceived(this.#knownPast);
+    this.#receivePoints(received.metrics);
+  }
+
+  #receivePoints(received: readonly MetricsPoint[]): void {
+    if (received.length === 0) return;
+    const offset = BigInt(this.playback.buffer.offsetMicros);
+    for (const point of received) point.timeMicros += offset;
+    this.#points = mergePoints(this.#points, received);
+    this.#listener.metricsReceived(this.#metrics);
   }
 
   async #requestKeyframe(): Promise<void> {
@@ -228,4 +317,9 @@ export class LiveCluster implements Source {
     this.#waiting.clear();
     this.#filterCommands.clear();
   }
+}
+
+/** The time of day at which the server's own time is 0; 0 if it does not say. */
+function zeroOf(status: Status | undefined): number {
+  return status?.live?.wallMicros ? Number(status.live.wallMicros - status.nowMicros) : 0;
 }

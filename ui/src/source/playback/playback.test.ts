@@ -1,11 +1,11 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { applyFrame, noSessionState, type SessionState } from "../../model/history/sessionState";
-import { EventSchema, OperationEndedSchema, OperationStartedSchema, type Event } from "../../pb/sessionpb/v1/event_pb";
+import { EventSchema, OperationEndedSchema, OperationStartedSchema, Role, type Event } from "../../pb/sessionpb/v1/event_pb";
 import { FrameSchema, Pace, StepUnit, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../events/eventBuffer";
 import { LiveScript } from "../../../tools/testing/liveScript";
-import { delayMicros, Playback, type Clock, type PlaybackPosition } from "./playback";
+import { atPresent, delayMicros, Playback, type Clock, type PlaybackPosition } from "./playback";
 
 class HandClock implements Clock {
   now = 0;
@@ -40,8 +40,8 @@ class Page {
   readonly story = new LiveScript();
   readonly playback: Playback;
   timeline: SessionState = noSessionState;
-  standing: PlaybackPosition = { behindMicros: 0, paused: false, byHand: false };
-  eventsSkipped: number[] = [];
+  standing: PlaybackPosition = atPresent;
+  isSampled = false;
 
   constructor(live = true, held = new EventBuffer()) {
     const viewer = {
@@ -52,13 +52,13 @@ class Page {
       condition: () => {},
       replayed: () => {},
     };
-    const listener = { positionChanged: (s: PlaybackPosition) => (this.standing = s), eventsSkipped: (events: number) => this.eventsSkipped.push(events) };
+    const listener = { positionChanged: (s: PlaybackPosition) => (this.standing = s) };
     this.playback = new Playback(viewer, listener, live, held, this.clock);
   }
 
   /** The cluster tells; its clock runs with the wall's. */
   receive(events: Event[], micros = this.clock.now * 1000, keyframe = false): void {
-    const status = { nowMicros: BigInt(micros) };
+    const status = { nowMicros: BigInt(micros), live: { isSampled: this.isSampled } };
     this.playback.receive(create(FrameSchema, { keyframe: keyframe ? this.story.keyframe(0) : undefined, events, status }));
   }
 
@@ -93,7 +93,7 @@ describe("playback of a live cluster", () => {
     page.watch(4000);
     expect(page.standing.behindMicros).toBeGreaterThanOrEqual(delayMicros);
     expect(page.standing.behindMicros).toBeLessThan(delayMicros + 200_000);
-    expect(page.eventsSkipped).toEqual([]);
+    expect(page.standing.isBusy).toBe(false);
   });
 
   it.each([Pace.STORY, Pace.FIXED, Pace.INSTANT])("stops just after an event at pace %i, however far the cluster is ahead", (pace) => {
@@ -130,7 +130,7 @@ describe("playback of a live cluster", () => {
     expect(seen.size).toBeGreaterThan(10);
   });
 
-  it("skips ahead when it is more than three seconds behind, and reports how many events it skipped", () => {
+  it("skips ahead when it is more than three seconds behind, and says that the cluster is busy", () => {
     const page = watching();
     page.watch(1000);
     const from = page.clock.now * 1000;
@@ -141,9 +141,53 @@ describe("playback of a live cluster", () => {
     }
     page.receive(burst);
     page.watch(7000);
-    expect(page.eventsSkipped.length).toBeGreaterThan(0);
-    expect(page.eventsSkipped[0]).toBeGreaterThan(100);
+    expect(page.standing.isBusy).toBe(true);
     expect(page.standing.behindMicros).toBeLessThan(3_500_000);
+  });
+
+  /** Messages that would take half a minute to watch. */
+  function burst({ story, clock }: Page, firstId: number): Event[] {
+    const from = clock.now * 1000;
+    return Array.from({ length: 100 }, (_, i) => [story.sent(BigInt(firstId + i), 1, 2, from + i * 100), story.delivered(BigInt(firstId + i), 2, from + i * 100 + 80)]).flat();
+  }
+
+  it("shows a new leader of a busy cluster at once, however many messages came before", () => {
+    const page = watching();
+    page.isSampled = true;
+    page.watch(1000);
+    page.receive([...burst(page, 1), page.story.elected(2, page.clock.now * 1000 + 10_000)]);
+    page.watch(50);
+    expect(page.timeline.cluster.stores[1].peers[0].role).toBe(Role.LEADER);
+    expect(page.standing.unshownMicros).toBe(0);
+  });
+
+  it("says how old a change of leader is that it has not reached", () => {
+    const page = watching();
+    page.watch(1000);
+    page.receive([...burst(page, 1), page.story.elected(2, page.clock.now * 1000 + 10_000)]);
+    page.watch(2000);
+    expect(page.timeline.cluster.stores[1].peers[0].role).toBe(Role.FOLLOWER);
+    expect(page.standing.unshownMicros).toBeGreaterThan(1_900_000);
+  });
+
+  it("skips to a command from a page in a busy cluster, and shows its messages one by one", () => {
+    const page = watching();
+    page.isSampled = true;
+    page.watch(1000);
+    const { story } = page;
+    const before = burst(page, 1);
+    const at = page.clock.now * 1000 + 20_000;
+    const own = (body: Event["body"], micros: number) => story.next(create(EventSchema, { storeId: 1n, timeMicros: BigInt(micros), body }));
+    const started = own({ case: "operationStarted", value: create(OperationStartedSchema, { operation: { id: 7n, toStore: 1n, request: {} } }) }, at);
+    const append = [story.sent(500n, 1, 2, at + 100), story.delivered(500n, 2, at + 600)];
+    page.receive([...before, started, ...append, own({ case: "operationEnded", value: create(OperationEndedSchema, { id: 7n, response: {} }) }, at + 900)]);
+    let framesInFlight = 0;
+    page.clock.pass(1500, () => {
+      page.receive([]);
+      if (page.timeline.cluster.messages.some(({ id }) => id === 500)) framesInFlight++;
+    });
+    expect(framesInFlight).toBeGreaterThan(5);
+    expect(page.timeline.cluster.operations.at(-1)?.response).not.toBeNull();
   });
 
   it("stays at the paused moment while the cluster continues, and returns to the present on request", () => {
@@ -170,7 +214,7 @@ describe("playback of a live cluster", () => {
     const { seq } = page;
     page.ask({ case: "play", value: { pace: Pace.FIXED, speedPpm: 1_000_000n } });
     page.watch(500);
-    expect(page.eventsSkipped).toEqual([]);
+    expect(page.standing.isBusy).toBe(false);
     expect(page.seq - seq).toBeGreaterThan(2);
     expect(page.seq - seq).toBeLessThan(12);
   });

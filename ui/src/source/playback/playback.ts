@@ -1,7 +1,8 @@
 /**
  * Plays buffered events at a readable pace. It handles play, pause, step and seek itself. A live cluster is shown
  * with a short delay, so that a message's delivery time is known while it is in flight; when playback falls too far
- * behind, it skips ahead to the present.
+ * behind, it skips ahead to the present. If the cluster is that busy, it also skips to each change of a role, and to each command
+ * that was typed on a page.
  */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
@@ -23,6 +24,7 @@ import {
 } from "../../pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../events/eventBuffer";
 import { millisPerUpdate, showUpdate, whenVisible } from "../pageUpdates";
+import { Highlights } from "./highlights";
 import { flightTimeShare, storyPlaybackRate, type Flight, type Rate } from "./playbackRate";
 import type { CommandInit, Viewer } from "../source";
 import { findStepEnd } from "../events/stepTarget";
@@ -47,8 +49,14 @@ export const playbackCapabilities = [Capability.PLAY, Capability.STEP, Capabilit
 export const delayMicros = 300_000;
 /** Beyond this lag, playback skips ahead to the present. */
 export const lagMicrosMax = 3_000_000;
+/** Playback falls this far behind at most to show a typed command to its end. */
+const commandMicrosMax = 8_000_000;
+/** For this long after playback has had to skip ahead, the cluster counts as busy. */
+const busyMillis = 10_000;
 /** Prevents a jump after the tab was in the background. */
 const elapsedMillisMax = 400;
+/** Without an update for this long, the tab has been in the background. */
+const hiddenMillisMin = 2_000;
 const flightMicrosDefault = 300_000;
 const eventsPerFrameMax = 400;
 /** How many events the page gets with an instant that it jumps to. */
@@ -60,12 +68,16 @@ export interface PlaybackPosition {
   readonly paused: boolean;
   /** It stays behind because the user went back or paused. */
   readonly byHand: boolean;
+  /** The cluster has more events than the page gets, or can show one by one. */
+  readonly isBusy: boolean;
+  /** How old the first change of a role is that playback has not reached; 0 if there is none. */
+  readonly unshownMicros: number;
 }
+
+export const atPresent: PlaybackPosition = { behindMicros: 0, paused: false, byHand: false, isBusy: false, unshownMicros: 0 };
 
 export interface PlaybackListener {
   positionChanged(standing: PlaybackPosition): void;
-  /** Playback moved to the present without showing this many events one by one. */
-  eventsSkipped(events: number): void;
 }
 
 export class Playback {
@@ -97,6 +109,9 @@ export class Playback {
   #connected = false;
   #status: LiveStatus | undefined;
   #work: Work | undefined;
+  readonly #highlights = new Highlights();
+  /** When playback last had to skip ahead. */
+  #skippedMillis = -Infinity;
 
   constructor(viewer: Viewer, listener: PlaybackListener, live: boolean, buffer = new EventBuffer(), clock: Clock = pageClock) {
     this.#viewer = viewer;
@@ -117,11 +132,19 @@ export class Playback {
     return Math.max(0, this.liveMicros - this.#nowMicros);
   }
 
+  get #isBusy(): boolean {
+    return this.#status?.isSampled === true || this.#clock.millis() - this.#skippedMillis < busyMillis;
+  }
+
   /** Receives a frame from the connection. */
   receive(frame: Frame): void {
-    const fresh = this.buffer.empty;
+    const { empty: fresh, lastSeq } = this.buffer;
     if (frame.keyframe) this.buffer.addKeyframe(frame.keyframe, frame.gap ?? null);
     this.buffer.addEvents(frame.events);
+    if (fresh) this.#highlights.begin(frame.keyframe?.stores ?? []);
+    this.#highlights.add(this.buffer.eventsBetween(lastSeq, this.buffer.lastSeq));
+    // While the tab is hidden or playback is paused, they are not shown, but the buffer drops them.
+    this.#highlights.forget(this.buffer.startSeq, this.buffer.lastMicros - commandMicrosMax);
     if (frame.overview) this.buffer.addOverview(frame.overview, fresh);
     if (frame.status) {
       this.#status = frame.status.live;
@@ -193,6 +216,11 @@ export class Playback {
     this.#schedule();
   }
 
+  /** Goes to the state before the first event. */
+  rewind(): void {
+    this.#jump(this.buffer.clusterAt(this.buffer.startSeq));
+  }
+
   // Time.
 
   #play(play: Play): void {
@@ -224,20 +252,37 @@ export class Playback {
   #tick(): void {
     const millis = this.#clock.millis();
     const elapsed = Math.min(millis - this.#lastMillis, elapsedMillisMax) * 1000;
+    const wasHidden = millis - this.#lastMillis > hiddenMillisMin;
     this.#lastMillis = millis;
     if (!this.#playing) {
       this.#show([]);
       return;
     }
     this.#skipDroppedEvents();
-    if (this.#live && !this.#byHand && this.#behindMicros - delayMicros > lagMicrosMax) {
-      this.#skipAhead();
-      return;
-    }
+    if (this.#live && !this.#byHand && this.#catchUp(wasHidden)) return;
     const events = this.#advance(elapsed);
     if (this.#untilSeq === Infinity && this.#behindMicros < 2 * delayMicros) this.#byHand = false;
     if (this.#seq >= this.#untilSeq || (!this.#live && this.#seq >= this.buffer.lastSeq)) this.#playing = false;
     this.#show(events);
+  }
+
+  /** Skips what would keep the picture from being current, and reports whether it has. */
+  #catchUp(wasHidden: boolean): boolean {
+    const command = this.#highlights.commands.at(0);
+    const change = this.#highlights.changes.at(-1);
+    if (command && this.#isBusy) {
+      if (this.#seq >= command.seq - 1) return false;
+      this.#skipThrough(command.seq - 1, command.micros);
+    } else if (this.#behindMicros - delayMicros > lagMicrosMax) {
+      // A tab that was hidden is behind an idle cluster, too.
+      if (this.buffer.lastSeq - this.#seq > eventsPerFrameMax && !wasHidden) this.#skippedMillis = this.#clock.millis();
+      this.#skipAhead();
+    } else if (change && this.#isBusy) {
+      this.#skipThrough(change.seq, change.micros);
+    } else {
+      return false;
+    }
+    return true;
   }
 
   /** The latest time that may be shown: slightly behind a cluster, or the end of a recording. */
@@ -316,10 +361,13 @@ export class Playback {
   #skipAhead(): void {
     this.#skipDroppedEvents();
     const edge = this.#nowMicrosMax;
-    const events = this.#passThrough(this.buffer.seqAt(edge));
-    this.#nowMicros = Math.max(this.#nowMicros, edge);
+    this.#skipThrough(this.buffer.seqAt(edge), edge);
+  }
+
+  #skipThrough(seq: number, micros: number): void {
+    const events = this.#passThrough(seq);
+    this.#nowMicros = Math.max(this.#nowMicros, micros);
     this.#show(events);
-    if (events.length > 0) this.#listener.eventsSkipped(events.length);
   }
 
   /** Goes to an event, or to a time between it and the next one. Without either, it goes to the newest event. */
@@ -383,7 +431,15 @@ export class Playback {
     });
     const { history } = this.#viewer.frame(create(FrameSchema, { ...more, events, status }), reset, at);
     if (!this.buffer.empty) this.#summarizer.update(this.buffer, history, this.#playing && this.#live);
-    this.#listener.positionChanged({ behindMicros: this.#behindMicros, paused: !this.#playing, byHand: this.#byHand });
+    this.#highlights.forget(this.#seq, this.liveMicros - commandMicrosMax);
+    const unshown = this.#highlights.changes.at(0);
+    this.#listener.positionChanged({
+      behindMicros: this.#behindMicros,
+      paused: !this.#playing,
+      byHand: this.#byHand,
+      isBusy: this.#isBusy,
+      unshownMicros: unshown ? this.liveMicros - unshown.micros : 0,
+    });
   }
 }
 

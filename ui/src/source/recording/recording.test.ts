@@ -46,7 +46,7 @@ describe("a recording", () => {
     const segments = [{ keyframe: { seq: 1n }, events: events(2n, 3n) }, { keyframe: { seq: 50n }, gap: { events: 47n }, events: events(51n, 52n) }];
     let recording = create(RecordingSchema, { hello, answer, segments });
     for (let saved = 0; saved < 2; saved++) {
-      const source = new RecordingSource(recording, new StateViewer(), { positionChanged: () => {}, eventsSkipped: () => {} });
+      const source = new RecordingSource(recording, new StateViewer(), { positionChanged: () => {} });
       recording = source.saved;
       const [here, elsewhere] = answerOf(recording)!.findings;
       expect(source.playback.buffer.eventAt(Number(here.seq))?.body.value).toMatchObject({ text: "event 52" });

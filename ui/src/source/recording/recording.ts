@@ -2,6 +2,7 @@
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { msg, say, t } from "../../i18n";
 import { AnswerSchema, type Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
+import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import { ReportSchema, type Report } from "../../pb/ownraftpb/v1/ownraftpb_pb";
 import { HelloSchema, RecordingSchema, ReplySchema, SourceKind, type Recording, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import { countValues } from "../runs/countValues";
@@ -24,6 +25,7 @@ const operationsMax = 10_100;
 /** The page shows all findings of an answer at once. */
 const answerValuesMax = 100_000;
 const reportValuesMax = 200_000;
+const pastValuesMax = 2_000_000;
 
 export class RecordingError extends Error {}
 
@@ -55,6 +57,8 @@ export function parseRecording(name: string, { kind, problem, content }: SavedFi
     answerOf(recording);
     if (countValues(recording.report, ReportSchema, reportValuesMax) > reportValuesMax) throw damaged;
     reportOf(recording);
+    if (countValues(recording.past, PastSchema, pastValuesMax) > pastValuesMax) throw damaged;
+    for (const { segment } of pastOf(recording)?.replays ?? []) validateRecording({ ...recording, segments: segment ? [segment] : [] });
   } catch (error) {
     throw error instanceof RecordingError ? error : damaged;
   }
@@ -99,6 +103,11 @@ export function answerOf({ answer }: Recording): Answer | null {
 /** What a test of another program has found; null if the recording is of none. */
 export function reportOf({ report }: Recording): Report | null {
   return report.length > 0 ? fromBinary(ReportSchema, report) : null;
+}
+
+/** The history of the cluster that was recorded; null if its server has had none. */
+export function pastOf({ past }: Recording): Past | null {
+  return past.length > 0 ? fromBinary(PastSchema, past) : null;
 }
 
 export class RecordingSource implements Source {
@@ -148,9 +157,9 @@ export class RecordingSource implements Source {
 
   /** The recording as it can be saved again. */
   get saved(): Recording {
-    const { version, hello, wallMicros, metrics, notes, report } = this.#recording;
+    const { version, hello, wallMicros, metrics, notes, report, past } = this.#recording;
     const answer = this.answer ? toBinary(AnswerSchema, this.answer) : undefined;
-    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, report, answer, segments: this.playback.buffer.recordFrom() });
+    return create(RecordingSchema, { version, hello, wallMicros, metrics, notes, report, past, answer, segments: this.playback.buffer.recordFrom() });
   }
 
   get events(): KnownEvents | null {

@@ -1,22 +1,34 @@
 /** A live cluster as an activity. */
-import { t } from "../../i18n";
+import { t, tc } from "../../i18n";
+import { describeLeaderChangesWith } from "../../model/describe/events";
+import { trafficAt, type Traffic } from "../../model/past/metricsPoints";
+import { headlineOfChange } from "../../model/phrase";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
+import { liveArchive } from "../../source/pastArchive";
+import { Replays } from "../../source/recording/replays";
 import { StateViewer } from "../../source/stateViewer";
-import type { Activity } from "../session/activity";
 import LeaderChanges from "../findings/LeaderChanges.svelte";
 import LiveBar from "../live/LiveBar.svelte";
 import { liveConnection } from "../live/liveConnection.svelte";
+import { liveHealth } from "../live/liveHealth.svelte";
 import { LiveRequests } from "../live/liveRequests.svelte";
-import MemberMetrics from "../metrics/MemberMetrics.svelte";
 import { rememberInTab, savedAddress, savedToken, websocketURL } from "../live/serverAddress";
-import { describeLeaderChangesWith } from "../../model/describe/events";
-import { headlineOfChange } from "../../model/phrase";
+import StoreFacts from "../metrics/StoreFacts.svelte";
+import { pastParts } from "../past/pastParts";
+import PastStrip from "../past/PastStrip.svelte";
+import ReplayCard from "../past/ReplayCard.svelte";
+import { shownPast } from "../past/shownPast.svelte";
+import type { Activity } from "../session/activity";
+import { onScreen } from "../session/onScreen.svelte";
 
 /** What all clusters of real stores have, also in a recording. */
 export const realCluster = {
-  storeDetails: MemberMetrics,
+  storeDetails: StoreFacts,
   metrics: () => import("../metrics/MetricsPanel.svelte"),
 } satisfies Partial<Activity>;
+
+/** What the stores have counted at the instant on the stage. */
+export const shownTraffic = (): Traffic | null => (shownPast.replay ? null : trafficAt(liveConnection.metrics, onScreen.nowMicros));
 
 export const realClusterWords = (): NonNullable<Activity["words"]> => ({
   about: t("These are real stores with real disks and network connections. The page plays their events slowly enough to follow."),
@@ -29,29 +41,49 @@ export const realClusterWords = (): NonNullable<Activity["words"]> => ({
 describeLeaderChangesWith(headlineOfChange);
 
 /** Shows the cluster that is served at the URL of a websocket, and before that the events of a recording. */
-export function liveActivity(url: string, token: string, past: Recording | null = null): Activity {
+export function liveActivity(url: string, token: string, excerpt: Recording | null = null): Activity {
   const viewer = new StateViewer();
-  const source = liveConnection.createSource(url, token, viewer, past);
+  const live = liveConnection.createSource(url, token, viewer, excerpt);
+  const replays = new Replays(live, viewer);
   const requests = new LiveRequests();
+  const hasPast = (): boolean => shownPast.zeroMicros > 0;
   return {
     ...realCluster,
     get words() {
-      return realClusterWords();
+      return shownPast.replay ? { ...realClusterWords(), inPast: tc("playback", "paused") } : realClusterWords();
     },
     get title() {
-      return t("Live cluster");
+      return liveConnection.status ? `${liveHealth.word} – ${t("Live cluster")}` : t("Live cluster");
     },
-    source,
-    viewer,
+    source: replays,
+    viewer: replays.viewer,
     bar: LiveBar,
     get explanation() {
-      return liveConnection.explained ? LeaderChanges : undefined;
+      return shownPast.replay ? ReplayCard : liveConnection.explained ? LeaderChanges : undefined;
+    },
+    get past() {
+      return hasPast() ? pastParts : undefined;
+    },
+    // Whoever has paused or gone back needs the strip to move among the newest events.
+    get strip() {
+      const { paused, byHand } = liveConnection.position;
+      return hasPast() && !shownPast.replay && !paused && !byHand ? PastStrip : undefined;
+    },
+    get stale() {
+      return shownPast.replay ? "" : liveHealth.staleNote;
+    },
+    get traffic() {
+      return shownTraffic();
     },
     get operations() {
       return requests.operations;
     },
+    isRetired: (storeId) => !shownPast.replay && (liveConnection.status?.health?.retiredStores.includes(BigInt(storeId)) ?? false),
     act: (action, send) => requests.track(action, Number(viewer.state.status?.nowMicros ?? 0n), send),
-    enter: (signal) => liveConnection.enter(source, url, signal),
+    enter(signal) {
+      shownPast.enter(replays, liveArchive(live), signal);
+      liveConnection.enter(live, url, signal);
+    },
   };
 }
 

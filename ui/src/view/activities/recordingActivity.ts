@@ -2,6 +2,7 @@
 import { fromCore, msg, t, tc, type Message } from "../../i18n";
 import { withUnseenSimulation } from "../../lesson/unseenSimulation";
 import { joinSentences, showClockTimes, toSentence } from "../../model/format";
+import { applyPast } from "../../model/past/knownPast";
 import { revision02, revisionRefusal } from "../../model/revision";
 import type { Route } from "../../model/route";
 import type { Answer } from "../../pb/etcdpb/v1/etcdpb_pb";
@@ -13,7 +14,9 @@ import { readSavedFile, runText, type SavedFile } from "../../source/files/saved
 import { binaryProblem } from "../../source/files/savedText";
 import { readLogs, readRange, type ReadLogs } from "../../source/logs/readLogs";
 import { describeUnused, someNames } from "../../source/logs/unusedFiles";
-import { answerOf, parseRecording, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
+import { recordedArchive } from "../../source/pastArchive";
+import { answerOf, parseRecording, pastOf, RecordingError, RecordingSource, reportOf } from "../../source/recording/recording";
+import { Replays } from "../../source/recording/replays";
 import { namedRevision, parseRun } from "../../source/runs/runFile";
 import { StateViewer } from "../../source/stateViewer";
 import { router, type Place } from "../navigation/router.svelte";
@@ -24,9 +27,12 @@ import { notices } from "../session/notices.svelte";
 import { playback } from "../session/playback";
 import { runs } from "../session/runs";
 import LeaderChanges from "../findings/LeaderChanges.svelte";
-import { realCluster, realClusterWords } from "./liveActivity";
+import { realCluster, realClusterWords, shownTraffic } from "./liveActivity";
 import { liveConnection } from "../live/liveConnection.svelte";
 import LogAnswer from "../findings/LogAnswer.svelte";
+import { pastParts } from "../past/pastParts";
+import ReplayCard from "../past/ReplayCard.svelte";
+import { shownPast } from "../past/shownPast.svelte";
 import { hasEvents, openedRecording, type Opened } from "../recording/openedRecording.svelte";
 import RecordingBar from "../recording/RecordingBar.svelte";
 
@@ -161,7 +167,9 @@ function firstFinding({ findings, recording }: Answer, opened: Opened): number {
 
 function recordingActivity(opened: Opened, recording: Recording): Activity {
   const viewer = new StateViewer();
-  const source = new RecordingSource(recording, viewer, { positionChanged: () => {}, eventsSkipped: () => {} });
+  const source = new RecordingSource(recording, viewer, { positionChanged: () => {} });
+  const replays = new Replays(source, viewer);
+  const past = pastOf(recording);
   const { answer } = source;
   const isFromLogs = answer !== null || recording.notes.length > 0;
   const isAlone = answer !== null && !hasEvents(recording);
@@ -173,10 +181,16 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
     get title() {
       return titleOf(opened.files);
     },
-    source,
-    viewer,
+    source: replays,
+    viewer: replays.viewer,
     bar: RecordingBar,
-    explanation: answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined,
+    get explanation() {
+      return shownPast.replay ? ReplayCard : answer ? LogAnswer : isFromLogs ? LeaderChanges : undefined;
+    },
+    past: past ? pastParts : undefined,
+    get traffic() {
+      return recording.metrics.length > 0 ? shownTraffic() : undefined;
+    },
     card: isAlone
       ? {
           component: LogAnswer,
@@ -193,11 +207,16 @@ function recordingActivity(opened: Opened, recording: Recording): Activity {
       if (answer) openedRecording.finding = firstFinding(answer, opened);
       liveConnection.metrics = recording.metrics;
       signal.addEventListener("abort", () => {
-        source.stop();
+        replays.stop();
         openedRecording.opened = openedRecording.shown = openedRecording.answer = null;
         liveConnection.metrics = [];
         showClockTimes(0);
       });
+      if (past) {
+        shownPast.enter(replays, recordedArchive(past), signal);
+        shownPast.known = applyPast(null, past);
+        shownPast.setZero(Number(recording.wallMicros));
+      }
       void keepFiles(opened.id);
       source.start();
       const problems = opened.unused && describeUnused(opened.unused).problems;

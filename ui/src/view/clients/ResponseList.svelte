@@ -113,7 +113,8 @@
         {/if}
         {#if response}
           <span translate={operation.response?.header?.error ? "yes" : "no"} class={response.tone === "unsure" ? "wait" : response.tone}>{response.text}</span>
-          {#if operation.endedMicros > operation.startedMicros}
+          <!-- The stage has the latency of a live command, without the way to this page. -->
+          {#if !listed && operation.endedMicros > operation.startedMicros}
             <span class="muted">{formatDuration(operation.endedMicros - operation.startedMicros)}</span>
           {/if}
           {#if response.readDetail}<span class="muted served">{response.readDetail}</span>{/if}

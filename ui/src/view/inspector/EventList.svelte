@@ -70,6 +70,7 @@
   let list = $state<HTMLOListElement>();
   const groups = $derived(preferences.eventGroups);
   const isDetailed = $derived(groups !== null && eventGroups.every((g) => groupsInDetail.has(g) === groups.has(g)));
+  const History = $derived(groups === null && !found ? contributions.activity.past?.list : undefined);
   /** The user chooses the types of events one by one. */
   let choosing = $state(false);
 
@@ -87,6 +88,50 @@
     <input class="visually-hidden" {type} name={type === "radio" ? "events-shown" : undefined} {checked} {onchange} />
     {name}
   </label>
+{/snippet}
+
+{#snippet row(event: HistoryEvent, at: number)}
+  {@const selected = sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq}
+  {@const failed = event.context.failedElection}
+  <li
+    class:selected
+    class:now={found ? event.seq === newestSeq : at === 0 && (!History || !onScreen.playing)}
+    data-group={event.group}
+    class:bad={(event.group === "faults" && isBadEvent(event)) || hasFailed(event)}
+    aria-setsize={History ? undefined : at === 0 || !onScreen.playing ? total : -1}
+    aria-posinset={History ? undefined : total - at}
+    onmouseenter={() => sharedSelection.hover({ kind: "event", seq: event.seq })}
+    onmouseleave={() => sharedSelection.hover({ kind: "none" })}
+  >
+    <button
+      type="button"
+      tabindex={at < 1 || selected ? 0 : -1}
+      aria-pressed={selected}
+      title={t("Event {number} at {time}", { number: event.seq, time: formatSeconds(event.timeMicros) })}
+      onclick={() => {
+        if (event.regionId > 0) showRegion(event.regionId);
+        sharedSelection.select(selected ? { kind: "none" } : { kind: "event", seq: event.seq });
+      }}
+      ondblclick={() => void playback.seek(event.seq)}
+    >
+      <span class="time mono muted nowrap">{formatSeconds(event.timeMicros, History ? 0 : 3).replace(" s", "")}</span>
+      <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
+        {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
+          <span class="region">{t("region {region}", { region: event.regionId })}</span>
+        {/if}
+        {#if !failed || groups || matters(event)}{event.description}{/if}
+        {#if failed}<b class="outcome">{describeFailedElection(failed)}</b>{/if}
+      </span>
+    </button>
+    {#if selected && onScreen.can(Capability.WATCH)}
+      {#await import("../../model/command/eventCondition") then { eventCondition }}
+        {@const condition = eventCondition(event)}
+        {#if condition}
+          <button class="as-link again" type="button" onclick={() => void playback.pauseWhen(condition, false)}>{t("Pause when this happens again")}</button>
+        {/if}
+      {:catch}{""}{/await}
+    {/if}
+  </li>
 {/snippet}
 
 <section aria-labelledby="events-title">
@@ -121,54 +166,16 @@
   {/if}
   {#if found?.length === 0}
     <p class="muted">{t("No event of these types says this.")}</p>
-  {:else if items.length === 0}
+  {:else if items.length === 0 && !History}
     <p class="muted">{onScreen.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Play or Next event, or select more types.")}</p>
   {/if}
   <!-- svelte-ignore a11y_no_redundant_roles, a11y_no_noninteractive_tabindex -->
   <ol role="list" aria-label={t("Events")} tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
-    {#each items as event, at (event.seq)}
-      {@const selected = sharedSelection.selected.kind === "event" && sharedSelection.selected.seq === event.seq}
-      {@const failed = event.context.failedElection}
-      <li
-        class:selected
-        class:now={found ? event.seq === newestSeq : at === 0}
-        data-group={event.group}
-        class:bad={(event.group === "faults" && isBadEvent(event)) || hasFailed(event)}
-        aria-setsize={at === 0 || !onScreen.playing ? total : -1}
-        aria-posinset={total - at}
-        onmouseenter={() => sharedSelection.hover({ kind: "event", seq: event.seq })}
-        onmouseleave={() => sharedSelection.hover({ kind: "none" })}
-      >
-        <button
-          type="button"
-          tabindex={at < 1 || selected ? 0 : -1}
-          aria-pressed={selected}
-          title={t("Event {number} at {time}", { number: event.seq, time: formatSeconds(event.timeMicros) })}
-          onclick={() => {
-            if (event.regionId > 0) showRegion(event.regionId);
-            sharedSelection.select(selected ? { kind: "none" } : { kind: "event", seq: event.seq });
-          }}
-          ondblclick={() => void playback.seek(event.seq)}
-        >
-          <span class="time mono muted nowrap">{formatSeconds(event.timeMicros).replace(" s", "")}</span>
-          <span translate={/^(client|workloads|log)$/.test(event.group) ? "no" : "yes"}>
-            {#if eventList.allRegions && onScreen.regions.length > 1 && event.regionId > 0}
-              <span class="region">{t("region {region}", { region: event.regionId })}</span>
-            {/if}
-            {#if !failed || groups || matters(event)}{event.description}{/if}
-            {#if failed}<b class="outcome">{describeFailedElection(failed)}</b>{/if}
-          </span>
-        </button>
-        {#if selected && onScreen.can(Capability.WATCH)}
-          {#await import("../../model/command/eventCondition") then { eventCondition }}
-            {@const condition = eventCondition(event)}
-            {#if condition}
-              <button class="as-link again" type="button" onclick={() => void playback.pauseWhen(condition, false)}>{t("Pause when this happens again")}</button>
-            {/if}
-          {:catch}{""}{/await}
-        {/if}
-      </li>
-    {/each}
+    {#if History}
+      <History events={items} {row} />
+    {:else}
+      {#each items as event, at (event.seq)}{@render row(event, at)}{/each}
+    {/if}
   </ol>
 </section>
 

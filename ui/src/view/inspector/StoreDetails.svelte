@@ -1,10 +1,10 @@
 <script lang="ts">
   import { msg, t, tc, tn } from "../../i18n";
-  import { describeEmptyLog, describeEntryState, describeMissingState, describeStopped, describeSynced, displayRoleLabel, storeName, storeNames } from "../../model/describe";
+  import { describeEmptyLog, describeEntryState, describeMissingState, describeMoreKeys, describeStopped, describeSynced, displayRoleLabel, hasKnownTerm, storeName, storeNames, storeRoleLabel } from "../../model/describe";
   import { firstUncommitted } from "../../model/describe/commitBlockers";
   import { formatSize, joinFacts } from "../../model/format";
   import { majorities, displayRole, memberOn } from "../../model/members";
-  import { findPeer, describeKeyRange } from "../../model/regions";
+  import { findPeer, describeKeyRange, formatEpoch } from "../../model/regions";
   import type { Store } from "../../model/state";
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -42,14 +42,16 @@
   /** Members of an etcd cluster have one region, and their logs and keys are not known. */
   const namesRegion = $derived(store.up && !store.name);
   const isLogKnown = $derived(peer !== undefined && !peer.uninitialized && peer.firstIndex > 0);
+  const isWithoutRole = $derived(store.retired === true || (store.journalMissing === true && peer?.role === Role.UNSPECIFIED));
   const heading = $derived.by(() => {
+    if (isWithoutRole) return `${title} — ${storeRoleLabel(store, regionId)}`;
     if (role === "none") return title;
     if (role === "waiting") return `${title} — ${namesRegion ? t("waits for a snapshot of region {region}", { region: regionId }) : t("waits for a snapshot")}`;
     return `${title} — ${namesRegion ? t("{role} of region {region}", { role: termName(role), region: regionId }) : termName(role)}`;
   });
 
   /** The role that the heading names; null if it names none. */
-  const explainedRole = $derived(role === "waiting" || role === "none" ? null : role);
+  const explainedRole = $derived(role === "waiting" || role === "none" || isWithoutRole ? null : role);
 </script>
 
 <section aria-label={heading}>
@@ -81,7 +83,7 @@
   {#if peer && !peer.uninitialized}
     <dl class="property-list short">
       <dt><GlossaryTerm of="term" /></dt>
-      <dd>{peer.term}</dd>
+      <dd>{hasKnownTerm(store, peer) ? peer.term : t("unknown")}</dd>
       <dt><GlossaryTerm of="voted for" /></dt>
       <dd>{peer.vote > 0 ? storeName(peer.vote) : onScreen.hello?.live?.hidden ? t("unknown") : tc("no vote", "none")}</dd>
       {#if peer.role !== Role.LEADER}
@@ -122,7 +124,7 @@
         <dt><GlossaryTerm of="region" label={t("keys")} /></dt>
         <dd>{describeKeyRange(peer.region)}</dd>
         <dt><GlossaryTerm of="epoch" /></dt>
-        <dd>{peer.region.confVer}.{peer.region.version}</dd>
+        <dd>{formatEpoch(peer.region)}</dd>
       {/if}
       {#if store.writes.length > 0}
         <dt>{t("being written")}</dt>
@@ -244,9 +246,8 @@
             {/each}
           </tbody>
         </table>
-        {#if peer.keysTotal > keysShownMax}
-          <p class="muted">{tn(peer.keysTotal - keysShownMax, "and {count} more", "and {count} more")}</p>
-        {/if}
+        {@const more = describeMoreKeys(peer, Math.min(peer.keys.length, keysShownMax))}
+        {#if more}<p class="muted">{more}</p>{/if}
       {/if}
     </section>
   {/if}

@@ -8,6 +8,7 @@
   import { eventsOf, Past } from "../../model/why/past";
   import { questionsAbout } from "../../model/why/questions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -31,6 +32,8 @@
     const question = questions.at(chosen);
     return untrack(() => question?.answer() ?? null);
   });
+  const Earlier = $derived(contributions.activity.past?.why);
+  const isToldEarlier = $derived(Earlier !== undefined && about.kind === "store");
   let heading = $state<HTMLElement>();
   const canGo = $derived(onScreen.can(Capability.GO_BACK));
 
@@ -74,8 +77,9 @@
 
 <section aria-labelledby="why-title">
   <h2 id="why-title" tabindex="-1" bind:this={heading}>{answer?.question ?? t("Why?")}</h2>
+  {#if Earlier && about.kind === "store"}<Earlier storeId={about.id} />{/if}
   {#if answer?.isCut}<p class="muted">{t("It began before the events that this page remembers.")}</p>{/if}
-  {#if !answer || (answer.steps.length === 1 && !answer.isCut)}<p class="muted">{t("Nothing that this page shows has led to it.")}</p>{/if}
+  {#if !isToldEarlier && (!answer || (answer.steps.length === 1 && !answer.isCut))}<p class="muted">{t("Nothing that this page shows has led to it.")}</p>{/if}
   {#if answer}
     <ol class="choice-list" aria-label={t("What led to it")}>
       {#each answer.steps as { seq, sentence }, at (seq)}

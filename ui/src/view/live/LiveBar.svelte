@@ -1,14 +1,13 @@
-<!-- The state of the connection, the delay of playback, and which events are not shown. -->
+<!-- The cluster's health, the state of the connection, and how current the picture is. -->
 <script lang="ts">
-  import { untrack } from "svelte";
   import { fromCore, t, tc, tn } from "../../i18n";
   import { replaceStore } from "../../model/actions/builders";
   import { storeName } from "../../model/describe";
-  import { redundancy } from "../../model/describe/redundancy";
-  import { withDetail } from "../../model/format";
+  import { formatAge, formatMoment, withDetail } from "../../model/format";
   import { memberOn } from "../../model/members";
-  import { Capability, HealthState, ViewerRole } from "../../pb/sessionpb/v1/session_pb";
+  import { Capability, HealthState, ViewerRole, type StoreUnreachable } from "../../pb/sessionpb/v1/session_pb";
   import { router } from "../navigation/router.svelte";
+  import { shownPast } from "../past/shownPast.svelte";
   import { announcer } from "../session/announcer.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
@@ -19,23 +18,25 @@
   import HealthNotice from "./HealthNotice.svelte";
   import { liveConnection } from "./liveConnection.svelte";
   import { describeLiveFilter, isUnfiltered } from "./liveEventFilter";
-  import { formatDelay, describeReplacement, describeShownShare } from "./statusText";
+  import { lateMicrosMin, liveHealth } from "./liveHealth.svelte";
+  import { describeReplacement } from "./statusText";
 
-  const skippedNoticeMillis = 4000;
-
-  const connection = $derived(liveConnection.connection);
-  const position = $derived(liveConnection.position);
-  const live = $derived(onScreen.status?.live);
-  const role = $derived(onScreen.hello?.live?.hidden ? t("read-only") : onScreen.hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"));
+  const { connection, position, hello, status: live } = $derived(liveConnection);
+  const { replicas, problems } = $derived(liveHealth);
+  const role = $derived(hello?.live?.hidden ? t("read-only") : hello?.live?.role === ViewerRole.OPERATOR ? tc("role", "operator") : tc("role", "viewer"));
   const behindOnPurpose = $derived(position.paused || position.byHand);
+  const showsEarlier = $derived(shownPast.replay !== null || behindOnPurpose);
+  const lateMicros = $derived(Math.max(liveConnection.lateMicros, position.unshownMicros));
+  const isLate = $derived(lateMicros > lateMicrosMin);
   const positionLabel = $derived.by(() => {
     if (connection.kind === "connecting") return t("Connecting…");
     if (connection.kind === "waiting") return t("Reconnecting…");
     if (connection.kind === "closed") return t("Not connected");
-    if (position.paused) return t("Paused, {delay} behind", { delay: formatDelay(position.behindMicros) });
-    return position.byHand ? t("{delay} behind", { delay: formatDelay(position.behindMicros) }) : t("Live · {role}", { role });
+    if (shownPast.replay) return tc("noun", "Replay");
+    if (position.paused) return t("Paused, {delay} behind", { delay: formatAge(position.behindMicros) });
+    if (position.byHand) return t("{delay} behind", { delay: formatAge(position.behindMicros) });
+    return isLate ? t("{delay} late", { delay: formatAge(lateMicros) }) : t("Live · {role}", { role });
   });
-  const shownShare = $derived(live ? describeShownShare(Number(live.events), Number(live.eventsShown)) : "");
   const filtered = $derived(!isUnfiltered(liveConnection.eventFilter));
   const unreachable = $derived((live?.unreachable ?? []).filter((u) => !contributions.of("hasLeft")?.(Number(u.storeId))));
 
@@ -43,43 +44,36 @@
 
   const isOfClass = $derived(contributions.of("owners") !== undefined);
   const replacement = $derived(live?.replacement);
-  // Thousands of regions are only counted again when their overview changes.
-  const overview = $derived(onScreen.cluster.allRegions && onScreen.cluster.overview);
-  // Without it, as for a class or another program, the page counts the replicas itself.
   const health = $derived(live?.health);
-  const replicas = $derived.by(() => {
-    if (health) return null;
-    const { cluster, regions } = overview ? untrack(() => ({ cluster: onScreen.cluster, regions: onScreen.regions })) : onScreen;
-    return redundancy(cluster, regions, overview ? [] : live?.lostReplicas);
-  });
 
-  /** Alarms of etcd, and members that are out of reach. With these, nothing is said about replicas. */
-  const problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));
+  function isNeeded({ storeId }: StoreUnreachable): boolean {
+    if (storeId === 0n) return true;
+    return health ? !health.retiredStores.includes(storeId) : liveHealth.regions.some((r) => memberOn(r.region, Number(storeId)));
+  }
+
+  function describeUnreachable(unreached: StoreUnreachable): string {
+    const { storeId, silentSinceMicros, reason } = unreached;
+    if (storeId === 0n) return withDetail(t("The cluster is not reachable"), fromCore(reason));
+    const store = storeName(Number(storeId));
+    if (!isNeeded(unreached)) return health ? t("{store} is retired", { store }) : t("{store} is not reachable", { store });
+    if (silentSinceMicros === 0n) return withDetail(t("{store} is not reachable", { store }), fromCore(reason));
+    return t("{store} has not answered since {time}", { store, time: formatMoment(Number(silentSinceMicros)) });
+  }
 
   let wasTroubled = false;
   $effect(() => {
-    if (!health && !replicas) return;
-    const isTroubled = health ? health.state !== HealthState.HEALTHY : !replicas?.full;
-    if (wasTroubled && !isTroubled) {
-      announcer.announce(replicas ? t("{state} again.", { state: replicas.label }) : t("The cluster is healthy again."));
-    }
-    wasTroubled = isTroubled;
-  });
-
-  let skippedNotice = $state("");
-  $effect(() => {
-    const last = liveConnection.eventsSkipped;
-    if (!last) return;
-    skippedNotice = tn(last.events, "skipped {count} event", "skipped {count} events");
-    const timer = setTimeout(() => (skippedNotice = ""), skippedNoticeMillis);
-    return () => clearTimeout(timer);
+    const { state } = liveHealth;
+    if (state === HealthState.UNSPECIFIED) return;
+    if (wasTroubled && state === HealthState.HEALTHY) announcer.announce(t("The cluster is healthy again."));
+    wasTroubled = state !== HealthState.HEALTHY;
   });
 </script>
 
 <section class="page-bar live" aria-label={t("Live cluster")}>
-  <span class="chip state {connection.kind}" class:behind={behindOnPurpose}>{positionLabel}</span>
-  {#if behindOnPurpose && connection.kind === "attached" && !contributions.of("follows")}
-    <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to live")}</button>
+  <b class="chip health {HealthState[liveHealth.state].toLowerCase()}" title={t("The health of the cluster now")}>{showsEarlier ? t("{health} now", { health: liveHealth.word }) : liveHealth.word}</b>
+  <span class="chip state {connection.kind}" class:behind={showsEarlier || isLate}>{positionLabel}</span>
+  {#if shownPast.replay || (behindOnPurpose && connection.kind === "attached" && !contributions.of("follows"))}
+    <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to now")}</button>
   {/if}
   {#if connection.kind === "waiting" || connection.kind === "closed"}
     <span class="notice" class:bad={connection.kind === "closed"}><WholeFlags text={connection.sentence} /></span>
@@ -88,17 +82,16 @@
     {:else if !connection.token && router.route.kind === "live"}
       <button class="btn primary" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the simulation")}</button>
     {/if}
-  {:else if connection.kind === "attached"}
-    {#if !isOfClass}
-      <span class="muted" title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
+  {:else if !liveConnection.isSilent && !shownPast.replay}
+    {#if health}<HealthNotice {health} />{/if}
+    <!-- With a problem of etcd, nothing is said about replicas. -->
+    {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
+      <span class="notice" class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
     {/if}
-    {#if shownShare}<span class="notice" title={t("There are more events than a page can receive. The list of events shows where some are missing")}>{shownShare}</span>{/if}
-    {#each unreachable as { storeId, reason } (storeId)}
-      {@const needed = storeId === 0n || (health ? !health.retiredStores.includes(storeId) : onScreen.regions.some((r) => memberOn(r.region, Number(storeId))))}
-      {@const statement = storeId > 0n ? t("{store} is not reachable", { store: storeName(Number(storeId)) }) : t("The cluster is not reachable")}
-      <span class="notice" class:bad={needed} class:muted={!needed} title={needed ? undefined : t("No region has a replica on it")}>
-        {reason && needed ? withDetail(statement, fromCore(reason)) : statement}
-      </span>
+    {#each problems as problem (problem)}<span class="notice bad">{fromCore(problem)}</span>{/each}
+    {#each unreachable as store (store.storeId)}
+      {@const needed = isNeeded(store)}
+      <span class="notice" class:bad={needed} class:muted={!needed} title={needed ? fromCore(store.reason) : t("No region has a replica on it")}>{describeUnreachable(store)}</span>
     {/each}
     {#if replacement}
       <span class="notice" class:bad={replacement.problem !== ""}>{describeReplacement(replacement)}</span>
@@ -106,17 +99,19 @@
         <button class="btn" type="button" onclick={() => void commands.act(replaceStore(Number(replacement.storeId), 0))}>{replacement.ended ? t("Dismiss") : t("Stop replacing")}</button>
       {/if}
     {/if}
-    {#if health}<HealthNotice {health} />{/if}
-    {#if replicas && problems.size === 0 && (!replacement || replacement.ended)}
-      <span class="notice" class:bad={!replicas.full} class:muted={replicas.full} title={replicas.detail}>{replicas.label}</span>
-    {/if}
-    {#each problems as problem (problem)}<span class="notice bad">{fromCore(problem)}</span>{/each}
     {#if leaderChanged && !liveConnection.explained}
       <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>{t("Why did the leader change?")}</button>
     {/if}
-    {#if skippedNotice}<span class="notice" title={t("Playback was too far behind the cluster, so it skipped to the present")}>{skippedNotice}</span>{/if}
+    {#if position.isBusy}
+      <span class="muted" title={t("The cluster is busy, so only some of its messages and entries are shown. The counts of commands are exact")}>{t("Messages are sampled")}</span>
+    {/if}
+    {#if !isOfClass}
+      <span class="muted" title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
+    {/if}
   {/if}
-  {#if filtered}
+  {#if shownPast.replay}
+    <!-- The filter is about the present. -->
+  {:else if filtered}
     <button class="btn event-filter filtered" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing {events}", { events: describeLiveFilter(liveConnection.eventFilter) })}</button>
     <button class="btn" type="button" onclick={() => void liveConnection.showEverything()}>{t("Show everything")}</button>
   {:else if onScreen.can(Capability.FILTER_EVENTS) && !contributions.of("follows")}
@@ -140,9 +135,29 @@
 <EventFilterDialog />
 
 <style>
+  .health {
+    font-weight: 650;
+  }
+
+  .health:not(.unspecified) {
+    border-color: var(--tone);
+    background: var(--tone);
+    color: var(--panel);
+  }
+
+  .healthy {
+    --tone: var(--good);
+  }
+
+  .degraded {
+    --tone: var(--leader);
+  }
+
+  .unavailable {
+    --tone: var(--bad);
+  }
+
   .state {
-    border-color: var(--good);
-    color: var(--good);
     font-variant-numeric: tabular-nums;
   }
 

@@ -1,29 +1,44 @@
 /** The state of the connection to a live cluster, beside the cluster itself. */
 import { t, locale } from "../../i18n";
-import { formatCount } from "../../model/format";
-import type { MetricsPoint, Recording } from "../../pb/sessionpb/v1/session_pb";
+import { formatAge, formatCount } from "../../model/format";
+import type { Cluster } from "../../model/state";
+import { Capability, type Hello, type LiveStatus, type MetricsPoint, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { LiveCluster, type Excerpt, type RecordingStart } from "../../source/live/liveCluster";
-import type { PlaybackPosition } from "../../source/playback/playback";
+import { atPresent, type PlaybackPosition } from "../../source/playback/playback";
 import type { ConnectionState } from "../../source/live/serverConnection";
 import type { Viewer } from "../../source/source";
 import { router } from "../navigation/router.svelte";
+import { shownPast } from "../past/shownPast.svelte";
 import { announcer } from "../session/announcer.svelte";
 import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
+import { runs } from "../session/runs";
 import { showRegion } from "../session/showRegion";
 import { download } from "../widgets/download";
 import { showEverything, filterToProto, describeRefusal, describeLiveFilter, type LiveEventFilter } from "./liveEventFilter";
 import { saveAddress } from "./serverAddress";
-import { formatDelay } from "./statusText";
 
 const noticeMillis = 8000;
+/** A server sends something each second. After this long without a frame, the page is no longer current. */
+const silenceMillisMin = 2500;
+/** How often the age of the picture is updated, and the newest state is computed if the page has to judge its health. */
+const refreshMillis = 500;
 
 class LiveConnection {
   connection = $state.raw<ConnectionState>({ kind: "connecting" });
-  position = $state.raw<PlaybackPosition>({ behindMicros: 0, paused: false, byHand: false });
+  position = $state.raw<PlaybackPosition>(atPresent);
   metrics = $state.raw<readonly MetricsPoint[]>([]);
-  /** The last time that playback skipped events. */
-  eventsSkipped = $state.raw<{ readonly events: number; readonly millis: number } | null>(null);
+  /** The newest that the server has sent, whatever the stage shows. */
+  hello = $state.raw<Hello | null>(null);
+  status = $state.raw<LiveStatus | null>(null);
+  /** The same for the cluster, but only if the server does not judge its health. */
+  cluster = $state.raw<Cluster | null>(null);
+  lostReplicas: LiveStatus["lostReplicas"] = [];
+  #silentMillis = $state(0);
+  /** How old the newest that the page knows is, beyond what is usual; 0 if it is current. */
+  readonly lateMicros = $derived.by(() => Number(this.status?.lateMicros ?? 0n) + (this.isSilent ? this.#silentMillis * 1000 : 0));
+  /** The server is not sending. */
+  readonly isSilent = $derived(this.connection.kind !== "attached" || this.#silentMillis > silenceMillisMin);
   /** The server that the user has named. */
   chosen: { readonly address: string; readonly token: string } | null = null;
   /** That of the websocket. */
@@ -38,6 +53,8 @@ class LiveConnection {
   recordingStart = $state.raw<{ readonly moment: RecordingStart; readonly when: string } | null>(null);
   #live: LiveCluster | null = null;
   #lostMillis = 0;
+  #heardMillis = 0;
+  #judgedMillis = 0;
 
   connect(address: string, token: string): void {
     this.chosen = { address, token };
@@ -45,16 +62,18 @@ class LiveConnection {
     void router.navigate({ kind: "live" });
   }
 
-  createSource(url: string, token: string, viewer: Viewer, past: Recording | null): LiveCluster {
+  createSource(url: string, token: string, viewer: Viewer, excerpt: Recording | null): LiveCluster {
     // Another server's cluster has other regions and stores.
     if (url !== this.url) this.eventFilter = showEverything;
     return new LiveCluster(url, token, viewer, {
       connectionChanged: (link) => this.#onConnectionChange(link),
       positionChanged: (position) => (this.position = position),
-      eventsSkipped: (events) => (this.eventsSkipped = { events, millis: performance.now() }),
+      statusReceived: (status) => this.#onStatus(status),
       metricsReceived: (points) => (this.metrics = points),
+      pastReceived: (past) => (shownPast.known = past),
       reconnected: () => this.#onReconnect(),
-    }, filterToProto(this.eventFilter), past);
+      clusterReplaced: () => this.#onNewCluster(),
+    }, filterToProto(this.eventFilter), excerpt);
   }
 
   enter(live: LiveCluster, url: string, signal: AbortSignal): void {
@@ -63,10 +82,14 @@ class LiveConnection {
     const stopFollowing = $effect.root(() => {
       $effect(() => live.showRegion(onScreen.regionId));
     });
+    const ageing = setInterval(() => (this.#silentMillis = this.status ? Date.now() - this.#heardMillis : 0), refreshMillis);
     signal.addEventListener("abort", () => {
+      clearInterval(ageing);
       stopFollowing();
       live.stop();
-      this.#live = this.eventsSkipped = this.recordingStart = null;
+      this.#live = this.recordingStart = null;
+      this.hello = this.status = this.cluster = null;
+      this.position = atPresent;
       this.explained = this.connectDialogOpen = this.filterDialogOpen = false;
       this.metrics = [];
       this.connection = { kind: "connecting" };
@@ -117,8 +140,10 @@ class LiveConnection {
     return this.#live?.playback.buffer.missingMicros(micros) ?? 0;
   }
 
+  /** Also ends a replay. */
   skipToPresent(): void {
     this.#live?.skipToPresent();
+    shownPast.endReplay();
   }
 
   /** Starts a recording at the current moment. */
@@ -142,9 +167,35 @@ class LiveConnection {
     downloadRecording(blob);
   }
 
+  #onStatus(status: LiveStatus): void {
+    const live = this.#live;
+    if (!live) return;
+    this.status = status;
+    this.hello = live.hello;
+    this.#heardMillis = Date.now();
+    this.#silentMillis = 0;
+    if (live.hello?.capabilities.includes(Capability.GET_PAST)) shownPast.setZero(live.zeroMicros);
+    if (status.health || performance.now() - this.#judgedMillis < refreshMillis) return;
+    this.#judgedMillis = performance.now();
+    const { buffer } = live.playback;
+    this.lostReplicas = status.lostReplicas;
+    this.cluster = buffer.empty ? null : { ...buffer.withOverview(buffer.clusterAt(buffer.lastSeq), buffer.lastMicros, onScreen.regionId) };
+  }
+
+  #onNewCluster(): void {
+    shownPast.endReplay();
+    this.recordingStart = null;
+    runs.forgetRun();
+    const sentence = t("This is a new cluster. The events and charts of the one before are no longer shown.");
+    notices.inform(sentence);
+    announcer.announce(sentence, 3);
+  }
+
   #onReconnect(): void {
-    const awayMillis = performance.now() - this.#lostMillis;
-    const sentence = t("Connected again. Events from the {duration} in between are missing.", { duration: formatDelay(awayMillis * 1000) });
+    const duration = formatAge((performance.now() - this.#lostMillis) * 1000);
+    const sentence = shownPast.known
+      ? t("Connected again after {duration}.", { duration })
+      : t("Connected again. Events from the {duration} in between are missing.", { duration });
     const notice = { tone: "info", sentence } as const;
     notices.current = notice;
     announcer.announce(sentence);

@@ -1,23 +1,8 @@
 /** Text for the live bar. */
 import { fromCore, t, tn } from "../../i18n";
 import { storeName } from "../../model/describe";
-import { formatCount, formatDecimal, formatSize, joinClauses } from "../../model/format";
+import { formatSize, joinClauses } from "../../model/format";
 import type { Replacement } from "../../pb/sessionpb/v1/session_pb";
-
-/** "0.8 s", "12 s", "3 min". */
-export function formatDelay(micros: number): string {
-  const seconds = micros / 1e6;
-  if (seconds < 10) return `${formatDecimal(seconds, 1)} s`;
-  return seconds < 120 ? `${Math.round(seconds)} s` : t("{minutes} min", { minutes: formatCount(Math.round(seconds / 60)) });
-}
-
-/** "1 in 7 events shown"; empty if all are shown. */
-export function describeShownShare(events: number, shown: number): string {
-  if (events <= shown || events === 0) return "";
-  if (shown === 0) return t("no events shown");
-  const ratio = events / shown;
-  return ratio < 1.5 ? t("not all events shown") : tn(Math.round(ratio), "1 in {count} event shown", "1 in {count} events shown");
-}
 
 /** "Replacing S3 with S4: 3 MiB done, 5 MiB left", "S4 has replaced S3 in 5 regions". */
 export function describeReplacement({ bytesDone, bytesLeft, ended, problem, regions, regionsMoved, storeId, withStoreId }: Replacement): string {

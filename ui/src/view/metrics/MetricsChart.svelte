@@ -5,19 +5,21 @@
   import "uplot/dist/uPlot.min.css";
   import { preferences } from "../session/preferences.svelte";
   import { isolatedPoints, type Chart } from "./metrics";
-  import { joinFacts } from "../../model/format";
+  import { formatMoment, joinFacts } from "../../model/format";
 
   interface Props {
     chart: Chart;
+    /** The time of day at the chart's time 0; 0 if the axis counts seconds. */
+    zeroMicros: number;
   }
 
-  const { chart }: Props = $props();
+  const { chart, zeroMicros }: Props = $props();
   let box: HTMLDivElement;
   let width = $state(0);
   let height = $state(0);
   let plot: uPlot | null = null;
 
-  const data = $derived<uPlot.AlignedData>([[...chart.seconds], ...chart.series.map((s) => [...s.values])]);
+  const data = $derived<uPlot.AlignedData>([chart.seconds.map((second) => second + zeroMicros / 1e6), ...chart.series.map((s) => [...s.values])]);
 
   const resize = (room: DOMRectReadOnly) => ([width, height] = [Math.floor(room.width), Math.floor(room.height)]);
 
@@ -42,6 +44,14 @@
   /** Distances between the labels of the value axis. */
   const steps = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 50_000, 100_000];
 
+  const secondSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
+
+  function describeTick(second: number, _: number, all: readonly number[]): string {
+    if (zeroMicros === 0) return `${second} s`;
+    const time = formatMoment(second * 1e6, second * 1e6);
+    return all.every((tick) => tick % 60 === 0) ? time.slice(0, -":00".length) : time;
+  }
+
   function chartOptions({ series, whole }: Chart): Omit<uPlot.Options, "width" | "height"> {
     const style = getComputedStyle(box);
     const tint = (name: string) => style.getPropertyValue(name).trim();
@@ -54,9 +64,9 @@
       legend: { show: false },
       cursor: { show: false },
       // Half a label is above the highest line.
-      padding: [Math.ceil(px * 0.75), px * 1.6, 0, 0],
+      padding: [Math.ceil(px * 0.75), px * 2.2, 0, 0],
       axes: [
-        { ...axis, size: px + 12, gap: 6, space: 80, values: (_, ticks) => ticks.map((tick) => `${tick} s`) },
+        { ...axis, size: px + 12, gap: 6, space: 80, incrs: secondSteps, values: (_, ticks) => ticks.map(describeTick) },
         { ...axis, size: px * 3.2, gap: 4, space: 26, incrs: whole ? steps.filter((step) => step >= 1) : steps },
       ],
       series: [
@@ -67,7 +77,7 @@
           width: 1.75,
           dash: s.dashed ? [5, 4] : undefined,
           fill: s.bars ? tint(s.tint) : undefined,
-          paths: s.bars ? uPlot.paths.bars!({ size: [0.7, 14] }) : undefined,
+          paths: s.bars ? uPlot.paths.bars!({ size: [0.7, 14, 2] }) : undefined,
           points: { show: !s.bars, size: 6, width: 0, fill: tint(s.tint), filter: (plot, at) => isolatedPoints([...plot.data[at]]) },
           spanGaps: s.sparse,
         })),

@@ -2,7 +2,6 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { MetricsPointSchema } from "../../pb/sessionpb/v1/session_pb";
 import { buildCharts, isolatedPoints, describeMetrics } from "./metrics";
-import { formatDelay, describeShownShare } from "../live/statusText";
 
 const second = (at: number, answered: number, p50 = 0, leaderChanges = 0) =>
   create(MetricsPointSchema, {
@@ -52,14 +51,8 @@ describe("metrics of a live cluster", () => {
     expect(describeMetrics(etcd)).toBe("Log entries: 9 applied; Log syncs: 99% within 2 ms; Leader changes: 0 in 2 s.");
   });
 
-  it("include the delay and the share of events shown", () => {
-    expect([formatDelay(830_000), formatDelay(12_400_000), formatDelay(300e6)]).toEqual(["0.8 s", "12 s", "5 min"]);
-    expect([describeShownShare(0, 0), describeShownShare(70, 70), describeShownShare(700, 100), describeShownShare(120, 100), describeShownShare(9, 0)]).toEqual([
-      "",
-      "",
-      "1 in 7 events shown",
-      "not all events shown",
-      "no events shown",
-    ]);
+  it("break their lines where nothing was counted", () => {
+    const [commands] = buildCharts([second(1, 5), second(2, 6), second(30, 7)]);
+    expect([commands.seconds, commands.series[0].values]).toEqual([[1, 2, 29, 30], [5, 6, null, 7]]);
   });
 });

@@ -1,10 +1,10 @@
 /** The data and the text description of the charts of a live cluster's metrics. */
 import { t, tc, tn } from "../../i18n";
-import { formatCount, formatDuration, joinClauses, withDetail, withFullStop } from "../../model/format";
+import { formatAge, formatCount, formatDuration, joinClauses, withDetail, withFullStop } from "../../model/format";
 import type { MetricsPoint } from "../../pb/sessionpb/v1/session_pb";
 
-/** Five minutes. */
-export const pointsMax = 300;
+/** If a point begins this long after the one before, the lines are broken between them. */
+const gapMicrosMin = 1_500_000;
 
 export interface Series {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface Chart {
   readonly whole: boolean;
   /** A description of the newest values. */
   readonly now: string;
-  /** In seconds of the session's time. */
+  /** In seconds of the page's time. */
   readonly seconds: readonly number[];
   readonly series: readonly Series[];
 }
@@ -45,8 +45,19 @@ function millis(micros: bigint): number | null {
   return micros > 0n ? Number(micros) / 1000 : null;
 }
 
+/** Adds an instant without a point wherever nothing was counted. */
+function withGaps(points: readonly MetricsPoint[]): readonly { readonly micros: number; readonly point: MetricsPoint | null }[] {
+  return points.flatMap((point, at) => {
+    const micros = Number(point.timeMicros);
+    const begin = micros - Number(point.spanMicros);
+    const hasGap = at > 0 && begin - Number(points[at - 1].timeMicros) > gapMicrosMin;
+    return hasGap ? [{ micros: begin, point: null }, { micros, point }] : [{ micros, point }];
+  });
+}
+
 export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
-  const seconds = points.map((p) => Number(p.timeMicros) / 1e6);
+  const drawn = withGaps(points);
+  const seconds = drawn.map(({ micros }) => micros / 1e6);
   const last = points[points.length - 1];
   if (!last) return [];
   const series = (name: string, tint: string, of: (p: MetricsPoint) => number | null, more: Partial<Series> = {}): Series => ({
@@ -55,7 +66,7 @@ export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
     dashed: false,
     bars: false,
     sparse: false,
-    values: points.map(of),
+    values: drawn.map(({ point }) => point && of(point)),
     ...more,
   });
   const leaders = points.reduce((sum, p) => sum + Number(p.leaderChanges), 0);
@@ -63,7 +74,7 @@ export function buildCharts(points: readonly MetricsPoint[]): Chart[] {
     title: t("Leader changes"),
     unit: t("per second"),
     whole: true,
-    now: t("{count} in {duration}", { count: formatCount(leaders), duration: formatDuration(totalMicros(points)) }),
+    now: t("{count} in {duration}", { count: formatCount(leaders), duration: formatSpan(points) }),
     seconds,
     series: [series(tc("curve", "changes"), "--vote", (p) => Number(p.leaderChanges) || null, { bars: true })],
   };
@@ -122,8 +133,9 @@ function formatLatency(p: MetricsPoint): string {
   return formatDuration(Number(p.latencyP50Micros));
 }
 
-function totalMicros(points: readonly MetricsPoint[]): number {
-  return points.reduce((sum, p) => sum + Number(p.spanMicros), 0);
+function formatSpan(points: readonly MetricsPoint[]): string {
+  const micros = points.reduce((sum, p) => sum + Number(p.spanMicros), 0);
+  return micros < 10e6 ? formatDuration(micros) : formatAge(micros);
 }
 
 /** A description for screen readers. */
@@ -134,7 +146,7 @@ export function describeMetrics(points: readonly MetricsPoint[]): string {
   const most = Math.max(...points.map((p) => perSecond(p.answered, p)));
   const leaders = points.reduce((sum, p) => sum + Number(p.leaderChanges), 0);
   const values = {
-    duration: formatDuration(totalMicros(points)),
+    duration: formatSpan(points),
     rate: formatCount(Math.round(perSecond(last.answered, last))),
     median: formatDuration(Number(last.latencyP50Micros)),
     slow: formatDuration(Number(last.latencyP99Micros)),

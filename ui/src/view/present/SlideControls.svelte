@@ -5,10 +5,10 @@
   import X from "@lucide/svelte/icons/x";
   import { t, tc } from "../../i18n";
   import type { Action } from "../../model/actions/builders";
+  import { formatAge } from "../../model/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { learn } from "../learn/learn.svelte";
   import { liveConnection } from "../live/liveConnection.svelte";
-  import { formatDelay } from "../live/statusText";
   import { presenting } from "../navigation/presenting.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { dialogs } from "../session/dialogs.svelte";
@@ -64,7 +64,7 @@
   <div class="status" {@attach fitFont(0.93)}>
     <Status />
     {#if isLive() && liveConnection.position.byHand}<span>
-        {t("{delay} behind", { delay: formatDelay(liveConnection.position.behindMicros) })}
+        {t("{delay} behind", { delay: formatAge(liveConnection.position.behindMicros) })}
       </span>{/if}
     {#if onScreen.regions.length > 1 && sharedSelection.opened === 0}<span>{t("region {region}", { region: onScreen.regionId })}</span>{/if}
     {#if learn.player}<span>{learn.player.stepIndex + 1} / {learn.player.lesson.steps.length}</span>{/if}

@@ -45,6 +45,8 @@
   named={focus.named}
   owners={contributions.of("owners")}
   ownOperations={contributions.activity.operations}
+  traffic={contributions.activity.traffic}
+  stale={contributions.activity.stale}
   showsKeys={focus.panels?.has("keys")}
   showsCommands={false}
   showsDetails={false}

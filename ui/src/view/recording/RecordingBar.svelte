@@ -6,6 +6,7 @@
   import { withoutNames } from "../../source/recording/anonymousRecording";
   import { encodeRecording } from "../../source/recording/recording";
   import { router } from "../navigation/router.svelte";
+  import { shownPast } from "../past/shownPast.svelte";
   import { dialogs } from "../session/dialogs.svelte";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -41,6 +42,7 @@
 
 <section class="page-bar" aria-label={t("Recording")}>
   <span class="chip">{isFromLogs ? t("From logs") : t("Recording")}</span>
+  {#if shownPast.replay}<button class="btn primary" type="button" onclick={() => shownPast.endReplay()}>{t("Back to the recording")}</button>{/if}
   <span class="name">{contributions.activity.title}</span>
   {#if opened!.clusters.length > 1}
     <select class="field" aria-label={openedRecording.isOfTiKV ? t("Region") : t("Cluster")} onchange={(e) => router.navigate({ kind: "recording", file: opened!.id, cluster: e.currentTarget.selectedIndex })}>
@@ -49,7 +51,7 @@
       {/each}
     </select>
   {/if}
-  {#if hasEvents || !isFromLogs}
+  {#if (hasEvents || !isFromLogs) && !shownPast.replay}
     <span class="muted">
       {joinClauses([facts, gapEvents > 0 && tn(gapEvents, "{count} more was not recorded", "{count} more were not recorded")])}
     </span>

@@ -1,9 +1,11 @@
 /** The page shows one activity at a time: the playground, a lesson, a live cluster, a recording or a student's store. */
-import type { Component } from "svelte";
+import type { Component, Snippet } from "svelte";
 import { t } from "../../i18n";
 import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
+import type { HistoryEvent } from "../../model/history/history";
+import type { Traffic } from "../../model/past/metricsPoints";
 import type { Cluster, Operation } from "../../model/state";
 import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
 import type { Source } from "../../source/source";
@@ -60,6 +62,8 @@ export interface Contribution {
   readonly awaitDevices?: readonly number[];
   /** Reports whether a store has left the cluster. It is only shown while it still runs. */
   hasLeft?(storeId: number): boolean;
+  /** Reports whether no region needs a store that does not answer. */
+  isRetired?(storeId: number): boolean;
 }
 
 /** How an activity, or something that adds to it, takes part in what the user does. Here, too, the later one counts. */
@@ -81,6 +85,14 @@ export interface Handlers {
 }
 
 export type Extension = Contribution & Handlers;
+
+/** How the page shows the history of a real cluster. */
+export interface PastParts {
+  /** The items of the list of what matters: the entries of the history among the page's own events, which `row` draws. */
+  readonly list: Component<{ events: readonly HistoryEvent[]; row: Snippet<[HistoryEvent, number]> }>;
+  /** Adds to the answer to "Why?" about a store. */
+  readonly why?: Component<{ storeId: number }>;
+}
 
 /** What panels may know of an activity. */
 export interface ActivityTraits extends Contribution {
@@ -106,6 +118,13 @@ export interface ActivityTraits extends Contribution {
   /** Set for the recording of a test. A course's lab has no clients. */
   readonly test?: "program" | "lab";
   readonly metrics?: () => Promise<{ default: Component }>;
+  /** What real stores have counted at the instant that is shown; null if that is not known. */
+  readonly traffic?: Traffic | null;
+  /** Why the picture may be out of date, in a sentence. */
+  readonly stale?: string;
+  readonly past?: PastParts;
+  /** Takes the place of the strip of the run. */
+  readonly strip?: Component;
   readonly words?: typeof simulatedWords;
 }
 

@@ -1,5 +1,6 @@
 /** Announces events to screen readers through a polite live region, at a pace that can be followed. */
 import { t } from "../../i18n";
+import { matters } from "../../model/history/eventFilter";
 import { eventAt, type HistoryEvent } from "../../model/history/history";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { isInteresting } from "../../model/history/interestingEvents";
@@ -38,9 +39,10 @@ class Announcer {
 }
 
 /** How important it is to announce an event during playback: from 0, not at all, to 3. */
-function eventImportance({ event, group }: HistoryEvent): number {
+function eventImportance(shown: HistoryEvent): number {
+  const { event, group, kind } = shown;
   // Responses to workloads would drown out everything else.
-  if (group === "workloads" || !isInteresting(event)) return 0;
+  if (group === "workloads" || !(kind === "storeStateReported" ? matters(shown) : isInteresting(event))) return 0;
   switch (event.body.case) {
     case "violation":
       return 3;

@@ -24,6 +24,7 @@ class EventList {
     groups: onScreen.isInferred ? allGroups : preferences.eventGroups,
     regionId: this.#regionId,
     detailedFrom: Math.min(current.steppedFrom, this.#shownWhilePaused),
+    hasHistory: current.activity.past !== undefined,
   });
 
   before(seq: number, max = 2, seqMin = 0): HistoryEvent[] {

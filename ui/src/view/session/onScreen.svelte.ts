@@ -13,7 +13,7 @@ import { nameStores } from "../../model/describe/names";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { listRegions, type RegionView } from "../../model/regions";
 import { latestRevision } from "../../model/revision";
-import type { Cluster } from "../../model/state";
+import type { Cluster, Store } from "../../model/state";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
 import { current } from "./current.svelte";
@@ -108,6 +108,8 @@ export function writeState(state: SessionState): void {
   let { cluster } = state;
   const stores = cluster.stores.filter((s) => s.up || !current.last("hasLeft")?.(s.id));
   if (stores.length < cluster.stores.length) cluster = { ...cluster, stores };
+  const isRetired = (store: Store): boolean => !store.up && current.last("isRetired")?.(store.id) === true;
+  if (stores.some(isRetired)) cluster = { ...cluster, stores: stores.map((s) => (isRetired(s) ? { ...s, retired: true } : s)) };
   if (cluster.stores !== onScreen.reduced.stores) nameStores(cluster.stores);
   Object.assign(writableScreen, { reduced: cluster, history, checkResults, status, branches, hello, runsBegun: runs });
   writableScreen.nowMicros = Number(status?.nowMicros ?? 0n);

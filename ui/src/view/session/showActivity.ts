@@ -38,12 +38,16 @@ export function showActivity(activity: Activity): void {
   activity.enter(onScreen.signal);
 }
 
-function receive({ frame, reset, replayed }: Change): void {
+function receive({ frame, reset, replayed, switched }: Change): void {
   const { viewer, pauseConditions } = current.activity;
   const before = current.state;
   writeState(viewer.state);
   writableScreen.condition = viewer.lastCondition;
   if (replayed) notices.inform(t("The simulation stopped unexpectedly. It was replayed to the same event, and nothing is lost."));
+  if (switched) {
+    runs.forgetRun();
+    current.listSeq = onScreen.seq;
+  }
   if (!frame) return void current.updates++;
   for (const met of frame.watchesMet) {
     const condition = pauseConditions?.met(met);

@@ -14,6 +14,7 @@
   import { resolveSelection } from "../../model/history/resolveSelection";
   import { changedLinks, findSides } from "../../model/linkState";
   import { memberOn } from "../../model/members";
+  import type { Traffic } from "../../model/past/metricsPoints";
   import { messagesOfRegion, findPeer, type RegionView } from "../../model/regions";
   import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/selection";
   import { chooseKeys } from "../../model/shownKeys";
@@ -83,6 +84,10 @@
     showsKeys?: boolean;
     /** The user's commands, if the cluster's list does not say which those are. */
     ownOperations?: readonly Operation[];
+    /** What real stores have counted of all clients; null if that is not known for this time. */
+    traffic?: Traffic | null;
+    /** The picture may be out of date, for the reason in this sentence. */
+    stale?: string;
     /** Whose device runs each store, and the stores that only their devices can start again. */
     owners?: ReadonlyMap<number, string>;
     awaitDevices?: readonly number[];
@@ -124,6 +129,8 @@
     trace = null,
     showsKeys = false,
     ownOperations,
+    traffic,
+    stale = "",
     owners,
     awaitDevices,
     showsCommands = true,
@@ -167,7 +174,7 @@
   const isMember = $derived(toSet(memberIds));
 
   const own = $derived(can(Capability.READ) ? ownOperations : undefined);
-  const client = $derived(describeClient(cluster, own, nowMicros));
+  const client = $derived(describeClient(cluster, own, nowMicros, traffic));
 
   // Everything on the stage depends on its geometry, so only this one value leads from the cluster to it; see stageGeometry.ts.
   const contents = $derived.by(() => {
@@ -313,6 +320,7 @@
   class="stage"
   class:still={reducedMotion}
   class:playing
+  class:stale
   role="group"
   aria-label={t("Cluster")}
   tabindex="-1"
@@ -431,6 +439,7 @@
   {#if menu}
     <Menu title={menu.title} items={onSlide && menu.of.kind === "store" ? onSlide.menuOf(menu.of.id) : [...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)]} anchor={menu.anchor} onclose={closeMenu} />
   {/if}
+  {#if stale}<p class="age">{stale}</p>{/if}
 </div>
 
 <style>
@@ -468,6 +477,26 @@
   .messages,
   .captions {
     pointer-events: none;
+  }
+  .stale > :is(svg, .messages) {
+    filter: grayscale(1);
+    opacity: 0.5;
+  }
+  .stale :global(.crown) {
+    display: none;
+  }
+  .age {
+    position: absolute;
+    top: 0.6rem;
+    left: 50%;
+    width: max-content;
+    max-width: calc(100% - 1.4rem);
+    padding: 0.3rem 0.8rem;
+    border: 1px solid var(--leader);
+    border-radius: 0.5rem;
+    background: var(--panel);
+    font-variant-numeric: tabular-nums;
+    translate: -50%;
   }
   .still :global(*) {
     animation-duration: 0s !important;

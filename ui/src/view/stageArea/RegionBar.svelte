@@ -5,7 +5,7 @@
   import { storeName, storeNames } from "../../model/describe";
   import { formatSize } from "../../model/format";
   import { isJoint, learners, voters } from "../../model/members";
-  import { describeKeyRange, peerSizeBytes } from "../../model/regions";
+  import { describeKeyRange, formatEpoch, peerSizeBytes } from "../../model/regions";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { reference, toggleReference } from "../session/reference.svelte";
   import { onScreen } from "../session/onScreen.svelte";
@@ -52,7 +52,7 @@
           {/if}
         {/if}
         {#if severalRegions || shown.region.confVer > 1}
-          <span class="extra"><GlossaryTerm of="epoch" /> {shown.region.confVer}.{shown.region.version}</span>
+          <span class="extra"><GlossaryTerm of="epoch" /> {formatEpoch(shown.region)}</span>
         {/if}
         {#if severalRegions && size !== null}
           <span class="extra muted">{formatSize(size)}</span>

@@ -21,6 +21,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import PlaybackPosition from "./PlaybackPosition.svelte";
 
+  const Strip = $derived(contributions.activity.strip);
   const canStep = $derived(onScreen.can(Capability.STEP));
   const canPlay = $derived(onScreen.can(Capability.PLAY));
   const canGoBack = $derived(onScreen.can(Capability.GO_BACK));
@@ -40,7 +41,8 @@
 
 <div class="controls" class:few={!showsAll}>
   <div class="overview">
-    <LazyComponent wanted load={() => import("./overview/RunOverview.svelte")} />
+    <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
+    <Strip />
   </div>
   <div class="playback" role="group" aria-label={t("Time")}>
     <div class="button-row keys">

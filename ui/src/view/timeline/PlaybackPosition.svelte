@@ -8,6 +8,7 @@
   import { onScreen } from "../session/onScreen.svelte";
 
   const atHead = $derived(onScreen.seq >= onScreen.headSeq);
+  const time = $derived(formatSeconds(onScreen.nowMicros));
   const speed = $derived(speeds[onScreen.speedIndex]);
   const note = $derived.by(() => {
     const work = onScreen.status?.work;
@@ -25,22 +26,22 @@
 
 <div class="position mono">
   <div>
-    <span class="now"><span class="symbol">t =</span> {formatSeconds(onScreen.nowMicros)}</span>
-    <span class="muted">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
+    <span class="now">{#if !time.includes(":")}<span class="symbol">t =</span>{/if} {time}</span>
+    <span class="muted ellipsis">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
     <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>
 </div>
 
 <style>
   .position {
-    flex: 1;
+    flex: 3;
     min-width: 17.5rem;
     height: 2.9em;
   }
 
   .position > div {
     display: grid;
-    grid-template-columns: auto 1fr;
+    grid-template-columns: auto minmax(0, 1fr);
     column-gap: 0.9rem;
     height: 100%;
     contain: strict;

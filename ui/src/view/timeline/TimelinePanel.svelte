@@ -265,7 +265,7 @@
   .narrow.tall .chart:not([hidden]) {
     height: 24dvh;
 
-    > :global(*) {
+    :global(.metrics) {
       display: grid;
       grid-auto-rows: 8.5rem;
       overflow-y: auto;

@@ -29,7 +29,7 @@ export const glossary = {
   state: msg("Probe: the leader finds out where the logs match, one message at a time. Replicate: it streams entries. Snapshot: it sends its whole state."),
   revision: msg("The log entry that wrote this value."),
   region: msg("A region is a range of keys with its own Raft group: its own log, leader and members. Regions are split when they grow."),
-  epoch: msg("The version of a region. The first number increases with each membership change, the second with each split. Commands for an older epoch are refused."),
+  epoch: msg("The version of a region. The first number increases with each split, the second with each membership change. Commands for an older epoch are refused."),
   members: msg("The stores that replicate the region. Voters count toward a quorum, learners do not."),
   learner: msg("A learner receives all entries but has no vote and does not count toward a quorum. A new store can therefore catch up without delaying commits."),
   joint: msg("In a joint configuration, every decision needs a majority of the old members and a majority of the new members. This prevents two separate majorities during a membership change."),

@@ -505,7 +505,7 @@ export enum RecordKind {
   HEARD = 11,
 
   /**
-   * A peer's role, term, vote or leader has changed. A record with a new role other than follower has the region.
+   * A peer's role, term, vote or leader has changed. It has the region if a campaign begins, or if there is a leader.
    *
    * @generated from enum value: RECORD_KIND_ROLE = 12;
    */
@@ -524,7 +524,7 @@ export enum RecordKind {
   RECEIVED = 14,
 
   /**
-   * The leader of the term begins to hand over to other_store. text: why, unless it was asked to.
+   * The leader begins to hand over to other_store. text: why, unless it was asked to.
    *
    * @generated from enum value: RECORD_KIND_TRANSFER = 15;
    */

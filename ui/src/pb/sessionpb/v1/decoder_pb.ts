@@ -233,6 +233,7 @@ function readMessage(reader: Reader, end: number): Message {
     held: 0,
     summary: "",
     snapshotSignal: 0,
+    isWatched: false,
   };
   while (reader.pos < end) {
     switch (reader.uint32()) {
@@ -322,6 +323,9 @@ function readMessage(reader: Reader, end: number): Message {
         break;
       case 232:
         message.snapshotSignal = reader.int32();
+        break;
+      case 240:
+        message.isWatched = reader.bool();
         break;
       default:
         reader.pos = end;

@@ -28,6 +28,7 @@
   const columns = $derived(Math.floor((box.width - 2 * pad) / column));
   const values = $derived(keys.map((key) => valueAt(peer, key)));
   const hasMore = $derived(peer.keysTotal > values.filter((value) => typeof value === "string").length);
+  const ofAllKeys = $derived(peer.hasMoreKeys ? tn(peer.keysTotal, "one of at least {count} key", "one of at least {count} keys") : tn(peer.keysTotal, "one of {count} key", "one of {count} keys"));
 
   const isInLog = (key: string): boolean => peer.entries.some((e) => e.index > peer.applied && e.puts?.some((put) => put.key === key));
 
@@ -70,7 +71,7 @@
       font-size={valueSize}
       {@attach pointing((inside) => onpoint(inside ? of : noSelection, inside))}
     >
-      <title>{joinFacts([`${key} = ${value}`, hasMore && tn(peer.keysTotal, "one of {count} key", "one of {count} keys")])}</title>
+      <title>{joinFacts([`${key} = ${value}`, hasMore && ofAllKeys])}</title>
       <text class="key" x={line.x + column * 0.4} y={baseline}>{line.key.replaceAll(" ", "\u00a0")}</text>
       <rect x={line.x} y={y - valueHeight / 2 + 1} width={line.width} height={valueHeight - 2} rx="6" />
       <text class="own" x={line.x + line.width / 2} y={baseline}>{line.value}</text>

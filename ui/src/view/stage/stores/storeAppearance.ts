@@ -1,7 +1,7 @@
 /** How the stage shows a store: its role in the current region, as text and as parts of its ring. */
 import { t, tc } from "../../../i18n";
 import { formatClockRate } from "../../../model/clock";
-import { describeClock, roleLabel, displayRoleLabel, shortStoreName, storeName } from "../../../model/describe";
+import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../model/describe";
 import { joinFacts } from "../../../model/format";
 import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/members";
 import type { Peer, SnapshotTransfer, Store } from "../../../model/state";
@@ -50,7 +50,7 @@ export function storeAppearance(
     roleText,
     roleTextShort: describeRoleShort(store, role, roleText, snapshot),
     lines: describeMissingRole(role, regionId)?.split("\n") ?? null,
-    term: peer && !peer.uninitialized && !((store.logMissing || store.inferred) && peer.term === 0) ? peer.term : null,
+    term: peer && !peer.uninitialized && hasKnownTerm(store, peer) ? peer.term : null,
     isCandidate,
     quorum: only?.needed ?? 0,
     votes: only?.got.length ?? 0,
@@ -69,7 +69,7 @@ export function storeAppearance(
 /** The text above the circle: a stopped process and a wrong clock come first, after the owner of the device that runs a store of a class. */
 export function linesAbove(store: Store, appearance: StoreAppearance, nowMicros: number, owner?: string): readonly string[] {
   const clock = describeClock(store.clock, nowMicros) ? [t("clock {deviation}", { deviation: formatClock(store.clock, nowMicros) })] : [];
-  return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...clock, ...appearance.above];
+  return [...(owner ? [owner] : []), ...(store.paused ? [termName("paused")] : []), ...(store.logMissing ? [t("no log")] : store.outOfReach ? [t("out of reach")] : []), ...(store.journalMissing ? [t("no journal")] : []), ...clock, ...appearance.above];
 }
 
 /** A small figure has only one line. Votes take the place of its role, and a wrong clock that of its term. */
@@ -95,6 +95,7 @@ function describeHalf({ got, needed, half }: Majority): string {
 }
 
 function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, regionId: number): string {
+  if (store.retired) return tc("store", "retired");
   if (!store.up && store.stoppedReason) return tc("a store", "stopped");
   if (!store.up && store.outOfReach) return t("unknown");
   return peer && role !== "down" && role !== "learner" && role !== "waiting" ? roleLabel(peer.role) : displayRoleLabel(role, regionId);

@@ -29,6 +29,7 @@ export function storeLines(store: Store, peer: Peer | undefined, regionId: numbe
   if (store.inferred) return [t("inferred from its messages")];
   if (!store.up || store.outOfReach) return [describeStopped(store), ...describeStoreFaults(store)];
   const lines = [...(store.paused ? [t("paused: it does not tick, receive or send")] : []), ...describeStoreFaults(store)];
+  if (store.journalMissing) lines.push(t("its journal has nothing about this time: only what the others know of it is shown"));
   if (store.logMissing) lines.push(t("its log has nothing about this time: its role is what the others’ logs suggest"));
   const clock = describeStoreClock(null, store.clock, nowMicros);
   if (clock) lines.push(clock);

@@ -35,6 +35,7 @@
   const width = $derived(clientWidth || 1100);
   const frame = $derived<ChartFrame>({ width, height: overviewHeight * zoom, left: 0, right: 0, top: 0, bottom: 0 });
 
+  const isSample = $derived(contributions.activity.traffic !== undefined);
   let run = $state.raw(onScreen.run);
   let paintedSeq = 0;
   let paintedMillis = 0;
@@ -51,7 +52,7 @@
   const scene = $derived.by(() => {
     const summary = run.events?.summary ?? new RunSummary({ seq: 0, timeMicros: 0 });
     paintedSeq = summary.lastSeq;
-    return buildOverview(summary, onScreen.regionId, frame);
+    return buildOverview(summary, onScreen.regionId, frame, isSample);
   });
   const picture = $derived(drawOverview(scene, frame, zoom, (text) => canvasTheme.widthOf(text)));
 
@@ -145,7 +146,7 @@
     {#if range}<div class="range" style:transform="translateX({range.left}px)" style:width="{range.width}px"></div>{/if}
     <div class="playhead" {@attach travel}></div>
   </div>
-  <p class="visually-hidden" id="{id}-description">{describeOverview(scene)}</p>
+  <p class="visually-hidden" id="{id}-description">{describeOverview(scene, isSample)}</p>
   {#if tooltip && pointerX !== null}
     <ChartTooltip at={{ x: pointerX, y: 0 }} {frame} micros={tooltip.micros} title={tooltip.title} detail={tooltip.detail} outside />
   {/if}

@@ -43,7 +43,8 @@ export function overviewWindow(fromMicros: number, toMicros: number): TimeWindow
   return { fromMicros, toMicros: fromMicros + factor * power };
 }
 
-export function buildOverview(run: RunSummary, regionId: number, frame: ChartFrame): OverviewScene {
+/** isSample: the run has only some of the requests, so they are not counted. */
+export function buildOverview(run: RunSummary, regionId: number, frame: ChartFrame, isSample = false): OverviewScene {
   const window = overviewWindow(run.startMicros, run.endMicros);
   const slots = new Map<number, { faults: HistoryEvent[]; violations: HistoryEvent[]; requests: number; failed: number }>();
   const slotAt = (micros: number) => {
@@ -56,7 +57,7 @@ export function buildOverview(run: RunSummary, regionId: number, frame: ChartFra
     if (event.kind === "violation") slotAt(event.timeMicros).violations.push(event);
     else if (isBadEvent(event)) slotAt(event.timeMicros).faults.push(event);
   }
-  for (const { operation } of run.operations) {
+  for (const { operation } of isSample ? [] : run.operations) {
     const slot = slotAt(Math.max(operation.startedMicros, run.startMicros));
     const outcome = operationOutcome(operation);
     slot.requests++;
@@ -91,7 +92,7 @@ export function leaderAt({ leaderships }: OverviewScene, micros: number): Leader
 }
 
 /** Describes the run for screen readers. */
-export function describeOverview(scene: OverviewScene): string {
+export function describeOverview(scene: OverviewScene, isSample = false): string {
   const slots = [...scene.slots.values()];
   const sum = (count: (slot: OverviewSlot) => number) => slots.reduce((total, slot) => total + count(slot), 0);
   // A live cluster has a leader when the page begins to watch it.
@@ -99,8 +100,8 @@ export function describeOverview(scene: OverviewScene): string {
   const counts = joinFacts([
     tn(changes, "{count} change of leader", "{count} changes of leader"),
     tn(sum((s) => s.faults.length), "{count} fault", "{count} faults"),
-    tn(sum((s) => s.requests), "{count} request", "{count} requests"),
-    tn(sum((s) => s.failed), "{count} failed", "{count} failed"),
+    !isSample && tn(sum((s) => s.requests), "{count} request", "{count} requests"),
+    !isSample && tn(sum((s) => s.failed), "{count} failed", "{count} failed"),
     tn(sum((s) => s.violations.length), "{count} violation", "{count} violations"),
   ]);
   return t("The run has {counts}.", { counts });

@@ -1,0 +1,42 @@
+/** The history of a live cluster, as the journals of its stores tell it. Its times are microseconds since 1970. */
+import { fromCore } from "../../i18n";
+import type { Entry, Leadership, Past, Sentence } from "../../pb/journalpb/v1/past_pb";
+import { storeName } from "../describe/names";
+import { formatMoment, joinSentences, withFullStop } from "../format";
+
+export interface KnownPast {
+  /** Oldest first. */
+  readonly entries: readonly Entry[];
+  /** What limits it, such as a journal that is missing. */
+  readonly notes: readonly Sentence[];
+  /** Those of the region that is shown, oldest first. */
+  readonly leaderships: readonly Leadership[];
+}
+
+/** Returns the history after a frame, which has only the entries that have changed. */
+export function applyPast(known: KnownPast | null, received: Past): KnownPast {
+  const byId = new Map([...(known?.entries ?? []), ...received.entries].map((entry) => [entry.id, entry]));
+  const entries = received.entryIds.flatMap((id) => byId.get(id) ?? []);
+  return { entries, notes: received.notes, leaderships: received.leaderships };
+}
+
+const timeInText = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/;
+/** A store's name, or a key in quotation marks, which only looks like one. */
+const storeInText = /"(?:[^"\\]|\\.)*"|\bS(\d+)\b/g;
+
+/** Returns sentences in the user's language and time of day. A time has its date unless it is on the day of sameDayMicros. */
+export function wordSentences(sentences: readonly Sentence[], sameDayMicros: number): string {
+  const word = ({ text, timeMicros }: Sentence): string => {
+    const named = fromCore(text).replace(storeInText, (found, id?: string) => (id ? storeName(Number(id)) : found));
+    return withFullStop(timeMicros === 0n ? named : named.replace(timeInText, formatMoment(Number(timeMicros), sameDayMicros)));
+  };
+  return joinSentences(sentences.map(word));
+}
+
+/** The entry that explains a store's state at a time: the fault that it has, or else the election of its region's leader. */
+export function findExplainingEntry({ entries, leaderships }: KnownPast, storeId: number, isUp: boolean, micros: number): Entry | undefined {
+  if (!isUp) return entries.findLast((entry) => entry.timeMicros <= micros && entry.storeIds.includes(BigInt(storeId)));
+  const election = leaderships.findLast(({ timeMicros }) => timeMicros <= micros)?.replay;
+  const entry = entries.find(({ id }) => id === election?.entryId);
+  return entry && { ...entry, replay: election };
+}

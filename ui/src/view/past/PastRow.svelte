@@ -1,0 +1,75 @@
+<!-- An entry of the history, or one of its events: a time and some sentences. A click replays it. -->
+<script lang="ts">
+  import { t, tc } from "../../i18n";
+  import { formatMoment } from "../../model/format";
+  import { wordSentences } from "../../model/past/knownPast";
+  import type { ReplayKey, Sentence } from "../../pb/journalpb/v1/past_pb";
+  import { shownPast } from "./shownPast.svelte";
+
+  interface Props {
+    micros: number;
+    /** The date is left out on this day. */
+    sameDayMicros?: number;
+    sentences: readonly Sentence[];
+    replay: ReplayKey | undefined;
+    isFault?: boolean;
+  }
+
+  const { micros, sameDayMicros, sentences, replay, isFault = false }: Props = $props();
+
+  const shown = $derived(shownPast.replay?.key);
+  const isShown = $derived(shown !== undefined && shown.entryId === replay?.entryId && shown.regionId === replay.regionId);
+</script>
+
+{#snippet content(isButton: boolean)}
+  <span class="time mono muted">{formatMoment(micros, sameDayMicros)}</span>
+  <span>
+    <span class:bad={isFault}>{wordSentences(sentences.slice(0, 1), micros)}</span>
+    {wordSentences(sentences.slice(1), micros)}
+    {#if isButton}<span class="replay">{tc("verb", "Replay")}</span>{/if}
+  </span>
+{/snippet}
+
+{#if replay && shownPast.canReplay}
+  <button class="row" type="button" aria-current={isShown} title={t("Replays this on the stage")} onclick={() => void shownPast.play(replay)}>
+    {@render content(true)}
+  </button>
+{:else}
+  <div class="row">{@render content(false)}</div>
+{/if}
+
+<style>
+  .row {
+    display: grid;
+    grid-template-columns: 4.6rem minmax(0, 1fr);
+    gap: 0.5rem;
+    width: 100%;
+    padding: 0.25rem 0.45rem;
+    border-radius: 0.4rem;
+    text-align: left;
+    overflow-wrap: anywhere;
+  }
+
+  button:hover {
+    background: var(--hover);
+  }
+
+  button:focus-visible {
+    outline-offset: -2px;
+  }
+
+  button[aria-current="true"] {
+    border-radius: 0;
+    background: var(--raised);
+    box-shadow: inset 2px 0 0 var(--text);
+  }
+
+  .time {
+    overflow-wrap: normal;
+  }
+
+  .replay {
+    color: var(--link);
+    white-space: nowrap;
+  }
+</style>

@@ -1,0 +1,83 @@
+/** The history of the cluster that the page shows, and the replay from it that is on the stage. */
+import { fromCore, t } from "../../i18n";
+import { formatMoment, showClockTimes, toSentence } from "../../model/format";
+import type { KnownPast } from "../../model/past/knownPast";
+import type { PastEvent, Replay, ReplayKey } from "../../pb/journalpb/v1/past_pb";
+import type { PastArchive } from "../../source/pastArchive";
+import type { Replays } from "../../source/recording/replays";
+import { announcer } from "../session/announcer.svelte";
+import { contributions } from "../session/contributions.svelte";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+import { playback } from "../session/playback";
+import { showRegion } from "../session/showRegion";
+
+class ShownPast {
+  /** null until it has been told. */
+  known = $state.raw<KnownPast | null>(null);
+  replay = $state.raw<Replay | null>(null);
+  /** The time of day at the time 0 of the live cluster or the recording; 0 if the page counts seconds. */
+  zeroMicros = $state(0);
+  /** A class sees what its teacher sees, and cannot be taken into a replay. */
+  readonly canReplay = $derived(!contributions.of("follows") && !contributions.of("isWatched"));
+  #source: { readonly replays: Replays; readonly archive: PastArchive } | null = null;
+  /** The region that was shown before the replay, and the control that has started it. */
+  #regionBefore = 0;
+  #opener: Element | null = null;
+  /** Counts the requests for replays. Only the last one is shown. */
+  #requests = 0;
+
+  enter(replays: Replays, archive: PastArchive, signal: AbortSignal): void {
+    this.#source = { replays, archive };
+    signal.addEventListener("abort", () => {
+      this.#source = this.known = this.replay = null;
+      this.#requests++;
+      this.setZero(0);
+    });
+  }
+
+  setZero(micros: number): void {
+    this.zeroMicros = micros;
+    if (!this.replay) showClockTimes(micros, "local");
+  }
+
+  async play(key: ReplayKey): Promise<void> {
+    if (!this.#source || !this.canReplay) return;
+    const { replays, archive } = this.#source;
+    const request = ++this.#requests;
+    const opener = document.activeElement;
+    const replay = await archive.replay(key);
+    if (request !== this.#requests) return;
+    if (typeof replay === "string") return notices.error(toSentence(fromCore(replay)));
+    if (!this.replay) this.#regionBefore = onScreen.regionId;
+    this.#opener = opener;
+    this.replay = replay;
+    showClockTimes(Number(replay.wallMicros), "local");
+    replays.replay(replay);
+    playback.play();
+    announcer.announce(t("Replaying {time}.", { time: formatMoment(Number(replay.wallMicros)) }), 3);
+    // On a small screen, the list is far below the stage.
+    scrollTo(0, 0);
+  }
+
+  /** Returns to the live cluster or the recording. */
+  endReplay(): void {
+    this.#requests++;
+    if (!this.replay) return;
+    this.replay = null;
+    showClockTimes(this.zeroMicros, "local");
+    this.#source?.replays.endReplay();
+    showRegion(this.#regionBefore);
+    if (this.#opener instanceof HTMLElement) this.#opener.focus({ preventScroll: true });
+  }
+
+  /** Some of the events of an entry, from one on. A failure is reported, and gives none. */
+  async details(entryId: bigint, firstEvent: number): Promise<readonly PastEvent[]> {
+    const events = (await this.#source?.archive.details(entryId, firstEvent)) ?? [];
+    if (typeof events !== "string") return events;
+    notices.error(toSentence(fromCore(events)));
+    return [];
+  }
+}
+
+export const shownPast = new ShownPast();
