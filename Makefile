@@ -155,6 +155,10 @@ swarm: $(raftplay) ## simulate many runs with random faults: make swarm SEEDS=10
 claims: bin/claims $(checker) ## compare what the page says in random situations with the truth: make claims RUNS=2000 [SEED=7]
 	@bin/claims $(SEED) $$(($(SEED) + $(or $(RUNS),2000) - 1)) | node $(checker) --verbose
 
+.PHONY: live-claims
+live-claims: $(checker) | need-go ## the same for simulated clusters that are watched through the gateway: make live-claims RUNS=100 [SEED=7]
+	@.ci/live-claims $(SEED) $$(($(SEED) + $(or $(RUNS),100) - 1)) --verbose
+
 .PHONY: lessons
 lessons: $(wasm) $(wasm_js) $(lessons) $(pictures) ## play lessons without a browser and check them: make lessons [FILES=my-lesson.md]
 	@node $(lessons) $(or $(FILES),$(wildcard ui/public/lessons/en/*.md))

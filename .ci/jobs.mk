@@ -79,7 +79,7 @@ rest/proto: $(modules)
 
 # Compares what the page says in random situations with the truth; `make claims` runs more of them.
 rest/claims: bin/claims $(checker)
-	$(computing_job) 'bin/claims 1 50 | node $(checker)'
+	$(computing_job) 'bin/claims 1 50 | node $(checker) && .ci/live-claims 2 5'
 
 rest/lessons: $(raftplay) $(lessons) $(pictures)
 	$(computing_job) '.ci/lessons'

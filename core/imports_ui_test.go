@@ -86,7 +86,7 @@ var uiMayImport = map[string][]string{
 		"view/session/extensions", "view/widgets"},
 
 	// Not part of the page.
-	"tools/claims":    {"lesson", "model", "pb", "tools/lessons", "view/logTable", "view/stage"},
+	"tools/claims":    {"lesson", "model", "pb", "source", "tools/lessons", "view/logTable", "view/stage"},
 	"tools/gettext":   {"i18n", "lesson", "model"},
 	"tools/lessons":   {"lesson", "model", "pb", "source", "view/session"},
 	"tools/lint":      {},

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"google.golang.org/grpc"
@@ -34,7 +35,7 @@ func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journ
 		stream, err = rpcpb.NewJournalServiceClient(conn.conn).Read(ctx, request)
 		return err
 	}); err != nil {
-		return err
+		return journalError(err)
 	}
 	c.spawn(func() { conn.followAddresses(ctx) }) // If the client is closed, the stream ends.
 	for {
@@ -43,7 +44,7 @@ func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journ
 		case status.Code(err) == codes.Unimplemented:
 			return ErrNoJournal
 		case err != nil:
-			return describeRPCError(address, err)
+			return journalError(describeRPCError(address, err))
 		case response.GetStoreId() != storeID:
 			return fmt.Errorf("S%d answered at its address", response.GetStoreId())
 		}
@@ -52,4 +53,13 @@ func (c *Client) ReadJournal(ctx context.Context, storeID uint64, request *journ
 		}
 		receive(response)
 	}
+}
+
+// journalError leaves out how a connection has failed, which the story of a store that is down does not need. `ctl status` says that.
+func journalError(err error) error {
+	failed, isOfCall := errors.AsType[*rpcError](err)
+	if errors.Is(err, errNoAnswer) || isOfCall && (failed.code == codes.Unavailable || failed.code == codes.DeadlineExceeded) {
+		return journal.ErrNoAnswer
+	}
+	return err
 }

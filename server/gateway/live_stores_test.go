@@ -19,12 +19,15 @@ import (
 
 	"raftplay/core/engine"
 	"raftplay/core/event"
+	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/store"
 	"raftplay/server/api"
 	"raftplay/server/client"
+	"raftplay/server/internal/journal"
+	"raftplay/server/internal/journal/journaltest"
 	"raftplay/server/node"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -98,6 +101,8 @@ type member struct {
 	address     string
 	incarnation uint64
 	node        *node.Node
+	journal     *journal.Journal
+	journalFile journaltest.File
 	listener    *bufconn.Listener
 	served      *grpc.Server
 	api         *api.Server
@@ -168,7 +173,14 @@ func (w link) Send(to uint64, p *rpcpb.MessageEnvelope) error {
 }
 
 // service adapts a node to api.Store.
-type service struct{ *node.Node }
+type service struct {
+	*node.Node
+	journal *journal.Journal
+}
+
+func (s service) ServeJournal(ctx context.Context, request *journalpb.ReadRequest, send func(*journalpb.ReadResponse) error) error {
+	return s.journal.Serve(ctx, request, send)
+}
 
 func (s service) Watch(perSecond uint32) (api.Watcher, error) { return s.Node.Watch(perSecond) }
 
@@ -186,11 +198,13 @@ func (c *liveStores) start(id uint64) error {
 	cfg.Store.StoreID, cfg.Store.Incarnation = id, m.incarnation
 	cfg.Store.AllocateID = func(store.IDKind) uint64 { return c.lastID.Add(1) }
 	cfg.Store.TickMicros, cfg.Store.HeartbeatTicks, cfg.Store.ElectionTicksMin = 20_000, 2, 10
+	m.journal = journal.Open(journal.Config{ClusterID: 7, StoreID: id, DiskID: id, Incarnation: m.incarnation, File: &m.journalFile})
+	cfg.Journal = m.journal
 	n, err := node.Open(cfg)
 	if err != nil {
 		return err
 	}
-	if m.api, err = api.New(api.Config{Store: service{n}}); err != nil {
+	if m.api, err = api.New(api.Config{Store: service{n, m.journal}}); err != nil {
 		return err
 	}
 	m.served = grpc.NewServer()
@@ -225,6 +239,7 @@ func (c *liveStores) stop(id uint64) {
 		return
 	}
 	n.Kill()
+	m.journal.Kill()
 	m.api.Close()
 	m.served.Stop()
 }
@@ -254,11 +269,18 @@ func (c *liveStores) Cut(links []*sessionpb.Link) error {
 // open returns a gateway that is connected to the stores through a client.
 func (c *liveStores) open() (*Gateway, *client.Client) {
 	c.t.Helper()
+	return c.openWith(Config{Limits: Limits{EventsPerSecondMax: 20_000}})
+}
+
+func (c *liveStores) openWith(cfg Config) (*Gateway, *client.Client) {
+	c.t.Helper()
 	cl, err := client.Open(client.Config{Endpoints: []string{c.cluster[1].address, c.cluster[2].address, c.cluster[3].address}, Dial: c.dial})
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	g, err := Open(Config{Cluster: NewClientCluster(cl), Operator: c, Embedded: true, ReportsHealth: true, Version: "test", Limits: Limits{EventsPerSecondMax: 20_000}})
+	cfg.Cluster, cfg.Operator, cfg.Version = NewClientCluster(cl), c, "test"
+	cfg.Embedded, cfg.ReportsHealth = true, true
+	g, err := Open(cfg)
 	if err != nil {
 		c.t.Fatal(err)
 	}

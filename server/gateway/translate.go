@@ -43,7 +43,7 @@ func (m *merger) translateIDs(s *storeQueue, e *sessionpb.Event, ends *inFlightM
 			return subject, false
 		}
 		b.MessageDelivered.Id = ends.message.GetId()
-		return ends.subject, true
+		return ends.subject, !ends.isUnreported
 	case *sessionpb.Event_MessageLost:
 		if ends == nil {
 			ends = m.inFlight.end(messageKey{s.id, s.sent.incarnation, b.MessageLost.GetId()})
@@ -52,7 +52,7 @@ func (m *merger) translateIDs(s *storeQueue, e *sessionpb.Event, ends *inFlightM
 			return subject, false
 		}
 		b.MessageLost.Id = ends.message.GetId()
-		return ends.subject, true
+		return ends.subject, !ends.isUnreported
 	case *sessionpb.Event_WriteStarted:
 		m.translateWrite(s, b.WriteStarted)
 	case *sessionpb.Event_Written:

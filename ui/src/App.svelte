@@ -169,6 +169,7 @@
             ownOperations={activity.operations}
             traffic={activity.traffic}
             stale={activity.stale}
+            isSampled={activity.isSampled}
             trace={sharedSelection.trace}
             showsKeys={focus.panels?.has("keys")}
             showsCommands={contributions.shows("commands")}

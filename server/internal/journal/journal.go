@@ -67,6 +67,8 @@ type Config struct {
 	File File
 	// Elapsed reads a clock that is never set. It defaults to Go's monotonic one.
 	Elapsed func() time.Duration
+	// Wall reads the time of day. It defaults to time.Now.
+	Wall func() time.Time
 	// Logger may be nil.
 	Logger *slog.Logger
 }
@@ -111,9 +113,12 @@ func Open(cfg Config) *Journal {
 	if cfg.Elapsed == nil {
 		cfg.Elapsed = func() time.Duration { return time.Since(opened) }
 	}
+	if cfg.Wall == nil {
+		cfg.Wall = time.Now
+	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	j := &Journal{cfg: cfg, done: make(chan struct{}), unwritten: wait.NewSignal(), grown: make(chan struct{})}
-	j.zeroMicros = opened.UnixMicro() - cfg.Elapsed().Microseconds()
+	j.zeroMicros = cfg.Wall().UnixMicro() - cfg.Elapsed().Microseconds()
 	loss := j.load()
 	j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_START, Text: cfg.Version})
 	if loss != "" {
@@ -216,7 +221,7 @@ func (j *Journal) append(r *journalpb.Record) {
 func (j *Journal) watchClocks(ctx context.Context) {
 	before, ahead := j.Now(), int64(0)
 	for wait.Sleep(ctx, clockInterval) {
-		now, wall := j.Now(), time.Now().UnixMicro()
+		now, wall := j.Now(), j.cfg.Wall().UnixMicro()
 		if now-before >= pauseMicrosMin {
 			j.Add(&journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: before})
 		}
@@ -369,7 +374,7 @@ func awaitRecords(ctx context.Context, grown <-chan struct{}) {
 func (j *Journal) emptyResponse() *journalpb.ReadResponse {
 	return &journalpb.ReadResponse{
 		ClusterId: j.cfg.ClusterID, StoreId: j.cfg.StoreID, DiskId: j.cfg.DiskID, Incarnation: j.cfg.Incarnation,
-		NowMicros: j.Now(), WallMicros: time.Now().UnixMicro(),
+		NowMicros: j.Now(), WallMicros: j.cfg.Wall().UnixMicro(),
 	}
 }
 

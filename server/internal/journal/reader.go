@@ -3,6 +3,7 @@ package journal
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -23,8 +24,12 @@ const (
 // ErrNotKept says that a store keeps no journal.
 var ErrNotKept = errors.New("its version keeps no journal")
 
+// ErrNoAnswer says that a store is down, or cannot be reached.
+var ErrNoAnswer = errors.New("there is no answer")
+
 var (
-	errSilent = errors.New("it does not answer")
+	// errSilent differs from the error of a broken connection only in when the store has stopped answering.
+	errSilent = fmt.Errorf("%w", ErrNoAnswer)
 	errUnread = errors.New("it has not been read yet")
 )
 

@@ -127,3 +127,24 @@ func TestNumbersAreDecimal(t *testing.T) {
 		}
 	}
 }
+
+func TestSinceReadsTimesAsPeopleTypeThem(t *testing.T) {
+	zone := time.FixedZone("", 2*3_600)
+	now := time.Date(2026, 12, 29, 8, 30, 0, 0, zone)
+	for text, want := range map[string]string{
+		"90m": "2026-12-29 07:00:00", "2d": "2026-12-27 08:30:00", " 1 h ago ": "2026-12-29 07:30:00", "-1h": "2026-12-29 07:30:00",
+		"03:00": "2026-12-29 03:00:00", "3:12:07": "2026-12-29 03:12:07", "23:00": "2026-12-28 23:00:00", "０３：００": "2026-12-29 03:00:00",
+		"Today": "2026-12-29 00:00:00", "yesterday": "2026-12-28 00:00:00", "2026-12-01": "2026-12-01 00:00:00",
+		"2026-12-29  03:12:07": "2026-12-29 03:12:07", "2026-12-29T01:00:00Z": "2026-12-29 03:00:00",
+		"2026-12-29T03:12:07.250000+02:00": "2026-12-29 03:12:07",
+	} {
+		if got, err := Since(text, now); err != nil || got.In(zone).Format(time.DateTime) != want {
+			t.Errorf("%q is %v, %v; want %s", text, got, err, want)
+		}
+	}
+	for text, want := range map[string]string{"10": "has no unit", "": "neither a duration", "25:00": "neither a duration", "last night": "neither a duration"} {
+		if _, err := Since(text, now); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q has the error %v, want %q", text, err, want)
+		}
+	}
+}

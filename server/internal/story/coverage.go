@@ -116,25 +116,38 @@ func (s *Story) Uncounted() func(micros int64) bool {
 // writeNotes says whose journal is missing, and how far back the others reach.
 func (s *Story) writeNotes() {
 	var keptFrom int64
+	unread := map[string][]uint64{}
 	for _, id := range slices.Sorted(maps.Keys(s.witnesses)) {
 		w := s.witnesses[id]
 		keptFrom = max(keptFrom, w.keptFrom[journal.OfStore], w.keptFrom[journal.OfRegions])
 		switch {
-		case w.own == nil:
-		case w.own.Problem != "" && w.observedFrom != forever && len(w.starts) == 0:
-		case w.own.Problem != "" && len(w.starts) == 0:
-			s.Notes = append(s.Notes, say(fmt.Sprintf("The journal of S%d is missing: %s", id, w.own.Problem)))
+		case w.own == nil, w.observedFrom != forever && len(w.starts) == 0:
 		case w.own.Problem != "":
-			end := w.covered[len(w.covered)-1].to
-			s.Notes = append(s.Notes, sayAt(end, fmt.Sprintf("The journal of S%d is missing from %s on: %s", id, timeValue(end), w.own.Problem)))
+			unread[w.own.Problem] = append(unread[w.own.Problem], id)
 		case w.own.WriteProblem != "":
-			s.Notes = append(s.Notes, say(fmt.Sprintf("S%d cannot write its journal, so a restart would lose the newest events: %s", id, w.own.WriteProblem)))
+			text := fmt.Sprintf("S%d cannot write its journal, so a restart would lose the newest events: %s", id, w.own.WriteProblem)
+			s.Notes = append(s.Notes, say(text))
 		}
+	}
+	for _, problem := range slices.Sorted(maps.Keys(unread)) {
+		s.Notes = append(s.Notes, s.describeUnread(unread[problem], problem))
 	}
 	s.noteObserved()
 	if keptFrom != 0 {
 		s.Notes = append(s.Notes, sayAt(keptFrom, fmt.Sprintf("Some events before %s have made room for newer ones", timeValue(keptFrom))))
 	}
+}
+
+func (s *Story) describeUnread(storeIDs []uint64, problem string) Sentence {
+	if len(storeIDs) > 1 {
+		return say(fmt.Sprintf("The journals of %s cannot be read at present: %s", listStores(storeIDs), problem))
+	}
+	covered := s.witnesses[storeIDs[0]].covered
+	if len(covered) == 0 {
+		return say(fmt.Sprintf("The journal of S%d is missing: %s", storeIDs[0], problem))
+	}
+	end := covered[len(covered)-1].to
+	return sayAt(end, fmt.Sprintf("The journal of S%d is missing from %s on: %s", storeIDs[0], timeValue(end), problem))
 }
 
 func (s *Story) noteObserved() {

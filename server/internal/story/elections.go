@@ -312,6 +312,10 @@ func (s *Story) addElection(e *election) {
 	case !e.isSighting || e.previous != nil:
 		e.of = s.causeOf(e.regionID, at, e.trouble, e.previous == nil || e.lostMajority)
 	}
+	// The winner ran, so its crash, of which only the end is known, came later.
+	if o := s.outageAt(e.store, at); o != nil && o.kind == undated && o.of == e.of {
+		e.of = nil
+	}
 	if e.of == nil && e.isSighting {
 		e.of = s.chain(chainOfSightings, e.first)
 	} else if e.of == nil {

@@ -187,7 +187,7 @@ func (t *teller) addTimed(at int64, statement, where string) {
 	switch after := at - t.in.from; {
 	case len(t.lines) == 0:
 		t.add(at, say(statement+where))
-	case before == 0 && after <= laterMicrosMax:
+	case before == 0 && after >= 0 && after <= laterMicrosMax:
 		t.add(at, say(fmt.Sprintf("%s %s later%s", statement, duration(after), where)))
 	default:
 		t.add(at, sayAt(at, fmt.Sprintf("%s at %s%s", statement, timeValue(at), where)))

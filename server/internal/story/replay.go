@@ -142,6 +142,10 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 	for _, it := range items {
 		regions = append(regions, it.GetRegion())
 	}
+	own := r.ownRegions(first, items)
+	for _, id := range slices.Sorted(maps.Keys(own)) {
+		regions = append(regions, own[id])
+	}
 	for _, of := range regions {
 		for _, peer := range of.GetPeers() {
 			r.peerIDs[peer.GetStoreId()] = cmp.Or(r.peerIDs[peer.GetStoreId()], peer.GetId())
@@ -158,8 +162,8 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 		default:
 			state.JournalMissing = r.checkJournal(id, r.from-1)
 		}
-		if region.PeerOn(first, id) != nil {
-			state.Peers = append(state.Peers, r.firstPeer(state, first, items))
+		if known := cmp.Or(own[id], first); region.PeerOn(known, id) != nil {
+			state.Peers = append(state.Peers, r.firstPeer(state, r.withPeerIDs(known), items))
 		}
 		r.state.SetStore(state)
 	}
@@ -171,6 +175,33 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 	config := cmp.Or(proto.CloneOf(r.stage.Config), &sessionpb.Config{})
 	config.Stores, config.Links = uint32(len(r.peerIDs)), r.cutLinks()
 	r.segment = &sessionpb.RecordingSegment{Keyframe: &sessionpb.Keyframe{Config: config, Stores: r.state.CopyStores()}}
+}
+
+// ownRegions returns the region as each of its members, and each store that acts in the replay, has last recorded it before. One that was
+// away may be behind the others.
+func (r *replayer) ownRegions(first *metapb.Region, items []*item) map[uint64]*metapb.Region {
+	own := map[uint64]*metapb.Region{}
+	all := r.s.ofRegions[r.regionID]
+	for _, it := range all[:firstFrom(all, r.from)] {
+		if len(it.GetRegion().GetPeers()) > 0 {
+			own[it.store] = it.GetRegion()
+		} else if it.is(journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED) {
+			delete(own, it.store)
+		}
+	}
+	maps.DeleteFunc(own, func(id uint64, _ *metapb.Region) bool {
+		return region.PeerOn(first, id) == nil && !slices.ContainsFunc(items, func(it *item) bool { return it.store == id })
+	})
+	return own
+}
+
+// withPeerIDs gives each store one peer for the whole replay, because records name stores, which may have left and joined again.
+func (r *replayer) withPeerIDs(recorded *metapb.Region) *metapb.Region {
+	shown := proto.CloneOf(recorded)
+	for _, peer := range shown.GetPeers() {
+		peer.Id = cmp.Or(r.peerIDs[peer.GetStoreId()], peer.GetId())
+	}
+	return shown
 }
 
 // isUnborn reports whether a store is known not to have had its first start before a time.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"raftplay/core/event"
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
@@ -54,13 +56,13 @@ func (r *replayer) show(at int64, it *item) {
 		started := &sessionpb.TransferStarted{RegionId: r.regionID, ToStore: it.GetOtherStore(), ToPeer: r.peerIDs[it.GetOtherStore()]}
 		e.Body = &sessionpb.Event_TransferStarted{TransferStarted: started}
 	case journalpb.RecordKind_RECORD_KIND_MEMBERS:
-		e.Body = regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE)
+		e.Body = r.regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_CONF_CHANGE)
 	case journalpb.RecordKind_RECORD_KIND_SPLIT:
-		e.Body = regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT)
+		e.Body = r.regionChanged(it, sessionpb.RegionChangeReason_REGION_CHANGE_REASON_SPLIT)
 		e.Description = fmt.Sprintf("S%d splits region %d off region %d", it.store, it.GetNewRegionId(), r.regionID)
 	case journalpb.RecordKind_RECORD_KIND_SNAPSHOT_RESTORED:
 		peer := event.ShallowCopy(r.peerOn(at, it.store))
-		peer.Region, peer.Uninitialized = it.GetRegion(), false
+		peer.Region, peer.Uninitialized = r.withPeerIDs(it.GetRegion()), false
 		e.Body = &sessionpb.Event_SnapshotRestored{SnapshotRestored: &sessionpb.SnapshotRestored{Peer: peer}}
 		e.Description = fmt.Sprintf("S%d applies the snapshot of region %d at entry %d", it.store, r.regionID, it.GetIndex())
 	case journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED:
@@ -75,8 +77,10 @@ func (r *replayer) show(at int64, it *item) {
 	}
 }
 
-func regionChanged(it *item, reason sessionpb.RegionChangeReason) *sessionpb.Event_RegionChanged {
-	change := &sessionpb.RegionChanged{Region: it.GetRegion(), RegionBefore: it.GetRegionBefore(), Reason: reason, Index: it.GetIndex()}
+func (r *replayer) regionChanged(it *item, reason sessionpb.RegionChangeReason) *sessionpb.Event_RegionChanged {
+	change := &sessionpb.RegionChanged{
+		Region: r.withPeerIDs(it.GetRegion()), RegionBefore: r.withPeerIDs(it.GetRegionBefore()), Reason: reason, Index: it.GetIndex(),
+	}
 	return &sessionpb.Event_RegionChanged{RegionChanged: change}
 }
 
@@ -108,6 +112,7 @@ func (r *replayer) showRole(at int64, it *item) {
 	if leader := role.GetLeaderStore(); leader != 0 {
 		r.showUnrecordedLeader(at, it)
 	}
+	r.showMembers(at, it)
 	before := r.peerOn(at, it.store)
 	change := &sessionpb.RoleChanged{
 		RegionId: r.regionID, Role: role.GetRole(), RoleBefore: role.GetRoleBefore(), Term: it.GetTerm(), TermBefore: role.GetTermBefore(),
@@ -129,6 +134,26 @@ func (r *replayer) showRole(at int64, it *item) {
 		r.emit(at, it.store, &sessionpb.Event{Description: text, Body: &sessionpb.Event_Ticked{Ticked: &sessionpb.Ticked{}}})
 	}
 	r.emit(at, it.store, e)
+}
+
+// showMembers brings a peer's region up to that of a record, if no record has shown the change.
+func (r *replayer) showMembers(at int64, it *item) {
+	if len(it.GetRegion().GetPeers()) == 0 {
+		return
+	}
+	state := event.CopyStore(r.state.Store(it.store))
+	peer := &sessionpb.PeerState{PeerId: r.peerIDs[it.store], Role: it.GetRole().GetRoleBefore(), Term: it.GetRole().GetTermBefore()}
+	if before := event.Peer(state, r.regionID); before != nil {
+		if proto.Equal(before.GetRegion().GetRegionEpoch(), it.GetRegion().GetRegionEpoch()) {
+			return
+		}
+		peer = event.ShallowCopy(before)
+	}
+	peer.Region, peer.Uninitialized = r.withPeerIDs(it.GetRegion()), false
+	state.Peers = []*sessionpb.PeerState{peer}
+	text := fmt.Sprintf("The members of the region are shown as S%d knows them now", it.store)
+	report := &sessionpb.Event_StoreStateReported{StoreStateReported: &sessionpb.StoreStateReported{Store: state}}
+	r.emit(at, it.store, &sessionpb.Event{Description: text, Body: report})
 }
 
 // followsSplit reports whether a store begins a campaign in the step in which it has created the region.

@@ -37,7 +37,8 @@ import { CaptionContext, captionForms, compareElections, compareVotes } from "./
 import { begins, Causality, isReason } from "./causality";
 import { commitForms } from "./commitClaims";
 import { eventForms } from "./eventClaims";
-import { matchForms, type Form } from "./forms";
+import { Findings } from "./findings";
+import type { Form } from "./forms";
 import { compareInside } from "./insideClaims";
 import { compareMap } from "./mapClaims";
 import { contentForms, fateForms } from "./messageClaims";
@@ -58,9 +59,10 @@ const eventsPerQuestion = 60;
 const eventsWithEveryEntry = 400;
 
 export class Checker {
-  /** How often each form occurred, by subject. */
-  readonly #counts = new Map<string, number>();
-  readonly #failures = new Map<string, string[]>();
+  readonly #findings = new Findings((detail) => {
+    const { seed, instant } = this.#situation;
+    return `seed ${seed}, instant ${instant}: ${detail}\n    make claims SEED=${seed} RUNS=1`;
+  });
   #cluster: Cluster = noCluster;
   #situation!: Situation;
   /** Confirmations and the start of the part of the run that the viewer has seen. */
@@ -269,46 +271,21 @@ export class Checker {
     this.#examples.set(question.text.replace(/\d+/g, "n"), `${story}`);
   }
 
-  /** Finds the one form of each sentence, and compares its claim with the truth. */
-  #checkSentences<Context>(subject: string, what: string, sentences: readonly string[], forms: readonly Form<Context>[], context: Context): void {
-    for (const sentence of sentences) {
-      const found = matchForms(forms, sentence);
-      if (found.length !== 1) {
-        const problem = found.length === 0 ? "has no known form: add one to ui/tools/claims" : `has several forms: ${found.map((f) => f.form.form).join(" | ")}`;
-        this.#note(`${subject}: sentences have one known form`, false, () => `"${sentence}" ${problem}`);
-        continue;
-      }
-      const [{ form, args }] = found;
-      const problem = form.check(args, context);
-      this.#note(`${subject}: ${form.form}`, problem === null, () => `${what}: "${sentences.join(" ")}", but ${problem}`);
-    }
-  }
-
   #noteOn(subject: string): Note {
     return (form, holds, detail) => this.#note(`${subject}: ${form}`, holds, detail);
   }
 
   #note(form: string, holds: boolean, detail: () => string): void {
-    this.#counts.set(form, (this.#counts.get(form) ?? 0) + 1);
-    if (holds) return;
-    const { seed, instant } = this.#situation;
-    const failures = this.#failures.get(form) ?? [];
-    this.#failures.set(form, failures);
-    failures.push(`seed ${seed}, instant ${instant}: ${detail()}\n    make claims SEED=${seed} RUNS=1`);
+    this.#findings.note(form, holds, detail);
+  }
+
+  #checkSentences<Context>(subject: string, what: string, sentences: readonly string[], forms: readonly Form<Context>[], context: Context): void {
+    this.#findings.checkSentences(subject, what, sentences, forms, context);
   }
 
   /** Prints what was checked. Returns whether every claim was true. */
   report(verbose: boolean): boolean {
-    const never = Object.entries(allForms).flatMap(([subject, forms]) => forms.map((f) => `${subject}: ${f.form}`).filter((form) => !this.#counts.has(form)));
-    if (verbose) {
-      for (const [question, story] of this.#examples) console.log(`example ${question}\n    ${story.replace(/\. (\d+ )/g, ".\n    $1")}`);
-      for (const [form, count] of [...this.#counts].sort()) console.log(String(count).padStart(9), form);
-      for (const form of new Set(never)) console.log("    never", form);
-    }
-    for (const [form, failures] of this.#failures) console.log(`\nnot true, ${failures.length} times: ${form}\n  ${failures.slice(0, 5).join("\n  ")}`);
-    const total = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
-    const failed = [...this.#failures.values()].reduce((sum, f) => sum + f.length, 0);
-    console.log(`\n${total} claims of ${this.#counts.size} forms checked, ${failed} are not true`);
-    return failed === 0 && total > 0;
+    if (verbose) for (const [question, story] of this.#examples) console.log(`example ${question}\n    ${story.replace(/\. (\d+ )/g, ".\n    $1")}`);
+    return this.#findings.report(verbose, allForms);
   }
 }

@@ -3,7 +3,8 @@ import { formatDuration } from "../../src/model/format";
 
 export interface Form<Context> {
   /** Text with placeholders: {stores} is "S1, S2 and S3", {store} is "S1", {n} a number, {time} a duration,
-   *  {size} a number of bytes, {entry} is "it" or "entry 8", {…} anything. */
+   *  {size} a number of bytes, {entry} is "it" or "entry 8", {…} anything. In a live cluster's history, {span} is a
+   *  duration that may have minutes or hours, {clock} a time of day, and {where} names regions unless there is only one. */
   readonly form: string;
   /** Returns what is wrong, or null. The arguments are what the placeholders stand for. */
   check(args: readonly string[], context: Context): string | null;
@@ -14,6 +15,9 @@ const placeholders: Readonly<Record<string, string>> = {
   "{store}": "(S\\d+)",
   "{n}": "(\\d+)",
   "{time}": "([\\d.]+ (?:µs|ms|s))",
+  "{span}": "([\\d.]+ m?s|\\d+ min \\d+ s|\\d+ h \\d+ min)",
+  "{clock}": "((?:[\\d-]{10} )?[\\d:]{8})",
+  "{where}": "((?: in region \\d+| in \\d+ regions)?)",
   "{size}": "([\\d.]+ (?:B|KiB|MiB))",
   "{entry}": "(it|entry \\d+)",
   "{…}": "(.+?)",

@@ -1,10 +1,16 @@
-/** The claims checker: reads situations from stdin and compares the page with the truth in each. See docs/decisions/build.md. */
+/**
+ * The claims checker: reads situations from stdin and compares the page with the truth in each. With --live, they are clusters that were
+ * watched through the gateway. See docs/decisions/build.md.
+ */
 import { createInterface } from "node:readline";
 import { Checker } from "./checker";
+import { LiveChecker } from "./live/liveChecker";
 import { parseSituation } from "./situation";
 
-const checker = new Checker();
+const checker = process.argv.includes("--live") ? new LiveChecker() : new Checker();
 for await (const line of createInterface({ input: process.stdin, crlfDelay: Infinity })) {
-  if (line !== "") checker.check(parseSituation(line));
+  if (line === "") continue;
+  if (checker instanceof LiveChecker) checker.check(line);
+  else checker.check(parseSituation(line));
 }
 process.exitCode = checker.report(process.argv.includes("--verbose")) ? 0 : 1;

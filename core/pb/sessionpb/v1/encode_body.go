@@ -63,6 +63,7 @@ func appendMessage(b []byte, m *Message) []byte {
 	b = appendUint(b, 27, uint64(m.Held))
 	b = appendBytes(b, 28, []byte(m.Summary))
 	b = appendUint(b, 29, uint64(m.SnapshotSignal))
+	b = appendBool(b, 30, m.IsWatched)
 	return append(b, m.unknownFields...)
 }
 

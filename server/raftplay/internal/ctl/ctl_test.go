@@ -169,6 +169,7 @@ func TestCtlSendsItsToken(t *testing.T) {
 	}
 	ctlScript(t, cluster, []ctlStep{
 		{args: "put a 1", code: cli.ExitFailed, stderr: "this store requires a token"},
+		{args: "events", code: cli.ExitFailed, stderr: "this store requires a token"},
 		{args: "put a 1 --token-file " + file, stdout: "ok\n"},
 		{args: "put a 1 --token-file " + file + "x", code: cli.ExitUsage, stderr: "cannot read the token file"},
 		{args: "put a 1 --tls-ca " + file, code: cli.ExitUsage, stderr: "holds no certificate"},
@@ -204,6 +205,9 @@ func TestCtlReportsInvalidInputInOneSentence(t *testing.T) {
 		{"get a --tls-cert x --tls-key y", cli.ExitUsage, "requires --tls-ca"},
 		{"get a --endpoints nowhere", cli.ExitUsage, `"nowhere" is not of the form host:port`},
 		{"get a --endpoints " + nobody, cli.ExitFailed, "no store answers: " + nobody + ": connection refused"},
+		{"events --since 10", cli.ExitUsage, `--since: "10" has no unit`},
+		{"events --region 0", cli.ExitUsage, "the ids of regions begin at 1"},
+		{"events --endpoints " + nobody, cli.ExitFailed, "no store answers"},
 		{"frobnicate", cli.ExitUsage, "unknown command"},
 	} {
 		code, stdout, stderr := program.Run(t, append([]string{"ctl"}, strings.Fields(c.args)...)...)

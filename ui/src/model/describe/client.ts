@@ -87,7 +87,7 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
   const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
   if (!response) {
-    const note = describeWait(toStore, triedStore, formatDuration(Math.max(0, nowMicros - operation.startedMicros)), own !== undefined);
+    const note = describeWait(toStore, triedStore, formatDuration(Math.max(0, nowMicros - (seen ?? operation).startedMicros)), own !== undefined);
     return { ...asked, tone: "waiting", answer: t("no answer yet"), note, storeId: toStore };
   }
 
@@ -122,7 +122,7 @@ function describeTraffic(traffic: Traffic | null): Pick<Client, "tone" | "answer
   const { answeredPerSecond: answered = 0, failedPerSecond: failed = null, waiting = 0 } = traffic ?? {};
   const answers = tn(answered, "{count} answer a second", "{count} answers a second");
   if (waiting > 0) return { tone: "waiting", answer: tn(waiting, "{count} command has no answer yet", "{count} commands have no answer yet"), note: answers };
-  if (answered === 0) return { tone: "idle", answer: traffic ? t("no commands now") : t("no command yet") };
+  if (answered === 0) return { tone: "idle", answer: t("no command yet") };
   if (failed === null) return { tone: "idle", answer: answers };
   if (failed === 0) return { tone: "good", answer: answers, note: t("no errors") };
   // A client tries again if it is sent to another store, so these need not be failures.

@@ -119,11 +119,16 @@ export function eventContext(before: Cluster, event: Event, after: Cluster): Con
   const config = body.case === "settingsChanged" ? before.config : null;
   const storeIds = body.case === "settingsChanged" ? before.stores.map((s) => s.id) : noStores;
   const entry = body.case === "applied" ? findAppliedEntry(before, storeId, body.value) : null;
-  const failedElection = before.stores[0]?.inferred ? undefined : findFailedElection(before, event, after, message);
+  const failedElection = showsAllVotes(after) ? findFailedElection(before, event, after, message) : undefined;
   const context = { message, store, operation, entry, peerStores: before.peerStores, config, storeIds, failedElection };
   const silent = body.case === "storeStateReported" && body.value.store?.up ? before.stores.find((s) => s.id === storeId) : undefined;
   if (silent?.silentSinceMicros === undefined || silent.peers.length === 0) return context;
   return { ...context, silentMicros: silent.downMicros === undefined ? 0 : Number(event.timeMicros) - silent.downMicros };
+}
+
+/** That an election has failed follows from the absence of votes. A store whose log is not known is not seen whole. */
+function showsAllVotes({ hasGaps, stores }: Cluster): boolean {
+  return !hasGaps && !stores[0]?.inferred && stores.some(({ peers }) => peers.some(({ firstIndex }) => firstIndex > 0));
 }
 
 /**

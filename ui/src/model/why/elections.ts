@@ -1,6 +1,6 @@
 /** Why a store became leader or stepped down: back from the votes to what silenced the leader before it. */
 import { t } from "../../i18n";
-import { Role } from "../../pb/sessionpb/v1/event_pb";
+import { PeerOrigin, Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { listStores, messageTypeLabel, storeName } from "../describe";
 import { formatDuration, joinSentences } from "../format";
@@ -41,7 +41,8 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
   }
   const trigger = past.triggerOf(event);
   const request = delivered(trigger);
-  const parent = past.findLast(event.seq, (e) => e.kind === "peerCreated" && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
+  const isSplitOff = (e: HistoryEvent): boolean => bodyOf(e, "peerCreated")?.origin === PeerOrigin.SPLIT && past.isSameStep(e, event);
+  const parent = past.findLast(event.seq, (e) => isSplitOff(e) && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
   if (request?.type === MessageType.TIMEOUT_NOW) {
     const handover = { ...values, leader: storeName(request.from) };
     const sentence = byStart(
@@ -128,7 +129,7 @@ export function explainStepDown(x: Explanation, event: HistoryEvent): void {
   const values = { store: storeName(storeId), term: termBefore, region: regionId };
   const trigger = past.triggerOf(event);
   const message = delivered(trigger);
-  const removal = past.findLast(seq, (e) => e.kind === "regionChanged" && e.storeId === storeId && e.regionId === regionId, trigger?.seq);
+  const removal = past.findLast(seq, (e) => e.kind === "regionChanged" && e.storeId === storeId && e.regionId === regionId && past.isSameStep(e, event), trigger?.seq);
   if (message && message.term > termBefore && (!past.isSample || BigInt(message.term) === term)) {
     const received = { ...values, sender: storeName(message.from), messageType: messageTypeLabel(message.type), newTerm: message.term };
     x.add(event, t("{store} receives {sender}'s {messageType} of term {newTerm} and steps down as leader of term {term}.", received), [message]);

@@ -111,15 +111,19 @@ export class Past {
    * What made a store act: the message, tick, finished write or command just before an event of that store. In a simulation, they
    * belong to the same step; commands that reach a store after a pause are not shown.
    */
-  triggerOf({ seq, step, storeId, timeMicros }: HistoryEvent): HistoryEvent | undefined {
-    const trigger = this.findLatest(seq, (e) => e.storeId === storeId && inputKinds.has(e.kind));
-    if (trigger && this.isSample) return timeMicros - trigger.timeMicros <= triggerMicrosMax ? trigger : undefined;
-    return trigger?.step === step ? trigger : undefined;
+  triggerOf(event: HistoryEvent): HistoryEvent | undefined {
+    const trigger = this.findLatest(event.seq, (e) => e.storeId === event.storeId && inputKinds.has(e.kind));
+    return trigger && this.isSameStep(trigger, event) ? trigger : undefined;
+  }
+
+  /** Real stores have no steps, so there it is a matter of time. */
+  isSameStep(earlier: HistoryEvent, later: HistoryEvent): boolean {
+    return this.isSample ? later.timeMicros - earlier.timeMicros <= stepMicrosMax : earlier.step === later.step;
   }
 }
 
 /** A real store acts on an input within this time. */
-const triggerMicrosMax = 100_000;
+const stepMicrosMax = 100_000;
 
 /** A store's state is reported in place of events. */
 function isGap(event: HistoryEvent): boolean {

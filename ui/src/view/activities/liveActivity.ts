@@ -72,6 +72,9 @@ export function liveActivity(url: string, token: string, excerpt: Recording | nu
     get stale() {
       return shownPast.replay ? "" : liveHealth.staleNote;
     },
+    get isSampled() {
+      return !shownPast.replay && liveConnection.position.isBusy;
+    },
     get traffic() {
       return shownTraffic();
     },

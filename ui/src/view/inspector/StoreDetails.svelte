@@ -112,7 +112,7 @@
           {tn(peer.timer.timeoutTicks, "{elapsed} of {count} tick", "{elapsed} of {count} ticks", { elapsed: peer.timer.elapsedTicks })}
         </dd>
       {/if}
-      {#if peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE}
+      {#if store.up && (peer.role === Role.CANDIDATE || peer.role === Role.PRE_CANDIDATE)}
         <dt><GlossaryTerm of={peer.role === Role.CANDIDATE ? "votes" : "pre-vote"} label={peer.role === Role.CANDIDATE ? termName("votes") : t("pre-votes")} /></dt>
         <dd>{t("{stores} ({tally})", { stores: storeNames(peer.votes), tally: describeVotes(majorities(peer.region, peer.votes), peer.role === Role.PRE_CANDIDATE) })}</dd>
       {/if}

@@ -102,9 +102,6 @@
     {#if leaderChanged && !liveConnection.explained}
       <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>{t("Why did the leader change?")}</button>
     {/if}
-    {#if position.isBusy}
-      <span class="muted" title={t("The cluster is busy, so only some of its messages and entries are shown. The counts of commands are exact")}>{t("Messages are sampled")}</span>
-    {/if}
     {#if !isOfClass}
       <span class="muted" title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
     {/if}

@@ -18,7 +18,7 @@
   const { replay } = $derived(shownPast);
   const wallMicros = $derived(Number(replay?.wallMicros ?? 0n));
   // Votes that are granted show in the changes of roles, and on the stage.
-  const isStep = (event: HistoryEvent): boolean => isRefusal(event) || (event.message === null && event.kind !== "ticked");
+  const isStep = (event: HistoryEvent): boolean => isRefusal(event) || (event.message === null && event.kind !== "ticked" && event.kind !== "storeStateReported");
   const steps = $derived(onScreen.history.events.filter(isStep));
   const reached = $derived(steps.findLast(({ seq }) => seq <= onScreen.seq));
   const elections = $derived(steps.filter((event) => becomes(event, Role.LEADER, onScreen.regionId)).slice(-whyButtonsMax));

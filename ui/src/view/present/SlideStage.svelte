@@ -47,6 +47,7 @@
   ownOperations={contributions.activity.operations}
   traffic={contributions.activity.traffic}
   stale={contributions.activity.stale}
+  isSampled={contributions.activity.isSampled}
   showsKeys={focus.panels?.has("keys")}
   showsCommands={false}
   showsDetails={false}

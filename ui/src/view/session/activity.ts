@@ -122,6 +122,8 @@ export interface ActivityTraits extends Contribution {
   readonly traffic?: Traffic | null;
   /** Why the picture may be out of date, in a sentence. */
   readonly stale?: string;
+  /** The stage shows only some of the messages and entries. */
+  readonly isSampled?: boolean;
   readonly past?: PastParts;
   /** Takes the place of the strip of the run. */
   readonly strip?: Component;

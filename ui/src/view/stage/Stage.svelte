@@ -88,6 +88,8 @@
     traffic?: Traffic | null;
     /** The picture may be out of date, for the reason in this sentence. */
     stale?: string;
+    /** It shows only some of the messages and entries. */
+    isSampled?: boolean;
     /** Whose device runs each store, and the stores that only their devices can start again. */
     owners?: ReadonlyMap<number, string>;
     awaitDevices?: readonly number[];
@@ -131,6 +133,7 @@
     ownOperations,
     traffic,
     stale = "",
+    isSampled = false,
     owners,
     awaitDevices,
     showsCommands = true,
@@ -439,7 +442,11 @@
   {#if menu}
     <Menu title={menu.title} items={onSlide && menu.of.kind === "store" ? onSlide.menuOf(menu.of.id) : [...menuActions(menu.of, cluster, regionId, can, nowMicros, awaitDevices), ...questionsAbout(menu.of)]} anchor={menu.anchor} onclose={closeMenu} />
   {/if}
-  {#if stale}<p class="age">{stale}</p>{/if}
+  {#if stale}
+    <p class="corner age">{stale}</p>
+  {:else if isSampled}
+    <p class="corner muted" title={t("The cluster is busy, so only some of its messages and entries are shown. The counts of commands are exact")}>{t("Messages are sampled")}</p>
+  {/if}
 </div>
 
 <style>
@@ -485,18 +492,18 @@
   .stale :global(.crown) {
     display: none;
   }
-  .age {
+  .corner {
     position: absolute;
-    top: 0.6rem;
-    left: 50%;
-    width: max-content;
-    max-width: calc(100% - 1.4rem);
+    top: 0.5rem;
+    left: 0.9rem;
+    max-width: calc(100% - 1.8rem);
+  }
+  .age {
     padding: 0.3rem 0.8rem;
     border: 1px solid var(--leader);
     border-radius: 0.5rem;
     background: var(--panel);
     font-variant-numeric: tabular-nums;
-    translate: -50%;
   }
   .still :global(*) {
     animation-duration: 0s !important;

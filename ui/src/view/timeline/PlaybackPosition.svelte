@@ -8,7 +8,8 @@
   import { onScreen } from "../session/onScreen.svelte";
 
   const atHead = $derived(onScreen.seq >= onScreen.headSeq);
-  const time = $derived(formatSeconds(onScreen.nowMicros));
+  const isOfLiveCluster = $derived(contributions.activity.strip !== undefined);
+  const time = $derived(formatSeconds(onScreen.nowMicros, isOfLiveCluster ? 0 : 3));
   const speed = $derived(speeds[onScreen.speedIndex]);
   const note = $derived.by(() => {
     const work = onScreen.status?.work;
@@ -26,7 +27,7 @@
 
 <div class="position mono">
   <div>
-    <span class="now">{#if !time.includes(":")}<span class="symbol">t =</span>{/if} {time}</span>
+    <span class="now" class:short={isOfLiveCluster}>{#if !time.includes(":")}<span class="symbol">t =</span>{/if} {time}</span>
     <span class="muted ellipsis">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
     <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>
@@ -51,7 +52,7 @@
     font-variant-numeric: tabular-nums;
   }
 
-  .now {
+  .now:not(.short) {
     min-width: 6.6rem;
   }
 
