@@ -54,7 +54,7 @@ func (m *merger) addStore(storeID uint64) {
 	if m.store(storeID) != nil {
 		return
 	}
-	m.stores = append(m.stores, &storeQueue{id: storeID, writeIDs: map[uint64]uint64{}})
+	m.stores = append(m.stores, &storeQueue{id: storeID, writeIDs: map[uint64]uint64{}, queuedSends: map[uint64]bool{}})
 	slices.SortFunc(m.stores, func(a, b *storeQueue) int { return cmp.Compare(a.id, b.id) })
 	m.state.SetStore(&sessionpb.StoreState{Id: storeID})
 }
@@ -163,10 +163,18 @@ func (m *merger) inOrder(first *storeQueue, firstMicros, now int64) bool {
 	})
 }
 
-// overdueStore returns a store whose first event has waited long enough for a sender.
+// overdueStore returns a store whose first event has waited long enough for a sender. If the sending has been received, but is behind another
+// event that waits, that one has to give up first.
 func (m *merger) overdueStore(now int64) *storeQueue {
 	for _, s := range m.stores {
-		if len(s.queue) > 0 && m.waitsForSender(&s.queue[0]) && now-s.queue[0].receivedMicros >= m.limits.SenderWait.Microseconds() {
+		if len(s.queue) == 0 || !m.waitsForSender(&s.queue[0]) {
+			continue
+		}
+		patience := m.limits.SenderWait.Microseconds()
+		if key, _ := messageEnd(s.queue[0].observed); m.store(key.store).queuedSends[key.id] {
+			patience *= 2
+		}
+		if now-s.queue[0].receivedMicros >= patience {
 			return s
 		}
 	}
@@ -270,6 +278,11 @@ type queuedEvent struct {
 // storeMicros is the time of the event on the store's own clock.
 func (h *queuedEvent) storeMicros() int64 { return h.observed.GetEvent().GetTimeMicros() }
 
+// sentID returns the store's ID of the message that the event sends, or 0.
+func (h *queuedEvent) sentID() uint64 {
+	return h.observed.GetEvent().GetMessageSent().GetMessage().GetId()
+}
+
 // storeQueue holds the events of one store that wait for their turn, and what is needed to translate them.
 type storeQueue struct {
 	id uint64
@@ -280,6 +293,8 @@ type storeQueue struct {
 	sent                   sentMessages
 	// queue is in the store's own order.
 	queue []queuedEvent
+	// queuedSends has the store's IDs of the messages whose sending is in the queue.
+	queuedSends map[uint64]bool
 
 	// clockOffset is what to add to the store's time to get the session clock. clockKnown says that it was measured in this
 	// stream.
@@ -307,6 +322,9 @@ func (s *storeQueue) push(h queuedEvent) {
 			s.clockKnown, s.clockOffset = true, h.receivedMicros-h.storeMicros()
 		}
 		s.newestMicros = max(s.newestMicros, h.storeMicros()+s.clockOffset)
+		if id := h.sentID(); id != 0 {
+			s.queuedSends[id] = true
+		}
 	}
 	s.queue = append(s.queue, h)
 }
@@ -314,6 +332,7 @@ func (s *storeQueue) push(h queuedEvent) {
 func (s *storeQueue) pop() queuedEvent {
 	h := s.queue[0]
 	s.queue[0] = queuedEvent{}
+	delete(s.queuedSends, h.sentID())
 	if s.queue = s.queue[1:]; len(s.queue) == 0 {
 		s.queue = nil
 	}

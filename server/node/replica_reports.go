@@ -28,7 +28,15 @@ type replicaReporter struct {
 type measuredSize struct {
 	bytes            *uint64
 	applied, beganAt uint64
+	// nextMicros is when it may be measured again, on the node's clock.
+	nextMicros int64
 }
+
+// Reading a region stops the loop, so one that keeps changing is measured again only after a rest that grows with its size.
+const (
+	restMicrosPerByte = 4
+	restMicrosMax     = 10_000_000
+)
 
 // measuredPerTick is how many regions a tick may read. The store also bounds how much it reads of them.
 const measuredPerTick = 64
@@ -40,13 +48,14 @@ func newReplicaReporter(l *loop) *replicaReporter {
 // measure reads some regions that have changed. The store's own estimate counts overwritten and deleted pairs too.
 func (r *replicaReporter) measure() {
 	ids, measured := r.l.store.RegionIDs(), 0
+	now := r.l.n.now()
 	for left := min(len(ids), regionsPerTick); left > 0 && measured < measuredPerTick; left-- {
 		r.nextMeasured %= len(ids)
 		id := ids[r.nextMeasured]
 		view, _ := r.l.store.PeerStatus(id)
 		if size := r.sizes[id]; view.Leader != view.PeerID {
 			delete(r.sizes, id)
-		} else if size.applied != view.Applied {
+		} else if size.applied != view.Applied && now >= size.nextMicros {
 			bytes, done := r.l.store.MeasureSize(id, size.beganAt == 0)
 			if size.beganAt == 0 {
 				size.beganAt = view.Applied
@@ -55,7 +64,8 @@ func (r *replicaReporter) measure() {
 				r.sizes[id] = size
 				return
 			}
-			r.sizes[id] = measuredSize{bytes: &bytes, applied: size.beganAt}
+			rest := int64(min(bytes*restMicrosPerByte, restMicrosMax))
+			r.sizes[id] = measuredSize{bytes: &bytes, applied: size.beganAt, nextMicros: now + rest}
 			measured++
 		}
 		r.nextMeasured++

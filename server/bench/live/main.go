@@ -45,7 +45,7 @@ func main() {
 	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
 	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewers, past, idle, import, links, memory, disk, health, scans or swarm")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers and health (default as many as possible) and balance (default %d)", balanceRate))
@@ -75,7 +75,8 @@ func run(ctx context.Context, p plan) error {
 	}{
 		{"load", compareWithEtcd}, {"regions", measureRegions}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports},
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
-		{"balance", measureBalance}, {"health", measureHealth}, {"scans", measureScans}, {"swarm", compareSwarms}, {"past", measurePast},
+		{"balance", measureBalance}, {"health", measureHealth}, {"scans", measureScans}, {"swarm", compareSwarms},
+		{"viewer", compareOneViewer}, {"past", measurePast},
 	}
 	known := p.only == ""
 	for _, part := range parts {

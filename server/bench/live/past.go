@@ -47,16 +47,13 @@ type liveViewer struct {
 
 // openViewer starts `raftplay serve`, and connects to it.
 func openViewer(ctx context.Context, p plan, s *stores) (*liveViewer, error) {
-	page, err := start(p.raftplay, "serve", "--listen", "127.0.0.1:0", "--attach", strings.Join(s.endpoints, ","))
+	page, address, err := s.attachServer(p)
 	if err != nil {
 		return nil, err
 	}
 	v := &liveViewer{page: page}
-	address, err := page.waitForLine("raftplay is at ")
-	if err == nil {
-		dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
-		v.conn, _, err = dialer.DialContext(ctx, strings.Replace(address, "http", "ws", 1)+"api/live", nil)
-	}
+	dialer := websocket.Dialer{Subprotocols: []string{"raftplay.v1"}}
+	v.conn, _, err = dialer.DialContext(ctx, strings.Replace(address, "http", "ws", 1)+"api/live", nil)
 	if err == nil {
 		err = v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: protocolVersion}})
 	}

@@ -35,19 +35,11 @@ func measureViewers(ctx context.Context, p plan) error {
 		return err
 	}
 	defer s.close()
-	args := []string{"serve", "--listen", "127.0.0.1:0", "--attach", strings.Join(s.endpoints, ",")}
-	if p.pprof {
-		args = append(args, "--pprof")
-	}
-	page, err := start(p.raftplay, args...)
+	page, address, err := s.attachServer(p)
 	if err != nil {
 		return err
 	}
 	defer page.stop()
-	address, err := page.waitForLine("raftplay is at ")
-	if err != nil {
-		return err
-	}
 	if p.pprof {
 		fmt.Printf("profiles of the process that serves the viewers: %sdebug/pprof/\n", address)
 	}
