@@ -244,7 +244,8 @@ async function walk(seed: number, moves: number, tab: Tab, story: string[]) {
     const simulations = [...tab.workers].filter((worker) => worker instanceof ProcessWorker).length;
     expect(simulations).toBeLessThanOrEqual(isLesson ? 3 : 2);
     expect(tab.workers.size - simulations).toBe(kind === "live" ? 1 : 0);
-    expect(tab.intervals.size).toBeLessThanOrEqual(simulations);
+    // The live view has a timer for the age of its picture.
+    expect(tab.intervals.size).toBeLessThanOrEqual(simulations + (kind === "live" ? 1 : 0));
     expect(contributions.focus.panels !== null).toBe(isLesson);
     expect(current.parts).toEqual([current.activity]);
     if (current.activity !== used) {

@@ -224,7 +224,7 @@ test.describe("with a live cluster", () => {
     await student.goto(`./#class=${code}`);
     await expect.poll(async () => (await time(student)) === (await time(teacher))).toBe(true);
     await expect(student.getByText(/^Paused, /)).toBeVisible();
-    await button(teacher, "Back to live").click();
+    await button(teacher, "Back to now").click();
     await expect(student.getByText(/^Paused, /)).toBeHidden();
   });
 });

@@ -53,10 +53,10 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   const name = ((await follower.getAttribute("aria-label")) ?? "").split(",")[0];
   await playground.menu(name, "Crash");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
-  await expect(bar(playground).getByText(`${name} is not reachable`)).toBeVisible();
+  await expect(bar(playground).getByText(`${name} has not answered since`)).toBeVisible();
   await playground.menu(name, "Restart");
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, (follower|leader)`) })).toBeVisible();
-  await expect(bar(playground).getByText(`${name} is not reachable`)).toHaveCount(0);
+  await expect(bar(playground).getByText(`${name} has not answered since`)).toHaveCount(0);
   await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
   await playground.send("cut S1 S2");
   await playground.send("cut S1 S3");
@@ -65,6 +65,27 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   await playground.button("Heal all").click();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toHaveCount(0);
   await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
+});
+
+test("opens with an election that nobody has watched, and replays it", { tag: "@main" }, async ({ playground, page }) => {
+  await attach(playground);
+  const name = ((await playground.leader().getAttribute("aria-label")) ?? "").split(",")[0];
+  await playground.menu(name, "Crash");
+  await expect(page).toHaveTitle(/^Degraded/);
+  const outage = playground.events.getByRole("button", { name: new RegExp(`${name} stopped.* was elected`) }).first();
+  await expect(outage).not.toContainText("came back");
+  await playground.menu(name, "Restart");
+  await expect(page).toHaveTitle(/^Healthy/);
+
+  await page.reload();
+  await expect(outage).toContainText(new RegExp(`${name} came back at \\d\\d:\\d\\d:\\d\\d`));
+  await outage.click();
+  await page.getByRole("button", { name: /^Why did S\d become leader\?$/ }).last().click();
+  await expect(page.getByRole("region", { name: /^Why/ })).toContainText("voted");
+  await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
+  await playground.button("Back to now").click();
+  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.stores.getByRole("listitem", { name: /, down/ })).toHaveCount(0);
 });
 
 test("pauses while the cluster goes on, steps, and goes back to live", async ({ playground }) => {
@@ -84,7 +105,7 @@ test("pauses while the cluster goes on, steps, and goes back to live", async ({ 
   await playground.page.keyboard.press("ArrowLeft");
   await playground.page.keyboard.press("t");
   await playground.page.keyboard.press("m");
-  await playground.button("Back to live").click();
+  await playground.button("Back to now").click();
   await expect(bar(playground).getByText("Live · operator")).toBeVisible();
   await expect(playground.button("Pause")).toBeVisible();
 });
@@ -186,7 +207,7 @@ test("hides heartbeats on request and still shows a put", async ({ playground, p
   const later = await since("the event filter was changed");
   expect(later.filter((text) => text.includes("put calm")).length).toBeGreaterThan(0);
   expect(later.filter((text) => text.includes("heartbeat"))).toEqual([]);
-  await playground.button("Back to live").click();
+  await playground.button("Back to now").click();
   await playground.button("Show everything").click();
   await expect(playground.button("Showing: everything")).toBeVisible();
   await expect.poll(() => since("the event filter was changed").then((texts) => texts.join())).toContain("heartbeat");

@@ -85,7 +85,7 @@ test("shows a lost machine being replaced, and when all regions are fully replic
   await page.getByRole("menuitem", { name: /^S4/ }).click();
   await expect(bar.getByText(/^Replacing S3 with S4: (\d of 3 regions|.+ done, .+ left)|^S4 has replaced S3 in 3 regions/)).toBeVisible();
   await expect(bar.getByText("The cluster is healthy: all 3 regions are fully replicated")).toBeVisible();
-  await expect(bar.getByText("S3 is not reachable")).toBeVisible();
+  await expect(bar.getByText("S3 is retired")).toBeVisible();
   expect(await violations(page, { part: "[aria-label='Live cluster']" })).toEqual([]);
   await playground.ask("get city", "Oslo");
 });

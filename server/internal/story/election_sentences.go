@@ -18,11 +18,11 @@ func (t *teller) tellElections(elections []*election) {
 		case e.transfer != nil:
 			t.add(e.transfer.at, say(fmt.Sprintf("S%d handed the leadership to S%d%s", e.transfer.store, e.store, where)))
 		case e.isSighting:
-			t.addTimed(at, fmt.Sprintf("S%d was seen to lead", e.store), where)
+			t.addTimed(at, fmt.Sprintf("S%d was seen to lead%s%s", e.store, t.when(at), where))
 		case len(t.lines) == 0 && e.previous != nil && e.previous.store != e.store:
 			t.add(at, say(fmt.Sprintf("S%d was elected in place of S%d%s", e.store, e.previous.store, where)))
 		default:
-			t.addTimed(at, fmt.Sprintf("S%d was elected", e.store), where)
+			t.addTimed(at, fmt.Sprintf("S%d was elected%s%s", e.store, t.when(at), where))
 		}
 	}
 }
@@ -59,7 +59,8 @@ func (t *teller) tellStepDowns(stepDowns []*item) {
 		return
 	}
 	for _, it := range stepDowns {
-		t.addTimed(it.at, fmt.Sprintf("S%d, which heard from no majority, stepped down", it.store), t.inRegion(it.GetRegionId()))
+		where := t.inRegion(it.GetRegionId())
+		t.addTimed(it.at, fmt.Sprintf("S%d, which heard from no majority, stepped down%s%s", it.store, t.when(it.at), where))
 	}
 }
 
@@ -81,13 +82,13 @@ func (t *teller) tellCampaigns(campaigns []*campaign) {
 			t.isSummary = true
 			where = fmt.Sprintf(" in %d regions", len(regions))
 		}
-		t.add(own[0].first.at, say(describeCampaigns(storeID, failures, where)))
+		t.add(own[0].first.at, say(fmt.Sprintf("S%d campaigned %s without success%s", storeID, howOften(failures), where)))
 	}
 }
 
-func describeCampaigns(storeID, failures uint64, where string) string {
-	if failures == 1 {
-		return fmt.Sprintf("S%d campaigned once without success%s", storeID, where)
+func howOften(times uint64) string {
+	if times == 1 {
+		return "once"
 	}
-	return fmt.Sprintf("S%d campaigned %d times without success%s", storeID, failures, where)
+	return fmt.Sprintf("%d times", times)
 }

@@ -363,7 +363,7 @@ func (s *Story) addCampaign(c *campaign) {
 		in = s.chain(chainOfCampaigns, it)
 	}
 	in.campaigns = append(in.campaigns, c)
-	text := describeCampaigns(it.store, c.failures, fmt.Sprintf(" in region %d", it.GetRegionId()))
+	text := fmt.Sprintf("S%d campaigned %s without success in region %d", it.store, howOften(c.failures), it.GetRegionId())
 	in.addEvent(Event{Micros: it.at, Kind: KindCampaign, Sentence: say(text), RegionID: it.GetRegionId(), StoreID: it.store})
 	in.to = max(in.to, c.last.at)
 }

@@ -176,22 +176,25 @@ func (t *teller) add(at int64, text Sentence) {
 // laterMicrosMax is up to when a consequence is told by its distance from the cause.
 const laterMicrosMax = 60 * second
 
-// addTimed adds a statement and its region, and says when unless it opens the entry. "Later" always refers to the entry's time.
-func (t *teller) addTimed(at int64, statement, where string) {
-	before := 0
-	for _, l := range t.lines {
-		if l.at <= at && l.at != t.in.from {
-			before++
-		}
+// addTimed adds a sentence that has the words of t.when(at).
+func (t *teller) addTimed(at int64, text string) {
+	if strings.Contains(text, timeValue(at)) {
+		t.add(at, sayAt(at, text))
+	} else {
+		t.add(at, say(text))
 	}
-	switch after := at - t.in.from; {
-	case len(t.lines) == 0:
-		t.add(at, say(statement+where))
-	case before == 0 && after >= 0 && after <= laterMicrosMax:
-		t.add(at, say(fmt.Sprintf("%s %s later%s", statement, duration(after), where)))
-	default:
-		t.add(at, sayAt(at, fmt.Sprintf("%s at %s%s", statement, timeValue(at), where)))
+}
+
+// when returns the words that date a sentence, unless it opens the entry. "Later" always refers to the entry's time.
+func (t *teller) when(at int64) string {
+	if len(t.lines) == 0 {
+		return ""
 	}
+	followsOther := slices.ContainsFunc(t.lines, func(l line) bool { return l.at <= at && l.at != t.in.from })
+	if after := at - t.in.from; !followsOther && after >= 0 && after <= laterMicrosMax {
+		return fmt.Sprintf(" %s later", duration(after))
+	}
+	return fmt.Sprintf(" at %s", timeValue(at))
 }
 
 // inRegion returns the words that name a region, unless the cluster has only one.

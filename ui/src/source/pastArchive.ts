@@ -32,7 +32,9 @@ export function liveArchive(source: Source): PastArchive {
 
 export function recordedArchive({ replays, details }: Past): PastArchive {
   return {
-    replay: ({ entryId, regionId }) => Promise.resolve(replays.find(({ key }) => key?.entryId === entryId && key.regionId === regionId) ?? notRecorded),
-    details: (entryId, firstEvent) => Promise.resolve(details.find((d) => d.entryId === entryId && d.firstEvent === firstEvent)?.events ?? notRecorded),
+    replay: ({ entryId, regionId }) =>
+      Promise.resolve(replays.find(({ key }) => key?.entryId === entryId && key.regionId === regionId) ?? notRecorded),
+    details: (entryId, firstEvent) =>
+      Promise.resolve(details.find((d) => d.entryId === entryId && d.firstEvent === firstEvent)?.events ?? notRecorded),
   };
 }

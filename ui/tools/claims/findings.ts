@@ -21,11 +21,20 @@ export class Findings {
   }
 
   /** Finds the one form of each sentence, and compares its claim with the truth. */
-  checkSentences<Context>(subject: string, what: string, sentences: readonly string[], forms: readonly Form<Context>[], context: Context): void {
+  checkSentences<Context>(
+    subject: string,
+    what: string,
+    sentences: readonly string[],
+    forms: readonly Form<Context>[],
+    context: Context,
+  ): void {
     for (const sentence of sentences) {
       const found = matchForms(forms, sentence);
       if (found.length !== 1) {
-        const problem = found.length === 0 ? "has no known form: add one to ui/tools/claims" : `has several forms: ${found.map((f) => f.form.form).join(" | ")}`;
+        const problem =
+          found.length === 0
+            ? "has no known form: add one to ui/tools/claims"
+            : `has several forms: ${found.map((f) => f.form.form).join(" | ")}`;
         this.note(`${subject}: sentences have one known form`, false, () => `"${sentence}" ${problem}`);
         continue;
       }
@@ -37,12 +46,15 @@ export class Findings {
 
   /** Prints what was checked. Returns whether every claim was true. */
   report(verbose: boolean, allForms: Readonly<Record<string, readonly { readonly form: string }[]>>): boolean {
-    const never = Object.entries(allForms).flatMap(([subject, forms]) => forms.map((f) => `${subject}: ${f.form}`).filter((form) => !this.#counts.has(form)));
+    const never = Object.entries(allForms).flatMap(([subject, forms]) =>
+      forms.map((f) => `${subject}: ${f.form}`).filter((form) => !this.#counts.has(form)),
+    );
     if (verbose) {
       for (const [form, count] of [...this.#counts].sort()) console.log(String(count).padStart(9), form);
       for (const form of new Set(never)) console.log("    never", form);
     }
-    for (const [form, failures] of this.#failures) console.log(`\nnot true, ${failures.length} times: ${form}\n  ${failures.slice(0, 5).join("\n  ")}`);
+    for (const [form, failures] of this.#failures)
+      console.log(`\nnot true, ${failures.length} times: ${form}\n  ${failures.slice(0, 5).join("\n  ")}`);
     const total = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
     const failed = [...this.#failures.values()].reduce((sum, f) => sum + f.length, 0);
     console.log(`\n${total} claims of ${this.#counts.size} forms checked, ${failed} are not true`);

@@ -5,6 +5,7 @@ import { RaftCommandRequestSchema, RaftCommandResponseSchema } from "../../pb/ra
 import { ConfigSchema } from "../../pb/sessionpb/v1/run_pb";
 import { describeClient } from "./client";
 import { encodeText } from "../format";
+import type { Traffic } from "../past/metricsPoints";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Operation } from "../state";
 import { EventScript, put } from "../../../tools/testing/eventScript";
@@ -136,5 +137,34 @@ describe("many clients", () => {
       read(3, "Lima", 4n, { workloadClient: 1 }),
     ];
     expect(shown(3.1e6, ...operations)).toMatchObject({ title: "12 clients", tone: "stale", answer: "not found" });
+  });
+});
+
+describe("the clients of real stores", () => {
+  // All that was sampled is a refusal, and a command whose answer was left out.
+  const operations = [
+    operation(1, put("city", "Oslo"), { header: { error: { reason: { case: "notLeader", value: {} } } } }, { workloadClient: 1 }),
+    operation(1, put("city", "Lima"), null, { id: 2, workloadClient: 2 }),
+  ];
+  const wordsFor = (traffic: Traffic | null) => {
+    const { answer, note } = describeClient({ ...noCluster, operations }, [], 2e6, traffic);
+    return [answer, note];
+  };
+
+  it("are described by the counters, not by the sample", () => {
+    expect(wordsFor({ answeredPerSecond: 4200, failedPerSecond: 0, waiting: 0 })).toEqual(["4,200 answers a second", "no errors"]);
+    expect(wordsFor({ answeredPerSecond: 9, failedPerSecond: 1, waiting: 0 })).toEqual([
+      "9 answers a second",
+      "1 is an error or a redirect",
+    ]);
+    expect(wordsFor({ answeredPerSecond: 0, failedPerSecond: 0, waiting: 16 })[0]).toBe("16 commands have no answer yet");
+  });
+
+  it("are idle when the load has ended", () => {
+    expect(wordsFor({ answeredPerSecond: 0, failedPerSecond: 0, waiting: 0 })).toEqual(["no command yet", ""]);
+  });
+
+  it("are not said to be without errors if a store does not count those", () => {
+    expect(wordsFor({ answeredPerSecond: 5, failedPerSecond: null, waiting: 0 })).toEqual(["5 answers a second", ""]);
   });
 });

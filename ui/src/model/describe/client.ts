@@ -43,7 +43,12 @@ const missedWrites = new WeakMap<Operation, Pair | null>();
  * own: the user's commands, if the cluster's list does not say which those are. traffic: what real stores have counted; null if that is
  * not known for this time. Their list is only a sample, so nothing about the other clients is concluded from it.
  */
-export function describeClient(cluster: Cluster, own: readonly Operation[] | undefined, nowMicros: number, traffic?: Traffic | null): Client {
+export function describeClient(
+  cluster: Cluster,
+  own: readonly Operation[] | undefined,
+  nowMicros: number,
+  traffic?: Traffic | null,
+): Client {
   const { operations } = cluster;
   const isRecent = (o: Operation): boolean => !o.response || nowMicros - o.endedMicros < recentMicros;
   const mine = own?.filter((o) => o.startedMicros <= nowMicros) ?? operations.filter((o) => o.workloadClient === 0);
@@ -87,7 +92,12 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
   const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
   const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
   if (!response) {
-    const note = describeWait(toStore, triedStore, formatDuration(Math.max(0, nowMicros - (seen ?? operation).startedMicros)), own !== undefined);
+    const note = describeWait(
+      toStore,
+      triedStore,
+      formatDuration(Math.max(0, nowMicros - (seen ?? operation).startedMicros)),
+      own !== undefined,
+    );
     return { ...asked, tone: "waiting", answer: t("no answer yet"), note, storeId: toStore };
   }
 
@@ -121,12 +131,21 @@ export function describeClient(cluster: Cluster, own: readonly Operation[] | und
 function describeTraffic(traffic: Traffic | null): Pick<Client, "tone" | "answer"> & Partial<Client> {
   const { answeredPerSecond: answered = 0, failedPerSecond: failed = null, waiting = 0 } = traffic ?? {};
   const answers = tn(answered, "{count} answer a second", "{count} answers a second");
-  if (waiting > 0) return { tone: "waiting", answer: tn(waiting, "{count} command has no answer yet", "{count} commands have no answer yet"), note: answers };
+  if (waiting > 0)
+    return {
+      tone: "waiting",
+      answer: tn(waiting, "{count} command has no answer yet", "{count} commands have no answer yet"),
+      note: answers,
+    };
   if (answered === 0) return { tone: "idle", answer: t("no command yet") };
   if (failed === null) return { tone: "idle", answer: answers };
   if (failed === 0) return { tone: "good", answer: answers, note: t("no errors") };
   // A client tries again if it is sent to another store, so these need not be failures.
-  return { tone: failed < answered ? "unsure" : "bad", answer: answers, note: tn(failed, "{count} is an error or a redirect", "{count} are errors or redirects") };
+  return {
+    tone: failed < answered ? "unsure" : "bad",
+    answer: answers,
+    note: tn(failed, "{count} is an error or a redirect", "{count} are errors or redirects"),
+  };
 }
 
 function clientTitle(clients: number, isMine: boolean, areOthersBusy: boolean): string {

@@ -18,7 +18,7 @@ function situation(members: readonly Members[], down: readonly number[] = [], wa
   });
   const stores = [1, 2, 3, 4, 5].map((id) => {
     const peers = regions.filter((r) => r.region.members.some((m) => m.storeId === id));
-    return { id, up: !down.includes(id), peers: peers.map((r) => ({ regionId: r.id, uninitialized: waiting.includes(id) })) } as unknown as Store;
+    return { id, up: !down.includes(id), peers: peers.map((r) => ({ regionId: r.id, uninitialized: waiting.includes(id), leader: 1 })) } as unknown as Store;
   });
   return [{ ...noCluster, stores } as Cluster, regions];
 }
@@ -64,6 +64,10 @@ describe("redundancy", () => {
     expect(of([three, three, three], [3])).toMatchObject({ full: false, label: "3 of 3 regions lack a replica", detail: "Missing in region 1: S3; region 2: S3; region 3: S3" });
     expect(of([[1, 2, 4], three, three], [3])?.label).toBe("2 of 3 regions lack a replica");
     expect(of([[1, 2, 4], [1, 2, 4], [1, 2, 4]], [3])?.full).toBe(true);
+  });
+  it("does not improve when the last store fails", () => {
+    for (const down of [[1, 2], three]) expect(of([three], down)).toMatchObject({ available: false, label: "The region has no leader" });
+    expect(of([three], [2])?.available).toBe(true);
   });
   it("does not count a learner, nor a replica that waits for its data", () => {
     expect(of([three, [1, 2, [4, PeerRole.LEARNER]], three])).toMatchObject({ full: false, detail: "Missing in region 2: only 2 of 3 voters" });

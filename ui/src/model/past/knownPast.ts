@@ -34,7 +34,12 @@ export function wordSentences(sentences: readonly Sentence[], sameDayMicros: num
 }
 
 /** The entry that explains a store's state at a time: the fault that it has, or else the election of its region's leader. */
-export function findExplainingEntry({ entries, leaderships }: KnownPast, storeId: number, isUp: boolean, micros: number): Entry | undefined {
+export function findExplainingEntry(
+  { entries, leaderships }: KnownPast,
+  storeId: number,
+  isUp: boolean,
+  micros: number,
+): Entry | undefined {
   if (!isUp) return entries.findLast((entry) => entry.timeMicros <= micros && entry.storeIds.includes(BigInt(storeId)));
   const election = leaderships.findLast(({ timeMicros }) => timeMicros <= micros)?.replay;
   const entry = entries.find(({ id }) => id === election?.entryId);

@@ -1,5 +1,6 @@
-import { create } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { PastSchema } from "../../pb/journalpb/v1/past_pb";
 import { LossReason, MessageSchema } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { HelloSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
@@ -68,9 +69,54 @@ describe("a recording of a live cluster", () => {
     expect((await decodeRecording(await source.saveRecording())).segments.length).toBe(2);
   });
 
+  it("has the history, even without a connection", async () => {
+    const { source, script } = live();
+    sendHello(script);
+    const entries = [{ id: 7n, sentences: [{ text: "S1 stopped answering" }] }];
+    wire().receive({ past: toBinary(PastSchema, create(PastSchema, { entryIds: [7n], entries })) });
+    wire().closeWith(1006);
+    vi.useRealTimers();
+    const { past } = await decodeRecording(await source.saveRecording());
+    expect(fromBinary(PastSchema, past).entries).toMatchObject(entries);
+  });
+
   it("cannot be started without a connection", async () => {
     const { source } = live();
     expect(await source.startRecording()).toBeNull();
+  });
+});
+
+describe("a server that has restarted", () => {
+  const second = 1_000_000n;
+
+  /** It has run for two seconds at that time of day, and has counted the second one. */
+  function greet(wallSeconds: bigint, diskId: bigint): void {
+    wire().receive({
+      hello: { protocolVersion: 1, live: { stores: [{ storeId: 1n, diskId }] } },
+      keyframe: new LiveScript().keyframe(2e6),
+      status: { nowMicros: 2n * second, live: { wallMicros: wallSeconds * second } },
+      metrics: [{ timeMicros: 2n * second, spanMicros: second }],
+    });
+  }
+
+  function restartWith(diskId: bigint) {
+    const seen = { seconds: [] as bigint[], newClusters: 0 };
+    live({}, undefined, {
+      metricsReceived: (points) => (seen.seconds = points.map((p) => p.timeMicros / second)),
+      clusterReplaced: () => seen.newClusters++,
+    });
+    greet(1000n, 11n);
+    comeBack();
+    greet(1030n, diskId);
+    return seen;
+  }
+
+  it("continues the axis of time", () => {
+    expect(restartWith(11n)).toEqual({ seconds: [2n, 32n], newClusters: 0 });
+  });
+
+  it("does not continue the history of another cluster", () => {
+    expect(restartWith(21n)).toEqual({ seconds: [32n], newClusters: 1 });
   });
 });
 

@@ -42,7 +42,8 @@ export class Highlights {
   /** Forgets what has been shown, and the commands that began before a time. */
   forget(shownSeq: number, commandMicrosMin: number): void {
     if (this.changes.length > 0) this.changes = this.changes.filter(({ seq }) => seq > shownSeq);
-    if (this.commands.length > 0) this.commands = this.commands.filter(({ endSeq, micros }) => endSeq > shownSeq && micros >= commandMicrosMin);
+    if (this.commands.length > 0)
+      this.commands = this.commands.filter(({ endSeq, micros }) => endSeq > shownSeq && micros >= commandMicrosMin);
   }
 
   #isChange({ body, storeId }: Event): boolean {

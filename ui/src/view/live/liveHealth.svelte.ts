@@ -21,7 +21,9 @@ class LiveHealth {
   /** Alarms of etcd, and members that are out of reach. */
   readonly problems = $derived(new Set(liveConnection.metrics.at(-1)?.members.flatMap((m) => m.problems)));
 
-  readonly isStale = $derived(liveConnection.status !== null && (liveConnection.connection.kind !== "attached" || liveConnection.lateMicros > staleMicrosMin));
+  readonly isStale = $derived(
+    liveConnection.status !== null && (liveConnection.connection.kind !== "attached" || liveConnection.lateMicros > staleMicrosMin),
+  );
 
   /** UNSPECIFIED if it is not known. */
   readonly state = $derived.by((): HealthState => {

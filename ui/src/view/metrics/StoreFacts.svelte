@@ -27,7 +27,11 @@
         <dt>{t("uptime")}</dt>
         <dd>{formatAge(Number(reported.uptimeMicros))}</dd>
         <dt>{t("free space")}</dt>
-        <dd>{reported.totalBytes > 0n ? t("{size} of {total}", { size: formatSize(Number(reported.freeBytes)), total: formatSize(Number(reported.totalBytes)) }) : t("unknown")}</dd>
+        <dd>
+          {reported.totalBytes > 0n
+            ? t("{size} of {total}", { size: formatSize(Number(reported.freeBytes)), total: formatSize(Number(reported.totalBytes)) })
+            : t("unknown")}
+        </dd>
       {/if}
     </dl>
   </section>

@@ -16,9 +16,15 @@
   let entriesMax = $state(pageEntries);
   const entries = $derived(shownPast.known?.entries ?? []);
   const notes = $derived(shownPast.known?.notes ?? []);
-  const ofEntries = $derived(entries.slice(-entriesMax).map((entry) => ({ key: `entry ${entry.id}`, micros: Number(entry.timeMicros), entry })));
+  const ofEntries = $derived(
+    entries.slice(-entriesMax).map((entry) => ({ key: `entry ${entry.id}`, micros: Number(entry.timeMicros), entry })),
+  );
   // A replay lists its events itself.
-  const ofEvents = $derived(shownPast.replay ? [] : events.map((event, at) => ({ key: `event ${event.seq}`, micros: shownPast.zeroMicros + event.timeMicros, event, at })));
+  const ofEvents = $derived(
+    shownPast.replay
+      ? []
+      : events.map((event, at) => ({ key: `event ${event.seq}`, micros: shownPast.zeroMicros + event.timeMicros, event, at })),
+  );
   const items = $derived([...ofEvents, ...ofEntries.toReversed()].sort((a, b) => b.micros - a.micros));
 
   function describeDay(micros: number): string {

@@ -31,7 +31,13 @@
 {/snippet}
 
 {#if replay && shownPast.canReplay}
-  <button class="row" type="button" aria-current={isShown} title={t("Replays this on the stage")} onclick={() => void shownPast.play(replay)}>
+  <button
+    class="row"
+    type="button"
+    aria-current={isShown}
+    title={t("Replays this on the stage")}
+    onclick={() => void shownPast.play(replay)}
+  >
     {@render content(true)}
   </button>
 {:else}

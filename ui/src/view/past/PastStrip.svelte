@@ -30,7 +30,8 @@
 
   function pointedAt(x: number) {
     const entry = entryAt(scene, x, nearPixels);
-    if (entry) return { micros: Number(entry.timeMicros), text: wordSentences(entry.sentences, Number(entry.timeMicros)), replay: entry.replay };
+    if (entry)
+      return { micros: Number(entry.timeMicros), text: wordSentences(entry.sentences, Number(entry.timeMicros)), replay: entry.replay };
     const micros = xToTime(frame, scene.window, x);
     const leader = scene.leaderships.findLast((l) => l.fromMicros <= micros && micros < l.toMicros);
     if (!leader) return { micros, text: t("No leader is known"), replay: undefined };
@@ -39,14 +40,20 @@
   }
 
   const pointed = $derived(pointerX === null ? null : pointedAt(pointerX));
-  const xOf = (event: MouseEvent & { readonly currentTarget: Element }): number => event.clientX - event.currentTarget.getBoundingClientRect().left;
+  const xOf = (event: MouseEvent & { readonly currentTarget: Element }): number =>
+    event.clientX - event.currentTarget.getBoundingClientRect().left;
 </script>
 
 <div class="strip" bind:clientWidth style:height="{frame.height}px">
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
   <svg
     role="img"
-    aria-label={tn(scene.marks.length, "History since {time}: {count} entry of the list of events", "History since {time}: {count} entries of the list of events", { time: formatMoment(scene.window.fromMicros) })}
+    aria-label={tn(
+      scene.marks.length,
+      "History since {time}: {count} entry of the list of events",
+      "History since {time}: {count} entries of the list of events",
+      { time: formatMoment(scene.window.fromMicros) },
+    )}
     class:replays={pointed?.replay && shownPast.canReplay}
     font-size={12 * zoom}
     onpointermove={(event) => (pointerX = event.pointerType === "mouse" ? xOf(event) : null)}
@@ -59,7 +66,12 @@
     {#each picture.paths as { d, colour, opacity }, at (at)}<path {d} style:fill="var(--{colour})" fill-opacity={opacity} />{/each}
     {#each picture.labels as { text, x, y }, at (at)}<text class="leader" {x} {y}>{text}</text>{/each}
     {#each scene.marks as { entry, x, width } (entry.id)}
-      <rect class:fault={entry.isFault} x={Math.min(x, frame.width - markPixelsMin)} width={Math.max(width, markPixelsMin)} height={markHeight * zoom} />
+      <rect
+        class:fault={entry.isFault}
+        x={Math.min(x, frame.width - markPixelsMin)}
+        width={Math.max(width, markPixelsMin)}
+        height={markHeight * zoom}
+      />
     {/each}
     {#each scene.ticks as { x, label }, at (at)}
       <rect {x} y={22 * zoom} width="1" height={11 * zoom} />
@@ -67,7 +79,14 @@
     {/each}
   </svg>
   {#if pointed && pointerX !== null}
-    <ChartTooltip at={{ x: pointerX, y: 0 }} {frame} micros={pointed.micros - shownPast.zeroMicros} title={pointed.text} detail="" outside />
+    <ChartTooltip
+      at={{ x: pointerX, y: 0 }}
+      {frame}
+      micros={pointed.micros - shownPast.zeroMicros}
+      title={pointed.text}
+      detail=""
+      outside
+    />
   {/if}
 </div>
 

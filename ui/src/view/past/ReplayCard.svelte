@@ -18,7 +18,8 @@
   const { replay } = $derived(shownPast);
   const wallMicros = $derived(Number(replay?.wallMicros ?? 0n));
   // Votes that are granted show in the changes of roles, and on the stage.
-  const isStep = (event: HistoryEvent): boolean => isRefusal(event) || (event.message === null && event.kind !== "ticked" && event.kind !== "storeStateReported");
+  const isStep = (event: HistoryEvent): boolean =>
+    isRefusal(event) || (event.message === null && event.kind !== "ticked" && event.kind !== "storeStateReported");
   const steps = $derived(onScreen.history.events.filter(isStep));
   const reached = $derived(steps.findLast(({ seq }) => seq <= onScreen.seq));
   const elections = $derived(steps.filter((event) => becomes(event, Role.LEADER, onScreen.regionId)).slice(-whyButtonsMax));
@@ -36,20 +37,29 @@
 
 {#if replay}
   <section class="column" aria-labelledby="replay-title">
-    {#key replay}<h2 id="replay-title">{t("Replay of {date} {time}", { date: formatDate(0), time: formatSeconds(steps.at(0)?.timeMicros ?? 0, 0) })}</h2>{/key}
+    {#key replay}<h2 id="replay-title">
+        {t("Replay of {date} {time}", { date: formatDate(0), time: formatSeconds(steps.at(0)?.timeMicros ?? 0, 0) })}
+      </h2>{/key}
     <p>{wordSentences(replay.sentences, wallMicros)}</p>
     {#each replay.notes as note, at (at)}<p class="muted">{wordSentences([note], wallMicros)}</p>{/each}
     {#if elections.length > 0}
       <div class="button-row">
         {#each elections as election (election.seq)}
-          <button class="btn" type="button" onclick={() => void askWhy(election)}>{t("Why did {store} become leader?", { store: storeName(election.storeId) })}</button>
+          <button class="btn" type="button" onclick={() => void askWhy(election)}>
+            {t("Why did {store} become leader?", { store: storeName(election.storeId) })}
+          </button>
         {/each}
       </div>
     {/if}
     <ol class="choice-list" aria-label={t("Steps of the replay")}>
       {#each steps as step (step)}
         <li>
-          <button type="button" class:muted={step.seq > onScreen.seq} aria-current={step === reached ? "step" : undefined} onclick={() => void goTo(step)}>
+          <button
+            type="button"
+            class:muted={step.seq > onScreen.seq}
+            aria-current={step === reached ? "step" : undefined}
+            onclick={() => void goTo(step)}
+          >
             <span class="mono muted nowrap">{formatSeconds(step.timeMicros)}</span>
             <span>{step.description}</span>
           </button>

@@ -50,7 +50,11 @@ export class LiveChecker {
 
     const recorded = fromBinary(PastSchema, bytes(this.#line.past));
     const ids = (entries: readonly Entry[]): string => entries.map(({ id }) => id).join();
-    this.#findings.note("history: the frames add up to what a recording gets", ids(known?.entries ?? []) === ids(recorded.entries), () => "they do not");
+    this.#findings.note(
+      "history: the frames add up to what a recording gets",
+      ids(known?.entries ?? []) === ids(recorded.entries),
+      () => "they do not",
+    );
     for (const entry of recorded.entries) this.#checkEntry(entry);
     for (const replay of recorded.replays) this.#checkReplay(replay);
   }
@@ -100,7 +104,9 @@ export class LiveChecker {
     const changes = history.events.flatMap((event) => (event.event.description ? [] : (bodyOf(event, "roleChanged") ?? [])));
     for (const [at, { role, term }] of changes.entries()) {
       if (role !== Role.LEADER) continue;
-      const isFollowedBefore = changes.slice(0, at).some((earlier) => earlier.term === term && earlier.leader !== 0n && earlier.role !== Role.LEADER);
+      const isFollowedBefore = changes
+        .slice(0, at)
+        .some((earlier) => earlier.term === term && earlier.leader !== 0n && earlier.role !== Role.LEADER);
       this.#findings.note("replays: a leader comes before its followers", !isFollowedBefore, () => `${what}, term ${term}`);
     }
     for (const { message: shown } of history.flights) {
@@ -116,15 +122,21 @@ export class LiveChecker {
       // A voter that is down now may still grant its vote later, so this is only wrong if some of the votes may be missing.
       const { failedElection: failed } = event.context;
       const hasWinner = failed && !isWhole && this.#truth.leaderOf(failed.regionId, failed.term);
-      if (failed) this.#findings.note("events: an election without a winner has had none", !hasWinner, () => `${what}, term ${failed.term}`);
+      if (failed)
+        this.#findings.note("events: an election without a winner has had none", !hasWinner, () => `${what}, term ${failed.term}`);
       if (bodyOf(event, "storeStateReported")?.eventsLeftOut) isWhole = false;
       const change = bodyOf(event, "roleChanged");
       if (change) this.#checkRole(what, event);
       if (!isRefusal(event) && change?.role === change?.roleBefore) continue;
-      for (const step of questionsAbout(past, { kind: "event", seq: event.seq }, event.regionId).flatMap((question) => question.answer().steps)) {
+      for (const step of questionsAbout(past, { kind: "event", seq: event.seq }, event.regionId).flatMap(
+        (question) => question.answer().steps,
+      )) {
         const named = past.eventAt(step.seq)!;
         if (step.sentence === withFullStop(named.description)) continue;
-        this.#findings.checkSentences("answers", `${what}, event ${step.seq}`, [step.sentence], sampleForms, { truth: this.#truth, event: named });
+        this.#findings.checkSentences("answers", `${what}, event ${step.seq}`, [step.sentence], sampleForms, {
+          truth: this.#truth,
+          event: named,
+        });
       }
     }
   }

@@ -29,33 +29,49 @@ const during = (c: PastContext): Span => around(c, c.from, c.to);
 const storeOf = (text: string): number => parseStores(text)[0];
 const regionOf = (where: string): number => Number(/region (\d+)/.exec(where)?.[1] ?? 0);
 const unitMicros: Readonly<Record<string, number>> = { ms: 1e3, s: 1e6, min: 60e6, h: 3600e6 };
-const spanOf = (text: string): number => [...text.matchAll(/([\d.]+) (\w+)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMicros[unit], 0);
+const spanOf = (text: string): number =>
+  [...text.matchAll(/([\d.]+) (\w+)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMicros[unit], 0);
 
 const each = (stores: readonly number[], holds: (id: number) => boolean, problem: string): string | null =>
   wrong(stores.every(holds), `that is not true of S${stores.find((id) => !holds(id))}: ${problem}`);
 
-const hadOutage = (c: PastContext, id: number, span: Span, kind?: Outage["kind"]): boolean => c.truth.outagesIn(id, span).some((o) => !kind || o.kind === kind);
+const hadOutage = (c: PastContext, id: number, span: Span, kind?: Outage["kind"]): boolean =>
+  c.truth.outagesIn(id, span).some((o) => !kind || o.kind === kind);
 
 function happened(c: PastContext, matches: (fact: Fact) => boolean): string | null {
   const [from, to] = during(c);
-  return wrong(c.truth.facts.some((fact) => fact.micros >= from && fact.micros <= to && matches(fact)), "nothing like it has happened then");
+  return wrong(
+    c.truth.facts.some((fact) => fact.micros >= from && fact.micros <= to && matches(fact)),
+    "nothing like it has happened then",
+  );
 }
 
 function checkStart([stores]: readonly string[], c: PastContext): string | null {
   const [from, to] = around(c, c.from, c.from + togetherMicros);
-  return each(parseStores(stores), (id) => c.truth.starts.some((s) => s.storeId === id && s.micros >= from && s.micros <= to), "it did not start then");
+  return each(
+    parseStores(stores),
+    (id) => c.truth.starts.some((s) => s.storeId === id && s.micros >= from && s.micros <= to),
+    "it did not start then",
+  );
 }
 
 function checkSilence([stores]: readonly string[], c: PastContext): string | null {
   const span = around(c, c.from, c.from + noticeMicros);
-  return each(parseStores(stores), (id) => hadOutage(c, id, span) || c.truth.wasSilent(id, 0, span, silenceMicrosMin), "it was heard by all");
+  return each(
+    parseStores(stores),
+    (id) => hadOutage(c, id, span) || c.truth.wasSilent(id, 0, span, silenceMicrosMin),
+    "it was heard by all",
+  );
 }
 
 /** when: the time of the sentence, if it has one. */
 function checkElection(store: string, where: string, c: PastContext, when?: number): string | null {
   // If the winner's journal is missing, the time is that at which another store has learned of it.
   const [from, to] = when === undefined ? during(c) : around(c, when - roundingMicros, when + roundingMicros);
-  return wrong(c.truth.became(Role.LEADER, storeOf(store), regionOf(where), [from - noticeMicros, to]).length > 0, "it was not elected then");
+  return wrong(
+    c.truth.became(Role.LEADER, storeOf(store), regionOf(where), [from - noticeMicros, to]).length > 0,
+    "it was not elected then",
+  );
 }
 
 /** Durations of ten seconds and more are whole seconds. */
@@ -63,7 +79,10 @@ const roundingMicros = 500_000;
 
 function checkStepDown(store: string, where: string, c: PastContext): string | null {
   const stepDowns = c.truth.became(Role.FOLLOWER, storeOf(store), regionOf(where), during(c));
-  return wrong(stepDowns.some(({ change, trigger }) => change.roleBefore === Role.LEADER && trigger === "timer"), "it did not step down for that reason");
+  return wrong(
+    stepDowns.some(({ change, trigger }) => change.roleBefore === Role.LEADER && trigger === "timer"),
+    "it did not step down for that reason",
+  );
 }
 
 function checkCount(count: string, c: PastContext): string | null {
@@ -82,7 +101,12 @@ function checkMember(store: string, region: string, c: PastContext, roles: reado
 function checkSnapshot(from: string, to: string, region: string, stage: SnapshotStage, c: PastContext): string | null {
   return happened(c, ({ storeId, event: { body } }) => {
     const progress = body.case === "snapshotProgress" ? body.value : undefined;
-    return storeId === storeOf(from) && progress?.stage === stage && Number(progress.toStore) === storeOf(to) && progress.regionId === BigInt(region);
+    return (
+      storeId === storeOf(from) &&
+      progress?.stage === stage &&
+      Number(progress.toStore) === storeOf(to) &&
+      progress.regionId === BigInt(region)
+    );
   });
 }
 
@@ -95,13 +119,20 @@ const isSplit = ({ event: { body } }: Fact, regionId = 0n): boolean =>
 
 /** A journal that ends with a crash may lack the stop that an error has caused. */
 const checkCrash = (_: readonly string[], c: PastContext): string | null =>
-  each(c.storeIds, (id) => c.truth.outagesIn(id, around(c, c.namedMicros || c.from, c.to)).some((o) => o.kind !== "paused"), "it has not crashed");
+  each(
+    c.storeIds,
+    (id) => c.truth.outagesIn(id, around(c, c.namedMicros || c.from, c.to)).some((o) => o.kind !== "paused"),
+    "it has not crashed",
+  );
 
 const checkReturn = (stores: string, c: PastContext, at: number): string | null =>
   each(parseStores(stores), (id) => c.truth.ran(id, around(c, at - togetherMicros, at)), "it was not running");
 
 const checkAbsence = ([stores]: readonly string[], c: PastContext): string | null =>
-  wrong(parseStores(stores).some((id) => hadOutage(c, id, [Number.MAX_SAFE_INTEGER, Infinity])), "it is running");
+  wrong(
+    parseStores(stores).some((id) => hadOutage(c, id, [Number.MAX_SAFE_INTEGER, Infinity])),
+    "it is running",
+  );
 
 const checkCampaigns = (store: string, count: number, where: string, c: PastContext): string | null =>
   wrong(c.truth.campaigns(storeOf(store), regionOf(where)) >= count, "it did not campaign so often");
@@ -115,8 +146,15 @@ export const pastForms: readonly Form<PastContext>[] = [
   { form: "{stores} started.", check: checkStart },
   { form: "{stores} started again.", check: checkStart },
   { form: "{stores} stopped answering.", check: checkSilence },
-  { form: "{stores} stopped answering this server.", check: ([stores], c) => each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.from + noticeMicros)), "it was running") },
-  { form: "{stores} stopped running.", check: ([stores], c) => each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.from + noticeMicros), "paused"), "it was not paused") },
+  {
+    form: "{stores} stopped answering this server.",
+    check: ([stores], c) => each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.from + noticeMicros)), "it was running"),
+  },
+  {
+    form: "{stores} stopped running.",
+    check: ([stores], c) =>
+      each(parseStores(stores), (id) => hadOutage(c, id, around(c, c.from, c.from + noticeMicros), "paused"), "it was not paused"),
+  },
   { form: "{stores} came back at {clock}, after {span}.", check: ([stores], c) => checkReturn(stores, c, c.namedMicros) },
   { form: "{store} is back after {span}.", check: ([store], c) => checkReturn(store, c, c.from) },
   { form: "{stores} are back after {span}.", check: ([stores], c) => checkReturn(stores, c, c.from) },
@@ -126,46 +164,110 @@ export const pastForms: readonly Form<PastContext>[] = [
   { form: "They had probably crashed or been killed: their journals have no stop, and may lack the last second.", check: checkCrash },
   { form: "It had probably crashed or been killed after {clock}: its journal has no stop.", check: checkCrash },
   { form: "They had probably crashed or been killed after {clock}: their journals have no stop.", check: checkCrash },
-  { form: "The process was suspended, or its machine was asleep or overloaded.", check: (_, c) => each(c.storeIds, (id) => hadOutage(c, id, during(c), "paused"), "it was not paused") },
+  {
+    form: "The process was suspended, or its machine was asleep or overloaded.",
+    check: (_, c) => each(c.storeIds, (id) => hadOutage(c, id, during(c), "paused"), "it was not paused"),
+  },
   {
     form: "{store} lost contact with {stores}, although they were running.",
     check([store, others], c) {
       const span = around(c, c.from, c.from + togetherMicros);
-      const isCut = (id: number): boolean => c.truth.wasSilent(id, storeOf(store), span, silenceMicrosMin) || c.truth.wasSilent(storeOf(store), id, span, silenceMicrosMin);
-      return each(parseStores(others), (id) => isCut(id) && c.truth.ran(id, span) && c.truth.ran(storeOf(store), span), "they were in contact, or not running");
+      const isCut = (id: number): boolean =>
+        c.truth.wasSilent(id, storeOf(store), span, silenceMicrosMin) || c.truth.wasSilent(storeOf(store), id, span, silenceMicrosMin);
+      return each(
+        parseStores(others),
+        (id) => isCut(id) && c.truth.ran(id, span) && c.truth.ran(storeOf(store), span),
+        "they were in contact, or not running",
+      );
     },
   },
-  { form: "Contact was restored at {clock}, after {span}.", check: ([, span], c) => wrong(Math.abs(c.namedMicros - c.from - spanOf(span)) <= roundingMicros + c.errorMicros, "the times do not fit") },
+  {
+    form: "Contact was restored at {clock}, after {span}.",
+    check: ([, span], c) =>
+      wrong(Math.abs(c.namedMicros - c.from - spanOf(span)) <= roundingMicros + c.errorMicros, "the times do not fit"),
+  },
   { form: "Contact has not been restored.", check: (_, c) => wrong(c.isOngoing, "the entry has ended") },
 
   { form: "{store} was elected{where}.", check: ([store, where], c) => checkElection(store, where, c) },
-  { form: "{store} was elected in place of {store}{where}.", check: ([store, before, where], c) => checkElection(store, where, c) ?? checkElection(before, where, { ...c, from: -Infinity }) },
-  { form: "{store} was elected {span} later{where}.", check: ([store, span, where], c) => checkElection(store, where, c, c.from + spanOf(span)) },
+  {
+    form: "{store} was elected in place of {store}{where}.",
+    check: ([store, before, where], c) => checkElection(store, where, c) ?? checkElection(before, where, { ...c, from: -Infinity }),
+  },
+  {
+    form: "{store} was elected {span} later{where}.",
+    check: ([store, span, where], c) => checkElection(store, where, c, c.from + spanOf(span)),
+  },
   { form: "{store} was elected at {clock}{where}.", check: ([store, , where], c) => checkElection(store, where, c, c.namedMicros) },
   { form: "{store} was seen to lead{where}.", check: ([store, where], c) => checkElection(store, where, { ...c, from: -Infinity }) },
-  { form: "{store} was seen to lead {span} later{where}.", check: ([store, , where], c) => checkElection(store, where, { ...c, from: -Infinity }) },
-  { form: "{store} was seen to lead at {clock}{where}.", check: ([store, , where], c) => checkElection(store, where, { ...c, from: -Infinity }) },
-  { form: "{store} handed the leadership to {store}{where}.", check: ([from, to, where], c) => happened({ ...c, from: -Infinity }, (fact) => isTransfer(fact, from, to)) ?? checkElection(to, where, c) },
-  { form: "{store} began to hand the leadership of region {n} to {store}, which is not known to have taken over.", check: ([from, , to], c) => happened({ ...c, from: -Infinity }, (fact) => isTransfer(fact, from, to)) },
+  {
+    form: "{store} was seen to lead {span} later{where}.",
+    check: ([store, , where], c) => checkElection(store, where, { ...c, from: -Infinity }),
+  },
+  {
+    form: "{store} was seen to lead at {clock}{where}.",
+    check: ([store, , where], c) => checkElection(store, where, { ...c, from: -Infinity }),
+  },
+  {
+    form: "{store} handed the leadership to {store}{where}.",
+    check: ([from, to, where], c) =>
+      happened({ ...c, from: -Infinity }, (fact) => isTransfer(fact, from, to)) ?? checkElection(to, where, c),
+  },
+  {
+    form: "{store} began to hand the leadership of region {n} to {store}, which is not known to have taken over.",
+    check: ([from, , to], c) => happened({ ...c, from: -Infinity }, (fact) => isTransfer(fact, from, to)),
+  },
   { form: "{store}, which heard from no majority, stepped down{where}.", check: ([store, where], c) => checkStepDown(store, where, c) },
-  { form: "{store}, which heard from no majority, stepped down {span} later{where}.", check: ([store, , where], c) => checkStepDown(store, where, c) },
-  { form: "{store}, which heard from no majority, stepped down at {clock}{where}.", check: ([store, , where], c) => checkStepDown(store, where, c) },
+  {
+    form: "{store}, which heard from no majority, stepped down {span} later{where}.",
+    check: ([store, , where], c) => checkStepDown(store, where, c),
+  },
+  {
+    form: "{store}, which heard from no majority, stepped down at {clock}{where}.",
+    check: ([store, , where], c) => checkStepDown(store, where, c),
+  },
   { form: "{store} campaigned once without success{where}.", check: ([store, where], c) => checkCampaigns(store, 1, where, c) },
-  { form: "{store} campaigned {n} times without success{where}.", check: ([store, count, where], c) => checkCampaigns(store, Number(count), where, c) },
+  {
+    form: "{store} campaigned {n} times without success{where}.",
+    check: ([store, count, where], c) => checkCampaigns(store, Number(count), where, c),
+  },
   { form: "There were {n} changes of leader until {clock}.", check: ([count], c) => checkCount(count, c) },
   { form: "The leadership of {n} regions was handed over within {span}.", check: ([count], c) => checkCount(count, c) },
   { form: "The leaders of {n} regions were seen, but not their elections.", check: ([count], c) => checkCount(count, c) },
   { form: "{n} regions had new leaders within {span}.", check: ([count], c) => checkCount(count, c) },
   { form: "{n} regions had new leaders by {clock}.", check: ([count], c) => checkCount(count, c) },
-  { form: "Leaders heard from no majority, and stepped down {n} times.", check: ([count], c) => wrong(c.truth.became(Role.FOLLOWER, 0, 0, during(c)).length >= Number(count), "fewer did") },
+  {
+    form: "Leaders heard from no majority, and stepped down {n} times.",
+    check: ([count], c) => wrong(c.truth.became(Role.FOLLOWER, 0, 0, during(c)).length >= Number(count), "fewer did"),
+  },
 
-  { form: "{store} became a voter of region {n}.", check: ([store, region], c) => checkMember(store, region, c, [PeerRole.VOTER, PeerRole.INCOMING_VOTER]) },
-  { form: "{store} became a learner of region {n}.", check: ([store, region], c) => checkMember(store, region, c, [PeerRole.LEARNER, PeerRole.DEMOTING_VOTER]) },
+  {
+    form: "{store} became a voter of region {n}.",
+    check: ([store, region], c) => checkMember(store, region, c, [PeerRole.VOTER, PeerRole.INCOMING_VOTER]),
+  },
+  {
+    form: "{store} became a learner of region {n}.",
+    check: ([store, region], c) => checkMember(store, region, c, [PeerRole.LEARNER, PeerRole.DEMOTING_VOTER]),
+  },
   { form: "{store} left region {n}.", check: ([store, region], c) => checkMember(store, region, c, [undefined, PeerRole.LEAVING_VOTER]) },
-  { form: "Region {n} was split at {…}, where the new region {n} begins.", check: ([, , region], c) => happened(c, (fact) => isSplit(fact, BigInt(region))) },
+  {
+    form: "Region {n} was split at {…}, where the new region {n} begins.",
+    check: ([, , region], c) => happened(c, (fact) => isSplit(fact, BigInt(region))),
+  },
   { form: "There were {n} splits within {span}.", check: (_, c) => happened(c, (fact) => isSplit(fact)) },
-  { form: "{store} sent {store} a snapshot of region {n}, about {…}.", check: ([from, to, region], c) => checkSnapshot(from, to, region, SnapshotStage.DONE, c) },
-  { form: "A snapshot of region {n} from {store} to {store} failed: {…}.", check: ([region, from, to], c) => checkSnapshot(from, to, region, SnapshotStage.FAILED, c) },
-  { form: "Replicas were changed or copied for {span} (membership changes: {n}, snapshots: {n}).", check: ([, changes, snapshots], c) => checkAtLeast(changes, c, "regionChanged") ?? checkAtLeast(snapshots, c, "snapshotProgress") },
-  { form: "{n} transfers of a leadership are not known to have succeeded.", check: ([count], c) => checkAtLeast(count, c, "transferStarted") },
+  {
+    form: "{store} sent {store} a snapshot of region {n}, about {…}.",
+    check: ([from, to, region], c) => checkSnapshot(from, to, region, SnapshotStage.DONE, c),
+  },
+  {
+    form: "A snapshot of region {n} from {store} to {store} failed: {…}.",
+    check: ([region, from, to], c) => checkSnapshot(from, to, region, SnapshotStage.FAILED, c),
+  },
+  {
+    form: "Replicas were changed or copied for {span} (membership changes: {n}, snapshots: {n}).",
+    check: ([, changes, snapshots], c) => checkAtLeast(changes, c, "regionChanged") ?? checkAtLeast(snapshots, c, "snapshotProgress"),
+  },
+  {
+    form: "{n} transfers of a leadership are not known to have succeeded.",
+    check: ([count], c) => checkAtLeast(count, c, "transferStarted"),
+  },
 ];

@@ -25,8 +25,18 @@ export interface Outage {
 
 export type Span = readonly [from: number, to: number];
 
-const ballotTypes = [MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE, MessageType.VOTE, MessageType.VOTE_RESPONSE, MessageType.TIMEOUT_NOW];
-const outageKinds: Readonly<Record<string, Outage["kind"] | undefined>> = { storeCrashed: "crashed", storeStopped: "failed", storePaused: "paused" };
+const ballotTypes = [
+  MessageType.PRE_VOTE,
+  MessageType.PRE_VOTE_RESPONSE,
+  MessageType.VOTE,
+  MessageType.VOTE_RESPONSE,
+  MessageType.TIMEOUT_NOW,
+];
+const outageKinds: Readonly<Record<string, Outage["kind"] | undefined>> = {
+  storeCrashed: "crashed",
+  storeStopped: "failed",
+  storePaused: "paused",
+};
 
 export class RunTruth {
   readonly facts: Fact[] = [];
@@ -62,7 +72,13 @@ export class RunTruth {
         const input = inputs.get(storeId);
         // A store's own peer is known from its messages, unless it is the only voter.
         const voters = body.value.votes.map((id) => this.#peerStores.get(id) ?? storeId).sort((a, b) => a - b);
-        this.roles.push({ ...fact, regionId: Number(body.value.regionId), change: body.value, trigger: input?.step === step ? input.kind : "", voters });
+        this.roles.push({
+          ...fact,
+          regionId: Number(body.value.regionId),
+          change: body.value,
+          trigger: input?.step === step ? input.kind : "",
+          voters,
+        });
       } else {
         this.facts.push(fact);
         this.#noteOutage(fact);
@@ -83,7 +99,9 @@ export class RunTruth {
   /** The times at which a store took a role. Region 0: in any region. Store 0: any store. */
   became(role: Role, storeId: number, regionId: number, [from, to]: Span): readonly TrueRole[] {
     const isIt = (r: TrueRole): boolean => (storeId === 0 || r.storeId === storeId) && (regionId === 0 || r.regionId === regionId);
-    return this.roles.filter((r) => isIt(r) && r.change.role === role && r.change.roleBefore !== role && r.micros >= from && r.micros <= to);
+    return this.roles.filter(
+      (r) => isIt(r) && r.change.role === role && r.change.roleBefore !== role && r.micros >= from && r.micros <= to,
+    );
   }
 
   outagesIn(storeId: number, [from, to]: Span): readonly Outage[] {

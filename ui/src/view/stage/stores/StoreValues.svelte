@@ -28,7 +28,11 @@
   const columns = $derived(Math.floor((box.width - 2 * pad) / column));
   const values = $derived(keys.map((key) => valueAt(peer, key)));
   const hasMore = $derived(peer.keysTotal > values.filter((value) => typeof value === "string").length);
-  const ofAllKeys = $derived(peer.hasMoreKeys ? tn(peer.keysTotal, "one of at least {count} key", "one of at least {count} keys") : tn(peer.keysTotal, "one of {count} key", "one of {count} keys"));
+  const ofAllKeys = $derived(
+    peer.hasMoreKeys
+      ? tn(peer.keysTotal, "one of at least {count} key", "one of at least {count} keys")
+      : tn(peer.keysTotal, "one of {count} key", "one of {count} keys"),
+  );
 
   const isInLog = (key: string): boolean => peer.entries.some((e) => e.index > peer.applied && e.puts?.some((put) => put.key === key));
 
