@@ -70,10 +70,15 @@ func Open(cfg Config) (*Gateway, error) {
 // micros returns the session clock: microseconds since the gateway was opened.
 func (g *Gateway) micros() int64 { return g.cfg.Now().Sub(g.opened).Microseconds() }
 
+// clockSetStep is how exactly viewers learn that the time of day was set.
+const clockSetStep = 100 * time.Millisecond
+
 // wallMicros converts a session time to the time of day, in microseconds since 1970.
 func (g *Gateway) wallMicros(micros int64) int64 {
 	now := g.cfg.Now()
-	return now.UnixMicro() - now.Sub(g.opened).Microseconds() + micros
+	// Round(0) leaves only the time of day. The two clocks are not read at one instant, and all viewers should get the same times.
+	setBy := now.Round(0).Sub(g.opened.Round(0)) - now.Sub(g.opened)
+	return g.opened.UnixMicro() + setBy.Round(clockSetStep).Microseconds() + micros
 }
 
 // ErrTooManyViewers is wrapped by the error of Gateway.Open and Gateway.Watch when ViewersMax viewers are attached.

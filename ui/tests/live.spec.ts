@@ -69,6 +69,7 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
 
 test("opens with an election that nobody has watched, and replays it", { tag: "@main" }, async ({ playground, page }) => {
   await attach(playground);
+  await page.getByText("What matters").click();
   const name = ((await playground.leader().getAttribute("aria-label")) ?? "").split(",")[0];
   await playground.menu(name, "Crash");
   await expect(page).toHaveTitle(/^Degraded/);
@@ -78,6 +79,7 @@ test("opens with an election that nobody has watched, and replays it", { tag: "@
   await expect(page).toHaveTitle(/^Healthy/);
 
   await page.reload();
+  await page.getByText("What matters").click();
   await expect(outage).toContainText(new RegExp(`${name} came back at \\d\\d:\\d\\d:\\d\\d`));
   await outage.click();
   await page.getByRole("button", { name: /^Why did S\d become leader\?$/ }).last().click();

@@ -23,6 +23,7 @@ const untranslated: readonly RegExp[] = [
   /\b(Msg\w*|StoreHeartbeat|SnapshotAck|CheckPeer|PeerGone|PeerRemoved|Hibernate|[A-Z]{5}$)\b/g,
   // Intl words lists and dates, and knows the pseudo-language as English.
   /\b(and|or|[AP]M|UTC)\b/g,
+  /^[A-Z][a-z]+day,? \d+ [A-Z][a-z]+ \d{4}$/g,
 ];
 
 async function englishTexts(page: Page): Promise<string[]> {

@@ -88,7 +88,7 @@ export function formatDate(micros: number): string {
 export const localDate = (micros: number): string => isoTime(micros, true).slice(0, 10);
 
 /** "16:52:12": the user's time of day at a time since 1970. It has its date unless it is on the day of sameDayMicros. */
-export function formatMoment(micros: number, sameDayMicros = Date.now() * 1000): string {
+export function formatMoment(micros: number, sameDayMicros: number): string {
   const time = isoTime(micros, true).slice(11, 19);
   return localDate(micros) === localDate(sameDayMicros) ? time : `${localDate(micros)} ${time}`;
 }

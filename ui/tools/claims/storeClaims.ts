@@ -1,7 +1,7 @@
 /** A store's tooltip (view/stage/tooltip/tooltipText.ts), its description, and whether the regions have all their replicas. */
-import { isLearner, majorities, voters } from "../../src/model/members";
+import { hasQuorum, isLearner, majorities, voters } from "../../src/model/members";
 import { describeMembers } from "../../src/model/describe";
-import { describeKeyRange, findEntry, findPeer, findPeerOn, listRegions } from "../../src/model/regions";
+import { describeKeyRange, findEntry, findPeer, findPeerOn, listRegions, type RegionView } from "../../src/model/regions";
 import type { Peer, Store } from "../../src/model/state";
 import { Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../src/pb/sessionpb/v1/fault_pb";
@@ -168,7 +168,7 @@ export const regionForms: readonly Form<Truth>[] = ["leader {store}", "no leader
     const view = listRegions(truth.now).find((r) => r.id === Number(args[0]));
     if (!view) return "there is no such region";
     const { region, leader } = view;
-    return equal(args, [view.id, describeKeyRange(region), ...(leader ? [`S${leader.storeId}`] : []), describeMembers(region), region.confVer, region.version]);
+    return equal(args, [view.id, describeKeyRange(region), ...(leader ? [`S${leader.storeId}`] : []), describeMembers(region), region.version, region.confVer]);
   },
 }));
 
@@ -178,6 +178,14 @@ function replicas(truth: Truth): readonly { needed: number; got: number }[] {
     needed: voters(region).length,
     got: voters(region).filter((storeId) => truth.store(storeId).up && findPeer(truth.store(storeId), id)?.uninitialized === false).length,
   }));
+}
+
+/** Regions in which no store that runs knows a leader, or too few run to keep one. */
+function countLeaderless({ now }: Truth): number {
+  const running = now.stores.filter(({ up }) => up);
+  const isLed = ({ id, region }: RegionView): boolean =>
+    running.some((store) => findPeer(store, id)?.leader) && hasQuorum(majorities(region, running.map((store) => store.id)));
+  return listRegions(now).filter((view) => !isLed(view)).length;
 }
 
 const isFull = (truth: Truth) => wrong(replicas(truth).every((r) => r.got === r.needed), "a replica is missing");
@@ -197,6 +205,8 @@ export const redundancyForms: readonly Form<Truth>[] = [
     form: "Most regions have fewer than 3 replicas",
     check: (_, truth) => isFull(truth) ?? wrong(2 * replicas(truth).filter((r) => r.needed < 3).length > replicas(truth).length, "most have more"),
   },
+  { form: "The region has no leader", check: (_, truth) => equal([countLeaderless(truth)], [1]) },
+  { form: "No leader in {n} of {n} regions", check: (args, truth) => equal(args, [countLeaderless(truth), replicas(truth).length]) },
   { form: "The region lacks a replica", check: (_, truth) => wrong(isFull(truth) !== null, "it does not") },
   {
     form: "{n} of {n} regions lack a replica",

@@ -5,7 +5,7 @@ import { RaftCommandRequestSchema, RaftCommandResponseSchema } from "../../pb/ra
 import { ConfigSchema } from "../../pb/sessionpb/v1/run_pb";
 import { describeClient } from "./client";
 import { encodeText } from "../format";
-import type { Traffic } from "../past/metricsPoints";
+import type { Traffic } from "../metricsPoints";
 import { applyEvent } from "../reducer/clusterReducer";
 import { noCluster, type Operation } from "../state";
 import { EventScript, put } from "../../../tools/testing/eventScript";

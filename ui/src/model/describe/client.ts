@@ -6,7 +6,7 @@ import { formatCommand } from "./operations";
 import { formatRequest } from "./requests";
 import { describeResponse } from "./responses";
 import { formatBytes, formatDuration } from "../format";
-import type { Traffic } from "../past/metricsPoints";
+import type { Traffic } from "../metricsPoints";
 import { findMissedWrite, readPairs, writtenPairs, type Pair } from "../staleRead";
 import type { Cluster, Operation } from "../state";
 

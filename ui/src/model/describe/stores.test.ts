@@ -11,7 +11,7 @@ it("says at least how many keys there are, if the store has stopped counting", (
 });
 
 it("says of a real store only that it is silent, and since when", () => {
-  const stopped = (store: Partial<Store>) => describeStopped(store as Store);
+  const stopped = (store: Partial<Store>) => describeStopped(store as Store, new Date(2020, 0, 3).getTime() * 1000);
   expect(stopped({ silentSinceMicros: new Date(2020, 0, 2, 14, 2, 11).getTime() * 1000 })).toBe(
     "It has not answered since 2020-01-02 14:02:11.",
   );

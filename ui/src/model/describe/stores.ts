@@ -15,12 +15,14 @@ export function describeRole(store: Store, regionId: number): string {
   return peer && role !== "waiting" && hasKnownTerm(store, peer) ? `${label} · ${t("term {term}", { term: peer.term })}` : label;
 }
 
-export function describeStopped(store: Store): string {
+/** todayMicros is the present, counted from 1970. A time of another day gets its date. */
+export function describeStopped(store: Store, todayMicros: number): string {
   if (store.outOfReach) return t("It cannot be reached from here.");
   if (store.retired) return t("It is retired: it does not answer, and no region needs it.");
   if (store.stoppedReason) return fromCore(store.stoppedReason);
   if (store.silentSinceMicros === undefined) return t("Its process is not running. Its disk keeps everything that was synced.");
-  return store.silentSinceMicros > 0 ? t("It has not answered since {time}.", { time: formatMoment(store.silentSinceMicros) }) : t("It does not answer.");
+  if (store.silentSinceMicros === 0) return t("It does not answer.");
+  return t("It has not answered since {time}.", { time: formatMoment(store.silentSinceMicros, todayMicros) });
 }
 
 /** "and 3,940 more", after some of a peer's keys; empty if those are all. */

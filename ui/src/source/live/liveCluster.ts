@@ -2,7 +2,7 @@
 import { clone, create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
 import { applyPast, type KnownPast } from "../../model/past/knownPast";
-import { mergePoints } from "../../model/past/metricsPoints";
+import { mergePoints } from "../../model/metricsPoints";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
 import {
   CommandSchema,

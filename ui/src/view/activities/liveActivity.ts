@@ -1,7 +1,7 @@
 /** A live cluster as an activity. */
 import { t, tc } from "../../i18n";
 import { describeLeaderChangesWith } from "../../model/describe/events";
-import { trafficAt, type Traffic } from "../../model/past/metricsPoints";
+import { trafficAt, type Traffic } from "../../model/metricsPoints";
 import { headlineOfChange } from "../../model/phrase";
 import type { Recording } from "../../pb/sessionpb/v1/session_pb";
 import { liveArchive } from "../../source/pastArchive";

@@ -20,6 +20,7 @@
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
   import WhyLink from "./WhyLink.svelte";
+  import { todayMicros } from "../widgets/timeOfDay";
 
   interface Props {
     store: Store;
@@ -70,7 +71,7 @@
     <p class="open"><button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button></p>
   {/if}
   {#if !store.up || store.outOfReach}
-    <p class="muted">{describeStopped(store)}</p>
+    <p class="muted">{describeStopped(store, todayMicros())}</p>
   {/if}
   {#if !peer || peer.uninitialized}
     <p class="muted">

@@ -3,7 +3,7 @@
   import { fromCore, t, tc, tn } from "../../i18n";
   import { replaceStore } from "../../model/actions/builders";
   import { storeName } from "../../model/describe";
-  import { formatAge, formatMoment, withDetail } from "../../model/format";
+  import { formatAge, withDetail } from "../../model/format";
   import { memberOn } from "../../model/members";
   import { Capability, HealthState, ViewerRole, type StoreUnreachable } from "../../pb/sessionpb/v1/session_pb";
   import { router } from "../navigation/router.svelte";
@@ -20,6 +20,7 @@
   import { describeLiveFilter, isUnfiltered } from "./liveEventFilter";
   import { lateMicrosMin, liveHealth } from "./liveHealth.svelte";
   import { describeReplacement } from "./statusText";
+  import { formatTimeOfDay } from "../widgets/timeOfDay";
 
   const { connection, position, hello, status: live } = $derived(liveConnection);
   const { replicas, problems } = $derived(liveHealth);
@@ -57,7 +58,7 @@
     const store = storeName(Number(storeId));
     if (!isNeeded(unreached)) return health ? t("{store} is retired", { store }) : t("{store} is not reachable", { store });
     if (silentSinceMicros === 0n) return withDetail(t("{store} is not reachable", { store }), fromCore(reason));
-    return t("{store} has not answered since {time}", { store, time: formatMoment(Number(silentSinceMicros)) });
+    return t("{store} has not answered since {time}", { store, time: formatTimeOfDay(Number(silentSinceMicros)) });
   }
 
   let wasTroubled = false;

@@ -1,10 +1,11 @@
 /** How the live cluster is now, whatever the stage shows, and how well the page knows that. */
 import { t, tc } from "../../i18n";
 import { redundancy, type Redundancy } from "../../model/describe/redundancy";
-import { formatAge, formatMoment } from "../../model/format";
+import { formatAge } from "../../model/format";
 import { listRegions } from "../../model/regions";
 import { HealthState } from "../../pb/sessionpb/v1/session_pb";
 import { liveConnection } from "./liveConnection.svelte";
+import { formatTimeOfDay } from "../widgets/timeOfDay";
 
 /** A picture that is later than this says so. Beyond staleMicrosMin, it also looks stale. */
 export const lateMicrosMin = 1_500_000;
@@ -56,7 +57,7 @@ class LiveHealth {
     const { status, lateMicros } = liveConnection;
     const age = formatAge(lateMicros);
     if (!status?.wallMicros) return t("This picture is {age} old", { age });
-    return t("This picture is {age} old, from {time}", { age, time: formatMoment(Number(status.wallMicros - status.lateMicros)) });
+    return t("This picture is {age} old, from {time}", { age, time: formatTimeOfDay(Number(status.wallMicros - status.lateMicros)) });
   });
 }
 

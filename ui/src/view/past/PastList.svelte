@@ -7,6 +7,7 @@
   import { wordSentences } from "../../model/past/knownPast";
   import PastEntry from "./PastEntry.svelte";
   import { shownPast } from "./shownPast.svelte";
+  import { todayMicros } from "../widgets/timeOfDay";
 
   const { events, row }: { events: readonly HistoryEvent[]; row: Snippet<[HistoryEvent, number]> } = $props();
 
@@ -33,7 +34,7 @@
 </script>
 
 {#if !shownPast.known}<li class="muted note">{t("Reading the stores' journals…")}</li>{/if}
-{#each notes as note, at (at)}<li class="muted note">{wordSentences([note], Date.now() * 1000)}</li>{/each}
+{#each notes as note, at (at)}<li class="muted note">{wordSentences([note], todayMicros())}</li>{/each}
 {#each items as item, at (item.key)}
   {#if at === 0 || localDate(item.micros) !== localDate(items[at - 1].micros)}<li class="day muted">{describeDay(item.micros)}</li>{/if}
   {#if "entry" in item}<PastEntry entry={item.entry} />{:else}{@render row(item.event, item.at)}{/if}

@@ -5,6 +5,7 @@
   import { wordSentences } from "../../model/past/knownPast";
   import type { ReplayKey, Sentence } from "../../pb/journalpb/v1/past_pb";
   import { shownPast } from "./shownPast.svelte";
+  import { todayMicros } from "../widgets/timeOfDay";
 
   interface Props {
     micros: number;
@@ -15,7 +16,7 @@
     isFault?: boolean;
   }
 
-  const { micros, sameDayMicros, sentences, replay, isFault = false }: Props = $props();
+  const { micros, sameDayMicros = todayMicros(), sentences, replay, isFault = false }: Props = $props();
 
   const shown = $derived(shownPast.replay?.key);
   const isShown = $derived(shown !== undefined && shown.entryId === replay?.entryId && shown.regionId === replay.regionId);

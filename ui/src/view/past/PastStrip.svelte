@@ -2,7 +2,6 @@
 <script lang="ts">
   import { t, tn } from "../../i18n";
   import { storeName } from "../../model/describe";
-  import { formatMoment } from "../../model/format";
   import { wordSentences } from "../../model/past/knownPast";
   import { onScreen } from "../session/onScreen.svelte";
   import ChartTooltip from "../timeline/chart/ChartTooltip.svelte";
@@ -11,6 +10,7 @@
   import { canvasTheme } from "../widgets/canvasTheme.svelte";
   import { buildPastScene, entryAt } from "./pastScene";
   import { shownPast } from "./shownPast.svelte";
+  import { formatTimeOfDay } from "../widgets/timeOfDay";
 
   /** How far from a mark a click still means it. */
   const nearPixels = 8;
@@ -52,7 +52,7 @@
       scene.marks.length,
       "History since {time}: {count} entry of the list of events",
       "History since {time}: {count} entries of the list of events",
-      { time: formatMoment(scene.window.fromMicros) },
+      { time: formatTimeOfDay(scene.window.fromMicros) },
     )}
     class:replays={pointed?.replay && shownPast.canReplay}
     font-size={12 * zoom}

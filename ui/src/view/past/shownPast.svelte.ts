@@ -1,6 +1,6 @@
 /** The history of the cluster that the page shows, and the replay from it that is on the stage. */
 import { fromCore, t } from "../../i18n";
-import { formatMoment, showClockTimes, toSentence } from "../../model/format";
+import { showClockTimes, toSentence } from "../../model/format";
 import type { KnownPast } from "../../model/past/knownPast";
 import type { PastEvent, Replay, ReplayKey } from "../../pb/journalpb/v1/past_pb";
 import type { PastArchive } from "../../source/pastArchive";
@@ -11,6 +11,7 @@ import { notices } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { playback } from "../session/playback";
 import { showRegion } from "../session/showRegion";
+import { formatTimeOfDay } from "../widgets/timeOfDay";
 
 class ShownPast {
   /** null until it has been told. */
@@ -55,7 +56,7 @@ class ShownPast {
     showClockTimes(Number(replay.wallMicros), "local");
     replays.replay(replay);
     playback.play();
-    announcer.announce(t("Replaying {time}.", { time: formatMoment(Number(replay.wallMicros)) }), 3);
+    announcer.announce(t("Replaying {time}.", { time: formatTimeOfDay(Number(replay.wallMicros)) }), 3);
     // On a small screen, the list is far below the stage.
     scrollTo(0, 0);
   }

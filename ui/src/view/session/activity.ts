@@ -5,7 +5,7 @@ import type { Named, PanelName, Part, Step } from "../../lesson/lesson";
 import type { Action } from "../../model/actions/builders";
 import type { MenuAction } from "../../model/actions/membershipActions";
 import type { HistoryEvent } from "../../model/history/history";
-import type { Traffic } from "../../model/past/metricsPoints";
+import type { Traffic } from "../../model/metricsPoints";
 import type { Cluster, Operation } from "../../model/state";
 import type { Reply, WatchMet } from "../../pb/sessionpb/v1/session_pb";
 import type { Source } from "../../source/source";

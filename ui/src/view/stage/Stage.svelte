@@ -14,7 +14,7 @@
   import { resolveSelection } from "../../model/history/resolveSelection";
   import { changedLinks, findSides } from "../../model/linkState";
   import { memberOn } from "../../model/members";
-  import type { Traffic } from "../../model/past/metricsPoints";
+  import type { Traffic } from "../../model/metricsPoints";
   import { messagesOfRegion, findPeer, type RegionView } from "../../model/regions";
   import { noSelection, isSameSelection, type Selection, type Trace } from "../../model/selection";
   import { chooseKeys } from "../../model/shownKeys";

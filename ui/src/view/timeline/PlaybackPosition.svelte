@@ -8,8 +8,9 @@
   import { onScreen } from "../session/onScreen.svelte";
 
   const atHead = $derived(onScreen.seq >= onScreen.headSeq);
-  const isOfLiveCluster = $derived(contributions.activity.strip !== undefined);
-  const time = $derived(formatSeconds(onScreen.nowMicros, isOfLiveCluster ? 0 : 3));
+  // While the stage follows a live cluster, this is a clock.
+  const isNow = $derived(contributions.activity.strip !== undefined);
+  const time = $derived(formatSeconds(onScreen.nowMicros, isNow ? 0 : 3));
   const speed = $derived(speeds[onScreen.speedIndex]);
   const note = $derived.by(() => {
     const work = onScreen.status?.work;
@@ -27,7 +28,7 @@
 
 <div class="position mono">
   <div>
-    <span class="now" class:short={isOfLiveCluster}>{#if !time.includes(":")}<span class="symbol">t =</span>{/if} {time}</span>
+    <span class="now" class:short={isNow}>{#if !isNow}<span class="symbol">t =</span>{/if} {time}</span>
     <span class="muted ellipsis">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
     <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>

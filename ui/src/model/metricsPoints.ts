@@ -1,6 +1,6 @@
 /** The counters of a live cluster over time: about one point a second, in the order of their times. */
-import type { MetricsPoint } from "../../pb/sessionpb/v1/session_pb";
-import { firstIndexWhere } from "../binarySearch";
+import type { MetricsPoint } from "../pb/sessionpb/v1/session_pb";
+import { firstIndexWhere } from "./binarySearch";
 
 export const pointsMicrosMax = 3_600_000_000;
 
