@@ -70,7 +70,7 @@ func TestAViewerWhoComesLateGetsEveryTransferAndExactCounts(t *testing.T) {
 			if _, err := cl.TransferLeader(t.Context(), 1, from%3+1); err != nil {
 				t.Fatal(err)
 			}
-			want = append(want, fmt.Sprintf("S%d handed the leadership to S%d", from, from%3+1))
+			want = append(want, fmt.Sprintf("S%d handed the leadership to S%d, as a command had asked", from, from%3+1))
 			time.Sleep(time.Second)
 		}
 		applied(0)

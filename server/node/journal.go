@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 
 	"raftplay/core/event/record"
@@ -48,7 +49,7 @@ func (k *journalKeeper) add(r *journalpb.Record) {
 	case journalpb.RecordKind_RECORD_KIND_ROLE, journalpb.RecordKind_RECORD_KIND_PEER_DESTROYED:
 		k.contacts.Follows(r.GetRegionId(), r.GetRole().GetLeaderStore())
 	case journalpb.RecordKind_RECORD_KIND_TRANSFER:
-		r.Text = k.transferReason
+		r.Text = cmp.Or(k.transferReason, journal.TransferAsked)
 	default:
 	}
 	k.journal.Add(r)

@@ -585,7 +585,8 @@
       overflow: visible;
     }
 
-    .explained {
+    /* A replay is watched first, and read afterwards. */
+    .explained:not(:has(:global(#replay-title))) {
       order: 0;
     }
 

@@ -87,6 +87,10 @@ test("opens with an election that nobody has watched, and replays it", { tag: "@
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
   await playground.button("Back to now").click();
   await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await outage.press("Enter");
+  await expect(playground.button("Back to now")).toBeVisible();
+  await page.keyboard.press("Escape");
+  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
   await expect(playground.stores.getByRole("listitem", { name: /, down/ })).toHaveCount(0);
 });
 

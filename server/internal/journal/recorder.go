@@ -12,6 +12,9 @@ import (
 // keyBytesMax is more than a sentence shows of a key.
 const keyBytesMax = 64
 
+// TransferAsked is the text of a transfer that a client has asked for. Other texts are a store's own reasons.
+const TransferAsked = "a command has asked for it"
+
 // Recorder turns the rare ones among a store's events into records. A store has one for itself, and a gateway one for each store that keeps
 // no journal.
 type Recorder struct {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"raftplay/server/internal/journal"
 )
 
 func (t *teller) tellElections(elections []*election) {
@@ -16,7 +18,11 @@ func (t *teller) tellElections(elections []*election) {
 		at, where := e.first.at, t.inRegion(e.regionID)
 		switch {
 		case e.transfer != nil:
-			t.add(e.transfer.at, say(fmt.Sprintf("S%d handed the leadership to S%d%s", e.transfer.store, e.store, where)))
+			text := fmt.Sprintf("S%d handed the leadership to S%d%s", e.transfer.store, e.store, where)
+			if e.transfer.GetText() == journal.TransferAsked {
+				text = fmt.Sprintf("S%d handed the leadership to S%d%s, as a command had asked", e.transfer.store, e.store, where)
+			}
+			t.add(e.transfer.at, say(text))
 		case e.isSighting:
 			t.addTimed(at, fmt.Sprintf("S%d was seen to lead%s%s", e.store, t.when(at), where))
 		case len(t.lines) == 0 && e.previous != nil && e.previous.store != e.store:

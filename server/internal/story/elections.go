@@ -8,6 +8,7 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/journal"
 	"raftplay/core/region"
 )
 
@@ -288,7 +289,7 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 
 // transferIncident returns the stop or the problem for which a store hands over, or else the incident of the transfers at that time.
 func (s *Story) transferIncident(it *item) *incident {
-	if it.GetText() != "" {
+	if reason := it.GetText(); reason != "" && reason != journal.TransferAsked {
 		for _, in := range slices.Backward(s.faults) {
 			if in.faultFrom <= it.at && it.at <= in.faultTo && slices.Contains(in.stores, it.store) {
 				return in

@@ -295,7 +295,7 @@ func (o *outage) addEvents() {
 		o.of.addEvent(Event{Micros: o.to, Kind: KindBack, Sentence: describeReturn([]uint64{o.store}, o.to-o.from), StoreID: o.store})
 	}
 	if o.kind == crashed || o.kind == undated {
-		text := fmt.Sprintf("The journal of S%d has no stop before this start, and may lack the last second before a crash", o.store)
+		text := fmt.Sprintf("The journal of S%d records no shutdown before this start, and may have lost the last second before a crash", o.store)
 		o.of.addEvent(Event{Micros: o.to, Kind: KindGap, Sentence: say(text), StoreID: o.store})
 	}
 }
@@ -332,13 +332,13 @@ func describeReturn(storeIDs []uint64, afterMicros int64) Sentence {
 func describeCause(o *outage, areSeveral bool) Sentence {
 	switch {
 	case o.kind == crashed && areSeveral:
-		return say("They had probably crashed or been killed: their journals have no stop, and may lack the last second")
+		return say("They had probably crashed or been killed: their journals record no shutdown, and may have lost their last second")
 	case o.kind == crashed:
-		return say("It had probably crashed or been killed: its journal has no stop, and may lack the last second")
+		return say("It had probably crashed or been killed: its journal records no shutdown, and may have lost its last second")
 	case o.kind == undated && areSeveral:
-		return sayAt(o.from, fmt.Sprintf("They had probably crashed or been killed after %s: their journals have no stop", timeValue(o.from)))
+		return sayAt(o.from, fmt.Sprintf("They had probably crashed or been killed after %s: their journals record no shutdown", timeValue(o.from)))
 	case o.kind == undated:
-		return sayAt(o.from, fmt.Sprintf("It had probably crashed or been killed after %s: its journal has no stop", timeValue(o.from)))
+		return sayAt(o.from, fmt.Sprintf("It had probably crashed or been killed after %s: its journal records no shutdown", timeValue(o.from)))
 	case o.kind == paused:
 		return say("The process was suspended, or its machine was asleep or overloaded")
 	}

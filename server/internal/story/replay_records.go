@@ -91,7 +91,11 @@ func (r *replayer) snapshotEvent(it *item, stage sessionpb.SnapshotStage) *sessi
 		Index: it.GetIndex(), Stage: stage, BytesTotal: it.GetSizeBytes(),
 	}
 	e := &sessionpb.Event{Body: &sessionpb.Event_SnapshotProgress{SnapshotProgress: progress}}
-	if stage == sessionpb.SnapshotStage_SNAPSHOT_STAGE_FAILED {
+	switch stage {
+	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_STARTED:
+		// The size is only an estimate at this point.
+		e.Description = fmt.Sprintf("S%d starts to send S%d a snapshot of region %d", it.store, it.GetOtherStore(), r.regionID)
+	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_FAILED:
 		e.Description = fmt.Sprintf("The snapshot from S%d to S%d fails: %s", it.store, it.GetOtherStore(), it.GetText())
 	}
 	return e

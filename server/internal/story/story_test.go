@@ -140,7 +140,7 @@ func wantEntries(t *testing.T, s *Story, want ...string) {
 	}
 }
 
-const probablyCrashed = "It had probably crashed or been killed: its journal has no stop, and may lack the last second."
+const probablyCrashed = "It had probably crashed or been killed: its journal records no shutdown, and may have lost its last second."
 
 func (s *script) failOver(regions uint64) *script {
 	s.kill(1, 727)

@@ -53,7 +53,7 @@ const (
 	// A ballot to other_store, or from its other_incarnation.
 	RecordKind_RECORD_KIND_SENT     RecordKind = 13
 	RecordKind_RECORD_KIND_RECEIVED RecordKind = 14
-	// The leader begins to hand over to other_store. text: why, unless it was asked to.
+	// The leader begins to hand over to other_store. text: why, if that is known.
 	RecordKind_RECORD_KIND_TRANSFER RecordKind = 15
 	RecordKind_RECORD_KIND_MEMBERS  RecordKind = 16
 	// The keys from the end of region on belong to new_region_id now.

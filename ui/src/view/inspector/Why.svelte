@@ -78,7 +78,9 @@
 <section aria-labelledby="why-title">
   <h2 id="why-title" tabindex="-1" bind:this={heading}>{answer?.question ?? t("Why?")}</h2>
   {#if Earlier && about.kind === "store"}<Earlier storeId={about.id} />{/if}
-  {#if answer?.isCut}<p class="muted">{t("It began before the events that this page remembers.")}</p>{/if}
+  {#if answer?.isCut}
+    <p class="muted">{contributions.activity.past?.isReplay ? t("The journals do not say what has led to the first of these steps.") : t("It began before the events that this page remembers.")}</p>
+  {/if}
   {#if !isToldEarlier && (!answer || (answer.steps.length === 1 && !answer.isCut))}<p class="muted">{t("Nothing that this page shows has led to it.")}</p>{/if}
   {#if answer}
     <ol class="choice-list" aria-label={t("What led to it")}>

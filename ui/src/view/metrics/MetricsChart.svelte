@@ -52,6 +52,10 @@
     return all.every((tick) => tick % 60 === 0) ? time.slice(0, -":00".length) : time;
   }
 
+  /** The room for the labels of the values, and for one of their digits. */
+  const labelEmsMin = 3.2;
+  const digitEms = 0.62;
+
   function chartOptions({ series, whole }: Chart): Omit<uPlot.Options, "width" | "height"> {
     const style = getComputedStyle(box);
     const tint = (name: string) => style.getPropertyValue(name).trim();
@@ -67,7 +71,7 @@
       padding: [Math.ceil(px * 0.75), px * 2.2, 0, 0],
       axes: [
         { ...axis, size: px + 12, gap: 6, space: 80, incrs: secondSteps, values: (_, ticks) => ticks.map(describeTick) },
-        { ...axis, size: px * 3.2, gap: 4, space: 26, incrs: whole ? steps.filter((step) => step >= 1) : steps },
+        { ...axis, size: (_, labels) => px * Math.max(labelEmsMin, ...(labels ?? []).map((label) => 1 + label.length * digitEms)), gap: 4, space: 26, incrs: whole ? steps.filter((step) => step >= 1) : steps },
       ],
       series: [
         {},

@@ -24,6 +24,13 @@
   const reached = $derived(steps.findLast(({ seq }) => seq <= onScreen.seq));
   const elections = $derived(steps.filter((event) => becomes(event, Role.LEADER, onScreen.regionId)).slice(-whyButtonsMax));
 
+  // Only the list scrolls along, not the page.
+  let list = $state<HTMLOListElement>();
+  $effect(() => {
+    const item = reached && list?.children.item(steps.indexOf(reached));
+    if (list && item instanceof HTMLElement) list.scrollTop = item.offsetTop + item.offsetHeight - list.clientHeight;
+  });
+
   async function askWhy({ seq }: HistoryEvent): Promise<void> {
     await playback.seek(seq);
     sharedSelection.askWhy({ kind: "event", seq });
@@ -51,7 +58,7 @@
         {/each}
       </div>
     {/if}
-    <ol class="choice-list" aria-label={t("Steps of the replay")}>
+    <ol class="choice-list" bind:this={list} aria-label={t("Steps of the replay")}>
       {#each steps as step (step)}
         <li>
           <button
@@ -79,6 +86,7 @@
   }
 
   ol {
+    position: relative;
     max-height: 40dvh;
     overflow: auto;
   }

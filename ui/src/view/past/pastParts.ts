@@ -10,4 +10,8 @@ export const pastParts: PastParts = {
   get why() {
     return shownPast.replay ? undefined : WhyEarlier;
   },
+  get isReplay() {
+    return shownPast.replay !== null;
+  },
+  endReplay: () => shownPast.endReplay(),
 };

@@ -69,6 +69,7 @@ class ShownPast {
     showClockTimes(this.zeroMicros, "local");
     this.#source?.replays.endReplay();
     showRegion(this.#regionBefore);
+    announcer.announce(t("The replay is closed."), 3);
     if (this.#opener instanceof HTMLElement) this.#opener.focus({ preventScroll: true });
   }
 

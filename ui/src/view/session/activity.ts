@@ -92,6 +92,9 @@ export interface PastParts {
   readonly list: Component<{ events: readonly HistoryEvent[]; row: Snippet<[HistoryEvent, number]> }>;
   /** Adds to the answer to "Why?" about a store. */
   readonly why?: Component<{ storeId: number }>;
+  /** The stage shows a replay from it. */
+  readonly isReplay: boolean;
+  endReplay(): void;
 }
 
 /** What panels may know of an activity. */

@@ -74,7 +74,8 @@ export function onkeydown(event: KeyboardEvent): void {
     const typing = event.target instanceof Element && event.target.closest("input, dialog, [popover]");
     if (typing) return;
     if (sharedSelection.opened && reference.shown === "none") sharedSelection.opened = 0;
-    else closeDetails();
+    else if (reference.shown !== "none" || sharedSelection.selected.kind !== "none") closeDetails();
+    else contributions.activity.past?.endReplay();
     return;
   }
   const action = keyAction(event, preferences.keysOff);

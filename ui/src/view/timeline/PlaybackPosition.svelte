@@ -18,6 +18,7 @@
     const { text, seq } = contributions.activity.pauseConditions?.lastMet ?? {};
     if (!onScreen.playing && text && seq === onScreen.seq) return t("paused: {condition}", { condition: text });
     if (onScreen.inPast && !onScreen.playing) return contributions.words.inPast;
+    if (!onScreen.playing && atHead && contributions.activity.past?.isReplay) return t("end of the replay");
     if (!onScreen.playing) return atHead ? t("paused at the newest event") : tc("playback", "paused");
     // A real cluster has no virtual time, and its playback may be fast while messages are in flight.
     if (!onScreen.capabilities.has(Capability.EXPORT_RUN)) return speed.kind === "fixed" ? t("playing at {speed}", { speed: speedLabel(speed) }) : tc("playback", "playing");

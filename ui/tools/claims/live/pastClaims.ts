@@ -160,10 +160,16 @@ export const pastForms: readonly Form<PastContext>[] = [
   { form: "{stores} are back after {span}.", check: ([stores], c) => checkReturn(stores, c, c.from) },
   { form: "{store} has not come back.", check: checkAbsence },
   { form: "{stores} have not come back.", check: checkAbsence },
-  { form: "It had probably crashed or been killed: its journal has no stop, and may lack the last second.", check: checkCrash },
-  { form: "They had probably crashed or been killed: their journals have no stop, and may lack the last second.", check: checkCrash },
-  { form: "It had probably crashed or been killed after {clock}: its journal has no stop.", check: checkCrash },
-  { form: "They had probably crashed or been killed after {clock}: their journals have no stop.", check: checkCrash },
+  {
+    form: "It had probably crashed or been killed: its journal records no shutdown, and may have lost its last second.",
+    check: checkCrash,
+  },
+  {
+    form: "They had probably crashed or been killed: their journals record no shutdown, and may have lost their last second.",
+    check: checkCrash,
+  },
+  { form: "It had probably crashed or been killed after {clock}: its journal records no shutdown.", check: checkCrash },
+  { form: "They had probably crashed or been killed after {clock}: their journals record no shutdown.", check: checkCrash },
   {
     form: "The process was suspended, or its machine was asleep or overloaded.",
     check: (_, c) => each(c.storeIds, (id) => hadOutage(c, id, during(c), "paused"), "it was not paused"),

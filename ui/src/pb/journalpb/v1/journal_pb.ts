@@ -524,7 +524,7 @@ export enum RecordKind {
   RECEIVED = 14,
 
   /**
-   * The leader begins to hand over to other_store. text: why, unless it was asked to.
+   * The leader begins to hand over to other_store. text: why, if that is known.
    *
    * @generated from enum value: RECORD_KIND_TRANSFER = 15;
    */
