@@ -219,7 +219,7 @@ test.describe("with a live cluster", () => {
     await expect(teacher.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /leader/ })).toBeVisible();
     const code = await openClass(teacher);
     await button(teacher, "Pause").click();
-    const time = (page: Page) => page.getByText(/^t = /).textContent();
+    const time = (page: Page) => page.locator(".position .now").textContent();
     const student = await device();
     await student.goto(`./#class=${code}`);
     await expect.poll(async () => (await time(student)) === (await time(teacher))).toBe(true);

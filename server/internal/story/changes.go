@@ -8,7 +8,6 @@ import (
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	"raftplay/core/region"
-	"raftplay/server/internal/words"
 )
 
 // findChanges finds the events that need no other record to be understood.
@@ -131,7 +130,7 @@ func describeMember(storeID, regionID uint64, before, now metapb.PeerRole) strin
 func (s *Story) addSnapshot(it *item) {
 	e := Event{Micros: it.at, Kind: KindSnapshot, RegionID: it.GetRegionId(), StoreID: it.store, OtherStore: it.GetOtherStore()}
 	if it.is(journalpb.RecordKind_RECORD_KIND_SNAPSHOT_DONE) {
-		e.Text = fmt.Sprintf("S%d sent S%d a snapshot of region %d, about %s", it.store, e.OtherStore, e.RegionID, words.Size(it.GetSizeBytes()))
+		e.Text = fmt.Sprintf("S%d sent S%d a snapshot of region %d", it.store, e.OtherStore, e.RegionID)
 	} else {
 		e.Text = fmt.Sprintf("A snapshot of region %d from S%d to S%d failed: %s", e.RegionID, it.store, e.OtherStore, it.GetText())
 	}

@@ -8,8 +8,8 @@ import (
 
 	journalpb "raftplay/core/pb/journalpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
-	"raftplay/server/internal/journal"
 	"raftplay/core/region"
+	"raftplay/server/internal/journal"
 )
 
 const (

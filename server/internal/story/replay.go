@@ -49,7 +49,9 @@ type replayer struct {
 	// messageIDs has the id of each ballot in flight, and requests the last one that a store has received from another.
 	messageIDs map[*item]uint64
 	requests   map[[2]uint64]*item
-	lastID     uint64
+	// sentAt has the time of each message, whose id is its index plus one. emittedAt is that of the last event.
+	sentAt    []int64
+	emittedAt int64
 }
 
 // step adds the events of one instant.
@@ -267,6 +269,8 @@ func (s *Story) stillLeads(e *election, at int64) bool {
 func (r *replayer) at(at int64, do func(at int64)) { r.steps = append(r.steps, step{at, do}) }
 
 func (r *replayer) emit(at int64, storeID uint64, e *sessionpb.Event) {
+	at = max(at, r.emittedAt)
+	r.emittedAt = at
 	e.Seq = uint64(len(r.segment.Events)) + 1
 	e.StoreId, e.TimeMicros = storeID, at-r.from+leadMicros
 	r.segment.Events = append(r.segment.Events, e)

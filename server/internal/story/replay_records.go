@@ -91,11 +91,13 @@ func (r *replayer) snapshotEvent(it *item, stage sessionpb.SnapshotStage) *sessi
 		Index: it.GetIndex(), Stage: stage, BytesTotal: it.GetSizeBytes(),
 	}
 	e := &sessionpb.Event{Body: &sessionpb.Event_SnapshotProgress{SnapshotProgress: progress}}
+	// The usual sentences have the size, which a live store only estimates.
 	switch stage {
 	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_STARTED:
-		// The size is only an estimate at this point.
 		e.Description = fmt.Sprintf("S%d starts to send S%d a snapshot of region %d", it.store, it.GetOtherStore(), r.regionID)
-	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_FAILED:
+	case sessionpb.SnapshotStage_SNAPSHOT_STAGE_DONE:
+		e.Description = fmt.Sprintf("S%d learns that S%d has received the whole snapshot", it.store, it.GetOtherStore())
+	default:
 		e.Description = fmt.Sprintf("The snapshot from S%d to S%d fails: %s", it.store, it.GetOtherStore(), it.GetText())
 	}
 	return e
@@ -198,14 +200,15 @@ func (r *replayer) showUnrecordedLeader(at int64, it *item) {
 
 // send shows that a ballot leaves its store, and returns its id.
 func (r *replayer) send(at int64, it *item, from, to uint64, description string) uint64 {
-	r.lastID++
+	r.sentAt = append(r.sentAt, max(at, r.emittedAt))
+	id := uint64(len(r.sentAt))
 	ballot := it.GetBallot()
 	message := &sessionpb.Message{
-		Id: r.lastID, RegionId: r.regionID, FromStore: from, ToStore: to, FromPeer: r.peerIDs[from], ToPeer: r.peerIDs[to],
+		Id: id, RegionId: r.regionID, FromStore: from, ToStore: to, FromPeer: r.peerIDs[from], ToPeer: r.peerIDs[to],
 		Type: ballot.GetType(), Term: it.GetTerm(), Index: ballot.GetIndex(), LogTerm: ballot.GetLogTerm(), Reject: ballot.GetReject(),
 	}
 	r.emit(at, from, &sessionpb.Event{Description: description, Body: &sessionpb.Event_MessageSent{MessageSent: &sessionpb.MessageSent{Message: message}}})
-	return r.lastID
+	return id
 }
 
 func (r *replayer) showSent(at int64, it *item) {
@@ -237,6 +240,9 @@ func describeRefusal(refusal, request *item) string {
 		refusal.store, vote, refusal.GetOtherStore(), b.GetIndex(), b.GetLogTerm(), refusal.store, b.GetReceiverIndex(), b.GetReceiverLogTerm())
 }
 
+// flightMicrosMin is for ballots that were quicker than the clocks are exact. One that arrived when it was sent would not be seen.
+const flightMicrosMin = 100
+
 func (r *replayer) showReceived(at int64, it *item) {
 	from := it.GetOtherStore()
 	if r.state.Store(from) == nil {
@@ -252,6 +258,7 @@ func (r *replayer) showReceived(at int64, it *item) {
 		r.wake(at, from)
 		id = r.send(at, it, from, it.store, "")
 	}
+	at = max(at, r.sentAt[id-1]+flightMicrosMin)
 	r.emit(at, it.store, &sessionpb.Event{Body: &sessionpb.Event_MessageDelivered{MessageDelivered: &sessionpb.MessageDelivered{Id: id}}})
 }
 

@@ -58,6 +58,8 @@ const elapsedMillisMax = 400;
 /** Without an update for this long, the tab has been in the background. */
 const hiddenMillisMin = 2_000;
 const flightMicrosDefault = 300_000;
+/** How many times as long a message of a replay is shown. */
+const replayFlightFactor = 3;
 const eventsPerFrameMax = 400;
 /** How many events the page gets with an instant that it jumps to. */
 const eventsBefore = 400;
@@ -96,6 +98,8 @@ export class Playback {
   #nowMicros = 0;
   #begun = false;
   #isInferred = false;
+  /** A replay has only a few messages, and each of them matters. */
+  isReplay = false;
   #playing = true;
   #byHand = false;
   #pace: { story: boolean; flightMicros: number; rate: number } = { story: true, flightMicros: flightMicrosDefault, rate: 1 };
@@ -316,8 +320,8 @@ export class Playback {
     const known = [...this.#flights.values()].filter((f) => f.dueMicros > this.#nowMicros);
     return storyPlaybackRate({
       flights: known,
-      showsAll: this.#isInferred,
-      flightMicros: this.#pace.flightMicros,
+      showsAll: this.#isInferred || this.isReplay,
+      flightMicros: this.#pace.flightMicros * (this.isReplay ? replayFlightFactor : 1),
       lagMicros: this.#live && !this.#byHand ? edge - this.#nowMicros : null,
       untilNext: known.length > 0 ? 0 : this.#untilNext(),
     });

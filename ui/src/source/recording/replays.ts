@@ -38,6 +38,7 @@ export class Replays implements Source {
   replay(replay: Replay): void {
     const viewer = new StateViewer();
     const source = new RecordingSource(recordingOf(replay), viewer, { positionChanged: () => {} });
+    source.playback.isReplay = true;
     source.start();
     source.playback.handleCommand({ case: "seek", value: {} });
     source.playback.rewind();

@@ -29,7 +29,7 @@
 
 <div class="position mono">
   <div>
-    <span class="now" class:short={isNow}>{#if !isNow}<span class="symbol">t =</span>{/if} {time}</span>
+    <span class="now" class:short={isNow}>{#if !contributions.activity.past}<span class="symbol">t =</span>{/if} {time}</span>
     <span class="muted ellipsis">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
     <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>

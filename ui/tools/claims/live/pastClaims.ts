@@ -261,7 +261,7 @@ export const pastForms: readonly Form<PastContext>[] = [
   },
   { form: "There were {n} splits within {span}.", check: (_, c) => happened(c, (fact) => isSplit(fact)) },
   {
-    form: "{store} sent {store} a snapshot of region {n}, about {…}.",
+    form: "{store} sent {store} a snapshot of region {n}.",
     check: ([from, to, region], c) => checkSnapshot(from, to, region, SnapshotStage.DONE, c),
   },
   {
