@@ -47,6 +47,33 @@ test("its address opens it in a page that shows something else", async ({ playgr
   await expect(bar(playground).getByText("Live · operator")).toBeVisible();
 });
 
+test("opens with an election that nobody has watched, and replays it", { tag: "@main" }, async ({ playground, page }) => {
+  await attach(playground);
+  await page.getByText("What matters").click();
+  const name = ((await playground.leader().getAttribute("aria-label")) ?? "").split(",")[0];
+  await playground.menu(name, "Crash");
+  await expect(page).toHaveTitle(/^Degraded/);
+  const outage = playground.events.getByRole("button", { name: new RegExp(`${name} stopped.* was elected`) }).first();
+  await expect(outage).not.toContainText("came back");
+  await playground.menu(name, "Restart");
+  await expect(page).toHaveTitle(/^Healthy/);
+
+  await page.reload();
+  await page.getByText("What matters").click();
+  await expect(outage).toContainText(new RegExp(`${name} came back at \\d\\d:\\d\\d:\\d\\d`));
+  await outage.click();
+  await page.getByRole("button", { name: /^Why did S\d become leader\?$/ }).first().click();
+  await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");
+  await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
+  await playground.button("Back to now").click();
+  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await outage.press("Enter");
+  await expect(playground.button("Back to now")).toBeVisible();
+  await page.keyboard.press("Escape");
+  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
+  await expect(playground.stores.getByRole("listitem", { name: /, down/ })).toHaveCount(0);
+});
+
 test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, async ({ playground }) => {
   await attach(playground);
   const follower = playground.stores.getByRole("listitem", { name: /, follower, / }).first();
@@ -65,33 +92,6 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   await playground.button("Heal all").click();
   await expect(playground.page.getByRole("list", { name: "Faults" })).toHaveCount(0);
   await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
-});
-
-test("opens with an election that nobody has watched, and replays it", { tag: "@main" }, async ({ playground, page }) => {
-  await attach(playground);
-  await page.getByText("What matters").click();
-  const name = ((await playground.leader().getAttribute("aria-label")) ?? "").split(",")[0];
-  await playground.menu(name, "Crash");
-  await expect(page).toHaveTitle(/^Degraded/);
-  const outage = playground.events.getByRole("button", { name: new RegExp(`${name} stopped.* was elected`) }).first();
-  await expect(outage).not.toContainText("came back");
-  await playground.menu(name, "Restart");
-  await expect(page).toHaveTitle(/^Healthy/);
-
-  await page.reload();
-  await page.getByText("What matters").click();
-  await expect(outage).toContainText(new RegExp(`${name} came back at \\d\\d:\\d\\d:\\d\\d`));
-  await outage.click();
-  await page.getByRole("button", { name: /^Why did S\d become leader\?$/ }).last().click();
-  await expect(page.getByRole("region", { name: /^Why/ })).toContainText("voted");
-  await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${name}, down`) })).toBeVisible();
-  await playground.button("Back to now").click();
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
-  await outage.press("Enter");
-  await expect(playground.button("Back to now")).toBeVisible();
-  await page.keyboard.press("Escape");
-  await expect(bar(playground).getByText("Live · operator")).toBeVisible();
-  await expect(playground.stores.getByRole("listitem", { name: /, down/ })).toHaveCount(0);
 });
 
 test("pauses while the cluster goes on, steps, and goes back to live", async ({ playground }) => {

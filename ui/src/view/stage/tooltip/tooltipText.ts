@@ -7,7 +7,6 @@ import { isLearner, majorities, type Majority } from "../../../model/members";
 import type { Cluster, Message, Peer, SnapshotTransfer, Store, StoreClock } from "../../../model/state";
 import { Role } from "../../../pb/sessionpb/v1/event_pb";
 import { CrashMoment, DiskFault } from "../../../pb/sessionpb/v1/fault_pb";
-import { todayMicros } from "../../widgets/timeOfDay";
 
 export function messageLines(cluster: Cluster, message: Message, nowMicros: number): readonly string[] {
   const detail = messageDetail(message);
@@ -28,7 +27,7 @@ export function describeStoreFaults(store: Store): readonly string[] {
 
 export function storeLines(store: Store, peer: Peer | undefined, regionId: number, nowMicros: number): readonly string[] {
   if (store.inferred) return [t("inferred from its messages")];
-  if (!store.up || store.outOfReach) return [describeStopped(store, todayMicros()), ...describeStoreFaults(store)];
+  if (!store.up || store.outOfReach) return [describeStopped(store, Date.now() * 1000), ...describeStoreFaults(store)];
   const lines = [...(store.paused ? [t("paused: it does not tick, receive or send")] : []), ...describeStoreFaults(store)];
   if (store.journalMissing) lines.push(t("its journal has nothing about this time: only what the others know of it is shown"));
   if (store.logMissing) lines.push(t("its log has nothing about this time: its role is what the others’ logs suggest"));
