@@ -205,7 +205,7 @@ export const redundancyForms: readonly Form<Truth>[] = [
     form: "Most regions have fewer than 3 replicas",
     check: (_, truth) => isFull(truth) ?? wrong(2 * replicas(truth).filter((r) => r.needed < 3).length > replicas(truth).length, "most have more"),
   },
-  { form: "The region has no leader", check: (_, truth) => equal([countLeaderless(truth)], [1]) },
+  { form: "The region has no leader", check: (_, truth) => wrong(countLeaderless(truth) === 1, "it has one") },
   { form: "No leader in {n} of {n} regions", check: (args, truth) => equal(args, [countLeaderless(truth), replicas(truth).length]) },
   { form: "The region lacks a replica", check: (_, truth) => wrong(isFull(truth) !== null, "it does not") },
   {
