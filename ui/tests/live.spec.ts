@@ -59,8 +59,15 @@ test("opens with an election that nobody has watched, and replays it", { tag: "@
   await expect(page).toHaveTitle(/^Healthy/);
 
   await page.reload();
-  await page.getByText("What matters").click();
+  await page.getByText("In detail").click();
+  await playground.button("Show the history").click();
   await expect(outage).toContainText(new RegExp(`${name} came back at \\d\\d:\\d\\d:\\d\\d`));
+  await playground.button("Filter").click();
+  const search = page.getByRole("searchbox", { name: "Search the events" });
+  await search.fill("nowhere");
+  await expect(playground.events).toContainText("No line of this list says this.");
+  await expect(outage).toHaveCount(0);
+  await search.fill("came back");
   await outage.click();
   await page.getByRole("button", { name: /^Why did S\d become leader\?$/ }).first().click();
   await expect(page.getByRole("region", { name: /^Why/ })).toContainText("has the votes of");

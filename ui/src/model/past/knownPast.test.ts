@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "vitest";
 import { PastSchema, SentenceSchema } from "../../pb/journalpb/v1/past_pb";
-import { applyPast, findExplainingEntry, wordSentences } from "./knownPast";
+import { applyPast, findExplainingEntry, searchEntries, wordSentences } from "./knownPast";
 
 describe("the history", () => {
   const entry = (id: bigint, text: string) => ({ id, sentences: [{ text }] });
@@ -26,6 +26,17 @@ describe("the history", () => {
   it("leaves a key alone that looks like a time", () => {
     const text = 'Region 1 was split at "2026-12-29T03:14:40Z"';
     expect(wordSentences([create(SentenceSchema, { text })], 0)).toBe(`${text}.`);
+  });
+
+  it("is searched in the words that the user reads", () => {
+    const back = new Date(2026, 11, 29, 3, 14, 40);
+    const timeMicros = BigInt(back.getTime() * 1000);
+    const sentences = [{ text: "S1 stopped answering" }, { text: `S1 came back at ${back.toISOString().replace(".000", "")}`, timeMicros }];
+    const { entries } = create(PastSchema, { entries: [{ id: 1n, timeMicros, sentences }, entry(2n, "S2 was elected")] });
+    const search = (text: string) => searchEntries(entries, text).map(({ id }) => id);
+    expect(search("s2 WAS")).toEqual([2n]);
+    expect(search("answering. S1 came back at 03:14:40.")).toEqual([1n]);
+    expect(search("S3")).toEqual([]);
   });
 
   it("explains a store that is down by its outage, and one that is up by the election of that time", () => {

@@ -33,6 +33,12 @@ export function wordSentences(sentences: readonly Sentence[], sameDayMicros: num
   return joinSentences(sentences.map(word));
 }
 
+/** Returns the entries whose sentences have a text, as the user reads them. Case does not matter. */
+export function searchEntries(entries: readonly Entry[], text: string): Entry[] {
+  const wanted = text.toLowerCase();
+  return entries.filter(({ sentences, timeMicros }) => wordSentences(sentences, Number(timeMicros)).toLowerCase().includes(wanted));
+}
+
 /** The entry that explains a store's state at a time: the fault that it has, or else the election of its region's leader. */
 export function findExplainingEntry(
   { entries, leaderships }: KnownPast,

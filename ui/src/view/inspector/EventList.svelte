@@ -46,6 +46,12 @@
     preferences.setEventGroups(shown.size > 0 ? shown : null);
   }
 
+  function showHistory(): void {
+    preferences.setEventGroups(null);
+    // The button disappears, and must not take the focus with it.
+    list?.focus();
+  }
+
   // While the user steps, the oldest event shown is kept, so that each step adds or removes exactly one.
   let oldestSeq = 0;
   const listed = $derived.by(() => {
@@ -60,9 +66,11 @@
   });
   /** What the user looks for, at any time. */
   let text = $state("");
+  /** The user chooses the types of events one by one. */
+  let choosing = $state(false);
+  const wanted = $derived(choosing ? text.trim().toLowerCase() : "");
   const found = $derived.by(() => {
-    const wanted = text.trim().toLowerCase();
-    if (!choosing || !wanted) return null;
+    if (!wanted) return null;
     return eventList.before(Number.MAX_SAFE_INTEGER, onScreen.playing ? steppedMax : searchedMax).filter(({ description, context: { failedElection } }) => (description + (failedElection ? describeFailedElection(failedElection) : "")).toLowerCase().includes(wanted));
   });
   const items = $derived(found?.slice(0, shownMax) ?? listed);
@@ -70,9 +78,8 @@
   let list = $state<HTMLOListElement>();
   const groups = $derived(preferences.eventGroups);
   const isDetailed = $derived(groups !== null && eventGroups.every((g) => groupsInDetail.has(g) === groups.has(g)));
-  const History = $derived(groups === null && !found ? contributions.activity.past?.list : undefined);
-  /** The user chooses the types of events one by one. */
-  let choosing = $state(false);
+  const past = $derived(contributions.activity.past);
+  const History = $derived(groups === null ? past?.list : undefined);
 
   // Keep the newest event visible at the top while time goes on. To read scrollTop here would lay out the page.
   let scrolled = 0;
@@ -164,7 +171,13 @@
       {/if}
     </div>
   {/if}
-  {#if found?.length === 0}
+  {#if past && !past.isReplay && !History}
+    <p class="muted">
+      {t("These are only the events that this page has seen.")}
+      <button class="as-link" type="button" onclick={showHistory}>{t("Show the history")}</button>
+    </p>
+  {/if}
+  {#if found?.length === 0 && !History}
     <p class="muted">{t("No event of these types says this.")}</p>
   {:else if items.length === 0 && !History}
     <p class="muted">{onScreen.playing ? t("No events of these types yet. Wait, or select more types.") : t("No events of these types yet. Press Play or Next event, or select more types.")}</p>
@@ -172,7 +185,7 @@
   <!-- svelte-ignore a11y_no_redundant_roles, a11y_no_noninteractive_tabindex -->
   <ol role="list" aria-label={t("Events")} tabindex="0" bind:this={list} onscroll={(event) => (scrolled = event.currentTarget.scrollTop)}>
     {#if History}
-      <History events={items} {row} />
+      <History events={items} {row} {wanted} />
     {:else}
       {#each items as event, at (event.seq)}{@render row(event, at)}{/each}
     {/if}

@@ -1,21 +1,21 @@
 <!-- The items of the list of events: the cluster's history among the page's own events, newest first, under their dates. -->
 <script lang="ts">
-  import type { Snippet } from "svelte";
   import { locale, t } from "../../i18n";
   import { localDate } from "../../model/format";
-  import type { HistoryEvent } from "../../model/history/history";
-  import { wordSentences } from "../../model/past/knownPast";
+  import { searchEntries, wordSentences } from "../../model/past/knownPast";
+  import type { PastListProps } from "../session/activity";
   import PastEntry from "./PastEntry.svelte";
   import { shownPast } from "./shownPast.svelte";
   import { todayMicros } from "../widgets/timeOfDay";
 
-  const { events, row }: { events: readonly HistoryEvent[]; row: Snippet<[HistoryEvent, number]> } = $props();
+  const { events, row, wanted }: PastListProps = $props();
 
   /** How many entries are shown at first, and added at a time. */
   const pageEntries = 50;
 
   let entriesMax = $state(pageEntries);
-  const entries = $derived(shownPast.known?.entries ?? []);
+  const allEntries = $derived(shownPast.known?.entries ?? []);
+  const entries = $derived(wanted ? searchEntries(allEntries, wanted) : allEntries);
   const notes = $derived(shownPast.known?.notes ?? []);
   const ofEntries = $derived(
     entries.slice(-entriesMax).map((entry) => ({ key: `entry ${entry.id}`, micros: Number(entry.timeMicros), entry })),
@@ -35,6 +35,7 @@
 
 {#if !shownPast.known}<li class="muted note">{t("Reading the stores' journals…")}</li>{/if}
 {#each notes as note, at (at)}<li class="muted note">{wordSentences([note], todayMicros())}</li>{/each}
+{#if wanted && items.length === 0}<li class="muted note">{t("No line of this list says this.")}</li>{/if}
 {#each items as item, at (item.key)}
   {#if at === 0 || localDate(item.micros) !== localDate(items[at - 1].micros)}<li class="day muted">{describeDay(item.micros)}</li>{/if}
   {#if "entry" in item}<PastEntry entry={item.entry} />{:else}{@render row(item.event, item.at)}{/if}

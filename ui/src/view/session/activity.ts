@@ -86,10 +86,18 @@ export interface Handlers {
 
 export type Extension = Contribution & Handlers;
 
+export interface PastListProps {
+  events: readonly HistoryEvent[];
+  /** Draws one of the events. */
+  row: Snippet<[HistoryEvent, number]>;
+  /** The text that the user searches for, which all the events have; "" without a search. */
+  wanted: string;
+}
+
 /** How the page shows the history of a real cluster. */
 export interface PastParts {
-  /** The items of the list of what matters: the entries of the history among the page's own events, which `row` draws. */
-  readonly list: Component<{ events: readonly HistoryEvent[]; row: Snippet<[HistoryEvent, number]> }>;
+  /** The items of the list of what matters: the entries of the history among the page's own events. */
+  readonly list: Component<PastListProps>;
   /** Adds to the answer to "Why?" about a store. */
   readonly why?: Component<{ storeId: number }>;
   /** The stage shows a replay from it. */
