@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
+	journalpb "raftplay/core/pb/journalpb/v1"
 	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	"raftplay/server/api"
 	"raftplay/server/auth"
@@ -86,6 +87,10 @@ func (*manualStore) Watch(uint32) (api.Watcher, error) {
 	return nil, errors.New("there is nothing to see")
 }
 
+func (*manualStore) ServeJournal(_ context.Context, _ *journalpb.ReadRequest, send func(*journalpb.ReadResponse) error) error {
+	return send(&journalpb.ReadResponse{StoreId: 1})
+}
+
 // windowBytes is how much a stream buffers for a client that does not read.
 const windowBytes = 64 << 10
 
@@ -147,6 +152,12 @@ func TestCallersWithoutTheRightTokenAreRefused(t *testing.T) {
 	d := newManualStore()
 	_, conn := serve(t, api.Config{Store: d, Tokens: auth.Fixed("viewer-token-0123456", "operator-token-01234")})
 	service := rpcpb.NewCommandServiceClient(conn)
+	readJournal := func(ctx context.Context) error {
+		stream, err := rpcpb.NewJournalServiceClient(conn).Read(ctx, &journalpb.ReadRequest{})
+		must(t, err)
+		_, err = stream.Recv()
+		return err
+	}
 	for _, c := range []struct{ authorization, want string }{
 		{"", "this store requires a token"},
 		{"Bearer viewer-token-0123457", "does not know the token"},
@@ -169,8 +180,10 @@ func TestCallersWithoutTheRightTokenAreRefused(t *testing.T) {
 		must(t, err)
 		_, err = watch.Recv()
 		wantStatus(t, c.authorization, err, codes.Unauthenticated, c.want)
+		wantStatus(t, c.authorization, readJournal(ctx), codes.Unauthenticated, c.want)
 	}
 	viewer := metadata.AppendToOutgoingContext(t.Context(), "authorization", "bearer viewer-token-0123456")
+	must(t, readJournal(viewer))
 	described, err := service.Describe(viewer, &rpcpb.DescribeRequest{})
 	if err != nil || described.GetStoreId() != 1 {
 		t.Errorf("a viewer: %v, %v", described, err)

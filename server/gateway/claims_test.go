@@ -151,6 +151,10 @@ func checkLeaders(t *testing.T, g *Gateway, stores *tapedStores, events tape) {
 			}
 		}
 	}
+	// Otherwise, journals that record no leader at all would pass.
+	if stores.keepsJournals && len(listed) == 0 {
+		t.Errorf("none of %d leaders is listed", len(elected))
+	}
 	for _, s := range stores.stores {
 		if s.process == nil || s.clock.isPaused() {
 			continue

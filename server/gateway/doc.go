@@ -25,7 +25,7 @@
 // # The past
 //
 // A gateway that remembers reads the journals of the stores all the time (memory.go), and makes the records itself for stores that keep
-// none (observer.go). Package story tells what they know. Viewers get its entries with their frames, and ask for replays (past.go). The
+// none (observer.go). Package story builds the history from these records. Viewers get its entries with their frames, and ask for replays (past.go). The
 // journals also have the counters of the last hour (past_points.go).
 //
 // # Locks

@@ -18,7 +18,7 @@ type journalSource interface {
 // rememberInterval is how often the memory checks whether it needs a watch.
 const rememberInterval = 250 * time.Millisecond
 
-// memory reads the journals of the stores for as long as the gateway is open, so it still has that of a store which has stopped. If a store
+// memory reads the journals of the stores for as long as the gateway is open, so it keeps the journal of a store that stops. If a store
 // keeps none, it keeps the stores watched, and the watch records what it sees (observer.go).
 type memory struct {
 	*journal.Reader

@@ -7,6 +7,7 @@ import (
 
 	"raftplay/core/event"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/journal"
 	"raftplay/server/latency"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
 )
@@ -17,7 +18,7 @@ const (
 	pointMicrosMax = 1_500_000
 	// pointsMax is how many past points a new viewer gets, and rememberedPointsMax how many if the gateway remembers.
 	pointsMax           = 60
-	rememberedPointsMax = 3_600
+	rememberedPointsMax = journal.CountsMicrosMax / pointMicros
 	// leadsMax is how many reports of a store measure its usual delay.
 	leadsMax = 30
 	// reportMicrosMax is how far apart two reports are if they are in time.

@@ -107,7 +107,7 @@ func (o *observer) observe(e *sessionpb.Event) {
 // compareStore records how a store's state differs from what was recorded of it.
 func (o *observer) compareStore(state *sessionpb.StoreState) {
 	s := o.stores[state.GetId()]
-	// A store that has never answered has not stopped to.
+	// A store that has never answered cannot have stopped answering.
 	if s == nil || !state.GetUp() && len(s.peers) == 0 {
 		return
 	}

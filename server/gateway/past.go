@@ -29,7 +29,7 @@ const (
 // toldPast is the history as viewers get it. It never changes.
 type toldPast struct {
 	story *story.Story
-	// number counts those of the watch. An entry, or the points, have been as they are since the one that their own number says.
+	// number counts the versions of the history. Each entry, and the points, have the number of the version that last changed them.
 	number       uint64
 	entries      []toldEntry
 	points       []*sessionpb.MetricsPoint

@@ -18,15 +18,15 @@ func (g *Gateway) pastPoints(copies []journal.Copy, s *story.Story, untilMicros 
 	seconds := make([][]*journalpb.Counts, max(last-first+1, 0))
 	oldest := last + 1
 	for _, of := range copies {
+		if of.IsObserved {
+			continue
+		}
 		var incarnation uint64
 		var offset int64
 		for _, r := range of.Records {
-			if of.IsObserved {
-				break
-			}
 			if r.GetIncarnation() != incarnation {
 				incarnation = r.GetIncarnation()
-				offset, _ = s.Offset(of.StoreID, incarnation)
+				offset = s.Offset(of.StoreID, incarnation)
 			}
 			// A store counts just after each second of its own clock, so rounding the offset keeps one record in each second.
 			second := r.GetMicros()/secondMicros + roundedSeconds(offset)

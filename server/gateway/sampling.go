@@ -22,7 +22,7 @@ type samplingWindow struct {
 	// afterRound.
 	previousLimited bool
 	afterRound      uint64
-	// hasNews says that a journal has, so that the roles may have changed among the events that are left out.
+	// hasNews says that a journal has new records, so a role may have changed among the events that are left out.
 	hasNews bool
 	// heldUntilMicros is how long a viewer's own command needs the window to last.
 	heldUntilMicros int64
@@ -31,9 +31,9 @@ type samplingWindow struct {
 }
 
 const (
-	// newsWindowMicros is the length of a window with news, so that viewers soon get the state that follows from them.
+	// newsWindowMicros is the length of a window with news, so that viewers soon get the new roles.
 	newsWindowMicros = 250_000
-	// sampledMicros keeps the note about that from coming and going.
+	// sampledMicros keeps the note that events are left out from flickering.
 	sampledMicros = 3 * secondMicros
 )
 

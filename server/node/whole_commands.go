@@ -51,7 +51,8 @@ func (w *wholeCommands) commandEnded(c *command, now func() int64) {
 	if w.pending == 0 || !c.request.GetHeader().GetInteractive() {
 		return
 	}
-	if w.pending--; w.pending == 0 {
+	w.pending--
+	if w.pending == 0 {
 		w.executingUntilMicros = now() + aftermathMicros
 		w.untilMicros = w.executingUntilMicros
 	}

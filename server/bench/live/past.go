@@ -213,7 +213,8 @@ func timeOpening(ctx context.Context, p plan, s *stores) (seconds float64, err e
 		}
 		err = v.until("the history", func() bool { return v.hasPast })
 		times = append(times, time.Since(began))
-		if v.close(); err != nil {
+		v.close()
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -40,7 +40,8 @@ func compareOneViewer(ctx context.Context, p plan) error {
 		}
 		turns = append(turns, watched, takeTurn(ctx))
 	}
-	if load.stop(); err != nil {
+	load.stop()
+	if err != nil {
 		return err
 	}
 

@@ -98,7 +98,8 @@ const ObservedIncarnation = 1
 
 func (c *Copy) add(records []*journalpb.Record, bytes int) {
 	c.Records = append(c.Records, records...)
-	if c.bytes += bytes; c.bytes > BytesMax+responseBytesMax {
+	c.bytes += bytes
+	if c.bytes > BytesMax+responseBytesMax {
 		c.Records, c.bytes = Trim(c.Records, trimmedBytes), trimmedBytes
 	}
 }

@@ -117,7 +117,7 @@ func TestDamageLosesOnlyWhatItTouchesAndIsMarked(t *testing.T) {
 	}
 }
 
-func TestAnyBytesCanBeOpened(t *testing.T) {
+func TestRandomDamageNeverYieldsAFalseRecord(t *testing.T) {
 	const seed = 61
 	chance := rand.New(rand.NewPCG(seed, 0))
 	whole := appendFrame(appendFrame(nil, health("a")), health("b"))

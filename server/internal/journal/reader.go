@@ -40,7 +40,7 @@ type ReaderConfig struct {
 	StoresMax int
 	// Now returns the time of day.
 	Now func() time.Time
-	// RecordsLosses makes the reader record when it cannot reach a store, which is all that tells when the last one has stopped.
+	// RecordsLosses makes the reader record when it cannot reach a store. No journal says when the last running store went down.
 	RecordsLosses bool
 }
 

@@ -141,7 +141,7 @@ func outline(r *metapb.Region) *metapb.Region {
 	}
 }
 
-// IsBallot reports whether messages of a type belong to an election.
+// IsBallot reports whether messages of a type belong to an election: a request for a vote or a pre-vote, its response, or TimeoutNow.
 func IsBallot(t sessionpb.MessageType) bool {
 	switch t {
 	case sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE, sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE_RESPONSE,
@@ -150,6 +150,11 @@ func IsBallot(t sessionpb.MessageType) bool {
 	default:
 		return false
 	}
+}
+
+// IsVoteRequest reports whether messages of a type ask for a vote or a pre-vote.
+func IsVoteRequest(t sessionpb.MessageType) bool {
+	return t == sessionpb.MessageType_MESSAGE_TYPE_VOTE || t == sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE
 }
 
 // Sent records a ballot that the store has sent, or has had no connection for.
@@ -163,7 +168,7 @@ func (r Recorder) Sent(m *sessionpb.Message, isUnsent bool) {
 func (r Recorder) Received(m *sessionpb.Message, fromIncarnation, index, logTerm uint64) {
 	record := ballotRecord(journalpb.RecordKind_RECORD_KIND_RECEIVED, m, m.GetFromStore())
 	record.OtherIncarnation = fromIncarnation
-	if t := m.GetType(); t == sessionpb.MessageType_MESSAGE_TYPE_VOTE || t == sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE {
+	if IsVoteRequest(m.GetType()) {
 		record.Ballot.ReceiverIndex, record.Ballot.ReceiverLogTerm = index, logTerm
 	}
 	r.Add(record)

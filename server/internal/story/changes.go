@@ -58,7 +58,7 @@ func (s *Story) addHealth(it *item, before *incident) *incident {
 		return nil
 	}
 	in := s.addFault(it, span{it.at, it.start.end()})
-	if w := s.witness(it.store); w.isRead() && it.start == w.starts[len(w.starts)-1] {
+	if s.coverageOf(it.store).isCurrent(it.start) {
 		in.isOngoing, in.faultTo = true, forever
 	}
 	in.stores = []uint64{it.store}
@@ -148,7 +148,7 @@ func (s *Story) addSnapshot(it *item) {
 // changesListedMax is enough for the move of one replica.
 const changesListedMax = 4
 
-func (t *teller) tellChanges(changes []Event) {
+func (t *entryWriter) tellChanges(changes []Event) {
 	if len(changes) <= changesListedMax {
 		for _, e := range changes {
 			t.add(e.Micros, e.Sentence)

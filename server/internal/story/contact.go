@@ -30,7 +30,15 @@ type loss struct {
 	hasEnded, isOpen bool
 }
 
-func (l *loss) isOfLink() bool { return l.begin.is(journalpb.RecordKind_RECORD_KIND_LINK_LOST) }
+// isOfLink reports whether a connection was lost. Otherwise the other store has only been silent.
+func (l *loss) isOfLink() bool { return l.begin.isOfLink() }
+
+// noticedAt returns when it was recorded, or the end of the outage that explains its beginning.
+func (l *loss) noticedAt() int64 { return max(l.from, l.begin.at) }
+
+func (it *item) isOfLink() bool {
+	return it.is(journalpb.RecordKind_RECORD_KIND_LINK_LOST) || it.is(journalpb.RecordKind_RECORD_KIND_LINK_BACK)
+}
 
 // findLosses returns them by their beginnings.
 func (s *Story) findLosses() (losses []*loss) {
@@ -46,8 +54,7 @@ func (s *Story) findLosses() (losses []*loss) {
 	}
 	open := map[channel]*loss{}
 	for _, it := range s.ofStores {
-		isLink := it.is(journalpb.RecordKind_RECORD_KIND_LINK_LOST) || it.is(journalpb.RecordKind_RECORD_KIND_LINK_BACK)
-		on := channel{it.start, it.GetOtherStore(), isLink}
+		on := channel{it.start, it.GetOtherStore(), it.isOfLink()}
 		switch last := open[on]; it.GetKind() {
 		case journalpb.RecordKind_RECORD_KIND_LINK_LOST, journalpb.RecordKind_RECORD_KIND_SILENCE:
 			if last == nil || last.hasEnded && last.to <= it.at {
@@ -68,7 +75,7 @@ func (s *Story) findLosses() (losses []*loss) {
 // beginLoss returns a loss that lasts as long as its observer's journal, unless it is a silence that has ended.
 func (s *Story) beginLoss(it *item) *loss {
 	l := &loss{observer: it.store, other: it.GetOtherStore(), begin: it, span: span{it.since(), it.start.end()}}
-	if w := s.witness(it.store); it.start.of.IsObserved || w.isRead() && it.start == w.starts[len(w.starts)-1] {
+	if it.start.of.IsObserved || s.coverageOf(it.store).isCurrent(it.start) {
 		l.to, l.isOpen = max(s.now, it.at), true
 	}
 	// Two followers have nothing to say to each other, so a silence also ends when any other store hears from the silent one.
@@ -86,8 +93,8 @@ func (s *Story) findFaults() {
 		if s.isExplained(l) {
 			continue
 		}
-		other := s.witness(l.other)
-		switch isCovered := other.covers(max(l.from, l.begin.at) + noticeMicros); {
+		other := s.coverageOf(l.other)
+		switch isCovered := other.covers(l.noticedAt() + noticeMicros); {
 		case l.to-l.from < lossMicrosMin && l.hasEnded:
 		case !isCovered:
 			// Its journal may be about to show that it runs.
@@ -107,7 +114,7 @@ func (s *Story) findFaults() {
 func (s *Story) isExplained(l *loss) bool {
 	for _, storeID := range []uint64{l.other, l.observer} {
 		for _, o := range s.outagesOf[storeID] {
-			if noticed := max(l.from, l.begin.at); noticed < o.from-noticeMicros || noticed-reconnectMicros > o.to {
+			if noticed := l.noticedAt(); noticed < o.from-noticeMicros || noticed-reconnectMicros > o.to {
 				continue
 			}
 			if storeID == l.other {

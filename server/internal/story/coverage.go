@@ -18,8 +18,8 @@ const forever = math.MaxInt64
 
 func (s span) has(at int64) bool { return s.from <= at && at <= s.to }
 
-// witness is what the reader has of one store.
-type witness struct {
+// coverage says which times the reader has of one store.
+type coverage struct {
 	// own is the store's own journal, and starts its parts. It is nil if the reader has only observed the store.
 	own    *journal.Copy
 	starts []*start
@@ -33,64 +33,71 @@ type witness struct {
 	isNew bool
 }
 
-func (s *Story) witness(storeID uint64) *witness {
-	if w := s.witnesses[storeID]; w != nil {
-		return w
+func (s *Story) coverageOf(storeID uint64) *coverage {
+	if c := s.coverages[storeID]; c != nil {
+		return c
 	}
-	return &witness{observedFrom: forever}
+	return &coverage{observedFrom: forever}
 }
 
-func (s *Story) addWitness(of *journal.Copy, starts []*start) {
-	w := s.witness(of.StoreID)
-	s.witnesses[of.StoreID] = w
+func (s *Story) addCoverage(of *journal.Copy, starts []*start) {
+	c := s.coverageOf(of.StoreID)
+	s.coverages[of.StoreID] = c
 	for _, part := range starts {
 		for _, it := range part.items {
 			if it.GetIsOldest() {
-				w.keptFrom[journal.ClassOf(it.Record)] = it.at
+				c.keptFrom[journal.ClassOf(it.Record)] = it.at
 			}
 		}
 	}
 	if of.IsObserved {
 		if len(starts) > 0 {
-			w.observedFrom = starts[0].firstMicros
+			c.observedFrom = starts[0].firstMicros
 		}
 		return
 	}
-	w.own, w.starts = of, starts
+	c.own, c.starts = of, starts
 	for i, part := range starts {
 		if i == 0 || part.incarnation != starts[i-1].incarnation+1 {
-			w.covered = append(w.covered, span{from: part.firstMicros + part.offset})
+			c.covered = append(c.covered, span{from: part.firstMicros + part.offset})
 		}
-		w.covered[len(w.covered)-1].to = part.end()
+		c.covered[len(c.covered)-1].to = part.end()
 	}
-	if last := len(w.covered) - 1; last >= 0 {
-		w.covered[last].to = max(w.covered[last].to, of.ReadMicros)
-		w.isNew = starts[0].incarnation == 1
+	if last := len(c.covered) - 1; last >= 0 {
+		c.covered[last].to = max(c.covered[last].to, of.ReadMicros)
+		c.isNew = starts[0].incarnation == 1
 	}
 }
 
 // covers reports whether the store's own journal has a time.
-func (w *witness) covers(at int64) bool {
-	return at >= w.keptFrom[journal.OfStore] && slices.ContainsFunc(w.covered, func(s span) bool { return s.has(at) })
+func (c *coverage) covers(at int64) bool {
+	return at >= c.keptFrom[journal.OfStore] && slices.ContainsFunc(c.covered, func(s span) bool { return s.has(at) })
 }
 
 // hasVotes reports whether the store's roles and ballots at a time are known.
-func (w *witness) hasVotes(at int64) bool {
-	isUnborn := w.isNew && at < w.covered[0].from
-	return at >= w.keptFrom[journal.OfVotes] && (w.covers(at) || isUnborn || at >= w.observedFrom && !w.isRead())
+func (c *coverage) hasVotes(at int64) bool {
+	isObserved := at >= c.observedFrom && !c.isRead()
+	return at >= c.keptFrom[journal.OfVotes] && (c.covers(at) || c.isBeforeFirstStart(at) || isObserved)
+}
+
+func (c *coverage) isBeforeFirstStart(at int64) bool { return c.isNew && at < c.covered[0].from }
+
+// isCurrent reports whether the store is known to be still running since one of its starts.
+func (c *coverage) isCurrent(part *start) bool {
+	return c.isRead() && part == c.starts[len(c.starts)-1]
 }
 
 // isRead reports whether the reader gets the store's journal at present.
-func (w *witness) isRead() bool { return w.own != nil && w.own.Problem == "" }
+func (c *coverage) isRead() bool { return c.own != nil && c.own.Problem == "" }
 
-// Offset returns what to add to the times that a store has recorded in one of its starts. It reports whether the story has that start.
-func (s *Story) Offset(storeID, incarnation uint64) (offset int64, isKnown bool) {
-	for _, part := range slices.Backward(s.witness(storeID).starts) {
+// Offset returns what to add to the times that a store has recorded in one of its starts.
+func (s *Story) Offset(storeID, incarnation uint64) int64 {
+	for _, part := range slices.Backward(s.coverageOf(storeID).starts) {
 		if part.incarnation == incarnation {
-			return part.offset, true
+			return part.offset
 		}
 	}
-	return 0, false
+	return 0
 }
 
 // Uncounted returns a function that reports whether a store that holds a region may have run at a time, without its journal having that time.
@@ -103,8 +110,9 @@ func (s *Story) Uncounted() func(micros int64) bool {
 	}
 	return func(at int64) bool {
 		for id := range members {
-			w := s.witness(id)
-			isKnown := w.covers(at) || w.isNew && at < w.covered[0].from || w.isRead() && at > w.own.ReadMicros && w.own.ReadMicros != 0
+			c := s.coverageOf(id)
+			isOnItsWay := c.isRead() && c.own.ReadMicros != 0 && at > c.own.ReadMicros
+			isKnown := c.covers(at) || c.isBeforeFirstStart(at) || isOnItsWay
 			if !isKnown && s.outageAt(id, at) == nil {
 				return true
 			}
@@ -117,15 +125,15 @@ func (s *Story) Uncounted() func(micros int64) bool {
 func (s *Story) writeNotes() {
 	var keptFrom int64
 	unread := map[string][]uint64{}
-	for _, id := range slices.Sorted(maps.Keys(s.witnesses)) {
-		w := s.witnesses[id]
-		keptFrom = max(keptFrom, w.keptFrom[journal.OfStore], w.keptFrom[journal.OfRegions])
+	for _, id := range slices.Sorted(maps.Keys(s.coverages)) {
+		c := s.coverages[id]
+		keptFrom = max(keptFrom, c.keptFrom[journal.OfStore], c.keptFrom[journal.OfRegions])
 		switch {
-		case w.own == nil, w.observedFrom != forever && len(w.starts) == 0:
-		case w.own.Problem != "":
-			unread[w.own.Problem] = append(unread[w.own.Problem], id)
-		case w.own.WriteProblem != "":
-			text := fmt.Sprintf("S%d cannot write its journal, so a restart would lose the newest events: %s", id, w.own.WriteProblem)
+		case c.own == nil, c.observedFrom != forever && len(c.starts) == 0:
+		case c.own.Problem != "":
+			unread[c.own.Problem] = append(unread[c.own.Problem], id)
+		case c.own.WriteProblem != "":
+			text := fmt.Sprintf("S%d cannot write its journal, so a restart would lose the newest events: %s", id, c.own.WriteProblem)
 			s.Notes = append(s.Notes, say(text))
 		}
 	}
@@ -142,7 +150,7 @@ func (s *Story) describeUnread(storeIDs []uint64, problem string) Sentence {
 	if len(storeIDs) > 1 {
 		return say(fmt.Sprintf("The journals of %s cannot be read at present: %s", listStores(storeIDs), problem))
 	}
-	covered := s.witnesses[storeIDs[0]].covered
+	covered := s.coverages[storeIDs[0]].covered
 	if len(covered) == 0 {
 		return say(fmt.Sprintf("The journal of S%d is missing: %s", storeIDs[0], problem))
 	}
@@ -153,9 +161,9 @@ func (s *Story) describeUnread(storeIDs []uint64, problem string) Sentence {
 func (s *Story) noteObserved() {
 	var ids []uint64
 	var since int64
-	for _, id := range slices.Sorted(maps.Keys(s.witnesses)) {
-		if w := s.witnesses[id]; id != 0 && w.observedFrom != forever && len(w.starts) == 0 {
-			ids, since = append(ids, id), max(since, w.observedFrom)
+	for _, id := range slices.Sorted(maps.Keys(s.coverages)) {
+		if c := s.coverages[id]; id != 0 && c.observedFrom != forever && len(c.starts) == 0 {
+			ids, since = append(ids, id), max(since, c.observedFrom)
 		}
 	}
 	if len(ids) > 0 {

@@ -8,7 +8,7 @@ import (
 	"raftplay/server/internal/journal"
 )
 
-func (t *teller) tellElections(elections []*election) {
+func (t *entryWriter) tellElections(elections []*election) {
 	if len(elections) > listedMax {
 		t.isSummary = true
 		t.countElections(elections)
@@ -33,7 +33,7 @@ func (t *teller) tellElections(elections []*election) {
 	}
 }
 
-func (t *teller) countElections(elections []*election) {
+func (t *entryWriter) countElections(elections []*election) {
 	regions, transfers, sightings := map[uint64]bool{}, 0, 0
 	for _, e := range elections {
 		regions[e.regionID] = true
@@ -58,7 +58,7 @@ func (t *teller) countElections(elections []*election) {
 	}
 }
 
-func (t *teller) tellStepDowns(stepDowns []*item) {
+func (t *entryWriter) tellStepDowns(stepDowns []*item) {
 	if len(stepDowns) > listedMax {
 		t.isSummary = true
 		t.add(stepDowns[0].at, say(fmt.Sprintf("Leaders heard from no majority, and stepped down %d times", len(stepDowns))))
@@ -71,7 +71,7 @@ func (t *teller) tellStepDowns(stepDowns []*item) {
 }
 
 // tellCampaigns adds up the failed ones of each store.
-func (t *teller) tellCampaigns(campaigns []*campaign) {
+func (t *entryWriter) tellCampaigns(campaigns []*campaign) {
 	byStore := map[uint64][]*campaign{}
 	for _, c := range campaigns {
 		byStore[c.first.store] = append(byStore[c.first.store], c)

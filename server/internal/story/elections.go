@@ -112,7 +112,6 @@ func (r *regionReader) find(at int64, tell func()) { *r.found = append(*r.found,
 func (r *regionReader) read(i int) {
 	it := r.items[i]
 	ballot := it.GetBallot()
-	isRequest := ballot.GetType() == sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE || ballot.GetType() == sessionpb.MessageType_MESSAGE_TYPE_VOTE
 	switch c := r.campaigns[it.start]; {
 	case it.is(journalpb.RecordKind_RECORD_KIND_ROLE):
 		r.readRole(i)
@@ -120,8 +119,8 @@ func (r *regionReader) read(i int) {
 		r.endTransfer()
 		r.transfer = it
 	case it.is(journalpb.RecordKind_RECORD_KIND_RECEIVED) && ballot.GetType() == sessionpb.MessageType_MESSAGE_TYPE_TIMEOUT_NOW:
-		r.readOrder(it)
-	case it.is(journalpb.RecordKind_RECORD_KIND_SENT) && isRequest:
+		r.readTimeoutNow(it)
+	case it.is(journalpb.RecordKind_RECORD_KIND_SENT) && journal.IsVoteRequest(ballot.GetType()):
 		c = r.campaign(it)
 		c.last = it
 		c.requests[[2]uint64{uint64(ballot.GetType()), it.GetOtherStore()}] += 1 + it.GetFolded()
@@ -134,8 +133,8 @@ func (r *regionReader) read(i int) {
 	}
 }
 
-// readOrder takes the order to campaign at once as the proof of a transfer that its leader's journal lacks.
-func (r *regionReader) readOrder(it *item) {
+// readTimeoutNow takes that message as the proof of a transfer that the leader's journal lacks.
+func (r *regionReader) readTimeoutNow(it *item) {
 	if t := r.transfer; it.cause != nil || t != nil && t.GetOtherStore() == it.store || r.previous != nil && it.GetTerm() < r.previous.term {
 		return
 	}
@@ -236,7 +235,8 @@ func (r *regionReader) endTransfer() {
 
 func (r *regionReader) endCampaign(c *campaign, isLastExempt bool) {
 	delete(r.campaigns, c.first.start)
-	if c.failures = c.attempts(); isLastExempt && c.failures > 0 {
+	c.failures = c.attempts()
+	if isLastExempt && c.failures > 0 {
 		c.failures--
 	}
 	if c.failures > 0 {
@@ -244,7 +244,7 @@ func (r *regionReader) endCampaign(c *campaign, isLastExempt bool) {
 	}
 }
 
-// finish tells what has no outcome yet, unless that may be about to come.
+// finish adds the campaigns and the transfer that have no outcome, unless it may still come.
 func (r *regionReader) finish() {
 	campaigns := slices.SortedFunc(maps.Values(r.campaigns), func(a, b *campaign) int { return cmp.Compare(a.first.at, b.first.at) })
 	for _, c := range campaigns {
@@ -267,7 +267,7 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 	if leader := since.previous; leader != nil {
 		for _, in := range faults {
 			// No leadership survives a restart, however long the next election takes.
-			isRestart := len(in.outages) > 0 && in.outages[0].kind != paused && in.outages[0].kind != silent
+			isRestart := len(in.outages) > 0 && in.outages[0].isRestart()
 			isLater := in.faultFrom >= leader.first.at-noticeMicros && in.faultTo > leader.first.at && in != leader.of
 			if isLater && slices.Contains(in.stores, leader.store) && (isRecent(in) || isRestart) {
 				return in

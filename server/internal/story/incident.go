@@ -136,7 +136,7 @@ const listedMax = 3
 
 // sentences returns all that an entry says about an incident or, with a region, what it says about that one.
 func (s *Story) sentences(in *incident, regionID uint64) (all []Sentence, isSummary bool) {
-	t := teller{s: s, in: in, lines: slices.Clone(in.lines)}
+	t := entryWriter{s: s, in: in, lines: slices.Clone(in.lines)}
 	t.tellChanges(inRegion(in.changes, regionID, func(e Event) uint64 { return e.RegionID }))
 	t.tellStepDowns(inRegion(in.stepDowns, regionID, (*item).GetRegionId))
 	t.tellCampaigns(inRegion(in.campaigns, regionID, func(c *campaign) uint64 { return c.first.GetRegionId() }))
@@ -161,15 +161,15 @@ func inRegion[T any](all []T, regionID uint64, regionOf func(T) uint64) []T {
 	return selected
 }
 
-// teller words the consequences of an incident.
-type teller struct {
+// entryWriter writes the sentences for the consequences of an incident.
+type entryWriter struct {
 	s         *Story
 	in        *incident
 	lines     []line
 	isSummary bool
 }
 
-func (t *teller) add(at int64, text Sentence) {
+func (t *entryWriter) add(at int64, text Sentence) {
 	t.lines = append(t.lines, line{max(at, t.in.from), text})
 }
 
@@ -177,7 +177,7 @@ func (t *teller) add(at int64, text Sentence) {
 const laterMicrosMax = 60 * second
 
 // addTimed adds a sentence that has the words of t.when(at).
-func (t *teller) addTimed(at int64, text string) {
+func (t *entryWriter) addTimed(at int64, text string) {
 	if strings.Contains(text, timeValue(at)) {
 		t.add(at, sayAt(at, text))
 	} else {
@@ -186,7 +186,7 @@ func (t *teller) addTimed(at int64, text string) {
 }
 
 // when returns the words that date a sentence, unless it opens the entry. "Later" always refers to the entry's time.
-func (t *teller) when(at int64) string {
+func (t *entryWriter) when(at int64) string {
 	if len(t.lines) == 0 {
 		return ""
 	}
@@ -198,7 +198,7 @@ func (t *teller) when(at int64) string {
 }
 
 // inRegion returns the words that name a region, unless the cluster has only one.
-func (t *teller) inRegion(regionID uint64) string {
+func (t *entryWriter) inRegion(regionID uint64) string {
 	if len(t.s.regionIDs) == 1 && regionID == firstRegionID {
 		return ""
 	}

@@ -12,8 +12,8 @@ import (
 type outageKind int
 
 const (
-	// unborn: its journal begins with a start.
-	unborn outageKind = iota
+	// started: its journal begins with a start, and has nothing about the time before.
+	started outageKind = iota
 	stopped
 	// failed: an error has stopped it.
 	failed
@@ -45,9 +45,12 @@ const (
 	sameMomentMicros = 2 * second
 )
 
+// isRestart reports whether the store's process is known to have ended. After a pause or a silence, the same one may go on.
+func (o *outage) isRestart() bool { return o.kind != paused && o.kind != silent }
+
 // listedAt returns the time of its entry.
 func (o *outage) listedAt() int64 {
-	if o.kind == unborn || o.kind == undated {
+	if o.kind == started || o.kind == undated {
 		return o.to
 	}
 	return o.from
@@ -79,8 +82,8 @@ func (s *Story) SilentSince(storeID uint64) int64 {
 
 // findOwnOutages finds those that the journals of their stores have.
 func (s *Story) findOwnOutages(losses []*loss) {
-	for _, id := range slices.Sorted(maps.Keys(s.witnesses)) {
-		starts := s.witnesses[id].starts
+	for _, id := range slices.Sorted(maps.Keys(s.coverages)) {
+		starts := s.coverages[id].starts
 		for i, part := range starts {
 			began := part.find(journalpb.RecordKind_RECORD_KIND_START)
 			follows := i > 0 && starts[i-1].incarnation+1 == part.incarnation
@@ -89,7 +92,7 @@ func (s *Story) findOwnOutages(losses []*loss) {
 			case follows && starts[i-1].find(journalpb.RecordKind_RECORD_KIND_STOP) == nil:
 				s.addCrash(starts[i-1], began, losses)
 			case !follows:
-				s.addOutage(&outage{store: id, kind: unborn, span: span{began.at, began.at}, anchor: began})
+				s.addOutage(&outage{store: id, kind: started, span: span{began.at, began.at}, anchor: began})
 			}
 			s.addPauses(part)
 			s.addStop(part, starts[i+1:])
@@ -152,8 +155,7 @@ func (l *loss) isExacterThan(earlier *loss) bool {
 // wasCut reports whether a start ended without a connection to another store, which then could not notice its end.
 func wasCut(ended *start, storeID uint64) bool {
 	for _, it := range slices.Backward(ended.items) {
-		isOfLink := it.is(journalpb.RecordKind_RECORD_KIND_LINK_LOST) || it.is(journalpb.RecordKind_RECORD_KIND_LINK_BACK)
-		if isOfLink && it.GetOtherStore() == storeID {
+		if it.isOfLink() && it.GetOtherStore() == storeID {
 			return it.is(journalpb.RecordKind_RECORD_KIND_LINK_LOST)
 		}
 	}
@@ -184,9 +186,9 @@ func (s *Story) addPauses(part *start) {
 
 func (s *Story) addSilentOutage(l *loss) {
 	o := &outage{store: l.other, kind: silent, anchor: l.begin, losses: []*loss{l}}
-	o.from, o.to = l.from, s.firstReturn(l.other, max(l.from, l.begin.at))
+	o.from, o.to = l.from, s.firstReturn(l.other, l.noticedAt())
 	// What its own journal has, it has lived to write.
-	for _, part := range s.witness(l.other).starts {
+	for _, part := range s.coverageOf(l.other).starts {
 		if end := part.end(); end < min(o.to, l.begin.at+noticeMicros) {
 			o.from = max(o.from, end)
 		}
@@ -212,8 +214,8 @@ func (s *Story) tellOutages() {
 	told := slices.DeleteFunc(slices.Clone(s.outages), func(o *outage) bool {
 		isUnnoticed := o.kind == paused && len(o.losses) == 0 && o.to-o.from < pauseMicrosMin
 		// The end of the outage before has told of this start.
-		isTold := o.kind == unborn && slices.ContainsFunc(s.outagesOf[o.store], func(before *outage) bool {
-			return before.kind != unborn && before.from < o.from && before.to >= o.from-noticeMicros
+		isTold := o.kind == started && slices.ContainsFunc(s.outagesOf[o.store], func(before *outage) bool {
+			return before.kind != started && before.from < o.from && before.to >= o.from-noticeMicros
 		})
 		return isUnnoticed || isTold
 	})
@@ -241,7 +243,7 @@ func (s *Story) tellOutage(outages []*outage) {
 	first := outages[0]
 	in := s.addFault(first.anchor, first.span)
 	in.from, in.outages = first.listedAt(), outages
-	in.isFault = first.kind != unborn && first.kind != stopped
+	in.isFault = first.kind != started && first.kind != stopped
 	for _, o := range outages {
 		o.of = in
 		in.stores = append(in.stores, o.store)
@@ -281,7 +283,7 @@ func isOnlyUnreachable(outages []*outage) bool {
 func (o *outage) addEvents() {
 	kind := KindDown
 	switch o.kind {
-	case unborn, undated:
+	case started, undated:
 		kind = KindStart
 	case stopped, failed:
 		kind = KindStop
@@ -303,7 +305,7 @@ func (o *outage) addEvents() {
 func describeOutage(o *outage, storeIDs []uint64, isOnlyUnreachable bool) Sentence {
 	stores := listStores(storeIDs)
 	switch {
-	case o.kind == unborn:
+	case o.kind == started:
 		return say(fmt.Sprintf("%s started", stores))
 	case o.kind == undated:
 		return say(fmt.Sprintf("%s started again", stores))

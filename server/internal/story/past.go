@@ -102,7 +102,7 @@ func (s *Story) Leaderships(regionID uint64) (all []*journalpb.Leadership) {
 
 // endsLeadership reports whether a leader no longer worked as one from the beginning of an outage on. It may survive a short silence.
 func (o *outage) endsLeadership() bool {
-	if o.kind != paused && o.kind != silent {
+	if o.isRestart() {
 		return true
 	}
 	return o.to == forever || o.of != nil && len(o.of.elections) > 0

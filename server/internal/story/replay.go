@@ -159,7 +159,7 @@ func (r *replayer) begin(first *metapb.Region, items []*item) {
 		switch {
 		case o != nil && o.kind == paused:
 			state.Paused = true
-		case o != nil || r.s.isUnborn(id, r.from):
+		case o != nil || r.s.hasNotStartedYet(id, r.from):
 			state.Up, state.SilentSinceMicros = false, new(int64(0))
 		default:
 			state.JournalMissing = r.checkJournal(id, r.from-1)
@@ -206,16 +206,16 @@ func (r *replayer) withPeerIDs(recorded *metapb.Region) *metapb.Region {
 	return shown
 }
 
-// isUnborn reports whether a store is known not to have had its first start before a time.
-func (s *Story) isUnborn(storeID uint64, at int64) bool {
+// hasNotStartedYet reports whether a store is known not to have had its first start before a time.
+func (s *Story) hasNotStartedYet(storeID uint64, at int64) bool {
 	return slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool {
-		return o.kind == unborn && o.anchor.GetIncarnation() == 1 && o.to >= at
+		return o.kind == started && o.anchor.GetIncarnation() == 1 && o.to >= at
 	})
 }
 
 // checkJournal reports whether that of a running store is missing at a time.
 func (r *replayer) checkJournal(storeID uint64, at int64) (isMissing bool) {
-	if r.s.witness(storeID).hasVotes(at) {
+	if r.s.coverageOf(storeID).hasVotes(at) {
 		return false
 	}
 	r.missing[storeID] = true
@@ -225,7 +225,7 @@ func (r *replayer) checkJournal(storeID uint64, at int64) (isMissing bool) {
 // firstPeer returns a store's peer before the replay. Its role is unspecified if no journal knows it.
 func (r *replayer) firstPeer(of *sessionpb.StoreState, first *metapb.Region, items []*item) *sessionpb.PeerState {
 	peer := &sessionpb.PeerState{Region: first, PeerId: r.peerIDs[of.GetId()]}
-	if !r.s.witness(of.GetId()).hasVotes(r.from-1) && of.GetUp() {
+	if !r.s.coverageOf(of.GetId()).hasVotes(r.from-1) && of.GetUp() {
 		elections := r.s.elections[r.regionID]
 		next, _ := slices.BinarySearchFunc(elections, r.from, func(e *election, at int64) int { return cmp.Compare(e.first.at, at) })
 		if next > 0 && elections[next-1].store == of.GetId() && r.s.stillLeads(elections[next-1], r.from) {
@@ -257,7 +257,7 @@ func (r *replayer) firstPeer(of *sessionpb.StoreState, first *metapb.Region, ite
 
 // hasRestarted reports whether a store's process is known to have ended during a time.
 func (s *Story) hasRestarted(storeID uint64, during span) bool {
-	return slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool { return o.kind != paused && o.kind != silent && during.has(o.downAt) })
+	return slices.ContainsFunc(s.outagesOf[storeID], func(o *outage) bool { return o.isRestart() && during.has(o.downAt) })
 }
 
 // stillLeads reports whether nothing is known to have ended a leadership before a time, which is before the next election.
@@ -281,7 +281,7 @@ func (r *replayer) emit(at int64, storeID uint64, e *sessionpb.Event) {
 func (r *replayer) planFaults() {
 	for _, id := range slices.Sorted(maps.Keys(r.peerIDs)) {
 		for _, o := range r.s.outagesOf[id] {
-			if r.has(o.downAt) && o.kind != unborn {
+			if r.has(o.downAt) && o.kind != started {
 				r.at(o.downAt, func(at int64) { r.stop(at, o) })
 			}
 			if r.has(o.to) {
@@ -333,7 +333,7 @@ func (r *replayer) resume(at int64, storeID uint64) {
 	}
 	state := &sessionpb.StoreState{Id: storeID, Name: before.GetName(), Up: true, JournalMissing: r.checkJournal(storeID, at+1)}
 	text := fmt.Sprintf("S%d starts", storeID)
-	isStart := r.s.witness(storeID).covers(at + 1)
+	isStart := r.s.coverageOf(storeID).covers(at + 1)
 	if !isStart {
 		text = fmt.Sprintf("S%d answers again", storeID)
 	}

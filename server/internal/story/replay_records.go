@@ -11,6 +11,7 @@ import (
 	journalpb "raftplay/core/pb/journalpb/v1"
 	metapb "raftplay/core/pb/metapb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
+	"raftplay/server/internal/journal"
 )
 
 // unarrivedMicros is how long a ballot is shown in flight if no journal has its arrival.
@@ -248,7 +249,7 @@ func (r *replayer) showReceived(at int64, it *item) {
 	if r.state.Store(from) == nil {
 		return
 	}
-	if t := it.GetBallot().GetType(); t == sessionpb.MessageType_MESSAGE_TYPE_VOTE || t == sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE {
+	if journal.IsVoteRequest(it.GetBallot().GetType()) {
 		r.requests[[2]uint64{it.store, from}] = it
 	}
 	id := r.messageIDs[it.cause]

@@ -1,5 +1,6 @@
-// Package story tells what the journals of a cluster know: for the page, and for `raftplay ctl events`. It is a pure function of the copies that
-// a reader has, and says nothing that they do not.
+// Package story builds a cluster's history from the journals of its stores, for the page and for `raftplay ctl events`. It is a pure function of
+// the copies that a reader has, and says nothing that they do not. The schema and the page's code call this history the past. A ballot is any
+// message of an election.
 //
 //	timeline.go            the records of all journals on one clock, causes first
 //	coverage.go            which times each journal has
@@ -37,7 +38,7 @@ type Story struct {
 	IsProvisional bool
 
 	now       int64
-	witnesses map[uint64]*witness
+	coverages map[uint64]*coverage
 	// ofStores has the items that are about no region, and ofRegions the others.
 	ofStores  []*item
 	ofRegions map[uint64][]*item
@@ -108,10 +109,10 @@ const (
 	KindGap      Kind = "gap"
 )
 
-// Tell tells the story at a time of day, in microseconds since 1970. With a region, it leaves out what is only about others.
+// Tell builds the history as of a time of day, in microseconds since 1970. With a region, it leaves out what is only about others.
 func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 	s := &Story{
-		now: nowMicros, witnesses: map[uint64]*witness{}, ofRegions: map[uint64][]*item{}, returns: map[uint64][]int64{},
+		now: nowMicros, coverages: map[uint64]*coverage{}, ofRegions: map[uint64][]*item{}, returns: map[uint64][]int64{},
 		elections: map[uint64][]*election{}, byID: map[uint64]*incident{}, chains: map[chainKind]*incident{}, splits: map[uint64]*incident{},
 		outagesOf: map[uint64][]*outage{}, lostMajority: map[*item]bool{},
 	}
@@ -128,7 +129,7 @@ func Tell(copies []journal.Copy, regionID uint64, nowMicros int64) *Story {
 	}
 	slices.Sort(s.regionIDs)
 	for i := range copies {
-		s.addWitness(&copies[i], journals[i])
+		s.addCoverage(&copies[i], journals[i])
 	}
 
 	s.findFaults()

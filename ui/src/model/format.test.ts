@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { nameStores, shortStoreName } from "./describe/names";
-import { cutText, encodeText, formatBytes } from "./format";
+import { cutText, encodeText, formatAge, formatBytes } from "./format";
 import type { Store } from "./state";
 
 test("a text is cut between characters", () => {
@@ -22,4 +22,14 @@ test("a short name begins with a whole character", () => {
   onTestFinished(() => nameStores([]));
   nameStores([{ id: 1, name: `${"😀".repeat(9)}a` } as Store]);
   expect(shortStoreName(1)).toBe(`…${"😀".repeat(7)}a`);
+});
+
+test("an age has the unit that suits it", () => {
+  expect([0.83, 12.4, 300, 5 * 3600, 12 * 86_400].map((seconds) => formatAge(seconds * 1e6))).toEqual([
+    "0.8 s",
+    "12 s",
+    "5 min",
+    "5 h",
+    "12 days",
+  ]);
 });

@@ -76,7 +76,7 @@ func (o *ctl) eventsCommand() *cobra.Command {
 	return command
 }
 
-// eventPrinter prints each event once, although the story is told again whenever there are news.
+// eventPrinter prints each event once, although the history is rebuilt whenever a journal grows.
 type eventPrinter struct {
 	*ctl
 	sinceMicros int64

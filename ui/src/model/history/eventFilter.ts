@@ -25,7 +25,7 @@ export function matchesFilter(event: HistoryEvent, { groups, regionId, detailedF
 
 /** Reports whether an event is one of those that a reader should see in any case. */
 export function matters({ group, kind, event, context }: HistoryEvent): boolean {
-  // That events were left out is said once, in the bar.
+  // That events were left out is said once, on the stage.
   if (event.body.case === "storeStateReported") return !event.body.value.store?.up || context.silentMicros !== undefined;
   return group === "client" || kind === "runStarted" || (group !== "workloads" && isInteresting(event));
 }

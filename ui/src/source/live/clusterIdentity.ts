@@ -1,4 +1,4 @@
-/** Tells whether a server still shows the same cluster. Without a data folder, it starts a new one each time. */
+/** Detects that a server shows another cluster. Without a data folder, it starts a new one each time. */
 import type { LiveCluster } from "../../pb/sessionpb/v1/session_pb";
 
 export class ClusterIdentity {

@@ -28,14 +28,15 @@ class LiveConnection {
   connection = $state.raw<ConnectionState>({ kind: "connecting" });
   position = $state.raw<PlaybackPosition>(atPresent);
   metrics = $state.raw<readonly MetricsPoint[]>([]);
-  /** The newest that the server has sent, whatever the stage shows. */
+  /** The newest hello and status from the server, whatever the stage shows. */
   hello = $state.raw<Hello | null>(null);
   status = $state.raw<LiveStatus | null>(null);
   /** The same for the cluster, but only if the server does not judge its health. */
   cluster = $state.raw<Cluster | null>(null);
+  /** Those of the moment of `cluster`. It is not reactive, so that replicas are not counted again for each frame. */
   lostReplicas: LiveStatus["lostReplicas"] = [];
   #silentMillis = $state(0);
-  /** How old the newest that the page knows is, beyond what is usual; 0 if it is current. */
+  /** How much later than usual the page's newest state is; 0 if it is current. */
   readonly lateMicros = $derived.by(() => Number(this.status?.lateMicros ?? 0n) + (this.isSilent ? this.#silentMillis * 1000 : 0));
   /** The server is not sending. */
   readonly isSilent = $derived(this.connection.kind !== "attached" || this.#silentMillis > silenceMillisMin);

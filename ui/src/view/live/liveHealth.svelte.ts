@@ -28,8 +28,8 @@ class LiveHealth {
 
   /** UNSPECIFIED if it is not known. */
   readonly state = $derived.by((): HealthState => {
-    const { status, connection, isSilent } = liveConnection;
-    if (!status || connection.kind !== "attached" || isSilent) return HealthState.UNSPECIFIED;
+    const { status, isSilent } = liveConnection;
+    if (!status || isSilent) return HealthState.UNSPECIFIED;
     if (status.health) return status.health.state;
     const isUnreached = status.unreachable.length >= Math.max(1, liveConnection.hello?.live?.stores.length ?? 0);
     if (isUnreached || this.replicas?.available === false) return HealthState.UNAVAILABLE;

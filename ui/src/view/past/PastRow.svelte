@@ -18,6 +18,9 @@
 
   const { micros, sameDayMicros = todayMicros(), sentences, replay, isFault = false }: Props = $props();
 
+  const first = $derived(wordSentences(sentences.slice(0, 1), micros));
+  // It begins with the space between two sentences, if the language has one.
+  const rest = $derived(wordSentences(sentences, micros).slice(first.length));
   const shown = $derived(shownPast.replay?.key);
   const isShown = $derived(shown !== undefined && shown.entryId === replay?.entryId && shown.regionId === replay.regionId);
 </script>
@@ -25,8 +28,7 @@
 {#snippet content(isButton: boolean)}
   <span class="time mono muted">{formatMoment(micros, sameDayMicros)}</span>
   <span>
-    <span class:bad={isFault}>{wordSentences(sentences.slice(0, 1), micros)}</span>
-    {wordSentences(sentences.slice(1), micros)}
+    <span class:bad={isFault}>{first}</span>{rest}
     {#if isButton}<span class="replay">{tc("verb", "Replay")}</span>{/if}
   </span>
 {/snippet}
