@@ -90,6 +90,8 @@
       white-space: normal;
     }
 
+    /* Beside a live clock, the number of the event would only flicker over two lines. */
+    .now.short + .muted,
     .position .symbol,
     .note:not(.past, .working),
     .position:has(.past, .working) .now {
