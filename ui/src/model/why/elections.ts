@@ -67,8 +67,7 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
       t("{store} led region {parent} when region {region} was split from it, and asks for pre-votes at once.", split),
     );
     x.add(event, sentence);
-  } else if (past.isSample && role === Role.CANDIDATE && past.stateBefore(event.seq).config?.raft?.preVote) {
-    // With pre-votes, only a transfer makes a store ask for votes at once. Its order was not seen.
+  } else if (role === Role.CANDIDATE && mayFollowUnseenTransfer(past, event)) {
     x.add(event);
     x.because(undefined);
   } else {
@@ -79,6 +78,16 @@ export function explainCampaign(x: Explanation, event: HistoryEvent): void {
     );
     x.add(event, joinSentences([explainSilence(x, event), fires]));
   }
+}
+
+/** event: a follower asks for votes. A sample may lack the TimeoutNow that has made it, so its timer is not blamed without evidence. */
+function mayFollowUnseenTransfer(past: Past, event: HistoryEvent): boolean {
+  if (!past.isSample) return false;
+  // With pre-votes, only a transfer makes a store ask for votes at once.
+  if (past.stateBefore(event.seq).config?.raft?.preVote) return true;
+  const leader = past.storeBefore(event.seq, past.peerBefore(event.seq, event.storeId, event.regionId)!.leader);
+  const isLeaderGone = leader !== undefined && (!leader.up || leader.paused);
+  return !isLeaderGone && past.triggerOf(event)?.kind !== "ticked";
 }
 
 /** Adds why a store hears from no leader, and returns what it knows of that: "S1 has heard nothing from its leader, S3, for 1.3 s." */
