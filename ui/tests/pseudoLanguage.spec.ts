@@ -36,7 +36,7 @@ async function englishTexts(page: Page): Promise<string[]> {
 }
 
 async function pseudoTexts(page: Page): Promise<string[]> {
-  const stale = (await page.evaluate(shownTexts)).filter(({ text, isPassing }) => !isPassing && /[áéíóúţšñŕ]/.test(text));
+  const stale = (await page.evaluate(shownTexts)).filter(({ text }) => /[áéíóúţšñŕ]/.test(text));
   return stale.map(({ text, place }) => `the earlier language in ${place}: "${text.slice(0, 160)}"`);
 }
 
@@ -305,6 +305,7 @@ test.describe("with a server of its own", () => {
   test("a live cluster and a class are translated and fit", async ({ device }) => {
     const teacher = new PseudoPage(await device());
     await teacher.open("#live");
+    await teacher.page.getByText(teacher.name("Healthy")).waitFor();
     await teacher.send("put city Oslo");
     await teacher.get("tab", "Metrics").click();
     await teacher.page.getByRole("figure").first().waitFor();

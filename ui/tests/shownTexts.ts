@@ -4,21 +4,18 @@ export interface ShownText {
   readonly text: string;
   /** The element, for a test's message. */
   readonly place: string;
-  /** It is about something that has just happened, and is not worded again in another language. */
-  readonly isPassing: boolean;
 }
 
 /** What users see or hear, apart from what is marked as not to be translated. */
 export function shownTexts(): ShownText[] {
-  const texts: ShownText[] = [{ text: document.title, place: "title", isPassing: false }];
+  const texts: ShownText[] = [{ text: document.title, place: "title" }];
   for (const element of document.body.querySelectorAll("*")) {
     if (element.closest("script, style, noscript, code, kbd, pre, [translate=no]")) continue;
     const box = element.closest("select") ?? (element.matches("title, desc") ? element.parentElement! : element);
     if (!box.checkVisibility() && getComputedStyle(box).display !== "contents") continue;
     const place = [element.parentElement!, element].map((e) => [e.localName, e.classList[0]].filter(Boolean).join(".")).join(" > ");
-    const isPassing = element.closest("[aria-live].visually-hidden, .page-bar") !== null;
     const add = (text: string | null, part = ""): void =>
-      void (text?.trim() && texts.push({ text: text.trim(), place: place + part, isPassing }));
+      void (text?.trim() && texts.push({ text: text.trim(), place: place + part }));
     if (!element.matches("textarea")) for (const node of element.childNodes) if (node instanceof Text) add(node.data);
     for (const name of ["aria-label", "aria-description", "aria-valuetext", "aria-roledescription", "title", "placeholder", "alt"]) {
       add(element.getAttribute(name), `[${name}]`);

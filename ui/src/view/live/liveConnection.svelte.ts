@@ -10,7 +10,7 @@ import type { Viewer } from "../../source/source";
 import { router } from "../navigation/router.svelte";
 import { shownPast } from "../past/shownPast.svelte";
 import { announcer } from "../session/announcer.svelte";
-import { notices } from "../session/notices.svelte";
+import { notices, type Notice } from "../session/notices.svelte";
 import { onScreen } from "../session/onScreen.svelte";
 import { runs } from "../session/runs";
 import { showRegion } from "../session/showRegion";
@@ -187,19 +187,30 @@ class LiveConnection {
     shownPast.endReplay();
     this.recordingStart = null;
     runs.forgetRun();
-    const sentence = t("This is a new cluster. The events and charts of the one before are no longer shown.");
-    notices.inform(sentence);
-    announcer.announce(sentence, 3);
+    const notice: Notice = {
+      tone: "info",
+      get sentence() {
+        return t("This is a new cluster. The events and charts of the one before are no longer shown.");
+      },
+    };
+    notices.current = notice;
+    announcer.announce(notice.sentence, 3);
   }
 
   #onReconnect(): void {
-    const duration = formatAge((performance.now() - this.#lostMillis) * 1000);
-    const sentence = shownPast.known
-      ? t("Connected again after {duration}.", { duration })
-      : t("Connected again. Events from the {duration} in between are missing.", { duration });
-    const notice = { tone: "info", sentence } as const;
+    const lostMicros = (performance.now() - this.#lostMillis) * 1000;
+    const hasHistory = Boolean(shownPast.known);
+    const notice: Notice = {
+      tone: "info",
+      get sentence() {
+        const duration = formatAge(lostMicros);
+        return hasHistory
+          ? t("Connected again after {duration}.", { duration })
+          : t("Connected again. Events from the {duration} in between are missing.", { duration });
+      },
+    };
     notices.current = notice;
-    announcer.announce(sentence);
+    announcer.announce(notice.sentence);
     setTimeout(() => {
       if (notices.current === notice) notices.current = null;
     }, noticeMillis);

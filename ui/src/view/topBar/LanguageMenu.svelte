@@ -5,6 +5,7 @@
   import { catalogAddresses, pseudoTag } from "../../i18n/choice";
   import { loadAdvice } from "../../source/staticSite";
   import { address } from "../navigation/address";
+  import { announcer } from "../session/announcer.svelte";
   import { language } from "../session/language.svelte";
   import { notices } from "../session/notices.svelte";
 
@@ -17,7 +18,12 @@
   }
 
   async function choose(menu: HTMLSelectElement): Promise<void> {
-    if (await language.choose(menu.value)) return address.forgetLanguage();
+    if (await language.choose(menu.value)) {
+      // The last announcement is in the previous language. If it were translated, screen readers would read it as news.
+      announcer.clear();
+      address.forgetLanguage();
+      return;
+    }
     menu.value = language.tag;
     notices.error(t("That language could not be loaded. {advice}", { advice: loadAdvice() }));
   }
