@@ -1,6 +1,17 @@
-/** Ends Playwright's output with a command for each failed test, which repeats it with a trace. */
-import type { FullConfig, Reporter, Suite } from "@playwright/test/reporter";
+/** Ends Playwright's output with the first error of each failed test, and a command that repeats the test with a trace. */
+import { stripVTControlCharacters } from "node:util";
+import type { FullConfig, Reporter, Suite, TestCase } from "@playwright/test/reporter";
 import { namePattern, repeatLine } from "./repeatCommand";
+
+/** Enough for what was expected and what was found, without the call log. */
+const errorLinesMax = 6;
+
+/** Playwright prints the errors before its list of attachments, so the end of a log would not have them. */
+function firstError(test: TestCase): string {
+  const message = stripVTControlCharacters(test.results.at(-1)?.error?.message ?? "");
+  const lines = message.split("\n").filter((line) => line.trim() !== "");
+  return lines.slice(0, errorLinesMax).join("\n");
+}
 
 export default class RepeatReporter implements Reporter {
   #suite: Suite | undefined;
@@ -14,6 +25,7 @@ export default class RepeatReporter implements Reporter {
       // The titles begin with the root, the project and the file.
       const [, , file, ...titles] = test.titlePath();
 
+      console.log(firstError(test));
       console.log(repeatLine("e2e", [file, "-g", namePattern(titles), "--trace", "on"]));
     }
   }
