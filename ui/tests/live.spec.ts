@@ -53,7 +53,7 @@ test("opens with an election that nobody has watched, and replays it", { tag: "@
   const name = ((await playground.leader().getAttribute("aria-label")) ?? "").split(",")[0];
   await playground.menu(name, "Crash");
   await expect(page).toHaveTitle(/^Degraded/);
-  const outage = playground.events.getByRole("button", { name: new RegExp(`${name} stopped.* was elected`) }).first();
+  const outage = playground.events.getByRole("button", { name: new RegExp(`${name} stopped answering.* was elected`) }).first();
   await expect(outage).not.toContainText("came back");
   await playground.menu(name, "Restart");
   await expect(page).toHaveTitle(/^Healthy/);

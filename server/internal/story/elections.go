@@ -257,8 +257,9 @@ func (r *regionReader) finish() {
 	}
 }
 
-// causeOf returns the fault that is the likeliest reason for something in a region at a time, or nil. That is the first one which affected the
-// leader. If none did, and another member's will do, it is the last one of those before the trouble began.
+// causeOf returns the fault that is the likeliest reason for something in a region at a time, or nil. That is the first outage which the
+// leader cannot have survived. Otherwise it is the leader's last fault before the trouble began or, if it had none and any member's will do,
+// the last one of those.
 func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool) (cause *incident) {
 	end, _ := slices.BinarySearchFunc(s.faults, at+1, func(in *incident, at int64) int { return cmp.Compare(in.faultFrom, at) })
 	faults := s.faults[max(0, end-faultsSearchedMax):end]
@@ -269,13 +270,17 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 			// No leadership survives a restart, however long the next election takes.
 			isRestart := len(in.outages) > 0 && in.outages[0].isRestart()
 			isLater := in.faultFrom >= leader.first.at-noticeMicros && in.faultTo > leader.first.at && in != leader.of
-			if isLater && slices.Contains(in.stores, leader.store) && (isRecent(in) || isRestart) {
+			isPossible := isLater && slices.Contains(in.stores, leader.store) && (isRecent(in) || isRestart)
+			if isPossible && in.endsLeadershipBy(at) && !since.lostMajority {
 				return in
+			}
+			if isPossible && (cause == nil || in.faultFrom <= troubledAt) {
+				cause = in
 			}
 		}
 	}
-	if !anyMember {
-		return nil
+	if cause != nil || !anyMember {
+		return cause
 	}
 	of := s.regionAt(regionID, at)
 	for _, in := range faults {
@@ -285,6 +290,14 @@ func (s *Story) causeOf(regionID uint64, at int64, since trouble, anyMember bool
 		}
 	}
 	return cause
+}
+
+// endsLeadershipBy reports whether a fault is an outage that had restarted its store by a time, or still lasted then.
+func (in *incident) endsLeadershipBy(at int64) bool {
+	if len(in.outages) == 0 || in.outages[0].kind == undated {
+		return false
+	}
+	return in.outages[0].isRestart() || in.faultTo >= at
 }
 
 // transferIncident returns the stop or the problem for which a store hands over, or else the incident of the transfers at that time.

@@ -67,6 +67,12 @@ func (s *script) link(storeID uint64, at float64, kind journalpb.RecordKind) {
 	}
 }
 
+// cut has two stores lose their connections to each other.
+func (s *script) cut(a, b uint64, at float64) {
+	s.add(a, at, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_LOST, OtherStore: b, SinceMicros: micros(at)})
+	s.add(b, at, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_LINK_LOST, OtherStore: a, SinceMicros: micros(at)})
+}
+
 func (s *script) kill(storeID uint64, at float64) {
 	s.link(storeID, at, journalpb.RecordKind_RECORD_KIND_LINK_LOST)
 }
@@ -265,4 +271,53 @@ func TestAPauseAStopAndAProblemAreToldApart(t *testing.T) {
 		"03:01:00 S2 stopped running. S2 came back at 03:01:07, after 7.0 s. The process was suspended, or its machine was asleep or overloaded.",
 		"03:02:00 S3 stopped because of an error: the disk has failed. S3 came back at 03:02:30, after 30 s.",
 		"03:03:00 S2 reported a problem: its disk is slow. That ended at 03:03:05, after 5.0 s.")
+}
+
+func TestAnElectionIsNotPutDownToAFaultThatTheLeaderSurvived(t *testing.T) {
+	survived := map[string]func(*script){
+		"a pause": func(s *script) {
+			s.add(2, 61, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_SILENCE, OtherStore: 1, SinceMicros: micros(60)})
+			s.add(1, 61.3, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_PAUSE, SinceMicros: micros(60)})
+		},
+		"a slow disk": func(s *script) {
+			s.add(1, 60, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH, Text: "its disk is slow"})
+			s.add(1, 62, &journalpb.Record{Kind: journalpb.RecordKind_RECORD_KIND_HEALTH})
+		},
+		"a cut from a follower that campaigns": func(s *script) {
+			s.cut(1, 3, 60)
+			s.send(3, 2, 1, 2, 61.5, sessionpb.MessageType_MESSAGE_TYPE_PRE_VOTE)
+		},
+	}
+	for name, survive := range survived {
+		t.Run(name+", and then a crash", func(t *testing.T) {
+			s := newScript(1)
+			survive(s)
+			s.kill(1, 66)
+			s.elect(1, 2, 3, 2, 67.5)
+			s.restart(1, 90)
+			wantLastElectionIn(t, s.tell(120), "S1 stopped answering.")
+		})
+	}
+	t.Run("a pause, and then a cut", func(t *testing.T) {
+		s := newScript(1)
+		survived["a pause"](s)
+		s.cut(1, 2, 66)
+		s.cut(1, 3, 66)
+		s.elect(1, 2, 3, 2, 67.5)
+		wantLastElectionIn(t, s.tell(120), "S1 lost contact with S2 and S3")
+	})
+}
+
+// wantLastElectionIn checks how the entry with the last election begins.
+func wantLastElectionIn(t *testing.T, s *Story, beginning string) {
+	t.Helper()
+	got := ""
+	for _, e := range s.Entries {
+		if slices.ContainsFunc(e.Events, func(e Event) bool { return e.Kind == KindLeader }) {
+			got = spell(e.Sentences)
+		}
+	}
+	if !strings.HasPrefix(got, beginning) {
+		t.Errorf("the election is in %q, want an entry that begins with %q", got, beginning)
+	}
 }
