@@ -14,8 +14,7 @@ export function shownTexts(): ShownText[] {
     const box = element.closest("select") ?? (element.matches("title, desc") ? element.parentElement! : element);
     if (!box.checkVisibility() && getComputedStyle(box).display !== "contents") continue;
     const place = [element.parentElement!, element].map((e) => [e.localName, e.classList[0]].filter(Boolean).join(".")).join(" > ");
-    const add = (text: string | null, part = ""): void =>
-      void (text?.trim() && texts.push({ text: text.trim(), place: place + part }));
+    const add = (text: string | null, part = ""): void => void (text?.trim() && texts.push({ text: text.trim(), place: place + part }));
     if (!element.matches("textarea")) for (const node of element.childNodes) if (node instanceof Text) add(node.data);
     for (const name of ["aria-label", "aria-description", "aria-valuetext", "aria-roledescription", "title", "placeholder", "alt"]) {
       add(element.getAttribute(name), `[${name}]`);
