@@ -278,8 +278,10 @@ test("a teacher asks, and decides about the devices", async ({ device }) => {
   await button(teacher, "Show the answers").click();
   await button(teacher, "Answer as most have").click();
   await expect(teacher.getByText("S1 says no, as your class wanted. Raft’s rules say yes.")).toBeVisible();
-  await own.getByLabel("Let nobody else join").check();
-  await own.getByLabel("Allow names of their own").check();
+  // The second click comes before the server has confirmed the first, as on a slow network.
+  await own
+    .getByLabel(/Let nobody else join|Allow names of their own/)
+    .evaluateAll((boxes: HTMLInputElement[]) => boxes.forEach((box) => box.click()));
   const name = (await bar(student).getByTitle("Change your name").textContent())!;
   await student.close();
   const returned = await student.context().newPage();

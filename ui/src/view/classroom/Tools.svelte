@@ -86,9 +86,9 @@
       </div>
     {/if}
     <div><button class="btn" type="button" onclick={() => classroom.setRules({ back: rules.back + 1 })}>{t("Everybody back")}</button></div>
-    <label><input type="checkbox" checked={rules.locked} onchange={() => classroom.setRules({ locked: !rules.locked })} /> {t("Keep everybody at what you show")}</label>
-    <label><input type="checkbox" checked={rules.closed} onchange={() => classroom.setRules({ closed: !rules.closed })} /> {t("Let nobody else join")}</label>
-    <label><input type="checkbox" checked={rules.ownNames} onchange={() => classroom.setRules({ ownNames: !rules.ownNames })} /> {t("Allow names of their own")}</label>
+    <label><input type="checkbox" checked={rules.locked} onchange={(event) => classroom.setRules({ locked: event.currentTarget.checked })} /> {t("Keep everybody at what you show")}</label>
+    <label><input type="checkbox" checked={rules.closed} onchange={(event) => classroom.setRules({ closed: event.currentTarget.checked })} /> {t("Let nobody else join")}</label>
+    <label><input type="checkbox" checked={rules.ownNames} onchange={(event) => classroom.setRules({ ownNames: event.currentTarget.checked })} /> {t("Allow names of their own")}</label>
   </section>
 </div>
 

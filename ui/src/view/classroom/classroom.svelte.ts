@@ -72,6 +72,8 @@ class Classroom {
   });
   #step: Shown | null = null;
   #ownName = "";
+  /** Until the server confirms them. A request replaces all rules, so the next change has to build on these. */
+  #rulesSent: Rules | null = null;
   #socket: WatchedSocket<string> | null = null;
   /** Ends the wait for the next connection. */
   #cancelRetry = () => {};
@@ -159,7 +161,8 @@ class Classroom {
   }
 
   setRules(changed: Partial<Rules>): void {
-    this.send({ rules: { ...this.rules, ...changed } });
+    this.#rulesSent = { ...(this.#rulesSent ?? this.rules), ...changed };
+    this.send({ rules: this.#rulesSent });
   }
 
   leave(): void {
@@ -240,12 +243,14 @@ class Classroom {
       this.#save();
       const isNew = !this.connected;
       this.connected = true;
+      if (isNew) this.#rulesSent = null;
       if (isNew && this.#ownName && !this.teaches && this.#ownName !== news.name) this.send({ name: this.#ownName });
     }
     if (news.name) this.name = news.name;
     if (news.timeUpMillis !== undefined) this.timerEnds = Date.now() - news.timeUpMillis;
     else if (news.timerMillis !== undefined) this.timerEnds = news.timerMillis > 0 ? Date.now() + news.timerMillis : 0;
     if (news.rules) this.rules = news.rules;
+    if (news.rules && this.#rulesSent && areSameRules(this.#rulesSent, this.rules)) this.#rulesSent = null;
     if (news.question !== undefined) {
       if (roundOf(news.question) !== roundOf(this.question)) this.vote = -1;
       this.question = news.question;
@@ -271,6 +276,10 @@ class Classroom {
     const { role, code, secret, device } = this;
     this.#memberships.save({ role, code, secret, device, ...(this.teaches ? { clusters: this.clusters, step: this.#step } : { ownName: this.#ownName }) });
   }
+}
+
+function areSameRules(a: Rules, b: Rules): boolean {
+  return (Object.keys(noRules) as (keyof Rules)[]).every((rule) => a[rule] === b[rule]);
 }
 
 /** As short as possible: the server accepts 64 KB in one message. */
