@@ -62,8 +62,16 @@ test("in Try both, commands reach the chosen run, and equal runs have no differe
   await expect(other(/^S3.*down/)).toBeVisible();
   await passTime(page, 10);
   await playground.pause();
-  await playground.button("Next event").click();
-  await playground.order("restart S3");
+  // The command comes while the step is still on its way, as on a slow device.
+  await playground.command.fill("restart S3");
+  await playground.button("Next event").evaluate(
+    (next: HTMLElement, line) => {
+      next.click();
+      (line as HTMLInputElement).form!.requestSubmit();
+    },
+    await playground.command.elementHandle(),
+  );
+  await expect(playground.command).toHaveValue("");
   await expect(other(/^S3.*down/)).toBeHidden();
   await expect(same).toBeVisible();
 

@@ -16,6 +16,9 @@ import { preferences } from "./preferences.svelte";
 const stepsToListedMax = 2000;
 const pause: CommandInit = { case: "pause", value: {} };
 
+/** The newest step or seek, until it has ended. */
+let moving: Promise<Reply | null> | null = null;
+
 class Playback {
   play(speedIndex = onScreen.speedIndex): void {
     writableScreen.speedIndex = speedIndex;
@@ -62,6 +65,8 @@ class Playback {
   /** Pauses, and waits until nothing moves any more. */
   async paused(): Promise<void> {
     if (onScreen.playing) await current.send(pause);
+    // One click can take several steps. Its caller began to wait first, so it has sent the next step by the time this continues.
+    while (moving) await moving;
   }
 
   /** Pauses if the run is playing. The returned function continues it, unless another run has begun since. */
@@ -178,4 +183,10 @@ function step(unit: StepUnit, storeId = 0): Promise<Reply | null> {
 
 const goTo = (seq: number): Promise<Reply | null> => pauseAndSend({ case: "seek", value: { seq: BigInt(seq) } });
 
-const pauseAndSend = (command: CommandInit): Promise<Reply | null> => current.send(...(onScreen.playing ? [pause] : []), command);
+function pauseAndSend(command: CommandInit): Promise<Reply | null> {
+  const sent = current.send(...(onScreen.playing ? [pause] : []), command).finally(() => {
+    if (moving === sent) moving = null;
+  });
+  moving = sent;
+  return sent;
+}
