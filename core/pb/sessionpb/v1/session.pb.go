@@ -117,6 +117,10 @@ const (
 	Capability_CAPABILITY_BALANCE Capability = 27
 	// Frames have the history of the cluster, and get_past returns its details.
 	Capability_CAPABILITY_GET_PAST Capability = 28
+	// The latency of links, and nothing else about them. CHANGE_NETWORK includes it.
+	Capability_CAPABILITY_SLOW_LINKS Capability = 29
+	// get_keys lists the keys.
+	Capability_CAPABILITY_GET_KEYS Capability = 30
 )
 
 // Enum value maps for Capability.
@@ -151,6 +155,8 @@ var (
 		26: "CAPABILITY_GET_INSIDE",
 		27: "CAPABILITY_BALANCE",
 		28: "CAPABILITY_GET_PAST",
+		29: "CAPABILITY_SLOW_LINKS",
+		30: "CAPABILITY_GET_KEYS",
 	}
 	Capability_value = map[string]int32{
 		"CAPABILITY_UNSPECIFIED":      0,
@@ -182,6 +188,8 @@ var (
 		"CAPABILITY_GET_INSIDE":       26,
 		"CAPABILITY_BALANCE":          27,
 		"CAPABILITY_GET_PAST":         28,
+		"CAPABILITY_SLOW_LINKS":       29,
+		"CAPABILITY_GET_KEYS":         30,
 	}
 )
 
@@ -267,6 +275,8 @@ const (
 	StepUnit_STEP_UNIT_INTERESTING StepUnit = 5
 	// To a time: now_micros.
 	StepUnit_STEP_UNIT_TIME StepUnit = 6
+	// Until every running store has ticked. One with a faster clock may tick more than once meanwhile.
+	StepUnit_STEP_UNIT_TICK_ALL StepUnit = 7
 )
 
 // Enum value maps for StepUnit.
@@ -279,6 +289,7 @@ var (
 		4: "STEP_UNIT_MESSAGE",
 		5: "STEP_UNIT_INTERESTING",
 		6: "STEP_UNIT_TIME",
+		7: "STEP_UNIT_TICK_ALL",
 	}
 	StepUnit_value = map[string]int32{
 		"STEP_UNIT_UNSPECIFIED":       0,
@@ -288,6 +299,7 @@ var (
 		"STEP_UNIT_MESSAGE":           4,
 		"STEP_UNIT_INTERESTING":       5,
 		"STEP_UNIT_TIME":              6,
+		"STEP_UNIT_TICK_ALL":          7,
 	}
 )
 
@@ -1433,8 +1445,10 @@ type Limits struct {
 	// Lower bounds of RaftOptions.region_bytes_max and snapshot_chunk_bytes_max.
 	RegionBytesMin        uint64 `protobuf:"varint,11,opt,name=region_bytes_min,json=regionBytesMin,proto3" json:"region_bytes_min,omitempty"`
 	SnapshotChunkBytesMin uint32 `protobuf:"varint,12,opt,name=snapshot_chunk_bytes_min,json=snapshotChunkBytesMin,proto3" json:"snapshot_chunk_bytes_min,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// Total over all workloads. 0: only clients_max limits it.
+	OperationsPerSecondMax uint32 `protobuf:"varint,13,opt,name=operations_per_second_max,json=operationsPerSecondMax,proto3" json:"operations_per_second_max,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *Limits) String() string {
@@ -1533,6 +1547,13 @@ func (x *Limits) GetRegionBytesMin() uint64 {
 func (x *Limits) GetSnapshotChunkBytesMin() uint32 {
 	if x != nil {
 		return x.SnapshotChunkBytesMin
+	}
+	return 0
+}
+
+func (x *Limits) GetOperationsPerSecondMax() uint32 {
+	if x != nil {
+		return x.OperationsPerSecondMax
 	}
 	return 0
 }
@@ -4185,7 +4206,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\tR\aversion\x12\x17\n" +
-	"\adisk_id\x18\x04 \x01(\x04R\x06diskId\"\xfd\x03\n" +
+	"\adisk_id\x18\x04 \x01(\x04R\x06diskId\"\xb8\x04\n" +
 	"\x06Limits\x12\x1d\n" +
 	"\n" +
 	"stores_max\x18\x01 \x01(\rR\tstoresMax\x12,\n" +
@@ -4202,7 +4223,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x1aelection_timeout_ticks_max\x18\n" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
-	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\"\xdb\b\n" +
+	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\x129\n" +
+	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xdb\b\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -4452,7 +4474,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x17SOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SOURCE_KIND_SIMULATION\x10\x01\x12\x14\n" +
 	"\x10SOURCE_KIND_LIVE\x10\x02\x12\x19\n" +
-	"\x15SOURCE_KIND_RECORDING\x10\x03*\x99\x06\n" +
+	"\x15SOURCE_KIND_RECORDING\x10\x03*\xcd\x06\n" +
 	"\n" +
 	"Capability\x12\x1a\n" +
 	"\x16CAPABILITY_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -4484,12 +4506,14 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x10CAPABILITY_WATCH\x10\x19\x12\x19\n" +
 	"\x15CAPABILITY_GET_INSIDE\x10\x1a\x12\x16\n" +
 	"\x12CAPABILITY_BALANCE\x10\x1b\x12\x17\n" +
-	"\x13CAPABILITY_GET_PAST\x10\x1c*[\n" +
+	"\x13CAPABILITY_GET_PAST\x10\x1c\x12\x19\n" +
+	"\x15CAPABILITY_SLOW_LINKS\x10\x1d\x12\x17\n" +
+	"\x13CAPABILITY_GET_KEYS\x10\x1e*[\n" +
 	"\n" +
 	"ViewerRole\x12\x1b\n" +
 	"\x17VIEWER_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12VIEWER_ROLE_VIEWER\x10\x01\x12\x18\n" +
-	"\x14VIEWER_ROLE_OPERATOR\x10\x02*\xb5\x01\n" +
+	"\x14VIEWER_ROLE_OPERATOR\x10\x02*\xcd\x01\n" +
 	"\bStepUnit\x12\x19\n" +
 	"\x15STEP_UNIT_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fSTEP_UNIT_EVENT\x10\x01\x12\x1f\n" +
@@ -4497,7 +4521,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x0eSTEP_UNIT_TICK\x10\x03\x12\x15\n" +
 	"\x11STEP_UNIT_MESSAGE\x10\x04\x12\x19\n" +
 	"\x15STEP_UNIT_INTERESTING\x10\x05\x12\x12\n" +
-	"\x0eSTEP_UNIT_TIME\x10\x06*N\n" +
+	"\x0eSTEP_UNIT_TIME\x10\x06\x12\x16\n" +
+	"\x12STEP_UNIT_TICK_ALL\x10\a*N\n" +
 	"\x04Pace\x12\x14\n" +
 	"\x10PACE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
