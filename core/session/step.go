@@ -9,6 +9,7 @@ import (
 
 var (
 	errNothingDue = errors.New("nothing will happen on its own: every store is down or paused")
+	errNoneTicks  = errors.New("no store ticks: every store is down or paused")
 	errQuiet      = errors.New("no such event happened within ten simulated seconds")
 )
 
@@ -21,12 +22,14 @@ type stepJob struct {
 	storeID uint64
 	// deadline is the time to go to, or when waiting for an event is no longer worthwhile.
 	began, deadline int64
+	// ticked has the stores that have ticked since the step began.
+	ticked map[uint64]bool
 }
 
 func (s *Session) step(c *sessionpb.Step) error {
 	j := &stepJob{unit: c.GetUnit(), storeID: c.GetStoreId(), began: s.world.Now(), deadline: s.world.Now() + quietMicrosMax}
 	switch {
-	case j.unit < sessionpb.StepUnit_STEP_UNIT_EVENT || j.unit > sessionpb.StepUnit_STEP_UNIT_TIME:
+	case j.unit < sessionpb.StepUnit_STEP_UNIT_EVENT || j.unit > sessionpb.StepUnit_STEP_UNIT_TICK_ALL:
 		return fmt.Errorf("unknown step unit %d", j.unit)
 	case j.unit == sessionpb.StepUnit_STEP_UNIT_TIME:
 		j.deadline = c.GetNowMicros()
@@ -35,6 +38,11 @@ func (s *Session) step(c *sessionpb.Step) error {
 		}
 		if j.deadline > sessionpb.RunMicrosMax {
 			return sessionpb.ErrRunTooLong
+		}
+	case j.unit == sessionpb.StepUnit_STEP_UNIT_TICK_ALL:
+		j.ticked = map[uint64]bool{}
+		if j.haveAllTicked(s) {
+			return errNoneTicks
 		}
 	}
 	if j.unit == sessionpb.StepUnit_STEP_UNIT_TICK && j.storeID != 0 {
@@ -109,10 +117,26 @@ func (j *stepJob) wanted(s *Session, e *sessionpb.Event) bool {
 		return e.GetTicked() == nil
 	case sessionpb.StepUnit_STEP_UNIT_TICK:
 		return e.GetTicked() != nil && (j.storeID == 0 || e.GetStoreId() == j.storeID)
+	case sessionpb.StepUnit_STEP_UNIT_TICK_ALL:
+		if e.GetTicked() != nil {
+			j.ticked[e.GetStoreId()] = true
+		}
+		return j.haveAllTicked(s)
 	case sessionpb.StepUnit_STEP_UNIT_MESSAGE:
 		return e.GetMessageDelivered() != nil || e.GetMessageLost() != nil
 	case sessionpb.StepUnit_STEP_UNIT_INTERESTING:
 		return sessionpb.IsInteresting(e) && !s.world.SentByWorkload(e.GetOperationEnded().GetId())
+	}
+	return true
+}
+
+// haveAllTicked reports whether every store that runs now has ticked during the step. One that has stopped meanwhile is not waited for.
+func (j *stepJob) haveAllTicked(s *Session) bool {
+	for id := uint64(1); id <= uint64(s.world.Stores()); id++ {
+		runs := s.world.Store(id) != nil && !s.world.Paused(id)
+		if runs && !j.ticked[id] {
+			return false
+		}
 	}
 	return true
 }

@@ -2,9 +2,9 @@
 import { Role, type Event } from "../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../pb/sessionpb/v1/fault_pb";
 import { linkState } from "./linkState";
-import { hasQuorum, majorities, votersAll } from "./members";
+import { displayRole, hasQuorum, majorities, votersAll } from "./members";
 import { findPeer, findPeerOn, listPeers } from "./regions";
-import type { Cluster, Message, Peer } from "./state";
+import type { Cluster, Message, Peer, Store, Timer } from "./state";
 
 export interface FailedElection {
   readonly regionId: number;
@@ -15,6 +15,13 @@ export interface FailedElection {
 
 export function runningPeers({ stores }: Cluster, regionId: number): Peer[] {
   return stores.flatMap((store) => (store.up && findPeer(store, regionId)) || []);
+}
+
+/** The timer that would make a store stand for election; null if it has none, or it is not known. A leader's starts no election. */
+export function runningTimer(store: Store, regionId: number): Timer | null {
+  const peer = findPeer(store, regionId);
+  const mayCampaign = ["follower", "pre-candidate", "candidate"].includes(displayRole(store, peer));
+  return peer && mayCampaign && peer.timer.timeoutTicks > 0 ? peer.timer : null;
 }
 
 /** The store that a follower has chosen, while its term has a candidate or nobody has heard from the winner; otherwise 0. */

@@ -13,8 +13,16 @@ import { describeWorkloads } from "./workloads";
 /** Up to this many links are described one by one. */
 const linksMax = 3;
 
+function listChanges(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): string[] {
+  return [...networkChanges(now, before), ...linkChanges(now, before, storeIds), ...filterChanges(now, before), ...diskChanges(now, before), ...workloadChanges(now, before)];
+}
+
+export function changesSettings(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): boolean {
+  return listChanges(now, before, storeIds).length > 0;
+}
+
 export function describeSettingsChange(now: SettingsChanged, before: Config | null, storeIds: readonly number[]): string {
-  const parts = [...networkChanges(now, before), ...linkChanges(now, before, storeIds), ...filterChanges(now, before), ...diskChanges(now, before), ...workloadChanges(now, before)];
+  const parts = listChanges(now, before, storeIds);
   return parts.length > 0 ? t("Settings change: {changes}", { changes: joinClauses(parts) }) : t("Settings are set again without a change");
 }
 

@@ -6,6 +6,7 @@ import { isInteresting } from "../../model/history/interestingEvents";
 
 /** The last event of a step that begins after an event; 0 if the buffer does not have it yet. */
 export function findStepEnd(buffer: EventBuffer, after: number, step: Step): number {
+  if (step.unit === StepUnit.TICK_ALL) return findTickOfAll(buffer, after);
   // Responses to workload clients are not interesting; see interesting.go.
   const ofWorkloads = new Set(buffer.clusterAt(after).operations.flatMap((o) => (o.workloadClient > 0 ? [o.id] : [])));
   for (let seq = after + 1; seq <= buffer.lastSeq; seq++) {
@@ -14,6 +15,20 @@ export function findStepEnd(buffer: EventBuffer, after: number, step: Step): num
     if (body.case === "operationStarted" && body.value.operation?.workloadClient) ofWorkloads.add(Number(body.value.operation.id));
     const skipped = step.unit === StepUnit.INTERESTING && body.case === "operationEnded" && ofWorkloads.has(Number(body.value.id));
     if (!skipped && endsStep(event, step)) return seq;
+  }
+  return 0;
+}
+
+/** The ticks of a store may be left out, or the store may stop. So the step also ends just before another one ticks for the second time. */
+function findTickOfAll(buffer: EventBuffer, after: number): number {
+  const running = buffer.clusterAt(after).stores.filter((store) => store.up && !store.paused);
+  const ticked = new Set<number>();
+  for (let seq = after + 1; seq <= buffer.lastSeq; seq++) {
+    const { body, storeId } = buffer.eventAt(seq)!;
+    if (body.case !== "ticked") continue;
+    if (ticked.has(Number(storeId))) return seq - 1;
+    ticked.add(Number(storeId));
+    if (running.every(({ id }) => ticked.has(id))) return seq;
   }
   return 0;
 }

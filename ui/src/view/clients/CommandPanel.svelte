@@ -19,13 +19,17 @@
   import { reference, toggleReference } from "../session/reference.svelte";
   import { commands } from "../session/commands";
   import { contributions } from "../session/contributions.svelte";
+  import { intervention } from "../session/intervention.svelte";
   import { notices } from "../session/notices.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { playback } from "../session/playback";
   import { showRegion } from "../session/showRegion";
+  import LazyComponent from "../widgets/LazyComponent.svelte";
   import Rich from "../widgets/Rich.svelte";
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import { whenIdle } from "../widgets/whenIdle";
+  import ClientButtons, { sendsByForm } from "./ClientButtons.svelte";
+  import Outcome from "./Outcome.svelte";
   import ResponseList from "./ResponseList.svelte";
 
   interface Props {
@@ -95,6 +99,11 @@
     error = confirmation = offer = "";
   });
 
+  // What a step or a menu has done is newer than anything that was said about the line.
+  $effect(() => {
+    if (intervention.latest) error = confirmation = offer = "";
+  });
+
   $effect(() => {
     if (onScreen.condition.kind !== "running") return;
     return whenIdle(() => void import("../../model/command/commandLine").catch(() => {}));
@@ -115,6 +124,29 @@
     edit((begun = text));
     error = confirmation = "";
     input.focus();
+  }
+
+  /** Sends an example from the help. One that would change a real cluster waits for Enter, because there is no way back. */
+  export async function tryExample(text: string): Promise<void> {
+    const parsed = (await loadParser())?.parseCommand(text, limits);
+    if (onScreen.isSimulated || (parsed?.kind === "propose" && onlyReads(parsed.request))) return sendLine(text);
+    beginCommand(text);
+    offer = text;
+  }
+
+  /** Sends a command that the page has put together, as if it were typed. */
+  function sendLine(text: string): Promise<void> {
+    addToHistory(text);
+    return run(text);
+  }
+
+  function onlyReads({ admin, requests }: RaftCommandRequest): boolean {
+    return !admin && requests.every(({ request }) => request.case !== "put" && request.case !== "delete");
+  }
+
+  /** Says in the words of the command what the latest action has done. */
+  function confirmAction(words: string): void {
+    intervention.latest &&= { ...intervention.latest, words };
   }
 
   /** The region and the store to which a command without its own address is sent. */
@@ -170,6 +202,7 @@
 
   async function run(text: string): Promise<void> {
     error = confirmation = offer = "";
+    intervention.latest = null;
     if (contributions.focus.step?.task && text.toLowerCase() === waitCommand) return playback.play();
     const parsed = (await loadParser())?.parseCommand(text, limits);
     // A command is meant for the place where it was typed.
@@ -204,7 +237,7 @@
           }
           if (!(await showOutcome(commands.act(action)))) return;
         }
-        confirmation = parsed.description && toSentence(parsed.description);
+        confirmAction(toSentence(parsed.description));
         break;
       case "propose":
         await sendProposal(parsed);
@@ -219,7 +252,7 @@
     const all = parsed.workload === WorkloadKind.UNSPECIFIED;
     const next = all ? [] : withClients(now, parsed.workload, parsed.clients);
     if (!(await showOutcome(commands.act(setWorkloads(next))))) return;
-    confirmation = t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) });
+    confirmAction(t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) }));
   }
 
   /** The core's reason for a refusal is shown below the command line. */
@@ -273,8 +306,12 @@
   }
 </script>
 
+{#snippet offered()}
+  <Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no" class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>
+{/snippet}
+
 <section aria-label={t("Client")} class:guided={contributions.activity.guided}>
-  <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions}>
+  <div class="row" style:--digits={String(target.regionId).length} class:several={severalRegions} class:with-buttons={sendsByForm()}>
     <Chooser />
     <form
       onsubmit={(event) => {
@@ -282,6 +319,7 @@
         void (offer ? takeOffer() : submit());
       }}
     >
+      {#if sendsByForm()}<ClientButtons />{/if}
       <div class="line">
         {#if candidates.length > 0}
           <p class="candidates" translate="no">
@@ -317,19 +355,26 @@
       {#if error}
         <p id="command-wrong">
           <span class="bad" role="alert"><WholeFlags text={error} /></span>
-          <span class="muted offer" aria-live="polite">{#if offer}<Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no"  class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>{/if}</span>
+          <span class="muted offer" aria-live="polite">{#if offer}{@render offered()}{/if}</span>
         </p>
+      {:else if offer}
+        <p class="muted offer">{@render offered()}</p>
       {:else if confirmation}
         <p class="muted">{confirmation}</p>
+      {:else if intervention.latest}
+        <Outcome intervention={intervention.latest} />
       {/if}
-      <ResponseList {enabled} message={error || confirmation} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
+      <ResponseList {enabled} message={error || confirmation || intervention.latest} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
       {#if suggestion}
         {@const { sentence, command } = suggestion}
-        <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => (addToHistory(command), run(command))}>{sentence}</button>{/snippet}</Rich></p>
+        <p class="muted suggestion"><Rich message={msg("Try this: {advice}")}>{#snippet advice()}<button  class="as-link" type="button" translate={sentence.includes(command) ? "no" : "yes"} title={command} onclick={() => sendLine(command)}>{sentence}</button>{/snippet}</Rich></p>
       {/if}
     </div>
   </div>
 </section>
+<LazyComponent stays wanted={dialogs.send !== null} load={() => import("./SendDialog.svelte")}>
+  {#snippet children(SendDialog)}<SendDialog {limits} onsend={(text) => void sendLine(text)} />{/snippet}
+</LazyComponent>
 
 <style>
   section {
@@ -352,6 +397,10 @@
     flex: 2 1 21rem;
     gap: 0.5rem;
     min-width: 0;
+  }
+
+  .with-buttons form {
+    flex-basis: 35rem;
   }
 
   .line {
@@ -405,6 +454,41 @@
 
   .suggestion {
     grid-column: 1 / -1;
+  }
+
+  /* The answers are above the buttons, where one long line has room. */
+  @container client (max-width: 60rem) {
+    .with-buttons .answers {
+      flex-basis: 100%;
+      align-content: safe end;
+      min-height: 1.5rem;
+      margin-block: 0;
+    }
+
+    .with-buttons .suggestion {
+      order: -1;
+    }
+  }
+
+  /* The command line gets a row of its own. */
+  @container client (max-width: 36rem) {
+    .with-buttons .answers {
+      min-height: 2.9rem;
+    }
+
+    .with-buttons form {
+      flex-wrap: wrap;
+      gap: 0.4rem;
+
+      > :global(.btn) {
+        flex: 1;
+      }
+    }
+
+    .with-buttons .line {
+      flex-basis: 100%;
+      order: 1;
+    }
   }
 
   @container client (max-width: 44rem) {

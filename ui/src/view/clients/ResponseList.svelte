@@ -12,14 +12,15 @@
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { playback } from "../session/playback";
   import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { countColumns } from "../widgets/fitText";
 
   interface Props {
     enabled: boolean;
-    /** What the page itself said about the last line. It takes the place of a response that was there before. */
-    message: string;
+    /** What the page itself said about the last line or step, if anything. It takes the place of a response that was there before. */
+    message: unknown;
     /** Returns the store to which a command for a region is sent. */
     route: (regionId: number, request?: RaftCommandRequest) => CommandTarget;
     onsend: (storeId: number, request: RaftCommandRequest) => void;
@@ -39,7 +40,7 @@
   /** The newest response, if it was there before the message; otherwise 0. */
   let readId = $state(0);
   $effect(() => {
-    const given = message !== "";
+    const given = Boolean(message);
     untrack(() => (readId = given && operations[0]?.response ? operations[0].id : 0));
   });
 
@@ -86,15 +87,16 @@
 </script>
 
 {#if operations.length === 0}
-  {#if !message && !contributions.activity.guided}<p class="muted">
-    {#if !onScreen.lacks(Capability.READ) || onScreen.condition.kind === "loading"}
-      {t("Type a command and press Enter.")}
-    {:else}
-      {contributions.words.noCommands}
-    {/if}
-  </p>{/if}
+  {#if !message && !contributions.activity.guided && onScreen.lacks(Capability.READ) && onScreen.condition.kind !== "loading"}
+    <p class="muted">{contributions.words.noCommands}</p>
+  {/if}
 {:else}
-  {#if waitsForPlay && !message && !allShown && !isNewestShown}<p class="muted" aria-hidden="true">{t("Your command waits. Press Play to continue.")}</p>{/if}
+  {#if waitsForPlay && !allShown}
+    <p>
+      {#if !message}<span class="muted">{t("Your command waits, because time stands still.")}</span>{/if}
+      <button class="as-link" type="button" onclick={() => void playback.pauseWhen("the client is answered", true)}>{t("Play until it is answered")}</button>
+    </p>
+  {/if}
   {#if operations.length > 1 || !isNewestShown}
     <button class="as-link" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
   {/if}

@@ -18,6 +18,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import PropertyList, { termRow, type Row } from "../widgets/PropertyList.svelte";
+  import ActionButtons from "./ActionButtons.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import StoreDetails from "./StoreDetails.svelte";
   import WhyLink from "./WhyLink.svelte";
@@ -105,23 +106,13 @@
 <LazyComponent wanted={sharedSelection.details === "quorum"} load={() => import("./Quorum.svelte")} />
 {#snippet why()}<WhyLink about={selected} />{/snippet}
 
-{#snippet buttons(actions: readonly MenuAction[])}
-  <div class="button-row">
-    {#each actions as action, at (at)}
-      <button
-        class="btn"
-        type="button"
-        disabled={action.refusal !== ""}
-        title={action.refusal || action.detail}
-        onclick={() => onchoose(action)}>{action.name}</button
-      >
-    {/each}
-  </div>
-{/snippet}
 <div class="inspector" hidden={sharedSelection.details !== "properties"}>
   {#if selected.kind === "message" && message}
-    <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)} />
-    {#if messageInFlight}{@render buttons(messageActions(messageInFlight, onScreen.can, onScreen.nowMicros))}{/if}
+    <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)}>
+      {#snippet actions()}
+        {#if messageInFlight}<ActionButtons actions={messageActions(messageInFlight, onScreen.can, onScreen.nowMicros)} {onchoose} />{/if}
+      {/snippet}
+    </PropertyList>
   {:else if selected.kind === "entry"}
     {#if entryRows.length > 0}
       <PropertyList title={t("Entry {index} on {store}", { index: selected.index, store: storeName(selected.storeId) })} more={why} rows={entryRows} />
@@ -154,8 +145,9 @@
   <LazyComponent wanted={selected.kind === "link"} load={() => import("./LinkDetails.svelte")}>
     {#snippet children(LinkDetails)}
       {#if selected.kind === "link"}
-        <LinkDetails a={selected.a} b={selected.b} />
-        {@render buttons(linkActions(cluster, selected.a, selected.b, onScreen.can))}
+        <LinkDetails a={selected.a} b={selected.b}>
+          {#snippet actions()}<ActionButtons actions={linkActions(cluster, selected.a, selected.b, onScreen.can)} {onchoose} />{/snippet}
+        </LinkDetails>
       {/if}
     {/snippet}
   </LazyComponent>
@@ -170,7 +162,7 @@
   {#if selected.kind !== "none" && selected.kind !== "store"}
     <p><button class="as-link" type="button" onclick={() => sharedSelection.select({ kind: "none" })}>{t("Show the leader")}</button></p>
   {:else if store}
-    <StoreDetails {store} />
+    <StoreDetails {store} {onchoose} />
   {:else}
     <p class="muted">{t("Select a store, a message or a log entry to see its details.")}</p>
   {/if}

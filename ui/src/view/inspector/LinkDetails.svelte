@@ -1,5 +1,6 @@
 <!-- A link in the inspector: the state of both directions, and its messages in flight. -->
 <script lang="ts">
+  import type { Snippet } from "svelte";
   import { t, tc } from "../../i18n";
   import { describeRareSettings, formatPercent, storeName, linkLabel } from "../../model/describe";
   import { formatDuration, joinFacts } from "../../model/format";
@@ -13,9 +14,10 @@
   interface Props {
     a: number;
     b: number;
+    actions: Snippet;
   }
 
-  const { a, b }: Props = $props();
+  const { a, b, actions }: Props = $props();
   const config = $derived(onScreen.config ?? null);
   const directions = $derived([linkState(config, a, b), linkState(config, b, a)]);
 
@@ -45,5 +47,5 @@
 </script>
 
 {#snippet why()}{#if directions.some((d) => d.cut || d.clogged)}<WhyLink about={{ kind: "link", a, b }} />{/if}{/snippet}
-<PropertyList title={t("Link {link}", { link: `${storeName(a)} – ${storeName(b)}` })} more={why} rows={rows(directions[0])} />
+<PropertyList title={t("Link {link}", { link: `${storeName(a)} – ${storeName(b)}` })} more={why} {actions} rows={rows(directions[0])} />
 <PropertyList title={t("Opposite direction")} rows={rows(directions[1])} />

@@ -17,6 +17,10 @@
   import { describeVotes } from "../stage/tooltip/tooltipText";
   import GlossaryTerm from "../widgets/GlossaryTerm.svelte";
   import { termName } from "../widgets/termName";
+  import { storeActions } from "../stage/menuActions";
+  import type { MenuItem } from "../widgets/Menu.svelte";
+  import MenuButton from "../widgets/MenuButton.svelte";
+  import ActionButtons from "./ActionButtons.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
   import WhyLink from "./WhyLink.svelte";
@@ -24,9 +28,10 @@
 
   interface Props {
     store: Store;
+    onchoose: (item: MenuItem) => void;
   }
 
-  const { store }: Props = $props();
+  const { store, onchoose }: Props = $props();
   const logShownMax = 60;
   const keysShownMax = 60;
   const regionsShownMax = 30;
@@ -51,6 +56,18 @@
     return `${title} — ${namesRegion ? t("{role} of region {region}", { role: termName(role), region: regionId }) : termName(role)}`;
   });
 
+  /** A lesson shows the leader's details to be read. */
+  const offersActions = $derived(sharedSelection.selected.kind === "store" || !contributions.activity.guided);
+  const actions = $derived(offersActions ? storeActions(onScreen.cluster, store, regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices")) : []);
+
+  /** Reports whether an action gets a button of its own. */
+  function isCommon({ action: own }: MenuItem): boolean {
+    const action = own?.action;
+    if (action?.case === "crashStore") return !action.value.moment;
+    if (action?.case === "restartStore") return !action.value.wiped;
+    return action?.case === "timeOutStore" || action?.case === "pauseStore" || action?.case === "resumeStore";
+  }
+
   /** The role that the heading names; null if it names none. */
   const explainedRole = $derived(role === "waiting" || role === "none" || isWithoutRole ? null : role);
 </script>
@@ -67,9 +84,12 @@
     </span>
     <WhyLink about={{ kind: "store", id: store.id }} />
   </h2>
-  {#if sharedSelection.opened !== store.id}
-    <p class="open"><button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button></p>
-  {/if}
+  <ActionButtons actions={actions.filter(isCommon)} {onchoose}>
+    {#if sharedSelection.opened !== store.id}
+      <button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button>
+    {/if}
+    {#if !actions.every(isCommon)}<MenuButton label={t("All actions for {store}", { store: storeName(store.id) })} items={actions} {onchoose} />{/if}
+  </ActionButtons>
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store, todayMicros())}</p>
   {/if}
@@ -257,10 +277,6 @@
 <style>
   p {
     margin: 0.3rem 0 0;
-  }
-
-  .open {
-    margin-bottom: 0.5rem;
   }
 
   p :global(code) {

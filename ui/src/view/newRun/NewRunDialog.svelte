@@ -12,6 +12,7 @@
   import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { runs } from "../session/runs";
+  import Choices from "../widgets/Choices.svelte";
   import Dialog from "../widgets/Dialog.svelte";
   import Rich from "../widgets/Rich.svelte";
   import PlantedBugFields from "./PlantedBugFields.svelte";
@@ -106,12 +107,16 @@
     return config;
   }
 
-  async function startRun(event: SubmitEvent): Promise<void> {
-    event.preventDefault();
+  function showScenes(): void {
+    dialogs.run = false;
+    dialogs.scenes = true;
+  }
+
+  async function startRun(play: boolean): Promise<void> {
     const config = chosenConfig();
     if (!config) return;
     dialogs.run = false;
-    await runs.reset(create(RunSchema, { config }), { play: true, keepPrevious: true });
+    await runs.reset(create(RunSchema, { config }), { play, keepPrevious: true });
   }
 
   /** Repeats the run with the settings that were changed in the dialog, side by side with the original. */
@@ -137,7 +142,8 @@
 </script>
 
 <Dialog bind:open={dialogs.run} title={t("New run")}>
-  <form onsubmit={startRun}>
+  <form onsubmit={(event) => (event.preventDefault(), startRun(true))}>
+    <Choices label={t("Stores")} choices={counts.map((count) => ({ value: count, name: String(count) }))} bind:value={stores} />
     <label for="run-seed">{t("Seed")}</label>
     <div class="seed">
       <input
@@ -153,10 +159,6 @@
     </div>
     {#if error}<p id="run-wrong" class="bad" role="alert">{error}</p>{/if}
     <p class="muted">{t("The seed determines all random timeouts, delays and losses, so the same seed gives the same run.")}</p>
-    <label for="run-stores">{t("Stores")}</label>
-    <select id="run-stores" class="field" bind:value={stores}>
-      {#each counts as count (count)}<option value={count}>{count}</option>{/each}
-    </select>
     <label class="check"><input type="checkbox" bind:checked={preVote} /> {t("Pre-vote: before an election, a store asks whether it could win")}</label>
     <label class="check"><input type="checkbox" bind:checked={checkQuorum} /> {t("Check quorum: a leader without contact to a quorum steps down")}</label>
     {#if changesRegions}
@@ -197,9 +199,10 @@
     <PlantedBugFields bind:bugs />
     <label class="check"><input type="checkbox" bind:checked={stopAtViolation} /> {t("Stop at a violation: pause the run when a check finds an error")}</label>
     <p class="muted">{t("The new run starts without faults, and with the default network and disks. You can restore the previous run afterwards.")}</p>
+    <p><button class="as-link" type="button" onclick={showScenes}>{t("Open a prepared scene instead")}</button></p>
     <div class="button-row end sticky">
-      <button class="btn" type="button" onclick={() => (dialogs.run = false)}>{t("Cancel")}</button>
       {#if onScreen.isSimulated}<button class="btn" type="button" onclick={() => void compare()}>{t("Compare with this run")}</button>{/if}
+      <button class="btn" type="button" title={t("Time then passes only when you press Tick or Play")} onclick={() => void startRun(false)}>{t("Start paused")}</button>
       <button class="btn primary" type="submit">{t("Start run")}</button>
     </div>
   </form>

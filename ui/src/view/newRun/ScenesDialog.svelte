@@ -24,11 +24,6 @@
     if (dialogs.scenes && !list) void attempt(async () => (list = parseCatalog(await load("README"))));
   });
 
-  function startNew(): void {
-    dialogs.scenes = false;
-    dialogs.run = true;
-  }
-
   async function load(name: string): Promise<string> {
     const response = await fetch(`${lessonsFolder}${name}.md`);
     if (!response.ok) throw new Error(`status ${response.status}`);
@@ -76,9 +71,6 @@
       </li>
     {/each}
   </ul>
-  <div class="button-row end">
-    <button class="btn" type="button" onclick={startNew}>{t("New run with other options…")}</button>
-  </div>
 </Dialog>
 
 <style>

@@ -7,6 +7,7 @@ import type { Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../source/source";
 import { announceImportant, announceShownEvent } from "./announcer.svelte";
 import { current } from "./current.svelte";
+import { intervention } from "./intervention.svelte";
 import { notices, type Notice } from "./notices.svelte";
 import { onScreen } from "./onScreen.svelte";
 
@@ -45,6 +46,8 @@ class Commands {
     const reply = await (activity.guided && activity.act && activity.act !== handler ? activity.act(action, handle) : handle());
     if (reply?.failure) this.#notice = notices.current;
     if (!reply || reply.failure) return null;
+    // The client shows what comes of a proposal.
+    intervention.latest = action.action.case === "propose" ? null : { what: action, afterSeq: before, throughSeq: onScreen.seq };
     if (current.simulation && !onScreen.playing && !announceImportant(before)) announceShownEvent();
     if (notices.current === this.#notice) notices.current = null;
     if (cancelled.length > 0) {

@@ -1,3 +1,5 @@
+import type { KeyVerb } from "../../model/command/keyForm";
+
 /** The dialogs and tools that several parts of the page can open. They close when the page goes to another place. */
 const closed = {
   keys: false,
@@ -8,6 +10,7 @@ const closed = {
   recovery: false,
   partition: false,
   timeoutStoreId: 0,
+  send: null as KeyVerb | null,
   link: null as { readonly from: number; readonly to: number } | null,
 };
 

@@ -1,5 +1,6 @@
 /** Moves through the run: plays, pauses, steps and seeks. It is for the controls that do so; onScreen says where playback is. */
 import { fromCore, t } from "../../i18n";
+import type { Intervention } from "../../model/describe/outcome";
 import { toSentence } from "../../model/format";
 import { hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
 import { eventAt } from "../../model/history/history";
@@ -8,6 +9,7 @@ import type { CommandInit } from "../../source/source";
 import { announceShownEvent } from "./announcer.svelte";
 import { current } from "./current.svelte";
 import { eventList } from "./eventList.svelte";
+import { intervention } from "./intervention.svelte";
 import { notices } from "./notices.svelte";
 import { onScreen, writableScreen } from "./onScreen.svelte";
 import { speeds, speedToProto } from "./playbackSpeeds";
@@ -96,6 +98,7 @@ class Playback {
       if (onScreen.seq === before) break;
     }
     if (onScreen.seq !== from) announceShownEvent();
+    if (!signal.aborted) noteStep("event", from);
   }
 
   /** Goes back until the list of events has one less. */
@@ -108,14 +111,19 @@ class Playback {
     announceShownEvent();
   }
 
-  async tick(storeId = 0): Promise<void> {
-    await step(StepUnit.TICK, storeId);
+  /** Continues until every running store has ticked, or one store. Resolves with false if that was not possible. */
+  async tick(storeId = 0): Promise<boolean> {
+    const from = onScreen.seq;
+    const reply = await step(storeId > 0 ? StepUnit.TICK : StepUnit.TICK_ALL, storeId);
+    if (!reply || reply.failure) return false;
     announceShownEvent();
+    noteStep(storeId > 0 ? "event" : "tick", from);
+    return true;
   }
 
   /** Continues until a message of the current region is delivered or lost. */
   async nextMessage(): Promise<void> {
-    const { signal } = onScreen;
+    const { seq: from, signal } = onScreen;
     for (let i = 0; i < stepsToListedMax && !signal.aborted; i++) {
       const before = onScreen.seq;
       await step(StepUnit.MESSAGE);
@@ -123,6 +131,7 @@ class Playback {
         break;
     }
     announceShownEvent();
+    if (!signal.aborted) noteStep("message", from);
   }
 
   async nextInteresting(): Promise<void> {
@@ -174,6 +183,10 @@ export function playCommand(untilSeq = 0): CommandInit {
 export function watches(): CommandInit[] {
   const { pauseConditions } = current.activity;
   return pauseConditions?.list.length ? [pauseConditions.command] : [];
+}
+
+function noteStep(what: Intervention["what"], afterSeq: number): void {
+  if (onScreen.seq > afterSeq) intervention.latest = { what, afterSeq, throughSeq: onScreen.seq };
 }
 
 function step(unit: StepUnit, storeId = 0): Promise<Reply | null> {

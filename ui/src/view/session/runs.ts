@@ -12,6 +12,7 @@ import type { Simulation } from "../../source/simulation/simulation";
 import type { CommandInit } from "../../source/source";
 import { current } from "./current.svelte";
 import { extensions } from "./extensions";
+import { intervention } from "./intervention.svelte";
 import { notices, type Notice } from "./notices.svelte";
 import { onScreen, writableScreen, writeState } from "./onScreen.svelte";
 import { playback, playCommand, watches } from "./playback";
@@ -134,6 +135,7 @@ class Runs {
     writableScreen.runNumber++;
     current.steppedFrom = Infinity;
     current.regionChosen = 0;
+    intervention.latest = null;
     if (!current.activity.guided) sharedSelection.opened = 0;
     sharedSelection.select({ kind: "none" });
     sharedSelection.hover({ kind: "none" });

@@ -22,7 +22,9 @@ import { toggleLogs } from "../timeline/activeTab.svelte";
 import type { MenuItem } from "../widgets/Menu.svelte";
 import { keyAction } from "./keyboardShortcuts";
 
-export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string): void } }>({});
+export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string): void; tryExample(text: string): void } }>({});
+
+const repeatingKeys: ReadonlySet<string> = new Set(["next", "previous", "tick", "message"]);
 
 /** Does what the user has chosen in a menu. */
 export function choose({ run, action, opensDialog, commandPrefix }: MenuItem): void {
@@ -79,7 +81,7 @@ export function onkeydown(event: KeyboardEvent): void {
     return;
   }
   const action = keyAction(event, preferences.keysOff);
-  if (!action || (event.repeat && action.kind !== "next" && action.kind !== "previous")) return;
+  if (!action || (event.repeat && !repeatingKeys.has(action.kind))) return;
   event.preventDefault();
   const { selected } = sharedSelection;
   const storeId = action.kind === "store" ? action.id : sharedSelection.opened || (selected.kind === "store" ? selected.id : 0);

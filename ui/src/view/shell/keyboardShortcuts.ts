@@ -26,7 +26,7 @@ export const shortcutHelp = (): readonly { readonly keys: readonly string[]; rea
   { keys: ["→"], does: t("Next event") },
   { keys: ["←"], does: t("Previous event") },
   { keys: ["Shift", "→"], does: t("Run to the next election, crash, response or violation") },
-  { keys: ["T"], does: t("Run to the next tick of the selected store, or of any store"), needsOurStores: true },
+  { keys: ["T"], does: t("Tick all stores, or run to the next tick of the selected one"), needsOurStores: true },
   { keys: ["M"], does: t("Run until a message is delivered or lost") },
   { keys: ["1", "…", "9"], does: t("Select a store") },
   { keys: ["R"], does: t("Show the next region"), needsOurStores: true },

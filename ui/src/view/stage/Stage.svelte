@@ -97,6 +97,10 @@
     showsCommands?: boolean;
     /** There is a place for details, so the client leads to its command. */
     showsDetails?: boolean;
+    /** The timers show their ticks as numbers. */
+    countsTicks?: boolean;
+    /** What a click on the client does instead: it lets the user send a command. */
+    onclient?: () => void;
     /** Without these, the menus offer neither "Look inside" nor "Why?". */
     onopen?: (storeId: number) => void;
     onwhy?: (about: Selection) => void;
@@ -138,6 +142,8 @@
     awaitDevices,
     showsCommands = true,
     showsDetails = true,
+    countsTicks = false,
+    onclient,
     onopen,
     onwhy,
     isBare = false,
@@ -385,7 +391,7 @@
         hasValues={keys.length > 0}
         pointedAt={pointsAt.some((p) => p.kind === "answer")}
         {hovered}
-        onselect={client.operation && !own && showsDetails ? followCommand : undefined}
+        onselect={onclient ?? (client.operation && !own && showsDetails ? followCommand : undefined)}
         onpoint={pointAt}
       />
     {/if}
@@ -414,7 +420,7 @@
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} {countsTicks} />
     <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} />
   </svg>
 

@@ -9,7 +9,6 @@
   import StepBack from "@lucide/svelte/icons/step-back";
   import StepForward from "@lucide/svelte/icons/step-forward";
   import { t, tc } from "../../i18n";
-  import { storeName } from "../../model/describe";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../session/playbackSpeeds";
   import { contributions } from "../session/contributions.svelte";
@@ -18,7 +17,7 @@
   import { preferences } from "../session/preferences.svelte";
   import { runs } from "../session/runs";
   import LazyComponent from "../widgets/LazyComponent.svelte";
-  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { repeatWhileHeld } from "../widgets/repeatWhileHeld";
   import PlaybackPosition from "./PlaybackPosition.svelte";
 
   const Strip = $derived(contributions.activity.strip);
@@ -28,9 +27,8 @@
   const atStart = $derived(onScreen.seq <= 1);
   const atHead = $derived(onScreen.seq >= onScreen.headSeq);
   const speed = $derived(speeds[onScreen.speedIndex]);
-  const tickStore = $derived(sharedSelection.selected.kind === "store" ? sharedSelection.selected.id : 0);
 
-  /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
+  /** What is rarely used is folded away until it is asked for, or is the way to another branch. */
   const showsAll = $derived(preferences.panels.more === true);
 
   let branchesOpen = $state(false);
@@ -39,56 +37,58 @@
   let branchesButton: HTMLButtonElement | undefined = $state();
 </script>
 
-<div class="controls" class:few={!showsAll}>
-  <div class="overview">
-    <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
-    <Strip />
+<!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
+<div class="controls" class:all={showsAll} role="group" aria-label={t("Time")}>
+  <div class="keys">
+    <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
+    <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
+      {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
+    </button>
+    <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
+    {#if !onScreen.isInferred}
+      <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
+    {/if}
+    <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
+    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first and newest event, reset, branches and checks")} aria-expanded={showsAll} onclick={() => preferences.setPanel("more", !showsAll)}><Ellipsis aria-hidden="true" /></button>
   </div>
-  <div class="playback" role="group" aria-label={t("Time")}>
-    <div class="button-row keys">
-      {#if showsAll}<button class="btn icon" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
-      <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
-      <button class="btn icon play" type="button" aria-label={onScreen.playing ? t("Pause") : t("Play")} title={onScreen.playing ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
-        {#if onScreen.playing}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
-      </button>
-      <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
-      {#if showsAll || onScreen.inPast}<button class="btn icon" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}
-      {#if showsAll && !onScreen.isInferred}<button class="btn" type="button" title={tickStore ? t("Run to the next tick of {store} (T)", { store: storeName(tickStore) }) : t("Run to the next tick (T)")} disabled={!canStep} onclick={() => void playback.tick(tickStore)}>{tc("button that runs to the next tick", "Tick")}</button>{/if}
-      {#if showsAll}<button class="btn" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>{/if}
-      {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
-      {#if contributions.activity.ownsRun && (showsAll || branchesOpen || runs.branchesTotal > 1)}
-        <button
-          class="btn icon"
-          type="button"
-          aria-label={t("Branches")}
-          title={t("Branches, and two futures side by side")}
-          aria-haspopup="dialog"
-          aria-expanded={branchesOpen}
-          disabled={!canGoBack}
-          bind:this={branchesButton}
-          onpointerdown={() => (wasOpen = branchesOpen)}
-          onkeydown={() => (wasOpen = branchesOpen)}
-          onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if runs.branchesTotal > 1}{runs.branchesTotal}{/if}</button
-        >
-      {/if}
-      <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: ticks, messages, reset, branches and checks")} aria-expanded={showsAll} onclick={() => preferences.setPanel("more", !showsAll)}><Ellipsis aria-hidden="true" /></button>
+  <PlaybackPosition />
+  <div class="speed" title={t("Speed")}>
+    <span class="mono value" aria-hidden="true">{speedLabel(speed)}</span>
+    <input
+      type="range"
+      min="0"
+      max={speeds.length - 1}
+      step="1"
+      value={onScreen.speedIndex}
+      aria-label={t("Speed")}
+      aria-valuetext={speedLabel(speed)}
+      disabled={!canPlay}
+      oninput={(e) => playback.setSpeed(e.currentTarget.valueAsNumber)}
+    />
+  </div>
+  <div class="run">
+    <div class="overview">
+      <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
+      <Strip />
     </div>
-    <PlaybackPosition />
-    <div class="speed">
-      <span class="muted" aria-hidden="true">{t("Speed")}</span>
-      <span class="mono value" aria-hidden="true">{speedLabel(speed)}</span>
-      <input
-        type="range"
-        min="0"
-        max={speeds.length - 1}
-        step="1"
-        value={onScreen.speedIndex}
-        aria-label={t("Speed")}
-        aria-valuetext={speedLabel(speed)}
-        disabled={!canPlay}
-        oninput={(e) => playback.setSpeed(e.currentTarget.valueAsNumber)}
-      />
-    </div>
+    {#if showsAll}<button class="btn icon compact" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
+    <button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>
+    {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon compact" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
+    {#if contributions.activity.ownsRun && (showsAll || branchesOpen || runs.branchesTotal > 1)}
+      <button
+        class="btn icon compact"
+        type="button"
+        aria-label={t("Branches")}
+        title={t("Branches, and two futures side by side")}
+        aria-haspopup="dialog"
+        aria-expanded={branchesOpen}
+        disabled={!canGoBack}
+        bind:this={branchesButton}
+        onpointerdown={() => (wasOpen = branchesOpen)}
+        onkeydown={() => (wasOpen = branchesOpen)}
+        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if runs.branchesTotal > 1}{runs.branchesTotal}{/if}</button
+      >
+    {/if}
   </div>
 </div>
 <LazyComponent wanted={branchesOpen} load={() => import("../compare/BranchTree.svelte")}>
@@ -96,24 +96,47 @@
 </LazyComponent>
 
 <style>
-  .overview {
-    min-height: calc(32px * var(--zoom));
-    padding: 0.35rem 1rem 0;
+  .controls {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr) clamp(9.5rem, 15cqw, 14rem);
+    grid-template-areas:
+      "run run run"
+      "keys position speed";
+    align-items: center;
+    gap: 0.1rem 1rem;
+    padding: 0.3rem 1rem;
     border-top: 1px solid var(--line);
     background: var(--panel);
   }
 
-  .playback {
+  .keys {
+    grid-area: keys;
     display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    gap: 0.35rem 1rem;
-    padding: 0.45rem 1rem;
-    background: var(--panel);
+    gap: 0.4rem;
   }
 
-  .keys {
+  .run {
+    grid-area: run;
+    display: flex;
+    align-items: center;
     gap: 0.4rem;
+  }
+
+  .overview {
+    flex: 1;
+    min-width: 0;
+    min-height: 2.1rem;
+  }
+
+  .controls > :global(.position) {
+    grid-area: position;
+  }
+
+  /* It is held, which must neither select its text nor zoom the page. */
+  .step {
+    touch-action: manipulation;
+    -webkit-user-select: none;
+    user-select: none;
   }
 
   .play {
@@ -136,11 +159,10 @@
   }
 
   .speed {
+    grid-area: speed;
     display: flex;
-    flex: 1 1 11.5rem;
     align-items: center;
-    gap: 0.6rem;
-    max-width: 15.8rem;
+    gap: 0.5rem;
   }
 
   .speed .value {
@@ -150,74 +172,53 @@
 
   .speed input {
     flex: 1;
-    min-width: 0;
+    width: 0;
   }
 
   [aria-expanded="true"] {
     border-color: var(--focus);
   }
 
-  /* With few buttons, the strip of the run fits into their row. Its place stays the same when another one appears. */
-  @media (min-width: 1181px) {
-    :global([data-text="normal"]) .few {
-      display: grid;
-      grid-template-columns: min(50rem, 75%) minmax(0, 1fr);
-      align-items: center;
-      border-top: 1px solid var(--line);
-
-      .overview {
-        order: 1;
-        padding: 0.2rem 1rem 0 0;
-        border: 0;
-      }
+  @container playback (min-width: 70rem) {
+    .controls {
+      grid-template-areas:
+        "keys run run"
+        "keys position speed";
     }
   }
 
-  @media (max-width: 1180px) {
-    .controls:not(.few) .keys {
-      flex-basis: 100%;
-    }
-  }
-
-  /* Two rows: playing and the speed above, single steps and the position below. */
-  @media (max-width: 860px) {
-    .overview {
+  /* The buttons have a row of their own, and the speed is among the controls that are folded away. */
+  @container playback (max-width: 52rem) {
+    .controls {
+      grid-template-columns: 9.5rem minmax(0, 1fr);
+      grid-template-areas:
+        "position run"
+        "keys keys";
+      gap: 0.2rem 0.4rem;
       padding-inline: 0.7rem;
     }
 
-    .playback {
-      gap: 0.3rem;
-      padding: 0.4rem 0.7rem;
+    .controls.all {
+      grid-template-areas:
+        "run run"
+        "position speed"
+        "keys keys";
     }
 
-    .keys {
-      display: contents;
-    }
-
-    .few .speed {
-      flex-basis: 30%;
-    }
-
-    .btn:nth-child(n + 6) {
-      order: 1;
-    }
-
-    .btn {
-      padding-inline: 0.5rem;
-    }
-
-    .speed {
-      flex-basis: 7.4rem;
-      gap: 0.3rem;
-      max-width: none;
-    }
-
-    .speed > .muted {
+    .controls:not(.all) .speed {
       display: none;
     }
 
-    .speed input {
-      width: 4rem;
+    .keys {
+      gap: 0.3rem;
+    }
+
+    .step {
+      flex: 1 1 auto;
+      min-width: 0;
+      padding-inline: 0.3rem;
+      line-height: 1.1;
+      white-space: normal;
     }
   }
 </style>

@@ -37,14 +37,12 @@
 
 <style>
   .position {
-    flex: 3;
-    min-width: 17.5rem;
     height: 2.9em;
   }
 
   .position > div {
     display: grid;
-    grid-template-columns: auto minmax(0, 1fr);
+    grid-template-columns: max-content minmax(0, 1fr);
     column-gap: 0.9rem;
     height: 100%;
     contain: strict;
@@ -52,10 +50,6 @@
     will-change: opacity;
     white-space: nowrap;
     font-variant-numeric: tabular-nums;
-  }
-
-  .now:not(.short) {
-    min-width: 6.6rem;
   }
 
   .note {
@@ -70,12 +64,25 @@
     color: var(--leader);
   }
 
-  @media (max-width: 860px) {
+  /* One line, below the strip of the run. */
+  @container playback (min-width: 70rem) {
     .position {
-      order: 1;
-      min-width: 7.5rem;
-      height: 3.4rem;
-      padding-left: 0.3rem;
+      height: 1.45em;
+    }
+
+    .position > div {
+      grid-template-columns: max-content minmax(0, max-content) minmax(0, 1fr);
+      align-items: baseline;
+    }
+
+    .note {
+      grid-column: auto;
+    }
+  }
+
+  @container playback (max-width: 52rem) {
+    .position {
+      height: 2.3rem;
       line-height: 1.1rem;
     }
 
@@ -90,11 +97,15 @@
       white-space: normal;
     }
 
-    /* Beside a live clock, the number of the event would only flicker over two lines. */
+    .position .muted {
+      white-space: nowrap;
+    }
+
+    /* There is room for two lines. Beside a live clock, the number of the event would only flicker. */
     .now.short + .muted,
     .position .symbol,
     .note:not(.past, .working),
-    .position:has(.past, .working) .now {
+    .position:has(.past, .working) :is(.now, .muted) {
       display: none;
     }
   }

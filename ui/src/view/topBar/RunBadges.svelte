@@ -37,7 +37,7 @@
         <dd class="muted">{bugDescriptions[bug].effect}</dd>
       {/each}
     </dl>
-    <p class="muted">{t("Violations in this run are caused by these bugs, not by Raft. To start a run without them, press the button with the seed.")}</p>
+    <p class="muted">{t("Violations in this run are caused by these bugs, not by Raft. To start a run without them, press New run.")}</p>
   </div>
 {/if}
 {#if assumptionsViolated.length > 0}

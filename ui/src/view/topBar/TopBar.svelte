@@ -37,8 +37,8 @@
     <LazyComponent wanted={hasBadges || onScreen.isOlderRevision} load={() => import("./RunBadges.svelte")} />
   </div>
   {#if seed !== undefined && contributions.activity.ownsRun}
-    <button class="btn" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
-    <button class="chip seed ellipsis" type="button" title={t("Start a new run with another seed or other options")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("seed {seed}", { seed })}</button>
+    <button class="btn scenes" type="button" title={t("Open a run just before something interesting happens")} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.scenes = !extensions.isHeld())}>{t("Scenes")}</button>
+    <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
   {/if}
   {#if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
     <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
@@ -87,10 +87,6 @@
     min-width: 0;
   }
 
-  .seed {
-    max-width: 14rem;
-  }
-
   header > :global(*) {
     flex-shrink: 0;
   }
@@ -126,8 +122,8 @@
       display: none;
     }
 
-    /* The dialog with the scenes leads to the seed, too, and nobody presents from a phone. */
-    .seed,
+    /* The dialog for a new run leads to the scenes, too, and nobody presents from a phone. */
+    .scenes,
     #present {
       display: none;
     }

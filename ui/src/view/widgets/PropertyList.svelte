@@ -19,14 +19,17 @@
     title: string;
     /** Follows the title. */
     more?: Snippet;
+    /** Comes before the rows. */
+    actions?: Snippet;
     rows: readonly Row[];
   }
 
-  const { title, more, rows }: Props = $props();
+  const { title, more, actions, rows }: Props = $props();
 </script>
 
 <section aria-label={title}>
   <h2>{title}{@render more?.()}</h2>
+  {@render actions?.()}
   <dl class="property-list">
     {#each rows as [name, value, term, valueTerm], at (at)}
       <dt>{#if term}<GlossaryTerm of={term} label={name} />{:else}{name}{/if}</dt>

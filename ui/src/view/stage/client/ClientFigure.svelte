@@ -22,7 +22,7 @@
     /** A lesson points at the answer. */
     pointedAt: boolean;
     hovered: Selection;
-    /** Selects the command; none if it cannot be followed. */
+    /** What a click on the card does, if anything. */
     onselect?: () => void;
     onpoint: (what: Selection, inside: boolean) => void;
   }
@@ -207,6 +207,9 @@
   }
   .card[role="button"] {
     cursor: pointer;
+  }
+  .card[role="button"]:hover .body {
+    stroke: var(--edge);
   }
   .body {
     fill: var(--panel);

@@ -3,12 +3,13 @@
   in front of links and messages, which would make it unreadable. Screen readers get it from StoreLayer.
 -->
 <script lang="ts">
-  import { shownVote } from "../../../model/election";
+  import { runningTimer, shownVote } from "../../../model/election";
   import { findPeer, findSnapshotTo } from "../../../model/regions";
   import type { Selection } from "../../../model/selection";
   import type { Cluster, KeyRecord } from "../../../model/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import { centerInside, fitText, squeeze } from "../../widgets/fitText";
+  import StoreTimer from "./StoreTimer.svelte";
   import StoreValues from "./StoreValues.svelte";
   import type { Slide } from "../../widgets/animateAlone";
   import type { Layout } from "../layout/stageLayout";
@@ -28,8 +29,9 @@
     nowMicros: number;
     notes?: ReadonlyMap<number, string>;
     owners?: ReadonlyMap<number, string>;
+    countsTicks: boolean;
   }
-  let { focus, cluster, regionId, layout, width, slideTo, keys, hovered, onpoint, nowMicros, notes, owners }: Props = $props();
+  let { focus, cluster, regionId, layout, width, slideTo, keys, hovered, onpoint, nowMicros, notes, owners, countsTicks }: Props = $props();
 
   const captions = $derived(
     cluster.stores.flatMap((store, i) => {
@@ -51,7 +53,9 @@
   {#each captions as { store, peer, placement, appearance } (store.id)}
     {@const dimmed = focus.dimsStore(store.id)}
     {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
+    {@const timer = countsTicks ? runningTimer(store, regionId) : null}
     <g {@attach slideTo(placement.x, placement.y)}>
+      {#if timer}<StoreTimer {timer} x={placement.x} y={placement.y + layout.radius - 1} />{/if}
       {#if placement.caption}
         <text class:dimmed class:vote={layout.mode === "small" && appearance.votedFor > 0} class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.block.width + 4)}
           >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text

@@ -2,9 +2,10 @@
 import { t, tc } from "../../../i18n";
 import { formatClockRate } from "../../../model/clock";
 import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../model/describe";
+import { runningTimer } from "../../../model/election";
 import { joinFacts } from "../../../model/format";
 import { majorities, displayRole, type DisplayRole, type Majority } from "../../../model/members";
-import type { Peer, SnapshotTransfer, Store } from "../../../model/state";
+import type { Peer, SnapshotTransfer, Store, Timer } from "../../../model/state";
 import { termName } from "../../widgets/termName";
 import { describeTransfer, describeVotes, formatClock } from "../tooltip/tooltipText";
 
@@ -61,7 +62,7 @@ export function storeAppearance(
       ...(peer && peer.transferTo > 0 ? [t("transfers to {store}", { store: storeName(peer.transferTo) })] : []),
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],
-    timerFraction: electionTimerFraction(store, peer, role),
+    timerFraction: role === "leader" ? 1 : elapsedFraction(runningTimer(store, regionId)),
     snapshotFraction: snapshot ? (snapshot.bytesTotal > 0 ? Math.min(1, snapshot.bytesDone / snapshot.bytesTotal) : 0) : null,
   };
 }
@@ -107,8 +108,6 @@ function describeRoleShort(store: Store, role: DisplayRole, roleText: string, sn
   return role === "none" ? t("no peer") : role === "waiting" ? t("needs snapshot") : roleText;
 }
 
-function electionTimerFraction(store: Store, peer: Peer | undefined, role: DisplayRole): number {
-  if (!peer || !store.up || role === "waiting" || role === "learner") return 0;
-  if (role === "leader") return 1;
-  return peer.timer.timeoutTicks > 0 ? Math.min(1, peer.timer.elapsedTicks / peer.timer.timeoutTicks) : 0;
+function elapsedFraction(timer: Timer | null): number {
+  return timer ? Math.min(1, timer.elapsedTicks / timer.timeoutTicks) : 0;
 }

@@ -6,13 +6,13 @@ import { preferences, type TimelineTab } from "../../session/preferences.svelte"
 /** As in theme.css. */
 const zooms = { normal: 1, larger: 1.15, largest: 1.35 };
 
-/** Where the page can have a table of some height without scrolling. The widths and the stage's heights are those of App.svelte. */
+/** Where the page can have a table of some height without scrolling. The widths and the stage's heights are those of view/layout. */
 function roomFor(tableHeight: number): "below" | "beside" | "none" {
   const [width = 0, height = 0] = [innerWidth.current, innerHeight.current];
   const { card, explanation, bar } = contributions.activity;
   if (card || explanation || contributions.of("beside") || width <= 860) return "none";
   const stores = onScreen.cluster.stores.length;
-  const [stage, bars] = [stores > 8 ? 440 : stores > 5 ? 380 : 290, (width > 1180 ? 250 : 290) + (bar && mapHeight() ? 40 : 0)];
+  const [stage, bars] = [stores > 8 ? 440 : stores > 5 ? 380 : 290, (width > 1180 ? 270 : 310) + (bar && mapHeight() ? 40 : 0)];
   if ((stage + bars + tableHeight) * zooms[preferences.textSize] <= height) return "below";
   return width > 1180 ? "beside" : "none";
 }

@@ -1,0 +1,23 @@
+<!-- One slide that fills the window. If it cannot be loaded, the page stays as it was. -->
+<script lang="ts">
+  import { presenting } from "../navigation/presenting.svelte";
+  import LazyComponent from "../widgets/LazyComponent.svelte";
+
+  async function load(): Promise<typeof import("../present/Present.svelte")> {
+    try {
+      return await import("../present/Present.svelte");
+    } catch (error) {
+      presenting.leave();
+      throw error;
+    }
+  }
+</script>
+
+<LazyComponent wanted {load} />
+
+<style>
+  :global(.app.present) {
+    grid-template: "bar" auto / minmax(0, 1fr);
+    align-content: start;
+  }
+</style>

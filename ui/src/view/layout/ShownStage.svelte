@@ -1,0 +1,63 @@
+<!-- The stage for the instant that the page shows. -->
+<script lang="ts">
+  import type { ComponentProps } from "svelte";
+  import type { Action } from "../../model/actions/builders";
+  import { Capability } from "../../pb/sessionpb/v1/session_pb";
+  import { violatingStores } from "../checks/shownViolation.svelte";
+  import { sendsByForm } from "../clients/ClientButtons.svelte";
+  import { commands } from "../session/commands";
+  import { contributions } from "../session/contributions.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
+  import { onScreen } from "../session/onScreen.svelte";
+  import { preferences } from "../session/preferences.svelte";
+  import { sharedSelection } from "../session/sharedSelection.svelte";
+  import { choose, selectOnStage } from "../shell/controls.svelte";
+  import Stage from "../stage/Stage.svelte";
+
+  const { activity, focus } = $derived(contributions);
+  const overlay = $derived(activity.overlay as ComponentProps<typeof Stage>["overlay"]);
+
+  /** Does something in the run on the stage, and not in one that it is compared with. */
+  function act(action: Action): void {
+    void commands.act(action, true);
+  }
+</script>
+
+<Stage
+  cluster={onScreen.cluster}
+  regionId={onScreen.regionId}
+  region={onScreen.region}
+  history={onScreen.history}
+  nowMicros={onScreen.nowMicros}
+  selection={sharedSelection.selected}
+  onselect={selectOnStage}
+  hovered={sharedSelection.hovered}
+  onhover={(s) => sharedSelection.hover(s)}
+  violatingStores={contributions.shows("checks") ? violatingStores() : []}
+  reducedMotion={preferences.reducedMotion}
+  can={onScreen.can}
+  bind:partitioning={dialogs.partition}
+  onchoose={(item) => (item.action ? act(item.action) : choose(item))}
+  onaction={act}
+  playing={onScreen.playing}
+  speedPpm={onScreen.speedPpm}
+  pointsAt={focus.pointsAt}
+  named={focus.named}
+  notes={contributions.of("notes")}
+  owners={contributions.of("owners")}
+  awaitDevices={contributions.of("awaitDevices")}
+  ownOperations={activity.operations}
+  traffic={activity.traffic}
+  stale={activity.stale}
+  isSampled={activity.isSampled}
+  trace={sharedSelection.trace}
+  countsTicks={!onScreen.playing && !activity.guided}
+  onclient={sendsByForm() ? () => (dialogs.send = onScreen.can(Capability.PROPOSE) ? "put" : "get") : undefined}
+  showsKeys={focus.panels?.has("keys")}
+  showsCommands={contributions.shows("commands")}
+  showsDetails={contributions.shows("details")}
+  isBare={onScreen.isInferred}
+  {overlay}
+  onopen={onScreen.isInferred ? undefined : (storeId) => (sharedSelection.opened = storeId)}
+  onwhy={(about) => sharedSelection.askWhy(about)}
+/>

@@ -1,0 +1,6 @@
+/** The user's latest step or action, whose outcome the page describes. */
+import type { Intervention } from "../../model/describe/outcome";
+
+export const intervention = new (class {
+  latest = $state.raw<Intervention | null>(null);
+})();
