@@ -94,7 +94,7 @@ var uiMayImport = map[string][]string{
 	"tools/lessons":   {"lesson", "model", "pb", "source", "view/session"},
 	"tools/lint":      {},
 	"tools/reporters": {},
-	"tools/testing": {"App.svelte", "model", "pb", "places", "source", "view/navigation", "view/session",
+	"tools/testing": {"App.svelte", "model", "pb", "places", "source", "tools/lessons", "view/navigation", "view/session",
 		"view/session/current.svelte", "view/session/playback", "view/session/runs"},
 	"tools/vite": {"i18n", "tools/gettext"},
 }

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -78,6 +79,34 @@ func TestStepToTickEndsAfterTheNextTickOfTheStore(t *testing.T) {
 	}
 	v.must(crash(4))
 	if r := v.try(step(sessionpb.StepUnit_STEP_UNIT_TICK, 4)); !strings.Contains(r.GetFailure(), "S4 is down") {
+		t.Fatalf("got %q", r.GetFailure())
+	}
+}
+
+func TestATickOfAllStoresAdvancesEachRunningTimerByOne(t *testing.T) {
+	v := newViewer(t)
+	// The step may begin between the ticks of two stores.
+	v.must(step(sessionpb.StepUnit_STEP_UNIT_TICK, 3))
+	v.must(crash(4))
+	v.must(pauseStore(5))
+	for range 8 {
+		from := len(v.events)
+		v.must(step(sessionpb.StepUnit_STEP_UNIT_TICK_ALL, 0))
+		var ticked []uint64
+		for _, e := range v.events[from:] {
+			if e.GetTicked() != nil {
+				ticked = append(ticked, e.GetStoreId())
+			}
+		}
+		slices.Sort(ticked)
+		if !slices.Equal(ticked, []uint64{1, 2, 3}) {
+			t.Fatalf("the stores that have ticked are %v", ticked)
+		}
+	}
+	for id := uint64(1); id <= 3; id++ {
+		v.must(crash(id))
+	}
+	if r := v.try(step(sessionpb.StepUnit_STEP_UNIT_TICK_ALL, 0)); r.GetFailure() != errNoneTicks.Error() {
 		t.Fatalf("got %q", r.GetFailure())
 	}
 }

@@ -84,7 +84,7 @@ async function dialogs(playground: Playground, page: Page, check: (part: string)
   for (const [open, title] of [
     ["Share", "Share this run"],
     ["Keyboard shortcuts and help", "Keyboard shortcuts and help"],
-    ["seed 68", "New run"],
+    ["New run", "New run"],
   ]) {
     await playground.button(open).click();
     const dialog = page.getByRole("dialog", { name: title });

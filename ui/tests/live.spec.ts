@@ -29,7 +29,7 @@ test("shows the leader, and a put is answered and applied by all three stores", 
   await playground.ask("get city", "Oslo");
   // Controls that need a simulation are hidden.
   await expect(playground.button("Share")).toHaveCount(0);
-  await expect(playground.page.getByRole("button", { name: /^seed/ })).toHaveCount(0);
+  await expect(playground.button("New run")).toHaveCount(0);
 
   await playground.button("Export").click();
   const dialog = playground.page.getByRole("dialog", { name: "Export" });
@@ -143,7 +143,7 @@ test("saves a recording and opens it again, without any server", async ({ playgr
   await expect(playground.page.getByRole("complementary", { name: "Inspector and events" })).toContainText("kept");
   await page.context().setOffline(false);
   await playground.button("Simulation").click();
-  await expect(page.getByRole("button", { name: /^seed/ })).toBeVisible();
+  await expect(playground.button("New run")).toBeVisible();
 });
 
 test("reconnects when its connection is closed", async ({ playground, page }) => {

@@ -43,7 +43,7 @@ export class Playground {
 
   /** Opens the dialog for a new run. */
   async openNewRun(): Promise<void> {
-    await this.page.getByRole("button", { name: /^seed \d+$/ }).click();
+    await this.button("New run").click();
   }
 
   /** Opens the playground, paused at its first instant. */

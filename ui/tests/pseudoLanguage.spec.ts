@@ -267,9 +267,9 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
   await ui.look("a comparison", { switches: true });
   await ui.click("End the comparison");
 
-  await ui.click("seed {seed}");
+  await ui.click("New run");
   await ui.lookAtDialog("New run");
-  await ui.click("seed {seed}");
+  await ui.click("New run");
   await page.getByText(ui.name("Broken Raft")).click();
   await page.getByText(ui.name("No fsync")).click();
   await ui.click("Start run");

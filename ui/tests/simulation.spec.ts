@@ -90,7 +90,7 @@ test("a link and an exported run of an older version open, and the page says so"
 test("a truncated link is reported in a sentence, and the default run starts", async ({ playground, page }) => {
   await playground.open("#run=Y2RgYGBg");
   await expect(page.getByRole("alert")).toContainText("starts the default run");
-  await expect(page.getByRole("button", { name: "seed 68", exact: true })).toBeVisible();
+  await expect(playground.button("New run")).toHaveAccessibleDescription(/seed 68\./);
   await playground.elect();
 });
 

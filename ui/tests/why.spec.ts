@@ -28,6 +28,7 @@ test("a click on a command shows its path, and the quorum view what a loss would
   const leader = await playground.elect();
   await playground.run("put city Kyoto", "ok");
   await playground.client("You, put city Kyoto").click();
+  await playground.button("Follow your last command").click();
   const path = page.getByRole("region", { name: /^Why did this take \d+ ms\?$/ }).getByRole("list").getByRole("button");
   await expect(path.first()).toContainText(`Client sends ${leader}: put city Kyoto.`);
   await expect(path.filter({ hasText: "is committed" })).toHaveCount(1);

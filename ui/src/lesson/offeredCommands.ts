@@ -30,7 +30,7 @@ export function offeredCommands({ solution, wrong, offers, rules }: Task): strin
 }
 
 /** Commands that the manual explains together with another one. */
-const explainedWith: Readonly<Record<string, string>> = { resume: "pause", latency: "loss", release: "hold", drop: "deliver" };
+const explainedWith: Readonly<Record<string, string>> = { resume: "pause", release: "hold" };
 
 /** The entry of the manual that is most like a command, and the one about @S1 if the command names its store. */
 export function helpFor(command: string, manual: readonly CommandHelp[]): CommandHelp[] {

@@ -22,6 +22,8 @@ export interface MenuAction {
   readonly commandPrefix?: string;
   /** The bar of regions offers this action, too. */
   readonly leavesJoint?: boolean;
+  /** The details of a store have a button for it. */
+  readonly isCommon?: boolean;
   /** Opens a submenu instead of doing anything. */
   readonly submenu?: readonly MenuAction[];
   /** Opens the settings of one direction of a link, or of a store's election timeout. */
@@ -95,14 +97,12 @@ export function regionActions(cluster: Cluster, regionId: number): readonly Menu
   if (!view) return [];
   const leader = findLeader(cluster, regionId);
   const leaderless = leader ? "" : noLeader();
-  const left = leader && leader.firstIndex > leader.applied ? t("all applied entries are already compacted") : "";
   const actions: MenuAction[] = [
     { name: t("Split…"), detail: t("at a key, which becomes the first key of a new region"), refusal: leaderless, action: null, commandPrefix: "split " },
-    newMenuAction(t("Compact the log"), t("drops applied entries; a store that lags behind then needs a snapshot"), compactLog(), regionId, leaderless || left),
+    newMenuAction(t("Compact the log"), t("drops applied entries; a store that lags behind then needs a snapshot"), compactLog(), regionId, compactRefusal(leader)),
   ];
   if (isJoint(view.region)) {
-    const pending = leader && hasPendingChange(leader) ? changePending() : "";
-    actions.push({ ...newMenuAction(t("Leave the joint configuration"), t("only the new members decide from then on"), leaveJoint(), regionId, leaderless || pending), leavesJoint: true });
+    actions.push({ ...newMenuAction(t("Leave the joint configuration"), t("only the new members decide from then on"), leaveJoint(), regionId, leaveRefusal(leader)), leavesJoint: true });
   } else {
     actions.push({
       name: t("Change several members…"),
@@ -123,7 +123,18 @@ function newMenuAction(name: string, detail: string, request: RaftCommandRequest
   return { name, detail, refusal, danger, action: refusal ? null : propose(0, forRegion(request, regionId)) };
 }
 
-function changeRefusal(leader: Peer | undefined): string {
+export function compactRefusal(leader: Peer | undefined): string {
+  if (!leader) return noLeader();
+  return leader.firstIndex > leader.applied ? t("all applied entries are already compacted") : "";
+}
+
+export function leaveRefusal(leader: Peer | undefined): string {
+  if (!leader) return noLeader();
+  if (hasPendingChange(leader)) return changePending();
+  return isJoint(leader.region) ? "" : t("the configuration is not joint");
+}
+
+export function changeRefusal(leader: Peer | undefined): string {
   if (!leader) return noLeader();
   if (leader.transferTo > 0) return transferPending(leader);
   if (isJoint(leader.region)) return t("the configuration is joint: leave it first");

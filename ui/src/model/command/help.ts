@@ -2,9 +2,14 @@
 import { t, tc } from "../../i18n";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { unsupportedReason, type HasCapability } from "../actions/capabilities";
+import { usualExample, type Precondition } from "./examples";
 
 export interface CommandHelp {
+  /** The example as it reads without a cluster. */
   readonly usage: string;
+  /** For fitExamples. */
+  readonly template: string;
+  readonly when?: Precondition;
   readonly does: string;
 }
 
@@ -23,7 +28,7 @@ interface HelpSection {
   readonly title: string;
   /** The capability that the commands need, unless they name their own. */
   readonly needs: Capability;
-  readonly commands: readonly (readonly [usage: string, does: string, needs?: Capability])[];
+  readonly commands: readonly (readonly [template: string, does: string, options?: { needs?: Capability; when?: Precondition }])[];
 }
 
 /** The commands that a source with these capabilities supports. */
@@ -31,13 +36,14 @@ export function commandManual(can: HasCapability): CommandManual {
   const groups: CommandHelpGroup[] = [];
   const refused = new Map<string, string[]>();
   for (const { title, needs, commands } of helpSections()) {
-    const possible = commands.filter(([, , own = needs]) => can(own));
-    if (possible.length > 0) groups.push({ title, commands: possible.map(([usage, does]) => ({ usage, does })) });
-    for (const [usage, , own = needs] of commands) {
-      if (can(own)) continue;
+    const possible: CommandHelp[] = [];
+    for (const [template, does, { needs: own = needs, when } = {}] of commands) {
+      const usage = usualExample(template);
       const reason = unsupportedReason(own);
-      refused.set(reason, [...(refused.get(reason) ?? []), usage]);
+      if (can(own)) possible.push({ usage, template, when, does });
+      else refused.set(reason, [...(refused.get(reason) ?? []), usage]);
     }
+    if (possible.length > 0) groups.push({ title, commands: possible });
   }
   return { groups, refused: [...refused].map(([reason, usages]) => ({ reason, usages })) };
 }
@@ -48,17 +54,17 @@ const helpSections = (): readonly HelpSection[] => [
     needs: Capability.PROPOSE,
     commands: [
       ["put city Kyoto", t("writes a key")],
-      ["get city", t("reads a key, after the leader has confirmed with a quorum that it still leads"), Capability.READ],
-      ["get city --log", t("reads through an entry in the log"), Capability.READ],
-      ["get city --lease", t("reads from the leader without asking a quorum, while its lease is valid"), Capability.READ],
-      ["get city --stale", t("reads what one store has applied, which may be out of date"), Capability.READ],
-      ["seek c", t("reads the first key at or after c"), Capability.READ],
-      ["scan a z 10", t("reads at most 10 keys from a up to, but not including, z"), Capability.READ],
-      ["scan a z 10 --reverse", t("reads backwards from the end"), Capability.READ],
+      ["get city", t("reads a key, after the leader has confirmed with a quorum that it still leads"), { needs: Capability.READ }],
+      ["get city --log", t("reads through an entry in the log"), { needs: Capability.READ }],
+      ["get city --lease", t("reads from the leader without asking a quorum, while its lease is valid"), { needs: Capability.READ }],
+      ["get city --stale", t("reads what one store has applied, which may be out of date"), { needs: Capability.READ }],
+      ["seek c", t("reads the first key at or after c"), { needs: Capability.READ }],
+      ["scan a z 10", t("reads at most 10 keys from a up to, but not including, z"), { needs: Capability.READ }],
+      ["scan a z 10 --reverse", t("reads backwards from the end"), { needs: Capability.READ }],
       ["delete city", t("deletes a key")],
       ["put city Oslo if city = Kyoto", t("writes only if the condition holds; another condition: if absent city")],
       ["put a 1; put b 2", t("does all of it or nothing")],
-      ["@S2 get city", t("sends the command to S2, once; otherwise, the client finds the leader"), Capability.READ],
+      ["@{member} get city", t("sends the command to that store, once; otherwise, the client finds the leader"), { needs: Capability.READ }],
       ['put path "C:\\new dir"', t("quotes hold text with spaces; everything between them is stored as it is")],
       [`put quote '“Hi”'`, t("stores the curly quotes; without other quotes around them, they work like straight ones")],
       ["put note $'two\\nlines'", t("stores a line break; also: \\t, \\r, \\\\, \\', and \\xff for a byte")],
@@ -68,57 +74,58 @@ const helpSections = (): readonly HelpSection[] => [
     title: tc("group of commands", "Regions and members"),
     needs: Capability.CHANGE_REGIONS,
     commands: [
-      ["split m", t("splits the region: keys from m on move to a new region")],
-      ["add learner S6", t("adds S6 as a member without a vote; a new store is created if necessary")],
-      ["promote S6", t("makes a learner a voter")],
-      ["add S6", t("adds S6 as a voter")],
-      ["demote S3", t("makes a voter a learner")],
-      ["remove S2", t("removes S2 from the region; with --force even if the other members may lack a quorum")],
-      ["change add S6 remove S2", t("makes several changes at once, through a joint configuration")],
-      ["change add S6 remove S2 --explicit", t("does the same, but the configuration stays joint until you type leave")],
-      ["leave", t("leaves the joint configuration")],
-      ["transfer S4", t("transfers leadership to S4")],
-      ["compact", t("drops applied entries from the log; compact 40 drops those up to entry 40")],
-      ["#2 compact", t("sends the command to region 2; also: region 2 compact")],
+      ["split {splitKey}", t("splits the region: keys from this one on move to a new region")],
+      ["add learner {outsider}", t("adds a member without a vote"), { when: "mayChangeMembers" }],
+      ["promote {learner}", t("makes a learner a voter"), { when: "mayChangeMembers" }],
+      ["add {outsider}", t("adds a voter"), { when: "mayChangeMembers" }],
+      ["demote {follower}", t("makes a voter a learner"), { when: "mayChangeMembers" }],
+      ["remove {follower}", t("removes a member from the region; with --force even if the other members may lack a quorum"), { when: "mayChangeMembers" }],
+      ["change add {outsider} remove {follower}", t("makes several changes at once, through a joint configuration"), { when: "mayChangeMembers" }],
+      ["change add {outsider} remove {follower} --explicit", t("does the same, but the configuration stays joint until you type leave"), { when: "mayChangeMembers" }],
+      ["leave", t("leaves the joint configuration"), { when: "mayLeave" }],
+      ["transfer {follower}", t("transfers leadership to that store")],
+      ["compact", t("drops applied entries from the log; compact 40 drops those up to entry 40"), { when: "mayCompact" }],
+      ["#{region} compact", t("sends the command to that region; also: region 2 compact"), { when: "mayCompact" }],
     ],
   },
   {
     title: tc("group of commands", "Stores"),
     needs: Capability.CRASH_STORES,
     commands: [
-      ["add store", t("adds an empty store"), Capability.ADD_STORES],
-      ["replace S3 --with S6", t("moves all regions from S3, which may be down, to S6, one after the other; replace S3 off stops that"), Capability.REPLACE_STORES],
-      ["balance", t("spreads replicas and leaders evenly over the stores that are up"), Capability.BALANCE],
-      ["balance dry run", t("only shows which moves that would take"), Capability.BALANCE],
-      ["balance without S3", t("also empties S3, which then stays empty until you type balance with S3"), Capability.BALANCE],
-      ["balance voters 3", t("also adds or removes voters until every region has 3"), Capability.BALANCE],
-      ["balance keep", t("goes on after splits and new stores; balance off stops any balance"), Capability.BALANCE],
-      ["status S2", t("shows what S2 itself knows about the region"), Capability.READ],
-      ["timeout S3", t("makes the election timer of S3 fire now"), Capability.TIME_OUT_STORES],
-      ["crash S2", t("crashes S2, which loses all unsynced writes")],
-      ["crash S2 --keep some", t("some unsynced writes survive; with --keep torn all do, but the last one is incomplete"), Capability.FAIL_DISKS],
-      ["crash S2 before sync", t("crashes S2 after its next batch is written and before it is synced"), Capability.FAIL_DISKS],
-      ["restart S2", t("restarts S2 with everything that it had synced")],
-      ["restart S2 --wiped", t("restarts S2 with an empty disk, without its log and its vote"), Capability.FAIL_DISKS],
-      ["pause S2", t("stops the process of S2, as in a long garbage collection, until you type resume S2"), Capability.PAUSE_STORES],
-      ["disk S2 full", t("makes every write fail; also: write-error or sync-error (only the next one fails), slow, ok"), Capability.FAIL_DISKS],
-      ["disk S2 slow 200ms", t("makes each sync take 200 ms"), Capability.CHANGE_DISK],
-      ["clock S2 2x", t("makes the clock run twice as fast; also: +5s (jump), late 50ms (delayed ticks), ok"), Capability.CHANGE_CLOCKS],
+      ["add store", t("adds an empty store"), { needs: Capability.ADD_STORES, when: "mayAddStore" }],
+      ["replace {follower} --with {outsider}", t("moves all regions from the first store, which may be down, to the second, one after the other; replace S3 off stops that"), { needs: Capability.REPLACE_STORES }],
+      ["balance", t("spreads replicas and leaders evenly over the stores that are up"), { needs: Capability.BALANCE }],
+      ["balance dry run", t("only shows which moves that would take"), { needs: Capability.BALANCE }],
+      ["balance without {follower}", t("also empties that store, which then stays empty until you name it again, as in balance with S3"), { needs: Capability.BALANCE, when: "hasSpareStore" }],
+      ["balance voters 3", t("also adds or removes voters until every region has 3"), { needs: Capability.BALANCE, when: "hasThreeStores" }],
+      ["balance keep", t("goes on after splits and new stores; balance off stops any balance"), { needs: Capability.BALANCE }],
+      ["status {member}", t("shows what the store itself knows about the region"), { needs: Capability.READ }],
+      ["timeout {follower}", t("makes its election timer fire now"), { needs: Capability.TIME_OUT_STORES }],
+      ["crash {running}", t("crashes the store, which loses all unsynced writes")],
+      ["crash {running} --keep some", t("some unsynced writes survive; with --keep torn all do, but the last one is incomplete"), { needs: Capability.FAIL_DISKS }],
+      ["crash {running} before sync", t("crashes the store after its next batch is written and before it is synced"), { needs: Capability.FAIL_DISKS }],
+      ["restart {down}", t("restarts the store with everything that it had synced")],
+      ["restart {down} --wiped", t("restarts the store with an empty disk, without its log and its vote"), { needs: Capability.FAIL_DISKS }],
+      ["pause {running}", t("stops its process, as in a long garbage collection, until you resume it, as in resume S2"), { needs: Capability.PAUSE_STORES }],
+      ["disk {running} full", t("makes every write fail; also: write-error or sync-error (only the next one fails), slow, ok"), { needs: Capability.FAIL_DISKS }],
+      ["disk {running} slow 200ms", t("makes each sync take 200 ms"), { needs: Capability.CHANGE_DISK }],
+      ["clock {running} 2x", t("makes the clock run twice as fast; also: +5s (jump), late 50ms (delayed ticks), ok"), { needs: Capability.CHANGE_CLOCKS }],
     ],
   },
   {
     title: tc("group of commands", "Network"),
     needs: Capability.CHANGE_LINKS,
     commands: [
-      ["cut S1 S2", t("loses all messages between S1 and S2")],
-      ["cut S1 > S2", t("loses all messages from S1 to S2")],
-      ["clog S1 > S2", t("holds all messages from S1 to S2 until the link is repaired"), Capability.CHANGE_NETWORK],
-      ["repair S1 S2", t("repairs the links between S1 and S2; without stores: all links")],
-      ["loss 20% S1 > S2", t("loses 20% of the messages; without stores: on all links. Also: latency 50ms 10ms, jitter, duplicates, reorder, tail 1% 2s, bandwidth 64KiB"), Capability.CHANGE_NETWORK],
-      ["partition S1 S2 | S3 S4 S5", t("cuts all links between the two sides")],
-      ["partition S1 > others", t("loses all messages from S1, which still receives messages")],
-      ["ring", t("connects each store only to its two neighbours")],
-      ["bridge S3", t("splits the other stores into two halves that are connected only through S3")],
+      ["cut {first} {second}", t("loses all messages between the two stores")],
+      ["cut {first} > {second}", t("loses all messages in that direction")],
+      ["clog {first} > {second}", t("holds all messages in that direction until the link is repaired"), { needs: Capability.CHANGE_NETWORK }],
+      ["repair {first} {second}", t("repairs the links between the two stores; without stores: all links")],
+      ["latency 100ms {first} > {second}", t("makes each message take 100 ms; without stores: on all links"), { needs: Capability.SLOW_LINKS }],
+      ["loss 20% {first} > {second}", t("loses 20% of the messages; without stores: on all links. Also: jitter, duplicates, reorder, tail 1% 2s, bandwidth 64KiB"), { needs: Capability.CHANGE_NETWORK }],
+      ["partition {sides}", t("cuts all links between the two sides")],
+      ["partition {second} > others", t("loses all messages from that store, which still receives messages")],
+      ["ring", t("connects each store only to its two neighbours"), { when: "hasThreeStores" }],
+      ["bridge {third}", t("splits the other stores into two halves that are connected only through that one")],
       ["heal", t("repairs all faults; heal S1 S2 S3 repairs only these stores and the links between them")],
     ],
   },
@@ -126,12 +133,13 @@ const helpSections = (): readonly HelpSection[] => [
     title: tc("group of commands", "Messages"),
     needs: Capability.CONTROL_MESSAGES,
     commands: [
-      ["lose append-response from S2", t("loses all such messages from now on; also: hold, delay … 500ms, duplicate; to S3; #2")],
+      ["lose append-response from {running}", t("loses all such messages from now on; also: hold, delay … 500ms, duplicate; to S3; #2")],
       ["filters off", t("removes all these filters")],
-      ["hold 123", t("stops message 123 where it is until you type release 123")],
-      ["delay 123 500ms", t("delays message 123 by 500 ms")],
-      ["duplicate 123", t("sends a copy of message 123")],
-      ["deliver 123", t("delivers message 123 now; drop 123 loses it")],
+      ["hold {message}", t("stops the message with that number where it is until you release it, as in release 123")],
+      ["delay {message} 500ms", t("delays the message by 500 ms")],
+      ["duplicate {message}", t("sends a copy of the message")],
+      ["deliver {message}", t("delivers the message now")],
+      ["drop {message}", t("loses the message")],
     ],
   },
   {
@@ -148,7 +156,7 @@ const helpSections = (): readonly HelpSection[] => [
     commands: [
       ["clients registers 4", t("starts four clients that read and write single keys; also: sets, counters, bank")],
       ["clients bank off", t("stops the clients of one workload; clients off stops all of them")],
-      ["recover", t("checks whether the cluster would recover if a random quorum were repaired"), Capability.CHECK_RECOVERY],
+      ["recover", t("checks whether the cluster would recover if a random quorum were repaired"), { needs: Capability.CHECK_RECOVERY }],
     ],
   },
 ];

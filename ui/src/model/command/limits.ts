@@ -82,7 +82,7 @@ export function parseNewStoreId(text: string, limits: CommandLimits, newest: { i
 }
 
 /** The id that the next added store gets; 0 when no more can be added. */
-export function nextStoreId(limits: CommandLimits): number {
+export function nextStoreId(limits: Pick<CommandLimits, "storeIds" | "storesMax">): number {
   const next = (limits.storeIds[limits.storeIds.length - 1] ?? 0) + 1;
   return next <= limits.storesMax ? next : 0;
 }

@@ -249,6 +249,15 @@ describe("playback of a live cluster", () => {
     expect(page.seq).toBe(6);
   });
 
+  it("ticks all stores once, and does not wait for one whose ticks are missing", () => {
+    const page = watching();
+    page.receive([2, 3, 1, 2, 1, 2, 1].map((store, at) => page.story.ticked(store, 1000 + 100 * at)));
+    for (const seq of [3, 5]) {
+      page.ask({ case: "step", value: { unit: StepUnit.TICK_ALL } });
+      expect(page.seq).toBe(seq);
+    }
+  });
+
   it("seeks back and forth within the buffered events", () => {
     const page = watching();
     page.receive([page.story.ticked(1, 1000), page.story.sent(1n, 1, 2, 1100), page.story.delivered(1n, 2, 1400)]);

@@ -4,7 +4,7 @@ import { alert, ask, click, elect, find, findAll, items, playOn, send, textOf, u
 usePage();
 
 test("a planted bug causes a violation that pauses the run, and the banner leads to its evidence", async () => {
-  await click(/^seed \d+$/);
+  await click("New run");
   await click(find("checkbox", /^No fsync/));
   await click(find("checkbox", /^Stop at a violation/));
   await click("Start run");

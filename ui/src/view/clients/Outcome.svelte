@@ -1,7 +1,7 @@
 <!-- What has come of the user's latest step or action. -->
 <script lang="ts">
   import { t } from "../../i18n";
-  import { describeOutcome, type Intervention } from "../../model/describe/outcome";
+  import { describeOutcome, type Intervention } from "../../model/outcome/outcome";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
 

@@ -70,7 +70,15 @@
 {#snippet field(name: string, label: string, get: () => string, set: (text: string) => void)}
   <div>
     <label for="{id}-{name}">{label}</label>
-    <input id="{id}-{name}" class="field mono" autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" bind:value={get, set} />
+    <input
+      id="{id}-{name}"
+      class="field mono"
+      autocomplete="off"
+      autocapitalize="off"
+      autocorrect="off"
+      spellcheck="false"
+      bind:value={get, set}
+    />
   </div>
 {/snippet}
 
@@ -78,8 +86,18 @@
   <Choices label={t("What to do")} choices={verbs.map((each) => ({ value: each, name: names[each] }))} bind:value={verb} />
   <p class="muted">{effects[verb]}</p>
   <div class="pair">
-    {@render field("key", t("Key"), () => key, (text) => (key = text))}
-    {#if verb === "put"}{@render field("value", t("Value"), () => value, (text) => (value = text))}{/if}
+    {@render field(
+      "key",
+      t("Key"),
+      () => key,
+      (text) => (key = text),
+    )}
+    {#if verb === "put"}{@render field(
+        "value",
+        t("Value"),
+        () => value,
+        (text) => (value = text),
+      )}{/if}
   </div>
   <Choices label={t("Send to")} choices={receivers} bind:value={storeId} />
   {#if parsed.kind === "invalid"}

@@ -14,7 +14,13 @@
 
 <div class="button-row">
   {#each actions as action, at (at)}
-    <button class="btn" type="button" disabled={action.refusal !== ""} title={action.refusal || action.detail} onclick={() => onchoose(action)}>
+    <button
+      class="btn"
+      type="button"
+      disabled={action.refusal !== ""}
+      title={action.refusal || action.detail}
+      onclick={() => onchoose(action)}
+    >
       {action.name}
     </button>
   {/each}

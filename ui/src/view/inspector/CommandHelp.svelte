@@ -3,30 +3,47 @@
   import { t } from "../../i18n";
   import { helpFor, offeredCommands, waitCommand } from "../../lesson/offeredCommands";
   import { conditionGroups } from "../../model/command/conditions";
-  import { commandManual } from "../../model/command/help";
+  import { fitExamples } from "../../model/command/examples";
+  import { commandManual, type CommandHelp } from "../../model/command/help";
+  import { nextStoreId } from "../../model/command/limits";
+  import { withRemark } from "../../model/format";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import WholeFlags from "../widgets/WholeFlags.svelte";
 
+  interface Props {
+    ontry: (line: string) => void;
+  }
+  const { ontry }: Props = $props();
+
+  const fit = $derived.by(() => {
+    const { cluster, regionId, playing, hello } = onScreen;
+    const storesMax = onScreen.capabilities.has(Capability.ADD_STORES) ? (hello?.limits?.storesMax ?? 0) : 0;
+    return fitExamples({ cluster, regionId, nextStoreId: nextStoreId({ storeIds: cluster.stores.map(({ id }) => id), storesMax }), isPaused: !playing });
+  });
   const manual = $derived(commandManual((capability) => !onScreen.lacks(capability)));
   const task = $derived(contributions.focus.step?.task);
   const groups = $derived.by(() => {
     if (!task) return manual.groups;
     const all = manual.groups.flatMap((group) => group.commands);
     const needed = offeredCommands(task).flatMap((command) => helpFor(command, all));
-    const wait = { usage: waitCommand, does: t("lets time pass until something happens that you may want to react to") };
+    const wait: CommandHelp = { usage: waitCommand, template: waitCommand, does: t("lets time pass until something happens that you may want to react to") };
     return [{ title: t("Commands for this task"), commands: [...new Set(needed), wait] }, ...manual.groups];
   });
 </script>
 
 <div>
+  <p class="muted">{onScreen.isSimulated ? t("Click an example to send it.") : t("Click an example to send it. One that changes the cluster first appears in the command line.")}</p>
   {#each groups as group, at (at)}
     <h3>{group.title}</h3>
     <dl>
       {#each group.commands as help (help.usage)}
-        <dt class="mono" translate="no"><WholeFlags text={help.usage} /></dt>
-        <dd class="muted"><WholeFlags text={help.does} /></dd>
+        {@const { line, obstacle } = fit(help.template, help.when)}
+        <dt class="mono" translate="no">
+          {#if obstacle}<WholeFlags text={line} />{:else}<button class="as-link" type="button" onclick={() => ontry(line)}><WholeFlags text={line} /></button>{/if}
+        </dt>
+        <dd class="muted"><WholeFlags text={withRemark(help.does, obstacle && t("not possible now: {obstacle}", { obstacle }))} /></dd>
       {/each}
     </dl>
   {/each}
@@ -63,8 +80,8 @@
     font-weight: 600;
   }
 
-  h3:first-child {
-    margin-top: 0;
+  button {
+    text-align: left;
   }
 
   dd {

@@ -6,6 +6,12 @@
   import CommandHelp from "./CommandHelp.svelte";
   import { reference } from "../session/reference.svelte";
 
+  interface Props {
+    /** Gets the example that the user has clicked. */
+    ontry: (line: string) => void;
+  }
+  const { ontry }: Props = $props();
+
   // The details of a new selection take its place.
   const selectedBefore = sharedSelection.selected;
   $effect(() => {
@@ -17,7 +23,7 @@
 
 <section aria-label={title}>
   <h2>{title}</h2>
-  {#if reference.shown === "legend"}<Legend />{:else}<CommandHelp />{/if}
+  {#if reference.shown === "legend"}<Legend />{:else}<CommandHelp {ontry} />{/if}
 </section>
 
 <style>

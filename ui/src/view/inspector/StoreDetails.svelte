@@ -60,13 +60,8 @@
   const offersActions = $derived(sharedSelection.selected.kind === "store" || !contributions.activity.guided);
   const actions = $derived(offersActions ? storeActions(onScreen.cluster, store, regionId, onScreen.can, onScreen.nowMicros, contributions.of("awaitDevices")) : []);
 
-  /** Reports whether an action gets a button of its own. */
-  function isCommon({ action: own }: MenuItem): boolean {
-    const action = own?.action;
-    if (action?.case === "crashStore") return !action.value.moment;
-    if (action?.case === "restartStore") return !action.value.wiped;
-    return action?.case === "timeOutStore" || action?.case === "pauseStore" || action?.case === "resumeStore";
-  }
+  /** Those that get a button of their own. */
+  const commonActions = $derived(actions.filter(({ isCommon }) => isCommon));
 
   /** The role that the heading names; null if it names none. */
   const explainedRole = $derived(role === "waiting" || role === "none" || isWithoutRole ? null : role);
@@ -84,11 +79,11 @@
     </span>
     <WhyLink about={{ kind: "store", id: store.id }} />
   </h2>
-  <ActionButtons actions={actions.filter(isCommon)} {onchoose}>
+  <ActionButtons actions={commonActions} {onchoose}>
     {#if sharedSelection.opened !== store.id}
       <button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button>
     {/if}
-    {#if !actions.every(isCommon)}<MenuButton label={t("All actions for {store}", { store: storeName(store.id) })} items={actions} {onchoose} />{/if}
+    {#if actions.length > commonActions.length}<MenuButton label={t("All actions for {store}", { store: storeName(store.id) })} items={actions} {onchoose} />{/if}
   </ActionButtons>
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store, todayMicros())}</p>

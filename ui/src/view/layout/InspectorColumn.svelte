@@ -8,9 +8,11 @@
   import { onScreen } from "../session/onScreen.svelte";
   import { preferences } from "../session/preferences.svelte";
   import { reference } from "../session/reference.svelte";
-  import { choose, closeDetails } from "../shell/controls.svelte";
+  import { choose, closeDetails, controls } from "../shell/controls.svelte";
   import Panel from "../shell/Panel.svelte";
   import LazyComponent from "../widgets/LazyComponent.svelte";
+  import type { MenuItem } from "../widgets/Menu.svelte";
+  import { isSmallScreen } from "../widgets/smallScreen";
   import { arrangement } from "./arrangement.svelte";
   import MapWithBalance from "./MapWithBalance.svelte";
   import ShownLogs from "./ShownLogs.svelte";
@@ -21,6 +23,21 @@
   const leader = $derived(onScreen.region?.leader);
 
   const loadInspector = (): Promise<typeof import("../inspector/Inspector.svelte")> => import("../inspector/Inspector.svelte");
+
+  /** The sheet covers the line that says what an action has done. */
+  function closeSheet(): void {
+    if (isSmallScreen()) closeDetails();
+  }
+
+  function act(item: MenuItem): void {
+    choose(item);
+    closeSheet();
+  }
+
+  function tryExample(line: string): void {
+    controls.commandPanel?.tryExample(line);
+    closeSheet();
+  }
 </script>
 
 <aside
@@ -37,18 +54,20 @@
         <X aria-hidden="true" />
       </button>
     {/if}
-    <LazyComponent wanted={showsReference} load={() => import("../inspector/ReferencePanel.svelte")} />
+    <LazyComponent wanted={showsReference} load={() => import("../inspector/ReferencePanel.svelte")}>
+      {#snippet children(ReferencePanel)}<ReferencePanel ontry={tryExample} />{/snippet}
+    </LazyComponent>
     {#if showsReference}
       <!-- It takes the place of the details. -->
     {:else if Details}
       <Details />
     {:else if isOpen || card}
       <LazyComponent wanted load={loadInspector}>
-        {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
+        {#snippet children(Inspector)}<Inspector onchoose={act} />{/snippet}
       </LazyComponent>
     {:else}
       <Panel name="leader" title={t("Leader")} summary={leader ? storeName(leader.storeId) : tc("no leader", "none")} load={loadInspector}>
-        {#snippet children(Inspector)}<Inspector onchoose={choose} />{/snippet}
+        {#snippet children(Inspector)}<Inspector onchoose={act} />{/snippet}
       </Panel>
     {/if}
   </div>

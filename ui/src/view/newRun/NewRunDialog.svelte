@@ -214,6 +214,10 @@
     gap: 0.6rem;
   }
 
+  .seed .btn {
+    flex: none;
+  }
+
   .check {
     display: flex;
     align-items: baseline;

@@ -24,23 +24,23 @@ async function start(): Promise<void> {
 }
 
 test("a new run takes the seed and the stores that were asked for, while the old one goes on", async () => {
-  await click(/^seed \d+$/);
+  await click("New run");
   await fill(find("textbox", "Seed"), "-1");
   await click("Start run");
   expect(alert()).toContain("Enter a whole number");
   await fill(find("textbox", "Seed"), "7");
-  await select("Stores", "3");
+  await click(find("radio", "3"));
   await send("latency 50ms");
   await click("Tick");
   await start();
-  expect(findAll("button", "seed 7")).toHaveLength(1);
+  expect(find("button", "New run").title).toContain("seed 7.");
   await until("a store leads");
   expect(stores()).toHaveLength(3);
   expect(leaders()).toHaveLength(1);
 });
 
 test("a new run takes its members, its split size and its compaction", async () => {
-  await click(/^seed \d+$/);
+  await click("New run");
   await select("Initial members", "S1 to S3");
   await select("Split regions larger than", "256 B");
   await select("Compact logs longer than", "10 applied entries");
@@ -59,7 +59,7 @@ test("a new run starts without the faults and the selection of the previous one"
   for (const line of ["partition S1 S2", "lose append-response", "clock S3 2x", "latency 50ms"]) await send(line);
   await click(/^S3,/);
   expect(findAll("heading", /^Store 3/)).toHaveLength(1);
-  await click(/^seed \d+$/);
+  await click("New run");
   await start();
   expect(items("Faults")).toEqual([]);
   await click("Network and disks");

@@ -1,6 +1,6 @@
 /** Moves through the run: plays, pauses, steps and seeks. It is for the controls that do so; onScreen says where playback is. */
 import { fromCore, t } from "../../i18n";
-import type { Intervention } from "../../model/describe/outcome";
+import type { Intervention } from "../../model/outcome/outcome";
 import { toSentence } from "../../model/format";
 import { hasMessageEnded, matchesFilter } from "../../model/history/eventFilter";
 import { eventAt } from "../../model/history/history";

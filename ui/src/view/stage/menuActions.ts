@@ -42,7 +42,8 @@ export function storeActions(cluster: Cluster, store: Store, regionId: number, c
   const replace = can(Capability.REPLACE_STORES) ? [replaceAction(cluster, store.id, can(Capability.ADD_STORES) ? t("add a store first") : t("start a new store first, with {command}", { command: "raftplay store --join" }))] : [];
   // Where no store can be harmed, as in an etcd cluster, nothing of that is offered.
   const faults = storeFaults.some(can) ? storeFaultActions(cluster, store, can, nowMicros) : [];
-  return [...processActions(store, regionId, can, nowMicros), ...faults, ...members, ...replace];
+  const process = processActions(store, regionId, can, nowMicros).map((item) => ({ ...item, isCommon: item.action !== null }));
+  return [...process, ...faults, ...members, ...replace];
 }
 
 export function processActions(store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {

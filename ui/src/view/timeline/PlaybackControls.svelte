@@ -49,7 +49,7 @@
       <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
     {/if}
     <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
-    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first and newest event, reset, branches and checks")} aria-expanded={showsAll} onclick={() => preferences.setPanel("more", !showsAll)}><Ellipsis aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first event, reset, branches and checks")} aria-expanded={showsAll} onclick={() => preferences.setPanel("more", !showsAll)}><Ellipsis aria-hidden="true" /></button>
   </div>
   <PlaybackPosition />
   <div class="speed" title={t("Speed")}>

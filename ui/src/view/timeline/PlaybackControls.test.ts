@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import {
+  choose,
   click,
   closeDialog,
   elect,
@@ -58,11 +59,19 @@ test("the same holds with ticks shown, and across the start of the run", async (
   expect(find("button", "Previous event")).toHaveProperty("disabled", true);
 });
 
-test("Tick goes through the next tick of the selected store", async () => {
+test("Tick advances the timers of all stores, also while one is selected, and the stage counts their ticks", async () => {
+  await click(/^S2,/);
+  for (let ticks = 1; ticks <= 3; ticks++) {
+    await click("Tick");
+    const texts = [...find("main", "Stage").querySelectorAll("text")].map(textOf);
+    expect(texts.filter((text) => text.startsWith(`${ticks} of `))).toHaveLength(5);
+  }
+});
+
+test("a store's menu goes through its next tick", async () => {
   await listTicks();
   for (const store of ["S2", "S4"]) {
-    await click(new RegExp(`^${store},`));
-    await click("Tick");
+    await choose(store, "Run to its next tick");
     // Events that the tick caused come before it in the list.
     expect(items("Events").find((event) => event.includes(" ticks"))).toContain(`${store} ticks`);
   }

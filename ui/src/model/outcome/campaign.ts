@@ -5,7 +5,7 @@ import { joinSentences } from "../format";
 import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../history/history";
 import { findPeerOn } from "../regions";
 import type { Message } from "../state";
-import { listStores, storeName } from "./names";
+import { listStores, storeName } from "../describe/names";
 
 const responseTypes: ReadonlyMap<MessageType, MessageType> = new Map([
   [MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE],

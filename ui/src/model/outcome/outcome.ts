@@ -10,9 +10,9 @@ import { firstSeq, type History, type HistoryEvent } from "../history/history";
 import type { EventKind } from "../history/historyEvent";
 import type { Cluster } from "../state";
 import { describeCampaign, isVoteRequest, leaderStillHeard } from "./campaign";
-import { describeFailedElection } from "./failedElection";
-import { storeName } from "./names";
-import { changesSettings } from "./settingsChanges";
+import { describeFailedElection } from "../describe/failedElection";
+import { storeName } from "../describe/names";
+import { changesSettings } from "../describe/settingsChanges";
 
 export interface Intervention {
   /** A step of this kind, or an action. */
