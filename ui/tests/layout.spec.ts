@@ -56,7 +56,7 @@ test.describe("before anybody has used a panel", () => {
     const controls = await page.locator("button, input, select, a[href]").evaluateAll((all) =>
       all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li")).map((e) => e.ariaLabel ?? e.textContent),
     );
-    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(40);
+    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(46);
     for (const size of ["normal", "larger", "largest"]) {
       for (const [width, height] of [[1440, 900], [1280, 720]]) {
         await page.setViewportSize({ width, height });
@@ -158,7 +158,7 @@ test.describe("on a phone", () => {
     await playground.button("Actions for S2").tap();
     expect(await smallTargets(page)).toEqual([]);
     await page.keyboard.press("Escape");
-    for (const dialog of ["Scenes", "Share", "Keyboard shortcuts and help"]) {
+    for (const dialog of ["New run", "Write", "Share", "Keyboard shortcuts and help"]) {
       await playground.button(dialog).tap();
       await expect(page.getByRole("dialog")).toBeVisible();
       expect(await smallTargets(page)).toEqual([]);

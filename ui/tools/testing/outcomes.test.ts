@@ -2,7 +2,6 @@ import { beforeAll, expect, test } from "vitest";
 import { leaderStillHeard } from "../../src/model/outcome/campaign";
 import { describeOutcome, type Intervention } from "../../src/model/outcome/outcome";
 import { MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
-import type { Config } from "../../src/pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { TypedRun } from "./typedRun";
 

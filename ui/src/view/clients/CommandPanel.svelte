@@ -470,19 +470,26 @@
     }
   }
 
-  /* The command line gets a row of its own. */
+  /* Three rows: the buttons, the answers and the command line. */
   @container client (max-width: 36rem) {
-    .with-buttons .answers {
-      min-height: 2.9rem;
+    .row.with-buttons {
+      flex-wrap: wrap;
+      column-gap: 0.4rem;
     }
 
     .with-buttons form {
-      flex-wrap: wrap;
-      gap: 0.4rem;
+      display: contents;
 
       > :global(.btn) {
         flex: 1;
+        padding-inline: 0.4rem;
+        /* What opens the list of commands brings the two rows below it into view, too. */
+        scroll-margin-bottom: calc(var(--covered-height, 0px) + 7.5rem);
       }
+    }
+
+    .with-buttons .answers {
+      min-height: 2.9rem;
     }
 
     .with-buttons .line {

@@ -190,7 +190,8 @@ function noteStep(what: Intervention["what"], afterSeq: number): void {
 }
 
 function step(unit: StepUnit, storeId = 0): Promise<Reply | null> {
-  current.steppedFrom = eventList.filter.detailedFrom;
+  // A tick of all stores has dozens of events, which would push what matters out of the list.
+  current.steppedFrom = unit === StepUnit.TICK_ALL ? Infinity : eventList.filter.detailedFrom;
   return pauseAndSend({ case: "step", value: { unit, storeId: BigInt(storeId) } });
 }
 

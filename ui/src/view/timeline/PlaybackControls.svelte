@@ -28,7 +28,7 @@
   const atHead = $derived(onScreen.seq >= onScreen.headSeq);
   const speed = $derived(speeds[onScreen.speedIndex]);
 
-  /** What is rarely used is folded away until it is asked for, or is the way to another branch. */
+  /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
   const showsAll = $derived(preferences.panels.more === true);
 
   let branchesOpen = $state(false);
@@ -72,7 +72,8 @@
       <Strip />
     </div>
     {#if showsAll}<button class="btn icon compact" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
-    <button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>
+    <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
+    <div class="newest">{#if showsAll || onScreen.inPast}<button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}</div>
     {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon compact" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
     {#if contributions.activity.ownsRun && (showsAll || branchesOpen || runs.branchesTotal > 1)}
       <button
@@ -126,6 +127,14 @@
     flex: 1;
     min-width: 0;
     min-height: 2.1rem;
+  }
+
+  .newest {
+    min-width: 2rem;
+
+    @media (pointer: coarse) {
+      min-width: 44px;
+    }
   }
 
   .controls > :global(.position) {
