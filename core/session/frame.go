@@ -81,6 +81,7 @@ func (s *Session) hello() *sessionpb.Hello {
 			sessionpb.Capability_CAPABILITY_GET_HISTORY,
 			sessionpb.Capability_CAPABILITY_WATCH,
 			sessionpb.Capability_CAPABILITY_GET_INSIDE,
+			sessionpb.Capability_CAPABILITY_GET_KEYS,
 		},
 		ConfigDefault: config,
 		Limits:        sim.Limits(),

@@ -224,6 +224,9 @@ func (s *Session) do(c *sessionpb.Command) error {
 		return s.startHistory()
 	case *sessionpb.Command_GetInside:
 		return s.startInside(body.GetInside)
+	case *sessionpb.Command_GetKeys:
+		s.playNothing = playNothing // To look at the keys must not make a run play.
+		return s.getKeys(body.GetKeys)
 	case *sessionpb.Command_ExportRun:
 		s.result.Result = &sessionpb.Reply_Run{Run: s.Run()}
 		return nil

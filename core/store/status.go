@@ -163,11 +163,16 @@ func (s *Store) Entries(regionID, lo, hi uint64) ([]*raftpb.Entry, error) {
 // VisitPairs visits the user pairs of a region in order, each with the index of the entry that wrote it. It shows
 // everything applied, which may be ahead of the engine by one batch.
 func (s *Store) VisitPairs(regionID uint64, visit func(key, value []byte, revision uint64) bool) error {
+	return s.VisitPairsFrom(regionID, s.Region(regionID).GetStartKey(), visit)
+}
+
+// VisitPairsFrom is VisitPairs from a key of the region on.
+func (s *Store) VisitPairsFrom(regionID uint64, start []byte, visit func(key, value []byte, revision uint64) bool) error {
 	p := s.peers[regionID]
 	if p == nil || !p.initialized() {
 		return nil
 	}
-	from, to := regionBounds(p.region)
+	from, to := dataBounds(start, p.region.GetEndKey())
 	return p.behind.overlay.Ascend(from, to, func(key, stored []byte) bool {
 		revision, value := decodeValue(stored)
 		return visit(key[1:], value, revision)

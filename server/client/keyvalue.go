@@ -100,6 +100,17 @@ func (c *Client) Scan(ctx context.Context, r Range, mode raftcmdpb.ReadMode) (pa
 	return response.GetScan().GetPairs(), response.GetScan().GetMore(), err
 }
 
+// ScanRegion is a linearizable scan of [start, end) that ends with the region that holds start, at the latest. It also returns that region,
+// even after an error, unless no store has described it.
+func (c *Client) ScanRegion(ctx context.Context, start, end []byte, limit int) (*raftcmdpb.ScanResponse, *metapb.Region, error) {
+	scan := &raftcmdpb.ScanRequest{StartKey: start, EndKey: end, Limit: uint32(min(limit, scanPageMax))}
+	response, holder, err := c.readRegion(ctx, byReadIndex(), nil, &raftcmdpb.Request{Request: &raftcmdpb.Request_Scan{Scan: scan}})
+	if err != nil {
+		return nil, holder, err
+	}
+	return response.GetResponses()[0].GetScan(), holder, nil
+}
+
 // readRange executes a seek or scan, region by region.
 func (c *Client) readRange(ctx context.Context, given *raftcmdpb.RequestHeader, read *region.RangeRead) (*raftcmdpb.RaftCommandResponse, error) {
 	header := &raftcmdpb.RequestHeader{ReadMode: given.GetReadMode(), Interactive: given.GetInteractive()}

@@ -41,6 +41,8 @@ func (s *Session) command(c *sessionpb.Command) {
 		s.act(id, &sessionpb.Action{Action: &sessionpb.Action_ReplaceStore{ReplaceStore: body.ReplaceStore}})
 	case *sessionpb.Command_GetPast:
 		s.getPast(id, body.GetPast)
+	case *sessionpb.Command_GetKeys:
+		s.getKeys(id, body.GetKeys)
 	case nil:
 		s.refuse(id, "the command is empty")
 	default:

@@ -33,6 +33,7 @@ func (s *Session) nextFrame() *EncodedFrame {
 	if s.helloVersion != w.helloVersion+1 {
 		s.helloVersion = w.helloVersion + 1
 		d.frame.Hello = helloFor(w.hello, s.role, &s.g.cfg)
+		s.offerKeys(d.frame.Hello)
 	}
 	if s.enterWindow(now) {
 		s.onLogOverflow(d)

@@ -118,6 +118,8 @@ func (s *stores) settledCPUTime() time.Duration {
 	}
 }
 
+func importedKey(i int) []byte { return fmt.Appendf(nil, "key/%09d", i) }
+
 // writeBackup writes a backup of one region, as server/backup describes it.
 func writeBackup(name string, keys, differEvery int) error {
 	file, err := os.Create(name)
@@ -130,7 +132,7 @@ func writeBackup(name string, keys, differEvery int) error {
 	fmt.Fprintln(out, `{"raftplayExport":{"format":1}}`)
 	fmt.Fprintln(region, `{"region":{"id":1,"start":"","end":""}}`)
 	for i := range keys {
-		key := fmt.Appendf(nil, "key/%09d", i)
+		key := importedKey(i)
 		value := fmt.Appendf(nil, "%x", sha256.Sum256(key))
 		value = fmt.Appendf(value, "%36t", differEvery > 0 && i%differEvery == 0)
 		fmt.Fprintf(region, `{"key":%q,"value":%q}`+"\n", encode(key), encode(value))

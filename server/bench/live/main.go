@@ -1,7 +1,7 @@
 // Command live measures a live cluster of real processes on this machine: puts and gets in comparison with etcd, puts over many
 // regions in comparison with dragonboat, balancing, the cost of viewers and how soon they know of a new leader or of the history, the
 // start of a store with much data, the memory of an idle cluster, imports of backups, snapshots on slow links, the growth of memory and
-// disks, checks of health, and many scans at once.
+// disks, checks of health, many scans at once, and pages of the key table.
 //
 // It starts and stops all processes itself and prints tables.
 package main
@@ -45,7 +45,7 @@ func main() {
 	flag.DurationVar(&p.length, "for", 5*time.Second, "length of one measurement")
 	flag.IntVar(&p.rounds, "rounds", 3, "number of rounds; each measures everything once, and the medians are printed")
 	flag.BoolVar(&p.gigabyte, "gigabyte", true, "also measure how long a store with 1 GiB of data takes to start")
-	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans or swarm")
+	flag.StringVar(&p.only, "only", "", "measure only this part: load, earlier, regions, balance, viewer, viewers, past, idle, import, links, memory, disk, health, scans, keys or swarm")
 	flag.BoolVar(&p.pprof, "pprof", false, "serve profiles of the process that serves the viewers")
 	counts := flag.String("viewers", "0,1,200", "numbers of viewers, each measured separately and compared with the first")
 	flag.IntVar(&p.rate, "rate", 0, fmt.Sprintf("puts per second for viewers and health (default as many as possible) and balance (default %d)", balanceRate))
@@ -76,7 +76,7 @@ func run(ctx context.Context, p plan) error {
 		{"load", compareWithEtcd}, {"regions", measureRegions}, {"viewers", measureViewers}, {"idle", measureIdleAndStart}, {"import", measureImports},
 		{"earlier", compareWithEarlier}, {"links", measureSlowLinks}, {"memory", measureSnapshotMemory}, {"disk", measureOverwrites},
 		{"balance", measureBalance}, {"health", measureHealth}, {"scans", measureScans}, {"swarm", compareSwarms},
-		{"viewer", compareOneViewer}, {"past", measurePast},
+		{"viewer", compareOneViewer}, {"past", measurePast}, {"keys", measureKeyPages},
 	}
 	known := p.only == ""
 	for _, part := range parts {

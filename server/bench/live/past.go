@@ -43,6 +43,8 @@ type liveViewer struct {
 	conn    *websocket.Conn
 	state   *event.Cluster
 	hasPast bool
+	// reply is the newest one.
+	reply *sessionpb.Reply
 }
 
 // openViewer starts `raftplay serve`, and connects to it.
@@ -93,6 +95,9 @@ func (v *liveViewer) request(r *sessionpb.Request) error {
 	}
 	for _, e := range frame.GetEvents() {
 		v.state.Apply(e)
+	}
+	for _, reply := range frame.GetReplies() {
+		v.reply = reply
 	}
 	v.hasPast = v.hasPast || len(frame.GetPast()) > 0
 	return nil

@@ -1583,6 +1583,7 @@ type Command struct {
 	//	*Command_GetInside
 	//	*Command_FindCorrectedBug
 	//	*Command_GetPast
+	//	*Command_GetKeys
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1789,6 +1790,15 @@ func (x *Command) GetGetPast() *GetPast {
 	return nil
 }
 
+func (x *Command) GetGetKeys() *GetKeys {
+	if x != nil {
+		if x, ok := x.Command.(*Command_GetKeys); ok {
+			return x.GetKeys
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1871,6 +1881,10 @@ type Command_GetPast struct {
 	GetPast *GetPast `protobuf:"bytes,20,opt,name=get_past,json=getPast,proto3,oneof"`
 }
 
+type Command_GetKeys struct {
+	GetKeys *GetKeys `protobuf:"bytes,21,opt,name=get_keys,json=getKeys,proto3,oneof"`
+}
+
 func (*Command_Reset_) isCommand_Command() {}
 
 func (*Command_Step) isCommand_Command() {}
@@ -1908,6 +1922,8 @@ func (*Command_GetInside) isCommand_Command() {}
 func (*Command_FindCorrectedBug) isCommand_Command() {}
 
 func (*Command_GetPast) isCommand_Command() {}
+
+func (*Command_GetKeys) isCommand_Command() {}
 
 // Reset starts a run with the given configuration and schedules its actions. With restore_position it continues up to
 // the position stored in the run.
@@ -2570,6 +2586,7 @@ type Reply struct {
 	//	*Reply_History
 	//	*Reply_Recovery
 	//	*Reply_CorrectedBug
+	//	*Reply_Keys
 	Result isReply_Result `protobuf_oneof:"result"`
 	// The result of GetInside, in order: each is an encoded insidepb.v1.Inside.
 	Insides [][]byte `protobuf:"bytes,8,rep,name=insides,proto3" json:"insides,omitempty"`
@@ -2670,6 +2687,15 @@ func (x *Reply) GetCorrectedBug() string {
 	return ""
 }
 
+func (x *Reply) GetKeys() *KeyPage {
+	if x != nil {
+		if x, ok := x.Result.(*Reply_Keys); ok {
+			return x.Keys
+		}
+	}
+	return nil
+}
+
 func (x *Reply) GetInsides() [][]byte {
 	if x != nil {
 		return x.Insides
@@ -2713,6 +2739,10 @@ type Reply_CorrectedBug struct {
 	CorrectedBug string `protobuf:"bytes,9,opt,name=corrected_bug,json=correctedBug,proto3,oneof"`
 }
 
+type Reply_Keys struct {
+	Keys *KeyPage `protobuf:"bytes,11,opt,name=keys,proto3,oneof"`
+}
+
 func (*Reply_Hash) isReply_Result() {}
 
 func (*Reply_Run) isReply_Result() {}
@@ -2724,6 +2754,8 @@ func (*Reply_History) isReply_Result() {}
 func (*Reply_Recovery) isReply_Result() {}
 
 func (*Reply_CorrectedBug) isReply_Result() {}
+
+func (*Reply_Keys) isReply_Result() {}
 
 // GetInside asks what the loop of a store holds during some steps of the current branch, in the past or in the future. It changes
 // nothing: the answer comes from a copy of the run. That is quickest if each query begins where the previous one ended.
@@ -2774,6 +2806,252 @@ func (x *GetInside) GetThroughStep() uint64 {
 	return 0
 }
 
+// GetKeys asks for a page of keys in ascending order, from all regions. It is no operation of the viewer, and changes nothing in a run.
+type GetKeys struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only keys that begin with it.
+	Prefix []byte `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// The page begins at this key or after it: KeyPage.next_key of the previous page.
+	FromKey []byte `protobuf:"bytes,2,opt,name=from_key,json=fromKey,proto3" json:"from_key,omitempty"`
+	// From 1 to 100.
+	KeysMax uint32 `protobuf:"varint,3,opt,name=keys_max,json=keysMax,proto3" json:"keys_max,omitempty"`
+	// Values are cut to this size, which is at most 64 KiB.
+	ValueBytesMax uint32 `protobuf:"varint,4,opt,name=value_bytes_max,json=valueBytesMax,proto3" json:"value_bytes_max,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetKeys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *GetKeys) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *GetKeys) GetPrefix() []byte {
+	if x != nil {
+		return x.Prefix
+	}
+	return nil
+}
+
+func (x *GetKeys) GetFromKey() []byte {
+	if x != nil {
+		return x.FromKey
+	}
+	return nil
+}
+
+func (x *GetKeys) GetKeysMax() uint32 {
+	if x != nil {
+		return x.KeysMax
+	}
+	return 0
+}
+
+func (x *GetKeys) GetValueBytesMax() uint32 {
+	if x != nil {
+		return x.ValueBytesMax
+	}
+	return 0
+}
+
+// KeyPage is the result of GetKeys. A page that is limited by bytes or regions has fewer keys than were asked for, or even none.
+type KeyPage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Rows  []*KeyRow              `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
+	// Where the next page begins; empty if there is none.
+	NextKey []byte `protobuf:"bytes,2,opt,name=next_key,json=nextKey,proto3" json:"next_key,omitempty"`
+	// Why the keys after the last row could not be read. The next page then begins after their region, if that is known.
+	Problem string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
+	// Simulations only: the replica that was read, for each region.
+	Replicas []*KeyReplica `protobuf:"bytes,4,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	// Simulations only: the instant of the page. That is the end of a step, even if the viewer has not seen all of its events.
+	Seq           uint64 `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`
+	NowMicros     int64  `protobuf:"varint,6,opt,name=now_micros,json=nowMicros,proto3" json:"now_micros,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *KeyPage) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *KeyPage) GetRows() []*KeyRow {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *KeyPage) GetNextKey() []byte {
+	if x != nil {
+		return x.NextKey
+	}
+	return nil
+}
+
+func (x *KeyPage) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *KeyPage) GetReplicas() []*KeyReplica {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+func (x *KeyPage) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *KeyPage) GetNowMicros() int64 {
+	if x != nil {
+		return x.NowMicros
+	}
+	return 0
+}
+
+type KeyRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Key   []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// It has been cut if it is shorter than value_size_bytes.
+	Value          []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	ValueSizeBytes uint32 `protobuf:"varint,3,opt,name=value_size_bytes,json=valueSizeBytes,proto3" json:"value_size_bytes,omitempty"`
+	RegionId       uint64 `protobuf:"varint,4,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *KeyRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *KeyRow) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *KeyRow) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *KeyRow) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *KeyRow) GetValueSizeBytes() uint32 {
+	if x != nil {
+		return x.ValueSizeBytes
+	}
+	return 0
+}
+
+func (x *KeyRow) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+// KeyReplica is the replica of a region that has applied most entries. Of several, it is the leader, or else one that runs.
+type KeyReplica struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	RegionId uint64                 `protobuf:"varint,1,opt,name=region_id,json=regionId,proto3" json:"region_id,omitempty"`
+	StoreId  uint64                 `protobuf:"varint,2,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
+	// The store of the leader with the highest term; 0: none leads.
+	LeaderStore uint64 `protobuf:"varint,3,opt,name=leader_store,json=leaderStore,proto3" json:"leader_store,omitempty"`
+	// The keys are those on the store's disk.
+	IsDown        bool `protobuf:"varint,4,opt,name=is_down,json=isDown,proto3" json:"is_down,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyReplica) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (x *KeyReplica) ProtoReflect() protoreflect.Message {
+	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+func (x *KeyReplica) GetRegionId() uint64 {
+	if x != nil {
+		return x.RegionId
+	}
+	return 0
+}
+
+func (x *KeyReplica) GetStoreId() uint64 {
+	if x != nil {
+		return x.StoreId
+	}
+	return 0
+}
+
+func (x *KeyReplica) GetLeaderStore() uint64 {
+	if x != nil {
+		return x.LeaderStore
+	}
+	return 0
+}
+
+func (x *KeyReplica) GetIsDown() bool {
+	if x != nil {
+		return x.IsDown
+	}
+	return false
+}
+
 // History holds client operations in the order in which they were started.
 type History struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -2789,7 +3067,7 @@ func (x *History) String() string {
 }
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[33]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2833,7 +3111,7 @@ func (x *RecoveryResult) String() string {
 }
 
 func (x *RecoveryResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[34]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3175,7 @@ func (x *RegionRecovery) String() string {
 }
 
 func (x *RegionRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[35]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3240,7 @@ func (x *Verdict) String() string {
 }
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[36]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3307,7 @@ func (x *KeyVerdict) String() string {
 }
 
 func (x *KeyVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[37]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3102,7 +3380,7 @@ func (x *HashResult) String() string {
 }
 
 func (x *HashResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[38]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3413,7 @@ func (x *ActResult) String() string {
 }
 
 func (x *ActResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[39]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3473,7 @@ func (x *Status) String() string {
 }
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[40]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3345,7 +3623,7 @@ func (x *LiveStatus) String() string {
 }
 
 func (x *LiveStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[41]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +3734,7 @@ func (x *StoreStatus) String() string {
 }
 
 func (x *StoreStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[42]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3792,7 @@ func (x *Health) String() string {
 }
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[43]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3571,7 +3849,7 @@ func (x *LostReplicas) String() string {
 }
 
 func (x *LostReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[44]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3634,7 +3912,7 @@ func (x *Replacement) String() string {
 }
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[45]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +3995,7 @@ func (x *StoreUnreachable) String() string {
 }
 
 func (x *StoreUnreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[46]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3776,7 +4054,7 @@ func (x *Recording) String() string {
 }
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[47]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3867,7 +4145,7 @@ func (x *RecordingSegment) String() string {
 }
 
 func (x *RecordingSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[48]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3920,7 +4198,7 @@ func (x *Work) String() string {
 }
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[49]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4257,7 @@ func (x *Branch) String() string {
 }
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[50]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4069,7 +4347,7 @@ func (x *BranchList) String() string {
 }
 
 func (x *BranchList) ProtoReflect() protoreflect.Message {
-	mi := &file_sessionpb_v1_session_proto_msgTypes[51]
+	mi := &file_sessionpb_v1_session_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4224,7 +4502,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	" \x01(\rR\x17electionTimeoutTicksMax\x12(\n" +
 	"\x10region_bytes_min\x18\v \x01(\x04R\x0eregionBytesMin\x127\n" +
 	"\x18snapshot_chunk_bytes_min\x18\f \x01(\rR\x15snapshotChunkBytesMin\x129\n" +
-	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\xdb\b\n" +
+	"\x19operations_per_second_max\x18\r \x01(\rR\x16operationsPerSecondMax\"\x8f\t\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12+\n" +
 	"\x05reset\x18\x02 \x01(\v2\x13.sessionpb.v1.ResetH\x00R\x05reset\x12(\n" +
@@ -4250,7 +4528,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\n" +
 	"get_inside\x18\x12 \x01(\v2\x17.sessionpb.v1.GetInsideH\x00R\tgetInside\x12N\n" +
 	"\x12find_corrected_bug\x18\x13 \x01(\v2\x1e.sessionpb.v1.FindCorrectedBugH\x00R\x10findCorrectedBug\x122\n" +
-	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPastB\t\n" +
+	"\bget_past\x18\x14 \x01(\v2\x15.sessionpb.v1.GetPastH\x00R\agetPast\x122\n" +
+	"\bget_keys\x18\x15 \x01(\v2\x15.sessionpb.v1.GetKeysH\x00R\agetKeysB\t\n" +
 	"\acommand\"\x80\x01\n" +
 	"\x05Reset\x12#\n" +
 	"\x03run\x18\x01 \x01(\v2\x11.sessionpb.v1.RunR\x03run\x12)\n" +
@@ -4306,7 +4585,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\vfirst_event\x18\x03 \x01(\rR\n" +
 	"firstEventB\f\n" +
 	"\n" +
-	"_region_id\"\x92\x03\n" +
+	"_region_id\"\xbf\x03\n" +
 	"\x05Reply\x12\x1d\n" +
 	"\n" +
 	"command_id\x18\x01 \x01(\x04R\tcommandId\x12\x18\n" +
@@ -4316,7 +4595,8 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x03act\x18\x05 \x01(\v2\x17.sessionpb.v1.ActResultH\x00R\x03act\x121\n" +
 	"\ahistory\x18\x06 \x01(\v2\x15.sessionpb.v1.HistoryH\x00R\ahistory\x12:\n" +
 	"\brecovery\x18\a \x01(\v2\x1c.sessionpb.v1.RecoveryResultH\x00R\brecovery\x12%\n" +
-	"\rcorrected_bug\x18\t \x01(\tH\x00R\fcorrectedBug\x12\x18\n" +
+	"\rcorrected_bug\x18\t \x01(\tH\x00R\fcorrectedBug\x12+\n" +
+	"\x04keys\x18\v \x01(\v2\x15.sessionpb.v1.KeyPageH\x00R\x04keys\x12\x18\n" +
 	"\ainsides\x18\b \x03(\fR\ainsides\x12\x12\n" +
 	"\x04past\x18\n" +
 	" \x01(\fR\x04pastB\b\n" +
@@ -4324,7 +4604,31 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\tGetInside\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\x04R\astoreId\x12\x1b\n" +
 	"\tfrom_step\x18\x02 \x01(\x04R\bfromStep\x12!\n" +
-	"\fthrough_step\x18\x03 \x01(\x04R\vthroughStep\"a\n" +
+	"\fthrough_step\x18\x03 \x01(\x04R\vthroughStep\"\x7f\n" +
+	"\aGetKeys\x12\x16\n" +
+	"\x06prefix\x18\x01 \x01(\fR\x06prefix\x12\x19\n" +
+	"\bfrom_key\x18\x02 \x01(\fR\afromKey\x12\x19\n" +
+	"\bkeys_max\x18\x03 \x01(\rR\akeysMax\x12&\n" +
+	"\x0fvalue_bytes_max\x18\x04 \x01(\rR\rvalueBytesMax\"\xcf\x01\n" +
+	"\aKeyPage\x12(\n" +
+	"\x04rows\x18\x01 \x03(\v2\x14.sessionpb.v1.KeyRowR\x04rows\x12\x19\n" +
+	"\bnext_key\x18\x02 \x01(\fR\anextKey\x12\x18\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem\x124\n" +
+	"\breplicas\x18\x04 \x03(\v2\x18.sessionpb.v1.KeyReplicaR\breplicas\x12\x10\n" +
+	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12\x1d\n" +
+	"\n" +
+	"now_micros\x18\x06 \x01(\x03R\tnowMicros\"w\n" +
+	"\x06KeyRow\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\fR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x12(\n" +
+	"\x10value_size_bytes\x18\x03 \x01(\rR\x0evalueSizeBytes\x12\x1b\n" +
+	"\tregion_id\x18\x04 \x01(\x04R\bregionId\"\x80\x01\n" +
+	"\n" +
+	"KeyReplica\x12\x1b\n" +
+	"\tregion_id\x18\x01 \x01(\x04R\bregionId\x12\x19\n" +
+	"\bstore_id\x18\x02 \x01(\x04R\astoreId\x12!\n" +
+	"\fleader_store\x18\x03 \x01(\x04R\vleaderStore\x12\x17\n" +
+	"\ais_down\x18\x04 \x01(\bR\x06isDown\"a\n" +
 	"\aHistory\x127\n" +
 	"\n" +
 	"operations\x18\x01 \x03(\v2\x17.sessionpb.v1.OperationR\n" +
@@ -4547,7 +4851,7 @@ const file_sessionpb_v1_session_proto_rawDesc = "" +
 	"\x18HEALTH_STATE_UNAVAILABLE\x10\x03B)Z'raftplay/core/pb/sessionpb/v1;sessionpbb\x06proto3"
 
 var file_sessionpb_v1_session_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_sessionpb_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_sessionpb_v1_session_proto_goTypes = []any{
 	(SourceKind)(0),                 // 0: sessionpb.v1.SourceKind
 	(Capability)(0),                 // 1: sessionpb.v1.Capability
@@ -4590,58 +4894,62 @@ var file_sessionpb_v1_session_proto_goTypes = []any{
 	(*GetPast)(nil),                 // 38: sessionpb.v1.GetPast
 	(*Reply)(nil),                   // 39: sessionpb.v1.Reply
 	(*GetInside)(nil),               // 40: sessionpb.v1.GetInside
-	(*History)(nil),                 // 41: sessionpb.v1.History
-	(*RecoveryResult)(nil),          // 42: sessionpb.v1.RecoveryResult
-	(*RegionRecovery)(nil),          // 43: sessionpb.v1.RegionRecovery
-	(*Verdict)(nil),                 // 44: sessionpb.v1.Verdict
-	(*KeyVerdict)(nil),              // 45: sessionpb.v1.KeyVerdict
-	(*HashResult)(nil),              // 46: sessionpb.v1.HashResult
-	(*ActResult)(nil),               // 47: sessionpb.v1.ActResult
-	(*Status)(nil),                  // 48: sessionpb.v1.Status
-	(*LiveStatus)(nil),              // 49: sessionpb.v1.LiveStatus
-	(*StoreStatus)(nil),             // 50: sessionpb.v1.StoreStatus
-	(*Health)(nil),                  // 51: sessionpb.v1.Health
-	(*LostReplicas)(nil),            // 52: sessionpb.v1.LostReplicas
-	(*Replacement)(nil),             // 53: sessionpb.v1.Replacement
-	(*StoreUnreachable)(nil),        // 54: sessionpb.v1.StoreUnreachable
-	(*Recording)(nil),               // 55: sessionpb.v1.Recording
-	(*RecordingSegment)(nil),        // 56: sessionpb.v1.RecordingSegment
-	(*Work)(nil),                    // 57: sessionpb.v1.Work
-	(*Branch)(nil),                  // 58: sessionpb.v1.Branch
-	(*BranchList)(nil),              // 59: sessionpb.v1.BranchList
-	(MessageType)(0),                // 60: sessionpb.v1.MessageType
-	(*Keyframe)(nil),                // 61: sessionpb.v1.Keyframe
-	(*Event)(nil),                   // 62: sessionpb.v1.Event
-	(*v1.Region)(nil),               // 63: metapb.v1.Region
-	(*Config)(nil),                  // 64: sessionpb.v1.Config
-	(*ReplaceStore)(nil),            // 65: sessionpb.v1.ReplaceStore
-	(*Run)(nil),                     // 66: sessionpb.v1.Run
-	(*Action)(nil),                  // 67: sessionpb.v1.Action
-	(*Operation)(nil),               // 68: sessionpb.v1.Operation
-	(*v11.RaftCommandResponse)(nil), // 69: raftcmdpb.v1.RaftCommandResponse
-	(*BalanceProgress)(nil),         // 70: sessionpb.v1.BalanceProgress
+	(*GetKeys)(nil),                 // 41: sessionpb.v1.GetKeys
+	(*KeyPage)(nil),                 // 42: sessionpb.v1.KeyPage
+	(*KeyRow)(nil),                  // 43: sessionpb.v1.KeyRow
+	(*KeyReplica)(nil),              // 44: sessionpb.v1.KeyReplica
+	(*History)(nil),                 // 45: sessionpb.v1.History
+	(*RecoveryResult)(nil),          // 46: sessionpb.v1.RecoveryResult
+	(*RegionRecovery)(nil),          // 47: sessionpb.v1.RegionRecovery
+	(*Verdict)(nil),                 // 48: sessionpb.v1.Verdict
+	(*KeyVerdict)(nil),              // 49: sessionpb.v1.KeyVerdict
+	(*HashResult)(nil),              // 50: sessionpb.v1.HashResult
+	(*ActResult)(nil),               // 51: sessionpb.v1.ActResult
+	(*Status)(nil),                  // 52: sessionpb.v1.Status
+	(*LiveStatus)(nil),              // 53: sessionpb.v1.LiveStatus
+	(*StoreStatus)(nil),             // 54: sessionpb.v1.StoreStatus
+	(*Health)(nil),                  // 55: sessionpb.v1.Health
+	(*LostReplicas)(nil),            // 56: sessionpb.v1.LostReplicas
+	(*Replacement)(nil),             // 57: sessionpb.v1.Replacement
+	(*StoreUnreachable)(nil),        // 58: sessionpb.v1.StoreUnreachable
+	(*Recording)(nil),               // 59: sessionpb.v1.Recording
+	(*RecordingSegment)(nil),        // 60: sessionpb.v1.RecordingSegment
+	(*Work)(nil),                    // 61: sessionpb.v1.Work
+	(*Branch)(nil),                  // 62: sessionpb.v1.Branch
+	(*BranchList)(nil),              // 63: sessionpb.v1.BranchList
+	(MessageType)(0),                // 64: sessionpb.v1.MessageType
+	(*Keyframe)(nil),                // 65: sessionpb.v1.Keyframe
+	(*Event)(nil),                   // 66: sessionpb.v1.Event
+	(*v1.Region)(nil),               // 67: metapb.v1.Region
+	(*Config)(nil),                  // 68: sessionpb.v1.Config
+	(*ReplaceStore)(nil),            // 69: sessionpb.v1.ReplaceStore
+	(*Run)(nil),                     // 70: sessionpb.v1.Run
+	(*Action)(nil),                  // 71: sessionpb.v1.Action
+	(*Operation)(nil),               // 72: sessionpb.v1.Operation
+	(*v11.RaftCommandResponse)(nil), // 73: raftcmdpb.v1.RaftCommandResponse
+	(*BalanceProgress)(nil),         // 74: sessionpb.v1.BalanceProgress
 }
 var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	21, // 0: sessionpb.v1.Request.commands:type_name -> sessionpb.v1.Command
 	9,  // 1: sessionpb.v1.Request.attach:type_name -> sessionpb.v1.Attach
 	10, // 2: sessionpb.v1.Attach.event_filter:type_name -> sessionpb.v1.EventFilter
-	60, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
+	64, // 3: sessionpb.v1.EventFilter.exclude_types:type_name -> sessionpb.v1.MessageType
 	17, // 4: sessionpb.v1.Frame.hello:type_name -> sessionpb.v1.Hello
-	61, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
-	62, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
+	65, // 5: sessionpb.v1.Frame.keyframe:type_name -> sessionpb.v1.Keyframe
+	66, // 6: sessionpb.v1.Frame.events:type_name -> sessionpb.v1.Event
 	39, // 7: sessionpb.v1.Frame.replies:type_name -> sessionpb.v1.Reply
-	48, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
-	59, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
+	52, // 8: sessionpb.v1.Frame.status:type_name -> sessionpb.v1.Status
+	63, // 9: sessionpb.v1.Frame.branch_list:type_name -> sessionpb.v1.BranchList
 	14, // 10: sessionpb.v1.Frame.metrics:type_name -> sessionpb.v1.MetricsPoint
 	13, // 11: sessionpb.v1.Frame.gap:type_name -> sessionpb.v1.Gap
 	28, // 12: sessionpb.v1.Frame.watches_met:type_name -> sessionpb.v1.WatchMet
 	12, // 13: sessionpb.v1.Frame.overview:type_name -> sessionpb.v1.RegionOverview
-	63, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
+	67, // 14: sessionpb.v1.RegionOverview.changed:type_name -> metapb.v1.Region
 	15, // 15: sessionpb.v1.MetricsPoint.members:type_name -> sessionpb.v1.MemberMetrics
 	16, // 16: sessionpb.v1.MemberMetrics.round_trips:type_name -> sessionpb.v1.RoundTrip
 	0,  // 17: sessionpb.v1.Hello.source_kind:type_name -> sessionpb.v1.SourceKind
 	1,  // 18: sessionpb.v1.Hello.capabilities:type_name -> sessionpb.v1.Capability
-	64, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
+	68, // 19: sessionpb.v1.Hello.config_default:type_name -> sessionpb.v1.Config
 	20, // 20: sessionpb.v1.Hello.limits:type_name -> sessionpb.v1.Limits
 	18, // 21: sessionpb.v1.Hello.live:type_name -> sessionpb.v1.LiveCluster
 	19, // 22: sessionpb.v1.LiveCluster.stores:type_name -> sessionpb.v1.LiveStore
@@ -4659,54 +4967,58 @@ var file_sessionpb_v1_session_proto_depIdxs = []int32{
 	35, // 34: sessionpb.v1.Command.get_history:type_name -> sessionpb.v1.GetHistory
 	36, // 35: sessionpb.v1.Command.check_recovery:type_name -> sessionpb.v1.CheckRecovery
 	10, // 36: sessionpb.v1.Command.set_event_filter:type_name -> sessionpb.v1.EventFilter
-	65, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
+	69, // 37: sessionpb.v1.Command.replace_store:type_name -> sessionpb.v1.ReplaceStore
 	26, // 38: sessionpb.v1.Command.set_watches:type_name -> sessionpb.v1.SetWatches
-	59, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
+	63, // 39: sessionpb.v1.Command.set_branches:type_name -> sessionpb.v1.BranchList
 	40, // 40: sessionpb.v1.Command.get_inside:type_name -> sessionpb.v1.GetInside
 	37, // 41: sessionpb.v1.Command.find_corrected_bug:type_name -> sessionpb.v1.FindCorrectedBug
 	38, // 42: sessionpb.v1.Command.get_past:type_name -> sessionpb.v1.GetPast
-	66, // 43: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
-	3,  // 44: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
-	4,  // 45: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
-	27, // 46: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
-	67, // 47: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
-	5,  // 48: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
-	46, // 49: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
-	66, // 50: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
-	47, // 51: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
-	41, // 52: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
-	42, // 53: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
-	68, // 54: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
-	43, // 55: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
-	6,  // 56: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
-	45, // 57: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
-	6,  // 58: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
-	69, // 59: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
-	57, // 60: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
-	49, // 61: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
-	62, // 62: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
-	54, // 63: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
-	53, // 64: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
-	52, // 65: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
-	70, // 66: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
-	51, // 67: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
-	50, // 68: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
-	7,  // 69: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
-	17, // 70: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
-	56, // 71: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
-	14, // 72: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
-	61, // 73: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
-	62, // 74: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
-	13, // 75: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
-	12, // 76: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
-	66, // 77: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
-	58, // 78: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
-	27, // 79: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	41, // 43: sessionpb.v1.Command.get_keys:type_name -> sessionpb.v1.GetKeys
+	70, // 44: sessionpb.v1.Reset.run:type_name -> sessionpb.v1.Run
+	3,  // 45: sessionpb.v1.Step.unit:type_name -> sessionpb.v1.StepUnit
+	4,  // 46: sessionpb.v1.Play.pace:type_name -> sessionpb.v1.Pace
+	27, // 47: sessionpb.v1.SetWatches.watches:type_name -> sessionpb.v1.Watch
+	71, // 48: sessionpb.v1.Act.action:type_name -> sessionpb.v1.Action
+	5,  // 49: sessionpb.v1.Seek.future:type_name -> sessionpb.v1.Future
+	50, // 50: sessionpb.v1.Reply.hash:type_name -> sessionpb.v1.HashResult
+	70, // 51: sessionpb.v1.Reply.run:type_name -> sessionpb.v1.Run
+	51, // 52: sessionpb.v1.Reply.act:type_name -> sessionpb.v1.ActResult
+	45, // 53: sessionpb.v1.Reply.history:type_name -> sessionpb.v1.History
+	46, // 54: sessionpb.v1.Reply.recovery:type_name -> sessionpb.v1.RecoveryResult
+	42, // 55: sessionpb.v1.Reply.keys:type_name -> sessionpb.v1.KeyPage
+	43, // 56: sessionpb.v1.KeyPage.rows:type_name -> sessionpb.v1.KeyRow
+	44, // 57: sessionpb.v1.KeyPage.replicas:type_name -> sessionpb.v1.KeyReplica
+	72, // 58: sessionpb.v1.History.operations:type_name -> sessionpb.v1.Operation
+	47, // 59: sessionpb.v1.RecoveryResult.regions:type_name -> sessionpb.v1.RegionRecovery
+	6,  // 60: sessionpb.v1.Verdict.kind:type_name -> sessionpb.v1.VerdictKind
+	49, // 61: sessionpb.v1.Verdict.key_verdicts:type_name -> sessionpb.v1.KeyVerdict
+	6,  // 62: sessionpb.v1.KeyVerdict.kind:type_name -> sessionpb.v1.VerdictKind
+	73, // 63: sessionpb.v1.ActResult.response:type_name -> raftcmdpb.v1.RaftCommandResponse
+	61, // 64: sessionpb.v1.Status.work:type_name -> sessionpb.v1.Work
+	53, // 65: sessionpb.v1.Status.live:type_name -> sessionpb.v1.LiveStatus
+	66, // 66: sessionpb.v1.Status.unhashed_violations:type_name -> sessionpb.v1.Event
+	58, // 67: sessionpb.v1.LiveStatus.unreachable:type_name -> sessionpb.v1.StoreUnreachable
+	57, // 68: sessionpb.v1.LiveStatus.replacement:type_name -> sessionpb.v1.Replacement
+	56, // 69: sessionpb.v1.LiveStatus.lost_replicas:type_name -> sessionpb.v1.LostReplicas
+	74, // 70: sessionpb.v1.LiveStatus.balance:type_name -> sessionpb.v1.BalanceProgress
+	55, // 71: sessionpb.v1.LiveStatus.health:type_name -> sessionpb.v1.Health
+	54, // 72: sessionpb.v1.LiveStatus.stores:type_name -> sessionpb.v1.StoreStatus
+	7,  // 73: sessionpb.v1.Health.state:type_name -> sessionpb.v1.HealthState
+	17, // 74: sessionpb.v1.Recording.hello:type_name -> sessionpb.v1.Hello
+	60, // 75: sessionpb.v1.Recording.segments:type_name -> sessionpb.v1.RecordingSegment
+	14, // 76: sessionpb.v1.Recording.metrics:type_name -> sessionpb.v1.MetricsPoint
+	65, // 77: sessionpb.v1.RecordingSegment.keyframe:type_name -> sessionpb.v1.Keyframe
+	66, // 78: sessionpb.v1.RecordingSegment.events:type_name -> sessionpb.v1.Event
+	13, // 79: sessionpb.v1.RecordingSegment.gap:type_name -> sessionpb.v1.Gap
+	12, // 80: sessionpb.v1.RecordingSegment.overviews:type_name -> sessionpb.v1.RegionOverview
+	70, // 81: sessionpb.v1.Branch.run:type_name -> sessionpb.v1.Run
+	62, // 82: sessionpb.v1.BranchList.branches:type_name -> sessionpb.v1.Branch
+	27, // 83: sessionpb.v1.BranchList.watches:type_name -> sessionpb.v1.Watch
+	84, // [84:84] is the sub-list for method output_type
+	84, // [84:84] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_sessionpb_v1_session_proto_init() }
@@ -4738,6 +5050,7 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Command_GetInside)(nil),
 		(*Command_FindCorrectedBug)(nil),
 		(*Command_GetPast)(nil),
+		(*Command_GetKeys)(nil),
 	}
 	file_sessionpb_v1_session_proto_msgTypes[30].OneofWrappers = []any{}
 	file_sessionpb_v1_session_proto_msgTypes[31].OneofWrappers = []any{
@@ -4747,6 +5060,7 @@ func file_sessionpb_v1_session_proto_init() {
 		(*Reply_History)(nil),
 		(*Reply_Recovery)(nil),
 		(*Reply_CorrectedBug)(nil),
+		(*Reply_Keys)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4754,7 +5068,7 @@ func file_sessionpb_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessionpb_v1_session_proto_rawDesc), len(file_sessionpb_v1_session_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   52,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

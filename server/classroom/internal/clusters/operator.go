@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	metapb "raftplay/core/pb/metapb/v1"
+	raftcmdpb "raftplay/core/pb/raftcmdpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/server/gateway"
 	rpcpb "raftplay/server/rpc/rpcpb/v1"
@@ -89,6 +91,10 @@ func (s classStream) Recv() (*rpcpb.WatchResponse, error) {
 
 func (c classCluster) Stores(context.Context) ([]*rpcpb.StoreAddress, error) {
 	return *c.c.addresses.Load(), nil
+}
+
+func (c classCluster) ScanRegion(ctx context.Context, start, end []byte, limit int) (*raftcmdpb.ScanResponse, *metapb.Region, error) {
+	return c.c.Client.ScanRegion(ctx, start, end, limit)
 }
 
 // address returns the name of a store, which only has a meaning for the cluster's own client.

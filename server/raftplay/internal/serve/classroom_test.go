@@ -59,6 +59,9 @@ func TestAClassWatchesItsCluster(t *testing.T) {
 	teacher.until("the put on every store", func() bool {
 		return !slices.ContainsFunc([]uint64{1, 2, 3}, func(id uint64) bool { return teacher.applied[id]["city"] != "Oslo" })
 	})
+	if r := teacher.send(getKeys("ci")); len(r.GetKeys().GetRows()) != 1 {
+		t.Errorf("the teacher's page of keys is %v", r)
+	}
 	teacher.until("messages that are sent and arrive", func() bool { return teacher.flights > 3 })
 
 	// What a phone writes is a command, and not load.
@@ -146,6 +149,9 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 	if r := watcher.act(proposal(&raftcmdpb.RaftCommandRequest{
 		Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: []byte("city")}}}}})); r.GetFailure() != "you can only watch this cluster" {
 		t.Errorf("a student has read from the cluster: %v", r)
+	}
+	if r := watcher.send(getKeys("")); r.GetFailure() != "you can only watch this cluster" {
+		t.Errorf("a student has listed the keys: %v", r)
 	}
 	if first := dial(t, p, "api/live").request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: live.Token}}); first.GetClosed() == "" {
 		t.Error("the class's token is valid elsewhere")

@@ -151,9 +151,16 @@ func (v *testViewer) until(what string, is func() bool) {
 // act carries out an action on the cluster and waits for the reply.
 func (v *testViewer) act(a *sessionpb.Action) *sessionpb.Reply {
 	v.t.Helper()
+	return v.send(&sessionpb.Command{Command: &sessionpb.Command_Act{Act: &sessionpb.Act{Action: a}}})
+}
+
+// send numbers a command, and waits for its reply.
+func (v *testViewer) send(c *sessionpb.Command) *sessionpb.Reply {
+	v.t.Helper()
 	v.nextID++
 	id := v.nextID
-	v.request(&sessionpb.Request{Commands: []*sessionpb.Command{{Id: id, Command: &sessionpb.Command_Act{Act: &sessionpb.Act{Action: a}}}}})
+	c.Id = id
+	v.request(&sessionpb.Request{Commands: []*sessionpb.Command{c}})
 	v.until("a reply", func() bool { return v.replies[id] != nil })
 	return v.replies[id]
 }
@@ -165,6 +172,10 @@ func (v *testViewer) leader() uint64 {
 		}
 	}
 	return 0
+}
+
+func getKeys(prefix string) *sessionpb.Command {
+	return &sessionpb.Command{Command: &sessionpb.Command_GetKeys{GetKeys: &sessionpb.GetKeys{Prefix: []byte(prefix), KeysMax: 100}}}
 }
 
 func proposal(request *raftcmdpb.RaftCommandRequest) *sessionpb.Action {

@@ -23,7 +23,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file sessionpb/v1/session.proto.
  */
 export const file_sessionpb_v1_session: GenFile = /*@__PURE__*/
-  fileDesc("ChpzZXNzaW9ucGIvdjEvc2Vzc2lvbi5wcm90bxIMc2Vzc2lvbnBiLnYxIrwBCgdSZXF1ZXN0EicKCGNvbW1hbmRzGAEgAygLMhUuc2Vzc2lvbnBiLnYxLkNvbW1hbmQSFgoOZWxhcHNlZF9taWNyb3MYAiABKAMSFQoNYnVkZ2V0X21pY3JvcxgDIAEoAxIkCgZhdHRhY2gYBCABKAsyFC5zZXNzaW9ucGIudjEuQXR0YWNoEhoKEm9taXRfa25vd25fYWN0aW9ucxgFIAEoCBIXCg9zaG93bl9yZWdpb25faWQYBiABKAQiYgoGQXR0YWNoEhgKEHByb3RvY29sX3ZlcnNpb24YASABKA0SDQoFdG9rZW4YAiABKAkSLwoMZXZlbnRfZmlsdGVyGAMgASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVyIn0KC0V2ZW50RmlsdGVyEhIKCnJlZ2lvbl9pZHMYASADKAQSEQoJc3RvcmVfaWRzGAIgAygEEjAKDWV4Y2x1ZGVfdHlwZXMYAyADKA4yGS5zZXNzaW9ucGIudjEuTWVzc2FnZVR5cGUSFQoNZXhjbHVkZV90aWNrcxgEIAEoCCLSAwoFRnJhbWUSIgoFaGVsbG8YASABKAsyEy5zZXNzaW9ucGIudjEuSGVsbG8SKAoIa2V5ZnJhbWUYAiABKAsyFi5zZXNzaW9ucGIudjEuS2V5ZnJhbWUSIwoGZXZlbnRzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLkV2ZW50EiQKB3JlcGxpZXMYBCADKAsyEy5zZXNzaW9ucGIudjEuUmVwbHkSJAoGc3RhdHVzGAUgASgLMhQuc2Vzc2lvbnBiLnYxLlN0YXR1cxItCgticmFuY2hfbGlzdBgGIAEoCzIYLnNlc3Npb25wYi52MS5CcmFuY2hMaXN0EisKB21ldHJpY3MYByADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg4KBmNsb3NlZBgIIAEoCRIeCgNnYXAYCSABKAsyES5zZXNzaW9ucGIudjEuR2FwEisKC3dhdGNoZXNfbWV0GAogAygLMhYuc2Vzc2lvbnBiLnYxLldhdGNoTWV0EhMKC2FjdGlvbl9zZXFzGAsgAygEEi4KCG92ZXJ2aWV3GAwgASgLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvbk92ZXJ2aWV3EgwKBHBhc3QYDSABKAwifAoOUmVnaW9uT3ZlcnZpZXcSEwoLdGltZV9taWNyb3MYASABKAMSDwoHcmVnaW9ucxgCIAEoDRIiCgdjaGFuZ2VkGAMgAygLMhEubWV0YXBiLnYxLlJlZ2lvbhINCgV0YWJsZRgEIAEoDBIRCglzZWxlY3RpdmUYBSABKAgiJQoDR2FwEg4KBmV2ZW50cxgBIAEoBBIOCgZyZWFzb24YAiABKAki+QIKDE1ldHJpY3NQb2ludBITCgt0aW1lX21pY3JvcxgBIAEoAxITCgtzcGFuX21pY3JvcxgCIAEoAxIQCghhbnN3ZXJlZBgDIAEoBBIPCgdhcHBsaWVkGAQgASgEEhoKEmxhdGVuY3lfcDUwX21pY3JvcxgFIAEoAxIaChJsYXRlbmN5X3A5OV9taWNyb3MYBiABKAMSFgoObGVhZGVyX2NoYW5nZXMYByABKAQSFwoPc3luY19wNTBfbWljcm9zGAggASgDEhcKD3N5bmNfcDk5X21pY3JvcxgJIAEoAxIOCgZldmVudHMYCiABKAQSFwoPZXZlbnRzX2xlZnRfb3V0GAsgASgEEiwKB21lbWJlcnMYDCADKAsyGy5zZXNzaW9ucGIudjEuTWVtYmVyTWV0cmljcxITCgZmYWlsZWQYDSABKARIAIgBARIPCgd3YWl0aW5nGA4gASgEEhIKCmlzX3BhcnRpYWwYDyABKAhCCQoHX2ZhaWxlZCLmAQoNTWVtYmVyTWV0cmljcxIQCghzdG9yZV9pZBgBIAEoBBIWCg5kYXRhYmFzZV9ieXRlcxgCIAEoBBIbChNkYXRhYmFzZV9ieXRlc191c2VkGAMgASgEEhoKEmRhdGFiYXNlX2J5dGVzX21heBgEIAEoBBIQCghwcm9ibGVtcxgFIAMoCRIXCg9zeW5jX3A5OV9taWNyb3MYBiABKAMSGQoRY29tbWl0X3A5OV9taWNyb3MYByABKAMSLAoLcm91bmRfdHJpcHMYCCADKAsyFy5zZXNzaW9ucGIudjEuUm91bmRUcmlwIjEKCVJvdW5kVHJpcBIQCgh0b19zdG9yZRgBIAEoBBISCgpwOTlfbWljcm9zGAIgASgDIo4CCgVIZWxsbxIYChBwcm90b2NvbF92ZXJzaW9uGAEgASgNEi0KC3NvdXJjZV9raW5kGAIgASgOMhguc2Vzc2lvbnBiLnYxLlNvdXJjZUtpbmQSDwoHdmVyc2lvbhgDIAEoCRIuCgxjYXBhYmlsaXRpZXMYBCADKA4yGC5zZXNzaW9ucGIudjEuQ2FwYWJpbGl0eRIsCg5jb25maWdfZGVmYXVsdBgFIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJAoGbGltaXRzGAYgASgLMhQuc2Vzc2lvbnBiLnYxLkxpbWl0cxInCgRsaXZlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkxpdmVDbHVzdGVyIpQBCgtMaXZlQ2x1c3RlchISCgpjbHVzdGVyX2lkGAEgASgEEicKBnN0b3JlcxgCIAMoCzIXLnNlc3Npb25wYi52MS5MaXZlU3RvcmUSEAoIZW1iZWRkZWQYAyABKAgSJgoEcm9sZRgEIAEoDjIYLnNlc3Npb25wYi52MS5WaWV3ZXJSb2xlEg4KBmhpZGRlbhgFIAEoCSJQCglMaXZlU3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDwoHYWRkcmVzcxgCIAEoCRIPCgd2ZXJzaW9uGAMgASgJEg8KB2Rpc2tfaWQYBCABKAQi4QIKBkxpbWl0cxISCgpzdG9yZXNfbWF4GAEgASgNEhoKEmxhdGVuY3lfbWljcm9zX21pbhgCIAEoAxIaChJsYXRlbmN5X21pY3Jvc19tYXgYAyABKAMSFAoMbG9zc19wcG1fbWF4GAQgASgNEhcKD2Rpc2tfbWljcm9zX21heBgFIAEoAxIVCg1rZXlfYnl0ZXNfbWF4GAYgASgNEhcKD3ZhbHVlX2J5dGVzX21heBgHIAEoDRIUCgxyZXF1ZXN0c19tYXgYCCABKA0SEwoLY2xpZW50c19tYXgYCSABKA0SIgoaZWxlY3Rpb25fdGltZW91dF90aWNrc19tYXgYCiABKA0SGAoQcmVnaW9uX2J5dGVzX21pbhgLIAEoBBIgChhzbmFwc2hvdF9jaHVua19ieXRlc19taW4YDCABKA0SIQoZb3BlcmF0aW9uc19wZXJfc2Vjb25kX21heBgNIAEoDSKLBwoHQ29tbWFuZBIKCgJpZBgBIAEoBBIkCgVyZXNldBgCIAEoCzITLnNlc3Npb25wYi52MS5SZXNldEgAEiIKBHN0ZXAYAyABKAsyEi5zZXNzaW9ucGIudjEuU3RlcEgAEiIKBHBsYXkYBCABKAsyEi5zZXNzaW9ucGIudjEuUGxheUgAEiQKBXBhdXNlGAUgASgLMhMuc2Vzc2lvbnBiLnYxLlBhdXNlSAASIAoDYWN0GAYgASgLMhEuc2Vzc2lvbnBiLnYxLkFjdEgAEiIKBHNlZWsYByABKAsyEi5zZXNzaW9ucGIudjEuU2Vla0gAEikKCGdldF9oYXNoGAggASgLMhUuc2Vzc2lvbnBiLnYxLkdldEhhc2hIABItCgpleHBvcnRfcnVuGAkgASgLMhcuc2Vzc2lvbnBiLnYxLkV4cG9ydFJ1bkgAEjMKDXN3aXRjaF9icmFuY2gYCiABKAsyGi5zZXNzaW9ucGIudjEuU3dpdGNoQnJhbmNoSAASMQoMZ2V0X2tleWZyYW1lGAsgASgLMhkuc2Vzc2lvbnBiLnYxLkdldEtleWZyYW1lSAASLwoLZ2V0X2hpc3RvcnkYDCABKAsyGC5zZXNzaW9ucGIudjEuR2V0SGlzdG9yeUgAEjUKDmNoZWNrX3JlY292ZXJ5GA0gASgLMhsuc2Vzc2lvbnBiLnYxLkNoZWNrUmVjb3ZlcnlIABI1ChBzZXRfZXZlbnRfZmlsdGVyGA4gASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVySAASMwoNcmVwbGFjZV9zdG9yZRgPIAEoCzIaLnNlc3Npb25wYi52MS5SZXBsYWNlU3RvcmVIABIvCgtzZXRfd2F0Y2hlcxgQIAEoCzIYLnNlc3Npb25wYi52MS5TZXRXYXRjaGVzSAASMAoMc2V0X2JyYW5jaGVzGBEgASgLMhguc2Vzc2lvbnBiLnYxLkJyYW5jaExpc3RIABItCgpnZXRfaW5zaWRlGBIgASgLMhcuc2Vzc2lvbnBiLnYxLkdldEluc2lkZUgAEjwKEmZpbmRfY29ycmVjdGVkX2J1ZxgTIAEoCzIeLnNlc3Npb25wYi52MS5GaW5kQ29ycmVjdGVkQnVnSAASKQoIZ2V0X3Bhc3QYFCABKAsyFS5zZXNzaW9ucGIudjEuR2V0UGFzdEgAQgkKB2NvbW1hbmQiWgoFUmVzZXQSHgoDcnVuGAEgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bhIYChByZXN0b3JlX3Bvc2l0aW9uGAIgASgIEhcKD2xhdGVzdF9yZXZpc2lvbhgDIAEoCCJSCgRTdGVwEiQKBHVuaXQYASABKA4yFi5zZXNzaW9ucGIudjEuU3RlcFVuaXQSEAoIc3RvcmVfaWQYAiABKAQSEgoKbm93X21pY3JvcxgDIAEoAyJlCgRQbGF5EiAKBHBhY2UYASABKA4yEi5zZXNzaW9ucGIudjEuUGFjZRIRCglzcGVlZF9wcG0YAiABKAMSFQoNZmxpZ2h0X21pY3JvcxgDIAEoAxIRCgl1bnRpbF9zZXEYBCABKAQiBwoFUGF1c2UiMgoKU2V0V2F0Y2hlcxIkCgd3YXRjaGVzGAEgAygLMhMuc2Vzc2lvbnBiLnYxLldhdGNoImsKBVdhdGNoEgoKAmlkGAEgASgNEhEKCWNvbmRpdGlvbhgCIAEoCRIRCglhZnRlcl9zZXEYAyABKAQSDQoFcGF1c2UYBCABKAgSDQoFYWdhaW4YBSABKAgSEgoKbWljcm9zX21heBgGIAEoAyI0CghXYXRjaE1ldBIKCgJpZBgBIAEoDRILCgNzZXEYAiABKAQSDwoHZXhwaXJlZBgDIAEoCCIrCgNBY3QSJAoGYWN0aW9uGAEgASgLMhQuc2Vzc2lvbnBiLnYxLkFjdGlvbiJNCgRTZWVrEgsKA3NlcRgBIAEoBBISCgpub3dfbWljcm9zGAIgASgDEiQKBmZ1dHVyZRgDIAEoDjIULnNlc3Npb25wYi52MS5GdXR1cmUiCQoHR2V0SGFzaCILCglFeHBvcnRSdW4iIQoMU3dpdGNoQnJhbmNoEhEKCWJyYW5jaF9pZBgBIAEoDSINCgtHZXRLZXlmcmFtZSIMCgpHZXRIaXN0b3J5IjYKDUNoZWNrUmVjb3ZlcnkSDAoEc2VlZBgBIAEoBBIXCg93aXRob3V0X2hlYWxpbmcYAiABKAgiEgoQRmluZENvcnJlY3RlZEJ1ZyJWCgdHZXRQYXN0EhAKCGVudHJ5X2lkGAEgASgGEhYKCXJlZ2lvbl9pZBgCIAEoBEgAiAEBEhMKC2ZpcnN0X2V2ZW50GAMgASgNQgwKCl9yZWdpb25faWQivgIKBVJlcGx5EhIKCmNvbW1hbmRfaWQYASABKAQSDwoHZmFpbHVyZRgCIAEoCRIoCgRoYXNoGAMgASgLMhguc2Vzc2lvbnBiLnYxLkhhc2hSZXN1bHRIABIgCgNydW4YBCABKAsyES5zZXNzaW9ucGIudjEuUnVuSAASJgoDYWN0GAUgASgLMhcuc2Vzc2lvbnBiLnYxLkFjdFJlc3VsdEgAEigKB2hpc3RvcnkYBiABKAsyFS5zZXNzaW9ucGIudjEuSGlzdG9yeUgAEjAKCHJlY292ZXJ5GAcgASgLMhwuc2Vzc2lvbnBiLnYxLlJlY292ZXJ5UmVzdWx0SAASFwoNY29ycmVjdGVkX2J1ZxgJIAEoCUgAEg8KB2luc2lkZXMYCCADKAwSDAoEcGFzdBgKIAEoDEIICgZyZXN1bHQiRgoJR2V0SW5zaWRlEhAKCHN0b3JlX2lkGAEgASgEEhEKCWZyb21fc3RlcBgCIAEoBBIUCgx0aHJvdWdoX3N0ZXAYAyABKAQiSgoHSGlzdG9yeRIrCgpvcGVyYXRpb25zGAEgAygLMhcuc2Vzc2lvbnBiLnYxLk9wZXJhdGlvbhISCgpub3dfbWljcm9zGAIgASgDIoYBCg5SZWNvdmVyeVJlc3VsdBIQCghyZWNvdmVycxgBIAEoCBIPCgdtZXNzYWdlGAIgASgJEhEKCXN0b3JlX2lkcxgDIAMoBBItCgdyZWdpb25zGAQgAygLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvblJlY292ZXJ5Eg8KB2xhZ2dpbmcYBSADKAkibwoOUmVnaW9uUmVjb3ZlcnkSEQoJcmVnaW9uX2lkGAEgASgEEg4KBnNlcnZlcxgCIAEoCBIUCgxhZnRlcl9taWNyb3MYAyABKAMSDgoGcmVhc29uGAQgASgJEhQKDGxlYWRlcl9zdG9yZRgFIAEoBCKWAQoHVmVyZGljdBInCgRraW5kGAEgASgOMhkuc2Vzc2lvbnBiLnYxLlZlcmRpY3RLaW5kEg8KB21lc3NhZ2UYAiABKAkSDwoHY2hlY2tlZBgDIAEoDRIQCghsZWZ0X291dBgEIAEoDRIuCgxrZXlfdmVyZGljdHMYBSADKAsyGC5zZXNzaW9ucGIudjEuS2V5VmVyZGljdCKvAQoKS2V5VmVyZGljdBIMCgRrZXlzGAEgAygMEicKBGtpbmQYAiABKA4yGS5zZXNzaW9ucGIudjEuVmVyZGljdEtpbmQSDwoHbWVzc2FnZRgDIAEoCRIVCg1vcGVyYXRpb25faWRzGAQgAygEEiEKGWxvbmdlc3RfbGluZWFyaXphdGlvbl9pZHMYBSADKAQSDwoHY2hlY2tlZBgGIAEoDRIOCgZzdGF0ZXMYByABKAQiGgoKSGFzaFJlc3VsdBIMCgRoYXNoGAEgASgJIlYKCUFjdFJlc3VsdBIUCgxvcGVyYXRpb25faWQYASABKAQSMwoIcmVzcG9uc2UYAiABKAsyIS5yYWZ0Y21kcGIudjEuUmFmdENvbW1hbmRSZXNwb25zZSLuAgoGU3RhdHVzEhIKCm5vd19taWNyb3MYASABKAMSCwoDc2VxGAIgASgEEhAKCGhlYWRfc2VxGAMgASgEEg0KBXN0ZXBzGAQgASgEEg8KB3BsYXlpbmcYBSABKAgSFAoMZmFzdF9mb3J3YXJkGAYgASgIEhEKCXNwZWVkX3BwbRgHIAEoAxIRCglicmFuY2hfaWQYCCABKA0SIAoEd29yaxgJIAEoCzISLnNlc3Npb25wYi52MS5Xb3JrEhUKDWFjdGlvbnNfYWhlYWQYCiABKA0SGgoSbWVzc2FnZXNfaW5fZmxpZ2h0GAsgASgNEg8KB2FjdGlvbnMYDCABKA0SJgoEbGl2ZRgNIAEoCzIYLnNlc3Npb25wYi52MS5MaXZlU3RhdHVzEjAKE3VuaGFzaGVkX3Zpb2xhdGlvbnMYDiADKAsyEy5zZXNzaW9ucGIudjEuRXZlbnQSFQoNY29ycmVjdGVkX2J1ZxgPIAEoCSKaAwoKTGl2ZVN0YXR1cxIzCgt1bnJlYWNoYWJsZRgBIAMoCzIeLnNlc3Npb25wYi52MS5TdG9yZVVucmVhY2hhYmxlEg8KB3ZpZXdlcnMYAiABKA0SDgoGZXZlbnRzGAMgASgEEhQKDGV2ZW50c19zaG93bhgEIAEoBBIuCgtyZXBsYWNlbWVudBgFIAEoCzIZLnNlc3Npb25wYi52MS5SZXBsYWNlbWVudBIxCg1sb3N0X3JlcGxpY2FzGAYgAygLMhouc2Vzc2lvbnBiLnYxLkxvc3RSZXBsaWNhcxIuCgdiYWxhbmNlGAwgASgLMh0uc2Vzc2lvbnBiLnYxLkJhbGFuY2VQcm9ncmVzcxIkCgZoZWFsdGgYDSABKAsyFC5zZXNzaW9ucGIudjEuSGVhbHRoEhMKC3dhbGxfbWljcm9zGA4gASgDEhMKC2xhdGVfbWljcm9zGA8gASgDEikKBnN0b3JlcxgQIAMoCzIZLnNlc3Npb25wYi52MS5TdG9yZVN0YXR1cxISCgppc19zYW1wbGVkGBEgASgIIl8KC1N0b3JlU3RhdHVzEhAKCHN0b3JlX2lkGAEgASgEEhUKDXVwdGltZV9taWNyb3MYAiABKAMSEgoKZnJlZV9ieXRlcxgDIAEoBBITCgt0b3RhbF9ieXRlcxgEIAEoBCJsCgZIZWFsdGgSKAoFc3RhdGUYASABKA4yGS5zZXNzaW9ucGIudjEuSGVhbHRoU3RhdGUSDwoHc3VtbWFyeRgCIAEoCRIPCgdkZXRhaWxzGAMgAygJEhYKDnJldGlyZWRfc3RvcmVzGAQgAygEIlgKDExvc3RSZXBsaWNhcxIQCghzdG9yZV9pZBgBIAEoBBISCgpyZWdpb25faWRzGAIgAygEEg4KBmJlaGluZBgDIAEoCBISCgpieXRlc19sZWZ0GAQgASgEIqYBCgtSZXBsYWNlbWVudBIQCghzdG9yZV9pZBgBIAEoBBIVCg13aXRoX3N0b3JlX2lkGAIgASgEEhUKDXJlZ2lvbnNfbW92ZWQYAyABKA0SDwoHcmVnaW9ucxgEIAEoDRIPCgdwcm9ibGVtGAUgASgJEg0KBWVuZGVkGAYgASgIEhIKCmJ5dGVzX2RvbmUYByABKAQSEgoKYnl0ZXNfbGVmdBgIIAEoBCJRChBTdG9yZVVucmVhY2hhYmxlEhAKCHN0b3JlX2lkGAEgASgEEg4KBnJlYXNvbhgCIAEoCRIbChNzaWxlbnRfc2luY2VfbWljcm9zGAMgASgDIvEBCglSZWNvcmRpbmcSDwoHdmVyc2lvbhgBIAEoCRIiCgVoZWxsbxgCIAEoCzITLnNlc3Npb25wYi52MS5IZWxsbxITCgt3YWxsX21pY3JvcxgDIAEoAxIwCghzZWdtZW50cxgEIAMoCzIeLnNlc3Npb25wYi52MS5SZWNvcmRpbmdTZWdtZW50EisKB21ldHJpY3MYBSADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg0KBW5vdGVzGAYgAygJEg4KBmFuc3dlchgHIAEoDBIOCgZyZXBvcnQYCCABKAwSDAoEcGFzdBgJIAEoDCKyAQoQUmVjb3JkaW5nU2VnbWVudBIoCghrZXlmcmFtZRgBIAEoCzIWLnNlc3Npb25wYi52MS5LZXlmcmFtZRIjCgZldmVudHMYAiADKAsyEy5zZXNzaW9ucGIudjEuRXZlbnQSHgoDZ2FwGAMgASgLMhEuc2Vzc2lvbnBiLnYxLkdhcBIvCglvdmVydmlld3MYBCADKAsyHC5zZXNzaW9ucGIudjEuUmVnaW9uT3ZlcnZpZXciOAoEV29yaxITCgtkZXNjcmlwdGlvbhgBIAEoCRIMCgRkb25lGAIgASgEEg0KBXRvdGFsGAMgASgEIsMBCgZCcmFuY2gSCgoCaWQYASABKA0SEQoJcGFyZW50X2lkGAIgASgNEhAKCGZvcmtfc2VxGAMgASgEEhMKC2ZvcmtfbWljcm9zGAQgASgDEg8KB2FjdGlvbnMYBSABKA0SEAoIaGVhZF9zZXEYBiABKAQSHgoDcnVuGAcgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bhIVCg1hY3Rpb25zX2tub3duGAggASgNEhkKEWFjdGlvbnNfb2ZfcGFyZW50GAkgASgNIm0KCkJyYW5jaExpc3QSJgoIYnJhbmNoZXMYASADKAsyFC5zZXNzaW9ucGIudjEuQnJhbmNoEhEKCWJyYW5jaF9pZBgCIAEoDRIkCgd3YXRjaGVzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLldhdGNoKnYKClNvdXJjZUtpbmQSGwoXU09VUkNFX0tJTkRfVU5TUEVDSUZJRUQQABIaChZTT1VSQ0VfS0lORF9TSU1VTEFUSU9OEAESFAoQU09VUkNFX0tJTkRfTElWRRACEhkKFVNPVVJDRV9LSU5EX1JFQ09SRElORxADKs0GCgpDYXBhYmlsaXR5EhoKFkNBUEFCSUxJVFlfVU5TUEVDSUZJRUQQABITCg9DQVBBQklMSVRZX1NURVAQARITCg9DQVBBQklMSVRZX1BMQVkQAhIWChJDQVBBQklMSVRZX0dPX0JBQ0sQAxIWChJDQVBBQklMSVRZX1BST1BPU0UQBBIbChdDQVBBQklMSVRZX0NSQVNIX1NUT1JFUxAFEh8KG0NBUEFCSUxJVFlfQ09OVFJPTF9NRVNTQUdFUxAGEh4KGkNBUEFCSUxJVFlfVElNRV9PVVRfU1RPUkVTEAcSHQoZQ0FQQUJJTElUWV9DSEFOR0VfTkVUV09SSxAIEhoKFkNBUEFCSUxJVFlfQ0hBTkdFX0RJU0sQCRIUChBDQVBBQklMSVRZX1JFU0VUEAoSGQoVQ0FQQUJJTElUWV9FWFBPUlRfUlVOEAsSGQoVQ0FQQUJJTElUWV9BRERfU1RPUkVTEAwSHQoZQ0FQQUJJTElUWV9DSEFOR0VfUkVHSU9OUxANEhsKF0NBUEFCSUxJVFlfQ0hBTkdFX0xJTktTEA4SGQoVQ0FQQUJJTElUWV9GQUlMX0RJU0tTEA8SGwoXQ0FQQUJJTElUWV9QQVVTRV9TVE9SRVMQEBIcChhDQVBBQklMSVRZX0NIQU5HRV9DTE9DS1MQERIYChRDQVBBQklMSVRZX1dPUktMT0FEUxASEhoKFkNBUEFCSUxJVFlfR0VUX0hJU1RPUlkQExIdChlDQVBBQklMSVRZX0NIRUNLX1JFQ09WRVJZEBQSFQoRQ0FQQUJJTElUWV9SRUNPUkQQFRIcChhDQVBBQklMSVRZX0ZJTFRFUl9FVkVOVFMQFhIdChlDQVBBQklMSVRZX1JFUExBQ0VfU1RPUkVTEBcSEwoPQ0FQQUJJTElUWV9SRUFEEBgSFAoQQ0FQQUJJTElUWV9XQVRDSBAZEhkKFUNBUEFCSUxJVFlfR0VUX0lOU0lERRAaEhYKEkNBUEFCSUxJVFlfQkFMQU5DRRAbEhcKE0NBUEFCSUxJVFlfR0VUX1BBU1QQHBIZChVDQVBBQklMSVRZX1NMT1dfTElOS1MQHRIXChNDQVBBQklMSVRZX0dFVF9LRVlTEB4qWwoKVmlld2VyUm9sZRIbChdWSUVXRVJfUk9MRV9VTlNQRUNJRklFRBAAEhYKElZJRVdFUl9ST0xFX1ZJRVdFUhABEhgKFFZJRVdFUl9ST0xFX09QRVJBVE9SEAIqzQEKCFN0ZXBVbml0EhkKFVNURVBfVU5JVF9VTlNQRUNJRklFRBAAEhMKD1NURVBfVU5JVF9FVkVOVBABEh8KG1NURVBfVU5JVF9FVkVOVF9FWENFUFRfVElDSxACEhIKDlNURVBfVU5JVF9USUNLEAMSFQoRU1RFUF9VTklUX01FU1NBR0UQBBIZChVTVEVQX1VOSVRfSU5URVJFU1RJTkcQBRISCg5TVEVQX1VOSVRfVElNRRAGEhYKElNURVBfVU5JVF9USUNLX0FMTBAHKk4KBFBhY2USFAoQUEFDRV9VTlNQRUNJRklFRBAAEg4KClBBQ0VfU1RPUlkQARIOCgpQQUNFX0ZJWEVEEAISEAoMUEFDRV9JTlNUQU5UEAMqWAoGRnV0dXJlEhYKEkZVVFVSRV9VTlNQRUNJRklFRBAAEg8KC0ZVVFVSRV9LRUVQEAESEQoNRlVUVVJFX0JSQU5DSBACEhIKDkZVVFVSRV9ESVNDQVJEEAMqgQEKC1ZlcmRpY3RLaW5kEhwKGFZFUkRJQ1RfS0lORF9VTlNQRUNJRklFRBAAEh0KGVZFUkRJQ1RfS0lORF9MSU5FQVJJWkFCTEUQARIZChVWRVJESUNUX0tJTkRfVklPTEFURUQQAhIaChZWRVJESUNUX0tJTkRfVU5ERUNJREVEEAMqfgoLSGVhbHRoU3RhdGUSHAoYSEVBTFRIX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUSEVBTFRIX1NUQVRFX0hFQUxUSFkQARIZChVIRUFMVEhfU1RBVEVfREVHUkFERUQQAhIcChhIRUFMVEhfU1RBVEVfVU5BVkFJTEFCTEUQA0IpWidyYWZ0cGxheS9jb3JlL3BiL3Nlc3Npb25wYi92MTtzZXNzaW9ucGJiBnByb3RvMw", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_event, file_sessionpb_v1_fault, file_sessionpb_v1_run]);
+  fileDesc("ChpzZXNzaW9ucGIvdjEvc2Vzc2lvbi5wcm90bxIMc2Vzc2lvbnBiLnYxIrwBCgdSZXF1ZXN0EicKCGNvbW1hbmRzGAEgAygLMhUuc2Vzc2lvbnBiLnYxLkNvbW1hbmQSFgoOZWxhcHNlZF9taWNyb3MYAiABKAMSFQoNYnVkZ2V0X21pY3JvcxgDIAEoAxIkCgZhdHRhY2gYBCABKAsyFC5zZXNzaW9ucGIudjEuQXR0YWNoEhoKEm9taXRfa25vd25fYWN0aW9ucxgFIAEoCBIXCg9zaG93bl9yZWdpb25faWQYBiABKAQiYgoGQXR0YWNoEhgKEHByb3RvY29sX3ZlcnNpb24YASABKA0SDQoFdG9rZW4YAiABKAkSLwoMZXZlbnRfZmlsdGVyGAMgASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVyIn0KC0V2ZW50RmlsdGVyEhIKCnJlZ2lvbl9pZHMYASADKAQSEQoJc3RvcmVfaWRzGAIgAygEEjAKDWV4Y2x1ZGVfdHlwZXMYAyADKA4yGS5zZXNzaW9ucGIudjEuTWVzc2FnZVR5cGUSFQoNZXhjbHVkZV90aWNrcxgEIAEoCCLSAwoFRnJhbWUSIgoFaGVsbG8YASABKAsyEy5zZXNzaW9ucGIudjEuSGVsbG8SKAoIa2V5ZnJhbWUYAiABKAsyFi5zZXNzaW9ucGIudjEuS2V5ZnJhbWUSIwoGZXZlbnRzGAMgAygLMhMuc2Vzc2lvbnBiLnYxLkV2ZW50EiQKB3JlcGxpZXMYBCADKAsyEy5zZXNzaW9ucGIudjEuUmVwbHkSJAoGc3RhdHVzGAUgASgLMhQuc2Vzc2lvbnBiLnYxLlN0YXR1cxItCgticmFuY2hfbGlzdBgGIAEoCzIYLnNlc3Npb25wYi52MS5CcmFuY2hMaXN0EisKB21ldHJpY3MYByADKAsyGi5zZXNzaW9ucGIudjEuTWV0cmljc1BvaW50Eg4KBmNsb3NlZBgIIAEoCRIeCgNnYXAYCSABKAsyES5zZXNzaW9ucGIudjEuR2FwEisKC3dhdGNoZXNfbWV0GAogAygLMhYuc2Vzc2lvbnBiLnYxLldhdGNoTWV0EhMKC2FjdGlvbl9zZXFzGAsgAygEEi4KCG92ZXJ2aWV3GAwgASgLMhwuc2Vzc2lvbnBiLnYxLlJlZ2lvbk92ZXJ2aWV3EgwKBHBhc3QYDSABKAwifAoOUmVnaW9uT3ZlcnZpZXcSEwoLdGltZV9taWNyb3MYASABKAMSDwoHcmVnaW9ucxgCIAEoDRIiCgdjaGFuZ2VkGAMgAygLMhEubWV0YXBiLnYxLlJlZ2lvbhINCgV0YWJsZRgEIAEoDBIRCglzZWxlY3RpdmUYBSABKAgiJQoDR2FwEg4KBmV2ZW50cxgBIAEoBBIOCgZyZWFzb24YAiABKAki+QIKDE1ldHJpY3NQb2ludBITCgt0aW1lX21pY3JvcxgBIAEoAxITCgtzcGFuX21pY3JvcxgCIAEoAxIQCghhbnN3ZXJlZBgDIAEoBBIPCgdhcHBsaWVkGAQgASgEEhoKEmxhdGVuY3lfcDUwX21pY3JvcxgFIAEoAxIaChJsYXRlbmN5X3A5OV9taWNyb3MYBiABKAMSFgoObGVhZGVyX2NoYW5nZXMYByABKAQSFwoPc3luY19wNTBfbWljcm9zGAggASgDEhcKD3N5bmNfcDk5X21pY3JvcxgJIAEoAxIOCgZldmVudHMYCiABKAQSFwoPZXZlbnRzX2xlZnRfb3V0GAsgASgEEiwKB21lbWJlcnMYDCADKAsyGy5zZXNzaW9ucGIudjEuTWVtYmVyTWV0cmljcxITCgZmYWlsZWQYDSABKARIAIgBARIPCgd3YWl0aW5nGA4gASgEEhIKCmlzX3BhcnRpYWwYDyABKAhCCQoHX2ZhaWxlZCLmAQoNTWVtYmVyTWV0cmljcxIQCghzdG9yZV9pZBgBIAEoBBIWCg5kYXRhYmFzZV9ieXRlcxgCIAEoBBIbChNkYXRhYmFzZV9ieXRlc191c2VkGAMgASgEEhoKEmRhdGFiYXNlX2J5dGVzX21heBgEIAEoBBIQCghwcm9ibGVtcxgFIAMoCRIXCg9zeW5jX3A5OV9taWNyb3MYBiABKAMSGQoRY29tbWl0X3A5OV9taWNyb3MYByABKAMSLAoLcm91bmRfdHJpcHMYCCADKAsyFy5zZXNzaW9ucGIudjEuUm91bmRUcmlwIjEKCVJvdW5kVHJpcBIQCgh0b19zdG9yZRgBIAEoBBISCgpwOTlfbWljcm9zGAIgASgDIo4CCgVIZWxsbxIYChBwcm90b2NvbF92ZXJzaW9uGAEgASgNEi0KC3NvdXJjZV9raW5kGAIgASgOMhguc2Vzc2lvbnBiLnYxLlNvdXJjZUtpbmQSDwoHdmVyc2lvbhgDIAEoCRIuCgxjYXBhYmlsaXRpZXMYBCADKA4yGC5zZXNzaW9ucGIudjEuQ2FwYWJpbGl0eRIsCg5jb25maWdfZGVmYXVsdBgFIAEoCzIULnNlc3Npb25wYi52MS5Db25maWcSJAoGbGltaXRzGAYgASgLMhQuc2Vzc2lvbnBiLnYxLkxpbWl0cxInCgRsaXZlGAcgASgLMhkuc2Vzc2lvbnBiLnYxLkxpdmVDbHVzdGVyIpQBCgtMaXZlQ2x1c3RlchISCgpjbHVzdGVyX2lkGAEgASgEEicKBnN0b3JlcxgCIAMoCzIXLnNlc3Npb25wYi52MS5MaXZlU3RvcmUSEAoIZW1iZWRkZWQYAyABKAgSJgoEcm9sZRgEIAEoDjIYLnNlc3Npb25wYi52MS5WaWV3ZXJSb2xlEg4KBmhpZGRlbhgFIAEoCSJQCglMaXZlU3RvcmUSEAoIc3RvcmVfaWQYASABKAQSDwoHYWRkcmVzcxgCIAEoCRIPCgd2ZXJzaW9uGAMgASgJEg8KB2Rpc2tfaWQYBCABKAQi4QIKBkxpbWl0cxISCgpzdG9yZXNfbWF4GAEgASgNEhoKEmxhdGVuY3lfbWljcm9zX21pbhgCIAEoAxIaChJsYXRlbmN5X21pY3Jvc19tYXgYAyABKAMSFAoMbG9zc19wcG1fbWF4GAQgASgNEhcKD2Rpc2tfbWljcm9zX21heBgFIAEoAxIVCg1rZXlfYnl0ZXNfbWF4GAYgASgNEhcKD3ZhbHVlX2J5dGVzX21heBgHIAEoDRIUCgxyZXF1ZXN0c19tYXgYCCABKA0SEwoLY2xpZW50c19tYXgYCSABKA0SIgoaZWxlY3Rpb25fdGltZW91dF90aWNrc19tYXgYCiABKA0SGAoQcmVnaW9uX2J5dGVzX21pbhgLIAEoBBIgChhzbmFwc2hvdF9jaHVua19ieXRlc19taW4YDCABKA0SIQoZb3BlcmF0aW9uc19wZXJfc2Vjb25kX21heBgNIAEoDSK2BwoHQ29tbWFuZBIKCgJpZBgBIAEoBBIkCgVyZXNldBgCIAEoCzITLnNlc3Npb25wYi52MS5SZXNldEgAEiIKBHN0ZXAYAyABKAsyEi5zZXNzaW9ucGIudjEuU3RlcEgAEiIKBHBsYXkYBCABKAsyEi5zZXNzaW9ucGIudjEuUGxheUgAEiQKBXBhdXNlGAUgASgLMhMuc2Vzc2lvbnBiLnYxLlBhdXNlSAASIAoDYWN0GAYgASgLMhEuc2Vzc2lvbnBiLnYxLkFjdEgAEiIKBHNlZWsYByABKAsyEi5zZXNzaW9ucGIudjEuU2Vla0gAEikKCGdldF9oYXNoGAggASgLMhUuc2Vzc2lvbnBiLnYxLkdldEhhc2hIABItCgpleHBvcnRfcnVuGAkgASgLMhcuc2Vzc2lvbnBiLnYxLkV4cG9ydFJ1bkgAEjMKDXN3aXRjaF9icmFuY2gYCiABKAsyGi5zZXNzaW9ucGIudjEuU3dpdGNoQnJhbmNoSAASMQoMZ2V0X2tleWZyYW1lGAsgASgLMhkuc2Vzc2lvbnBiLnYxLkdldEtleWZyYW1lSAASLwoLZ2V0X2hpc3RvcnkYDCABKAsyGC5zZXNzaW9ucGIudjEuR2V0SGlzdG9yeUgAEjUKDmNoZWNrX3JlY292ZXJ5GA0gASgLMhsuc2Vzc2lvbnBiLnYxLkNoZWNrUmVjb3ZlcnlIABI1ChBzZXRfZXZlbnRfZmlsdGVyGA4gASgLMhkuc2Vzc2lvbnBiLnYxLkV2ZW50RmlsdGVySAASMwoNcmVwbGFjZV9zdG9yZRgPIAEoCzIaLnNlc3Npb25wYi52MS5SZXBsYWNlU3RvcmVIABIvCgtzZXRfd2F0Y2hlcxgQIAEoCzIYLnNlc3Npb25wYi52MS5TZXRXYXRjaGVzSAASMAoMc2V0X2JyYW5jaGVzGBEgASgLMhguc2Vzc2lvbnBiLnYxLkJyYW5jaExpc3RIABItCgpnZXRfaW5zaWRlGBIgASgLMhcuc2Vzc2lvbnBiLnYxLkdldEluc2lkZUgAEjwKEmZpbmRfY29ycmVjdGVkX2J1ZxgTIAEoCzIeLnNlc3Npb25wYi52MS5GaW5kQ29ycmVjdGVkQnVnSAASKQoIZ2V0X3Bhc3QYFCABKAsyFS5zZXNzaW9ucGIudjEuR2V0UGFzdEgAEikKCGdldF9rZXlzGBUgASgLMhUuc2Vzc2lvbnBiLnYxLkdldEtleXNIAEIJCgdjb21tYW5kIloKBVJlc2V0Eh4KA3J1bhgBIAEoCzIRLnNlc3Npb25wYi52MS5SdW4SGAoQcmVzdG9yZV9wb3NpdGlvbhgCIAEoCBIXCg9sYXRlc3RfcmV2aXNpb24YAyABKAgiUgoEU3RlcBIkCgR1bml0GAEgASgOMhYuc2Vzc2lvbnBiLnYxLlN0ZXBVbml0EhAKCHN0b3JlX2lkGAIgASgEEhIKCm5vd19taWNyb3MYAyABKAMiZQoEUGxheRIgCgRwYWNlGAEgASgOMhIuc2Vzc2lvbnBiLnYxLlBhY2USEQoJc3BlZWRfcHBtGAIgASgDEhUKDWZsaWdodF9taWNyb3MYAyABKAMSEQoJdW50aWxfc2VxGAQgASgEIgcKBVBhdXNlIjIKClNldFdhdGNoZXMSJAoHd2F0Y2hlcxgBIAMoCzITLnNlc3Npb25wYi52MS5XYXRjaCJrCgVXYXRjaBIKCgJpZBgBIAEoDRIRCgljb25kaXRpb24YAiABKAkSEQoJYWZ0ZXJfc2VxGAMgASgEEg0KBXBhdXNlGAQgASgIEg0KBWFnYWluGAUgASgIEhIKCm1pY3Jvc19tYXgYBiABKAMiNAoIV2F0Y2hNZXQSCgoCaWQYASABKA0SCwoDc2VxGAIgASgEEg8KB2V4cGlyZWQYAyABKAgiKwoDQWN0EiQKBmFjdGlvbhgBIAEoCzIULnNlc3Npb25wYi52MS5BY3Rpb24iTQoEU2VlaxILCgNzZXEYASABKAQSEgoKbm93X21pY3JvcxgCIAEoAxIkCgZmdXR1cmUYAyABKA4yFC5zZXNzaW9ucGIudjEuRnV0dXJlIgkKB0dldEhhc2giCwoJRXhwb3J0UnVuIiEKDFN3aXRjaEJyYW5jaBIRCglicmFuY2hfaWQYASABKA0iDQoLR2V0S2V5ZnJhbWUiDAoKR2V0SGlzdG9yeSI2Cg1DaGVja1JlY292ZXJ5EgwKBHNlZWQYASABKAQSFwoPd2l0aG91dF9oZWFsaW5nGAIgASgIIhIKEEZpbmRDb3JyZWN0ZWRCdWciVgoHR2V0UGFzdBIQCghlbnRyeV9pZBgBIAEoBhIWCglyZWdpb25faWQYAiABKARIAIgBARITCgtmaXJzdF9ldmVudBgDIAEoDUIMCgpfcmVnaW9uX2lkIuUCCgVSZXBseRISCgpjb21tYW5kX2lkGAEgASgEEg8KB2ZhaWx1cmUYAiABKAkSKAoEaGFzaBgDIAEoCzIYLnNlc3Npb25wYi52MS5IYXNoUmVzdWx0SAASIAoDcnVuGAQgASgLMhEuc2Vzc2lvbnBiLnYxLlJ1bkgAEiYKA2FjdBgFIAEoCzIXLnNlc3Npb25wYi52MS5BY3RSZXN1bHRIABIoCgdoaXN0b3J5GAYgASgLMhUuc2Vzc2lvbnBiLnYxLkhpc3RvcnlIABIwCghyZWNvdmVyeRgHIAEoCzIcLnNlc3Npb25wYi52MS5SZWNvdmVyeVJlc3VsdEgAEhcKDWNvcnJlY3RlZF9idWcYCSABKAlIABIlCgRrZXlzGAsgASgLMhUuc2Vzc2lvbnBiLnYxLktleVBhZ2VIABIPCgdpbnNpZGVzGAggAygMEgwKBHBhc3QYCiABKAxCCAoGcmVzdWx0IkYKCUdldEluc2lkZRIQCghzdG9yZV9pZBgBIAEoBBIRCglmcm9tX3N0ZXAYAiABKAQSFAoMdGhyb3VnaF9zdGVwGAMgASgEIlYKB0dldEtleXMSDgoGcHJlZml4GAEgASgMEhAKCGZyb21fa2V5GAIgASgMEhAKCGtleXNfbWF4GAMgASgNEhcKD3ZhbHVlX2J5dGVzX21heBgEIAEoDSKdAQoHS2V5UGFnZRIiCgRyb3dzGAEgAygLMhQuc2Vzc2lvbnBiLnYxLktleVJvdxIQCghuZXh0X2tleRgCIAEoDBIPCgdwcm9ibGVtGAMgASgJEioKCHJlcGxpY2FzGAQgAygLMhguc2Vzc2lvbnBiLnYxLktleVJlcGxpY2ESCwoDc2VxGAUgASgEEhIKCm5vd19taWNyb3MYBiABKAMiUQoGS2V5Um93EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDBIYChB2YWx1ZV9zaXplX2J5dGVzGAMgASgNEhEKCXJlZ2lvbl9pZBgEIAEoBCJYCgpLZXlSZXBsaWNhEhEKCXJlZ2lvbl9pZBgBIAEoBBIQCghzdG9yZV9pZBgCIAEoBBIUCgxsZWFkZXJfc3RvcmUYAyABKAQSDwoHaXNfZG93bhgEIAEoCCJKCgdIaXN0b3J5EisKCm9wZXJhdGlvbnMYASADKAsyFy5zZXNzaW9ucGIudjEuT3BlcmF0aW9uEhIKCm5vd19taWNyb3MYAiABKAMihgEKDlJlY292ZXJ5UmVzdWx0EhAKCHJlY292ZXJzGAEgASgIEg8KB21lc3NhZ2UYAiABKAkSEQoJc3RvcmVfaWRzGAMgAygEEi0KB3JlZ2lvbnMYBCADKAsyHC5zZXNzaW9ucGIudjEuUmVnaW9uUmVjb3ZlcnkSDwoHbGFnZ2luZxgFIAMoCSJvCg5SZWdpb25SZWNvdmVyeRIRCglyZWdpb25faWQYASABKAQSDgoGc2VydmVzGAIgASgIEhQKDGFmdGVyX21pY3JvcxgDIAEoAxIOCgZyZWFzb24YBCABKAkSFAoMbGVhZGVyX3N0b3JlGAUgASgEIpYBCgdWZXJkaWN0EicKBGtpbmQYASABKA4yGS5zZXNzaW9ucGIudjEuVmVyZGljdEtpbmQSDwoHbWVzc2FnZRgCIAEoCRIPCgdjaGVja2VkGAMgASgNEhAKCGxlZnRfb3V0GAQgASgNEi4KDGtleV92ZXJkaWN0cxgFIAMoCzIYLnNlc3Npb25wYi52MS5LZXlWZXJkaWN0Iq8BCgpLZXlWZXJkaWN0EgwKBGtleXMYASADKAwSJwoEa2luZBgCIAEoDjIZLnNlc3Npb25wYi52MS5WZXJkaWN0S2luZBIPCgdtZXNzYWdlGAMgASgJEhUKDW9wZXJhdGlvbl9pZHMYBCADKAQSIQoZbG9uZ2VzdF9saW5lYXJpemF0aW9uX2lkcxgFIAMoBBIPCgdjaGVja2VkGAYgASgNEg4KBnN0YXRlcxgHIAEoBCIaCgpIYXNoUmVzdWx0EgwKBGhhc2gYASABKAkiVgoJQWN0UmVzdWx0EhQKDG9wZXJhdGlvbl9pZBgBIAEoBBIzCghyZXNwb25zZRgCIAEoCzIhLnJhZnRjbWRwYi52MS5SYWZ0Q29tbWFuZFJlc3BvbnNlIu4CCgZTdGF0dXMSEgoKbm93X21pY3JvcxgBIAEoAxILCgNzZXEYAiABKAQSEAoIaGVhZF9zZXEYAyABKAQSDQoFc3RlcHMYBCABKAQSDwoHcGxheWluZxgFIAEoCBIUCgxmYXN0X2ZvcndhcmQYBiABKAgSEQoJc3BlZWRfcHBtGAcgASgDEhEKCWJyYW5jaF9pZBgIIAEoDRIgCgR3b3JrGAkgASgLMhIuc2Vzc2lvbnBiLnYxLldvcmsSFQoNYWN0aW9uc19haGVhZBgKIAEoDRIaChJtZXNzYWdlc19pbl9mbGlnaHQYCyABKA0SDwoHYWN0aW9ucxgMIAEoDRImCgRsaXZlGA0gASgLMhguc2Vzc2lvbnBiLnYxLkxpdmVTdGF0dXMSMAoTdW5oYXNoZWRfdmlvbGF0aW9ucxgOIAMoCzITLnNlc3Npb25wYi52MS5FdmVudBIVCg1jb3JyZWN0ZWRfYnVnGA8gASgJIpoDCgpMaXZlU3RhdHVzEjMKC3VucmVhY2hhYmxlGAEgAygLMh4uc2Vzc2lvbnBiLnYxLlN0b3JlVW5yZWFjaGFibGUSDwoHdmlld2VycxgCIAEoDRIOCgZldmVudHMYAyABKAQSFAoMZXZlbnRzX3Nob3duGAQgASgEEi4KC3JlcGxhY2VtZW50GAUgASgLMhkuc2Vzc2lvbnBiLnYxLlJlcGxhY2VtZW50EjEKDWxvc3RfcmVwbGljYXMYBiADKAsyGi5zZXNzaW9ucGIudjEuTG9zdFJlcGxpY2FzEi4KB2JhbGFuY2UYDCABKAsyHS5zZXNzaW9ucGIudjEuQmFsYW5jZVByb2dyZXNzEiQKBmhlYWx0aBgNIAEoCzIULnNlc3Npb25wYi52MS5IZWFsdGgSEwoLd2FsbF9taWNyb3MYDiABKAMSEwoLbGF0ZV9taWNyb3MYDyABKAMSKQoGc3RvcmVzGBAgAygLMhkuc2Vzc2lvbnBiLnYxLlN0b3JlU3RhdHVzEhIKCmlzX3NhbXBsZWQYESABKAgiXwoLU3RvcmVTdGF0dXMSEAoIc3RvcmVfaWQYASABKAQSFQoNdXB0aW1lX21pY3JvcxgCIAEoAxISCgpmcmVlX2J5dGVzGAMgASgEEhMKC3RvdGFsX2J5dGVzGAQgASgEImwKBkhlYWx0aBIoCgVzdGF0ZRgBIAEoDjIZLnNlc3Npb25wYi52MS5IZWFsdGhTdGF0ZRIPCgdzdW1tYXJ5GAIgASgJEg8KB2RldGFpbHMYAyADKAkSFgoOcmV0aXJlZF9zdG9yZXMYBCADKAQiWAoMTG9zdFJlcGxpY2FzEhAKCHN0b3JlX2lkGAEgASgEEhIKCnJlZ2lvbl9pZHMYAiADKAQSDgoGYmVoaW5kGAMgASgIEhIKCmJ5dGVzX2xlZnQYBCABKAQipgEKC1JlcGxhY2VtZW50EhAKCHN0b3JlX2lkGAEgASgEEhUKDXdpdGhfc3RvcmVfaWQYAiABKAQSFQoNcmVnaW9uc19tb3ZlZBgDIAEoDRIPCgdyZWdpb25zGAQgASgNEg8KB3Byb2JsZW0YBSABKAkSDQoFZW5kZWQYBiABKAgSEgoKYnl0ZXNfZG9uZRgHIAEoBBISCgpieXRlc19sZWZ0GAggASgEIlEKEFN0b3JlVW5yZWFjaGFibGUSEAoIc3RvcmVfaWQYASABKAQSDgoGcmVhc29uGAIgASgJEhsKE3NpbGVudF9zaW5jZV9taWNyb3MYAyABKAMi8QEKCVJlY29yZGluZxIPCgd2ZXJzaW9uGAEgASgJEiIKBWhlbGxvGAIgASgLMhMuc2Vzc2lvbnBiLnYxLkhlbGxvEhMKC3dhbGxfbWljcm9zGAMgASgDEjAKCHNlZ21lbnRzGAQgAygLMh4uc2Vzc2lvbnBiLnYxLlJlY29yZGluZ1NlZ21lbnQSKwoHbWV0cmljcxgFIAMoCzIaLnNlc3Npb25wYi52MS5NZXRyaWNzUG9pbnQSDQoFbm90ZXMYBiADKAkSDgoGYW5zd2VyGAcgASgMEg4KBnJlcG9ydBgIIAEoDBIMCgRwYXN0GAkgASgMIrIBChBSZWNvcmRpbmdTZWdtZW50EigKCGtleWZyYW1lGAEgASgLMhYuc2Vzc2lvbnBiLnYxLktleWZyYW1lEiMKBmV2ZW50cxgCIAMoCzITLnNlc3Npb25wYi52MS5FdmVudBIeCgNnYXAYAyABKAsyES5zZXNzaW9ucGIudjEuR2FwEi8KCW92ZXJ2aWV3cxgEIAMoCzIcLnNlc3Npb25wYi52MS5SZWdpb25PdmVydmlldyI4CgRXb3JrEhMKC2Rlc2NyaXB0aW9uGAEgASgJEgwKBGRvbmUYAiABKAQSDQoFdG90YWwYAyABKAQiwwEKBkJyYW5jaBIKCgJpZBgBIAEoDRIRCglwYXJlbnRfaWQYAiABKA0SEAoIZm9ya19zZXEYAyABKAQSEwoLZm9ya19taWNyb3MYBCABKAMSDwoHYWN0aW9ucxgFIAEoDRIQCghoZWFkX3NlcRgGIAEoBBIeCgNydW4YByABKAsyES5zZXNzaW9ucGIudjEuUnVuEhUKDWFjdGlvbnNfa25vd24YCCABKA0SGQoRYWN0aW9uc19vZl9wYXJlbnQYCSABKA0ibQoKQnJhbmNoTGlzdBImCghicmFuY2hlcxgBIAMoCzIULnNlc3Npb25wYi52MS5CcmFuY2gSEQoJYnJhbmNoX2lkGAIgASgNEiQKB3dhdGNoZXMYAyADKAsyEy5zZXNzaW9ucGIudjEuV2F0Y2gqdgoKU291cmNlS2luZBIbChdTT1VSQ0VfS0lORF9VTlNQRUNJRklFRBAAEhoKFlNPVVJDRV9LSU5EX1NJTVVMQVRJT04QARIUChBTT1VSQ0VfS0lORF9MSVZFEAISGQoVU09VUkNFX0tJTkRfUkVDT1JESU5HEAMqzQYKCkNhcGFiaWxpdHkSGgoWQ0FQQUJJTElUWV9VTlNQRUNJRklFRBAAEhMKD0NBUEFCSUxJVFlfU1RFUBABEhMKD0NBUEFCSUxJVFlfUExBWRACEhYKEkNBUEFCSUxJVFlfR09fQkFDSxADEhYKEkNBUEFCSUxJVFlfUFJPUE9TRRAEEhsKF0NBUEFCSUxJVFlfQ1JBU0hfU1RPUkVTEAUSHwobQ0FQQUJJTElUWV9DT05UUk9MX01FU1NBR0VTEAYSHgoaQ0FQQUJJTElUWV9USU1FX09VVF9TVE9SRVMQBxIdChlDQVBBQklMSVRZX0NIQU5HRV9ORVRXT1JLEAgSGgoWQ0FQQUJJTElUWV9DSEFOR0VfRElTSxAJEhQKEENBUEFCSUxJVFlfUkVTRVQQChIZChVDQVBBQklMSVRZX0VYUE9SVF9SVU4QCxIZChVDQVBBQklMSVRZX0FERF9TVE9SRVMQDBIdChlDQVBBQklMSVRZX0NIQU5HRV9SRUdJT05TEA0SGwoXQ0FQQUJJTElUWV9DSEFOR0VfTElOS1MQDhIZChVDQVBBQklMSVRZX0ZBSUxfRElTS1MQDxIbChdDQVBBQklMSVRZX1BBVVNFX1NUT1JFUxAQEhwKGENBUEFCSUxJVFlfQ0hBTkdFX0NMT0NLUxAREhgKFENBUEFCSUxJVFlfV09SS0xPQURTEBISGgoWQ0FQQUJJTElUWV9HRVRfSElTVE9SWRATEh0KGUNBUEFCSUxJVFlfQ0hFQ0tfUkVDT1ZFUlkQFBIVChFDQVBBQklMSVRZX1JFQ09SRBAVEhwKGENBUEFCSUxJVFlfRklMVEVSX0VWRU5UUxAWEh0KGUNBUEFCSUxJVFlfUkVQTEFDRV9TVE9SRVMQFxITCg9DQVBBQklMSVRZX1JFQUQQGBIUChBDQVBBQklMSVRZX1dBVENIEBkSGQoVQ0FQQUJJTElUWV9HRVRfSU5TSURFEBoSFgoSQ0FQQUJJTElUWV9CQUxBTkNFEBsSFwoTQ0FQQUJJTElUWV9HRVRfUEFTVBAcEhkKFUNBUEFCSUxJVFlfU0xPV19MSU5LUxAdEhcKE0NBUEFCSUxJVFlfR0VUX0tFWVMQHipbCgpWaWV3ZXJSb2xlEhsKF1ZJRVdFUl9ST0xFX1VOU1BFQ0lGSUVEEAASFgoSVklFV0VSX1JPTEVfVklFV0VSEAESGAoUVklFV0VSX1JPTEVfT1BFUkFUT1IQAirNAQoIU3RlcFVuaXQSGQoVU1RFUF9VTklUX1VOU1BFQ0lGSUVEEAASEwoPU1RFUF9VTklUX0VWRU5UEAESHwobU1RFUF9VTklUX0VWRU5UX0VYQ0VQVF9USUNLEAISEgoOU1RFUF9VTklUX1RJQ0sQAxIVChFTVEVQX1VOSVRfTUVTU0FHRRAEEhkKFVNURVBfVU5JVF9JTlRFUkVTVElORxAFEhIKDlNURVBfVU5JVF9USU1FEAYSFgoSU1RFUF9VTklUX1RJQ0tfQUxMEAcqTgoEUGFjZRIUChBQQUNFX1VOU1BFQ0lGSUVEEAASDgoKUEFDRV9TVE9SWRABEg4KClBBQ0VfRklYRUQQAhIQCgxQQUNFX0lOU1RBTlQQAypYCgZGdXR1cmUSFgoSRlVUVVJFX1VOU1BFQ0lGSUVEEAASDwoLRlVUVVJFX0tFRVAQARIRCg1GVVRVUkVfQlJBTkNIEAISEgoORlVUVVJFX0RJU0NBUkQQAyqBAQoLVmVyZGljdEtpbmQSHAoYVkVSRElDVF9LSU5EX1VOU1BFQ0lGSUVEEAASHQoZVkVSRElDVF9LSU5EX0xJTkVBUklaQUJMRRABEhkKFVZFUkRJQ1RfS0lORF9WSU9MQVRFRBACEhoKFlZFUkRJQ1RfS0lORF9VTkRFQ0lERUQQAyp+CgtIZWFsdGhTdGF0ZRIcChhIRUFMVEhfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRIRUFMVEhfU1RBVEVfSEVBTFRIWRABEhkKFUhFQUxUSF9TVEFURV9ERUdSQURFRBACEhwKGEhFQUxUSF9TVEFURV9VTkFWQUlMQUJMRRADQilaJ3JhZnRwbGF5L2NvcmUvcGIvc2Vzc2lvbnBiL3YxO3Nlc3Npb25wYmIGcHJvdG8z", [file_metapb_v1_metapb, file_raftcmdpb_v1_raftcmdpb, file_sessionpb_v1_event, file_sessionpb_v1_fault, file_sessionpb_v1_run]);
 
 /**
  * Request carries a viewer's commands, and how much time has passed.
@@ -855,6 +855,12 @@ export type Command = Message<"sessionpb.v1.Command"> & {
      */
     value: GetPast;
     case: "getPast";
+  } | {
+    /**
+     * @generated from field: sessionpb.v1.GetKeys get_keys = 21;
+     */
+    value: GetKeys;
+    case: "getKeys";
   } | { case: undefined; value?: undefined };
 };
 
@@ -1345,6 +1351,12 @@ export type Reply = Message<"sessionpb.v1.Reply"> & {
      */
     value: string;
     case: "correctedBug";
+  } | {
+    /**
+     * @generated from field: sessionpb.v1.KeyPage keys = 11;
+     */
+    value: KeyPage;
+    case: "keys";
   } | { case: undefined; value?: undefined };
 
   /**
@@ -1402,6 +1414,172 @@ export const GetInsideSchema: GenMessage<GetInside> = /*@__PURE__*/
   messageDesc(file_sessionpb_v1_session, 32);
 
 /**
+ * GetKeys asks for a page of keys in ascending order, from all regions. It is no operation of the viewer, and changes nothing in a run.
+ *
+ * @generated from message sessionpb.v1.GetKeys
+ */
+export type GetKeys = Message<"sessionpb.v1.GetKeys"> & {
+  /**
+   * Only keys that begin with it.
+   *
+   * @generated from field: bytes prefix = 1;
+   */
+  prefix: Uint8Array;
+
+  /**
+   * The page begins at this key or after it: KeyPage.next_key of the previous page.
+   *
+   * @generated from field: bytes from_key = 2;
+   */
+  fromKey: Uint8Array;
+
+  /**
+   * From 1 to 100.
+   *
+   * @generated from field: uint32 keys_max = 3;
+   */
+  keysMax: number;
+
+  /**
+   * Values are cut to this size, which is at most 64 KiB.
+   *
+   * @generated from field: uint32 value_bytes_max = 4;
+   */
+  valueBytesMax: number;
+};
+
+/**
+ * Describes the message sessionpb.v1.GetKeys.
+ * Use `create(GetKeysSchema)` to create a new message.
+ */
+export const GetKeysSchema: GenMessage<GetKeys> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 33);
+
+/**
+ * KeyPage is the result of GetKeys. A page that is limited by bytes or regions has fewer keys than were asked for, or even none.
+ *
+ * @generated from message sessionpb.v1.KeyPage
+ */
+export type KeyPage = Message<"sessionpb.v1.KeyPage"> & {
+  /**
+   * @generated from field: repeated sessionpb.v1.KeyRow rows = 1;
+   */
+  rows: KeyRow[];
+
+  /**
+   * Where the next page begins; empty if there is none.
+   *
+   * @generated from field: bytes next_key = 2;
+   */
+  nextKey: Uint8Array;
+
+  /**
+   * Why the keys after the last row could not be read. The next page then begins after their region, if that is known.
+   *
+   * @generated from field: string problem = 3;
+   */
+  problem: string;
+
+  /**
+   * Simulations only: the replica that was read, for each region.
+   *
+   * @generated from field: repeated sessionpb.v1.KeyReplica replicas = 4;
+   */
+  replicas: KeyReplica[];
+
+  /**
+   * Simulations only: the instant of the page. That is the end of a step, even if the viewer has not seen all of its events.
+   *
+   * @generated from field: uint64 seq = 5;
+   */
+  seq: bigint;
+
+  /**
+   * @generated from field: int64 now_micros = 6;
+   */
+  nowMicros: bigint;
+};
+
+/**
+ * Describes the message sessionpb.v1.KeyPage.
+ * Use `create(KeyPageSchema)` to create a new message.
+ */
+export const KeyPageSchema: GenMessage<KeyPage> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 34);
+
+/**
+ * @generated from message sessionpb.v1.KeyRow
+ */
+export type KeyRow = Message<"sessionpb.v1.KeyRow"> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * It has been cut if it is shorter than value_size_bytes.
+   *
+   * @generated from field: bytes value = 2;
+   */
+  value: Uint8Array;
+
+  /**
+   * @generated from field: uint32 value_size_bytes = 3;
+   */
+  valueSizeBytes: number;
+
+  /**
+   * @generated from field: uint64 region_id = 4;
+   */
+  regionId: bigint;
+};
+
+/**
+ * Describes the message sessionpb.v1.KeyRow.
+ * Use `create(KeyRowSchema)` to create a new message.
+ */
+export const KeyRowSchema: GenMessage<KeyRow> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 35);
+
+/**
+ * KeyReplica is the replica of a region that has applied most entries. Of several, it is the leader, or else one that runs.
+ *
+ * @generated from message sessionpb.v1.KeyReplica
+ */
+export type KeyReplica = Message<"sessionpb.v1.KeyReplica"> & {
+  /**
+   * @generated from field: uint64 region_id = 1;
+   */
+  regionId: bigint;
+
+  /**
+   * @generated from field: uint64 store_id = 2;
+   */
+  storeId: bigint;
+
+  /**
+   * The store of the leader with the highest term; 0: none leads.
+   *
+   * @generated from field: uint64 leader_store = 3;
+   */
+  leaderStore: bigint;
+
+  /**
+   * The keys are those on the store's disk.
+   *
+   * @generated from field: bool is_down = 4;
+   */
+  isDown: boolean;
+};
+
+/**
+ * Describes the message sessionpb.v1.KeyReplica.
+ * Use `create(KeyReplicaSchema)` to create a new message.
+ */
+export const KeyReplicaSchema: GenMessage<KeyReplica> = /*@__PURE__*/
+  messageDesc(file_sessionpb_v1_session, 36);
+
+/**
  * History holds client operations in the order in which they were started.
  *
  * @generated from message sessionpb.v1.History
@@ -1425,7 +1603,7 @@ export type History = Message<"sessionpb.v1.History"> & {
  * Use `create(HistorySchema)` to create a new message.
  */
 export const HistorySchema: GenMessage<History> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 33);
+  messageDesc(file_sessionpb_v1_session, 37);
 
 /**
  * @generated from message sessionpb.v1.RecoveryResult
@@ -1468,7 +1646,7 @@ export type RecoveryResult = Message<"sessionpb.v1.RecoveryResult"> & {
  * Use `create(RecoveryResultSchema)` to create a new message.
  */
 export const RecoveryResultSchema: GenMessage<RecoveryResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 34);
+  messageDesc(file_sessionpb_v1_session, 38);
 
 /**
  * @generated from message sessionpb.v1.RegionRecovery
@@ -1509,7 +1687,7 @@ export type RegionRecovery = Message<"sessionpb.v1.RegionRecovery"> & {
  * Use `create(RegionRecoverySchema)` to create a new message.
  */
 export const RegionRecoverySchema: GenMessage<RegionRecovery> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 35);
+  messageDesc(file_sessionpb_v1_session, 39);
 
 /**
  * Verdict is the result of a linearizability check (Herlihy and Wing) by porcupine.
@@ -1551,7 +1729,7 @@ export type Verdict = Message<"sessionpb.v1.Verdict"> & {
  * Use `create(VerdictSchema)` to create a new message.
  */
 export const VerdictSchema: GenMessage<Verdict> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 36);
+  messageDesc(file_sessionpb_v1_session, 40);
 
 /**
  * KeyVerdict is the result for a set of keys that had to be checked together.
@@ -1604,7 +1782,7 @@ export type KeyVerdict = Message<"sessionpb.v1.KeyVerdict"> & {
  * Use `create(KeyVerdictSchema)` to create a new message.
  */
 export const KeyVerdictSchema: GenMessage<KeyVerdict> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 37);
+  messageDesc(file_sessionpb_v1_session, 41);
 
 /**
  * @generated from message sessionpb.v1.HashResult
@@ -1623,7 +1801,7 @@ export type HashResult = Message<"sessionpb.v1.HashResult"> & {
  * Use `create(HashResultSchema)` to create a new message.
  */
 export const HashResultSchema: GenMessage<HashResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 38);
+  messageDesc(file_sessionpb_v1_session, 42);
 
 /**
  * @generated from message sessionpb.v1.ActResult
@@ -1649,7 +1827,7 @@ export type ActResult = Message<"sessionpb.v1.ActResult"> & {
  * Use `create(ActResultSchema)` to create a new message.
  */
 export const ActResultSchema: GenMessage<ActResult> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 39);
+  messageDesc(file_sessionpb_v1_session, 43);
 
 /**
  * @generated from message sessionpb.v1.Status
@@ -1753,7 +1931,7 @@ export type Status = Message<"sessionpb.v1.Status"> & {
  * Use `create(StatusSchema)` to create a new message.
  */
 export const StatusSchema: GenMessage<Status> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 40);
+  messageDesc(file_sessionpb_v1_session, 44);
 
 /**
  * LiveStatus is the status of a live session.
@@ -1847,7 +2025,7 @@ export type LiveStatus = Message<"sessionpb.v1.LiveStatus"> & {
  * Use `create(LiveStatusSchema)` to create a new message.
  */
 export const LiveStatusSchema: GenMessage<LiveStatus> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 41);
+  messageDesc(file_sessionpb_v1_session, 45);
 
 /**
  * @generated from message sessionpb.v1.StoreStatus
@@ -1881,7 +2059,7 @@ export type StoreStatus = Message<"sessionpb.v1.StoreStatus"> & {
  * Use `create(StoreStatusSchema)` to create a new message.
  */
 export const StoreStatusSchema: GenMessage<StoreStatus> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 42);
+  messageDesc(file_sessionpb_v1_session, 46);
 
 /**
  * Health is what `raftplay ctl status` says about a cluster.
@@ -1921,7 +2099,7 @@ export type Health = Message<"sessionpb.v1.Health"> & {
  * Use `create(HealthSchema)` to create a new message.
  */
 export const HealthSchema: GenMessage<Health> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 43);
+  messageDesc(file_sessionpb_v1_session, 47);
 
 /**
  * LostReplicas are voters on one store that would not help their regions to survive a failure.
@@ -1959,7 +2137,7 @@ export type LostReplicas = Message<"sessionpb.v1.LostReplicas"> & {
  * Use `create(LostReplicasSchema)` to create a new message.
  */
 export const LostReplicasSchema: GenMessage<LostReplicas> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 44);
+  messageDesc(file_sessionpb_v1_session, 48);
 
 /**
  * Replacement is the progress of ReplaceStore.
@@ -2020,7 +2198,7 @@ export type Replacement = Message<"sessionpb.v1.Replacement"> & {
  * Use `create(ReplacementSchema)` to create a new message.
  */
 export const ReplacementSchema: GenMessage<Replacement> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 45);
+  messageDesc(file_sessionpb_v1_session, 49);
 
 /**
  * @generated from message sessionpb.v1.StoreUnreachable
@@ -2051,7 +2229,7 @@ export type StoreUnreachable = Message<"sessionpb.v1.StoreUnreachable"> & {
  * Use `create(StoreUnreachableSchema)` to create a new message.
  */
 export const StoreUnreachableSchema: GenMessage<StoreUnreachable> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 46);
+  messageDesc(file_sessionpb_v1_session, 50);
 
 /**
  * Recording is the content of a recording file, which is gzipped: what a viewer received from a live cluster.
@@ -2122,7 +2300,7 @@ export type Recording = Message<"sessionpb.v1.Recording"> & {
  * Use `create(RecordingSchema)` to create a new message.
  */
 export const RecordingSchema: GenMessage<Recording> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 47);
+  messageDesc(file_sessionpb_v1_session, 51);
 
 /**
  * RecordingSegment is a state and the events that followed without a gap.
@@ -2158,7 +2336,7 @@ export type RecordingSegment = Message<"sessionpb.v1.RecordingSegment"> & {
  * Use `create(RecordingSegmentSchema)` to create a new message.
  */
 export const RecordingSegmentSchema: GenMessage<RecordingSegment> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 48);
+  messageDesc(file_sessionpb_v1_session, 52);
 
 /**
  * @generated from message sessionpb.v1.Work
@@ -2185,7 +2363,7 @@ export type Work = Message<"sessionpb.v1.Work"> & {
  * Use `create(WorkSchema)` to create a new message.
  */
 export const WorkSchema: GenMessage<Work> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 49);
+  messageDesc(file_sessionpb_v1_session, 53);
 
 /**
  * Branch is one continuation of a run. It shares its past with its parent.
@@ -2253,7 +2431,7 @@ export type Branch = Message<"sessionpb.v1.Branch"> & {
  * Use `create(BranchSchema)` to create a new message.
  */
 export const BranchSchema: GenMessage<Branch> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 50);
+  messageDesc(file_sessionpb_v1_session, 54);
 
 /**
  * @generated from message sessionpb.v1.BranchList
@@ -2284,7 +2462,7 @@ export type BranchList = Message<"sessionpb.v1.BranchList"> & {
  * Use `create(BranchListSchema)` to create a new message.
  */
 export const BranchListSchema: GenMessage<BranchList> = /*@__PURE__*/
-  messageDesc(file_sessionpb_v1_session, 51);
+  messageDesc(file_sessionpb_v1_session, 55);
 
 /**
  * @generated from enum sessionpb.v1.SourceKind
