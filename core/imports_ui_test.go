@@ -59,6 +59,7 @@ var uiMayImport = map[string][]string{
 		"view/session/playback", "view/session/runs", "view/timeline", "view/widgets"},
 	"view/inspector": {"i18n", "lesson", "model", "pb", "view/checks", "view/recording", "view/session", "view/session/playback",
 		"view/stage/messages", "view/stage/stores", "view/stage/tooltip", "view/timeline", "view/widgets"},
+	"view/keys": {"i18n", "model", "pb", "view/session", "view/session/commands", "view/session/playback", "view/widgets"},
 	"view/learn": {"i18n", "lesson", "model", "source", "view/compare", "view/navigation", "view/session",
 		"view/session/commands", "view/session/playback", "view/widgets"},
 	"view/live": {"i18n", "model", "pb", "source", "view/navigation", "view/past", "view/session", "view/session/commands",

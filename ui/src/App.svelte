@@ -236,6 +236,7 @@
 <LazyComponent stays wanted={dialogs.link !== null} load={() => import("./view/cluster/LinkDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.recovery} load={() => import("./view/checks/RecoveryDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.timeoutStoreId > 0} load={() => import("./view/cluster/ElectionTimeoutDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.keyTable} load={() => import("./view/keys/KeyTableDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.files} load={() => import("./view/recording/OpenRecordingDialog.svelte")} />
 
 <style>

@@ -1,6 +1,7 @@
 /** The dialogs and tools that several parts of the page can open. They close when the page goes to another place. */
 const closed = {
   keys: false,
+  keyTable: false,
   share: false,
   run: false,
   scenes: false,

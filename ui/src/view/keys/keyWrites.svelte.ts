@@ -1,0 +1,161 @@
+/** The changes that the user makes in the key table. Each is an ordinary command, which writes only if the key still has the value seen. */
+import { create } from "@bufbuild/protobuf";
+import { t } from "../../i18n";
+import { propose } from "../../model/actions/builders";
+import { describeResponse } from "../../model/describe";
+import { quoteBytes } from "../../model/describe/requests";
+import { joinSentences, toSentence } from "../../model/format";
+import type { Operation } from "../../model/state";
+import {
+  CompareSchema,
+  RaftCommandRequestSchema,
+  RequestSchema,
+  type RaftCommandRequest,
+  type RaftCommandResponse,
+} from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
+import { commands } from "../session/commands";
+import { contributions } from "../session/contributions.svelte";
+import { notices } from "../session/notices.svelte";
+import { onScreen } from "../session/onScreen.svelte";
+
+/** null stands for a key that does not exist. */
+export interface KeyChange {
+  readonly key: Uint8Array;
+  /** Left out if the value is too large to be known. The write then has no condition, and cannot be undone. */
+  readonly before?: Uint8Array | null;
+  readonly after: Uint8Array | null;
+}
+
+/** waiting: a simulation has taken the command. The other three are the tones of a response. */
+type WriteState = "sending" | "waiting" | "good" | "bad" | "unsure";
+
+/** How a live server says that it does not know the outcome of a write. */
+const unknownOutcome = "may or may not have been applied";
+
+const writesMax = 100;
+
+export class KeyWrite {
+  state = $state<WriteState>("sending");
+  /** What went wrong, in a sentence. */
+  detail = $state("");
+  operationId = 0;
+  /** What the key held instead, if the condition has failed. */
+  found?: Uint8Array | null;
+  readonly change: KeyChange;
+  /** The write that this one takes back. */
+  readonly undone: KeyWrite | null;
+
+  constructor(change: KeyChange, undone: KeyWrite | null) {
+    this.change = change;
+    this.undone = undone;
+  }
+
+  get canUndo(): boolean {
+    const mayBeApplied = this.state === "good" || this.state === "unsure";
+    return mayBeApplied && this.change.before !== undefined && !this.undone;
+  }
+
+  /** An undo that has failed can be tried again, because it holds the only copy of the old value. */
+  get canRetry(): boolean {
+    return this.undone !== null && (this.state === "bad" || this.state === "unsure");
+  }
+
+  get sentence(): string {
+    const key = quoteBytes(this.change.key);
+    const deletes = this.change.after === null;
+    switch (this.state) {
+      case "sending":
+      case "waiting":
+        return deletes ? t("Deleting {key}…", { key }) : t("Writing {key}…", { key });
+      case "good":
+        if (this.undone) return t("Restored {key}.", { key });
+        return deletes ? t("Deleted {key}.", { key }) : t("Changed {key}.", { key });
+      case "bad":
+        return joinSentences([deletes ? t("Did not delete {key}.", { key }) : t("Did not write {key}.", { key }), this.detail]);
+      case "unsure":
+        return joinSentences([t("It is not known whether {key} has changed.", { key }), this.detail]);
+    }
+  }
+}
+
+export class KeyWrites {
+  /** Newest first. */
+  all = $state.raw<readonly KeyWrite[]>([]);
+  readonly waiting = $derived(this.all.filter(({ state }) => state === "waiting"));
+  readonly #onended: () => void;
+
+  constructor(onended: () => void) {
+    this.#onended = onended;
+  }
+
+  /** Resolves when a live cluster has responded, or a simulation has taken the command. */
+  async send(change: KeyChange): Promise<KeyWrite> {
+    const write = new KeyWrite(change, null);
+    this.all = [write, ...this.all].slice(0, writesMax);
+    await this.#carryOut(write);
+    return write;
+  }
+
+  /** Takes a write back, or tries that again. */
+  async undo(listed: KeyWrite): Promise<void> {
+    const undone = listed.undone ?? listed;
+    const { key, before, after } = undone.change;
+    if (before === undefined) return;
+    const write = new KeyWrite({ key, before: after, after: before }, undone);
+    this.all = [write, ...this.all.filter((other) => other !== listed)];
+    await this.#carryOut(write);
+  }
+
+  /** Ends the writes that a simulation has answered, and forgets those that the user has left behind by going back in time. */
+  follow(operations: readonly Operation[]): void {
+    for (const write of this.waiting) {
+      const operation = operations.findLast(({ id }) => id === write.operationId);
+      if (!operation) this.all = this.all.filter((other) => other !== write);
+      else if (operation.response) this.#endWith(write, operation.response);
+    }
+  }
+
+  async #carryOut(write: KeyWrite): Promise<void> {
+    const request = requestFor(write.change);
+    const { signal } = onScreen;
+    // The table shows this run, and not one that is compared with it.
+    const operationId = await commands.act(propose(0, request), true);
+    if (signal.aborted) return;
+    if (operationId === null) return this.#endWithRefusal(write);
+    const response = contributions.of("operations")?.findLast((operation) => operation.request === request)?.response;
+    if (response) return this.#endWith(write, response);
+    write.operationId = operationId;
+    write.state = "waiting";
+  }
+
+  #endWith(write: KeyWrite, response: RaftCommandResponse): void {
+    const { tone, text } = describeResponse(response, onScreen.cluster.peerStores);
+    const failed = response.compareFailed;
+    if (!failed) return this.#end(write, tone, toSentence(text));
+    write.found = failed.found ? failed.value : null;
+    if (failed.found) this.#end(write, tone, t("Its value has become {value} meanwhile.", { value: quoteBytes(failed.value) }));
+    else this.#end(write, tone, t("It has been deleted meanwhile."));
+  }
+
+  /** The reason is in a notice, which the dialog would cover. Without one, the connection was lost before the reply. */
+  #endWithRefusal(write: KeyWrite): void {
+    const notice = notices.current?.tone === "bad" ? notices.current : null;
+    if (!notice) return this.#end(write, "unsure", t("The cluster did not respond."));
+    notices.current = null;
+    this.#end(write, notice.failure?.includes(unknownOutcome) ? "unsure" : "bad", notice.sentence);
+  }
+
+  #end(write: KeyWrite, state: WriteState, detail: string): void {
+    write.state = state;
+    write.detail = detail;
+    this.#onended();
+  }
+}
+
+function requestFor({ key, before, after }: KeyChange): RaftCommandRequest {
+  const request = create(RequestSchema, {
+    request: after ? { case: "put", value: { key, value: after } } : { case: "delete", value: { key } },
+  });
+  const compare = create(CompareSchema, { key, expect: before ? { case: "value", value: before } : { case: "absent", value: true } });
+  return create(RaftCommandRequestSchema, { header: {}, requests: [request], compares: before === undefined ? [] : [compare] });
+}
