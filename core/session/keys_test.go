@@ -181,3 +181,16 @@ func TestAPageOfKeysNamesTheReplicaThatWasRead(t *testing.T) {
 		t.Errorf("with all stores down, the replica is %v", replica)
 	}
 }
+
+func TestKeysWhoseDisksAreAllLostAreReportedAsUnreadable(t *testing.T) {
+	v := newViewer(t)
+	v.complete(put(v.elect(), "city", "Kyoto"))
+	for id := uint64(1); id <= 5; id++ {
+		v.must(crash(id))
+		v.must(act(&sessionpb.Action{Action: &sessionpb.Action_RestartStore{RestartStore: &sessionpb.RestartStore{StoreId: id, Wiped: true}}}))
+	}
+	page := v.firstKeys()
+	if page.GetProblem() != "no store has a readable replica of their region" || len(page.GetRows()) > 0 || len(page.GetNextKey()) > 0 {
+		t.Errorf("the page is %v", page)
+	}
+}

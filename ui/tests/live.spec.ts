@@ -21,17 +21,18 @@ function bar({ page }: Playground) {
 test("the key table pages, finds a key, deletes it and restores it", async ({ playground }) => {
   const { page } = playground;
   await attach(playground);
-  await playground.ask(Array.from({ length: 51 }, (_, i) => `put table-${100 + i} ${i}`).join("; "), "ok");
+  // They come after the keys of the other tests, which look for theirs among the first.
+  await playground.ask(Array.from({ length: 51 }, (_, i) => `put zz-${100 + i} ${i}`).join("; "), "ok");
   await playground.button("Keys").click();
   const dialog = page.getByRole("dialog", { name: "Keys" });
   const button = (name: string) => dialog.getByRole("button", { name, exact: true });
-  await dialog.getByRole("textbox").fill("table-");
+  await dialog.getByRole("textbox").fill("zz-");
   await expect(dialog.locator("tbody tr")).toHaveCount(50);
   await button("Next").click();
-  await button("Delete table-150").click();
+  await button("Delete zz-150").click();
   await expect(dialog.getByText("There are no more keys.")).toBeVisible();
   await button("Undo").click();
-  await expect(dialog.getByRole("row", { name: /^table-150 50 / })).toBeVisible();
+  await expect(dialog.getByRole("row", { name: /^zz-150 50 / })).toBeVisible();
 });
 
 test("shows the leader, and a put is answered and applied by all three stores", { tag: "@main" }, async ({ playground }) => {

@@ -131,13 +131,13 @@
             </button>
           {/if}
         </nav>
+        <p class="bad" role="alert">{prefix.mistake ?? (page ? describeProblem(page) : pager.failure)}</p>
         <div class="rows">
           {#if page && page.rows.length > 0}<KeyRows rows={page.rows} {canWrite} onopen={open} ondelete={(row) => void remove(row)} />{/if}
           <p class="muted" role="status">
             {#if page}{describeShortPage(page, pager.prefix, pager.pageNumber)}{:else if prefix.bytes && !pager.failure}{t("Reading…")}{/if}
           </p>
         </div>
-        <p class="bad" role="alert">{prefix.mistake ?? (page ? describeProblem(page) : pager.failure)}</p>
         {#if page && (page.rows.length > 0 || !page.problem)}
           <p class="muted">{onScreen.isSimulated ? describeSimulatedOrigin(page) : describeLiveOrigin(pager.readMicros)}</p>
         {/if}
