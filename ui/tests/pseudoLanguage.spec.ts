@@ -248,6 +248,10 @@ test("the playground's menus and dialogs, a comparison and a violation are trans
   await ui.click("Partition…");
   await ui.look("the partition tool");
   await ui.click("Cancel");
+  await ui.click("Write");
+  await ui.lookAtDialog("Send a request");
+  await ui.click("Keys");
+  await ui.lookAtDialog("Keys");
   await ui.click("Share");
   await ui.lookAtDialog("Share this run", ["Picture", "Animation", "Data"]);
   await ui.click("Scenes");

@@ -400,7 +400,7 @@
   }
 
   .with-buttons form {
-    flex-basis: 35rem;
+    flex-basis: 38rem;
   }
 
   .line {
@@ -457,7 +457,7 @@
   }
 
   /* The answers are above the buttons, where one long line has room. */
-  @container client (max-width: 60rem) {
+  @container client (max-width: 61rem) {
     .with-buttons .answers {
       flex-basis: 100%;
       align-content: safe end;
@@ -471,7 +471,7 @@
   }
 
   /* Three rows: the buttons, the answers and the command line. */
-  @container client (max-width: 36rem) {
+  @container client (max-width: 40rem) {
     .row.with-buttons {
       flex-wrap: wrap;
       column-gap: 0.4rem;

@@ -9,6 +9,7 @@
   import { Role } from "../../pb/sessionpb/v1/event_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../session/contributions.svelte";
+  import { dialogs } from "../session/dialogs.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { showRegion } from "../session/showRegion";
   import { sharedSelection } from "../session/sharedSelection.svelte";
@@ -255,15 +256,20 @@
           <tbody>
             {#each peer.keys.slice(0, keysShownMax) as record (record.key)}
               <tr>
-                <td translate="no">{record.key}</td>
-                <td translate="no">{record.value}</td>
+                <td translate="no"><div class="key ellipsis" title={record.key}>{record.key}</div></td>
+                <td translate="no"><div class="value ellipsis" title={record.value}>{record.value}</div></td>
                 <td class="nowrap">{record.revision}</td>
               </tr>
             {/each}
           </tbody>
         </table>
         {@const more = describeMoreKeys(peer, Math.min(peer.keys.length, keysShownMax))}
-        {#if more}<p class="muted">{more}</p>{/if}
+        {#if more}
+          <p class="muted">
+            {more}
+            {#if onScreen.can(Capability.GET_KEYS)}<button class="as-link" type="button" onclick={() => (dialogs.keyTable = true)}>{t("Find a key")}</button>{/if}
+          </p>
+        {/if}
       {/if}
     </section>
   {/if}
@@ -276,6 +282,11 @@
 
   p :global(code) {
     color: var(--text);
+  }
+
+  .key,
+  .value {
+    max-width: 8rem;
   }
 
   .transfer {

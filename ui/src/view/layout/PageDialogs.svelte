@@ -14,4 +14,5 @@
 <LazyComponent stays wanted={dialogs.link !== null} load={() => import("../cluster/LinkDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.recovery} load={() => import("../checks/RecoveryDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.timeoutStoreId > 0} load={() => import("../cluster/ElectionTimeoutDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.keyTable} load={() => import("../keys/KeyTableDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.files} load={() => import("../recording/OpenRecordingDialog.svelte")} />
