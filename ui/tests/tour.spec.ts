@@ -7,7 +7,7 @@ test.use({ viewport: { width: 1280, height: 720 }, panels: {} });
 
 /** How the user works the page. */
 interface Hands {
-  /** Enter on a message opens its menu, and a click its details. */
+  /** Enter on a store or a message opens its menu, and a click its details. */
   opensMenus: boolean;
   press(control: Locator): Promise<void>;
   choose(radio: Locator): Promise<void>;
@@ -75,6 +75,7 @@ function keyboard(page: Page): Hands {
 async function tour(playground: Playground, hands: Hands, picture: (name: string) => Promise<void> = async () => {}): Promise<void> {
   const { page, stage } = playground;
   const press = (name: string): Promise<void> => hands.press(playground.button(name));
+  const act = (name: string): Promise<void> => hands.press(page.getByRole(hands.opensMenus ? "menuitem" : "button", { name, exact: true }));
   const outcome = page.getByRole("region", { name: "Client" });
   const answer = (shows: string): Promise<void> =>
     whileTimePasses(page, async () => {
@@ -111,7 +112,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
     await press("Send");
     await playground.client("You, put city Kyoto, no answer yet").waitFor();
     await hands.press(stage.getByRole("button", { name: /^MsgApp S1 to S2, term 1, entries 2–2/ }));
-    await hands.press(page.getByRole(hands.opensMenus ? "menuitem" : "button", { name: "Drop", exact: true }));
+    await act("Drop");
     await expect(outcome).toContainText(/append .* is dropped/);
     await press("Next message");
     await expect(outcome).toContainText(" receives ");
@@ -124,12 +125,14 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
   });
 
   await test.step("crash the leader, and read the value from the next one", async () => {
-    await hands.press(playground.stores.getByRole("button", { name: /^S1, / }));
-    await press("Crash");
+    await hands.press(stage.getByRole("button", { name: /^S1 on the stage/ }));
+    await act("Crash");
     await expect(outcome).toContainText("S1 crashes");
     await press("Read");
     await press("Send");
     await answer("You, get city, Kyoto");
+    await press("Keys");
+    await expect(page.getByRole("table", { name: "Keys" }).getByRole("row", { name: /^city Kyoto/ })).toBeVisible();
   });
 }
 

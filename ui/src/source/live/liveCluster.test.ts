@@ -5,6 +5,8 @@ import { LossReason, MessageSchema } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { HelloSchema, type Recording } from "../../pb/sessionpb/v1/session_pb";
 import { noSessionState } from "../../model/history/sessionState";
+import { propose } from "../../model/actions/builders";
+import { put } from "../../../tools/testing/eventScript";
 import { FakeSocket } from "../../../tools/testing/fakeSocket";
 import { LiveCluster, type LiveClusterListener } from "./liveCluster";
 import { LiveScript } from "../../../tools/testing/liveScript";
@@ -217,4 +219,13 @@ describe("event filter of a live cluster", () => {
     wire().receive({});
     expect(filterCommands().map((c) => c.command.value)).toMatchObject([withoutHeartbeats]);
   });
+});
+
+it("refuses a command for which the server would end the connection", async () => {
+  const { source, script } = live();
+  sendHello(script);
+  const reply = await source.send({ case: "act", value: { action: propose(0, put("city", "x".repeat(70_000))) } });
+  expect(reply?.failure).toMatch(/^Nothing was sent: the page can send at most 63/);
+  wire().receive({});
+  expect(wire().requests.flatMap((r) => r.commands)).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** A live cluster as a source: events come over a websocket, a playback shows them at a readable pace, and actions go to the server. */
 import { clone, create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { msg, t } from "../../i18n";
+import { formatSize } from "../../model/format";
 import { applyPast, type KnownPast } from "../../model/past/knownPast";
 import { mergePoints } from "../../model/metricsPoints";
 import { PastSchema, type Past } from "../../pb/journalpb/v1/past_pb";
@@ -27,6 +28,8 @@ import type { CommandInit, KnownEvents, Source, Viewer } from "../source";
 const clockJumpMicrosMin = 500_000;
 /** Requests a keyframe after this many events, because the buffer can only drop events up to a keyframe. */
 const keyframeEvents = 10_000;
+/** A server ends the connection after a request of more than 64 KiB. */
+const commandBytesMax = 63 * 1024;
 /** The same for the bytes of overviews. */
 const keyframeOverviewBytes = 200_000;
 
@@ -205,7 +208,12 @@ export class LiveCluster implements Source {
 
   #sendCommand(command: CommandInit): Promise<Reply | null> {
     const id = ++this.#commandId;
-    this.#socket.send(create(CommandSchema, { id, command }));
+    const whole = create(CommandSchema, { id, command });
+    if (toBinary(CommandSchema, whole).length > commandBytesMax) {
+      const failure = t("Nothing was sent: the page can send at most {limit} at once. For a larger value, use raftplay ctl put.", { limit: formatSize(commandBytesMax) });
+      return Promise.resolve(create(ReplySchema, { failure }));
+    }
+    this.#socket.send(whole);
     return new Promise((resolve) => this.#waiting.set(id, resolve));
   }
 
