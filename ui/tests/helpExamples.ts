@@ -2,7 +2,7 @@
 import { expect, type Playground } from "./playground";
 
 /**
- * Clicks each example that is offered, from the top, and returns those that were sent. The picture is behind the cluster, which may still be
+ * Sends each example that is offered, from the top, and returns those that were sent. The picture is behind the cluster, which may still be
  * busy with the previous example. So each has until the cluster accepts it, or the page stops offering it.
  */
 export async function tryExamples(playground: Playground): Promise<string[]> {
@@ -15,13 +15,8 @@ export async function tryExamples(playground: Playground): Promise<string[]> {
 
   /** Returns the refusal, or "". */
   async function send(at: number): Promise<string> {
-    const line = await examples.nth(at).evaluate((term) => {
-      const button = term.querySelector("button");
-      button?.click();
-      return button?.innerText.trim() ?? "";
-    });
+    const [line] = await examples.nth(at).getByRole("button").allInnerTexts();
     if (!line) return "";
-    // What only reads is sent by the click. It is sent again from the command line, which says when it has been accepted.
     await playground.send(line);
     const refusal = page.getByRole("region", { name: "Client" }).getByRole("alert");
     await expect.poll(async () => (await command.inputValue()) === "" || (await refusal.count()) > 0, { intervals: [20] }).toBe(true);
