@@ -1,4 +1,4 @@
-<!-- A picture of the stage, the opened store, the map or the timeline at the instant that the page shows. -->
+<!-- A picture of the stage, the opened store, the map, the message diagram or the timeline at the instant that the page shows. -->
 <script lang="ts">
   import { untrack } from "svelte";
   import { t, tc } from "../../i18n";
@@ -11,6 +11,7 @@
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { download } from "../widgets/download";
   import { prepareInsideFigures } from "./insideFigures";
+  import { drawExchange } from "./exchangeFigure";
   import { drawLogs, readTheme, stackFigures } from "./logsFigure";
   import { drawMap } from "./mapFigure";
   import { drawPicture, encodePng, pictureUrl, type Figure } from "./picture";
@@ -22,7 +23,7 @@
   const when = () => onScreen.capabilities.has(Capability.EXPORT_RUN) && t("{seconds} s after the start", { seconds: formatDecimal(nowMicros / 1e6, 2) });
 
   const { opened } = sharedSelection;
-  let subject = $state<"stage" | "inside" | "map" | "timeline">(opened ? "inside" : "stage");
+  let subject = $state<"stage" | "inside" | "map" | "diagram" | "timeline">(opened ? "inside" : "stage");
   let theme = $state<Theme>(preferences.theme);
   let format = $state<"png" | "svg">("png");
   const hasMap = onScreen.regions.length > 1;
@@ -39,6 +40,10 @@
     const summary = onScreen.knownEvents?.summary;
     if (subject === "timeline" && summary) {
       figure = drawTimeline({ ...shown, summary, history: onScreen.history }, theme);
+      return;
+    }
+    if (subject === "diagram") {
+      figure = drawExchange(cluster, onScreen.knownEvents, theme);
       return;
     }
     if (subject === "map") {
@@ -84,7 +89,7 @@
 <div class="preview">{#if picture}<img src={pictureUrl(picture)} width={picture.width} height={picture.height} alt={figure?.description} />{/if}</div>
 <div class="fields">
   <label class="wide">{t("Caption")} <input class="field" bind:value={caption} /></label>
-  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}{#if hasMap}<option value="map">{t("Regions")}</option>{/if}<option value="timeline">{t("Timeline")}</option></select></label>
+  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}{#if hasMap}<option value="map">{t("Regions")}</option>{/if}<option value="diagram">{t("Message diagram")}</option><option value="timeline">{t("Timeline")}</option></select></label>
   <label>{t("Colours")} <select class="field" bind:value={theme}><option value="light">{t("Light")}</option><option value="dark">{t("Dark")}</option></select></label>
   <label>{t("Format")} <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>

@@ -35,6 +35,10 @@ export class SvgCanvas implements Painter {
     this.#group = saved.group;
   }
 
+  translate(x: number, y: number): void {
+    this.#group = this.#add("g", { transform: `translate(${round(x)} ${round(y)})` });
+  }
+
   setLineDash(segments: Iterable<number>): void {
     this.#dash = [...segments];
   }

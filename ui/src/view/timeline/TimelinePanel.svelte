@@ -15,6 +15,7 @@
   import { besideStage, showChart } from "./activeTab.svelte";
   import { isChartOpen, shownChart } from "./chart/isChartOpen";
   import { timelineWindow } from "./chart/timeWindow.svelte";
+  import { messagesView } from "./messagesView.svelte";
 
   /** logs: the table of logs, for its tab. */
   const { logs }: { logs: Snippet } = $props();
@@ -34,6 +35,7 @@
 
   const open = $derived(isChartOpen());
   const beside = $derived(besideStage());
+  const showsExchange = $derived(shown === "messages" && !messagesView.isTimeline);
   const offersChecks = $derived(contributions.activity.guided || preferences.panels.more || (open && shown === "clients"));
 
   // During playback, the charts are drawn again when the playhead has moved visibly, and otherwise a few times a second.
@@ -42,7 +44,7 @@
   const content = $derived.by(() => {
     const { nowMicros, cluster, history, run } = onScreen;
     const millis = performance.now();
-    const moved = Math.abs(nowMicros - drawn.nowMicros) > timelineWindow.span * visiblePart;
+    const moved = !showsExchange && Math.abs(nowMicros - drawn.nowMicros) > timelineWindow.span * visiblePart;
     if (onScreen.playing && !moved && millis - drawnMillis < drawMillis) return drawn;
     drawnMillis = millis;
     return (drawn = { nowMicros, cluster, history, run });
@@ -109,28 +111,34 @@
         </button>
       {/each}
     </div>
-    {#if open && shown === "clients"}
+    {#if open && shown === "messages"}
+      <button class="action" type="button" onclick={() => messagesView.choose(showsExchange)}>{showsExchange ? t("Show timeline") : t("Show diagram")}</button>
+    {:else if open && shown === "clients"}
       <div class="legend">
         <LazyComponent wanted load={() => import("./operations/OperationsLegend.svelte")} />
       </div>
     {/if}
     {#if offersChecks && !onScreen.lacks(Capability.GET_HISTORY)}<button
-      class="check-button"
+      class="action"
       type="button"
       aria-disabled={!running || historyCheck.state.kind === "working"}
       title={running ? t("Checks whether the client operations are linearizable") : notRunning}
       onclick={() => running && historyCheck.state.kind !== "working" && checkHistory()}>{t("Check linearizability")}</button
     >{/if}
     {#if offersChecks && !onScreen.lacks(Capability.CHECK_RECOVERY)}<button
-      class="check-button"
+      class="action"
       type="button"
       aria-disabled={!running}
       title={running ? t("Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired") : notRunning}
       onclick={() => running && (dialogs.recovery = true)}>{t("Will it recover?")}</button
     >{/if}
   </div>
-  <div class="chart" class:logs={shown === "logs"} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open || beside === "logs"}>
-    {#if shown === "messages"}
+  <div class="chart" class:grows={shown === "logs" || showsExchange} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open || beside === "logs"}>
+    {#if showsExchange}
+      <LazyComponent wanted={open} load={() => import("./exchange/ExchangeDiagram.svelte")}>
+        {#snippet children(ExchangeDiagram)}<ExchangeDiagram history={content.history} run={content.run} cluster={content.cluster} />{/snippet}
+      </LazyComponent>
+    {:else if shown === "messages"}
       <LazyComponent wanted={open} load={() => import("./messages/MessageDiagram.svelte")}>
         {#snippet children(MessageDiagram)}<MessageDiagram {...content} />{/snippet}
       </LazyComponent>
@@ -221,11 +229,11 @@
     font-size: 0.925rem;
   }
 
-  .check-button {
+  .action {
     color: var(--link);
   }
 
-  .check-button[aria-disabled="true"] {
+  .action[aria-disabled="true"] {
     color: var(--faint);
     cursor: default;
   }
@@ -240,7 +248,7 @@
     min-width: 0;
   }
 
-  .chart.logs:not([hidden]) {
+  .chart.grows:not([hidden]) {
     display: block;
     height: auto;
     min-height: clamp(140px, 19dvh, 260px);

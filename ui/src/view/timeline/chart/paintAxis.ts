@@ -7,6 +7,7 @@ export type Painter = Pick<
   CanvasRenderingContext2D,
   | "fillStyle" | "strokeStyle" | "globalAlpha" | "lineWidth" | "lineCap" | "lineJoin" | "setLineDash" | "font" | "textAlign" | "textBaseline"
   | "beginPath" | "moveTo" | "lineTo" | "arc" | "rect" | "clip" | "fill" | "fillRect" | "stroke" | "fillText" | "strokeText" | "clearRect" | "save" | "restore"
+  | "translate"
 >;
 
 export interface PaintOptions {

@@ -31,7 +31,8 @@ interface Segment {
   readonly thin: boolean;
 }
 
-export interface Line {
+/** The line of a message, in the timeline and in the diagram of one exchange. */
+export interface Stroke {
   readonly id: number;
   readonly x0: number;
   readonly y0: number;
@@ -39,12 +40,15 @@ export interface Line {
   readonly y1: number;
   /** Points where its path changed: it was held, released or delayed. */
   readonly via: readonly { readonly x: number; readonly y: number }[];
-  readonly colour: MessageColour;
+  readonly colour: MessageColour | "client";
   /** Heartbeats are thinner and fainter. */
   readonly thin: boolean;
   /** Pre-votes, which are hollow on the stage. */
   readonly dashed: boolean;
   readonly end: "flying" | "arrived" | "lost";
+}
+
+export interface Line extends Stroke {
   readonly sentMicros: number;
   /** null until the events of this time are loaded. */
   readonly flight: Flight | null;
@@ -132,7 +136,7 @@ function laneSegments(
   return segments;
 }
 
-function laneTone(span: RoleSpan): LaneTone {
+export function laneTone(span: RoleSpan): LaneTone {
   if (!span.up) return "down";
   if (span.paused) return "paused";
   if (span.waiting) return "waiting";
@@ -221,7 +225,7 @@ function layoutPlainLine({ id, type, from, to, sentMicros, endMicros, lost }: Se
   };
 }
 
-function lineStyle(type: MessageType): Pick<Line, "colour" | "thin" | "dashed"> {
+export function lineStyle(type: MessageType): Pick<Line, "colour" | "thin" | "dashed"> {
   const { colour, hollow } = messageShape(type);
   return { colour, thin: isHeartbeat(type), dashed: hollow };
 }

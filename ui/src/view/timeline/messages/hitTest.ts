@@ -4,7 +4,7 @@ import { firstIndexWhere } from "../../../model/binarySearch";
 import { formatSeconds, joinFacts, joinSentences, toSentence } from "../../../model/format";
 import type { History, HistoryEvent } from "../../../model/history/history";
 import { xToTime, timeToX } from "../chart/timeAxis";
-import type { Line, DiagramScene } from "./diagramScene";
+import type { Line, DiagramScene, Stroke } from "./diagramScene";
 import type { Mark } from "./markLayout";
 import type { DensitySlot, MessageDensity } from "./messageDensity";
 import { shownIndex } from "../../../model/describe/names";
@@ -14,20 +14,26 @@ import { shownIndex } from "../../../model/describe/names";
  * known. Where messages are only counted, it is a mark close to the pointer, or else the count.
  */
 export function hitTest(scene: DiagramScene, history: History | null, x: number, y: number): Line | Mark | HistoryEvent | DensitySlot | null {
-  let best: Line | null = null;
-  let least = 6;
-  for (const line of scene.lines) {
+  const line = nearestLine(scene.lines, x, y, 6);
+  if (line) return line;
+  let mark: Mark | null = null;
+  for (const one of scene.marks) if (Math.abs(one.x - x) < 5 && (!mark || Math.abs(one.x - x) < Math.abs(mark.x - x))) mark = one;
+  if (scene.density) return mark && (y < scene.frame.top || Math.abs((mark.y ?? -Infinity) - y) < 8) ? mark : slotAt(scene, scene.density, x, y);
+  return mark ?? (history && nearestEvent(scene, history, x, y));
+}
+
+/** The line that is closest to a point, unless all are further than `reach` from it. */
+export function nearestLine<L extends Stroke>(lines: readonly L[], x: number, y: number, reach: number): L | null {
+  let best: L | null = null;
+  let least = reach;
+  for (const line of lines) {
     const d = distance(line, x, y) + (line.thin ? 2 : 0);
     if (d < least) {
       least = d;
       best = line;
     }
   }
-  if (best) return best;
-  let mark: Mark | null = null;
-  for (const one of scene.marks) if (Math.abs(one.x - x) < 5 && (!mark || Math.abs(one.x - x) < Math.abs(mark.x - x))) mark = one;
-  if (scene.density) return mark && (y < scene.frame.top || Math.abs((mark.y ?? -Infinity) - y) < 8) ? mark : slotAt(scene, scene.density, x, y);
-  return mark ?? (history && nearestEvent(scene, history, x, y));
+  return best;
 }
 
 /** The bars are above their lanes. */
@@ -61,7 +67,7 @@ function nearestEvent(scene: DiagramScene, history: History, x: number, y: numbe
   return best;
 }
 
-function distance(line: Line, x: number, y: number): number {
+function distance(line: Stroke, x: number, y: number): number {
   const points = [{ x: line.x0, y: line.y0 }, ...line.via, { x: line.x1, y: line.y1 }];
   let least = Infinity;
   for (let i = 1; i < points.length; i++) least = Math.min(least, distanceToSegment(points[i - 1], points[i], x, y));

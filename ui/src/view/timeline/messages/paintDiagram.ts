@@ -1,18 +1,20 @@
 /** Paints the space-time diagram. */
 import { shortStoreName } from "../../../model/describe/names";
-import type { MessageColour } from "../../stage/messages/messageShape";
 import type { Palette } from "../../widgets/canvasTheme.svelte";
 import { type Painter, type PaintOptions, paintPlayhead, paintTicks, strokeLine, traceCircle } from "../chart/paintAxis";
 import { timeToX } from "../chart/timeAxis";
-import type { LaneTone, Line, DiagramScene } from "./diagramScene";
+import type { Lane, LaneTone, DiagramScene, Stroke } from "./diagramScene";
 import type { MarkTone } from "./eventMarks";
 import { messageColours, type MessageDensity } from "./messageDensity";
 
 /** Items to emphasise. */
-export interface Highlight {
+export interface Emphasis {
   readonly messages: ReadonlySet<number>;
   readonly selectedMessage: number;
   readonly storeId: number;
+}
+
+export interface Highlight extends Emphasis {
   /** The positions of the hovered event, and of those that explain something. */
   readonly events: readonly { readonly x: number; readonly y: number }[];
   /** The position of the line under the pointer. */
@@ -21,7 +23,11 @@ export interface Highlight {
   readonly violatingStores: readonly number[];
 }
 
-function messageColour(palette: Palette, tint: MessageColour): string {
+const strokeColours: readonly Stroke["colour"][] = [...messageColours, "client"];
+const arrowheadLength = 8;
+
+export function strokeColour(palette: Palette, tint: Stroke["colour"]): string {
+  if (tint === "client") return palette.text;
   return tint === "other" ? palette.faint : palette[tint];
 }
 
@@ -44,8 +50,8 @@ export function paintDiagram(ctx: Painter, scene: DiagramScene, highlight: Highl
     ctx.globalAlpha = alpha;
     if (scene.density) paintDensity(ctx, scene, scene.density, x0, x1, options);
     paintMarkLines(ctx, scene, options);
-    paintLanes(ctx, scene, highlight, options);
-    paintMessages(ctx, scene, highlight, options, alpha);
+    paintLanes(ctx, scene.lanes, highlight, options);
+    paintMessages(ctx, scene.lines, highlight, options, alpha);
     ctx.restore();
   };
   const now = Math.max(frame.left, Math.min(right, playheadX));
@@ -88,10 +94,10 @@ const laneDashes: Partial<Record<LaneTone, number[]>> = {
 
 const toneOrder: readonly LaneTone[] = ["follower", "learner", "waiting", "pre-candidate", "candidate", "leader", "paused", "down"];
 
-function paintLanes(ctx: Painter, scene: DiagramScene, highlight: Highlight, { palette }: PaintOptions): void {
+export function paintLanes(ctx: Painter, lanes: readonly Lane[], highlight: Emphasis, { palette }: Pick<PaintOptions, "palette">): void {
   ctx.lineCap = "butt";
   for (const [tone, thin] of toneOrder.flatMap((t) => [[t, true], [t, false]] as const)) {
-    for (const lane of scene.lanes) {
+    for (const lane of lanes) {
       ctx.beginPath();
       let any = false;
       for (const segment of lane.segments) {
@@ -103,7 +109,7 @@ function paintLanes(ctx: Painter, scene: DiagramScene, highlight: Highlight, { p
       }
       if (!any) continue;
       ctx.strokeStyle = laneColour(palette, tone);
-      const heavier = highlight.storeId === lane.storeId ? 2 : 0;
+      const heavier = highlight.storeId > 0 && highlight.storeId === lane.storeId ? 2 : 0;
       ctx.lineWidth = (thin ? 1.5 : tone === "down" || tone === "waiting" ? 2 : tone === "leader" ? 6 : 4.5) + heavier;
       ctx.setLineDash(laneDashes[tone] ?? []);
       ctx.stroke();
@@ -112,13 +118,13 @@ function paintLanes(ctx: Painter, scene: DiagramScene, highlight: Highlight, { p
   ctx.setLineDash([]);
 }
 
-function paintMessages(ctx: Painter, scene: DiagramScene, highlight: Highlight, { palette }: PaintOptions, alpha: number): void {
-  const isStrong = (line: Line) => highlight.messages.has(line.id) || highlight.selectedMessage === line.id;
+export function paintMessages(ctx: Painter, all: readonly Stroke[], highlight: Emphasis, { palette }: Pick<PaintOptions, "palette">, alpha: number): void {
+  const isStrong = (line: Stroke) => highlight.messages.has(line.id) || highlight.selectedMessage === line.id;
   const some = highlight.messages.size > 0;
   ctx.lineCap = "round";
-  for (const tint of messageColours) {
-    const colour = messageColour(palette, tint);
-    const lines = scene.lines.filter((l) => l.colour === tint && !isStrong(l));
+  for (const tint of strokeColours) {
+    const colour = strokeColour(palette, tint);
+    const lines = all.filter((l) => l.colour === tint && !isStrong(l));
     if (lines.length === 0) continue;
     const thin = tint === "heartbeat";
     ctx.globalAlpha = alpha * (some ? 0.4 : 1) * (thin ? 0.42 : 0.9);
@@ -131,32 +137,31 @@ function paintMessages(ctx: Painter, scene: DiagramScene, highlight: Highlight, 
     ctx.setLineDash([]);
     ctx.beginPath();
     for (const line of lines) {
-      if (line.thin || line.end !== "arrived") continue;
-      ctx.moveTo(line.x1 + 2.2, line.y1);
-      ctx.arc(line.x1, line.y1, 2.2, 0, 2 * Math.PI);
+      if (!line.thin && line.end === "arrived") traceArrowhead(ctx, line, arrowheadLength);
     }
     ctx.fill();
   }
   ctx.globalAlpha = alpha;
-  for (const line of scene.lines.filter(isStrong)) {
+  for (const line of all.filter(isStrong)) {
     const selected = line.id === highlight.selectedMessage;
-    ctx.strokeStyle = messageColour(palette, line.colour);
+    ctx.strokeStyle = strokeColour(palette, line.colour);
     ctx.fillStyle = ctx.strokeStyle;
     ctx.lineWidth = selected ? 3 : 2.4;
     strokeLines(ctx, [line]);
-    traceCircle(ctx, line.x1, line.y1, selected ? 4.5 : 3.5);
+    ctx.beginPath();
+    if (line.end === "arrived") traceArrowhead(ctx, line, 1.5 * arrowheadLength);
     ctx.fill();
   }
-  for (const line of scene.lines) {
+  for (const line of all) {
     if (line.end !== "flying") continue;
-    ctx.fillStyle = messageColour(palette, line.colour);
+    ctx.fillStyle = strokeColour(palette, line.colour);
     traceCircle(ctx, line.x1, line.y1, line.thin ? 1.8 : 3.2);
     ctx.fill();
   }
   ctx.strokeStyle = palette.bad;
   ctx.lineWidth = 1.5;
   ctx.beginPath();
-  for (const line of scene.lines) {
+  for (const line of all) {
     if (line.end !== "lost") continue;
     const arm = line.thin ? 2.5 : 3.5;
     ctx.moveTo(line.x1 - arm, line.y1 - arm);
@@ -167,6 +172,14 @@ function paintMessages(ctx: Painter, scene: DiagramScene, highlight: Highlight, 
   ctx.stroke();
 }
 
+function traceArrowhead(ctx: Painter, { x0, y0, x1, y1, via }: Stroke, length: number): void {
+  const from = via.at(-1) ?? { x: x0, y: y0 };
+  const angle = Math.atan2(y1 - from.y, x1 - from.x);
+  const spread = Math.PI / 8;
+  ctx.moveTo(x1, y1);
+  for (const side of [angle - spread, angle + spread]) ctx.lineTo(x1 - length * Math.cos(side), y1 - length * Math.sin(side));
+}
+
 /** Above each lane, the messages that the store sends. The part that is lost is red. Only slots between two positions are painted. */
 function paintDensity(ctx: Painter, { frame, window, lanes }: DiagramScene, density: MessageDensity, from: number, to: number, { palette }: PaintOptions): void {
   const spacing = (frame.height - frame.top - frame.bottom) / Math.max(1, lanes.length);
@@ -174,7 +187,7 @@ function paintDensity(ctx: Painter, { frame, window, lanes }: DiagramScene, dens
   const before = ctx.globalAlpha;
   ctx.globalAlpha = before * 0.75;
   // To set a colour takes longer than to fill a bar, so the bars are collected by colour. The last one is for lost messages.
-  const bars = [...messageColours.map((tint) => messageColour(palette, tint)), palette.bad].map((colour) => ({ colour, boxes: [] as number[] }));
+  const bars = [...messageColours.map((tint) => strokeColour(palette, tint)), palette.bad].map((colour) => ({ colour, boxes: [] as number[] }));
   lanes.forEach(({ y }, at) => {
     for (const slot of density.lanes[at]) {
       if (!slot) continue;
@@ -193,7 +206,7 @@ function paintDensity(ctx: Painter, { frame, window, lanes }: DiagramScene, dens
   ctx.globalAlpha = before;
 }
 
-function strokeLines(ctx: Painter, lines: readonly Line[]): void {
+function strokeLines(ctx: Painter, lines: readonly Stroke[]): void {
   ctx.beginPath();
   for (const line of lines) {
     ctx.moveTo(line.x0, line.y0);

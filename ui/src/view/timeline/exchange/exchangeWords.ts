@@ -1,0 +1,124 @@
+/** What the message diagram says: its title, the labels of its arrows, and what it cannot show. */
+import { t, tc } from "../../../i18n";
+import { describeResponse, formatRequest, messageKindLabel, storeName } from "../../../model/describe";
+import { cutText, formatDuration, joinFacts, joinSentences, withDetail, withRemark } from "../../../model/format";
+import { findLeader, listPeers } from "../../../model/regions";
+import type { Cluster, Message } from "../../../model/state";
+import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
+import { clientId, type Arrow, type Exchange, type Milestone } from "./exchange";
+
+/** The two lines above arrows. */
+export interface Label {
+  readonly name: string;
+  readonly detail: string;
+}
+
+const commandLengthMax = 48;
+
+export const laneName = (id: number): string => (id === clientId ? t("Client") : storeName(id));
+
+export function labelArrow({ content }: Arrow, cluster: Cluster): Label {
+  switch (content.kind) {
+    case "request":
+      return { name: tc("of a client", "command"), detail: formatRequest(content.operation.request) };
+    case "response":
+      return { name: tc("to a command", "outcome"), detail: describeResponse(content.response, cluster.peerStores).text };
+    case "message":
+      return labelMessage(content.message);
+  }
+}
+
+function labelMessage(message: Message): Label {
+  const { type, term, index, commit, reject, entryTerms } = message;
+  const name = messageKindLabel(message);
+  switch (type) {
+    case MessageType.PRE_VOTE_RESPONSE:
+      return { name: tc("a response", "pre-vote"), detail: reject ? tc("a vote", "refused") : tc("a vote", "granted") };
+    case MessageType.VOTE_RESPONSE:
+      return { name: tc("a response", "vote"), detail: reject ? tc("a vote", "refused") : tc("a vote", "granted") };
+    case MessageType.APPEND:
+      return { name, detail: entryTerms.length > 0 ? labelEntries(index + 1, index + entryTerms.length) : t("commit {commit}", { commit }) };
+    case MessageType.APPEND_RESPONSE:
+      return { name: tc("to an append", "response"), detail: labelAppendResponse(message) };
+    case MessageType.HEARTBEAT:
+      return { name, detail: t("confirms a read") };
+    case MessageType.HEARTBEAT_RESPONSE:
+      return { name: tc("to an append", "response"), detail: t("term {term}", { term }) };
+    case MessageType.READ_INDEX:
+      return { name, detail: "" };
+    case MessageType.READ_INDEX_RESPONSE:
+      return { name: tc("to an append", "response"), detail: t("index {index}", { index }) };
+    default:
+      return { name, detail: t("term {term}", { term }) };
+  }
+}
+
+function labelEntries(first: number, last: number): string {
+  return first === last ? t("entry {index}", { index: first }) : t("entries {first}–{last}", { first, last });
+}
+
+function labelAppendResponse({ reject, index, term }: Message): string {
+  if (reject) return tc("property of a message", "rejected");
+  return index > 0 ? t("has entry {index}", { index }) : t("already in term {term}", { term });
+}
+
+export function labelMilestone({ kind, number }: Milestone): string {
+  return kind === "leads" ? tc("a store", "leads") : t("commits {index}", { index: number });
+}
+
+/** "S1 → S2: vote request, term 2 (lost)". */
+export function describeArrow(arrow: Arrow, { name, detail }: Label): string {
+  const text = withDetail(`${laneName(arrow.from)} → ${laneName(arrow.to)}`, joinFacts([name, detail]));
+  return arrow.end === "lost" ? withRemark(text, tc("a message", "lost")) : text;
+}
+
+/** Says how it stands after the event `seq`. */
+export function titleOf(exchange: Exchange, seq: number, hasSeveralRegions: boolean): string {
+  const title = exchange.subject.kind === "election" ? titleOfElection(exchange, seq) : titleOfCommand(exchange, seq);
+  return hasSeveralRegions ? withRemark(title, t("region {region}", { region: exchange.regionId })) : title;
+}
+
+function titleOfElection({ milestones, beganMicros, hasGaps }: Exchange, seq: number): string {
+  const win = milestones.findLast((milestone) => milestone.seq <= seq);
+  if (!win) return hasGaps ? t("Latest election") : t("Latest election: no winner so far");
+  const duration = formatDuration(win.micros - beganMicros);
+  return t("Latest election: {store} wins term {term} after {duration}", { store: storeName(win.storeId), term: win.number, duration });
+}
+
+function titleOfCommand({ subject, arrows, beganMicros }: Exchange, seq: number): string {
+  const command = subject.kind === "command" ? cutText(formatRequest(subject.operation.request), commandLengthMax) : "";
+  const response = arrows.find(({ content, sentSeq }) => content.kind === "response" && sentSeq <= seq);
+  if (!response) return t("Latest command: {command}", { command });
+  return t("Latest command: {command}, ended after {duration}", { command, duration: formatDuration(response.sentMicros - beganMicros) });
+}
+
+/** What the diagram lacks, and what to do about that; "" if it is complete. */
+export function noteOn(exchange: Exchange, cluster: Cluster, isSampled: boolean): string {
+  const { subject, arrows, hasGaps, isCutOff } = exchange;
+  return joinSentences([
+    subject.kind === "command" && arrows.length === 0 && t("No store has received this command so far."),
+    hasGaps && t("The cluster was too busy to report every event, so arrows may be missing. Reduce the load to see all of them."),
+    (isSampled || cluster.hasGaps) &&
+      hasMissedElection(exchange, cluster) &&
+      t("There was a later election, whose messages were not reported. Reduce the load to see the next one."),
+    isCutOff && t("Only the beginning is drawn. The timeline has the rest."),
+  ]);
+}
+
+function hasMissedElection({ subject, arrows, regionId }: Exchange, cluster: Cluster): boolean {
+  const terms = arrows.map(({ content }) => (content.kind === "message" ? content.message.term : 0));
+  return subject.kind === "election" && (findLeader(cluster, regionId)?.term ?? 0) > Math.max(...terms);
+}
+
+/** Why there is no diagram, and how to get one. */
+export function explainAbsence(cluster: Cluster, regionId: number, isSampled: boolean): string {
+  const leader = findLeader(cluster, regionId);
+  if (listPeers(cluster, regionId).length === 1) return t("This region has one store, which sends no messages. Send a command to see it here.");
+  if (!leader) return t("The messages of the next election or command will be drawn here.");
+  const values = { store: storeName(leader.storeId), term: leader.term };
+  return joinSentences([
+    t("{store} leads term {term}, but this page does not have the messages of that election.", values),
+    isSampled && t("The cluster is too busy to report every event, except for commands from a page."),
+    t("The next command or election will be drawn here: write a value, or transfer the leadership."),
+  ]);
+}

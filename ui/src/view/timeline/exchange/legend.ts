@@ -1,0 +1,71 @@
+/** The legend of the message diagram, which has only what is drawn. */
+import { t, tc } from "../../../i18n";
+import { displayRoleLabel } from "../../../model/describe";
+import type { LaneTone, Stroke } from "../messages/diagramScene";
+import type { ArrowLine, Room } from "./exchangeScene";
+
+/** An arrow, a piece of a lane, or nothing but words. */
+export type Sample = (Pick<Stroke, "colour" | "dashed" | "end"> & { readonly isAhead?: boolean }) | LaneTone | null;
+
+export interface LegendItem {
+  readonly sample: Sample;
+  readonly text: string;
+  readonly x: number;
+  /** Of its middle, from the top of the legend. */
+  readonly y: number;
+}
+
+export interface Legend {
+  readonly items: readonly LegendItem[];
+  readonly height: number;
+}
+
+export const sampleWidth = 16;
+export const sampleGap = 5;
+const itemGap = 10;
+const lineHeight = 18;
+
+function nameStyle({ colour, dashed }: Stroke): string {
+  switch (colour) {
+    case "client":
+      return tc("lane of a diagram", "client");
+    case "vote":
+      return dashed ? tc("a response", "pre-vote") : tc("a response", "vote");
+    case "append":
+      return tc("message", "append");
+    case "response":
+      return tc("to an append", "response");
+    default:
+      return dashed ? t("read index") : t("heartbeat");
+  }
+}
+
+function nameTone(tone: LaneTone): string {
+  return tone === "paused" ? tc("store", "paused") : displayRoleLabel(tone, 0);
+}
+
+export function layoutLegend(lines: readonly ArrowLine[], tones: ReadonlySet<LaneTone>, hasGaps: boolean, width: number, room: Room): Legend {
+  const samples = new Map<string, Sample>();
+  for (const line of lines) samples.set(nameStyle(line), { colour: line.colour, dashed: line.dashed, end: "arrived" });
+  const plain = { colour: "other", dashed: false } as const;
+  if (lines.some(({ end }) => end === "lost")) samples.set(tc("a message", "lost"), { ...plain, end: "lost" });
+  if (lines.some(({ end }) => end === "flying")) samples.set(hasGaps ? t("arrival not reported") : t("no arrival yet"), { ...plain, end: "flying" });
+  if (lines.some(({ isAhead }) => isAhead)) samples.set(t("still to come"), { ...plain, end: "arrived", isAhead: true });
+  for (const tone of tones) samples.set(nameTone(tone), tone);
+  samples.set(t("In order, not to scale"), null);
+
+  const items: LegendItem[] = [];
+  const height = lineHeight * room.zoom;
+  let x = 0;
+  let y = height / 2;
+  for (const [text, sample] of samples) {
+    const itemWidth = (sample ? sampleWidth + sampleGap : 0) + room.widthOf(text);
+    if (x > 0 && x + itemWidth > width) {
+      x = 0;
+      y += height;
+    }
+    items.push({ sample, text, x, y });
+    x += itemWidth + itemGap;
+  }
+  return { items, height: y + height / 2 + sampleGap };
+}
