@@ -88,7 +88,7 @@ var uiMayImport = map[string][]string{
 	// Not part of the page.
 	"tools/claims":    {"lesson", "model", "pb", "source", "tools/lessons", "view/logTable", "view/stage"},
 	"tools/gettext":   {"i18n", "lesson", "model"},
-	"tools/lessons":   {"lesson", "model", "pb", "source", "view/session"},
+	"tools/lessons":   {"lesson", "model", "pb", "source", "view/logTable", "view/session", "view/timeline"},
 	"tools/lint":      {},
 	"tools/reporters": {},
 	"tools/testing": {"App.svelte", "model", "pb", "places", "source", "view/navigation", "view/session",

@@ -12,7 +12,7 @@ import { measureMap } from "./manyRegions.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
 import { coldStart, pauseFrames, playback, presentation } from "./page.mjs";
 import { median, medians, printRow } from "./table.mjs";
-import { followSpeeds, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
+import { followSpeeds, openChart, panAndZoom, playLongRun, scrub, stepBack } from "./timeTravel.mjs";
 
 const port = Number(process.env.RAFTPLAY_PORT ?? 8379);
 const flags = process.argv.slice(2);
@@ -73,7 +73,7 @@ async function measureSlowPlayback(browser, url) {
 async function measureJumps(browser, url) {
   const { middle, worst } = await medians(3, async () => {
     const longRun = await playLongRun(browser, url);
-    await longRun.getByRole("tab", { name: "Messages" }).click();
+    await openChart(longRun, "Messages");
     const millis = await scrub(longRun);
     await longRun.context().close();
     return { middle: median(millis), worst: Math.max(...millis) };

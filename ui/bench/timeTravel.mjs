@@ -13,12 +13,19 @@ export async function playLongRun(browser, url) {
   await setSpeed(page, 100);
   await page.waitForFunction((min) => Number(/event ([\d,]+)/.exec(document.querySelector(".position").innerText)[1].replaceAll(",", "")) > min, eventsMin, { timeout: 0 });
   await button(page, "Pause").click();
-  await page.getByRole("tab", { name: "Messages" }).click();
+  await openChart(page, "Messages");
   const zoomOut = page.getByRole("button", { name: "Zoom out" });
   while (await zoomOut.isEnabled()) await zoomOut.click();
   await page.waitForTimeout(1_000);
   await addFrameTimer(page);
   return page;
+}
+
+/** Opens a tab with its zoomable chart. */
+export async function openChart(page, name) {
+  await page.getByRole("tab", { name }).click();
+  const toTimeline = page.getByRole("button", { name: "Show timeline" });
+  if (await toTimeline.isVisible()) await toTimeline.click();
 }
 
 /** Drags the playhead to random instants. Returns the milliseconds that the page takes for each. */
@@ -125,7 +132,7 @@ async function measureFollowing({ eventsMin, jumps }) {
 
 /** Pans and zooms a chart that shows almost the whole run. Returns the milliseconds that the page takes for each change. */
 export async function panAndZoom(page, chart) {
-  await page.getByRole("tab", { name: chart }).click();
+  await openChart(page, chart);
   await page.locator(".time-chart").waitFor();
   return page.evaluate(async (count) => {
     const chart = document.querySelector(".time-chart");

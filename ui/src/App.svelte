@@ -117,6 +117,7 @@
         onhover={(s) => sharedSelection.hover(s)}
         pointsAt={focus.pointsAt}
         named={focus.named}
+        hidesCommits={focus.hidesCommits}
       />
     {/snippet}
   </LazyComponent>

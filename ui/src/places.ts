@@ -5,6 +5,7 @@ import { hasStoredRun } from "./source/simulation/savedRun";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/navigation/router.svelte";
 import { findPlayground } from "./view/activities/playground";
+import { serverClasses } from "./view/classroom/serverClasses";
 import { dialogs } from "./view/session/dialogs.svelte";
 import { isFirstVisit } from "./view/session/preferences.svelte";
 import { address } from "./view/navigation/address";
@@ -40,9 +41,21 @@ const findPlace: FindPlace = async (route, signal) => {
   }
 };
 
+/** A server that takes longer to say whether a class is going on does not hold up the first place. */
+const classMillisMax = 3000;
+
+/** Somebody who opens the page for the first time during a class has come to join it, and not for the first minute. */
+const findFirstMinuteOrClass: FindPlace = async (route, signal) => {
+  const firstMinute = findPlace(route, signal);
+  const tooLate = new Promise<null>((resolve) => setTimeout(resolve, classMillisMax, null));
+  const classes = await Promise.race([serverClasses(), tooLate]);
+  return classes?.isOpen ? findPlace({ kind: "join", code: "" }, signal) : firstMinute;
+};
+
 export function openAddress(): Promise<void> {
-  return router.start(
-    findPlace,
-    isFirstVisit() && !address.embedded && !address.presents() && !hasStoredRun("") ? lessonRoute("first-minute") : ownRun,
-  );
+  const isNew = isFirstVisit() && !address.embedded && !address.presents() && !hasStoredRun("");
+  const home = isNew ? lessonRoute("first-minute") : ownRun;
+  // The dialog of a class must not wait until the core has loaded.
+  void serverClasses();
+  return router.start((route, signal) => (isNew && route === home ? findFirstMinuteOrClass : findPlace)(route, signal), home);
 }

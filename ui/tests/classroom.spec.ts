@@ -379,3 +379,22 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   lessonMayArrive();
   for (const page of [teacher, again, phone]) await expect(page.getByRole("region", { name: "Prediction" })).toBeVisible();
 });
+
+test("a latecomer gets the code from the slide, which hides the answer, and is asked for it at once", async ({ device, otherBrowser, server }) => {
+  const teacher = await device();
+  await teacher.goto("./#learn/12-figure-8/4");
+  const code = await openClass(teacher);
+  await button(teacher, "Present").click();
+  await expect(teacher.getByRole("main")).toContainText("0 have answered");
+  await expect(teacher.getByRole("cell", { name: /^Entry 3 on S3/ })).toHaveAccessibleName(/Oslo; (not )?synced/);
+  await teacher.getByRole("main").getByRole("button", { name: "Code" }).click();
+  await expect(teacher.getByRole("dialog", { name: "Join the class" })).toContainText(code);
+
+  // It is the first visit, and the core never arrives.
+  const phone = await otherBrowser({ viewport: { width: 390, height: 844 } });
+  await phone.route("**/*.wasm", () => {});
+  await phone.goto(`http://class.test:${server.port}/`);
+  await expect(phone.getByLabel("The code that your teacher shows")).toBeFocused();
+  // The first minute has no such part.
+  await expect(phone.getByRole("region", { name: "Timeline", includeHidden: true })).toBeAttached();
+});

@@ -42,6 +42,7 @@ test("a picture, data and an animation of a failover can be downloaded", async (
   await dialog.getByRole("combobox", { name: "Format" }).selectOption("SVG");
   for (const [subject, says] of [
     ["Stage", /leads in term 2\..*S\d: down\./],
+    ["Messages", /^Latest .*S\d → S\d: /],
     ["Timeline", /^The messages of .* S\d leads term 2/],
   ] as const) {
     await dialog.getByRole("combobox", { name: "Show" }).selectOption(subject);

@@ -21,6 +21,8 @@ function bar({ page }: Playground) {
 test("shows the leader, and a put is answered and applied by all three stores", { tag: "@main" }, async ({ playground }) => {
   await attach(playground);
   await playground.ask("put city Oslo", "ok");
+  const diagram = playground.page.getByRole("listbox", { name: /^Latest command: put city Oslo/ });
+  await expect(diagram.getByRole("option", { name: /append, entr/ }).first()).toBeAttached();
   for (const store of ["S1", "S2", "S3"]) {
     await playground.stores.getByRole("button", { name: new RegExp(`^${store}, `) }).click();
     await expect(playground.page.getByRole("region", { name: `Keys on ${store}` })).toContainText("Oslo");

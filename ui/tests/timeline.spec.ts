@@ -38,6 +38,7 @@ test("the charts show the whole run, and a few microseconds of it", async ({ pla
   await playground.elect();
   await playground.order("clients registers 4");
   await playground.until("0.2 s pass");
+  await playground.button("Show timeline").click();
   const playhead = page.getByRole("slider", { name: "Playhead" });
   const zoom = async (key: string, button: string) => {
     while (await playground.button(button).isEnabled()) await playhead.press(key);
@@ -46,4 +47,19 @@ test("the charts show the whole run, and a few microseconds of it", async ({ pla
   await expect(playhead).toHaveAccessibleDescription(/^From 0\.0+ s to \d+\.\d+ s, now at /);
   await zoom("+", "Zoom in");
   await expect(playhead).toHaveAccessibleDescription(/^From \d+\.\d{6} s to \d+\.\d{6} s, now at /);
+});
+
+test("Messages shows the latest election, follows a command, and selects an arrow by keyboard", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await expect(page.getByRole("listbox", { name: /^Latest election: S\d wins term 1/ })).toHaveAccessibleDescription(/pre-vote, vote, /);
+  await playground.order("put city Kyoto");
+  await playground.until("0.3 s pass");
+  const diagram = page.getByRole("listbox", { name: /^Latest command: put city Kyoto/ });
+  await expect(diagram.getByRole("option", { name: /→ Client: outcome, ok/ })).toBeAttached();
+  for (const key of ["Home", "ArrowRight", "Enter"]) await diagram.press(key);
+  await expect(diagram.getByRole("option", { selected: true })).toHaveText(/S\d → S\d: append, entry/);
+  await expect(diagram).toHaveAccessibleDescription(/still to come/);
+  await playground.button("Show the election").click();
+  await expect(page.getByRole("listbox", { name: /^Latest election/ })).toBeVisible();
 });

@@ -55,6 +55,11 @@ export function namedAt(lesson: Lesson, { stepIndex, answer, hints }: Reading, w
   return namedIn([...textsAtFirst(step), feedbackTo(step, answer), ...(step.task?.hints.slice(0, hints) ?? [])], lesson, written);
 }
 
+/** Reports whether a question is open that the reader could answer by looking up whether an entry is committed. */
+export function asksAboutCommit({ question }: Step, answer: number): boolean {
+  return question !== null && answer < 0 && /\b(commit|applied|majority)|提交|多数/i.test(question.text);
+}
+
 function isInLogs(part: Part | Named): boolean {
   if (part.kind === "store") return part.part === "log" || part.part === "disk";
   return part.kind === "entry" || (part.kind === "panel" && part.panel === "logs");

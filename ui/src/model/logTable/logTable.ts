@@ -151,7 +151,7 @@ function buildCell(
   const entry = elided ? undefined : entryAt(log, first);
   if (entry) {
     const state = { entry, synced: first <= log.syncedIndex, committed: first <= log.commit, applied: first <= log.applied };
-    return { ...place, ...state, kind: "entry", text: describeEntryCell(logs, log.storeId, state) };
+    return { ...place, ...state, kind: "entry", text: describeEntryCell(logs, log, state) };
   }
   const store = storeName(log.storeId);
   const isDropped = !isReported || log.entries.length >= entriesMax;
@@ -201,12 +201,14 @@ export function nameEntries(first: number, last: number): string {
 type EntryState = Pick<Cell, "synced" | "committed" | "applied"> & { readonly entry: Entry };
 
 /** "Entry 9 on S3, term 4: put city Kyoto; committed, applied, synced". */
-function describeEntryCell(logs: readonly StoreLog[], storeId: number, { entry, synced, committed, applied }: EntryState): string {
+function describeEntryCell(logs: readonly StoreLog[], { storeId, hidesCommit }: StoreLog, state: EntryState): string {
+  const { entry, synced, committed, applied } = state;
   const mayBeCommitted = logs.some((log) => log.commit >= entry.index && isSameEntry(entryAt(log, entry.index) ?? entry, entry));
-  const state = isInferred()
+  const uncommitted = mayBeCommitted ? t("not known here to be committed") : t("not committed");
+  const facts = isInferred()
     ? joinFacts([t("inferred"), committed && t("committed, says this leader"), applied && t("applied")])
     : joinFacts([
-        committed ? t("committed") : mayBeCommitted ? t("not known here to be committed") : t("not committed"),
+        !hidesCommit && (committed ? t("committed") : uncommitted),
         applied && t("applied"),
         synced ? t("synced") : t("not synced: a crash would lose it"),
       ]);
@@ -216,6 +218,6 @@ function describeEntryCell(logs: readonly StoreLog[], storeId: number, { entry, 
     store: storeName(storeId),
     term: entry.term,
     command,
-    state,
+    state: facts,
   });
 }

@@ -15,6 +15,8 @@ export interface StoreLog extends LogState {
   readonly condition: "paused" | "stopped" | "unknown" | null;
   /** Why there is no log to show; null if there is one. */
   readonly lack: "no peer" | "uninitialized" | "not reported" | null;
+  /** Its commit and applied indexes must not be shown, and are 0. */
+  readonly hidesCommit?: boolean;
 }
 
 const noLog: LogState = {
@@ -30,12 +32,12 @@ const noLog: LogState = {
 };
 
 /** Returns `before` if nothing has changed. */
-export function readLogs(cluster: Cluster, regionId: number, before: readonly StoreLog[] = []): readonly StoreLog[] {
-  const logs = cluster.stores.map((store, i) => reuseEqual(before[i], readLog(store, findPeer(store, regionId))));
+export function readLogs(cluster: Cluster, regionId: number, before: readonly StoreLog[] = [], hidesCommits = false): readonly StoreLog[] {
+  const logs = cluster.stores.map((store, i) => reuseEqual(before[i], readLog(store, findPeer(store, regionId), hidesCommits)));
   return logs.length === before.length && logs.every((log, i) => log === before[i]) ? before : logs;
 }
 
-function readLog(store: Store, peer: Peer | undefined): StoreLog {
+function readLog(store: Store, peer: Peer | undefined, hidesCommit: boolean): StoreLog {
   const role = displayRole(store, peer);
   const running = store.paused ? "paused" : peer?.role === Role.UNSPECIFIED ? "unknown" : null;
   const lack = findLack(store, peer);
@@ -51,8 +53,9 @@ function readLog(store: Store, peer: Peer | undefined): StoreLog {
     firstIndex,
     lastIndex,
     syncedIndex,
-    commit,
-    applied,
+    commit: hidesCommit ? 0 : commit,
+    applied: hidesCommit ? 0 : applied,
+    hidesCommit,
     progress: role === "leader" ? progress : noLog.progress,
   };
 }

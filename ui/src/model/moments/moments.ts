@@ -11,6 +11,7 @@ import { storesWithEntry } from "../regions";
 import type { Cluster } from "../state";
 import { electionFacts, failedElectionFact } from "./electionFacts";
 import { subjectOf, type Fact, type FactFinder } from "./fact";
+import { inRegion } from "./situation";
 import { faultFact, loopFacts } from "./storeFacts";
 import { clientFact, replicationFacts } from "./replicationFacts";
 
@@ -55,6 +56,7 @@ export class Moment {
   readonly firstSeq: number;
   readonly #beganMicros: number;
   readonly #phase: Fact["phase"];
+  #regionId = 0;
   readonly #topics = new Map<string, { readonly fact: Fact; readonly storeIds: Set<number> }>();
 
   constructor(phase: Fact["phase"], at: Cluster) {
@@ -78,6 +80,11 @@ export class Moment {
     return joinSentences(this.sentences);
   }
 
+  /** The caption with the name of the region, unless it is only about whole stores, the client or a balance. */
+  get captionWithRegion(): string {
+    return this.#regionId > 0 ? inRegion(this.caption, this.end, this.#regionId) : this.caption;
+  }
+
   /** The entries that the caption is about. */
   entriesIn(regionId: number): { storeId: number; index: number }[] {
     return [...this.#topics.values()].flatMap(({ fact: { entry, highlightsOnlyNamed }, storeIds }) => {
@@ -88,7 +95,7 @@ export class Moment {
   }
 
   /** Adds a fact, unless it begins another moment. Reports whether it has. */
-  add(fact: Fact, storeId: number, at: Cluster): boolean {
+  add(fact: Fact, { storeId, regionId }: HistoryEvent, at: Cluster): boolean {
     const isSoon = at.timeMicros - this.#beganMicros <= (fact.phase === "fault" ? faultMicrosMax : momentMicrosMax);
     const known = this.#topics.get(fact.topic);
     // A store that crashes twice must not be said to have crashed and then restarted.
@@ -96,6 +103,8 @@ export class Moment {
     if (at !== this.end && !(fact.phase === this.#phase && fact.phase !== "loop" && isSoon && hasRoom)) return false;
     this.#topics.set(fact.topic, { fact, storeIds: (known?.storeIds ?? new Set<number>()).add(storeId) });
     this.end = at;
+    // The inside of a store shows all its regions.
+    if (fact.phase !== "loop") this.#regionId ||= regionId;
     return true;
   }
 }
@@ -136,9 +145,9 @@ export class MomentReader {
     if (regionId > 0 && event.regionId > 0 && event.regionId !== regionId) return;
     for (const find of this.#finders) {
       const fact = find({ event, before, after, regionId });
-      if (!fact || this.moments.at(-1)?.add(fact, event.storeId, after)) continue;
+      if (!fact || this.moments.at(-1)?.add(fact, event, after)) continue;
       const moment = new Moment(fact.phase, after);
-      moment.add(fact, event.storeId, after);
+      moment.add(fact, event, after);
       this.moments.push(moment);
     }
   }

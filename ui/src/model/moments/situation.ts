@@ -5,7 +5,13 @@ import { listStores, storeName } from "../describe/names";
 import { runningPeers } from "../election";
 import { joinSentences } from "../format";
 import { hasQuorum, majorities, votersAll } from "../members";
+import { listRegions } from "../regions";
 import type { Cluster, Peer } from "../state";
+
+/** Beside the map of several regions, a caption has to say which of them it is about. */
+export function inRegion(caption: string, cluster: Cluster, regionId: number): string {
+  return listRegions(cluster).length > 1 ? t("Region {region}: {description}", { region: regionId, description: caption }) : caption;
+}
 
 export function describeSituation(cluster: Cluster, regionId: number): string {
   const peers = runningPeers(cluster, regionId);
@@ -18,10 +24,11 @@ export function describeSituation(cluster: Cluster, regionId: number): string {
         votersAll(region).filter((id) => !down.includes(id)),
       ),
     );
-  return joinSentences([
+  const caption = joinSentences([
     ...leaders.map(({ storeId, term }) => t("{store} leads term {term}.", { store: storeName(storeId), term })),
     leaders.length === 0 && t("No store leads."),
     down.length > 0 && tn(down.length, "{stores} is down.", "{stores} are down.", { stores: listStores(down) }),
     down.length > 0 && peers.length > 0 && !peers.some(hasMajority) && t("Too few stores are left for a majority."),
   ]);
+  return inRegion(caption, cluster, regionId);
 }

@@ -1,7 +1,7 @@
 <!-- The way into a class. If the server has no classes, the list of lessons has the button, which says how to get them. Everything else is loaded when it is needed. -->
 <script lang="ts" module>
   import { t } from "../../i18n";
-  import { isStaticSite, loadAdvice } from "../../source/staticSite";
+  import { loadAdvice } from "../../source/staticSite";
   import { extensions } from "../session/extensions";
   import { notices } from "../session/notices.svelte";
 
@@ -20,22 +20,19 @@
 
 <script lang="ts">
   import { onMount } from "svelte";
-  import { address } from "../navigation/address";
   import { router } from "../navigation/router.svelte";
   import { joinSentences } from "../../model/format";
   import { formatRoute, lessonRoute } from "../../model/route";
+  import { serverClasses } from "./serverClasses";
 
   let allowed = $state<boolean>();
   const explains = $derived(allowed === false && formatRoute(router.route) === formatRoute(lessonRoute()));
 
   onMount(async () => {
-    if (address.embedded || isStaticSite) return;
-    const response = await fetch("./classroom.json").catch(() => null);
-    const server: { rooms?: number } = (await response?.json().catch(() => null)) ?? {};
-    // 421: the server has classes, but refuses the host name. Whoever tries to open or join one is told so.
-    allowed = server.rooms !== undefined || response?.status === 421;
+    const classes = await serverClasses();
+    allowed = classes?.isAllowed;
     // Somebody who opens the page during a class probably wants to join it, unless the address names something else.
-    if (server.rooms && !classroom) void open(!router.wasLinked);
+    if (classes?.isOpen && !classroom) void open(!router.wasLinked);
   });
 
   async function open(asks: boolean): Promise<void> {

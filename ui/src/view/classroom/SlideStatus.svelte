@@ -1,10 +1,11 @@
-<!-- What a slide says about the teacher's class: its code, or how the vote stands. -->
+<!-- What a slide says about the teacher's class: how the vote stands, and its code, which opens the invitation for those who come late. -->
 <script lang="ts">
-  import { t, tn } from "../../i18n";
+  import { t, tc, tn } from "../../i18n";
   import { classroom } from "./classroom.svelte";
   import Timer from "./Timer.svelte";
 
   const { question, counts } = $derived(classroom);
+  const isCrowded = $derived(question !== null || classroom.timerEnds > 0);
 </script>
 
 {#if !classroom.connected}
@@ -14,7 +15,10 @@
   {#if !question.open && question.results.length < 2}
     <button class="btn" type="button" onclick={() => classroom.send({ again: true })}>{t("Vote again")}</button>
   {/if}
-{:else if classroom.timerEnds === 0}
-  <span>{t("Code {code}", { code: classroom.code })}</span>
+{/if}
+{#if classroom.connected}
+  <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (classroom.dialogOpen = true)}>
+    {isCrowded ? tc("of a class", "Code") : t("Code {code}", { code: classroom.code })}
+  </button>
 {/if}
 <Timer />

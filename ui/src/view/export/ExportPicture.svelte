@@ -89,7 +89,7 @@
 <div class="preview">{#if picture}<img src={pictureUrl(picture)} width={picture.width} height={picture.height} alt={figure?.description} />{/if}</div>
 <div class="fields">
   <label class="wide">{t("Caption")} <input class="field" bind:value={caption} /></label>
-  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}{#if hasMap}<option value="map">{t("Regions")}</option>{/if}<option value="diagram">{t("Message diagram")}</option><option value="timeline">{t("Timeline")}</option></select></label>
+  <label>{tc("what a picture shows", "Show")} <select class="field" bind:value={subject}><option value="stage">{t("Stage")}</option>{#if opened}<option value="inside">{tc("of a store", "Inside")}</option>{/if}{#if hasMap}<option value="map">{t("Regions")}</option>{/if}<option value="diagram">{t("Messages")}</option><option value="timeline">{t("Timeline")}</option></select></label>
   <label>{t("Colours")} <select class="field" bind:value={theme}><option value="light">{t("Light")}</option><option value="dark">{t("Dark")}</option></select></label>
   <label>{t("Format")} <select class="field" bind:value={format}><option value="png">PNG</option><option value="svg">SVG</option></select></label>
 </div>

@@ -5,6 +5,7 @@
   import { lookOf } from "../../lesson/stepFocus";
   import { isSameSelection, noSelection, type Selection } from "../../model/selection";
   import { isValue } from "../../model/shownKeys";
+  import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { termColour } from "../widgets/termColour";
@@ -63,7 +64,7 @@
 {#if look}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (the focus highlights the counterpart, and a role would interrupt the sentence) -->
   <span
-    class={[thing.kind, role && `role-${role}`, { committed, highlighted }]}
+    class={[thing.kind, role && `role-${role}`, { committed: committed && !contributions.focus.hidesCommits, highlighted }]}
     style:--tint={term ? termColour(term) : undefined}
     data-mention={nameOf(thing)}
     translate={thing.kind === "entry" ? undefined : "no"}

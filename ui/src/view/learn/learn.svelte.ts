@@ -9,7 +9,7 @@ import type { Written } from "../../lesson/mentions";
 import { offeredCommands, waitCommand } from "../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../lesson/parseLesson";
 import { parseBlocks, plainText } from "../../lesson/richText";
-import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
+import { asksAboutCommit, namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../lesson/stepFocus";
 import { waitMicrosMax } from "../../lesson/taskAttempt";
 import { joinSentences, toSentence } from "../../model/format";
 import { lessonRoute, type Route } from "../../model/route";
@@ -74,6 +74,7 @@ export class StepFocus implements Focus {
   pointsAt = $state.raw(noFocus.pointsAt);
   named = $state.raw(noFocus.named);
   typed = $state(noFocus.typed);
+  hidesCommits = $state(noFocus.hidesCommits);
 }
 
 class Learn {
@@ -329,6 +330,7 @@ class Learn {
     this.#focus.panels = player ? panelsAt(player.lesson, player.stepIndex, this.opening) : new Set();
     this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
     this.#focus.typed = player?.step.typed ?? "";
+    this.#focus.hidesCommits = player !== undefined && !player.wandered && asksAboutCommit(player.step, player.answer);
     this.#focus.pointsAt = player && !player.wandered ? player.step.pointsAt : [];
     if (isNewStep) sharedSelection.opened = player ? openedAt(player.lesson, player.stepIndex) : 0;
     const details = player?.step.shows.find((p) => p.name === "details" && p.storeId > 0);

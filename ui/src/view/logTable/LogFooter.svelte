@@ -12,12 +12,13 @@
     isNarrow: boolean;
     hasEntries: boolean;
     hasApplied: boolean;
+    hidesCommits: boolean;
     /** Where the buttons lead; null: nowhere. */
     older: number | null;
     newer: number | null;
     onturn: (until: number) => void;
   }
-  const { explanation, isNarrow, hasEntries, hasApplied, older, newer, onturn }: Props = $props();
+  const { explanation, isNarrow, hasEntries, hasApplied, hidesCommits, older, newer, onturn }: Props = $props();
 </script>
 
 {#snippet turn(name: string, Icon: typeof ChevronLeft, until: number | null)}
@@ -32,6 +33,8 @@
   <div class="key" aria-hidden="true">
     {#if explanation}
       <p>{explanation}</p>
+    {:else if hidesCommits}
+      <p>{t("Commits are hidden until the answer.")}</p>
     {:else if hasEntries && isInferred()}
       <div class="items">
         <span><i class="log-box entry"></i>{t("inferred")}</span>

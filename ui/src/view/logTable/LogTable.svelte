@@ -292,6 +292,7 @@
     {explanation}
     isNarrow={layout.isNarrow}
     hasEntries={columns.length > 0}
+    hidesCommits={logs.some((log) => log.hidesCommit)}
     hasApplied={logs.some((log) => log.applied > 0)}
     {older}
     {newer}

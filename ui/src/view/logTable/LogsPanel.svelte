@@ -14,17 +14,18 @@
     compared?: { readonly cluster: Cluster; readonly title: string; readonly ownTitle: string };
     /** It is directly below the stage of a lesson. */
     guided?: boolean;
+    hidesCommits?: boolean;
   }
 
-  const { cluster, regionId, compared, guided = false, selection, onselect, ...forTables }: Props = $props();
+  const { cluster, regionId, compared, guided = false, hidesCommits = false, selection, onselect, ...forTables }: Props = $props();
   const isComparing = $derived(compared !== undefined);
   const title = $derived(compared?.title);
   const ownTitle = $derived(compared?.ownTitle);
 
   let ownBefore: readonly StoreLog[] = [];
   let otherBefore: readonly StoreLog[] = [];
-  const own = $derived.by(() => (ownBefore = readLogs(cluster, regionId, ownBefore)));
-  const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, regionId, otherBefore)));
+  const own = $derived.by(() => (ownBefore = readLogs(cluster, regionId, ownBefore, hidesCommits)));
+  const other = $derived.by(() => (otherBefore = readLogs(compared?.cluster ?? noCluster, regionId, otherBefore, hidesCommits)));
 
   /** More stores get lower rows, to leave room for the stage. */
   const fullRowsMax = 7;
@@ -67,6 +68,7 @@
   class="logs-panel"
   class:two={isComparing}
   class:guided
+  class:hides-commits={hidesCommits}
   style:padding-left="{indent}px"
   bind:this={panel}
   bind:offsetWidth={panelWidth}

@@ -20,8 +20,9 @@
     named: readonly Named[];
     /** With the leader's match and next indexes. */
     showsProgress: boolean;
+    hidesCommits: boolean;
   }
-  const { cluster, regionId, isReported, pointsAt, named, showsProgress }: Props = $props();
+  const { cluster, regionId, isReported, pointsAt, named, showsProgress, hidesCommits }: Props = $props();
 
   const [fontMin, fontMax] = [12, 18];
   /** In em. */
@@ -30,7 +31,7 @@
   let box = $state.raw<DOMRectReadOnly>();
   const [width, height] = $derived([box?.width ?? 300, box?.height ?? 300].map((length) => length / canvasTheme.zoom));
   let logsBefore: readonly StoreLog[] = [];
-  const logs = $derived.by(() => (logsBefore = readLogs(cluster, regionId, logsBefore)));
+  const logs = $derived.by(() => (logsBefore = readLogs(cluster, regionId, logsBefore, hidesCommits)));
   const progressWidth = $derived(showsProgress ? 0.62 * countColumns(t("match, next")) : 0);
   const table = $derived(
     layoutSlideTable(logs, width / fontMin - progressWidth, indexesOfLesson(logs, [...pointsAt, ...named]), isReported),
@@ -41,7 +42,7 @@
   const font = $derived(Math.min(fontMax, width / (table.width + progressWidth), lineHeight / rowMin, Math.max(fontMin, lineHeight / 1.8)));
 </script>
 
-<div class="slide-logs" bind:contentRect={box}>
+<div class="slide-logs" class:hides-commits={hidesCommits} bind:contentRect={box}>
   <table aria-label={t("Logs")} style:font-size="{font * canvasTheme.zoom}px" style:--row="{Math.min(rowMax, lineHeight / font)}em">
     <thead>
       <tr>
@@ -90,8 +91,12 @@
   {#if hasKey}
     <p>
       <span>t1 = {t("term {term}", { term: 1 })}</span>
-      <span><i class="log-box entry committed"></i>{t("committed")}</span>
-      <span><i class="log-box entry"></i>{t("not known here to be committed")}</span>
+      {#if hidesCommits}
+        <span>{t("Commits are hidden until the answer.")}</span>
+      {:else}
+        <span><i class="log-box entry committed"></i>{t("committed")}</span>
+        <span><i class="log-box entry"></i>{t("not known here to be committed")}</span>
+      {/if}
     </p>
   {/if}
 </div>

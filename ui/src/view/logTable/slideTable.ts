@@ -16,12 +16,17 @@ export interface SlideTable extends LogTable {
 }
 
 const columnsMax = 10;
+/** Enough for a term and the longest verb of a command. */
+const wholeWordCharacters = 14;
 /** A cell's border and padding, and the gap to the next one. */
 const cellInset = 0.85;
 
 function label(cell: Cell, characters: number): string {
   if (cell.entry?.type === EntryType.EMPTY && characters < 12) return `t${cell.entry.term}`;
-  const { term, words, value } = labelCell(cell, cellWidth(characters));
+  const fitted = labelCell(cell, cellWidth(characters));
+  // A word that is cut says nothing from the back of a room, so the column gets wider instead.
+  const isCut = cell.entry && fitted.words.endsWith("…");
+  const { term, words, value } = isCut ? labelCell(cell, cellWidth(wholeWordCharacters)) : fitted;
   return [term, value.length < 3 && words, value].filter(Boolean).join(" ");
 }
 

@@ -125,7 +125,7 @@ function labelEntry({ term: number, type, description, puts }: Entry, characters
   const put = puts?.[0];
   if (!put) {
     const words = type === EntryType.EMPTY ? tc("entry", "empty") : type === EntryType.UNSPECIFIED ? "" : description;
-    const forms = type === EntryType.CONF_CHANGE ? shortenChange(description) : [words];
+    const forms = type === EntryType.CONF_CHANGE ? shortenChange(description) : [words, words.split(" ")[0]];
     return { term, words: forms.find((form) => countColumns(form) <= room) ?? fitText(forms.at(-1)!, room), value: "" };
   }
   const isPlain = description === `put ${put.key} ${put.value}`;

@@ -161,7 +161,15 @@
 <svelte:window bind:innerWidth={width} bind:innerHeight={height} />
 
 {#snippet logs(cluster: Cluster)}
-  <SlideLogs {cluster} regionId={onScreen.regionId} isReported={!onScreen.isSimulated} {pointsAt} named={focus.named} {showsProgress} />
+  <SlideLogs
+    {cluster}
+    regionId={onScreen.regionId}
+    isReported={!onScreen.isSimulated}
+    {pointsAt}
+    named={focus.named}
+    hidesCommits={focus.hidesCommits}
+    {showsProgress}
+  />
 {/snippet}
 
 {#snippet run(title: string, other?: Cluster)}

@@ -39,7 +39,7 @@ export class ShownMoment {
   readonly situation = $derived(
     onScreen.cluster.stores.length > 0 ? describeSituation(onScreen.cluster, onScreen.regionId) : contributions.words.starting,
   );
-  readonly caption = $derived(translateListed(this.note) || (this.#latest.moment?.caption ?? this.situation));
+  readonly caption = $derived(translateListed(this.note) || (this.#latest.moment?.captionWithRegion ?? this.situation));
   /** As text, which stays equal while the run goes on. */
   readonly #pointsAt = $derived.by(() => {
     const entries = this.#latest.moment?.entriesIn(onScreen.regionId) ?? [];

@@ -24,10 +24,12 @@ export interface Focus {
   readonly named: readonly Named[];
   /** A command that is typed in for the reader. */
   readonly typed: string;
+  /** The logs do not show which entries are committed or applied, because that would answer the open question. */
+  readonly hidesCommits: boolean;
 }
 
 /** Everything is shown, and nothing is dimmed. */
-export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [], typed: "" };
+export const noFocus: Focus = { step: null, panels: null, pointsAt: [], named: [], typed: "", hidesCommits: false };
 
 /** What an activity, or something that adds to it, brings to the page. Of two that bring the same, the later one counts. */
 export interface Contribution {

@@ -44,7 +44,7 @@
   const scene = $derived.by(() => {
     if (!exchange || exchange.arrows.length === 0 || !run.events || width === 0) return null;
     const { zoom } = canvasTheme;
-    const share = ((innerHeight.current ?? 0) * lanesPart) / cluster.stores.length;
+    const share = ((innerHeight.current ?? 0) * lanesPart) / (cluster.stores.length + 1);
     const laneHeight = Math.max(laneHeightMin * zoom, Math.min(laneHeightMax, share));
     const widthOf = (text: string): number => canvasTheme.measure(text, 12 * zoom, "bold");
     return buildExchangeScene(exchange, cluster, run.events.summary.roleSpans, { width, laneHeight, zoom, widthOf });
@@ -79,6 +79,11 @@
     untrack(() => shownLine && sharedSelection.hover(selectionOf(shownLine)));
     return () => sharedSelection.hover(noSelection);
   });
+
+  /** In a low window, the diagram begins behind the playback controls. Whoever has just opened it wants to see it. */
+  function reveal(picture: HTMLElement): void {
+    if (document.activeElement?.matches("[role=tab]")) picture.scrollIntoView({ block: "nearest" });
+  }
 
   function lineAt({ offsetX, offsetY }: MouseEvent): ArrowLine | null {
     const at = scene && unwrap(scene, offsetX, offsetY);
@@ -140,6 +145,7 @@
       onfocus={({ currentTarget }) => (activeId = currentTarget.matches(":focus-visible") ? (selectedIds[0] ?? 1) : 0)}
       onblur={() => (activeId = 0)}
       {onkeydown}
+      {@attach reveal}
     >
       <canvas bind:this={canvas} style:height="{scene.height}px" aria-hidden="true"></canvas>
       {#each lines as line (line.id)}
@@ -198,6 +204,7 @@
 
   [role="listbox"] {
     position: relative;
+    scroll-margin-bottom: var(--playback-height, 0);
   }
 
   [role="listbox"]:focus-visible {

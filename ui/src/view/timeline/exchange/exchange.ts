@@ -23,7 +23,7 @@ export interface Arrow {
   readonly from: number;
   readonly to: number;
   readonly content:
-    | { readonly kind: "message"; readonly message: Message }
+    | { readonly kind: "message"; readonly message: Message; readonly isAboutCommit: boolean }
     | { readonly kind: "request"; readonly operation: Operation }
     | { readonly kind: "response"; readonly operation: Operation; readonly response: RaftCommandResponse };
   readonly sentSeq: number;
@@ -113,8 +113,8 @@ const linkOf = ({ from, to }: Pick<Message, "from" | "to">, type: MessageType): 
 abstract class Picker {
   readonly arrows: Arrow[] = [];
   readonly milestones: Milestone[] = [];
-  hasGaps = false;
   isFull = false;
+  #hadGap = false;
   readonly #open = new Map<number, Arrow>();
   /** The requests that have arrived and have no response yet, by linkOf. */
   readonly #unanswered = new Map<string, Message>();
@@ -127,8 +127,22 @@ abstract class Picker {
     return this.#open.size > 0;
   }
 
+  /** Events were left out, and something is missing that may have been among them. */
+  get hasGaps(): boolean {
+    return this.#hadGap && this.#isIncomplete;
+  }
+
+  get #isIncomplete(): boolean {
+    return this.isPending || this.#unanswered.size > 0;
+  }
+
   /** Reports whether a message that is no response belongs to the exchange. */
   protected abstract picks(message: Message, seq: number): boolean;
+
+  /** Reports whether an append matters for its commit index, and not for its entries. */
+  protected isAboutCommit(append: Message): boolean {
+    return append.entryTerms.length === 0;
+  }
 
   protected awaitsResponseTo(request: Message): boolean {
     return Object.values(requestTypes).includes(request.type);
@@ -143,7 +157,7 @@ abstract class Picker {
     } else if (body.case === "messageLost" && body.value.reason !== LossReason.UNCONFIRMED) {
       this.#end(Number(body.value.id), "lost", event);
     } else if (body.case === "storeStateReported" && body.value.eventsLeftOut > 0n) {
-      this.hasGaps ||= this.isPending || this.#unanswered.size > 0;
+      this.#hadGap ||= this.#isIncomplete;
     }
   }
 
@@ -171,7 +185,9 @@ abstract class Picker {
     const belongs = requestType === undefined ? this.picks(message, Number(event.seq)) : this.#takeRequest(message, requestType);
     if (!belongs) return;
     this.isFull = this.arrows.length >= arrowsMax;
-    if (!this.isFull) this.#open.set(message.id, this.addArrow(message.from, message.to, { kind: "message", message }, event));
+    if (this.isFull) return;
+    const content = { kind: "message", message, isAboutCommit: this.isAboutCommit(message) } as const;
+    this.#open.set(message.id, this.addArrow(message.from, message.to, content, event));
   }
 
   /** Reports whether a response answers a picked request, which then no longer waits. */
@@ -308,6 +324,10 @@ class CommandPicker extends Picker {
 
   protected override awaitsResponseTo(request: Message): boolean {
     return request.type === MessageType.APPEND ? this.#carriesEntry(request) : super.awaitsResponseTo(request);
+  }
+
+  protected override isAboutCommit(append: Message): boolean {
+    return !this.#carriesEntry(append);
   }
 
   #picksAppend(append: Message): boolean {

@@ -10,7 +10,7 @@ import { fitText } from "../../widgets/fitText";
 import { laneTone, lineStyle, type Lane, type LaneTone, type Stroke } from "../messages/diagramScene";
 import { clientId, type Arrow, type Exchange, type Milestone } from "./exchange";
 import { labelArrow, labelMilestone, laneName, type Label } from "./exchangeWords";
-import { layoutLegend, type Legend } from "./legend";
+import { laneLook, layoutLegend, type Legend } from "./legend";
 
 export interface ArrowLine extends Stroke {
   readonly arrow: Arrow;
@@ -58,7 +58,7 @@ export interface Room {
   readonly widthOf: (text: string) => number;
 }
 
-export const headingHeight = 32;
+export const headingHeight = 33;
 export const margin = 12;
 /** Between two events of a lane. */
 const eventGap = 5;
@@ -68,8 +68,10 @@ const slantMin = 30;
 const labelWidthMax = 170;
 const labelPadding = 10;
 const columnWidthMax = 260;
-/** The part of its way at which an arrow ends that does not arrive. */
-const unfinishedPart = 0.62;
+/** How far across its column an arrow gets that does not arrive. */
+const unfinishedPart = 0.8;
+/** An arrow's tip stays clear of a thick lane. */
+const tipGap = 2.5;
 
 /** An event on a lane. It is near the line at which a column begins, `offset` to the right of it. */
 interface Point {
@@ -103,19 +105,18 @@ export function buildExchangeScene(exchange: Exchange, cluster: Cluster, roleSpa
   const lines = exchange.arrows.map((arrow, at): ArrowLine => {
     const send = sends.get(arrow)!;
     const end = ends.get(arrow);
-    const part = end ? 1 : unfinishedPart;
     const x0 = xOf(send);
     const y0 = yOf(arrow.from);
-    const x1 = end ? xOf(end) : stops[send.column] - eventGap;
+    const x1 = end ? xOf(end) : x0 + (stops[send.column] - x0) * unfinishedPart;
     // An arrow that does not arrive ends between the last two lanes, where it cannot be taken for one to another store.
-    const shortfall = end ? 0 : Math.sign(yOf(arrow.to) - y0) * laneHeight * (1 - part);
+    const shortfall = Math.sign(yOf(arrow.to) - y0) * (end ? tipGap : laneHeight / 2);
     const y1 = yOf(arrow.to) - shortfall;
     return {
       ...styleOf(arrow),
       id: at + 1,
       x0,
       y0,
-      x1: x0 + (x1 - x0) * ((y1 - y0) / (y1 + shortfall - y0)),
+      x1,
       y1,
       via: [],
       end: arrow.end === "open" ? "flying" : arrow.end,
@@ -139,7 +140,19 @@ export function buildExchangeScene(exchange: Exchange, cluster: Cluster, roleSpa
   const rowHeight = headingHeight * zoom + ids.length * laneHeight;
   const tones = new Set<LaneTone>(lanes.flatMap(({ segments }) => segments.map(({ tone }) => tone)));
   const legend = layoutLegend(lines, tones, exchange.hasGaps, room.width - 2 * margin, room);
-  return { width: room.width, height: rows * rowHeight + legend.height, left, rowWidth, rowHeight, rows, lanes, columns, lines, badges, legend };
+  return {
+    width: room.width,
+    height: Math.ceil(rows * rowHeight + legend.height),
+    left,
+    rowWidth,
+    rowHeight,
+    rows,
+    lanes,
+    columns,
+    lines,
+    badges,
+    legend,
+  };
 }
 
 /** The client, the region's members, and whoever else takes part. */
@@ -174,7 +187,8 @@ function place({ arrows, milestones }: Exchange, cluster: Cluster, { widthOf, zo
   const send = (arrow: Arrow): void => {
     const { name, detail } = labelArrow(arrow, cluster);
     const label = { name, detail: fitText(detail, labelWidthMax * zoom, widthOf), colour: styleOf(arrow).colour };
-    const isSame = (other: Label, at: number): boolean => at >= columnOf(arrow.from) && other.name === name && other.detail === label.detail;
+    const isSame = (other: Label, at: number): boolean =>
+      at >= columnOf(arrow.from) && other.name === name && other.detail === label.detail;
     if (!labels.some(isSame)) labels.push(label);
     sends.set(arrow, add(arrow.from, arrow.sentSeq, labels.findIndex(isSame), "send"));
   };
@@ -247,7 +261,11 @@ function laneSegments(
   endX: number,
   lines: readonly ArrowLine[],
 ): Lane["segments"] {
-  const lastSeq = Math.max(subject.firstSeq, ...arrows.flatMap(({ sentSeq, endSeq }) => [sentSeq, endSeq]), ...milestones.map(({ seq }) => seq));
+  const lastSeq = Math.max(
+    subject.firstSeq,
+    ...arrows.flatMap(({ sentSeq, endSeq }) => [sentSeq, endSeq]),
+    ...milestones.map(({ seq }) => seq),
+  );
   const xAt = (seq: number): number => {
     if (seq <= subject.firstSeq) return 0;
     if (seq > lastSeq) return endX;
@@ -258,7 +276,7 @@ function laneSegments(
   };
   return spans
     .filter(({ fromSeq, toSeq }) => fromSeq <= lastSeq && (toSeq ?? Infinity) > subject.firstSeq)
-    .map((span) => ({ x0: xAt(span.fromSeq), x1: xAt(span.toSeq ?? Infinity), tone: laneTone(span), term: span.term, thin: false }))
+    .map((span) => ({ x0: xAt(span.fromSeq), x1: xAt(span.toSeq ?? Infinity), term: span.term, ...laneLook(laneTone(span)) }))
     .filter(({ x0, x1 }) => x1 > x0);
 }
 

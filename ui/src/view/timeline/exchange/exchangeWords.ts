@@ -2,7 +2,7 @@
 import { t, tc } from "../../../i18n";
 import { describeResponse, formatRequest, messageKindLabel, storeName } from "../../../model/describe";
 import { cutText, formatDuration, joinFacts, joinSentences, withDetail, withRemark } from "../../../model/format";
-import { findLeader, listPeers } from "../../../model/regions";
+import { findLeader, listPeers, listRegions } from "../../../model/regions";
 import type { Cluster, Message } from "../../../model/state";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { clientId, type Arrow, type Exchange, type Milestone } from "./exchange";
@@ -24,11 +24,11 @@ export function labelArrow({ content }: Arrow, cluster: Cluster): Label {
     case "response":
       return { name: tc("to a command", "outcome"), detail: describeResponse(content.response, cluster.peerStores).text };
     case "message":
-      return labelMessage(content.message);
+      return labelMessage(content.message, content.isAboutCommit);
   }
 }
 
-function labelMessage(message: Message): Label {
+function labelMessage(message: Message, isAboutCommit: boolean): Label {
   const { type, term, index, commit, reject, entryTerms } = message;
   const name = messageKindLabel(message);
   switch (type) {
@@ -37,17 +37,17 @@ function labelMessage(message: Message): Label {
     case MessageType.VOTE_RESPONSE:
       return { name: tc("a response", "vote"), detail: reject ? tc("a vote", "refused") : tc("a vote", "granted") };
     case MessageType.APPEND:
-      return { name, detail: entryTerms.length > 0 ? labelEntries(index + 1, index + entryTerms.length) : t("commit {commit}", { commit }) };
+      return { name, detail: isAboutCommit ? t("commit {commit}", { commit }) : labelEntries(index + 1, index + entryTerms.length) };
     case MessageType.APPEND_RESPONSE:
-      return { name: tc("to an append", "response"), detail: labelAppendResponse(message) };
+      return { name: tc("kind of message", "response"), detail: labelAppendResponse(message) };
     case MessageType.HEARTBEAT:
       return { name, detail: t("confirms a read") };
     case MessageType.HEARTBEAT_RESPONSE:
-      return { name: tc("to an append", "response"), detail: t("term {term}", { term }) };
+      return { name: tc("kind of message", "response"), detail: t("term {term}", { term }) };
     case MessageType.READ_INDEX:
       return { name, detail: "" };
     case MessageType.READ_INDEX_RESPONSE:
-      return { name: tc("to an append", "response"), detail: t("index {index}", { index }) };
+      return { name: tc("kind of message", "response"), detail: t("index {index}", { index }) };
     default:
       return { name, detail: t("term {term}", { term }) };
   }
@@ -72,17 +72,20 @@ export function describeArrow(arrow: Arrow, { name, detail }: Label): string {
   return arrow.end === "lost" ? withRemark(text, tc("a message", "lost")) : text;
 }
 
-/** Says how it stands after the event `seq`. */
-export function titleOf(exchange: Exchange, seq: number, hasSeveralRegions: boolean): string {
-  const title = exchange.subject.kind === "election" ? titleOfElection(exchange, seq) : titleOfCommand(exchange, seq);
-  return hasSeveralRegions ? withRemark(title, t("region {region}", { region: exchange.regionId })) : title;
+/** Says how it stands at the instant of the cluster. */
+export function titleOf(exchange: Exchange, cluster: Cluster): string {
+  const title = exchange.subject.kind === "election" ? titleOfElection(exchange, cluster) : titleOfCommand(exchange, cluster.seq);
+  return listRegions(cluster).length > 1 ? withRemark(title, t("region {region}", { region: exchange.regionId })) : title;
 }
 
-function titleOfElection({ milestones, beganMicros, hasGaps }: Exchange, seq: number): string {
+function titleOfElection({ milestones, beganMicros }: Exchange, { seq, hasGaps }: Cluster): string {
   const win = milestones.findLast((milestone) => milestone.seq <= seq);
   if (!win) return hasGaps ? t("Latest election") : t("Latest election: no winner so far");
+  const values = { store: storeName(win.storeId), term: win.number };
+  // Its beginning may be among the events that were left out.
+  if (hasGaps) return t("Latest election: {store} wins term {term}", values);
   const duration = formatDuration(win.micros - beganMicros);
-  return t("Latest election: {store} wins term {term} after {duration}", { store: storeName(win.storeId), term: win.number, duration });
+  return t("Latest election: {store} wins term {term} after {duration}", { ...values, duration });
 }
 
 function titleOfCommand({ subject, arrows, beganMicros }: Exchange, seq: number): string {
@@ -93,14 +96,13 @@ function titleOfCommand({ subject, arrows, beganMicros }: Exchange, seq: number)
 }
 
 /** What the diagram lacks, and what to do about that; "" if it is complete. */
-export function noteOn(exchange: Exchange, cluster: Cluster, isSampled: boolean): string {
+export function noteOn(exchange: Exchange, cluster: Cluster): string {
   const { subject, arrows, hasGaps, isCutOff } = exchange;
   return joinSentences([
     subject.kind === "command" && arrows.length === 0 && t("No store has received this command so far."),
     hasGaps && t("The cluster was too busy to report every event, so arrows may be missing. Reduce the load to see all of them."),
-    (isSampled || cluster.hasGaps) &&
-      hasMissedElection(exchange, cluster) &&
-      t("There was a later election, whose messages were not reported. Reduce the load to see the next one."),
+    hasMissedElection(exchange, cluster) &&
+      t("There was a later election, whose messages were not reported. The next one will be drawn if the cluster is not too busy."),
     isCutOff && t("Only the beginning is drawn. The timeline has the rest."),
   ]);
 }
@@ -111,13 +113,15 @@ function hasMissedElection({ subject, arrows, regionId }: Exchange, cluster: Clu
 }
 
 /** Why there is no diagram, and how to get one. */
-export function explainAbsence(cluster: Cluster, regionId: number, isSampled: boolean): string {
+export function explainAbsence(cluster: Cluster, regionId: number, isSampled: boolean, hasReplays: boolean): string {
   const leader = findLeader(cluster, regionId);
-  if (listPeers(cluster, regionId).length === 1) return t("This region has one store, which sends no messages. Send a command to see it here.");
+  if (listPeers(cluster, regionId).length === 1)
+    return t("This region has one store, which sends no messages. Send a command to see it here.");
   if (!leader) return t("The messages of the next election or command will be drawn here.");
   const values = { store: storeName(leader.storeId), term: leader.term };
   return joinSentences([
     t("{store} leads term {term}, but this page does not have the messages of that election.", values),
+    hasReplays && t("The list of events offers a replay of it."),
     isSampled && t("The cluster is too busy to report every event, except for commands from a page."),
     t("The next command or election will be drawn here: write a value, or transfer the leadership."),
   ]);

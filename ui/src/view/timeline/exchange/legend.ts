@@ -21,9 +21,12 @@ export interface Legend {
 }
 
 export const sampleWidth = 16;
-export const sampleGap = 5;
-const itemGap = 10;
+export const sampleGap = 7;
+const itemGap = 8;
 const lineHeight = 18;
+
+/** Most lanes are those of followers. They are thin, so that the arrows stand out. */
+export const laneLook = (tone: LaneTone): { tone: LaneTone; thin: boolean } => ({ tone, thin: tone === "follower" });
 
 function nameStyle({ colour, dashed }: Stroke): string {
   switch (colour) {
@@ -34,7 +37,7 @@ function nameStyle({ colour, dashed }: Stroke): string {
     case "append":
       return tc("message", "append");
     case "response":
-      return tc("to an append", "response");
+      return tc("kind of message", "response");
     default:
       return dashed ? t("read index") : t("heartbeat");
   }
@@ -44,12 +47,19 @@ function nameTone(tone: LaneTone): string {
   return tone === "paused" ? tc("store", "paused") : displayRoleLabel(tone, 0);
 }
 
-export function layoutLegend(lines: readonly ArrowLine[], tones: ReadonlySet<LaneTone>, hasGaps: boolean, width: number, room: Room): Legend {
+export function layoutLegend(
+  lines: readonly ArrowLine[],
+  tones: ReadonlySet<LaneTone>,
+  hasGaps: boolean,
+  width: number,
+  room: Room,
+): Legend {
   const samples = new Map<string, Sample>();
   for (const line of lines) samples.set(nameStyle(line), { colour: line.colour, dashed: line.dashed, end: "arrived" });
   const plain = { colour: "other", dashed: false } as const;
   if (lines.some(({ end }) => end === "lost")) samples.set(tc("a message", "lost"), { ...plain, end: "lost" });
-  if (lines.some(({ end }) => end === "flying")) samples.set(hasGaps ? t("arrival not reported") : t("no arrival yet"), { ...plain, end: "flying" });
+  if (lines.some(({ end }) => end === "flying"))
+    samples.set(hasGaps ? t("arrival not reported") : t("no arrival yet"), { ...plain, end: "flying" });
   if (lines.some(({ isAhead }) => isAhead)) samples.set(t("still to come"), { ...plain, end: "arrived", isAhead: true });
   for (const tone of tones) samples.set(nameTone(tone), tone);
   samples.set(t("In order, not to scale"), null);

@@ -1,9 +1,8 @@
 /** Paints the message diagram, for the page and for exported pictures. Lanes and arrows look as they do in the timeline. */
-import type { PaintOptions, Painter } from "../chart/paintAxis";
-import { strokeLine } from "../chart/paintAxis";
+import { strokeLine, type PaintOptions, type Painter } from "../chart/paintAxis";
 import { paintLanes, paintMessages, strokeColour, type Emphasis } from "../messages/paintDiagram";
 import { margin, type ExchangeScene } from "./exchangeScene";
-import { sampleGap, sampleWidth } from "./legend";
+import { laneLook, sampleGap, sampleWidth } from "./legend";
 
 type Options = Pick<PaintOptions, "palette" | "zoom">;
 
@@ -67,9 +66,10 @@ function paintColumns(ctx: Painter, { columns, lanes, rowWidth, rowHeight }: Exc
     setFont(ctx, 400, "center", options);
     ctx.fillText(detail, middle, 26 * zoom);
   }
-  ctx.strokeStyle = palette["line-strong"];
-  ctx.lineWidth = 1.5;
-  for (const { y } of lanes) strokeLine(ctx, row * rowWidth, y, (row + 1) * rowWidth, y);
+  // The client has no role, and neither has a store that is yet to get a peer.
+  ctx.strokeStyle = palette.faint;
+  ctx.lineWidth = 1;
+  for (const { y, segments } of lanes) strokeLine(ctx, row * rowWidth, y, segments.at(0)?.x0 ?? (row + 1) * rowWidth, y);
 }
 
 function paintBadges(ctx: Painter, { badges }: ExchangeScene, options: Options): void {
@@ -97,7 +97,7 @@ function paintLegend(ctx: Painter, { legend }: ExchangeScene, options: Options):
   for (const { sample, text, x, y } of legend.items) {
     const ends = { x0: x, x1: x + sampleWidth, thin: false };
     if (typeof sample === "string") {
-      paintLanes(ctx, [{ storeId: -1, y, segments: [{ ...ends, tone: sample, term: 0 }] }], noEmphasis, options);
+      paintLanes(ctx, [{ storeId: -1, y, segments: [{ ...ends, ...laneLook(sample), term: 0 }] }], noEmphasis, options);
     } else if (sample) {
       paintMessages(ctx, [{ ...ends, ...sample, id: -1, y0: y, y1: y, via: [] }], noEmphasis, options, sample.isAhead ? aheadAlpha : 1);
     }

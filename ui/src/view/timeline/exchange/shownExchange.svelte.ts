@@ -27,19 +27,20 @@ class ShownExchange {
   }
 
   at(cluster: Cluster, run: RunEvents | null): Shown {
-    const { regionId, runsBegun, runNumber, status, regions } = onScreen;
-    const isSampled = contributions.activity.isSampled ?? false;
+    const { regionId, runsBegun, runNumber, status } = onScreen;
+    const { isSampled = false, past } = contributions.activity;
     const election = run && findElection(run.summary.messages, regionId, cluster.seq);
     const command = run && findCommand(run.summary, cluster.seq);
-    const branch = `${runNumber} ${runsBegun} ${status?.branchId} ${regionId} ${contributions.activity.past?.isReplay}`;
+    const branch = `${runNumber} ${runsBegun} ${status?.branchId} ${regionId} ${past?.isReplay}`;
     this.#latestCommand = `${branch} ${command?.firstSeq}`;
     const chosen = this.#choice?.until === this.#latestCommand ? [election, command].find((one) => one?.kind === this.#choice?.kind) : null;
     const subject = chosen ?? laterOf(election, command);
     const exchange = run && this.#read(subject, run, branch, cluster.seq);
-    if (!exchange) return { exchange: null, title: "", note: explainAbsence(cluster, regionId, isSampled), other: null };
+    if (!exchange)
+      return { exchange: null, title: "", note: explainAbsence(cluster, regionId, isSampled, past?.isReplay === false), other: null };
     const other = election && command && (subject === election ? command : election);
-    const title = titleOf(exchange, cluster.seq, regions.length > 1);
-    return { exchange, title, note: noteOn(exchange, cluster, isSampled), other: other?.kind ?? null };
+    const title = titleOf(exchange, cluster);
+    return { exchange, title, note: noteOn(exchange, cluster), other: other?.kind ?? null };
   }
 
   #read(subject: Subject | null, run: RunEvents, branch: string, seq: number): Exchange | null {
