@@ -63,16 +63,9 @@ describe("the message diagram", () => {
     expect(scene.badges).toHaveLength(1);
   });
 
-  it("shows the heartbeats that confirm a read at a follower", async () => {
-    const scene = await drawRun(...elected, "put city Kyoto", "0.3 s", "@S3 get city", "0.5 s");
-    expect(rounds(scene)).toEqual([
-      "1 command: get city",
-      "1 read index request: ",
-      "4 heartbeat: confirms a read",
-      "4 response: term 1",
-      "1 response: index 2",
-      "1 outcome: Kyoto",
-    ]);
+  it("shows the heartbeats that confirm a read", async () => {
+    const scene = await drawRun(...elected, "put city Kyoto", "0.3 s", "get city", "0.5 s");
+    expect(rounds(scene)).toEqual(["1 command: get city", "4 heartbeat: confirms a read", "4 response: term 1", "1 outcome: Kyoto"]);
   });
 
   it("shows the lost appends of a leader that is cut off, and no commit", async () => {

@@ -66,7 +66,6 @@ const requestTypes: Partial<Record<MessageType, MessageType>> = {
   [MessageType.VOTE_RESPONSE]: MessageType.VOTE,
   [MessageType.APPEND_RESPONSE]: MessageType.APPEND,
   [MessageType.HEARTBEAT_RESPONSE]: MessageType.HEARTBEAT,
-  [MessageType.READ_INDEX_RESPONSE]: MessageType.READ_INDEX,
 };
 
 /** Keeps the events of one subject, so that each is decoded only once while the run goes on. */
@@ -317,9 +316,8 @@ class CommandPicker extends Picker {
     const { type, readContext } = message;
     if (this.#entry) return type === MessageType.APPEND && this.#picksAppend(message);
     if (this.#hasEnded || !isRead(this.#operation)) return false;
-    const confirmsRead = type === MessageType.HEARTBEAT && readContext;
-    const asksLeader = type === MessageType.READ_INDEX && message.from === this.#storeId;
-    return (confirmsRead || asksLeader) && this.isFirstOnLink(message);
+    const confirmsRead = type === MessageType.HEARTBEAT && readContext && message.from === this.#storeId;
+    return confirmsRead && this.isFirstOnLink(message);
   }
 
   protected override awaitsResponseTo(request: Message): boolean {

@@ -44,10 +44,6 @@ function labelMessage(message: Message, isAboutCommit: boolean): Label {
       return { name, detail: t("confirms a read") };
     case MessageType.HEARTBEAT_RESPONSE:
       return { name: tc("kind of message", "response"), detail: t("term {term}", { term }) };
-    case MessageType.READ_INDEX:
-      return { name, detail: "" };
-    case MessageType.READ_INDEX_RESPONSE:
-      return { name: tc("kind of message", "response"), detail: t("index {index}", { index }) };
     default:
       return { name, detail: t("term {term}", { term }) };
   }

@@ -2,7 +2,6 @@
 import { t, tc } from "../../../i18n";
 import { displayRoleLabel } from "../../../model/describe";
 import type { LaneTone, Stroke } from "../messages/diagramScene";
-import type { ArrowLine, Room } from "./exchangeScene";
 
 /** An arrow, a piece of a lane, or nothing but words. */
 export type Sample = (Pick<Stroke, "colour" | "dashed" | "end"> & { readonly isAhead?: boolean }) | LaneTone | null;
@@ -39,7 +38,7 @@ function nameStyle({ colour, dashed }: Stroke): string {
     case "response":
       return tc("kind of message", "response");
     default:
-      return dashed ? t("read index") : t("heartbeat");
+      return t("heartbeat");
   }
 }
 
@@ -48,11 +47,11 @@ function nameTone(tone: LaneTone): string {
 }
 
 export function layoutLegend(
-  lines: readonly ArrowLine[],
+  lines: readonly (Stroke & { readonly isAhead: boolean })[],
   tones: ReadonlySet<LaneTone>,
   hasGaps: boolean,
   width: number,
-  room: Room,
+  room: { readonly zoom: number; readonly widthOf: (text: string) => number },
 ): Legend {
   const samples = new Map<string, Sample>();
   for (const line of lines) samples.set(nameStyle(line), { colour: line.colour, dashed: line.dashed, end: "arrived" });
