@@ -41,11 +41,14 @@
   // During playback, the charts are drawn again when the playhead has moved visibly, and otherwise a few times a second.
   let drawn = { nowMicros: -Infinity, cluster: onScreen.cluster, history: onScreen.history, run: onScreen.run };
   let drawnMillis = 0;
+  let drawnBranch = "";
+  const branch = $derived(`${onScreen.runsBegun}/${onScreen.status?.branchId ?? 0}`);
   const content = $derived.by(() => {
     const { nowMicros, cluster, history, run } = onScreen;
     const millis = performance.now();
     const moved = !showsExchange && Math.abs(nowMicros - drawn.nowMicros) > timelineWindow.span * visiblePart;
-    if (onScreen.playing && !moved && millis - drawnMillis < drawMillis) return drawn;
+    if (onScreen.playing && !moved && branch === drawnBranch && millis - drawnMillis < drawMillis) return drawn;
+    drawnBranch = branch;
     drawnMillis = millis;
     return (drawn = { nowMicros, cluster, history, run });
   });
@@ -62,9 +65,8 @@
   $effect(() => () => timelineWindow.stopAnimation());
 
   // A check's result applies to one branch of one run.
-  const run = $derived(`${onScreen.runsBegun}/${onScreen.status?.branchId ?? 0}`);
   $effect(() => {
-    void run;
+    void branch;
     return () => historyCheck.clear();
   });
 
