@@ -121,6 +121,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
 
   await test.step("see the messages of the write", async () => {
     await hands.choose(page.getByRole("tab", { name: "Messages" }));
+    await expect(page.getByRole("tabpanel")).toContainText("put city Kyoto");
     await picture("messages");
   });
 

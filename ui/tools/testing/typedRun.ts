@@ -45,7 +45,7 @@ export class TypedRun {
   /** Begins a run, and makes S1 its leader without waiting for a timer. */
   async elect(change?: (config: Config) => void): Promise<void> {
     await this.reset(change);
-    if (this.cluster.stores.length > 1) await this.type("timeout S1");
+    await this.type("timeout S1");
     await this.pass(electionMicros);
   }
 

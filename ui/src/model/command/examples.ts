@@ -106,6 +106,7 @@ const placeholders: Readonly<Record<string, Placeholder>> = {
 
 /** Each returns why it is not met, or "". */
 const preconditions = {
+  hasLeader: ({ leader }: Scene): string => (leader ? "" : t("there is no leader")),
   mayChangeMembers: ({ leader }: Scene): string => changeRefusal(leader),
   mayLeave: ({ leader }: Scene): string => leaveRefusal(leader),
   mayCompact: ({ leader }: Scene): string => compactRefusal(leader),

@@ -83,7 +83,7 @@ const helpSections = (): readonly HelpSection[] => [
       ["change add {outsider} remove {follower}", t("makes several changes at once, through a joint configuration"), { when: "mayChangeMembers" }],
       ["change add {outsider} remove {follower} --explicit", t("does the same, but the configuration stays joint until you type leave"), { when: "mayChangeMembers" }],
       ["leave", t("leaves the joint configuration"), { when: "mayLeave" }],
-      ["transfer {follower}", t("transfers leadership to that store")],
+      ["transfer {follower}", t("transfers leadership to that store"), { when: "hasLeader" }],
       ["compact", t("drops applied entries from the log; compact 40 drops those up to entry 40"), { when: "mayCompact" }],
       ["#{region} compact", t("sends the command to that region; also: region 2 compact"), { when: "mayCompact" }],
     ],

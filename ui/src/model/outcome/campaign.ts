@@ -1,5 +1,6 @@
 /** What has become of a store's requests for votes or pre-votes. A store that ignores one sends nothing, so no event says so. */
 import { t, tn } from "../../i18n";
+import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
 import { joinSentences } from "../format";
 import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../history/history";
@@ -65,15 +66,30 @@ export function describeCampaign(history: History, request: Message, seq: number
     else if (response?.message.reject) refusing.push(flight.to);
   }
 
-  const store = storeName(from);
-  return joinSentences([
-    type === MessageType.PRE_VOTE ? t("{store} asked for pre-votes.", { store }) : t("{store} asked for votes.", { store }),
+  const reasons = [
     ...[...ignoring].map(([leader, stores]) => describeIgnoring(leader, stores, requests.length)),
     refusing.length > 0 && tn(refusing.length, "{stores} has refused.", "{stores} have refused.", { stores: listSorted(refusing) }),
     lost.length > 0 &&
       tn(lost.length, "Its request to {stores} was lost.", "Its requests to {stores} were lost.", { stores: listSorted(lost) }),
     requests.some((flight) => !endOf(flight)) && t("Not all of its requests have arrived yet."),
+  ];
+  const store = storeName(from);
+  return joinSentences([
+    type === MessageType.PRE_VOTE ? t("{store} asked for pre-votes.", { store }) : t("{store} asked for votes.", { store }),
+    joinSentences(reasons) || describeGivingUp(history, requests[0], seq),
   ]);
+}
+
+/** Nobody has objected, but a store that hears from its leader stops asking. "" if it has not. */
+function describeGivingUp(history: History, { from, sentSeq, message }: Flight, seq: number): string {
+  for (let at = sentSeq + 1; at <= seq; at++) {
+    const event = eventAt(history, at);
+    const body = event?.event.body;
+    if (body?.case !== "roleChanged" || event?.storeId !== from || event.regionId !== message.regionId) continue;
+    const leader = body.value.role === Role.FOLLOWER ? event.context.peerStores.get(Number(body.value.leader)) : undefined;
+    return leader ? t("It heard from {leader} before it had enough answers, and gave up.", { leader: storeName(leader) }) : "";
+  }
+  return "";
 }
 
 function describeIgnoring(leaderId: number, stores: readonly number[], asked: number): string {

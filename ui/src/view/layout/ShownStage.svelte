@@ -43,6 +43,7 @@
   speedPpm={onScreen.speedPpm}
   pointsAt={focus.pointsAt}
   named={focus.named}
+  hidesCommits={focus.hidesCommits}
   notes={contributions.of("notes")}
   owners={contributions.of("owners")}
   awaitDevices={contributions.of("awaitDevices")}

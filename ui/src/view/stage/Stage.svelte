@@ -76,6 +76,8 @@
     pointsAt?: readonly Part[];
     /** What the lesson's text names. It is shown, and not dimmed. */
     named?: readonly Named[];
+    /** What stores have committed would answer an open question, so they have no tooltips. */
+    hidesCommits?: boolean;
     /** What is written next to stores. */
     notes?: ReadonlyMap<number, string>;
     /** What an explanation is about; everything else is dimmed. */
@@ -131,6 +133,7 @@
     history = null,
     pointsAt = [],
     named = [],
+    hidesCommits = false,
     notes,
     trace = null,
     showsKeys = false,
@@ -253,7 +256,7 @@
     return () => clearTimeout(timer);
   });
   const tooltip = $derived.by(() => {
-    if (menu || onSlide) return null;
+    if (menu || onSlide || (hidesCommits && pointed.kind === "store")) return null;
     const what = pointed.kind !== "none" ? pointed : selection.kind === "message" ? selection : noSelection;
     // The inspector already shows the details of a selected store or link.
     const quiet = (what.kind === "store" || what.kind === "link") && (!settled || isSameSelection(what, selection));
