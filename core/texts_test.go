@@ -37,7 +37,7 @@ var foldersWithTexts = strings.Fields(`
 	server/classroom server/classroom/device server/classroom/internal/clusters server/classroom/internal/room server/classroom/internal/share
 	server/client server/cluster server/disk server/etcd server/gateway server/health server/internal/journal server/internal/story server/node
 	server/ownraft/internal/diagnosis server/ownraft/internal/lab/journal
-	server/ownraft/internal/recording server/ownraft/internal/rules server/ownraft/internal/tester server/transport server/web`)
+	server/ownraft/internal/recording server/ownraft/internal/rules server/ownraft/internal/tester server/raftplay/internal/serve/load server/transport server/web`)
 
 // notForThePage matches the files of those folders whose texts are syntax, go into files for other programs, or reach only the command
 // line and the log. A single declaration is left out with the comment //raftplay:untranslated.

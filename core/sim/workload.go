@@ -118,6 +118,7 @@ type workloadClient struct {
 	workload  *sessionpb.Workload // nil if there is none for this client
 	generator workloadGenerator
 	request   *clientRequest // nil between operations
+	keyPrefix string         // empty in a simulation
 
 	client     uint64
 	sequence   uint64

@@ -118,7 +118,7 @@ func newMultiGet(keys [][]byte) *raftcmdpb.RaftCommandRequest {
 type registerWorkload struct{ seen map[string]observedValue }
 
 func (h *registerWorkload) next(k *workloadClient, d operationDraw) *raftcmdpb.RaftCommandRequest {
-	key := fmt.Appendf(nil, "r/%02d", d.object)
+	key := fmt.Appendf(nil, "%sr/%02d", k.keyPrefix, d.object)
 	value := fmt.Appendf(nil, "%d.%d", k.number, k.operations)
 	last, known := h.seen[string(key)]
 	switch {
@@ -156,7 +156,7 @@ const setElements = 12
 type setWorkload struct{}
 
 func (setWorkload) next(k *workloadClient, d operationDraw) *raftcmdpb.RaftCommandRequest {
-	keys := keysOf("s", d.object, setElements)
+	keys := keysOf(k.keyPrefix+"s", d.object, setElements)
 	if d.choice < 5 {
 		return newMultiGet(keys)
 	}
@@ -176,7 +176,7 @@ type counterWorkload struct {
 
 func (h *counterWorkload) next(k *workloadClient, d operationDraw) *raftcmdpb.RaftCommandRequest {
 	if h.read == nil {
-		h.key = fmt.Appendf(nil, "c/%02d", d.object)
+		h.key = fmt.Appendf(nil, "%sc/%02d", k.keyPrefix, d.object)
 		return NewCommand(Get(h.key))
 	}
 	count := NewCommand(Put(h.key, k.uniqueValue(h.read.number()+1)))
@@ -209,7 +209,7 @@ func (h *bankWorkload) next(k *workloadClient, d operationDraw) *raftcmdpb.RaftC
 	read := h.read
 	if h.read = nil; len(read) == 0 || d.choice < 3 {
 		accounts := bankAccountsMin + int(d.object%(bankAccountsMax-bankAccountsMin+1))
-		h.keys = keysOf("b", d.object, accounts)
+		h.keys = keysOf(k.keyPrefix+"b", d.object, accounts)
 		return newMultiGet(h.keys)
 	}
 	command := NewCommand()

@@ -58,6 +58,9 @@ type Config struct {
 	Version    string
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
+
+	// delays is nil unless the store is embedded.
+	delays *delays
 }
 
 // Timing configures Raft's ticks. A zero stands for the default.

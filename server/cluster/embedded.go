@@ -27,11 +27,11 @@ import (
 	"raftplay/server/connlimit"
 	"raftplay/server/disk"
 	"raftplay/server/internal/errtext"
-	"raftplay/server/internal/wait"
 )
 
 // EmbeddedConfig is the configuration of a cluster whose stores run in one process.
 type EmbeddedConfig struct {
+	// Stores is how many stores form the cluster. Those that were added later start too, and may be included in the number.
 	Stores int
 	// DataDir has a data folder for each store.
 	DataDir string
@@ -50,18 +50,25 @@ type EmbeddedConfig struct {
 
 const embeddedStoresMax = 9
 
-// Embedded is a cluster in this process, whose stores can be crashed and whose links can be cut.
+// Embedded is a cluster in this process. Its stores can be crashed, paused and added, its links cut, and links and disks slowed down.
 type Embedded struct {
-	cfg   EmbeddedConfig
-	files connlimit.Shares // of each store
-	peers StoreAddresses
+	cfg EmbeddedConfig
+	// initial are the stores that have formed the cluster.
+	initial StoreAddresses
+	delays  [embeddedStoresMax + 1]delays // by store id
 
 	mu           sync.Mutex
+	files        connlimit.Shares // of each store
+	peers        StoreAddresses   // the initial stores and the added ones
+	added        []uint64
 	stores       map[uint64]*Store // those that run
+	paused       map[uint64]func() // resumes the store
 	cut          map[link]bool
 	closed       bool
 	shuttingDown atomic.Bool // see shutdownLogFilter
 }
+
+var errStopping = errors.New("the cluster is stopping")
 
 type link struct{ from, to uint64 }
 
@@ -81,9 +88,15 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 	if err := cfg.Check(); err != nil {
 		return nil, err
 	}
-	e := &Embedded{cfg: cfg, peers: StoreAddresses{}, stores: map[uint64]*Store{}, cut: map[link]bool{}}
+	e := &Embedded{cfg: cfg, peers: StoreAddresses{}, stores: map[uint64]*Store{}, paused: map[uint64]func(){}, cut: map[link]bool{}}
 	var err error
-	if e.files, err = connlimit.ShareFiles(cfg.Stores); err != nil {
+	if e.added, err = e.readAdded(); err != nil {
+		return nil, err
+	}
+	if includesAdded := len(e.added) > 0 && uint64(cfg.Stores) == slices.Max(e.added); includesAdded {
+		e.cfg.Stores -= len(e.added)
+	}
+	if e.files, err = connlimit.ShareFiles(e.cfg.Stores + len(e.added)); err != nil {
 		return nil, errtext.Errorf(ErrConfig, "%v, or start fewer stores", err)
 	}
 	if cfg.Logger != nil {
@@ -94,7 +107,7 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 	}
 	// The stores of a new cluster need each other to start.
 	for _, id := range e.peers.IDs() {
-		if err := e.await(id, e.stores[id]); err != nil {
+		if err := e.await(context.Background(), id, e.stores[id]); err != nil {
 			return nil, errors.Join(err, e.Close())
 		}
 	}
@@ -103,28 +116,33 @@ func OpenEmbedded(cfg EmbeddedConfig) (*Embedded, error) {
 
 // openStores opens every store's port before any store starts, because each needs the addresses of the others.
 func (e *Embedded) openStores() error {
-	host, port, err := e.cfg.firstPort()
-	if err != nil {
-		return err
-	}
 	listeners := map[uint64]net.Listener{} // that no store has taken over
 	defer func() {
 		for _, l := range listeners {
 			_ = l.Close()
 		}
 	}()
-	for id := uint64(1); id <= uint64(e.cfg.Stores); id++ {
-		listener, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-		if err != nil {
-			return errtext.Errorf(ErrPortTaken, "store %d cannot listen: %v", id, err)
+	listenFor := func(id uint64) error {
+		listener, err := e.listen(id)
+		if err == nil {
+			listeners[id] = listener
+			e.peers[id] = listener.Addr().String()
 		}
-		listeners[id], e.peers[id] = listener, listener.Addr().String()
-		if port > 0 {
-			port++
+		return err
+	}
+	for id := uint64(1); id <= uint64(e.cfg.Stores); id++ {
+		if err := listenFor(id); err != nil {
+			return err
 		}
 	}
+	e.initial = maps.Clone(e.peers)
 	if err := e.checkStoreCount(); err != nil {
 		return err
+	}
+	for _, id := range e.added {
+		if err := listenFor(id); err != nil {
+			return err
+		}
 	}
 	for _, id := range e.peers.IDs() {
 		s, err := e.open(id, listeners[id])
@@ -160,8 +178,13 @@ func (c EmbeddedConfig) firstPort() (host string, port int, err error) {
 const portMax = 65535
 
 func (e *Embedded) open(id uint64, listener net.Listener) (*Store, error) {
+	peers := e.initial
+	joins := e.initial[id] == ""
+	if joins {
+		peers = maps.Clone(e.peers)
+	}
 	s, err := Open(Config{
-		StoreID: id, ClusterID: embeddedClusterID, Peers: e.peers, Listener: listener,
+		StoreID: id, ClusterID: embeddedClusterID, Peers: peers, Join: joins, Listener: listener, delays: &e.delays[id],
 		DataDir: e.storeDir(id), Files: e.files, FS: e.cfg.FS, WithoutSync: e.cfg.WithoutSync, Tokens: e.cfg.Tokens,
 		Timing: e.cfg.Timing, Version: e.cfg.Version, Logger: e.cfg.Logger, Registerer: e.cfg.Registerer,
 	})
@@ -175,8 +198,8 @@ func (e *Embedded) open(id uint64, listener net.Listener) (*Store, error) {
 const startTimeout = 30 * time.Second
 
 // await waits until a store serves, and cuts its links that are cut.
-func (e *Embedded) await(id uint64, s *Store) error {
-	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
+func (e *Embedded) await(ctx context.Context, id uint64, s *Store) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	err := s.AwaitOpen(ctx, nil)
 	if errors.Is(err, ErrNotAdmitted) {
@@ -199,6 +222,8 @@ const embeddedClusterID = 1
 
 // Endpoints returns the addresses of the stores, by id.
 func (e *Embedded) Endpoints() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	var all []string
 	for _, id := range e.peers.IDs() {
 		all = append(all, e.peers[id])
@@ -217,14 +242,15 @@ func (e *Embedded) Store(id uint64) *Store {
 func (e *Embedded) Crash(id uint64) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if err := e.checkExists(id); err != nil {
+		return err
+	}
 	s := e.stores[id]
-	switch {
-	case e.peers[id] == "":
-		return fmt.Errorf("there is no S%d: the stores are S1 to S%d", id, e.cfg.Stores)
-	case s == nil:
+	if s == nil {
 		return fmt.Errorf("S%d is down already", id)
 	}
 	delete(e.stores, id)
+	delete(e.paused, id)
 	s.Kill()
 	return nil
 }
@@ -233,12 +259,12 @@ func (e *Embedded) Crash(id uint64) error {
 func (e *Embedded) Restart(id uint64) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	switch {
+	switch err := e.checkExists(id); {
 	case e.closed:
-		return errors.New("the cluster is stopping")
-	case e.peers[id] == "":
-		return fmt.Errorf("there is no S%d: the stores are S1 to S%d", id, e.cfg.Stores)
-	case e.stores[id] != nil && !wait.IsClosed(e.stores[id].done):
+		return errStopping
+	case err != nil:
+		return err
+	case e.runs(id):
 		return fmt.Errorf("S%d runs already", id)
 	}
 	if s := e.stores[id]; s != nil {
@@ -249,15 +275,35 @@ func (e *Embedded) Restart(id uint64) error {
 	if err != nil {
 		return fmt.Errorf("S%d cannot listen where it did: %w", id, err)
 	}
+	return e.start(context.Background(), id, listener)
+}
+
+// start opens a store while the cluster runs, and waits until it serves.
+func (e *Embedded) start(ctx context.Context, id uint64, listener net.Listener) error {
 	s, err := e.open(id, listener)
 	if err != nil {
 		return err
 	}
-	if err := e.await(id, s); err != nil {
+	if err := e.await(ctx, id, s); err != nil {
 		s.Kill()
 		return err
 	}
 	e.stores[id] = s
+	return nil
+}
+
+func (e *Embedded) checkExists(id uint64) error {
+	if e.peers[id] == "" {
+		return fmt.Errorf("there is no S%d: the stores are S1 to S%d", id, slices.Max(e.peers.IDs()))
+	}
+	return nil
+}
+
+func (e *Embedded) checkLink(l *sessionpb.Link) error {
+	from, to := l.GetFromStore(), l.GetToStore()
+	if e.peers[from] == "" || e.peers[to] == "" || from == to {
+		return fmt.Errorf("there is no link from S%d to S%d", from, to)
+	}
 	return nil
 }
 
@@ -266,9 +312,8 @@ func (e *Embedded) Cut(links []*sessionpb.Link) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, l := range links {
-		from, to := l.GetFromStore(), l.GetToStore()
-		if e.peers[from] == "" || e.peers[to] == "" || from == to {
-			return fmt.Errorf("there is no link from S%d to S%d", from, to)
+		if err := e.checkLink(l); err != nil {
+			return err
 		}
 	}
 	for _, l := range links {
@@ -290,6 +335,11 @@ func (e *Embedded) Close() error {
 	defer e.mu.Unlock()
 	e.closed = true
 	e.shuttingDown.Store(true)
+	// Faults would hold up the graceful stop.
+	e.setDelays(nil)
+	for _, resume := range e.paused {
+		resume()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	var err error
@@ -305,7 +355,7 @@ func (e *Embedded) Close() error {
 	return err
 }
 
-// A file in the folder of an embedded cluster has the number of its stores. It cannot change later, because all stores must bootstrap
+// A file in the folder of an embedded cluster has the number of its initial stores. It cannot change later, because all stores must bootstrap
 // the same first region, and fewer stores may have no majority.
 const (
 	storeCountName     = "stores"
@@ -356,17 +406,25 @@ func (e *Embedded) storeDir(id uint64) string {
 	return filepath.Join(e.cfg.DataDir, fmt.Sprintf("store-%d", id))
 }
 
-func readStoreCount(fsys vfs.FS, name string) (int, error) {
+func readSmallFile(fsys vfs.FS, name string, bytesMax int64) (string, error) {
 	file, err := fsys.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, bytesMax))
+	if err != nil {
+		return "", fmt.Errorf("read %s: %w", name, err)
+	}
+	return string(text), nil
+}
+
+func readStoreCount(fsys vfs.FS, name string) (int, error) {
+	text, err := readSmallFile(fsys, name, storeCountBytesMax)
 	if err != nil {
 		return 0, err
 	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, storeCountBytesMax))
-	if err != nil {
-		return 0, fmt.Errorf("read %s: %w", name, err)
-	}
-	stores, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	stores, err := strconv.Atoi(strings.TrimSpace(text))
 	if err != nil || stores < 1 || stores > embeddedStoresMax {
 		return 0, errtext.Errorf(ErrConfig, "%s does not say how many stores there are: write the number into it, or choose another folder", name)
 	}

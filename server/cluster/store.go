@@ -225,7 +225,7 @@ func (s *Store) open() (err error) {
 	s.loadAcknowledged()
 	s.openedNode.Store(s.node)
 	s.receiver = transport.NewServer(transport.ServerConfig{
-		ClusterID: clusterID, StoreID: cfg.StoreID, Inbox: s.node, Admit: s.admitStream,
+		ClusterID: clusterID, StoreID: cfg.StoreID, Inbox: s.nodeInbox(), Admit: s.admitStream,
 		OnAddress: s.transport.SetAddress, OnSender: s.identify(connlimit.Member), Logger: cfg.Logger,
 		SnapshotTraffic: s.snapshotTraffic,
 	})
@@ -309,7 +309,7 @@ func (s *Store) nodeConfig(clusterID uint64, joined bool) node.Config {
 	c.HeartbeatTicks, c.ElectionTicksMin = cfg.Timing.HeartbeatTicks, cfg.Timing.ElectionTicks
 	c.AllocateID = func(kind store.IDKind) uint64 { return s.disk.AllocateID(uint8(kind)) }
 	config := node.Config{
-		ClusterID: clusterID, Store: c, Disk: s.disk, Transport: s.transport, Address: s.address, Addresses: s.Addresses,
+		ClusterID: clusterID, Store: c, Disk: s.nodeDisk(), Transport: s.transport, Address: s.address, Addresses: s.Addresses,
 		Version: cfg.Version, Logger: cfg.Logger, Registerer: cfg.Registerer, DiskID: s.diskID, Journal: s.journal,
 	}
 	if !cfg.Join && !joined {

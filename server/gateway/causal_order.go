@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"raftplay/core/event"
@@ -22,6 +23,8 @@ type merger struct {
 	inFlight   inFlightMessages
 	operations operations
 	state      *event.Cluster
+	// paused has the stores that an operator has paused, which they cannot report themselves.
+	paused map[uint64]bool
 	// lastMicros is the time of the last event in the stream.
 	lastMicros int64
 
@@ -34,7 +37,7 @@ type merger struct {
 
 func newMerger(limits *Limits, n *idSequence) *merger {
 	return &merger{
-		limits: limits, ids: n, state: &event.Cluster{},
+		limits: limits, ids: n, state: &event.Cluster{}, paused: map[uint64]bool{},
 		inFlight: newInFlightMessages(limits.InFlightMax), operations: newOperations(limits.OperationsMax),
 		onEvent: func(*sessionpb.Event, eventSubject, uint64) {}, onStateReported: func(*sessionpb.StoreState, uint64) {},
 	}
@@ -106,6 +109,9 @@ func (m *merger) drain(now int64) {
 		}
 		if f.isUnreported {
 			continue
+		}
+		if to := f.message.GetToStore(); m.paused[to] {
+			reason = fmt.Sprintf("S%d is paused, and may still get it when it resumes", to)
 		}
 		m.emit(&sessionpb.Event{StoreId: f.message.GetToStore(), TimeMicros: m.monotonicTime(settled), Body: &sessionpb.Event_MessageLost{
 			MessageLost: &sessionpb.MessageLost{

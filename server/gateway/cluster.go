@@ -49,6 +49,28 @@ type Operator interface {
 	Cut(links []*sessionpb.Link) error
 }
 
+// Host does what an Operator can only do if the stores run in the same process.
+type Host interface {
+	// AddStore starts a store without any replica, and returns its ID, which is at most StoresMax.
+	AddStore(ctx context.Context) (storeID uint64, err error)
+	StoresMax() int
+	// CheckRuns returns an error if a store is down, or is not one of this process.
+	CheckRuns(storeID uint64) error
+	// Pause suspends a store until Resume or a crash. Its event stream stays open.
+	Pause(storeID uint64) error
+	Resume(storeID uint64) error
+	// SetDelays slows down links and disks as the settings say, and ends all other delays. It ignores cuts and workloads.
+	SetDelays(settings *sessionpb.SettingsChanged) error
+}
+
+// Load sends the commands of workloads to the cluster. The think time of a workload is the time between the starts of a client's commands.
+type Load interface {
+	// Set replaces the workloads. After an error, nothing has changed.
+	Set(workloads []*sessionpb.Workload) error
+	// Limits apply to all workloads together.
+	Limits() (clients, commandsPerSecond uint32)
+}
+
 // NewClientCluster returns a Cluster that is reached through c. The caller still has to close c.
 func NewClientCluster(c *client.Client) Cluster { return clientCluster{c} }
 

@@ -98,15 +98,14 @@ func (s *Session) act(id uint64, a *sessionpb.Action) {
 			return &sessionpb.ActResult{}, s.g.replacer.start(ctx, r.GetStoreId(), r.GetWithStoreId())
 		})
 	default:
-		do, err := s.g.operatorAction(s.w, a)
-		if err != nil {
+		if err := s.g.checkOperatorAction(a); err != nil {
 			s.refuse(id, "%s", err)
 			return
 		}
-		s.runAsync(id, func(context.Context) (*sessionpb.ActResult, error) {
-			s.g.operating.Lock()
-			defer s.g.operating.Unlock()
-			return &sessionpb.ActResult{}, do()
+		// The action belongs to the caller of Handle.
+		own := proto.CloneOf(a)
+		s.runAsync(id, func(ctx context.Context) (*sessionpb.ActResult, error) {
+			return &sessionpb.ActResult{}, s.g.operate(ctx, s.w, own)
 		})
 	}
 }

@@ -18,6 +18,9 @@ type Config struct {
 	Embedded bool
 	// Operator may be nil: nobody can then crash stores or cut links.
 	Operator Operator
+	// Host and Load may be nil. Both need an Operator.
+	Host Host
+	Load Load
 	// Hidden is set if the cluster is of another program, which takes no commands: a sentence about what cannot be seen of it. Stores
 	// may also say so themselves.
 	Hidden string
@@ -82,6 +85,8 @@ type Limits struct {
 	RoundWait     time.Duration
 	// Linger is how long the stores are still watched after the last viewer has left.
 	Linger time.Duration
+	// LoadLinger is how long the load continues after the last operator has left, so that it survives a reload of the page.
+	LoadLinger time.Duration
 	// IdleMax is how long a viewer may send no request.
 	IdleMax time.Duration
 	// CommandWait is the timeout of a command.
@@ -91,6 +96,8 @@ type Limits struct {
 	// BackoffMin and BackoffMax bound the pause between two attempts to connect to a store.
 	BackoffMin, BackoffMax time.Duration
 }
+
+const loadLingerMicros = 5_000_000
 
 // DefaultLimits returns the limits that apply where a Config sets none.
 func DefaultLimits() Limits {
@@ -103,7 +110,7 @@ func DefaultLimits() Limits {
 		FrameWait: 250 * time.Millisecond, FrameInterval: time.Second / 30, FramesPerSecondMax: 400, FrameWaitMax: time.Second, FirstFrameWait: 1500 * time.Millisecond,
 		SenderWait: 250 * time.Millisecond, OrderWait: 50 * time.Millisecond, LostAfter: 3 * time.Second,
 		RoundInterval: 250 * time.Millisecond, RoundWait: time.Second,
-		Linger: 5 * time.Second, IdleMax: 30 * time.Second, CommandWait: 15 * time.Second, SilenceMax: 5 * time.Second,
+		Linger: 5 * time.Second, LoadLinger: loadLingerMicros * time.Microsecond, IdleMax: 30 * time.Second, CommandWait: 15 * time.Second, SilenceMax: 5 * time.Second,
 		BackoffMin: 100 * time.Millisecond, BackoffMax: time.Second,
 	}
 }

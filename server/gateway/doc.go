@@ -28,8 +28,13 @@
 // none (observer.go). Package story builds the history from these records. Viewers get its entries with their frames, and ask for replays (past.go). The
 // journals also have the counters of the last hour (past_points.go).
 //
+// # Actions
+//
+// Operators act through the Operator, the Host and the Load of the Config (operator_actions.go). The stores know nothing of that, so the gateway
+// itself tells viewers about faults of links and disks (settings.go), pauses (hosted_stores.go) and the load (load.go).
+//
 // # Locks
 //
 // A watch is everything above, from the first viewer to the last. Its mutex is held only for moments, and never while waiting for a
-// store, an operator or a viewer. The order of locking is Gateway, Session, watch, memory.
+// store, an operator or a viewer. The order of locking is Gateway.operating, Gateway, Session, watch, memory.
 package gateway

@@ -35,9 +35,14 @@ type Gateway struct {
 	idleCheckedAt time.Time
 	watches       sync.WaitGroup
 
-	// ids and links outlive a watch. Only the current watch uses them, under its mutex.
-	ids   idSequence
-	links []*sessionpb.Link
+	// operators counts the sessions with that role. operatorLeftAt is when one of them last ended.
+	operators      int
+	operatorLeftAt time.Time
+
+	// ids outlive a watch. Only the current watch uses them, under its mutex.
+	ids idSequence
+	// settings are the faults and the load that operators have set. They are replaced, never changed.
+	settings atomic.Pointer[sessionpb.SettingsChanged]
 	// operating serializes operator actions.
 	operating sync.Mutex
 	replacer  *storeReplacer
@@ -61,6 +66,7 @@ func Open(cfg Config) (*Gateway, error) {
 		cfg: cfg, limits: cfg.Limits.withDefaults(), log: cfg.Logger, opened: cfg.Now(), sessions: map[*Session]struct{}{},
 		replacer: newStoreReplacer(cfg.Cluster, cfg.Now), balancer: &balancer{cluster: cfg.Cluster, now: cfg.Now},
 	}
+	g.settings.Store(noSettings())
 	if cfg.Remembers {
 		g.startMemory()
 	}
@@ -125,6 +131,9 @@ func (g *Gateway) open(role sessionpb.ViewerRole, attach *sessionpb.Attach, only
 		s.onlyWatches = true
 		g.watchers++
 	}
+	if role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR {
+		g.operators++
+	}
 	g.viewersEver++
 	_, s.phase = math.Modf(float64(g.viewersEver) / math.Phi) // Multiples of the golden ratio spread any number of viewers evenly.
 	g.sessions[s] = struct{}{}
@@ -158,14 +167,14 @@ func (g *Gateway) shouldEnd(w *watch) bool {
 			}
 		}
 	}
-	if !g.closed && (len(g.sessions) > 0 || now.Sub(g.emptySince) < g.limits.Linger || g.memory.needsWatch()) {
+	if !g.closed && (len(g.sessions) > 0 || now.Sub(g.emptySince) < g.limits.Linger || g.memory.needsWatch() || w.isNeededByActions()) {
 		return false
 	}
 	if g.watch == w {
 		// A viewer that attaches now starts another watch, so this one must stop using what watches share.
 		w.mu.Lock()
 		w.cancel()
-		g.links, w.merger.ids = w.merger.state.Links, &idSequence{}
+		w.merger.ids = &idSequence{}
 		w.mu.Unlock()
 		g.watch = nil
 	}
@@ -190,6 +199,10 @@ func (g *Gateway) removeSession(s *Session) {
 	s.w.mu.Unlock()
 	if s.onlyWatches {
 		g.watchers--
+	}
+	if s.role == sessionpb.ViewerRole_VIEWER_ROLE_OPERATOR {
+		g.operators--
+		g.operatorLeftAt = g.cfg.Now()
 	}
 	g.viewers.Store(int64(len(g.sessions)))
 }

@@ -71,6 +71,8 @@ func (w *watch) reportedCluster() (stores []health.Store, regions []health.Regio
 		switch facts := w.metrics.facts(id); {
 		case c.cause != nil:
 			byID[id] = client.UnreachableStore(id, c.cause)
+		case w.merger.paused[id]:
+			byID[id] = health.Store{ID: id, Version: c.version, Paused: true}
 		case facts == nil || w.overview.reports[id] == nil:
 			return nil, nil, false
 		default:

@@ -84,6 +84,7 @@ func (w *watch) beginRound(now int64) {
 	w.round = &reportRound{number: w.rounds, waiting: map[uint64]bool{}, deadlineMicros: now + w.g.limits.RoundWait.Microseconds()}
 	for id, c := range w.connections {
 		switch {
+		case w.merger.paused[id]: // It cannot report, and its state does not change.
 		case c.hello == nil && c.failure == "":
 			w.round.waiting[id] = true // A new stream begins with a state report.
 		case c.hello != nil && c.stateRequestID == 0: // Otherwise, the last request was not even sent.
@@ -118,7 +119,12 @@ func (w *watch) takeKeyframe(number uint64) {
 // config describes a live cluster as far as a simulation's configuration can.
 func (w *watch) config() *sessionpb.Config {
 	c := proto.Clone(w.hello.GetConfigDefault()).(*sessionpb.Config)
-	c.Links = slices.Clone(w.merger.state.Links)
+	settings := w.g.settings.Load()
+	c.Network = settings.GetNetwork()
+	c.Disk = settings.GetDisk()
+	c.Links = settings.GetLinks()
+	c.Disks = settings.GetDisks()
+	c.Workloads = settings.GetWorkloads()
 	return c
 }
 

@@ -2,40 +2,83 @@ package gateway
 
 import (
 	"cmp"
+	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 )
 
-// operatorAction returns a function that carries out an action through the Operator, or an error if the action is not
-// possible.
-func (g *Gateway) operatorAction(w *watch, a *sessionpb.Action) (func() error, error) {
+// checkOperatorAction returns why this gateway cannot carry out an action of that kind, or nil.
+func (g *Gateway) checkOperatorAction(a *sessionpb.Action) error {
 	if a.GetAction() == nil {
-		return nil, errors.New("the action is empty")
+		return errors.New("the action is empty")
 	}
-	if reason := unsupportedActionReason(a); reason != "" {
-		return nil, errors.New(reason)
+	if reason := cmp.Or(g.unhostedActionReason(a), unsupportedActionReason(a)); reason != "" {
+		return errors.New(reason)
 	}
 	if g.cfg.Operator == nil {
-		return nil, errors.New("stores and links can only be controlled if the cluster runs inside this server")
+		return errors.New("stores and links can only be controlled if the cluster runs inside this server")
+	}
+	return nil
+}
+
+// operate carries out an action that has passed checkOperatorAction, and keeps parts of it.
+func (g *Gateway) operate(ctx context.Context, w *watch, a *sessionpb.Action) error {
+	g.operating.Lock()
+	defer g.operating.Unlock()
+	if w.ctx.Err() != nil {
+		return ErrClosed
 	}
 	switch b := a.GetAction().(type) {
 	case *sessionpb.Action_CrashStore:
-		return func() error { return g.cfg.Operator.Crash(b.CrashStore.GetStoreId()) }, nil
+		return g.crash(w, b.CrashStore.GetStoreId())
 	case *sessionpb.Action_RestartStore:
-		return func() error { return g.cfg.Operator.Restart(b.RestartStore.GetStoreId()) }, nil
+		return g.cfg.Operator.Restart(b.RestartStore.GetStoreId())
+	case *sessionpb.Action_AddStore:
+		return g.addStore(ctx, w)
+	case *sessionpb.Action_PauseStore:
+		return g.pause(ctx, w, b.PauseStore.GetStoreId())
+	case *sessionpb.Action_ResumeStore:
+		return g.resume(w, b.ResumeStore.GetStoreId())
 	case *sessionpb.Action_SetLinks:
-		return func() error { return g.cut(w, b.SetLinks.GetLinks()) }, nil
+		return g.setLinks(w, b.SetLinks.GetLinks())
 	case *sessionpb.Action_Partition:
-		links, err := partitionLinks(b.Partition, w.storeIDs())
-		return func() error { return g.cut(w, links) }, err
+		return g.partition(w, b.Partition)
+	case *sessionpb.Action_SetNetwork:
+		return g.setNetwork(w, b.SetNetwork.GetNetwork())
+	case *sessionpb.Action_SetDisk:
+		return g.setDisk(w, b.SetDisk)
+	case *sessionpb.Action_SetWorkloads:
+		return g.setWorkloads(w, b.SetWorkloads.GetWorkloads())
 	case *sessionpb.Action_Heal:
-		return func() error { return g.heal(w, b.Heal.GetStoreIds()) }, nil
+		return g.heal(w, b.Heal.GetStoreIds())
 	}
-	return nil, errors.New("this version of the server does not know the action")
+	return errors.New("this version of the server does not know the action")
+}
+
+// unhostedActionReason explains that an action needs a Host or a Load, which this gateway lacks. It returns "" otherwise.
+func (g *Gateway) unhostedActionReason(a *sessionpb.Action) string {
+	if a.GetSetWorkloads() != nil && g.cfg.Load == nil {
+		return "only a cluster that runs inside this server gets load from the page: use `raftplay bench`"
+	}
+	if g.cfg.Host != nil {
+		return ""
+	}
+	switch b := a.GetAction().(type) {
+	case *sessionpb.Action_AddStore:
+		return "to add a live store, start it with `raftplay store --join`"
+	case *sessionpb.Action_PauseStore, *sessionpb.Action_ResumeStore:
+		return "stores can only be paused if the cluster runs inside this server"
+	case *sessionpb.Action_SetNetwork, *sessionpb.Action_SetDisk, *sessionpb.Action_FailDisk, *sessionpb.Action_CorruptDisk:
+		return "the network and the disks of this cluster cannot be changed"
+	case *sessionpb.Action_SetLinks:
+		if slices.ContainsFunc(b.SetLinks.GetLinks(), func(l *sessionpb.Link) bool { return l.GetClogged() || l.GetNetwork() != nil }) {
+			return "a link of this cluster can only be cut and restored"
+		}
+	}
+	return ""
 }
 
 // unsupportedActionReason explains why an action is not available for any live cluster. It returns "" if it may be available.
@@ -50,101 +93,33 @@ func unsupportedActionReason(a *sessionpb.Action) string {
 			return "the disk of a live store cannot be wiped"
 		}
 	case *sessionpb.Action_SetLinks:
-		for _, l := range b.SetLinks.GetLinks() {
-			if l.GetClogged() || l.GetNetwork() != nil {
-				return "a live link can only be cut and restored"
-			}
+		if slices.ContainsFunc(b.SetLinks.GetLinks(), (*sessionpb.Link).GetClogged) {
+			return "a live link cannot be clogged"
 		}
-	case *sessionpb.Action_Partition, *sessionpb.Action_Heal:
-	case *sessionpb.Action_AddStore:
-		return "to add a live store, start it with `raftplay store --join`"
 	case *sessionpb.Action_DropMessage, *sessionpb.Action_DeliverMessage, *sessionpb.Action_HoldMessage, *sessionpb.Action_ReleaseMessage,
 		*sessionpb.Action_DelayMessage, *sessionpb.Action_DuplicateMessage, *sessionpb.Action_ReverseVote, *sessionpb.Action_SetFilters:
 		return "the messages of a live cluster can be watched, but not changed"
-	case *sessionpb.Action_SetNetwork, *sessionpb.Action_SetDisk, *sessionpb.Action_FailDisk, *sessionpb.Action_CorruptDisk:
-		return "the network and the disks of a live cluster cannot be changed"
-	case *sessionpb.Action_PauseStore, *sessionpb.Action_ResumeStore, *sessionpb.Action_SetClock,
-		*sessionpb.Action_TimeOutStore, *sessionpb.Action_SetElectionTimeout:
+	case *sessionpb.Action_FailDisk, *sessionpb.Action_CorruptDisk:
+		return "the disk of a live store can be slowed down, but not made to fail"
+	case *sessionpb.Action_SetClock, *sessionpb.Action_TimeOutStore, *sessionpb.Action_SetElectionTimeout:
 		return "the clocks and timers of a live store cannot be controlled"
-	case *sessionpb.Action_SetWorkloads:
-		return "a live cluster has real clients: use `raftplay bench` for load"
 	}
 	return ""
 }
 
-// cut cuts or restores links, and tells the viewers which links are cut now.
-func (g *Gateway) cut(w *watch, links []*sessionpb.Link) error {
-	known := w.storeIDs()
-	for _, l := range links {
-		if l.GetFromStore() == l.GetToStore() || !slices.Contains(known, l.GetFromStore()) || !slices.Contains(known, l.GetToStore()) {
-			return fmt.Errorf("there is no link from S%d to S%d", l.GetFromStore(), l.GetToStore())
-		}
-	}
-	if err := g.cfg.Operator.Cut(links); err != nil {
-		return err
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.emitOwnEvent(0, &sessionpb.Event{Body: &sessionpb.Event_SettingsChanged{SettingsChanged: &sessionpb.SettingsChanged{
-		Network: &sessionpb.Network{}, Disk: &sessionpb.Disk{}, Links: linksAfter(w.merger.state.Links, links),
-	}}})
-	return nil
-}
-
-// partitionLinks returns the state of all links after a partition.
-func partitionLinks(p *sessionpb.Partition, stores []uint64) (links []*sessionpb.Link, err error) {
-	if err := p.Validate(func(id uint64) error {
-		if !slices.Contains(stores, id) {
-			return fmt.Errorf("there is no store S%d", id)
-		}
-		return nil
-	}); err != nil {
-		return nil, err
-	}
-	for _, from := range stores {
-		for _, to := range stores {
-			if from != to {
-				links = append(links, &sessionpb.Link{FromStore: from, ToStore: to, Cut: p.CutsLink(from, to)})
-			}
-		}
-	}
-	return links, nil
-}
-
-// linksAfter returns the links that are cut after a change, sorted by their ends.
-func linksAfter(before, change []*sessionpb.Link) []*sessionpb.Link {
-	type ends struct{ from, to uint64 }
-	cut := map[ends]bool{}
-	for _, l := range slices.Concat(before, change) {
-		cut[ends{l.GetFromStore(), l.GetToStore()}] = l.GetCut()
-	}
-	var now []*sessionpb.Link
-	for e, is := range cut {
-		if is {
-			now = append(now, &sessionpb.Link{FromStore: e.from, ToStore: e.to, Cut: true})
-		}
-	}
-	slices.SortFunc(now, func(a, b *sessionpb.Link) int {
-		return cmp.Or(cmp.Compare(a.FromStore, b.FromStore), cmp.Compare(a.ToStore, b.ToStore))
-	})
-	return now
-}
-
-// heal restores links and restarts unreachable stores: those of the given stores, or all.
+// heal repairs links and disks, resumes paused stores and restarts unreachable ones: those of the given stores, or all.
 func (g *Gateway) heal(w *watch, storeIDs []uint64) error {
-	concerns := func(id uint64) bool { return len(storeIDs) == 0 || slices.Contains(storeIDs, id) }
-	var links []*sessionpb.Link
+	all := len(storeIDs) == 0
+	concerns := func(id uint64) bool { return all || slices.Contains(storeIDs, id) }
 	w.mu.Lock()
-	for _, l := range w.merger.state.Links {
-		if concerns(l.GetFromStore()) && concerns(l.GetToStore()) {
-			links = append(links, &sessionpb.Link{FromStore: l.GetFromStore(), ToStore: l.GetToStore()})
-		}
-	}
 	down := w.unreachable()
+	paused := slices.Sorted(maps.Keys(w.merger.paused))
 	w.mu.Unlock()
-	var failure error // Only the first one is reported.
-	if len(links) > 0 {
-		failure = g.cut(w, links)
+	failure := g.healSettings(w, concerns, all) // Only the first one is reported.
+	for _, id := range paused {
+		if concerns(id) {
+			failure = cmp.Or(failure, g.resume(w, id))
+		}
 	}
 	for _, s := range down {
 		if concerns(s.GetStoreId()) {

@@ -24,6 +24,8 @@ type storeConnection struct {
 	diskID  uint64
 	// silentSince is the time of day of its last response, or 0 if that is unknown.
 	silentSince int64
+	// resumedAt is when its last pause ended.
+	resumedAt time.Time
 	// failure is why the store is unreachable. It is empty while the store is connected and before the first attempt has ended.
 	failure string
 	cause   error // of the failure
@@ -55,8 +57,12 @@ func (w *watch) runStream(storeID uint64) error {
 	ctx, cancel := context.WithCancelCause(w.ctx)
 	defer cancel(nil)
 	silent := errtext.New(fmt.Sprintf("it has sent nothing for %v", w.g.limits.SilenceMax), context.DeadlineExceeded)
-	silence := time.AfterFunc(w.g.limits.SilenceMax, func() { cancel(silent) })
-	defer silence.Stop()
+	silence := time.NewTimer(w.g.limits.SilenceMax)
+	go func() {
+		if w.awaitSilence(ctx, storeID, silence) {
+			cancel(silent)
+		}
+	}()
 	because := func(err error) error {
 		if errors.Is(context.Cause(ctx), silent) {
 			return silent
@@ -97,6 +103,22 @@ func (w *watch) runStream(storeID uint64) error {
 		if response, err = stream.Recv(); err != nil {
 			return because(err)
 		}
+	}
+}
+
+// awaitSilence reports whether the timer fires, without a pause as the reason, before ctx ends.
+func (w *watch) awaitSilence(ctx context.Context, storeID uint64, silence *time.Timer) bool {
+	defer silence.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-silence.C:
+		}
+		if !w.excusesSilence(storeID) {
+			return true
+		}
+		silence.Reset(w.g.limits.SilenceMax)
 	}
 }
 
@@ -169,7 +191,7 @@ func (w *watch) onResponse(storeID uint64, response *rpcpb.WatchResponse) {
 		w.keepSelected(observed.GetEvent())
 		w.merger.observe(storeID, observed, now)
 	}
-	if m := response.GetMetrics(); m != nil {
+	if m := response.GetMetrics(); m != nil && !w.merger.paused[storeID] {
 		w.metrics.update(storeID, m, now)
 		w.merger.alive(storeID, m.GetWallMicros())
 	}

@@ -149,6 +149,7 @@ func (m *merger) translateStore(s *storeQueue, state *sessionpb.StoreState, at, 
 		return
 	}
 	state.Id, state.LocalMicros = s.id, 0
+	state.Paused = state.Paused || m.paused[s.id]
 	for _, w := range state.Writes {
 		if number := known[w.GetWriteId()]; number != 0 {
 			s.writeIDs[w.GetWriteId()] = number

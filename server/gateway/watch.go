@@ -91,11 +91,14 @@ func startWatch(g *Gateway) *watch {
 	}
 	w.merger.onStateReported = func(of *sessionpb.StoreState, _ uint64) { w.endWaitFor(of.GetId()) }
 	w.merger.lastMicros = now
-	w.merger.state.Links = g.links
+	w.merger.state.Links = g.settings.Load().GetLinks()
 	w.hello = w.buildHello()
 	w.goroutines.Go(w.discoverStores)
 	if g.cfg.ReportsHealth {
 		w.goroutines.Go(w.judgeHealth)
+	}
+	if g.cfg.Load != nil {
+		w.goroutines.Go(w.stopUnattendedLoad)
 	}
 	if g.memory != nil {
 		w.metrics.pointsMax = rememberedPointsMax
@@ -271,11 +274,23 @@ func (w *watch) buildHello() *sessionpb.Hello {
 			Stores: uint32(len(cluster.Stores)), Raft: raft, Network: &sessionpb.Network{}, Disk: &sessionpb.Disk{},
 			ClientTimeoutMicros: w.g.limits.CommandWait.Microseconds(),
 		},
-		Limits: &sessionpb.Limits{
-			StoresMax: uint32(w.g.limits.StoresMax), KeyBytesMax: keyBytesMax, ValueBytesMax: valueBytesMax, RequestsMax: requestsMax,
-		},
-		Live: cluster,
+		Limits: w.g.helloLimits(), Live: cluster,
 	}
+}
+
+func (g *Gateway) helloLimits() *sessionpb.Limits {
+	limits := &sessionpb.Limits{
+		StoresMax: uint32(g.limits.StoresMax), KeyBytesMax: keyBytesMax, ValueBytesMax: valueBytesMax, RequestsMax: requestsMax,
+	}
+	if g.cfg.Host != nil {
+		limits.StoresMax = uint32(g.cfg.Host.StoresMax())
+		limits.LatencyMicrosMax = latencyMicrosMax
+		limits.DiskMicrosMax = diskMicrosMax
+	}
+	if g.cfg.Load != nil {
+		limits.ClientsMax, limits.OperationsPerSecondMax = g.cfg.Load.Limits()
+	}
+	return limits
 }
 
 // helloFor adds a viewer's role and capabilities to a hello.
@@ -298,6 +313,14 @@ func helloFor(original *sessionpb.Hello, role sessionpb.ViewerRole, cfg *Config)
 		if cfg.Operator != nil {
 			hello.Capabilities = append(hello.Capabilities,
 				sessionpb.Capability_CAPABILITY_CRASH_STORES, sessionpb.Capability_CAPABILITY_CHANGE_LINKS)
+		}
+		if cfg.Host != nil {
+			hello.Capabilities = append(hello.Capabilities,
+				sessionpb.Capability_CAPABILITY_ADD_STORES, sessionpb.Capability_CAPABILITY_PAUSE_STORES,
+				sessionpb.Capability_CAPABILITY_SLOW_LINKS, sessionpb.Capability_CAPABILITY_CHANGE_DISK)
+		}
+		if cfg.Load != nil {
+			hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_WORKLOADS)
 		}
 	default:
 		hello.Capabilities = append(hello.Capabilities, sessionpb.Capability_CAPABILITY_READ)

@@ -59,6 +59,8 @@ type Store struct {
 	Facts *rpcpb.StoreFacts
 	// TimedOut means that it has neither answered nor refused in time, so its state is unknown.
 	TimedOut bool
+	// Paused means that it does not answer because an operator has paused it.
+	Paused bool
 	// Starting means that it has not caught up with all its regions since it started.
 	Starting bool
 }
@@ -381,7 +383,7 @@ func Gaps(regions []Region) (gaps []*metapb.Region) {
 // IsRetired reports whether a store that does not answer is no longer needed: it has no replica of any region. Its id stays known for ever,
 // because ids are never used again.
 func IsRetired(s Store, regions []Region) bool {
-	return !s.Answers && len(Gaps(regions)) == 0 && !hasReplica(s.ID, regions)
+	return !s.Answers && !s.Paused && len(Gaps(regions)) == 0 && !hasReplica(s.ID, regions)
 }
 
 func hasReplica(storeID uint64, regions []Region) bool {

@@ -34,10 +34,20 @@ func (c *cluster) whyNoLeader(r *Region) string {
 	isRefused := func(storeID uint64) bool { return c.factsOf(storeID).GetRefusal() != "" }
 	refused, needed, voters := LostVoters(r.Region, isRefused)
 	if needed == 0 {
-		return WhyNoLeader(r.Region, func(storeID uint64) bool { return r.isDown(storeID) || isRefused(storeID) })
+		return c.whyVotersAreMissing(r.Region, func(storeID uint64) bool { return r.isDown(storeID) || isRefused(storeID) })
 	}
 	return fmt.Sprintf("%d of %d voters are refused (%s); start them with their latest data folders, or if those are lost, "+
 		"stop all stores and run `raftplay recover` on one that is not refused", len(refused), voters, strings.Join(words.Stores(refused), ", "))
+}
+
+// whyVotersAreMissing is WhyNoLeader, unless a voter that the region needs is only paused.
+func (c *cluster) whyVotersAreMissing(r *metapb.Region, isMissing func(storeID uint64) bool) string {
+	missing, _, voters := LostVoters(r, isMissing)
+	paused := slices.DeleteFunc(slices.Clone(missing), func(storeID uint64) bool { return !c.byID[storeID].Paused })
+	if len(paused) == 0 {
+		return WhyNoLeader(r, isMissing)
+	}
+	return fmt.Sprintf("only %d of %d voters can take part; resume %s", voters-len(missing), voters, words.List(words.Stores(paused)))
 }
 
 // whyUnknown names the voters of a region that have not answered.

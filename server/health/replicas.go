@@ -116,6 +116,10 @@ func (r *Report) checkReplicasOn(c *cluster, s Store, lacking []shortage) {
 	switch {
 	case s.Facts.GetCertificateExpired() && !s.Answers && hasReplica(s.ID, regions):
 		r.add(Degraded, "the certificate of S%d has expired, so nobody can connect to it; renew it", s.ID)
+	case s.Paused && len(without) > 0:
+		r.add(Degraded, "S%d is paused, so %s; resume it", s.ID, lack(without))
+	case s.Paused && learns:
+		r.add(Degraded, "S%d is paused, but has only learners; resume it", s.ID)
 	case len(without) > 0 && s.Facts.GetRefusal() != "":
 		r.add(Degraded, "S%d is refused, so %s; start it with its latest data folder, or replace it with `raftplay ctl replace %d --with STORE`",
 			s.ID, lack(without), s.ID)

@@ -51,7 +51,8 @@ func TestAClassWatchesItsCluster(t *testing.T) {
 	if _, first := attachWith("a-student-who-guesses"); first.GetClosed() == "" {
 		t.Errorf("somebody without the teacher's secret sees %v", first)
 	}
-	teacher, _ := attachWith(room.Secret)
+	teacher, first := attachWith(room.Secret)
+	teacher.hello = first.GetHello()
 	teacher.until("a leader", func() bool { return teacher.leader() != 0 })
 	if r := teacher.act(put("city", "Oslo")); r.GetFailure() != "" {
 		t.Errorf("put: %v", r)
@@ -60,6 +61,8 @@ func TestAClassWatchesItsCluster(t *testing.T) {
 		return !slices.ContainsFunc([]uint64{1, 2, 3}, func(id uint64) bool { return teacher.applied[id]["city"] != "Oslo" })
 	})
 	teacher.until("messages that are sent and arrive", func() bool { return teacher.flights > 3 })
+
+	teacher.mustLackPlayground()
 
 	// What a phone writes is a command, and not load.
 	if err := conn.WriteJSON(map[string]any{"key": map[string]any{"cluster": room.Clusters.Clusters[0].ID, "key": "phone", "value": "Lima"}}); err != nil {
@@ -140,9 +143,7 @@ func TestAClassWatchesTheServersClusterWhileItsTeacherShowsIt(t *testing.T) {
 	watcher := dial(t, p, "api/classroom/live/"+code+"/"+live.ID)
 	watcher.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1, Token: live.Token}})
 	watcher.until("the leader", func() bool { return watcher.leader() == 1 })
-	if r := watcher.act(put("city", "Oslo")); r.GetFailure() == "" {
-		t.Error("a student has written to the cluster")
-	}
+	watcher.mustOnlyWatch()
 	if r := watcher.act(proposal(&raftcmdpb.RaftCommandRequest{
 		Requests: []*raftcmdpb.Request{{Request: &raftcmdpb.Request_Get{Get: &raftcmdpb.GetRequest{Key: []byte("city")}}}}})); r.GetFailure() != "you can only watch this cluster" {
 		t.Errorf("a student has read from the cluster: %v", r)

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/connect"
 	"raftplay/server/raftplay/internal/daemon"
+	"raftplay/server/raftplay/internal/serve/load"
 	"raftplay/server/transport"
 )
 
@@ -22,12 +24,18 @@ func (s *server) openCluster() (*gateway.Gateway, error) {
 		return s.openEtcd(config)
 	}
 	reach := client.Config{Endpoints: s.o.attach, Token: s.Tokens.First}
+	var dir string // of an embedded cluster
 	if len(s.o.attach) == 0 {
-		embedded, err := s.openEmbedded()
+		var err error
+		if dir, err = s.dataDir(); err != nil {
+			return nil, err
+		}
+		embedded, err := s.openEmbedded(dir)
 		if err != nil {
 			return nil, err
 		}
 		config.Embedded, config.Operator = true, embedded
+		config.Host = host{embedded, s}
 		reach.Endpoints = embedded.Endpoints()
 	} else if s.o.HasTLS() {
 		clientTLS, err := transport.LoadClientTLS(s.o.TLS)
@@ -42,6 +50,14 @@ func (s *server) openCluster() (*gateway.Gateway, error) {
 		return nil, cli.Usagef("--attach: %w", err)
 	}
 	s.OnClose(c.Close)
+	if config.Embedded {
+		l, err := load.Open(c, dir, s.Log)
+		if err != nil {
+			return nil, err
+		}
+		s.Defer(l.Close)
+		config.Load = l
+	}
 	config.Cluster, config.ReportsHealth = gateway.NewClientCluster(c), true
 	s.endpoints = reach.Endpoints
 	s.notes += "endpoints " + strings.Join(s.endpoints, ",") + "\n"
@@ -57,18 +73,22 @@ func (s *server) openGateway(config gateway.Config) (*gateway.Gateway, error) {
 	return g, nil
 }
 
-// openEmbedded starts a cluster in this process.
-func (s *server) openEmbedded() (*cluster.Embedded, error) {
-	dir := s.o.DataDir.Path
-	if dir == "" {
-		folder, remove, err := tempdir.Create()
-		if err != nil {
-			return nil, fmt.Errorf("cannot create a temporary folder: %w; set --data-dir", err)
-		}
-		s.OnClose(remove)
-		s.notes += fmt.Sprintf("the cluster's data is in %s until the end; --data-dir keeps it\n", folder)
-		dir = folder
+// dataDir returns the folder for a cluster in this process.
+func (s *server) dataDir() (string, error) {
+	if s.o.DataDir.Path != "" {
+		return s.o.DataDir.Path, nil
 	}
+	folder, remove, err := tempdir.Create()
+	if err != nil {
+		return "", fmt.Errorf("cannot create a temporary folder: %w; set --data-dir", err)
+	}
+	s.OnClose(remove)
+	s.notes += fmt.Sprintf("the cluster's data is in %s until the end; --data-dir keeps it\n", folder)
+	return folder, nil
+}
+
+// openEmbedded starts a cluster in this process.
+func (s *server) openEmbedded(dir string) (*cluster.Embedded, error) {
 	embedded, err := cluster.OpenEmbedded(cluster.EmbeddedConfig{
 		Stores: s.o.stores, DataDir: dir, Listen: s.o.storeListen, Timing: s.o.Timing, Version: core.Version, Logger: s.Log,
 		Registerer: s.Metrics, Tokens: s.Tokens,
@@ -82,12 +102,28 @@ func (s *server) openEmbedded() (*cluster.Embedded, error) {
 
 // publishEndpoints lets `ctl` on this machine find the cluster. It is called when everything is running, because a process
 // that fails to start must not replace the endpoints of another one.
-func (s *server) publishEndpoints() {
-	remove, err := connect.WriteEndpoints(s.endpoints)
+func (s *server) publishEndpoints() { s.Defer(s.writeEndpoints(s.endpoints)) }
+
+func (s *server) writeEndpoints(endpoints []string) (remove func()) {
+	remove, err := connect.WriteEndpoints(endpoints)
 	if err != nil {
 		// The cluster can still be reached with --endpoints.
 		s.Log.Warn("`raftplay ctl` on this machine needs --endpoints to find the cluster", "reason", err)
-		return
+		return func() {}
 	}
-	s.Defer(remove)
+	return remove
+}
+
+// host is an embedded cluster whose added stores `ctl` finds, even if all others are down.
+type host struct {
+	*cluster.Embedded
+	server *server
+}
+
+func (h host) AddStore(ctx context.Context) (uint64, error) {
+	id, err := h.Embedded.AddStore(ctx)
+	if err == nil {
+		h.server.writeEndpoints(h.Endpoints()) // publishEndpoints has arranged for the file to be removed.
+	}
+	return id, err
 }

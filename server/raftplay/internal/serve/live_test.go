@@ -95,6 +95,10 @@ func (v *testViewer) takeScope(f *sessionpb.Frame) {
 			v.roles[e.GetStoreId()] = body.RoleChanged.GetRole()
 		case *sessionpb.Event_StoreStateReported:
 			v.shown(body.StoreStateReported.GetStore())
+		case *sessionpb.Event_SnapshotRestored:
+			for _, k := range body.SnapshotRestored.GetPeer().GetKeys() {
+				v.keys(e.GetStoreId())[string(k.GetKey())] = string(k.GetValue())
+			}
 		case *sessionpb.Event_Applied:
 			for _, c := range body.Applied.GetChanges() {
 				v.keys(e.GetStoreId())[string(c.GetKey())] = string(c.GetValue())
@@ -219,9 +223,8 @@ func TestAViewerTokenDoesNotAllowCommands(t *testing.T) {
 	viewer, operator := tokenFile(t, "viewer-token-0123456789"), tokenFile(t, "operator-token-0123456789")
 	p, v := serveAndAttach(t, "viewer-token-0123456789", "--viewer-token-file", viewer, "--operator-token-file", operator)
 	v.until("a leader", func() bool { return v.leader() != 0 })
-	if r := v.act(put("city", "Oslo")); !strings.Contains(r.GetFailure(), "operator") {
-		t.Errorf("a viewer's put was answered %v", r)
-	}
+	v.mustOnlyWatch()
+	v.mustLackPlayground()
 	if r := attach(t, p, "operator-token-0123456789").act(put("city", "Kyoto")); r.GetFailure() != "" {
 		t.Errorf("an operator's put was answered %v", r)
 	}
@@ -285,4 +288,5 @@ func TestAttachShowsARunningCluster(t *testing.T) {
 	if r := v.act(crash); r.GetFailure() == "" {
 		t.Error("a store that runs elsewhere was crashed")
 	}
+	v.mustLackPlayground()
 }

@@ -6,7 +6,7 @@ import { CrashMoment, DiskFault, NetworkSchema } from "../../pb/sessionpb/v1/fau
 import { skewMicros } from "../clock";
 import { describeScheduledCrash, describeStoreClock, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../describe/faults";
 import { formatPercent, storeName } from "../describe/names";
-import { capitalize, formatList } from "../format";
+import { capitalize, formatDuration, formatList } from "../format";
 import { changedLinks, findPartition, type LinkState } from "../linkState";
 import type { Cluster, Store } from "../state";
 import {
@@ -35,14 +35,27 @@ export interface Fault {
   readonly storeId: number;
 }
 
-export function listActiveFaults(cluster: Cluster, nowMicros: number): readonly Fault[] {
+/** isReal: links and disks have their own speed, so that any common delay is a fault. */
+export function listActiveFaults(cluster: Cluster, nowMicros: number, isReal = false): readonly Fault[] {
   return [
+    ...(isReal ? commonDelays(cluster) : []),
     ...networkFaults(cluster),
     ...linkFaults(cluster),
     ...filterFaults(cluster),
     ...heldMessageFaults(cluster),
     ...cluster.stores.flatMap((store) => storeFaults(cluster, store, nowMicros)),
   ];
+}
+
+function commonDelays({ config }: Cluster): Fault[] {
+  const faults: Fault[] = [];
+  const add = (key: string, description: string, repair: Action): void =>
+    void faults.push({ key, description, repairLabel: t("Repair"), actions: [repair], storeId: 0 });
+  const latency = Number(config?.network?.latencyMicros ?? 0n);
+  if (latency > 0) add("latency", t("All links take {duration} longer", { duration: formatDuration(latency) }), setNetwork(create(NetworkSchema)));
+  const disk = config?.disk;
+  if (disk && disk.writeMicros + disk.fsyncMicros > 0n) add("disks", t("All disks take longer: {settings}", { settings: describeDisk(disk) }), setDisk({}));
+  return faults;
 }
 
 function networkFaults(cluster: Cluster): Fault[] {

@@ -1,6 +1,7 @@
 /** Which capabilities an action needs. Controls depend on the source's capabilities, never on its kind. */
+import { create, equals } from "@bufbuild/protobuf";
 import { msg, say, type Message } from "../../i18n";
-import { CrashDurability, CrashMoment } from "../../pb/sessionpb/v1/fault_pb";
+import { CrashDurability, CrashMoment, NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Action } from "./builders";
 
@@ -17,7 +18,7 @@ const capabilitiesNeeded: Record<ActionKind, Capability> = {
   deliverMessage: Capability.CONTROL_MESSAGES,
   timeOutStore: Capability.TIME_OUT_STORES,
   setElectionTimeout: Capability.TIME_OUT_STORES,
-  setNetwork: Capability.CHANGE_NETWORK,
+  setNetwork: Capability.SLOW_LINKS,
   setDisk: Capability.CHANGE_DISK,
   addStore: Capability.ADD_STORES,
   replaceStore: Capability.REPLACE_STORES,
@@ -47,11 +48,21 @@ function furtherCapabilityNeeded({ action }: Action): Capability | null {
     case "restartStore":
       return action.value.wiped ? Capability.FAIL_DISKS : null;
     case "setLinks":
-      return action.value.links.some((l) => l.clogged || l.network) ? Capability.CHANGE_NETWORK : null;
+      if (action.value.links.some((l) => l.clogged || hasMoreThanLatency(l.network))) return Capability.CHANGE_NETWORK;
+      return action.value.links.some((l) => l.network) ? Capability.SLOW_LINKS : null;
+    case "setNetwork":
+      return hasMoreThanLatency(action.value.network) ? Capability.CHANGE_NETWORK : null;
     default:
       return null;
   }
 }
+
+function hasMoreThanLatency(network: Network | undefined): boolean {
+  return network !== undefined && !equals(NetworkSchema, network, create(NetworkSchema, { latencyMicros: network.latencyMicros }));
+}
+
+/** Reports whether the latency of links can be changed. */
+export const canSlowLinks = (can: HasCapability): boolean => can(Capability.SLOW_LINKS) || can(Capability.CHANGE_NETWORK);
 
 const unsupportedReasons: Partial<Record<Capability, Message>> = {
   [Capability.PROPOSE]: msg("commands cannot be sent here"),
@@ -59,7 +70,8 @@ const unsupportedReasons: Partial<Record<Capability, Message>> = {
   [Capability.CRASH_STORES]: msg("stores cannot be crashed here"),
   [Capability.CONTROL_MESSAGES]: msg("messages cannot be controlled here"),
   [Capability.TIME_OUT_STORES]: msg("election timers cannot be changed here"),
-  [Capability.CHANGE_NETWORK]: msg("latency and loss cannot be changed here"),
+  [Capability.CHANGE_NETWORK]: msg("links cannot be given this fault here"),
+  [Capability.SLOW_LINKS]: msg("links cannot be slowed down here"),
   [Capability.CHANGE_DISK]: msg("disk speeds cannot be changed here"),
   [Capability.ADD_STORES]: msg("stores cannot be added here"),
   [Capability.REPLACE_STORES]: msg("stores cannot be replaced here"),
@@ -81,6 +93,7 @@ export function unsupportedReason(capability: Capability): string {
 /** Why the source does not support an action; empty if it does. */
 export function refusalReason(action: Action, can: HasCapability): string {
   if (!action.action.case) return unsupportedReason(Capability.UNSPECIFIED);
-  const lacking = [capabilitiesNeeded[action.action.case], furtherCapabilityNeeded(action)].find((need) => need !== null && !can(need));
+  const has: HasCapability = (need) => (need === Capability.SLOW_LINKS ? canSlowLinks(can) : can(need));
+  const lacking = [capabilitiesNeeded[action.action.case], furtherCapabilityNeeded(action)].find((need) => need !== null && !has(need));
   return lacking ? unsupportedReason(lacking) : "";
 }

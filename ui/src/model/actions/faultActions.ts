@@ -31,18 +31,18 @@ import {
   slowDisk,
   type Action,
 } from "./builders";
-import { unsupportedReason, refusalReason, type HasCapability } from "./capabilities";
+import { canSlowLinks, unsupportedReason, refusalReason, type HasCapability } from "./capabilities";
 import type { MenuAction } from "./membershipActions";
 
 class MenuActionBuilder {
-  readonly #can: HasCapability;
+  readonly can: HasCapability;
 
   constructor(can: HasCapability) {
-    this.#can = can;
+    this.can = can;
   }
 
   action(name: string, detail: string, action: Action, refusal = "", danger = false): MenuAction {
-    const reason = refusalReason(action, this.#can) || refusal;
+    const reason = refusalReason(action, this.can) || refusal;
     return { name, detail, action: reason ? null : action, refusal: reason, danger };
   }
 
@@ -95,7 +95,7 @@ function diskActions(menu: MenuActionBuilder, cluster: Cluster, store: Store, do
   const own = cluster.config?.disks.some((d) => Number(d.storeId) === store.id);
   const nothingToRepair = has === DiskFault.UNSPECIFIED && !own ? t("it has no faults") : "";
   const repair = has === DiskFault.UNSPECIFIED ? setDisk(undefined, store.id) : failDisk(store.id, DiskFault.UNSPECIFIED);
-  return menu.group(t("Disk"), t("slow, full or failing"), [
+  return menu.group(t("Disk"), menu.can(Capability.FAIL_DISKS) ? t("slow, full or failing") : t("how slow it is"), [
     menu.action(t("Slow disk"), describeDisk(slow), setDisk(slow, store.id), own ? t("it already has its own settings") : ""),
     arm(t("Full disk"), t("every write fails until the disk is repaired"), DiskFault.FULL),
     arm(t("Fail the next write"), t("the store stops, because it must not acknowledge what it could not save"), DiskFault.WRITE_ERROR),
@@ -137,8 +137,9 @@ export function linkActions(cluster: Cluster, a: number, b: number, can: HasCapa
       ? menu.action(t("Unclog {link}", { link: linkLabel(link.from, link.to) }), t("waiting messages continue"), set({ ...link, clogged: false }))
       : menu.action(t("Clog {link}", { link: linkLabel(link.from, link.to) }), t("messages wait until it is unclogged"), set({ ...link, clogged: true }), link.cut ? t("it is cut") : "");
   const own = (link: LinkState): MenuAction => {
-    const refusal = can(Capability.CHANGE_NETWORK) ? refusalReason(set(link), can) : unsupportedReason(Capability.CHANGE_NETWORK);
-    const detail = link.network ? describeNetwork(link.network) : t("latency, loss and more");
+    const refusal = canSlowLinks(can) ? refusalReason(set(link), can) : unsupportedReason(Capability.SLOW_LINKS);
+    const settings = can(Capability.CHANGE_NETWORK) ? t("latency, loss and more") : t("its latency");
+    const detail = link.network ? describeNetwork(link.network) : settings;
     return { name: t("Settings of {link}…", { link: linkLabel(link.from, link.to) }), detail, action: null, refusal, opensDialog: { kind: "link", from: link.from, to: link.to } };
   };
   const healthy = (l: LinkState): LinkState => ({ ...l, cut: false, clogged: false, network: null });

@@ -1,9 +1,8 @@
 /** Turns a parsed command into the actions that carry it out. */
 import { addStore, propose, setWorkloads, type Action } from "../actions/builders";
-import { withClients } from "../actions/workloadSettings";
+import { workloadsAfter } from "../actions/workloadSettings";
 import { addressed } from "../commandRouting";
 import type { Cluster } from "../state";
-import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
 import type { ParsedCommand } from "./parseCommand";
 
 /** regionSelected: the region of commands that name none and have no key. Commands that are no actions give an empty list. */
@@ -11,10 +10,8 @@ export function commandActions(parsed: ParsedCommand, cluster: Cluster, regionSe
   switch (parsed.kind) {
     case "act":
       return [parsed.action, ...parsed.followUps];
-    case "clients": {
-      const all = parsed.workload === WorkloadKind.UNSPECIFIED;
-      return [setWorkloads(all ? [] : withClients(cluster.config?.workloads ?? [], parsed.workload, parsed.clients))];
-    }
+    case "clients":
+      return [setWorkloads(workloadsAfter(parsed, cluster.config?.workloads ?? []))];
     case "propose": {
       const { storeId, regionId, request, addStores } = parsed;
       const added = Array.from({ length: addStores }, addStore);

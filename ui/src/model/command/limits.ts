@@ -1,5 +1,8 @@
 /** The stores and regions that a command may name, and the maximum sizes of keys, values and requests. */
 import { t } from "../../i18n";
+import type { LiveStore } from "../../pb/sessionpb/v1/session_pb";
+import type { HasCapability } from "../actions/capabilities";
+import { joinCommand } from "../actions/joinCommand";
 import { formatSeries, formatSize, encodeText } from "../format";
 import type { Cluster } from "../state";
 import { CommandSyntaxError, type Token } from "./tokenizer";
@@ -17,6 +20,12 @@ export interface CommandLimits {
   readonly requestsMax: number;
   /** The maximum number of workload clients in total. */
   readonly clientsMax: number;
+  /** The maximum rate of all workload clients; 0 or absent for none. */
+  readonly commandsPerSecondMax?: number;
+  /** Set if the user starts further stores on the command line: the stores that those can join. */
+  readonly joinable?: readonly LiveStore[];
+  /** What the source can do. If absent, it can do everything. */
+  readonly can?: HasCapability;
   /** The current state, with its settings and messages in flight. */
   readonly cluster?: Cluster;
 }
@@ -75,8 +84,9 @@ export function parseRegionId(text: string, limits: CommandLimits): number {
 export function parseNewStoreId(text: string, limits: CommandLimits, newest: { id: number }): number {
   const id = parseStoreNumber(text);
   if (limits.storeIds.includes(id) || id === 0) return parseStoreId(text, limits);
+  if (limits.joinable) throw new CommandSyntaxError(t("There is no store S{id}. Start it first: {command}", { id, command: joinCommand(limits.joinable, id) }));
   if (nextStoreId(limits) === 0 || newest.id + 1 > limits.storesMax) return parseStoreId(text, limits);
-  if (id !== newest.id + 1) throw new CommandSyntaxError(t("There is no store S{id}; the next one is S{next}", { id, next: newest.id + 1 }));
+  if (id !== newest.id + 1) throw new CommandSyntaxError(t("There is no store S{id}; the next one is S{next}, which starts when you name it instead", { id, next: newest.id + 1 }));
   newest.id = id;
   return id;
 }
@@ -85,6 +95,12 @@ export function parseNewStoreId(text: string, limits: CommandLimits, newest: { i
 export function nextStoreId(limits: CommandLimits): number {
   const next = (limits.storeIds[limits.storeIds.length - 1] ?? 0) + 1;
   return next <= limits.storesMax ? next : 0;
+}
+
+/** Why the page cannot add a store. */
+export function whyNoNewStore({ joinable, storesMax }: CommandLimits): string {
+  if (joinable) return t("Start the new store on its machine: {command}", { command: joinCommand(joinable) });
+  return storesMax > 0 ? t("There can be at most {limit} stores", { limit: storesMax }) : t("Stores cannot be added here");
 }
 
 export function exampleStore(limits: CommandLimits): string {

@@ -8,11 +8,14 @@ import { parseCommand } from "./parseCommand";
 import { plainCondition } from "./plainCondition";
 import { plainText } from "./typedText";
 
-/** What other tools and everyday English call our commands. Where a word appears twice, the first command that fits is offered. */
+/**
+ * What other tools and everyday English call our commands. Where a word appears twice, the first command that fits is offered.
+ * None of our own commands stands for one on keys, so that a refused line never becomes a write.
+ */
 const synonyms: Readonly<Record<string, string>> = {
-  put: "set write store save insert update add",
+  put: "set write store save insert update",
   get: "read fetch show cat",
-  delete: "del rm unset erase remove",
+  delete: "del rm unset erase",
   scan: "keys ls list range",
   crash: "kill stop shutdown down fail terminate",
   restart: "start reboot boot revive up recover",
@@ -44,7 +47,9 @@ export function nearestCommand(typed: string, limits: CommandLimits, sentence = 
   // The user has typed a whole command after the beginning, or only a value in its place.
   const afterBegun = begun && typed.startsWith(begun) ? [typed.slice(begun.length)] : [];
   const candidates = [...afterBegun, ...corrections(typed.trim(), limits)];
-  if (asksForValue.test(begun) && afterBegun.length === 0) candidates.push(begun + quote(typed));
+  const [firstWord, ...otherWords] = plainText(typed).trim().toLowerCase().split(/\s+/);
+  const isCommand = otherWords.length > 0 && commandNames.includes(firstWord);
+  if (asksForValue.test(begun) && afterBegun.length === 0 && !isCommand) candidates.push(begun + quote(typed));
   return (typed !== "" && candidates.find(isValid)) || "";
 }
 
@@ -69,10 +74,7 @@ function corrections(typed: string, limits: CommandLimits): string[] {
   const line = typed.replace(/^[`"'“‘]([^"“”]*)[`"'”’]$/, "$1").replace(leadIn, "");
   const [, address, first, rest] = /^((?:[@#＠＃]\S+\s+)*)(\S*)\s*([^]*)$/.exec(line)!;
   const word = plainText(first).toLowerCase().replace(/:$/, "");
-  const names = namesLike(word).filter(
-    (name) => name === word || !keyCommands.includes(name) || !commandNames.includes(word) || !/^s?\d+$/i.test(rest),
-  );
-  const commands = names.flatMap((name) =>
+  const commands = namesLike(word).flatMap((name) =>
     (keyCommands.includes(name) ? keyArguments(name, rest) : otherArguments(name, rest, limits)).map((args) => `${name} ${args}`.trim()),
   );
   const [, key, value] = /^([^\s=＝]+)\s*[=＝]\s*([^]+)$/.exec(`${first} ${rest}`.trim()) ?? [];

@@ -10,7 +10,7 @@
  *   @S2 … · #2 … · region 2 …                                          to that store, for that region
  *   add store · replace S3 --with S6 · replace S3 off · timeout S3 · status [S2] · help
  *   balance [with S4] [without S3] [dry run] [keep] · balance off       spreads replicas and leaders
- *   clients registers 4 · clients off · recover                        workload clients, recovery check
+ *   clients registers 4 [200/s] · clients off · recover                workload clients, recovery check
  *   cut S1 S2 · cut S1 > S2 · clog · repair · loss 20% S1 > S2 · latency 50ms …     links, both ways or one
  *   partition S1 S2 | S3 S4 S5 · partition S1 > others · ring · bridge S3 · heal [S1 …]
  *   lose append-response from S2 · filters off                         filters of messages to come
@@ -23,17 +23,18 @@ import { create } from "@bufbuild/protobuf";
 import { t } from "../../i18n";
 import { RaftCommandRequestSchema, StatusType, type RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { addStore, timeOutStore } from "../actions/builders";
+import type { WorkloadCommand } from "../actions/workloadSettings";
 import { parseBalance } from "./balanceCommand";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseKeyCommand } from "./keyCommands";
-import { nextStoreId, parseRegionId, parseSingleStore, parseStoreId, type CommandLimits } from "./limits";
+import { nextStoreId, parseRegionId, parseSingleStore, parseStoreId, whyNoNewStore, type CommandLimits } from "./limits";
 import { parseLinkCommand } from "./linkCommands";
 import { plainCondition } from "./plainCondition";
 import { parseRegionCommand } from "./regionCommands";
 import { parseStoreCommand } from "./storeCommands";
 import { tokenize, CommandSyntaxError, type Token } from "./tokenizer";
 import { plainText } from "./typedText";
-import { parseWorkloadCommand, type WorkloadCommand } from "./workloadCommands";
+import { parseWorkloadCommand } from "./workloadCommands";
 
 export { completeCommand } from "./autocomplete";
 export type { CommandLimits } from "./limits";
@@ -92,7 +93,7 @@ function parse(line: readonly Token[], limits: CommandLimits): ParsedCommand {
     case "?":
       return { kind: "help" };
     case "clients":
-      return { kind: "clients", ...parseWorkloadCommand(words.slice(1), limits.clientsMax) };
+      return { kind: "clients", ...parseWorkloadCommand(words.slice(1), limits) };
     case "balance":
       if (storeId || regionId) throw new CommandSyntaxError(t("balance is for the whole cluster, so it takes no @store or #region"));
       return parseBalance(words.slice(1), limits);
@@ -144,8 +145,6 @@ function parseAddress(line: readonly Token[], limits: CommandLimits): { storeId:
 
 function parseAddStore(limits: CommandLimits): ParsedCommand {
   const next = nextStoreId(limits);
-  if (next === 0) {
-    throw new CommandSyntaxError(limits.storesMax > 0 ? t("There can be at most {limit} stores", { limit: limits.storesMax }) : t("Stores cannot be added here"));
-  }
+  if (next === 0) throw new CommandSyntaxError(whyNoNewStore(limits));
   return newFaultCommand(addStore(), t("{store} joins the cluster", { store: `S${next}` }));
 }

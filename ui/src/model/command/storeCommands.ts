@@ -1,6 +1,7 @@
 /** Commands on stores (crashes, pauses, disks, clocks) and on messages in flight. */
 import { t } from "../../i18n";
 import { CrashDurability, CrashMoment, DiskFault, FilterAction } from "../../pb/sessionpb/v1/fault_pb";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import {
   addStore,
   crashStore,
@@ -146,7 +147,8 @@ function parseDisk(words: readonly string[], limits: CommandLimits): FaultComman
       const faulty = (cluster.stores.find((s) => s.id === id)?.diskFault ?? DiskFault.UNSPECIFIED) !== DiskFault.UNSPECIFIED;
       const like = setDisk(undefined, id);
       const words = t("{store}'s disk is repaired", { store: who });
-      if (own && !faulty) return newFaultCommand(like, words);
+      const canFail = limits.can?.(Capability.FAIL_DISKS) ?? true;
+      if (!canFail || (own && !faulty)) return newFaultCommand(like, words);
       return newFaultCommand(failDisk(id, DiskFault.UNSPECIFIED), words, ...(own ? [like] : []));
     }
     default: {

@@ -1,7 +1,9 @@
-/** Parses durations, percentages and bandwidths as users type them. */
+/** Parses durations, percentages, rates and bandwidths as users type them. */
 import { t } from "../../i18n";
+import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
+import { rateRange } from "../actions/workloadSettings";
 import { CommandSyntaxError } from "./tokenizer";
-import { plainQuantity } from "./typedText";
+import { plainQuantity, plainText } from "./typedText";
 
 const units: Record<string, number> = { us: 1, µs: 1, ms: 1000, s: 1_000_000, min: 60_000_000 };
 
@@ -18,6 +20,16 @@ export function parsePercent(text: string, what: string): number {
   if (!match) throw new CommandSyntaxError(text ? t("{quantity} must be a percentage such as 20%, not {text}", { quantity: what, text }) : t("{quantity} must be a percentage such as 20%", { quantity: what }));
   if (Number(match[1]) > 100) throw new CommandSyntaxError(t("{quantity} must be from 0% to 100%, not {number}%", { quantity: what, number: match[1] }));
   return Math.round(Number(match[1]) * 10_000);
+}
+
+/** Parses the commands a second for some clients: "200", "1,000" or "200/s". rateMax is the source's limit, or 0. */
+export function parseRate(text: string, workloads: readonly Workload[], rateMax: number): number {
+  const { min, max } = rateRange(workloads, rateMax);
+  const digits = plainText(text).trim().replace(/\s*\/\s*s$/i, "").replace(/(?<=\d)[,\s](?=\d{3}\b)/g, "");
+  const rate = /^\d{1,9}$/.test(digits) ? Number(digits) : NaN;
+  if (rate >= min && rate <= max) return rate;
+  if (rate > max && max !== rateMax) throw new CommandSyntaxError(t("These clients can send at most {max} commands a second; add more clients", { max }));
+  throw new CommandSyntaxError(t("The rate must be a whole number from {min} to {max} commands a second", { min, max }));
 }
 
 /** Parses "64KiB" and returns bytes per second; 0 means unlimited. */

@@ -1,32 +1,41 @@
-/** Commands on workload clients: clients registers 4, clients bank off, clients off. */
+/** Commands on workload clients: clients registers 4, clients registers 4 200/s, clients bank off, clients off. */
 import { t } from "../../i18n";
 import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
-import { workloadKinds } from "../actions/workloadSettings";
+import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import { unsupportedReason } from "../actions/capabilities";
+import { withClients, workloadKinds, type WorkloadCommand } from "../actions/workloadSettings";
 import { workloadDescriptions } from "../describe/workloads";
-import { formatList } from "../format";
+import { capitalize, formatList } from "../format";
+import type { CommandLimits } from "./limits";
 import { CommandSyntaxError, type Token } from "./tokenizer";
-
-export interface WorkloadCommand {
-  /** UNSPECIFIED: all kinds. */
-  readonly workload: WorkloadKind;
-  readonly clients: number;
-}
+import { parseRate } from "./units";
 
 export const workloadNames: readonly string[] = [...workloadKinds.map((k) => workloadDescriptions[k].name), "off"];
 
-export function parseWorkloadCommand(args: readonly Token[], clientsMax: number): WorkloadCommand {
-  const [first, second] = args.map((t) => t.text.toLowerCase());
-  if (first === "off" && args.length === 1) return { workload: WorkloadKind.UNSPECIFIED, clients: 0 };
+/** The end of "4 200/s" and "4 at 200 per second". */
+const rateAtEnd = /(?:^| )(?:at )?(\S+?) ?(?:ops ?|commands )?(?:\/ ?|per |a )s(?:ec(?:ond)?)?$/;
+
+export function parseWorkloadCommand(args: readonly Token[], limits: CommandLimits): WorkloadCommand {
+  const [first, ...rest] = args.map((token) => token.text.toLowerCase());
+  if (first === "off" && rest.length === 0) return { workload: WorkloadKind.UNSPECIFIED, clients: 0 };
   const workload = workloadKinds.find((k) => workloadDescriptions[k].name === first);
   if (workload === undefined) {
     const names = formatList(workloadKinds.map((k) => workloadDescriptions[k].name));
     throw new CommandSyntaxError(t("Choose a workload: {names}. For example: clients registers 4. To stop all clients: clients off", { names }));
   }
-  if (args.length > 2) throw new CommandSyntaxError(t("clients {workload} takes a number, for example: clients {workload} 4", { workload: first }));
-  if (second === "off") return { workload, clients: 0 };
-  const clients = second === undefined ? 1 : /^\d{1,9}$/.test(second) ? Number(second) : NaN;
-  if (!(clients <= clientsMax)) {
-    throw new CommandSyntaxError(t("The number of clients must be a whole number from 0 to {limit}, not {text}", { limit: clientsMax, text: args[1].text }));
+  const line = rest.join(" ");
+  if (line === "off") return { workload, clients: 0 };
+  if (limits.clientsMax === 0) throw new CommandSyntaxError(capitalize(unsupportedReason(Capability.WORKLOADS)));
+  const rate = rateAtEnd.exec(line)?.[1];
+  const count = line.replace(rateAtEnd, "") || "1";
+  if (count.includes(" ")) {
+    throw new CommandSyntaxError(t("clients {workload} takes a number and optionally a rate, for example: clients {workload} 4 200/s", { workload: first }));
   }
-  return { workload, clients };
+  const clients = /^\d{1,9}$/.test(count) ? Number(count) : NaN;
+  if (!(clients <= limits.clientsMax)) {
+    throw new CommandSyntaxError(t("The number of clients must be a whole number from 0 to {limit}, not {text}", { limit: limits.clientsMax, text: args[1].text }));
+  }
+  if (rate === undefined || clients === 0) return { workload, clients };
+  const workloads = withClients(limits.cluster?.config?.workloads ?? [], workload, clients);
+  return { workload, clients, rate: parseRate(rate, workloads, limits.commandsPerSecondMax ?? 0) };
 }

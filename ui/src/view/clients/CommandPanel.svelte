@@ -4,7 +4,8 @@
   import { waitCommand } from "../../lesson/offeredCommands";
   import { addStore, propose, setWorkloads } from "../../model/actions/builders";
   import { refusalReason, unsupportedReason } from "../../model/actions/capabilities";
-  import { withClients } from "../../model/actions/workloadSettings";
+  import { joinableStores } from "../../model/actions/joinCommand";
+  import { workloadsAfter } from "../../model/actions/workloadSettings";
   import type { CommandLimits, ParsedCommand } from "../../model/command/parseCommand";
   import { addressed, routeCommand, type CommandTarget } from "../../model/commandRouting";
   import { storeName, describeWorkloads } from "../../model/describe";
@@ -12,7 +13,6 @@
   import { suggestCommand } from "../../model/command/suggestion";
   import { listRegions } from "../../model/regions";
   import type { RaftCommandRequest } from "../../pb/raftcmdpb/v1/raftcmdpb_pb";
-  import { WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { loadAdvice } from "../../source/staticSite";
   import { dialogs } from "../session/dialogs.svelte";
@@ -69,6 +69,9 @@
     valueBytesMax: onScreen.hello?.limits?.valueBytesMax ?? 65536,
     requestsMax: onScreen.hello?.limits?.requestsMax ?? 16,
     clientsMax: onScreen.hello?.limits?.clientsMax ?? 0,
+    commandsPerSecondMax: onScreen.hello?.limits?.operationsPerSecondMax,
+    joinable: joinableStores(onScreen.hello, contributions.of("owners") !== undefined),
+    can: onScreen.can,
     cluster,
   });
   const severalRegions = $derived(onScreen.regions.length > 1);
@@ -215,9 +218,7 @@
   /** Changes the number of workload clients. */
   async function setClients(parsed: Extract<ParsedCommand, { kind: "clients" }>): Promise<void> {
     if (!supports(Capability.WORKLOADS)) return;
-    const now = onScreen.config?.workloads ?? [];
-    const all = parsed.workload === WorkloadKind.UNSPECIFIED;
-    const next = all ? [] : withClients(now, parsed.workload, parsed.clients);
+    const next = workloadsAfter(parsed, onScreen.config?.workloads ?? []);
     if (!(await showOutcome(commands.act(setWorkloads(next))))) return;
     confirmation = t("Workload clients: {workloads}.", { workloads: describeWorkloads(next) });
   }

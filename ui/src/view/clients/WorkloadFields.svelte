@@ -3,7 +3,7 @@
   import Minus from "@lucide/svelte/icons/minus";
   import Plus from "@lucide/svelte/icons/plus";
   import { t } from "../../i18n";
-  import { countClients, countAllClients, workloadTiming, withClients, withTiming, workloadKinds, type WorkloadTiming } from "../../model/actions/workloadSettings";
+  import { commandsPerSecond, countClients, countAllClients, workloadTiming, withClients, withRate, withTiming, workloadKinds, type WorkloadTiming } from "../../model/actions/workloadSettings";
   import { workloadDescriptions } from "../../model/describe";
   import { formatDuration } from "../../model/format";
   import type { Workload, WorkloadKind } from "../../pb/sessionpb/v1/fault_pb";
@@ -15,10 +15,12 @@
     disabled?: boolean;
     /** Why the workload cannot be changed. */
     refusal?: string;
+    /** Whether think time, timeout and attempts are offered. */
+    hasTiming?: boolean;
     onchange: (workloads: readonly Workload[]) => void;
   }
 
-  const { workloads, disabled = false, refusal = "", onchange }: Props = $props();
+  const { workloads, disabled = false, refusal = "", hasTiming = true, onchange }: Props = $props();
   const id = $props.id();
   const timing = $derived(workloadTiming(workloads));
   /** How many more clients can be added. */
@@ -34,7 +36,10 @@
   const attempts = $derived(choices([1, 2, 3, 5, 10], timing.attemptsMax));
 
   function setClients(kind: WorkloadKind, clients: number): void {
-    onchange(withClients(workloads, kind, Math.max(0, clients)));
+    const changed = withClients(workloads, kind, Math.max(0, clients));
+    // Each client keeps its pace, as far as the source allows.
+    const rateMax = onScreen.hello?.limits?.operationsPerSecondMax || Infinity;
+    onchange(commandsPerSecond(changed) > rateMax ? withRate(changed, rateMax) : changed);
   }
 
   function changeTiming(changed: Partial<WorkloadTiming>): void {
@@ -54,7 +59,7 @@
     </span>
   {/each}
 </div>
-<details>
+<details hidden={!hasTiming}>
   <summary>{t("Timing")}</summary>
   <div class="more">
     <label for="{id}-think">{t("Think time")}</label>

@@ -4,7 +4,6 @@
   import { t, tc, tn } from "../../i18n";
   import { setWorkloads } from "../../model/actions/builders";
   import { unsupportedReason } from "../../model/actions/capabilities";
-  import { countAllClients } from "../../model/actions/workloadSettings";
   import { toSentence } from "../../model/format";
   import { operationOutcome } from "../../model/operationOutcome";
   import type { Workload } from "../../pb/sessionpb/v1/fault_pb";
@@ -17,7 +16,7 @@
   import WorkloadFields from "./WorkloadFields.svelte";
 
   const workloads = $derived(onScreen.config?.workloads ?? []);
-  const total = $derived(countAllClients(workloads));
+  const isLive = $derived(onScreen.hello?.live !== undefined);
   const canChange = $derived(onScreen.can(Capability.WORKLOADS));
   const refusal = $derived(onScreen.capabilities.has(Capability.WORKLOADS) || onScreen.capabilities.size === 0 ? "" : toSentence(unsupportedReason(Capability.WORKLOADS)));
 
@@ -53,24 +52,20 @@
   }
 </script>
 
-<WorkloadFields {workloads} disabled={!canChange} {refusal} onchange={change} />
+<WorkloadFields {workloads} disabled={!canChange} {refusal} hasTiming={!isLive} onchange={change} />
 {#if refusal}<p class="muted">{refusal}</p>{/if}
-{#if anyOperation}
+{#if isLive}
+  <p class="muted">{t("The load has keys of its own, which are deleted when it stops. It stops by itself when no operator is left.")}</p>
+{:else if anyOperation}
   <p class="outcomes">
     {#each outcomes as { tone, text }, at (tone)}{at > 0 ? tc("between counts", ", ") : ""}<span class={tone}>{text}</span>{/each}
     </p>
 {/if}
-<div class="links">
-  {#if total > 0}<button class="as-link" type="button" disabled={!canChange} onclick={() => change([])}>{t("Stop all")}</button>{/if}
+<div>
   {#if anyOperation && !(shownChart() === "clients" && preferences.panels.charts)}<button class="as-link" type="button" onclick={() => showChart("clients")}>{t("Show chart")}</button>{/if}
 </div>
 
 <style>
-  .links {
-    display: flex;
-    gap: 0.8rem;
-  }
-
   p {
     margin: 0.4rem 0 0;
   }

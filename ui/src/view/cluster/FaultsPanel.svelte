@@ -25,7 +25,7 @@
     if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
     return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
   });
-  const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros));
+  const faults = $derived(listActiveFaults(onScreen.cluster, onScreen.nowMicros, onScreen.hello?.live !== undefined));
   const healRefusal = $derived(refusalReason(heal(), onScreen.can));
 
   const canRepair = (fault: Fault) => !contributions.of("awaitDevices")?.includes(fault.storeId);
@@ -44,6 +44,8 @@
    */
   async function healAll(): Promise<void> {
     if ((await commands.act(heal())) === null) return;
+    // A live cluster has none of these, and its picture may not show the healing yet.
+    if (onScreen.hello?.live) return;
     for (const fault of listActiveFaults(onScreen.cluster, onScreen.nowMicros).filter(canRepair)) await repair(fault);
   }
 </script>

@@ -11,6 +11,7 @@
   import { formatDuration, formatSeries, formatSize, toSentence } from "../../model/format";
   import { linkState } from "../../model/linkState";
   import { NetworkSchema, type Network } from "../../pb/sessionpb/v1/fault_pb";
+  import { Capability } from "../../pb/sessionpb/v1/session_pb";
   import { dialogs } from "../session/dialogs.svelte";
   import { commands } from "../session/commands";
   import { onScreen } from "../session/onScreen.svelte";
@@ -25,7 +26,7 @@
     reorder: { label: t("Out of order"), hint: "5%" },
     bandwidth: { label: t("Bytes per second"), hint: t("64KiB; 0 for no limit") },
   });
-  const order = $derived(Object.keys(fields) as FieldName[]);
+  const order = $derived<readonly FieldName[]>(onScreen.lacks(Capability.CHANGE_NETWORK) ? ["latency"] : (Object.keys(fields) as FieldName[]));
   const blank: Record<FieldName, string> = { latency: "", jitter: "", loss: "", duplicates: "", reorder: "", bandwidth: "" };
 
   let error = $state("");

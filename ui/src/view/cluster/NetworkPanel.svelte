@@ -1,6 +1,7 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { setDisk, setNetwork, type Action } from "../../model/actions/builders";
+  import { canSlowLinks } from "../../model/actions/capabilities";
   import { formatPercent } from "../../model/describe";
   import { formatDuration } from "../../model/format";
   import type { Network } from "../../pb/sessionpb/v1/fault_pb";
@@ -41,12 +42,12 @@
       format: formatDuration,
       set: (v) => setDisk({ ...disk, [field]: BigInt(v) }),
     });
-    return [
+    const all: SliderSetting[] = [
       {
         term: "latency",
         value: latency,
         stops: sliderStops(latencyMin, Number(limits.latencyMicrosMax)),
-        enabled: canNetwork,
+        enabled: canSlowLinks(onScreen.can),
         format: formatDuration,
         set: (v) => changeNetwork({ latencyMicros: BigInt(v), jitterMicros: BigInt(Math.min(jitter, jitterMax(v))) }),
       },
@@ -69,6 +70,7 @@
       diskSlider("write", "writeMicros"),
       diskSlider("fsync", "fsyncMicros"),
     ];
+    return onScreen.lacks(Capability.CHANGE_NETWORK) ? all.filter(({ term }) => term !== "jitter" && term !== "loss") : all;
   });
 
   /** The stops of a slider that covers several orders of magnitude: 1, 2, 3, 5 and 7.5 times each power of ten. */
@@ -126,8 +128,13 @@
     </div>
   {/each}
 </div>
+{#if onScreen.hello?.live}<p class="muted">{t("These times are added to those of the real links and disks.")}</p>{/if}
 
 <style>
+  p {
+    margin: 0.4rem 0 0;
+  }
+
   .sliders {
     display: grid;
     grid-template-columns: minmax(3.9rem, max-content) minmax(0, 1fr) 4.2rem;

@@ -1,8 +1,9 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { addStore, crashStore, restartStore } from "../../model/actions/builders";
+  import { joinableStores } from "../../model/actions/joinCommand";
   import { describeRole, describeStore, storeName } from "../../model/describe";
-  import { displayRole, type DisplayRole } from "../../model/members";
+  import { displayRole, memberOn, type DisplayRole } from "../../model/members";
   import { findPeer } from "../../model/regions";
   import type { Store } from "../../model/state";
   import { Capability } from "../../pb/sessionpb/v1/session_pb";
@@ -12,6 +13,7 @@
   import { playback } from "../session/playback";
   import { sharedSelection } from "../session/sharedSelection.svelte";
   import { storeActions } from "../stage/menuActions";
+  import LazyComponent from "../widgets/LazyComponent.svelte";
   import { whyItem, type MenuItem } from "../widgets/Menu.svelte";
   import MenuButton from "../widgets/MenuButton.svelte";
   import RoleMark from "../stage/stores/RoleMark.svelte";
@@ -30,6 +32,14 @@
   const canCrash = $derived(onScreen.can(Capability.CRASH_STORES));
 
   const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && stores.length < (onScreen.hello?.limits?.storesMax ?? 0));
+  const joinable = $derived(joinableStores(onScreen.hello, contributions.of("owners") !== undefined));
+  let showsJoin = $state(false);
+  /** The newest store, if it runs and no region has it as a member; otherwise 0. */
+  const emptyStoreId = $derived.by(() => {
+    const newest = stores.at(-1);
+    if (!newest?.up || onScreen.regions.length === 0) return 0;
+    return onScreen.regions.some((r) => memberOn(r.region, newest.id)) ? 0 : newest.id;
+  });
 
   function roleInRegion(store: Store): DisplayRole {
     return displayRole(store, findPeer(store, onScreen.regionId));
@@ -86,7 +96,12 @@
       </li>
     {/each}
   </ul>
-  {#if onScreen.capabilities.has(Capability.CRASH_STORES) && !contributions.of("awaitDevices")?.includes(chosen?.id ?? 0)}
+  {#if joinable}
+    <div class="button-row"><button class="btn" type="button" aria-haspopup="dialog" onclick={() => (showsJoin = true)}>{t("Add store")}</button></div>
+    <LazyComponent stays wanted={showsJoin} load={() => import("./JoinStoreDialog.svelte")}>
+      {#snippet children(JoinStoreDialog)}<JoinStoreDialog bind:open={showsJoin} stores={joinable} />{/snippet}
+    </LazyComponent>
+  {:else if onScreen.capabilities.has(Capability.CRASH_STORES) && !contributions.of("awaitDevices")?.includes(chosen?.id ?? 0)}
     <div class="button-row">
       {#if onScreen.capabilities.has(Capability.ADD_STORES)}
         <button class="btn" type="button" disabled={!canAdd} onclick={() => void commands.act(addStore())}>{t("Add store")}</button>
@@ -94,6 +109,9 @@
       {#if chosen}<button class="btn" type="button" disabled={!canCrash} onclick={() => toggle(chosen)}>{crashLabel(chosen)}</button>{/if}
     </div>
   {/if}
+  <LazyComponent wanted={emptyStoreId > 0 && onScreen.can(Capability.CHANGE_REGIONS)} load={() => import("./EmptyStoreHint.svelte")}>
+    {#snippet children(EmptyStoreHint)}<EmptyStoreHint storeId={emptyStoreId} {onchoose} />{/snippet}
+  </LazyComponent>
 </section>
 
 <style>

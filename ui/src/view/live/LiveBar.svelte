@@ -61,6 +61,9 @@
     return t("{store} has not answered since {time}", { store, time: formatTimeOfDay(Number(silentSinceMicros)) });
   }
 
+  /** On a phone, what is seldom needed takes no room until it is asked for. */
+  let showsTools = $state(false);
+
   let wasTroubled = false;
   $effect(() => {
     const { state } = liveHealth;
@@ -73,6 +76,9 @@
 <section class="page-bar live" aria-label={t("Live cluster")}>
   <b class="chip health {HealthState[liveHealth.state].toLowerCase()}" title={t("The health of the cluster now")}>{showsEarlier ? t("{health} now", { health: liveHealth.word }) : liveHealth.word}</b>
   <span class="chip state {connection.kind}" class:behind={showsEarlier || isLate}>{positionLabel}</span>
+  {#if !contributions.of("follows")}
+    <button class="btn more" type="button" aria-expanded={showsTools} onclick={() => (showsTools = !showsTools)}>{t("More")}</button>
+  {/if}
   {#if shownPast.replay || (behindOnPurpose && connection.kind === "attached" && !contributions.of("follows"))}
     <button class="btn primary" type="button" onclick={() => liveConnection.skipToPresent()}>{t("Back to now")}</button>
   {/if}
@@ -104,7 +110,7 @@
       <button class="btn" type="button" onclick={() => (liveConnection.explained = true)}>{t("Why did the leader change?")}</button>
     {/if}
     {#if !isOfClass}
-      <span class="muted" title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
+      <span class="muted" class:folded={!showsTools} title={t("Pages that show this cluster, including this one")}>{tn(live?.viewers ?? 1, "{count} viewer", "{count} viewers")}</span>
     {/if}
   {/if}
   {#if shownPast.replay}
@@ -113,10 +119,10 @@
     <button class="btn event-filter filtered" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing {events}", { events: describeLiveFilter(liveConnection.eventFilter) })}</button>
     <button class="btn" type="button" onclick={() => void liveConnection.showEverything()}>{t("Show everything")}</button>
   {:else if onScreen.can(Capability.FILTER_EVENTS) && !contributions.of("follows")}
-    <button class="btn event-filter" type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing: everything")}</button>
+    <button class="btn event-filter" class:folded={!showsTools} type="button" aria-haspopup="dialog" title={t("Choose which events are shown")} onclick={() => (liveConnection.filterDialogOpen = true)}>{t("Showing: everything")}</button>
   {/if}
   {#if !contributions.of("follows")}
-    <div class="button-row">
+    <div class="button-row" class:folded={!showsTools && !liveConnection.recordingStart}>
       {#if liveConnection.recordingStart}
         {@const { moment, when } = liveConnection.recordingStart}
         <button class="btn primary" type="button" title={t("Saves all events since then to a file")} onclick={() => void liveConnection.save(moment)}>{t("Save since {time}", { time: when })}</button>
@@ -193,7 +199,20 @@
     gap: 0.3rem 0.8rem;
   }
 
+  .more {
+    display: none;
+  }
+
   @media (max-width: 640px) {
+    .more {
+      display: inline-flex;
+      margin-left: auto;
+    }
+
+    .live .folded {
+      display: none;
+    }
+
     .live {
       padding-inline: 0.7rem;
     }

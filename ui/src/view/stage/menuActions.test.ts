@@ -122,7 +122,7 @@ describe("a link's menu", () => {
   });
   it("allows only cutting and restoring links of a live cluster", () => {
     const live = (capability: Capability) => capability === Capability.CHANGE_LINKS;
-    const possible = linkActions(cluster, 1, 2, live).filter((d) => d.refusal !== unsupportedReason(Capability.CHANGE_NETWORK));
+    const possible = linkActions(cluster, 1, 2, live).filter((d) => ![Capability.CHANGE_NETWORK, Capability.SLOW_LINKS].map(unsupportedReason).includes(d.refusal));
     expect(names(possible).some((name) => /^(Clog|Settings)/.test(name))).toBe(false);
     expect(names(possible)).toContain("Repair");
   });

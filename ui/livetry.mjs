@@ -1,0 +1,17 @@
+import {open} from "./shot.mjs";
+const {browser,page,shot}=await open({url:"http://127.0.0.1:8210/#live",viewport:{width:1280,height:720}});
+page.setDefaultTimeout(20000);
+const b=n=>page.getByRole("button",{name:n,exact:true});
+const w=ms=>page.waitForTimeout(ms);
+const type=async s=>{const i=page.locator("main form input").first(); await i.fill(s); await i.press("Enter"); await w(1500); console.log(s,"=>",(await page.locator("main [role=alert], main [role=status]").allInnerTexts()).join("|"))};
+await b("Start load").click(); await w(3000);
+await b("Add store").click(); await w(2500); await shot("live-1");
+await b("Add as voter").click(); await w(1500);
+const r=page.getByLabel("commands a second"); await r.fill("5000"); await r.press("Enter"); await w(300); console.log(await page.locator(".rate").innerText());
+await r.fill("300"); await r.press("Enter"); await w(4000); console.log(await page.locator(".rate").innerText());
+for (const c of ["add learner S7","add learner S5","clients bank 2 100/s","latency 50ms","latency 100ms S1 > S2","loss 20%","disk S2 slow 200ms","disk S1 ok","pause S3"]) await type(c);
+await w(8000); await page.getByRole("button",{name:"Network and disks"}).click(); await w(500); await shot("live-2");
+console.log(await page.locator("aside.cluster").innerText());
+await b("Heal all").click(); await w(6000); await shot("live-3");
+await page.setViewportSize({width:390,height:844}); await page.emulateMedia({colorScheme:"light"}); await w(1000); await shot("live-4");
+await browser.close();
