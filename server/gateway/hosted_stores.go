@@ -79,13 +79,16 @@ func (g *Gateway) crash(w *watch, storeID uint64) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.merger.paused, storeID)
+	if w.merger.paused[storeID] {
+		w.setPaused(storeID, false)
+	}
 	return nil
 }
 
 // setPaused records whether a known store is paused. The caller holds the mutex.
 func (w *watch) setPaused(storeID uint64, paused bool) {
 	w.merger.state.Store(storeID).Paused = paused
+	w.g.memory.setPaused(storeID, paused)
 	if paused {
 		w.merger.paused[storeID] = true
 	} else {

@@ -32,9 +32,8 @@ func (w *watch) stopUnattendedLoad() {
 		}
 		g.operating.Lock()
 		// An operator may have come, and started another load, while an action held the lock.
-		if !g.isAttended() {
-			err := g.setWorkloads(w, nil)
-			g.log.Info("the load stops, because no operator is left", "error", err)
+		if !g.isAttended() && g.setWorkloads(w, nil) == nil {
+			g.log.Info("the load has stopped, because no operator is left")
 		}
 		g.operating.Unlock()
 	}

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -18,6 +20,8 @@ type journalSource interface {
 // rememberInterval is how often the memory checks whether it needs a watch.
 const rememberInterval = 250 * time.Millisecond
 
+var errPaused = errors.New("the store is paused")
+
 // memory reads the journals of the stores for as long as the gateway is open, so it keeps the journal of a store that stops. If a store
 // keeps none, it keeps the stores watched, and the watch records what it sees (observer.go).
 type memory struct {
@@ -26,16 +30,24 @@ type memory struct {
 	hasJournals bool
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
+
+	mu sync.Mutex
+	// paused has the stores that an operator has paused, and endRead ends the latest read of each store's journal.
+	paused  map[uint64]bool
+	endRead map[uint64]context.CancelCauseFunc
 }
 
 func (g *Gateway) startMemory() {
 	cfg := journal.ReaderConfig{StoresMax: g.limits.StoresMax, Now: g.cfg.Now, RecordsLosses: true}
 	source, hasJournals := g.cfg.Cluster.(journalSource)
-	if hasJournals {
-		cfg.Read = source.ReadJournal
-	}
 	ctx, cancel := context.WithCancel(context.Background())
-	m := &memory{Reader: journal.NewReader(cfg), hasJournals: hasJournals, cancel: cancel}
+	m := &memory{hasJournals: hasJournals, cancel: cancel, paused: map[uint64]bool{}, endRead: map[uint64]context.CancelCauseFunc{}}
+	if hasJournals {
+		cfg.Read = func(ctx context.Context, storeID uint64, request *journalpb.ReadRequest, receive func(*journalpb.ReadResponse)) error {
+			return m.readUnlessPaused(ctx, storeID, func(ctx context.Context) error { return source.ReadJournal(ctx, storeID, request, receive) })
+		}
+	}
+	m.Reader = journal.NewReader(cfg)
 	g.memory = m
 	m.running.Go(func() {
 		for hasJournals && !g.findJournals(ctx) && wait.Sleep(ctx, time.Second) {
@@ -62,11 +74,40 @@ func (g *Gateway) findJournals(ctx context.Context) bool {
 	return err == nil
 }
 
+// readUnlessPaused runs read, which a pause of the store prevents or ends.
+func (m *memory) readUnlessPaused(ctx context.Context, storeID uint64, read func(context.Context) error) error {
+	ctx, endRead := context.WithCancelCause(ctx)
+	defer endRead(nil)
+	m.mu.Lock()
+	m.endRead[storeID] = endRead
+	paused := m.paused[storeID]
+	m.mu.Unlock()
+	if paused {
+		return errPaused
+	}
+	err := read(ctx)
+	return cmp.Or(context.Cause(ctx), err)
+}
+
 // The methods below take nil for the memory of a gateway that remembers nothing.
 
 func (m *memory) addStore(storeID uint64) {
 	if m != nil && m.hasJournals {
 		m.AddStores(storeID)
+	}
+}
+
+// setPaused keeps the journal of a paused store from being read, as that of a suspended process cannot be. Otherwise the history would
+// take the store for one that runs and is cut off.
+func (m *memory) setPaused(storeID uint64, paused bool) {
+	if m == nil {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.paused[storeID] = paused
+	if endRead := m.endRead[storeID]; paused && endRead != nil {
+		endRead(errPaused)
 	}
 }
 

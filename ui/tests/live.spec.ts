@@ -101,6 +101,20 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   await expect(bar(playground).getByText(/fully replicated/)).toBeVisible();
 });
 
+test("starts load at a chosen rate, and stops it", async ({ playground, page }) => {
+  await attach(playground);
+  await playground.button("Start load").click();
+  const rate = page.getByLabel("commands a second");
+  await rate.fill("5000");
+  await rate.press("Enter");
+  await expect(page.getByText("from 1 to 2000 commands a second")).toBeVisible();
+  await rate.fill("10");
+  await rate.press("Enter");
+  await expect(page.getByText(/^Reached: [1-9]/)).toBeVisible();
+  await playground.button("Stop load").click();
+  await expect(playground.button("Start load")).toBeVisible();
+});
+
 test("pauses while the cluster goes on, steps, and goes back to live", async ({ playground }) => {
   await attach(playground);
   await playground.pause();

@@ -81,6 +81,18 @@ func firstKeyframe(t *testing.T, p *clitest.Server) *sessionpb.Keyframe {
 	return keyframe
 }
 
+// awaitHistory waits until a viewer who comes now finds a text in the history.
+func awaitHistory(t *testing.T, p *clitest.Server, text string) {
+	t.Helper()
+	v := dial(t, p, "api/live")
+	frame := v.request(&sessionpb.Request{Attach: &sessionpb.Attach{ProtocolVersion: 1}})
+	v.until(text, func() bool {
+		found := strings.Contains(string(frame.GetPast()), text)
+		frame = v.request(&sessionpb.Request{})
+		return found
+	})
+}
+
 func loadOf(clients, thinkMicros int, kinds ...string) string {
 	var workloads string
 	for _, kind := range kinds {
@@ -226,6 +238,7 @@ func TestAPausedLeaderIsReplacedAndShownAsPaused(t *testing.T) {
 	if s := firstKeyframe(t, p).GetStores()[leader-1]; !s.GetUp() || !s.GetPaused() || v.applied[leader]["city"] != "" {
 		t.Errorf("a later viewer sees %v", s)
 	}
+	awaitHistory(t, p, "the store is paused")
 	v.until("a health that names the pause", func() bool {
 		health := v.request(&sessionpb.Request{}).GetStatus().GetLive().GetHealth()
 		return strings.HasPrefix(health.GetSummary(), fmt.Sprintf("S%d is paused", leader))

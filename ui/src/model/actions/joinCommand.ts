@@ -21,7 +21,8 @@ function splitAddress(address: string): { readonly host: string; readonly port: 
 }
 
 /** Reports whether all stores are on one machine, where a new one has to run, too. */
-export const isOnOneMachine = (stores: readonly LiveStore[]): boolean => stores.every((s) => loopbackHost.test(splitAddress(s.address).host));
+export const isOnOneMachine = (stores: readonly LiveStore[]): boolean =>
+  stores.every((s) => loopbackHost.test(splitAddress(s.address).host));
 
 /** Addresses come from the stores, and the command goes into a shell. */
 function shellWord(text: string): string {

@@ -10,7 +10,7 @@ import { plainText } from "./typedText";
 
 /**
  * What other tools and everyday English call our commands. Where a word appears twice, the first command that fits is offered.
- * None of our own commands stands for one on keys, so that a refused line never becomes a write.
+ * None of our own commands stands for one on keys, so that a refused change of members never becomes a write.
  */
 const synonyms: Readonly<Record<string, string>> = {
   put: "set write store save insert update",
@@ -37,6 +37,7 @@ const synonyms: Readonly<Record<string, string>> = {
 const leadIn = /^(?:[$>/]\s*|(?:etcdctl|redis-cli|raftplay|ctl|member|endpoint|sudo|please|(?:run|wait|play)(?=\s+until))\s+)+/i;
 const keyCommands = ["put", "get", "seek", "scan", "delete", "split"];
 const asksForValue = /^put \S+ $/;
+const namesMember = /^(?:s?\d+|(?:learner|voter|leader|member|store|node|server)\d*)\W*$/i;
 const lineLengthMax = 1000;
 
 /** A valid command; "" if none is near. sentence is the core's untranslated refusal, and begun is what the page had typed for the user. */
@@ -99,6 +100,8 @@ function namesLike(word: string): string[] {
 function foreignCommands(word: string, rest: string): string[] {
   const args = rest.split(/\s+/);
   if (word === "setnx" || (word === "set" && /^nx$/i.test(args[2] ?? ""))) return [`put ${args[0]} ${args[1] ?? ""} if absent ${args[0]}`];
+  // With one word that is about no member, remove means what it does elsewhere.
+  if (word === "remove" && args.length === 1 && !namesMember.test(plainText(rest))) return [`delete ${rest}`];
   if (word === "mset") return [args.flatMap((key, at) => (at % 2 === 0 ? `put ${key} ${args[at + 1] ?? ""}` : [])).join("; ")];
   if (word === "mget") return [args.map((key) => `get ${key}`).join("; ")];
   if (word === "keys" && rest.endsWith("*")) return [scanOfPrefix(rest.slice(0, -1))];

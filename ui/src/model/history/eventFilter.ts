@@ -32,7 +32,7 @@ export function matters({ group, kind, event, context }: HistoryEvent): boolean 
 
 /** No journal has the commands and faults that come from a page, or what etcd has logged. */
 function addsToHistory({ group, kind }: HistoryEvent): boolean {
-  return group === "client" || kind === "settingsChanged" || kind === "foundInLog";
+  return group === "client" || kind === "settingsChanged" || kind === "storePaused" || kind === "storeResumed" || kind === "foundInLog";
 }
 
 /** Matching events up to seq and not before seqMin, newest first; at most `max`. */

@@ -88,6 +88,7 @@
     grid-template-columns: minmax(0, 1fr) auto;
     align-items: center;
     gap: 0.15rem 0.6rem;
+    margin-top: 0.3rem;
   }
 
   .count {

@@ -63,7 +63,11 @@
   {#if error}
     <p id="{id}-outcome" class="bad" role="alert">{error}</p>
   {:else}
-    <p id="{id}-outcome" class="muted" title={t("Commands that have succeeded. Each client waits for its response, so more clients reach more.")}>
+    <p
+      id="{id}-outcome"
+      class="muted"
+      title={t("Commands that have succeeded. Each client waits for its response, so more clients reach more.")}
+    >
       {reached === null ? t("Reached: not known yet") : t("Reached: {rate} a second", { rate: reached })}
     </p>
   {/if}

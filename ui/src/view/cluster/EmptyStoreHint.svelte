@@ -17,7 +17,8 @@
   const { storeId, onchoose }: Props = $props();
 
   const steps = $derived.by((): readonly MenuAction[] => {
-    if (onScreen.regions.length === 1 || !onScreen.can(Capability.BALANCE)) return memberActions(onScreen.cluster, onScreen.regionId, storeId);
+    if (onScreen.regions.length === 1 || !onScreen.can(Capability.BALANCE))
+      return memberActions(onScreen.cluster, onScreen.regionId, storeId);
     const detail = t("spreads replicas and leaders evenly over the stores that are up");
     return [{ name: t("Give it replicas"), detail, refusal: "", action: balance({ withStoreIds: [BigInt(storeId)] }) }];
   });
@@ -27,7 +28,15 @@
   <p role="status">{t("{store} runs, but has no replica.", { store: storeName(storeId) })}</p>
   <div class="steps">
     {#each steps as step (step.name)}
-      <button class="as-link" type="button" disabled={step.refusal !== ""} title={toSentence(step.refusal || step.detail)} onclick={() => onchoose(step)}>{step.name}</button>
+      <button
+        class="as-link"
+        type="button"
+        disabled={step.refusal !== ""}
+        title={toSentence(step.refusal || step.detail)}
+        onclick={() => onchoose(step)}
+      >
+        {step.name}
+      </button>
     {/each}
   </div>
 </div>

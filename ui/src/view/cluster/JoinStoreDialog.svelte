@@ -21,7 +21,9 @@
       : t("This page cannot start the stores of this cluster. Run this command on the new machine, with its address for HOST:")}
   </p>
   <code class="mono" translate="no"><WholeFlags text={joinCommand(stores)} /></code>
-  <p class="muted">{t("Add the flags for TLS, tokens and timing that the other stores have. The new store then appears here, without a replica at first.")}</p>
+  <p class="muted">
+    {t("Add the flags for TLS, tokens and timing that the other stores have. The new store then appears here, without a replica at first.")}
+  </p>
   <div class="button-row end"><button class="btn primary" type="button" onclick={() => (open = false)}>{t("Close")}</button></div>
 </Dialog>
 
