@@ -8,11 +8,14 @@ import { parseCommand } from "./parseCommand";
 import { plainCondition } from "./plainCondition";
 import { plainText } from "./typedText";
 
-/** What other tools and everyday English call our commands. Where a word appears twice, the first command that fits is offered. */
+/**
+ * What other tools and everyday English call our commands. Where a word appears twice, the first command that fits is offered.
+ * None of our own commands stands for one on keys, so that a refused change of members never becomes a write.
+ */
 const synonyms: Readonly<Record<string, string>> = {
-  put: "set write store save insert update add",
+  put: "set write store save insert update",
   get: "read fetch show cat",
-  delete: "del rm unset erase remove",
+  delete: "del rm unset erase",
   scan: "keys ls list range",
   crash: "kill stop shutdown down fail terminate",
   restart: "start reboot boot revive up recover",
@@ -34,6 +37,7 @@ const synonyms: Readonly<Record<string, string>> = {
 const leadIn = /^(?:[$>/]\s*|(?:etcdctl|redis-cli|raftplay|ctl|member|endpoint|sudo|please|(?:run|wait|play)(?=\s+until))\s+)+/i;
 const keyCommands = ["put", "get", "seek", "scan", "delete", "split"];
 const asksForValue = /^put \S+ $/;
+const namesMember = /^(?:s?\d+|(?:learner|voter|leader|member|store|node|server)\d*)\W*$/i;
 const lineLengthMax = 1000;
 
 /** A valid command; "" if none is near. sentence is the core's untranslated refusal, and begun is what the page had typed for the user. */
@@ -44,7 +48,9 @@ export function nearestCommand(typed: string, limits: CommandLimits, sentence = 
   // The user has typed a whole command after the beginning, or only a value in its place.
   const afterBegun = begun && typed.startsWith(begun) ? [typed.slice(begun.length)] : [];
   const candidates = [...afterBegun, ...corrections(typed.trim(), limits)];
-  if (asksForValue.test(begun) && afterBegun.length === 0) candidates.push(begun + quote(typed));
+  const [firstWord, ...otherWords] = plainText(typed).trim().toLowerCase().split(/\s+/);
+  const isCommand = otherWords.length > 0 && commandNames.includes(firstWord);
+  if (asksForValue.test(begun) && afterBegun.length === 0 && !isCommand) candidates.push(begun + quote(typed));
   return (typed !== "" && candidates.find(isValid)) || "";
 }
 
@@ -69,10 +75,7 @@ function corrections(typed: string, limits: CommandLimits): string[] {
   const line = typed.replace(/^[`"'“‘]([^"“”]*)[`"'”’]$/, "$1").replace(leadIn, "");
   const [, address, first, rest] = /^((?:[@#＠＃]\S+\s+)*)(\S*)\s*([^]*)$/.exec(line)!;
   const word = plainText(first).toLowerCase().replace(/:$/, "");
-  const names = namesLike(word).filter(
-    (name) => name === word || !keyCommands.includes(name) || !commandNames.includes(word) || !/^s?\d+$/i.test(rest),
-  );
-  const commands = names.flatMap((name) =>
+  const commands = namesLike(word).flatMap((name) =>
     (keyCommands.includes(name) ? keyArguments(name, rest) : otherArguments(name, rest, limits)).map((args) => `${name} ${args}`.trim()),
   );
   const [, key, value] = /^([^\s=＝]+)\s*[=＝]\s*([^]+)$/.exec(`${first} ${rest}`.trim()) ?? [];
@@ -97,6 +100,8 @@ function namesLike(word: string): string[] {
 function foreignCommands(word: string, rest: string): string[] {
   const args = rest.split(/\s+/);
   if (word === "setnx" || (word === "set" && /^nx$/i.test(args[2] ?? ""))) return [`put ${args[0]} ${args[1] ?? ""} if absent ${args[0]}`];
+  // With one word that is about no member, remove means what it does elsewhere.
+  if (word === "remove" && args.length === 1 && !namesMember.test(plainText(rest))) return [`delete ${rest}`];
   if (word === "mset") return [args.flatMap((key, at) => (at % 2 === 0 ? `put ${key} ${args[at + 1] ?? ""}` : [])).join("; ")];
   if (word === "mget") return [args.map((key) => `get ${key}`).join("; ")];
   if (word === "keys" && rest.endsWith("*")) return [scanOfPrefix(rest.slice(0, -1))];
