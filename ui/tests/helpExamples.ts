@@ -2,13 +2,12 @@
 import { expect, type Playground } from "./playground";
 
 /**
- * Sends each example that is offered, from the top, and returns those that were sent. The picture is behind the cluster, which may still be
+ * Sends each example that the open help offers, from the top, and returns those that were sent. The picture is behind the cluster, which may still be
  * busy with the previous example. So each has until the cluster accepts it, or the page stops offering it.
  */
 export async function tryExamples(playground: Playground): Promise<string[]> {
   const { page, command } = playground;
   await playground.setSpeed(13);
-  await playground.button("Commands").click();
   const examples = page.getByRole("region", { name: "Commands" }).getByRole("term");
   await examples.first().waitFor();
   const sent: string[] = [];

@@ -41,7 +41,7 @@ test("every answer is in view with the command line, at every size and with the 
     }
   }
   await playground.order("heal");
-  await expectNextToCommand(playground, page.getByText("All faults are repaired"));
+  await expectNextToCommand(playground, page.getByText("There was nothing to repair"));
   // Earlier answers are one click away.
   await playground.button("Show earlier").click();
   await expectInView(playground.answers.getByRole("listitem").nth(1));

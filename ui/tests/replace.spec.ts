@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tryExamples } from "./helpExamples";
 import { expect, freeAddresses, test as base, violations } from "./playground";
 
 /** Stores 1 to 3, and the store 4 that no region uses yet. */
@@ -88,4 +89,13 @@ test("shows a lost machine being replaced, and when all regions are fully replic
   await expect(bar.getByText("S3 is retired")).toBeVisible();
   expect(await violations(page, { part: "[aria-label='Live cluster']" })).toEqual([]);
   await playground.ask("get city", "Oslo");
+});
+
+test("every example that an attached cluster offers runs, and none needs a store that the page cannot start", async ({ cluster, page, playground }) => {
+  await page.goto(`${cluster.url}#live`);
+  await playground.leaderName();
+  await playground.button("Commands").click();
+  const sent = await tryExamples(playground);
+  expect(sent).toContain("put city Kyoto");
+  expect(sent.filter((line) => /S5|^(add store|crash|pause|clients|latency)/.test(line))).toEqual([]);
 });

@@ -47,6 +47,7 @@ test("stores that are cut off keep their old value, the client shows a stale ans
   await page.keyboard.press("Escape");
 
   await client.press("Enter");
+  await playground.button("Follow your last command").click();
   await expect(
     page.getByRole("complementary", { name: "Inspector and events" }).getByRole("heading", { name: /^Why did this take/ }),
   ).toBeVisible();

@@ -142,5 +142,9 @@ test("the tour can be done with the pointer alone", { tag: "@main" }, ({ playgro
 test("the tour can be done with the keyboard alone", ({ playground, page }) => tour(playground, keyboard(page)));
 
 test("the docs' pictures of the tour", { tag: "@picture" }, ({ playground, page }) =>
-  tour(playground, pointer(page), async (name) => void (await page.screenshot({ path: `../docs/tour-${name}.png`, animations: "disabled" }))),
+  tour(
+    playground,
+    pointer(page),
+    async (name) => void (await page.screenshot({ path: `../docs/tour-${name}.png`, animations: "disabled" })),
+  ),
 );

@@ -40,7 +40,9 @@ test.each([
 
 test("without check quorum, nobody ignores the follower: it gives up, wins, or is refused for its log", async () => {
   await run.elect(({ raft }) => Object.assign(raft!, { checkQuorum: false, leaseReads: false }));
-  expect(await outcomeOf("timeout S2", 500_000)).toBe("S2 asked for pre-votes. It heard from S1 before it had enough answers, and gave up.");
+  expect(await outcomeOf("timeout S2", 500_000)).toBe(
+    "S2 asked for pre-votes. It heard from S1 before it had enough answers, and gave up.",
+  );
   await run.type("lose heartbeat to S2");
   await run.pass(100_000);
   expect(await outcomeOf("timeout S2", 500_000)).toMatch(/^S2 asked for pre-votes\. S2 becomes leader of term 2/);

@@ -61,8 +61,15 @@ function hasMoreThanLatency(network: Network | undefined): boolean {
   return network !== undefined && !equals(NetworkSchema, network, create(NetworkSchema, { latencyMicros: network.latencyMicros }));
 }
 
-/** Reports whether the latency of links can be changed. */
-export const canSlowLinks = (can: HasCapability): boolean => can(Capability.SLOW_LINKS) || can(Capability.CHANGE_NETWORK);
+const included: Partial<Record<Capability, Capability>> = {
+  [Capability.PROPOSE]: Capability.READ,
+  [Capability.CHANGE_NETWORK]: Capability.SLOW_LINKS,
+};
+
+/** Those that a source has announced, and those that they include. */
+export function withIncluded(announced: readonly Capability[]): ReadonlySet<Capability> {
+  return new Set([...announced, ...announced.flatMap((capability) => included[capability] ?? [])]);
+}
 
 const unsupportedReasons: Partial<Record<Capability, Message>> = {
   [Capability.PROPOSE]: msg("commands cannot be sent here"),
@@ -93,7 +100,6 @@ export function unsupportedReason(capability: Capability): string {
 /** Why the source does not support an action; empty if it does. */
 export function refusalReason(action: Action, can: HasCapability): string {
   if (!action.action.case) return unsupportedReason(Capability.UNSPECIFIED);
-  const has: HasCapability = (need) => (need === Capability.SLOW_LINKS ? canSlowLinks(can) : can(need));
-  const lacking = [capabilitiesNeeded[action.action.case], furtherCapabilityNeeded(action)].find((need) => need !== null && !has(need));
+  const lacking = [capabilitiesNeeded[action.action.case], furtherCapabilityNeeded(action)].find((need) => need !== null && !can(need));
   return lacking ? unsupportedReason(lacking) : "";
 }

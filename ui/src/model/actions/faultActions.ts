@@ -31,7 +31,7 @@ import {
   slowDisk,
   type Action,
 } from "./builders";
-import { canSlowLinks, unsupportedReason, refusalReason, type HasCapability } from "./capabilities";
+import { unsupportedReason, refusalReason, type HasCapability } from "./capabilities";
 import type { MenuAction } from "./membershipActions";
 
 class MenuActionBuilder {
@@ -137,7 +137,7 @@ export function linkActions(cluster: Cluster, a: number, b: number, can: HasCapa
       ? menu.action(t("Unclog {link}", { link: linkLabel(link.from, link.to) }), t("waiting messages continue"), set({ ...link, clogged: false }))
       : menu.action(t("Clog {link}", { link: linkLabel(link.from, link.to) }), t("messages wait until it is unclogged"), set({ ...link, clogged: true }), link.cut ? t("it is cut") : "");
   const own = (link: LinkState): MenuAction => {
-    const refusal = canSlowLinks(can) ? refusalReason(set(link), can) : unsupportedReason(Capability.SLOW_LINKS);
+    const refusal = can(Capability.SLOW_LINKS) ? refusalReason(set(link), can) : unsupportedReason(Capability.SLOW_LINKS);
     const settings = can(Capability.CHANGE_NETWORK) ? t("latency, loss and more") : t("its latency");
     const detail = link.network ? describeNetwork(link.network) : settings;
     return { name: t("Settings of {link}…", { link: linkLabel(link.from, link.to) }), detail, action: null, refusal, opensDialog: { kind: "link", from: link.from, to: link.to } };

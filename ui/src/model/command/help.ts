@@ -74,7 +74,7 @@ const helpSections = (): readonly HelpSection[] => [
     title: tc("group of commands", "Regions and members"),
     needs: Capability.CHANGE_REGIONS,
     commands: [
-      ["split {splitKey}", t("splits the region: keys from this one on move to a new region")],
+      ["split {splitKey}", t("splits the region: keys from this one on move to a new region"), { when: "mayChangeMembers" }],
       ["add learner {outsider}", t("adds a member without a vote"), { when: "mayChangeMembers" }],
       ["promote {learner}", t("makes a learner a voter"), { when: "mayChangeMembers" }],
       ["add {outsider}", t("adds a voter"), { when: "mayChangeMembers" }],
@@ -107,8 +107,9 @@ const helpSections = (): readonly HelpSection[] => [
       ["restart {down}", t("restarts the store with everything that it had synced")],
       ["restart {down} --wiped", t("restarts the store with an empty disk, without its log and its vote"), { needs: Capability.FAIL_DISKS }],
       ["pause {running}", t("stops its process, as in a long garbage collection, until you resume it, as in resume S2"), { needs: Capability.PAUSE_STORES }],
-      ["disk {running} full", t("makes every write fail; also: write-error or sync-error (only the next one fails), slow, ok"), { needs: Capability.FAIL_DISKS }],
+      ["disk {running} full", t("makes every write fail; also: write-error or sync-error (only the next one fails)"), { needs: Capability.FAIL_DISKS }],
       ["disk {running} slow 200ms", t("makes each sync take 200 ms"), { needs: Capability.CHANGE_DISK }],
+      ["disk {running} ok", t("ends the faults of its disk"), { needs: Capability.CHANGE_DISK }],
       ["clock {running} 2x", t("makes the clock run twice as fast; also: +5s (jump), late 50ms (delayed ticks), ok"), { needs: Capability.CHANGE_CLOCKS }],
     ],
   },
@@ -155,6 +156,7 @@ const helpSections = (): readonly HelpSection[] => [
     needs: Capability.WORKLOADS,
     commands: [
       ["clients registers 4", t("starts four clients that read and write single keys; also: sets, counters, bank")],
+      ["clients registers 4 200/s", t("does the same, with 200 commands a second from all clients together")],
       ["clients bank off", t("stops the clients of one workload; clients off stops all of them")],
       ["recover", t("checks whether the cluster would recover if a random quorum were repaired"), { needs: Capability.CHECK_RECOVERY }],
     ],

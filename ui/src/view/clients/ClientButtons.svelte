@@ -26,7 +26,14 @@
   {tc("a key", "Read")}
 </button>
 {#if !onScreen.lacks(Capability.GET_KEYS)}
-  <button class="btn" type="button" title={t("Find, change and delete keys")} aria-haspopup="dialog" {disabled} onclick={() => (dialogs.keyTable = true)}>
+  <button
+    class="btn"
+    type="button"
+    title={t("Find, change and delete keys")}
+    aria-haspopup="dialog"
+    {disabled}
+    onclick={() => (dialogs.keyTable = true)}
+  >
     {t("Keys")}
   </button>
 {/if}

@@ -99,6 +99,7 @@
   $effect(() => {
     void onScreen.runNumber;
     void catalog();
+    intervention.latest = null;
     error = confirmation = offer = "";
   });
 
@@ -457,12 +458,11 @@
     grid-column: 1 / -1;
   }
 
-  /* The answers are above the buttons, where one long line has room. */
-  @container client (max-width: 61rem) {
+  /* The buttons leave too little room beside them. */
+  @container client (max-width: 80rem) {
     .with-buttons .answers {
       flex-basis: 100%;
       align-content: safe end;
-      min-height: 1.5rem;
       margin-block: 0;
     }
 
@@ -472,7 +472,7 @@
   }
 
   /* Three rows: the buttons, the answers and the command line. */
-  @container client (max-width: 40rem) {
+  @container client (max-width: 36rem) {
     .row.with-buttons {
       flex-wrap: wrap;
       column-gap: 0.4rem;
@@ -487,10 +487,6 @@
         /* What opens the list of commands brings the two rows below it into view, too. */
         scroll-margin-bottom: calc(var(--covered-height, 0px) + 7.5rem);
       }
-    }
-
-    .with-buttons .answers {
-      min-height: 2.9rem;
     }
 
     .with-buttons .line {

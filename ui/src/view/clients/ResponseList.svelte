@@ -92,13 +92,10 @@
   {/if}
 {:else}
   {#if waitsForPlay && !allShown}
-    <p>
-      {#if !message}<span class="muted">{t("Your command waits, because time stands still.")}</span>{/if}
-      <button class="as-link" type="button" onclick={() => void playback.pauseWhen("the client is answered", true)}>{t("Play until it is answered")}</button>
-    </p>
-  {/if}
-  {#if operations.length > 1 || !isNewestShown}
-    <button class="as-link" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
+    {#if !message && !isNewestShown}<p class="muted" aria-hidden="true">{t("Your command waits, because time stands still.")}</p>{/if}
+    <button class="as-link beside play" type="button" onclick={() => void playback.pauseWhen("the client is answered", true)}>{t("Play until it is answered")}</button>
+  {:else if operations.length > 1 || !isNewestShown}
+    <button class="as-link beside" type="button" aria-expanded={allShown} onclick={() => (allShown = !allShown)}>{allShown ? t("Hide earlier") : t("Show earlier")}</button>
   {/if}
   <ol class="mono" aria-label={t("Responses")}>
     {#each operations as operation, at (operation.id)}
@@ -163,8 +160,12 @@
     grid-column: 1;
   }
 
-  button[aria-expanded] {
+  .beside {
     grid-area: 1 / 2;
     align-self: start;
+  }
+
+  .play {
+    max-width: 30cqw;
   }
 </style>

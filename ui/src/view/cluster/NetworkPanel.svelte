@@ -1,7 +1,6 @@
 <script lang="ts">
   import { t } from "../../i18n";
   import { setDisk, setNetwork, type Action } from "../../model/actions/builders";
-  import { canSlowLinks } from "../../model/actions/capabilities";
   import { formatPercent } from "../../model/describe";
   import { formatDuration } from "../../model/format";
   import type { Network } from "../../pb/sessionpb/v1/fault_pb";
@@ -47,7 +46,7 @@
         term: "latency",
         value: latency,
         stops: sliderStops(latencyMin, Number(limits.latencyMicrosMax)),
-        enabled: canSlowLinks(onScreen.can),
+        enabled: onScreen.can(Capability.SLOW_LINKS),
         format: formatDuration,
         set: (v) => changeNetwork({ latencyMicros: BigInt(v), jitterMicros: BigInt(Math.min(jitter, jitterMax(v))) }),
       },

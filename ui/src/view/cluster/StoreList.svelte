@@ -1,6 +1,6 @@
 <script lang="ts">
   import { t } from "../../i18n";
-  import { addStore, crashStore, restartStore } from "../../model/actions/builders";
+  import { addStore } from "../../model/actions/builders";
   import { joinableStores } from "../../model/actions/joinCommand";
   import { describeRole, describeStore, storeName } from "../../model/describe";
   import { displayRole, memberOn, type DisplayRole } from "../../model/members";
@@ -29,7 +29,6 @@
     const selected = sharedSelection.selected;
     return selected.kind === "store" ? stores.find((s) => s.id === selected.id) : undefined;
   });
-  const canCrash = $derived(onScreen.can(Capability.CRASH_STORES));
 
   const canAdd = $derived(onScreen.can(Capability.ADD_STORES) && stores.length < (onScreen.hello?.limits?.storesMax ?? 0));
   const joinable = $derived(joinableStores(onScreen.hello, contributions.of("owners") !== undefined));
@@ -51,15 +50,6 @@
     if (!onScreen.can(Capability.STEP)) return [...actions, why];
     const refusal = store.up ? "" : t("it is down");
     return [...actions, why, { name: t("Run to its next tick"), detail: t("and pause there"), refusal, action: null, run: () => void playback.tick(store.id) }];
-  }
-
-  function crashLabel(store: Store): string {
-    const values = { store: storeName(store.id) };
-    return store.up ? t("Crash {store}", values) : t("Restart {store}", values);
-  }
-
-  function toggle(store: Store): void {
-    void commands.act(store.up ? crashStore(store.id) : restartStore(store.id));
   }
 </script>
 
@@ -101,13 +91,8 @@
     <LazyComponent stays wanted={showsJoin} load={() => import("./JoinStoreDialog.svelte")}>
       {#snippet children(JoinStoreDialog)}<JoinStoreDialog bind:open={showsJoin} stores={joinable} />{/snippet}
     </LazyComponent>
-  {:else if onScreen.capabilities.has(Capability.CRASH_STORES) && !contributions.of("awaitDevices")?.includes(chosen?.id ?? 0)}
-    <div class="button-row">
-      {#if onScreen.capabilities.has(Capability.ADD_STORES)}
-        <button class="btn" type="button" disabled={!canAdd} onclick={() => void commands.act(addStore())}>{t("Add store")}</button>
-      {/if}
-      {#if chosen}<button class="btn" type="button" disabled={!canCrash} onclick={() => toggle(chosen)}>{crashLabel(chosen)}</button>{/if}
-    </div>
+  {:else if onScreen.capabilities.has(Capability.ADD_STORES)}
+    <div class="button-row"><button class="btn" type="button" disabled={!canAdd} onclick={() => void commands.act(addStore())}>{t("Add store")}</button></div>
   {/if}
   <LazyComponent wanted={emptyStoreId > 0 && onScreen.can(Capability.CHANGE_REGIONS)} load={() => import("./EmptyStoreHint.svelte")}>
     {#snippet children(EmptyStoreHint)}<EmptyStoreHint storeId={emptyStoreId} {onchoose} />{/snippet}

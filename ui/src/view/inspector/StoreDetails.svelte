@@ -84,7 +84,7 @@
     {#if sharedSelection.opened !== store.id}
       <button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button>
     {/if}
-    {#if actions.length > commonActions.length}<MenuButton label={t("All actions for {store}", { store: storeName(store.id) })} items={actions} {onchoose} />{/if}
+    {#if actions.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={actions} {onchoose} />{/if}
   </ActionButtons>
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store, todayMicros())}</p>

@@ -9,12 +9,13 @@
  *
  * The stage, the table of logs, the inside of a store and the widgets import nothing from this folder: they get what they show as props.
  */
+import { withIncluded } from "../../model/actions/capabilities";
 import { nameStores } from "../../model/describe/names";
 import { noSessionState, type SessionState } from "../../model/history/sessionState";
 import { listRegions, type RegionView } from "../../model/regions";
 import { latestRevision } from "../../model/revision";
 import type { Cluster, Store } from "../../model/state";
-import { Capability } from "../../pb/sessionpb/v1/session_pb";
+import type { Capability } from "../../pb/sessionpb/v1/session_pb";
 import type { Condition, KnownEvents } from "../../source/source";
 import { current } from "./current.svelte";
 import { speedIndexDefault } from "./playbackSpeeds";
@@ -75,10 +76,7 @@ class OnScreen {
   isOlderRevision = $derived(this.isSimulated && this.config !== null && this.config.revision < latestRevision(this.hello));
   /** The stores are another program's, and only their messages are seen. Nothing may be shown or said that needs more. */
   isInferred = $derived(this.reduced.stores[0]?.inferred !== undefined);
-  capabilities = $derived.by<ReadonlySet<Capability>>(() => {
-    const announced = this.hello?.capabilities ?? [];
-    return new Set(announced.includes(Capability.PROPOSE) ? [...announced, Capability.READ] : announced);
-  });
+  capabilities = $derived(withIncluded(this.hello?.capabilities ?? []));
 
   readonly can = (capability: Capability): boolean => this.condition.kind === "running" && this.capabilities.has(capability);
 

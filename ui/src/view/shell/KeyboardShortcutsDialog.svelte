@@ -26,7 +26,7 @@
     <p>
       {joinSentences([
         onScreen.lacks(Capability.CHANGE_NETWORK)
-          ? t("If you are allowed to control the cluster, you can cut links and crash stores.")
+          ? t("If the server runs the cluster and you are its operator, you can start load, add, crash or pause stores, and cut or slow down links.")
           : t("You can cut, clog or slow down each direction of a link, crash or pause stores, and hold or drop messages."),
         t("On the stage, a gap in a link means that it is cut, two bars mean held or paused, a dial means a wrong clock, and a bolt means a scheduled crash. You can repair all faults in the list of faults."),
       ])}

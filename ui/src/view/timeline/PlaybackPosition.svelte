@@ -82,7 +82,7 @@
 
   @container playback (max-width: 52rem) {
     .position {
-      height: 2.3rem;
+      height: 3.3rem;
       line-height: 1.1rem;
     }
 
@@ -97,15 +97,11 @@
       white-space: normal;
     }
 
-    .position .muted {
-      white-space: nowrap;
-    }
-
-    /* There is room for two lines. Beside a live clock, the number of the event would only flicker. */
+    /* Beside a live clock, the number of the event would only flicker over two lines. */
     .now.short + .muted,
     .position .symbol,
     .note:not(.past, .working),
-    .position:has(.past, .working) :is(.now, .muted) {
+    .position:has(.past, .working) .now {
       display: none;
     }
   }
