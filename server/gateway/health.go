@@ -41,6 +41,7 @@ func (w *watch) judgeHealth() {
 		} else if complete {
 			judged = describeHealth(health.Check(stores, regions))
 		}
+		steady.noteUnreachable(unreachable)
 		w.mu.Lock()
 		w.health = steady.update(began, judged)
 		w.mu.Unlock()
@@ -53,6 +54,16 @@ type steadyHealth struct {
 	shown *sessionpb.Health
 	// agreedAt is when a judgment last had the state that is shown.
 	agreedAt time.Time
+	// unreachable is the number of stores that did not answer at the last judgment.
+	unreachable int
+}
+
+// noteUnreachable ends the patience when another store stops answering. Viewers see that at once, and must not be told that all is well.
+func (s *steadyHealth) noteUnreachable(stores int) {
+	if stores > s.unreachable && s.shown.GetState() == sessionpb.HealthState_HEALTH_STATE_HEALTHY {
+		s.shown = nil
+	}
+	s.unreachable = stores
 }
 
 func (s *steadyHealth) update(now time.Time, judged *sessionpb.Health) (shown *sessionpb.Health) {

@@ -66,3 +66,21 @@ func TestAStateThatPassesIsNotShown(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoreThatStopsAnsweringEndsTheHealthyStateAtOnce(t *testing.T) {
+	healthy := &sessionpb.Health{State: sessionpb.HealthState_HEALTH_STATE_HEALTHY}
+	degraded := &sessionpb.Health{State: sessionpb.HealthState_HEALTH_STATE_DEGRADED}
+	var steady steadyHealth
+	now := time.Now()
+	// A retired store has not answered for long.
+	steady.noteUnreachable(1)
+	steady.update(now, healthy)
+	steady.noteUnreachable(1)
+	if steady.update(now, degraded) != healthy {
+		t.Error("a state that may pass by itself is shown")
+	}
+	steady.noteUnreachable(2)
+	if steady.update(now, degraded) != degraded {
+		t.Error("the cluster is still shown as healthy")
+	}
+}

@@ -26,7 +26,7 @@ export class Playground {
     this.stores = page.getByRole("list", { name: "Stores" });
     this.events = page.getByRole("list", { name: "Events" });
     this.answers = page.getByRole("list", { name: "Responses" });
-    this.command = page.getByRole("textbox", { name: "Command" });
+    this.command = page.getByRole("textbox", { name: "Command", exact: true });
     this.regions = page.getByRole("table", { name: "Regions" });
     this.logs = page.getByRole("table", { name: "Logs" });
     this.stage = page.getByRole("main", { name: "Stage" });

@@ -90,7 +90,6 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
     await hands.choose(page.getByRole("radio", { name: "3" }));
     await press("Start paused");
     await expect(playground.stores.getByRole("listitem")).toHaveCount(3);
-    await press("Dismiss");
   });
 
   await test.step("tick until a store leads", async () => {

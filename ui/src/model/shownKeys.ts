@@ -28,11 +28,14 @@ export function chooseKeys(
     return peers
       .flatMap((peer) => peer.keys.slice(0, 1))
       .sort(byKey)
-      .slice(0, 1);
+      .slice(0, 1)
+      .filter(({ key }) => key.length <= unaskedKeyLengthMax);
   return wanted.slice(0, Math.max(linesMax, Math.min(2, new Set(named.map((k) => k.key)).size))).sort(byKey);
 }
 
 const usedOperationsMax = 8;
+/** A longer key is cut, and only somebody who has used it recognizes the rest. */
+const unaskedKeyLengthMax = 6;
 
 /** Reports whether a value, formatted as in a command, is this text. */
 export function isValue(formatted: string, text: string): boolean {

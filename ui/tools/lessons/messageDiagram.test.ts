@@ -139,6 +139,6 @@ describe("the message diagram", () => {
   it("says what to do if the election was before the page's first event", async () => {
     const { cluster } = await simulate(...elected);
     expect(findElection(summarize(startHistory(cluster)).messages, 1, cluster.seq)).toBeNull();
-    expect(explainAbsence(cluster, 1, false, false)).toMatch(/^S1 leads term 1, but this page does not have .* write a value/);
+    expect(explainAbsence(cluster, 1, false)).toMatch(/^S1 leads term 1, but this page does not have .* write a value/);
   });
 });

@@ -16,6 +16,7 @@ const situations: readonly [name: string, stores: number, lines: readonly string
   ["the default run", 5, []],
   ["a single store", 1, []],
   ["a store that is down, a learner and a spare store", 3, ["add learner S4", "add store", "crash S2", "split m"]],
+  ["two stores", 2, []],
   ["a joint configuration", 3, ["change add S4 remove S2 --explicit"]],
 ];
 

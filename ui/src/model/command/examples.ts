@@ -104,10 +104,21 @@ const placeholders: Readonly<Record<string, Placeholder>> = {
   },
 };
 
+/** A leader refuses a change after which too few voters are running and up to date. A new voter is not, but a single one may get a second. */
+function voterChangeRefusal({ leader, region, running }: Scene, added: number, removed: number): string {
+  const all = region ? voters(region) : [];
+  const working = all.filter((id) => running.includes(id)).length - removed;
+  const keepsQuorum = all.length === 1 || 2 * working > all.length + added - removed;
+  return changeRefusal(leader) || (keepsQuorum ? "" : t("too few voters would be left running"));
+}
+
 /** Each returns why it is not met, or "". */
 const preconditions = {
   hasLeader: ({ leader }: Scene): string => (leader ? "" : t("there is no leader")),
   mayChangeMembers: ({ leader }: Scene): string => changeRefusal(leader),
+  mayAddVoter: (scene: Scene): string => voterChangeRefusal(scene, 1, 0),
+  mayRemoveVoter: (scene: Scene): string => voterChangeRefusal(scene, 0, 1),
+  maySwapVoters: (scene: Scene): string => voterChangeRefusal(scene, 1, 1),
   mayLeave: ({ leader }: Scene): string => leaveRefusal(leader),
   mayCompact: ({ leader }: Scene): string => compactRefusal(leader),
   mayAddStore: ({ nextStoreId }: Scene): string => (nextStoreId > 0 ? "" : t("the cluster has as many stores as it can have")),

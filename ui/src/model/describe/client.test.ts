@@ -168,3 +168,10 @@ describe("the clients of real stores", () => {
     expect(wordsFor({ answeredPerSecond: 5, failedPerSecond: null, waiting: 0 })).toEqual(["5 answers a second", ""]);
   });
 });
+
+it("returns to the load of a live cluster when the user has had time to read an answer", () => {
+  const config = create(ConfigSchema, { workloads: [{ clients: 4 }] });
+  const traffic = { answeredPerSecond: 20, failedPerSecond: 0, waiting: 0 } as Traffic;
+  const answerAt = (micros: number) => describeClient({ ...noCluster, config }, [write(1, "Kyoto", 5n)], micros, traffic).answer;
+  expect([answerAt(5e6), answerAt(20e6)]).toEqual(["ok", "20 answers a second"]);
+});

@@ -35,6 +35,7 @@ export interface Client {
 
 /** For this long after its answer, a command's line to its store stays. */
 const recentMicros = 1_500_000;
+const readingMicros = 8_000_000;
 
 /** An answer stays stale when the write that it has missed is forgotten, and each frame asks about the same ones. */
 const missedWrites = new WeakMap<Operation, Pair | null>();
@@ -65,7 +66,10 @@ export function describeClient(
     return missedWrites.get(read) ?? null;
   };
   // Of the other clients' answers, only a stale one is worth reading, and only while the user has nothing newer.
-  const operation = (newest && isRecent(newest) ? undefined : others.findLast(missedBy)) ?? newest ?? null;
+  const stale = newest && isRecent(newest) ? undefined : others.findLast(missedBy);
+  // What becomes of the load on a live cluster matters more than an answer that the user has had time to read.
+  const hasBeenRead = traffic && clients > 0 && newest?.response && nowMicros - newest.endedMicros > readingMicros;
+  const operation = stale ?? (hasBeenRead ? undefined : newest) ?? null;
 
   const isMine = operation === newest;
   const busyStores = [...new Set(others.map((o) => o.toStore))].filter((id) => id > 0).sort();

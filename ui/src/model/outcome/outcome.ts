@@ -3,6 +3,7 @@ import { t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import type { Action } from "../actions/builders";
 import type { ActionKind } from "../actions/capabilities";
+import { countAllClients } from "../actions/workloadSettings";
 import { runningTimer } from "../election";
 import { joinSentences, withFullStop } from "../format";
 import { matters } from "../history/eventFilter";
@@ -60,7 +61,6 @@ const kindsOfAction: Partial<Record<ActionKind, readonly EventKind[]>> = {
   setLinks: ["settingsChanged"],
   partition: ["settingsChanged"],
   setFilters: ["settingsChanged"],
-  setWorkloads: ["settingsChanged"],
 };
 
 /** "" if the page shows another instant than the intervention is about, or nothing of it yet. */
@@ -114,6 +114,8 @@ function describeAction({ action }: Action, intervention: Intervention, events: 
     return action.case === "heal" ? t("There was nothing to repair.") : t("Nothing has changed: it was already so.");
   }
   if (intervention.words) return intervention.words;
+  if (action.case === "setWorkloads")
+    return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
   if (action.case === "heal") return t("The faults are repaired.");
   const kinds = (action.case && kindsOfAction[action.case]) ?? [];
   return sentenceOf(events.find((event) => kinds.includes(event.kind) && isAbout(event, action.value)));

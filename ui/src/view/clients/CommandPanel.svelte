@@ -363,7 +363,7 @@
         <p class="muted offer">{@render offered()}</p>
       {:else if confirmation}
         <p class="muted">{confirmation}</p>
-      {:else if intervention.latest}
+      {:else}
         <Outcome intervention={intervention.latest} />
       {/if}
       <ResponseList {enabled} message={error || confirmation || intervention.latest} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />

@@ -1,16 +1,18 @@
-<!-- What has come of the user's latest step or action. -->
+<!-- What has come of the user's latest step or action, and while the run is paused, what to try next. -->
 <script lang="ts">
   import { t } from "../../i18n";
   import { describeOutcome, type Intervention } from "../../model/outcome/outcome";
   import { contributions } from "../session/contributions.svelte";
   import { onScreen } from "../session/onScreen.svelte";
+  import { stepHint } from "./stepHint";
 
   interface Props {
-    intervention: Intervention;
+    intervention: Intervention | null;
   }
   const { intervention }: Props = $props();
 
   const text = $derived.by(() => {
+    if (!intervention) return "";
     const { history, cluster, regionId } = onScreen;
     // A lesson says for itself what happens. The events of a compared run are not on this stage.
     if (contributions.activity.guided || contributions.of("cluster")) return intervention.words ?? "";
@@ -18,9 +20,16 @@
     if (onScreen.isSimulated || typeof intervention.what === "string") return outcome;
     return outcome || (onScreen.playing ? t("Done.") : t("Done. The picture is paused: press Play to see it."));
   });
+
+  /** After an action or a message, the sentence needs the room. */
+  const hint = $derived.by(() => {
+    const stepsByHand = !onScreen.playing && contributions.activity.ownsRun && !contributions.of("follows") && onScreen.seq > 0;
+    const hasTicked = intervention?.what === "tick";
+    return stepsByHand && (hasTicked || !intervention) ? stepHint(onScreen.cluster, onScreen.regionId, hasTicked) : "";
+  });
 </script>
 
-{#if text}<p class="outcome">{text}</p>{/if}
+{#if text || hint}<p class="outcome">{text} <span class="muted">{hint}</span></p>{/if}
 
 <style>
   .outcome {

@@ -9,7 +9,7 @@ import { pageKeys } from "./keyPager.svelte";
 const replicasNamedMax = 3;
 
 export function describeLiveOrigin(readMicros: number): string {
-  return t("Read from the leaders at {time}.", { time: formatMoment(readMicros, readMicros) });
+  return t("Read at {time}, from the leader of each region.", { time: formatMoment(readMicros, readMicros) });
 }
 
 export function describeSimulatedOrigin({ replicas, seq, nowMicros }: KeyPage): string {

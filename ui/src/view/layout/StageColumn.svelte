@@ -10,6 +10,7 @@
   import { choose, controls } from "../shell/controls.svelte";
   import CoreProgress from "../stageArea/CoreProgress.svelte";
   import RegionBar from "../stageArea/RegionBar.svelte";
+  import { isChartUnfolded, shownChart } from "../timeline/chart/isChartOpen";
   import LazyComponent from "../widgets/LazyComponent.svelte";
   import { arrangement } from "./arrangement.svelte";
   import MapWithBalance from "./MapWithBalance.svelte";
@@ -20,6 +21,7 @@
   const stores = $derived(onScreen.cluster.stores.length);
   const showsMap = $derived(!arrangement.hasMapAtSide && (contributions.shows("map") || contributions.shows("details")));
   const showsRegion = $derived(contributions.shows("details") && !onScreen.isInferred && !contributions.activity.test);
+  const showsDiagram = $derived(!contributions.activity.guided && isChartUnfolded() && shownChart() === "messages");
   /** What cannot be seen of another program's cluster, which takes no commands. */
   const hidden = $derived(onScreen.hello?.live?.hidden);
 </script>
@@ -27,7 +29,7 @@
 <main class="stage" aria-label={t("Stage")} data-messages-in-flight={messagesOfRegion(onScreen.cluster, onScreen.regionId).length}>
   {#if showsMap}<MapWithBalance />{/if}
   {#if showsRegion}<RegionBar onchoose={choose} />{/if}
-  <div class="stage-area" class:two={Beside} class:many={stores > 5} class:most={stores > 8}>
+  <div class="stage-area" class:two={Beside} class:many={stores > 5} class:most={stores > 8} class:above-diagram={showsDiagram}>
     {#if sharedSelection.opened > 0 && !onScreen.isInferred}
       <LazyComponent wanted load={() => import("../stageArea/OpenedStore.svelte")} />
     {:else}
@@ -60,6 +62,13 @@
     min-height: calc(var(--stage-min) * var(--zoom));
     contain: size;
     --stage-min: 290px;
+  }
+
+  /* In a low window, the stage makes room for the diagram that the user has asked for. */
+  @media (min-width: 861px) {
+    .stage-area:where(.above-diagram) {
+      --stage-min: 215px;
+    }
   }
 
   .stage-area.many {

@@ -12,6 +12,7 @@ import {
   select,
   send,
   stores,
+  textOf,
   until,
   usePage,
 } from "../../../tools/testing/page";
@@ -67,4 +68,15 @@ test("a new run starts without the faults and the selection of the previous one"
   expect(findAll("heading", /^Store 3/)).toEqual([]);
   await elect();
   expect(leaders()).toEqual(["S1"]);
+});
+
+test("a run can start paused, and the notice makes room at the first tick unless it leads back to the user's actions", async () => {
+  for (const notices of [0, 1]) {
+    await click("New run");
+    await click("Start paused");
+    expect(textOf()).toContain("Press Tick.");
+    await click("Tick");
+    expect(findAll("button", "Restore the previous run")).toHaveLength(notices);
+    await send("crash S1");
+  }
 });

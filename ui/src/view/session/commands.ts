@@ -46,8 +46,7 @@ class Commands {
     const reply = await (activity.guided && activity.act && activity.act !== handler ? activity.act(action, handle) : handle());
     if (reply?.failure) this.#notice = notices.current;
     if (!reply || reply.failure) return null;
-    // The client shows what comes of a proposal.
-    intervention.latest = action.action.case === "propose" ? null : { what: action, afterSeq: before, throughSeq: onScreen.seq };
+    intervention.note(action.action.case === "propose" ? null : { what: action, afterSeq: before, throughSeq: onScreen.seq });
     if (current.simulation && !onScreen.playing && !announceImportant(before)) announceShownEvent();
     if (notices.current === this.#notice) notices.current = null;
     if (cancelled.length > 0) {

@@ -1,6 +1,15 @@
 /** The user's latest step or action, whose outcome the page describes. */
 import type { Intervention } from "../../model/outcome/outcome";
+import { notices } from "./notices.svelte";
 
-export const intervention = new (class {
+class LatestIntervention {
   latest = $state.raw<Intervention | null>(null);
-})();
+
+  /** The user has done something. null: a command, whose outcome the client shows. */
+  note(latest: Intervention | null): void {
+    this.latest = latest;
+    if (notices.current?.isPassing) notices.current = null;
+  }
+}
+
+export const intervention = new LatestIntervention();

@@ -8,6 +8,8 @@ export interface Notice {
   readonly action?: { readonly label: string; readonly run: () => void };
   /** It is the only way back to a run, so the playground shows it again when the user returns. */
   readonly waits?: boolean;
+  /** Nothing is lost without it, so it makes room as soon as the user goes on. */
+  readonly isPassing?: boolean;
   /** The core's refusal, as it has worded it. */
   readonly failure?: string;
 }

@@ -186,7 +186,7 @@ export function watches(): CommandInit[] {
 }
 
 function noteStep(what: Intervention["what"], afterSeq: number): void {
-  if (onScreen.seq > afterSeq) intervention.latest = { what, afterSeq, throughSeq: onScreen.seq };
+  if (onScreen.seq > afterSeq) intervention.note({ what, afterSeq, throughSeq: onScreen.seq });
 }
 
 function step(unit: StepUnit, storeId = 0): Promise<Reply | null> {

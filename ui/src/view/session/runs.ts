@@ -55,6 +55,7 @@ class Runs {
     }
     if (reply?.failure || (!before && !options.sentence)) return;
     const opened = this.describeOpened(run);
+    const hadActions = before !== null && before.actions.length > 0;
     notices.current = {
       tone: "info",
       get sentence() {
@@ -63,7 +64,8 @@ class Runs {
       get action() {
         return before ? { label: t("Restore the previous run"), run: () => void runs.reset(before, { restorePosition: true }) } : undefined;
       },
-      waits: before !== null && before.actions.length > 0,
+      waits: hadActions,
+      isPassing: !hadActions && !options.sentence && !opened,
     };
   }
 

@@ -109,7 +109,7 @@ function hasMissedElection({ subject, arrows, regionId }: Exchange, cluster: Clu
 }
 
 /** Why there is no diagram, and how to get one. */
-export function explainAbsence(cluster: Cluster, regionId: number, isSampled: boolean, hasReplays: boolean): string {
+export function explainAbsence(cluster: Cluster, regionId: number, hasReplays: boolean): string {
   const leader = findLeader(cluster, regionId);
   if (listPeers(cluster, regionId).length === 1)
     return t("This region has one store, which sends no messages. Send a command to see it here.");
@@ -118,7 +118,6 @@ export function explainAbsence(cluster: Cluster, regionId: number, isSampled: bo
   return joinSentences([
     t("{store} leads term {term}, but this page does not have the messages of that election.", values),
     hasReplays && t("The list of events offers a replay of it."),
-    isSampled && t("The cluster is too busy to report every event, except for commands from a page."),
     t("The next command or election will be drawn here: write a value, or transfer the leadership."),
   ]);
 }

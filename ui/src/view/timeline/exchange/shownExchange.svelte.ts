@@ -28,7 +28,7 @@ class ShownExchange {
 
   at(cluster: Cluster, run: RunEvents | null): Shown {
     const { regionId, runsBegun, runNumber, status } = onScreen;
-    const { isSampled = false, past } = contributions.activity;
+    const { past } = contributions.activity;
     const election = run && findElection(run.summary.messages, regionId, cluster.seq);
     const command = run && findCommand(run.summary, cluster.seq);
     const branch = `${runNumber} ${runsBegun} ${status?.branchId} ${regionId} ${past?.isReplay}`;
@@ -36,8 +36,7 @@ class ShownExchange {
     const chosen = this.#choice?.until === this.#latestCommand ? [election, command].find((one) => one?.kind === this.#choice?.kind) : null;
     const subject = chosen ?? laterOf(election, command);
     const exchange = run && this.#read(subject, run, branch, cluster.seq);
-    if (!exchange)
-      return { exchange: null, title: "", note: explainAbsence(cluster, regionId, isSampled, past?.isReplay === false), other: null };
+    if (!exchange) return { exchange: null, title: "", note: explainAbsence(cluster, regionId, past?.isReplay === false), other: null };
     const other = election && command && (subject === election ? command : election);
     const title = titleOf(exchange, cluster);
     return { exchange, title, note: noteOn(exchange, cluster), other: other?.kind ?? null };

@@ -1,0 +1,16 @@
+/** What a user who steps through a run can do next, where the controls do not show it. */
+import { t } from "../../i18n";
+import { runningTimer } from "../../model/election";
+import { isVoteRequest } from "../../model/outcome/campaign";
+import { findLeader, messagesOfRegion } from "../../model/regions";
+import type { Cluster } from "../../model/state";
+
+/** hasTicked: the user's latest step was a tick. */
+export function stepHint(cluster: Cluster, regionId: number, hasTicked: boolean): string {
+  const messages = messagesOfRegion(cluster, regionId);
+  if (hasTicked && messages.some(isVoteRequest)) return t("Next message shows the election in smaller steps.");
+  if (messages.length > 0) return t("Click a message to drop or delay it.");
+  const awaitsElection = !findLeader(cluster, regionId) && cluster.stores.some((store) => !store.paused && runningTimer(store, regionId));
+  if (!awaitsElection) return "";
+  return hasTicked ? t("Hold Tick to go on.") : t("Each store counts the ticks until its election timeout. Press Tick.");
+}
