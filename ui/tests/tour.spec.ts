@@ -136,7 +136,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
   });
 }
 
-test("the tour can be done with the pointer alone", { tag: "@main" }, ({ playground, page }) => tour(playground, pointer(page)));
+test("the tour can be done with the pointer alone", ({ playground, page }) => tour(playground, pointer(page)));
 
 test("the tour can be done with the keyboard alone", ({ playground, page }) => tour(playground, keyboard(page)));
 

@@ -181,12 +181,14 @@ export function put(key: string, value: string): RaftCommandRequest {
 }
 
 export function entry(index: number, term: number, command?: RaftCommandRequest): LogEntry {
+  const bytes = command ? toBinary(RaftCommandRequestSchema, command) : new Uint8Array();
   return create(LogEntrySchema, {
     index: BigInt(index),
     term: BigInt(term),
     type: command ? EntryType.COMMAND : EntryType.EMPTY,
-    command: command ? toBinary(RaftCommandRequestSchema, command) : new Uint8Array(),
-    digest: command ? BigInt(index * 1000 + term) : 1n,
+    command: bytes,
+    // The page remembers commands by their digests, also from one test file to the next.
+    digest: command ? bytes.reduce((sum, byte) => BigInt.asUintN(64, sum * 257n + BigInt(byte)), BigInt(index * 1000 + term)) : 1n,
   });
 }
 

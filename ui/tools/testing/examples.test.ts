@@ -15,8 +15,8 @@ const manual = commandManual(() => true).groups.flatMap((group) => group.command
 const situations: readonly [name: string, stores: number, lines: readonly string[]][] = [
   ["the default run", 5, []],
   ["a single store", 1, []],
-  ["a store that is down, a learner and a spare store", 3, ["add learner S4", "add store", "crash S2", "split m"]],
-  ["two stores", 2, []],
+  ["a store that is down, a learner and a slow disk", 3, ["add learner S4", "add store", "crash S2", "disk S3 slow 5ms", "split m"]],
+  ["two voters and a spare store", 2, ["add store"]],
   ["a joint configuration", 3, ["change add S4 remove S2 --explicit"]],
 ];
 

@@ -3,7 +3,7 @@
  * and may have a precondition. It is only offered if the cluster has all that.
  */
 import { t } from "../../i18n";
-import { CrashMoment } from "../../pb/sessionpb/v1/fault_pb";
+import { CrashMoment, DiskFault } from "../../pb/sessionpb/v1/fault_pb";
 import { changeRefusal, compactRefusal, leaveRefusal } from "../actions/membershipActions";
 import { formatBytes } from "../format";
 import { learners, memberOn, voters } from "../members";
@@ -80,6 +80,14 @@ const placeholders: Readonly<Record<string, Placeholder>> = {
     choices: ({ cluster }) => names(cluster.stores.flatMap(({ id, up }) => (up ? [] : id))),
     lacking: () => t("no store is down"),
   },
+  badDisk: {
+    usual: "S2",
+    choices({ cluster: { stores, config } }) {
+      const isSlow = (id: number): boolean => config?.disks.some(({ storeId }) => Number(storeId) === id) ?? false;
+      return names(stores.flatMap(({ id, diskFault }) => (diskFault !== DiskFault.UNSPECIFIED || isSlow(id) ? id : [])));
+    },
+    lacking: () => t("no disk has a fault"),
+  },
   outsider: {
     usual: "S6",
     choices: (scene) => names([...scene.running.filter((id) => !isMember(scene, id)), scene.nextStoreId].filter((id) => id > 0)),
@@ -123,6 +131,7 @@ const preconditions = {
   mayCompact: ({ leader }: Scene): string => compactRefusal(leader),
   mayAddStore: ({ nextStoreId }: Scene): string => (nextStoreId > 0 ? "" : t("the cluster has as many stores as it can have")),
   hasThreeStores: ({ running }: Scene): string => (running.length >= 3 ? "" : tooFewStores()),
+  hasFourStores: ({ cluster }: Scene): string => (cluster.stores.length >= 4 ? "" : tooFewStores()),
   hasSpareStore({ cluster, running }: Scene): string {
     const needed = Math.max(...listRegions(cluster).map(({ region }) => region.members.length));
     return running.length > needed ? "" : t("add a store first");
