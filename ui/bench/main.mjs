@@ -1,7 +1,8 @@
 /** Measures the page: its start, its frames during playback, and the path from events in wasm to the page's state. Prints a
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
- *  --long for a long session, --present for Present, --map for the map of a live cluster, --page for the rest. */
+ *  --long for a long session, --present for Present, --map for the map of a live cluster, --page for the rest.
+ *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it. */
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -19,8 +20,8 @@ const flags = process.argv.slice(2);
 const wants = (part) => flags.length === 0 || flags.includes(`--${part}`);
 const rounds = 7;
 
-async function startServer() {
-  const server = spawn("../bin/raftplay", ["serve", "--listen", `127.0.0.1:${port}`], { stdio: ["ignore", "pipe", "inherit"] });
+async function startServer(program = "../bin/raftplay", ownPort = port) {
+  const server = spawn(program, ["serve", "--listen", `127.0.0.1:${ownPort}`], { stdio: ["ignore", "pipe", "inherit"] });
   await once(server.stdout, "data");
   return server;
 }
@@ -113,6 +114,28 @@ async function measureFirstVisit(browser) {
   printRow("received on a first visit until the core runs (MB)", megabytes.toFixed(3), "2.1", megabytes <= 2.1);
 }
 
+/** The machine's speed changes by the minute, so the two programs take turns. */
+async function compareInTurns(browser, program) {
+  const otherPort = port + 2;
+  const other = await startServer(program, otherPort);
+  try {
+    const ratios = await medians(rounds, async () => {
+      const [before, now] = [await measureOnce(browser, otherPort), await measureOnce(browser, port)];
+      return { work: now.work / before.work, click: now.click / before.click };
+    });
+    printRow("playback: main-thread work, as a share of that before", ratios.work.toFixed(2), "1", ratios.work <= 1);
+    printRow("first click, as a share of the time before", ratios.click.toFixed(2), "1", ratios.click <= 1);
+  } finally {
+    other.kill("SIGTERM");
+  }
+}
+
+async function measureOnce(browser, serverPort) {
+  const { workMillisPerSecond } = await playback(browser, `http://127.0.0.1:${serverPort}/`);
+  const { clickMillis } = await firstVisit(browser, serverPort, firstMinute);
+  return { work: workMillisPerSecond, click: clickMillis };
+}
+
 printRow("page, Chromium and Node", "median", "target");
 if (wants("page")) await measureReducer();
 
@@ -122,6 +145,7 @@ try {
   const url = `http://127.0.0.1:${port}/`;
   if (wants("first")) await measureFirstVisit(browser);
   if (wants("page")) await measurePage(browser, url);
+  if (wants("turns") && process.env.RAFTPLAY_BEFORE) await compareInTurns(browser, process.env.RAFTPLAY_BEFORE);
   if (wants("slow")) await measureSlowPlayback(browser, url);
   if (wants("jumps")) await measureJumps(browser, url);
   if (wants("logs")) await measureLogs(browser, url);

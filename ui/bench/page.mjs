@@ -18,7 +18,7 @@ export const button = (page, name) => page.getByRole("button", { name, exact: tr
 export const waitForLeader = (page) => page.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /, leader, / }).waitFor();
 
 export async function enterCommand(page, command) {
-  const line = page.getByRole("textbox", { name: "Command" });
+  const line = page.getByRole("textbox", { name: "Command", exact: true });
   await line.fill(command);
   await line.press("Enter");
 }

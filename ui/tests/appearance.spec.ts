@@ -228,7 +228,7 @@ function overlaps(page: Page): Promise<string[]> {
         const high = Math.min(a.box.bottom, b.box.bottom) - Math.max(a.box.top, b.box.top);
         if (wide <= 1 || high <= 1) continue;
         if (a.clip !== b.clip || a.e.contains(b.e) || b.e.contains(a.e)) continue;
-        if (a.e.closest(".playback") !== b.e.closest(".playback")) continue;
+        if (a.e.closest(".playback-controls") !== b.e.closest(".playback-controls")) continue;
         if (a.e.closest(".line") && a.e.closest(".line") === b.e.closest(".line")) continue;
         found.push(`${a.e.outerHTML.slice(0, 80)} over ${b.e.outerHTML.slice(0, 80)}`);
       }

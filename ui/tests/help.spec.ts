@@ -15,6 +15,10 @@ test("every example that a live cluster offers runs, and a click on one that wri
   await expect(playground.page.getByText("Press Enter to send")).toBeVisible();
   await playground.button("get city").click();
   await expect(playground.answers.getByRole("listitem")).toHaveText([/get city\s*not found/]);
+  await playground.button("put city Kyoto").click();
+  await playground.page.getByText("Press Enter to send").waitFor();
+  await playground.page.keyboard.press("Enter");
+  await expect(playground.newest()).toHaveText(/put city Kyoto\s*ok/);
 
   const sent = await tryExamples(playground);
   expect(sent).toEqual(expect.arrayContaining(["put city Kyoto", "add store", "latency 100ms S1 > S2", "clients registers 4 200/s"]));

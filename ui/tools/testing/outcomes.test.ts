@@ -10,10 +10,10 @@ beforeAll(async () => {
   run = await TypedRun.start();
 });
 
-const describe = (intervention: Intervention): string => describeOutcome(intervention, { ...run.core.state, regionId: 1 });
+const describe = (intervention: Intervention) => describeOutcome(intervention, { ...run.core.state, regionId: 1 });
 
 /** The outcome of an action, as it is when a menu has sent it, after some time. */
-async function outcomeOf(line: string, micros = 0): Promise<string> {
+async function outcomeOf(line: string, micros = 0): Promise<string | null> {
   const afterSeq = run.cluster.seq;
   const [what] = await run.type(line);
   const throughSeq = run.cluster.seq;
@@ -21,7 +21,7 @@ async function outcomeOf(line: string, micros = 0): Promise<string> {
   return describe({ what, afterSeq, throughSeq });
 }
 
-async function outcomeOfStep(what: "tick" | "message"): Promise<string> {
+async function outcomeOfStep(what: "tick" | "message"): Promise<string | null> {
   const afterSeq = run.cluster.seq;
   await run.step(what === "tick" ? StepUnit.TICK_ALL : StepUnit.MESSAGE);
   return describe({ what, afterSeq, throughSeq: run.cluster.seq });
@@ -54,7 +54,7 @@ test("without check quorum, nobody ignores the follower: it gives up, wins, or i
 test("the explanation also comes to a user who steps from message to message", async () => {
   await run.elect();
   expect(await outcomeOf("timeout S2")).toBe("S2 asked for pre-votes. Not all of its requests have arrived yet.");
-  const outcomes: string[] = [];
+  const outcomes: (string | null)[] = [];
   while (run.cluster.messages.some(({ type }) => type === MessageType.PRE_VOTE)) outcomes.push(await outcomeOfStep("message"));
   expect(outcomes.at(-1)).toBe("S2 asked for pre-votes. The others still hear S1, and ignored it.");
 });
@@ -87,7 +87,7 @@ test("a request is said to be ignored only if it gets no response, also after a 
 
 test("ticks count down to the first timeout, and then tell of the election", async () => {
   await run.reset();
-  const outcomes: string[] = [];
+  const outcomes: (string | null)[] = [];
   while (!outcomes.at(-1)?.includes("becomes leader")) outcomes.push(await outcomeOfStep("tick"));
   expect(outcomes[0]).toBe("Every running store has ticked. S1’s election timer has 18 ticks left.");
   expect(outcomes[17]).toBe("Every running store has ticked. S1’s election timer has 1 tick left.");
@@ -121,6 +121,6 @@ test("an outcome is not shown at an earlier instant, and that of a step at no ot
   await run.elect();
   const { seq } = run.cluster;
   const [what] = await run.type("crash S2");
-  expect(describe({ what, afterSeq: seq + 5, throughSeq: seq + 6 })).toBe("");
-  expect(describe({ what: "tick", afterSeq: seq - 5, throughSeq: seq })).toBe("");
+  expect(describe({ what, afterSeq: seq + 5, throughSeq: seq + 6 })).toBeNull();
+  expect(describe({ what: "tick", afterSeq: seq - 5, throughSeq: seq })).toBeNull();
 });

@@ -2,11 +2,11 @@
 import { t, tn } from "../../i18n";
 import { Role } from "../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../pb/sessionpb/v1/fault_pb";
+import { listStores, storeName } from "../describe/names";
 import { joinSentences } from "../format";
 import { eventAt, stateAt, type Flight, type History, type HistoryEvent } from "../history/history";
 import { findPeerOn } from "../regions";
 import type { Message } from "../state";
-import { listStores, storeName } from "../describe/names";
 
 const responseTypes: ReadonlyMap<MessageType, MessageType> = new Map([
   [MessageType.PRE_VOTE, MessageType.PRE_VOTE_RESPONSE],

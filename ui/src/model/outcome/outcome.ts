@@ -4,16 +4,17 @@ import { Role } from "../../pb/sessionpb/v1/event_pb";
 import type { Action } from "../actions/builders";
 import type { ActionKind } from "../actions/capabilities";
 import { countAllClients } from "../actions/workloadSettings";
+import { describeFailedElection } from "../describe/failedElection";
+import { storeName } from "../describe/names";
+import { changesSettings } from "../describe/settingsChanges";
 import { runningTimer } from "../election";
 import { joinSentences, withFullStop } from "../format";
 import { matters } from "../history/eventFilter";
 import { firstSeq, type History, type HistoryEvent } from "../history/history";
 import type { EventKind } from "../history/historyEvent";
+import { findLeader } from "../regions";
 import type { Cluster } from "../state";
 import { describeCampaign, isVoteRequest, leaderStillHeard } from "./campaign";
-import { describeFailedElection } from "../describe/failedElection";
-import { storeName } from "../describe/names";
-import { changesSettings } from "../describe/settingsChanges";
 
 export interface Intervention {
   /** A step of this kind, or an action. */
@@ -63,14 +64,14 @@ const kindsOfAction: Partial<Record<ActionKind, readonly EventKind[]>> = {
   setFilters: ["settingsChanged"],
 };
 
-/** "" if the page shows another instant than the intervention is about, or nothing of it yet. */
-export function describeOutcome(intervention: Intervention, situation: Situation): string {
+/** null if the page shows another time than the intervention is about, and "" if none of its events has come yet. */
+export function describeOutcome(intervention: Intervention, situation: Situation): string | null {
   const { what, afterSeq, throughSeq } = intervention;
   const { history, cluster } = situation;
-  if (cluster.seq < throughSeq || afterSeq + 1 < firstSeq(history)) return "";
+  if (cluster.seq < throughSeq || afterSeq + 1 < firstSeq(history)) return null;
   const from = afterSeq + 1 - firstSeq(history);
   if (typeof what === "string") {
-    return cluster.seq === throughSeq ? describeStep(what, history.events.slice(from, from + throughSeq - afterSeq), situation) : "";
+    return cluster.seq === throughSeq ? describeStep(what, history.events.slice(from, from + throughSeq - afterSeq), situation) : null;
   }
   const events = history.events.slice(from, from + Math.min(followingEventsMax, cluster.seq - afterSeq));
   return describeAction(what, intervention, events, situation);
@@ -100,8 +101,7 @@ function describeTimers(cluster: Cluster, regionId: number): string {
   });
   const [next] = timers.toSorted((a, b) => a.ticksLeft - b.ticksLeft);
   const isHeard = timers.every(({ elapsed }) => elapsed <= (cluster.config?.raft?.heartbeatTicks ?? 1));
-  const hasLeader = cluster.stores.some((s) => s.up && s.peers.some((p) => p.regionId === regionId && p.role === Role.LEADER));
-  if (!next || (hasLeader && isHeard)) return "";
+  if (!next || (findLeader(cluster, regionId) && isHeard)) return "";
   return tn(next.ticksLeft, "{store}’s election timer has {count} tick left.", "{store}’s election timer has {count} ticks left.", {
     store: storeName(next.storeId),
   });
@@ -114,8 +114,9 @@ function describeAction({ action }: Action, intervention: Intervention, events: 
     return action.case === "heal" ? t("There was nothing to repair.") : t("Nothing has changed: it was already so.");
   }
   if (intervention.words) return intervention.words;
-  if (action.case === "setWorkloads")
+  if (action.case === "setWorkloads") {
     return countAllClients(action.value.workloads) > 0 ? t("Clients now send commands.") : t("The load has stopped.");
+  }
   if (action.case === "heal") return t("The faults are repaired.");
   const kinds = (action.case && kindsOfAction[action.case]) ?? [];
   return sentenceOf(events.find((event) => kinds.includes(event.kind) && isAbout(event, action.value)));

@@ -134,8 +134,10 @@
   export async function tryExample(text: string): Promise<void> {
     const parsed = (await loadParser())?.parseCommand(text, limits);
     if (onScreen.isSimulated || (parsed?.kind === "propose" && onlyReads(parsed.request))) return sendLine(text);
-    beginCommand(text);
+    edit(text);
+    error = confirmation = begun = "";
     offer = text;
+    input.focus();
   }
 
   /** Sends a command that the page has put together, as if it were typed. */

@@ -17,8 +17,9 @@
     // A lesson says for itself what happens. The events of a compared run are not on this stage.
     if (contributions.activity.guided || contributions.of("cluster")) return intervention.words ?? "";
     const outcome = describeOutcome(intervention, { history, cluster, regionId });
-    if (onScreen.isSimulated || typeof intervention.what === "string") return outcome;
-    return outcome || (onScreen.playing ? t("Done.") : t("Done. The picture is paused: press Play to see it."));
+    const awaitsLiveEvent = outcome === "" && !onScreen.isSimulated && typeof intervention.what !== "string";
+    if (!awaitsLiveEvent) return outcome ?? "";
+    return onScreen.playing ? t("Done.") : t("Done. The picture is paused: press Play to see it.");
   });
 
   /** After an action or a message, the sentence needs the room. */

@@ -166,6 +166,7 @@
   }
 
   .play {
-    max-width: 30cqw;
+    grid-row-end: span 2;
+    max-width: 36cqw;
   }
 </style>

@@ -99,7 +99,7 @@
     showsCommands?: boolean;
     /** There is a place for details, so the client leads to its command. */
     showsDetails?: boolean;
-    /** The timers show their ticks as numbers. */
+    /** The timers show their ticks as numbers, unless the marks of two majorities need their place. */
     countsTicks?: boolean;
     /** What a click on the client does instead: it lets the user send a command. */
     onclient?: () => void;
@@ -423,7 +423,7 @@
   </div>
   <svg viewBox="0 0 {width} {height}" class="captions">
     <Overlay {curves} {placements} edge={layout.edge} />
-    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} {countsTicks} />
+    <StoreCaptions {focus} {cluster} {regionId} {layout} {width} {slideTo} {keys} {hovered} onpoint={pointAt} {nowMicros} {notes} {owners} countsTicks={countsTicks && voterSets.length === 0} />
     <VoterSets sets={voterSets} positions={placements} edge={layout.edge} {width} />
   </svg>
 

@@ -11,6 +11,12 @@
   // While the stage follows a live cluster, this is a clock.
   const isNow = $derived(contributions.activity.strip !== undefined);
   const time = $derived(formatSeconds(onScreen.nowMicros, isNow ? 0 : 3));
+  /** From here on, there is no room to show the same number twice. */
+  const longRunEvents = 100_000;
+  const count = $derived.by(() => {
+    const number = formatCount(onScreen.seq);
+    return atHead && onScreen.seq >= longRunEvents ? t("event {number}", { number }) : t("event {number} of {total}", { number, total: formatCount(onScreen.headSeq) });
+  });
   const speed = $derived(speeds[onScreen.speedIndex]);
   const note = $derived.by(() => {
     const work = onScreen.status?.work;
@@ -30,7 +36,7 @@
 <div class="position mono">
   <div>
     <span class="now" class:short={isNow}>{#if !contributions.activity.past}<span class="symbol">t =</span>{/if} {time}</span>
-    <span class="muted ellipsis">{t("event {number} of {total}", { number: formatCount(onScreen.seq), total: formatCount(onScreen.headSeq) })}</span>
+    <span class="muted ellipsis">{count}</span>
     <span class="note ellipsis" translate="yes" class:past={onScreen.inPast && !onScreen.playing} class:working={onScreen.status?.work !== undefined}>{note}</span>
   </div>
 </div>

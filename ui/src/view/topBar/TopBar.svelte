@@ -104,12 +104,17 @@
 
   @media (max-width: 640px) {
     header {
-      padding-inline: 0.7rem;
-      gap: 0.4rem;
+      padding-inline: 0.5rem;
+      gap: 0.25rem;
+    }
+
+    header > .btn {
+      padding-inline: 0.4rem;
     }
 
     h1 {
       flex: 1;
+      white-space: nowrap;
     }
 
     /* A row of its own, if there are badges. */

@@ -55,7 +55,7 @@
     {@const [caption, detail] = layout.mode === "small" ? smallCaption(store, appearance) : [appearance.roleTextShort]}
     {@const timer = countsTicks ? runningTimer(store, regionId) : null}
     <g {@attach slideTo(placement.x, placement.y)}>
-      {#if timer}<StoreTimer {timer} x={placement.x} y={placement.y + layout.radius - 1} />{/if}
+      {#if timer}<StoreTimer {timer} x={placement.x} y={placement.y + layout.radius - (layout.mode === "small" ? 4 : 1)} />{/if}
       {#if placement.caption}
         <text class:dimmed class:vote={layout.mode === "small" && appearance.votedFor > 0} class="role-{appearance.role}" x={placement.x} y={placement.y + layout.edge + 12} {...squeeze(canvasTheme.measure(caption, 12) + (detail ? canvasTheme.measure(` ${detail}`, 12, "mono") : 0), placement.block.width + 4)}
           >{caption}{#if detail}&nbsp;<tspan class="term">{detail}</tspan>{/if}</text
