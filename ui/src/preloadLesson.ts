@@ -8,11 +8,14 @@ import { catalogAddresses, chooseLanguage } from "./i18n/choice";
 /** The build lists the files in the page, so that the hash of this script does not depend on them. */
 const listed = (name: string): string[] => document.querySelector<HTMLMetaElement>(`[name=raftplay-${name}]`)!.content.split(" ");
 
+/** The first minute waits until the server has said that no class is going on. A static site has no server. */
+const classes = document.querySelector("[name=raftplay-site]") ? [] : ["classroom.json"];
+
 function filesOfFirstPlace(): readonly string[] {
   if (location.hash) return location.hash.startsWith("#learn") ? listed("lesson") : [];
   try {
     const isKnown = Object.keys(localStorage).some((key) => key.startsWith("raftplay"));
-    return isKnown || location.search.includes("embed") ? [] : [...listed("lesson"), ...listed("first-minute")];
+    return isKnown || location.search.includes("embed") ? [] : [...listed("lesson"), ...listed("first-minute"), ...classes];
   } catch {
     return [];
   }

@@ -29,7 +29,6 @@
   import WholeFlags from "../widgets/WholeFlags.svelte";
   import { whenIdle } from "../widgets/whenIdle";
   import ClientButtons, { sendsByForm } from "./ClientButtons.svelte";
-  import Outcome from "./Outcome.svelte";
   import ResponseList from "./ResponseList.svelte";
 
   interface Props {
@@ -366,7 +365,9 @@
       {:else if confirmation}
         <p class="muted">{confirmation}</p>
       {:else}
-        <Outcome intervention={intervention.latest} />
+        <LazyComponent wanted={intervention.latest !== null || (sendsByForm() && !onScreen.playing)} load={() => import("./Outcome.svelte")}>
+          {#snippet children(Outcome)}<Outcome intervention={intervention.latest} />{/snippet}
+        </LazyComponent>
       {/if}
       <ResponseList {enabled} message={error || confirmation || intervention.latest} route={routeToRegion} onsend={(storeId, request) => void showOutcome(commands.act(propose(storeId, request)))} />
       {#if suggestion}
