@@ -452,13 +452,17 @@
     overflow: auto;
   }
 
+  .answers > :global(p) {
+    grid-column-start: 1;
+  }
+
   .offer {
     display: block;
     overflow-wrap: anywhere;
   }
 
   .suggestion {
-    grid-column: 1 / -1;
+    grid-column-end: -1;
   }
 
   /* The buttons leave too little room beside them. */

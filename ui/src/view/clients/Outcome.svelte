@@ -30,10 +30,4 @@
   });
 </script>
 
-{#if text || hint}<p class="outcome">{text} <span class="muted">{hint}</span></p>{/if}
-
-<style>
-  .outcome {
-    grid-column: 1;
-  }
-</style>
+{#if text || hint}<p>{text} <span class="muted">{hint}</span></p>{/if}

@@ -155,7 +155,6 @@
   }
 
   /* The parent is a grid. */
-  p,
   ol {
     grid-column: 1;
   }
