@@ -21,5 +21,5 @@ test("every example that a live cluster offers runs, and a click on one that wri
   await expect(playground.newest()).toHaveText(/put city Kyoto\s*ok/);
 
   const sent = await tryExamples(playground);
-  expect(sent).toEqual(expect.arrayContaining(["put city Kyoto", "add store", "latency 100ms S1 > S2", "clients registers 4 200/s"]));
+  expect(sent).toEqual(expect.arrayContaining(["put city Kyoto", "balance keep", "latency 100ms S1 > S2", "clients registers 4 200/s"]));
 });
