@@ -16,7 +16,9 @@
   import { ondrop, onkeydown, onpaste, reportMissingPart } from "./view/shell/controls.svelte";
   import { loadingKey, type Loading } from "./view/widgets/LazyComponent.svelte";
 
-  setContext<Loading>(loadingKey, { mayPreload: () => onScreen.condition.kind === "running", onfailure: reportMissingPart });
+  // While style sheets load, WebKit lays out new elements late, and then reports a ResizeObserver loop. So the first run comes first.
+  const awaitsRun = $derived(contributions.activity.ownsRun === true && onScreen.seq === 0);
+  setContext<Loading>(loadingKey, { mayPreload: () => onScreen.condition.kind === "running" && !awaitsRun, onfailure: reportMissingPart });
 
   const layouts: Record<LayoutName, Component> = {
     playground: PlaygroundLayout,

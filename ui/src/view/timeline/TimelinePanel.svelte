@@ -135,7 +135,7 @@
       onclick={() => running && (dialogs.recovery = true)}>{t("Will it recover?")}</button
     >{/if}
   </div>
-  <div class="chart" class:grows={shown === "logs" || showsExchange} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open || beside === "logs"}>
+  <div class="chart" class:grows={shown === "logs" || showsExchange} class:own-logs={shown === "logs" && contributions.activity.ownsRun} id="{id}-chart" role="tabpanel" aria-labelledby="{id}-{shown}" hidden={!open || beside === "logs"}>
     {#if showsExchange}
       <LazyComponent wanted={open} load={() => import("./exchange/ExchangeDiagram.svelte")}>
         {#snippet children(ExchangeDiagram)}<ExchangeDiagram history={content.history} run={content.run} cluster={content.cluster} />{/snippet}
@@ -254,6 +254,11 @@
     display: block;
     height: auto;
     min-height: clamp(140px, 19dvh, 260px);
+  }
+
+  /* The rows of five stores fit, so the stage keeps its size when a run opens. */
+  .chart.own-logs:not([hidden]) {
+    min-height: clamp(13rem, 19dvh, 260px);
   }
 
   .operations {
