@@ -85,9 +85,10 @@ test("a partition can be drawn with the mouse or chosen by keyboard, and healed"
   const { others } = await ready(playground);
   // Draw a line across all links of one store.
   const box = (await figure(playground, others[1]).locator(".body").boundingBox())!;
-  const stage = (await playground.stage.boundingBox())!;
+  const boxes = await Promise.all(all.map(async (name) => (await figure(playground, name).locator(".body").boundingBox())!));
+  const mean = (axis: "x" | "y") => boxes.reduce((sum, other) => sum + other[axis], 0) / boxes.length;
   const centre = { x: box.x + box.width / 2, y: box.y + box.height / 2 };
-  const inwards = Math.atan2(stage.y + stage.height / 2 - centre.y, stage.x + stage.width / 2 - centre.x);
+  const inwards = Math.atan2(mean("y") - box.y, mean("x") - box.x);
   const at = (along: number, aside: number) => ({
     x: centre.x + Math.cos(inwards) * along - Math.sin(inwards) * aside,
     y: centre.y + Math.sin(inwards) * along + Math.cos(inwards) * aside,
