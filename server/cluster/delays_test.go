@@ -29,6 +29,8 @@ func TestASlowLinkKeepsItsOrderAndIsRepairedAtOnce(t *testing.T) {
 			t.Helper()
 			time.Sleep(after)
 			synctest.Wait()
+			got.mu.Lock()
+			defer got.mu.Unlock()
 			if !slices.Equal(got.ids, want) {
 				t.Fatalf("got %v, want %v", got.ids, want)
 			}
